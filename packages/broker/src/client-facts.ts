@@ -1,20 +1,23 @@
-/** Snapshots for the operator's lists: RabbitMQ's column facts in our words. Made on demand, never kept. */
+/**
+ * Snapshots of connections, channels and consumers for the operator's lists. They are created on demand and never
+ * stored.
+ */
 import type { FieldTable } from '@warren/codec'
 
-/** What is known of the encryption, for the operator's lists and for logins by certificate. */
+/** The TLS details of a connection, for the operator's lists and for certificate authentication. */
 export interface TlsFacts {
-  /** `tlsv1.3` */
+  /** For example `tlsv1.3`. */
   readonly protocol: string
   readonly keyExchange: string
   readonly cipher: string
-  /** `aead` where the cipher has its own. */
+  /** `aead` if the cipher authenticates the data itself. */
   readonly hash: string
-  /** The client's certificate; absent when it showed none. */
+  /** The client's certificate. Absent if it presented none. */
   readonly peer?: {
     readonly subject: string
     readonly issuer: string
     readonly validity: string
-    /** The user that it stands for with the mechanism EXTERNAL; undefined when it has no name of the kind that is asked for. */
+    /** The user name for the EXTERNAL mechanism. Undefined if the certificate has no name of the configured kind. */
     readonly userName: string | undefined
   }
 }
@@ -23,7 +26,7 @@ export interface TransportFacts {
   /** Address and port of the client; with the PROXY protocol those of the proxied client. */
   readonly peerHost: string
   readonly peerPort: number
-  /** Our own end. */
+  /** The broker's end of the connection. */
   readonly host: string
   readonly port: number
   /** Absent on a plain connection. */
@@ -42,7 +45,7 @@ export type ConnectionState =
   | 'closed'
 
 export interface ConnectionFacts {
-  /** Unique on this node within one incarnation; what `Broker.closeConnection` takes. */
+  /** Unique within one incarnation of this node. `Broker.closeConnection` takes it. */
   readonly serial: number
   /** `127.0.0.1:53072 -> 127.0.0.1:5672`: the client's end first. */
   readonly name: string
@@ -59,20 +62,20 @@ export interface ConnectionFacts {
   readonly heartbeatSeconds: number
   readonly clientProperties: FieldTable
   readonly receivedBytes: number
-  /** Chunks read and writes made. */
+  /** The number of socket reads. `sentCount` is the number of writes. */
   readonly receivedCount: number
   readonly sentBytes: number
   readonly sentCount: number
-  /** Bytes that the client has not taken yet. */
+  /** The bytes that wait to be sent to the client. */
   readonly sendPending: number
   /** Milliseconds since 1970 UTC. */
   readonly connectedAtMs: number
-  /** Since when an alarm has kept it from publishing, and which; undefined while none does. */
+  /** The alarm that blocks the connection from publishing, and since when. Undefined if it is not blocked. */
   readonly blocked: { readonly sinceMs: number; readonly reason: string } | undefined
 }
 
 export interface ChannelFacts {
-  /** Unique on this node within one incarnation, connections' serials included. */
+  /** Unique within one incarnation of this node, also among the serials of connections. */
   readonly serial: number
   readonly connectionSerial: number
   /** The connection's name with ` (number)`. */
@@ -89,26 +92,26 @@ export interface ChannelFacts {
   readonly acksUncommitted: number
   readonly prefetchCount: number
   readonly globalPrefetchCount: number
-  /** Since the channel was opened. */
+  /** The counts from here on start when the channel opens. */
   readonly published: number
   readonly confirmed: number
   readonly delivered: number
-  /** Of those the ones that needed no acknowledgement. */
+  /** The part of `delivered` that needed no acknowledgement. */
   readonly deliveredNoAck: number
-  /** Of `delivered` those by basic.get, with and without an acknowledgement to come. */
+  /** The part of `delivered` that `basic.get` took, with and without acknowledgement. */
   readonly got: number
   readonly gotNoAck: number
   readonly acknowledged: number
   readonly redelivered: number
   readonly getsEmpty: number
-  /** No queue was up to take them; `dropped`: and nobody was told. */
+  /** Messages that no available queue took: those returned to the publisher, and those dropped. */
   readonly returned: number
   readonly dropped: number
-  /** Where it published last; undefined before it has. */
+  /** The address of the last publish. Undefined before the first one. */
   readonly lastAddress: { readonly exchange: string; readonly routingKey: string } | undefined
 }
 
-/** Of an exchange on one node, since the node started. */
+/** The counts of an exchange on one node, since that node started. */
 export interface ExchangeCount {
   readonly vhost: string
   readonly exchange: string
@@ -121,19 +124,19 @@ export interface ExchangeCount {
   readonly dropped: number
 }
 
-/** A message that a client has been handed, and has not settled. */
+/** An unacknowledged delivery. */
 export interface HeldDelivery {
-  /** In its queue. */
+  /** The message's index in its queue. */
   readonly index: number
   readonly channelName: string
-  /** Empty for one that was asked for (basic.get). */
+  /** Empty for `basic.get`. */
   readonly consumerTag: string
   readonly user: string
-  /** At least; it may be a minute more. */
+  /** A lower bound. The true time may be up to a minute longer. */
   readonly heldMs: number
 }
 
-/** A consumer as its channel knows it; which one of a queue is active, only the queue's leader can tell. */
+/** A consumer as its channel knows it. Only the queue's leader knows whether it is the active one. */
 export interface ChannelConsumerFacts {
   readonly vhost: string
   readonly queue: string
@@ -143,9 +146,8 @@ export interface ChannelConsumerFacts {
   readonly ackRequired: boolean
   readonly exclusive: boolean
   readonly prefetchCount: number
-  /** What it has been handed, and has not settled. */
   readonly messagesUnacknowledged: number
-  /** Since it subscribed. */
+  /** The counts from here on start when the consumer subscribes. */
   readonly delivered: number
   readonly acknowledged: number
   readonly arguments: FieldTable

@@ -1,22 +1,22 @@
 /**
- * What the queues need of a channel's confirm tracker. A publish is confirmed in *parts*: one for all queues that this
- * node leads, one for each other node that leads some of the targets.
+ * The part of a channel's confirm tracker that queues use. A publish is confirmed in parts: one for the local log, one
+ * for each local mirrored queue, one for each remote mirrored queue, and one for each other node that leads targets.
  */
 export interface ConfirmParts {
   /**
-   * Called once per publish by `MessageDispatcher.publish`, before any part of it settles. `parts` 0: confirmed already.
-   * `seqNo` is the caller's own number (the publish sequence number of the channel, the place in a transaction).
+   * Called once per publish by `MessageDispatcher.publish`, before any part settles. With no parts, the publish is
+   * already confirmed. `seqNo` is the caller's own number, such as the channel's publish sequence number.
    */
   expect(seqNo: number, parts: number): void
-  /** One part is where it must be: synced if persistent on a durable queue, enqueued otherwise. */
+  /** One part is safe: synced if the message is persistent and the queue durable, and enqueued otherwise. */
   partDone(seqNo: number): void
-  /** One part was refused or is unknown (its leader went away): the publish is to be nacked. */
+  /** One part was refused, or its outcome is unknown. The publish must be nacked. */
   partFailed(seqNo: number): void
 }
 
 /**
- * Whoever published what the queue has had already, and waits until all that the queue has is safe. If another node leads first, it is told no:
- * the message that it repeats may yet be refused there.
+ * Wraps the tracker of a duplicate publish, which waits until all messages of the queue are safe. The wrapper makes
+ * `handOn` nack it on a leader change, because the next leader may still refuse the original message.
  */
 export class RepeatedPublish implements ConfirmParts {
   readonly #tracker: ConfirmParts

@@ -1,6 +1,6 @@
-/** Something that publishers wait for when it has too much in hand: a lane to a peer, the message log. */
+/** Back pressure: publishers wait at a shut gate while a resource, such as a lane or the message log, is overloaded. */
 export interface GateWaiter {
-  /** The gate has opened: go on reading. Called once for each `wait`. */
+  /** The gate has opened, so the waiter may continue. Called once for each `wait`. */
   gateOpened(): void
 }
 
@@ -12,12 +12,11 @@ export class FlowGate {
     return this.#isShut
   }
 
-  /** Calls `waiter` back when the gate opens; the gate must be shut. Waiting twice is waiting once. */
+  /** Calls `waiter` when the gate opens. The gate must be shut. A waiter that is added twice is called once. */
   wait(waiter: GateWaiter): void {
     this.#waiters.add(waiter)
   }
 
-  /** The waiter has gone. */
   forget(waiter: GateWaiter): void {
     this.#waiters.delete(waiter)
   }

@@ -1,4 +1,7 @@
-/** Publishes that wait for the log: a ring of (log sequence, tracker, number at the tracker), in the order of the log. */
+/**
+ * Publishes that wait for a log sync or for mirrors: a ring of (sequence, tracker, tracker's number), in sequence
+ * order.
+ */
 import { assert, NumberRing } from '@warren/kernel'
 import type { ConfirmParts } from './confirm-parts.ts'
 
@@ -15,7 +18,7 @@ export class PendingParts {
     return this.#sequences.size
   }
 
-  /** `sequence` is not below the one before. */
+  /** `sequence` must not be below that of the previous call. */
   add(sequence: number, tracker: ConfirmParts, seqNo: number): void {
     const size = this.#sequences.size
     if (size === this.#trackers.length) this.#grow()
@@ -24,7 +27,7 @@ export class PendingParts {
     this.#seqNos.push(seqNo)
   }
 
-  /** Everything up to `upTo` is durable. */
+  /** Confirms the parts up to the sequence `upTo`. */
   settle(upTo: number): void {
     const sequences = this.#sequences
     while (sequences.size > 0 && sequences.at(0) <= upTo) {
@@ -38,12 +41,12 @@ export class PendingParts {
     }
   }
 
-  /** Whether it will ever be durable is not known any more. */
+  /** Fails all parts, because their outcome will never be known. */
   failAll(): void {
     this.takeAll((_sequence, tracker, seqNo) => tracker.partFailed(seqNo))
   }
 
-  /** Somebody else sees to it that they hear. */
+  /** Hands all parts to the caller, which must answer them. */
   takeAll(take: (sequence: number, tracker: ConfirmParts, seqNo: number) => void): void {
     while (this.#sequences.size > 0) {
       const sequence = this.#sequences.shift()
@@ -65,7 +68,7 @@ export class PendingParts {
   }
 }
 
-/** Up to which index certain replicas have everything, and who waits for more. */
+/** The index up to which a set of replicas has everything, and the trackers that wait for a higher one. */
 export class SafeIndex {
   readonly #pending = new PendingParts()
   #value = 0
@@ -74,7 +77,7 @@ export class SafeIndex {
     return this.#value
   }
 
-  /** Tells `tracker` once everything up to `index` is safe. */
+  /** Reports to `tracker` once everything up to `index` is safe. */
   await(index: number, tracker: ConfirmParts, seqNo: number): void {
     if (index <= this.#value) tracker.partDone(seqNo)
     else this.#pending.add(index, tracker, seqNo)
@@ -85,12 +88,12 @@ export class SafeIndex {
     this.#pending.settle(index)
   }
 
-  /** Those that wait: somebody else sees to it that they hear. */
+  /** Hands the waiting trackers to the caller, which must answer them. */
   takeWaiting(take: (index: number, tracker: ConfirmParts, seqNo: number) => void): void {
     this.#pending.takeAll(take)
   }
 
-  /** Nobody will know any more. `isDone`: it does not matter. */
+  /** Answers all waiting trackers: as done if `isDone`, and as failed otherwise. */
   close(isDone: boolean): void {
     if (isDone) this.#pending.settle(Number.POSITIVE_INFINITY)
     else this.#pending.failAll()

@@ -7,7 +7,7 @@ import type { QueueRecord } from '@warren/model'
 export interface ConsumerSink {
   /** Whether one more delivery may come now. Asked before each delivery, so it must be cheap. */
   hasCredit(): boolean
-  /** How many deliveries its limits allow now, Infinity for any number. Absent: nobody knows. */
+  /** How many deliveries the sink's limits allow now, or Infinity. Absent if the sink cannot tell. */
   room?(): number
   /**
    * Takes one message. `source` holds its content (wire form) from `contentStart` to `contentEnd` during this call only:
@@ -22,7 +22,7 @@ export interface ConsumerSink {
     contentEnd: number,
     isAsStored?: boolean,
   ): void
-  /** The consumer is gone without having asked; what it holds unsettled stays with it (settling it is harmless). */
+  /** The broker has cancelled the consumer. Its unacknowledged messages stay with it, and settling them is harmless. */
   cancelled(reason: CancelReason): void
 }
 
@@ -45,18 +45,21 @@ export interface ConsumeOptions {
 
 export interface ConsumerHandle {
   /**
-   * What was published before still comes, if the sink takes it; nothing does after `done`. What was delivered stays with the holder.
-   * `done` is called exactly once, also when the leader has gone. A second `cancel` is ignored but for its `done`.
-   * With `delaysHandOver` no other single active consumer is activated until `handOver` is called, which the caller owes.
+   * Cancels the consumer. Earlier publishes are still delivered while the sink has credit, but nothing is after `done`.
+   * Delivered messages stay unacknowledged. `done` is called exactly once, even if the leader is gone; a second
+   * `cancel` only calls its `done`. With `delaysHandOver`, no other single active consumer is activated until the
+   * caller calls `handOver`.
    */
   cancel(done: () => void, delaysHandOver?: boolean): void
-  /** After `cancel` is done and the consumer's messages are requeued, so that its successor receives those first. */
+  /**
+   * Call after `cancel` is done and the consumer's messages are requeued, so that its successor receives those first.
+   */
   handOver(): void
-  /** Whatever the queue has for its consumers is delivered now, if it is here; what another node has is under way to the sink. */
+  /** Makes a local queue's pending deliveries now. It does nothing for a remote queue. */
   deliverNow(): void
-  /** `hasCredit` may answer yes again: the queue takes another look in this turn or the next. Cheap; call it freely. */
+  /** `hasCredit` may be true again, so the queue checks it in this turn or the next. Cheap enough to call freely. */
   creditAvailable(): void
-  /** The sink's limit has been raised to `prefetch` (0 is none): who sends ahead of it may send more. */
+  /** The sink's limit was raised to `prefetch` (0 for none), so a remote leader may send further ahead. */
   widen(prefetch: number): void
 }
 
@@ -67,7 +70,7 @@ export interface GotMessage {
   readonly source: Buffer
   readonly contentStart: number
   readonly contentEnd: number
-  /** Ready messages left behind it. */
+  /** The number of ready messages that remain. */
   readonly remaining: number
 }
 
@@ -81,7 +84,7 @@ export interface ConsumerFacts {
   readonly priority: number
   readonly prefetch: number
   readonly arguments: FieldTable
-  /** Whether it may be given messages (false only for the waiting ones of a single-active-consumer queue). */
+  /** False only for the waiting consumers of a queue with a single active consumer. */
   readonly active: boolean
 }
 
@@ -94,11 +97,11 @@ export interface QueueStatistics {
   readonly messagesDeadLettered?: number
   /** Groups that have messages here; absent for a queue without groups. */
   readonly messageGroups?: number
-  /** Of bodies, as RabbitMQ counts: with those of delayed messages. */
+  /** Body bytes, as RabbitMQ counts them. Includes delayed messages. */
   readonly messageBytesReady: number
   readonly messageBytesUnacknowledged: number
   readonly consumers: number
-  /** Since the queue was opened on its leader. */
+  /** The counts from here on start when the queue is opened on its leader. */
   readonly published: number
   readonly delivered: number
   readonly acknowledged: number
@@ -113,16 +116,16 @@ export interface QueueStatistics {
 }
 
 export type QueueError =
-  /** The node that leads the queue cannot be reached, or went away before it answered. */
+  /** The queue's leader is unreachable, or failed before it answered. */
   | { readonly kind: 'leaderDown' }
   | { readonly kind: 'notFound' }
-  /** A consumer holds the queue exclusively, or wants to although there are others. */
+  /** The queue has an exclusive consumer, or an exclusive consumer was requested while it has others. */
   | { readonly kind: 'exclusiveUse' }
   /** if-unused, and there are consumers. */
   | { readonly kind: 'inUse' }
   /** if-empty, and there are ready messages. */
   | { readonly kind: 'notEmpty' }
-  /** The leader did not answer in time; what became of the request is unknown. */
+  /** The leader did not answer in time, so the outcome is unknown. */
   | { readonly kind: 'timeout' }
   /** The metadata could not be changed (no majority). */
   | { readonly kind: 'unavailable'; readonly text: string }
@@ -133,51 +136,58 @@ export interface DeleteOptions {
 }
 
 /**
- * To whoever asks, the queue has delivered what was published before: its consumers got it first.
+ * Every operation sees the queue after the deliveries that earlier publishes allow.
  *
- * Every `done` is called exactly once, within a deadline; for a local queue perhaps before the method returns.
- * Rights, and exclusive ownership by a connection, are the channel's business.
+ * Every `done` is called exactly once, within a deadline; for a local queue, possibly before the method returns. The
+ * caller checks permissions and exclusive ownership.
  *
- * A handle may become outdated (`QueueDirectory.generation` grows): its leader's lane broke. Settle through the handle that
- * delivered, so that it is ignored then; take messages through a new one, for an outdated one answers `leaderDown`.
+ * A handle becomes outdated when the lane to its leader breaks, and `QueueDirectory.generation` then increases. Settle
+ * a message through the handle that delivered it, so that an outdated settlement is ignored. Consume and get through a
+ * current handle, because an outdated one answers `leaderDown`.
  */
 export interface QueueOperations {
   /** The metadata as last applied here. */
   readonly record: QueueRecord
   /** `local`: this node leads the queue. `remote`: another node does. */
   readonly kind: 'local' | 'remote'
-  /** Whether the leader is known to be away: such a queue is not routed to, and every operation is answered `leaderDown`. */
+  /** Whether the leader is known to be unavailable. Every operation is then answered with `leaderDown`. */
   readonly isDown: boolean
-  /** A publish is taken in, or kept until it can be: of a mirrored queue also while its leader is replaced. */
+  /** Whether a publish is accepted or buffered. For a mirrored queue this stays true during a leader change. */
   readonly takesPublishes: boolean
   /** A consumer gets its first delivery after `done` has returned. */
   consume(options: ConsumeOptions, done: (result: Result<ConsumerHandle, QueueError>) => void): void
-  /** Who is no longer interested when `done` comes must settle the message with 'return' (unless `noAck`). */
+  /**
+   * A caller that no longer wants the message when `done` is called must settle it with 'return', unless `noAck` is
+   * set.
+   */
   get(noAck: boolean, done: (result: Result<GotMessage | undefined, QueueError>) => void): void
-  /** For statistics: the client of a get needs no acknowledgement, so the channel settles it. */
+  /** Counts a no_ack get for the statistics, when the channel settles the message itself. */
   countGotNoAck(): void
-  /** Hot. An index that is not outstanding is ignored, so that late and repeated settles do no harm. */
+  /** Hot. An index that is not unacknowledged is ignored, so late and repeated settlements are harmless. */
   settle(index: LogIndex, outcome: SettleOutcome): void
-  /** All of them come back, as settled with 'requeue': what one client had outstanding, who has gone. The array is the queue's from now on. */
+  /** Requeues the unacknowledged messages of a client that is gone. The queue takes ownership of the array. */
   takeBack(indexes: Float64Array): void
-  /** What has been settled until now takes effect before all that follows: it is delivered, if somebody can take it. */
+  /** Applies the settlements so far, and makes the deliveries that they allow, before any later operation. */
   deliverNow(): void
-  /** Whether what one delivered is held where the other settles: by the same leader, in the same session. */
+  /** Whether both handles use the same leader and session, so that one can settle the other's deliveries. */
   isSameAs(other: QueueOperations): boolean
-  /** Drops the ready messages and tells how many. */
+  /** Drops the ready messages, and reports their number. */
   purge(done: (result: Result<number, QueueError>) => void): void
-  /** Tells how many messages were ready. `notFound` when it is already gone. */
+  /** Reports the number of ready messages that were deleted, or `notFound` if the queue is already gone. */
   delete(options: DeleteOptions, done: (result: Result<number, QueueError>) => void): void
   statistics(done: (result: Result<QueueStatistics, QueueError>) => void): void
   /**
-   * As `statistics`, for a client that declares the queue: so it is used, and does not expire (`x-expires`). `notFound` when it was on its
-   * way out: it can be declared anew.
+   * As `statistics`, for a client that declares the queue, which also renews its `x-expires` lease. `notFound` means
+   * that the queue was being deleted, and can be declared again.
    */
   declared(done: (result: Result<QueueStatistics, QueueError>) => void): void
   consumers(done: (result: Result<readonly ConsumerFacts[], QueueError>) => void): void
 }
 
-/** `return`: back, and no client has had it. `release`: a client gives it back without having failed (basic.nack, as RabbitMQ 4.3 sees it). */
+/**
+ * `return` requeues a message that no client has received. `release` requeues a message without counting a failure
+ * (`basic.nack` in RabbitMQ 4.3).
+ */
 export type SettleOutcome = 'ack' | 'requeue' | 'release' | 'return' | 'discard'
 
 /** A consumer as the machine knows it. */
@@ -192,7 +202,7 @@ export interface LocalRequest {
 /** Identifies a consumer in the cluster, across its subscriptions at different leaders. */
 export type ConsumerIdentity = Pick<ConsumeOptions, 'connectionId' | 'channelName' | 'consumerTag'>
 
-/** What one consumer holds of a queue. The consumer tag is empty for `basic.get`. */
+/** The messages that one consumer holds of a queue. The consumer tag is empty for `basic.get`. */
 export interface Claim extends ConsumerIdentity {
   readonly indexes: readonly LogIndex[]
 }

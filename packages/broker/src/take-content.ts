@@ -1,4 +1,4 @@
-/** What a message's head says, from its properties: for contents that came without a head. */
+/** Derives the fields of a message's head from its properties, for content that has no head. */
 import {
   contentBodyOffset,
   contentHeaderOffset,
@@ -13,7 +13,10 @@ import { type HeadersSource, routingProperties } from '@warren/model'
 
 const INTEGER = /^[+-]?\d+$/
 
-/** Takes the content (wire form) from `start` to `end` of `source` in hand. Not for the hot path, where a publish has been scanned already. */
+/**
+ * Points `message` at the wire-form content from `start` to `end` of `source`. Not for the hot path, which has scanned
+ * the publish already.
+ */
 export function takeContent(message: MessageRef, source: Buffer, start: number, end: number): void {
   const scan = new PropertyScan()
   const header = contentHeaderOffset(source, start)
@@ -22,14 +25,14 @@ export function takeContent(message: MessageRef, source: Buffer, start: number, 
   message.begin(source, start, end, scan.isPersistent, scan.bodyBytes, scan.priority, ttlMs)
 }
 
-/** The property expiration as a time to live, where a scan has found it; `NO_TTL` for none (-1), and for what is no number. */
+/** Reads the `expiration` property at `at` as a TTL. Returns `NO_TTL` if `at` is -1, or the value is not an integer. */
 export function expirationAt(buffer: Buffer, at: number): number {
   if (at < 0) return NO_TTL
   const text = buffer.toString('latin1', at + 1, at + 1 + (buffer[at] as number)) // The scan found it within the buffer.
-  return INTEGER.test(text) ? Math.abs(Number(text)) : NO_TTL // Publishes with less than -0 are refused.
+  return INTEGER.test(text) ? Math.abs(Number(text)) : NO_TTL // Negative values are refused at publish, except "-0".
 }
 
-/** Of the content that begins at `start` of `source`. */
+/** The table that an exchange routes by, for the content at `start` of `source`. */
 export function routingPart(
   source: Buffer,
   start: number,
@@ -37,5 +40,6 @@ export function routingPart(
 ): FieldTable {
   if (part === 'nothing') return EMPTY_TABLE
   const properties = readContentProperties(source, start)
-  return properties.ok ? routingProperties(properties.value) : EMPTY_TABLE // Malformed ones are found when the headers are read.
+  // Malformed properties are reported when the headers are read.
+  return properties.ok ? routingProperties(properties.value) : EMPTY_TABLE
 }

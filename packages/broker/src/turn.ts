@@ -1,27 +1,27 @@
 /**
- * One turn of the event loop. Input (a socket chunk, a lane batch, a disk completion) is handled synchronously and only
- * marks what it touched; `run` then does each kind of work once, in the order in which one feeds the next: queues pump
- * (filling outboxes and lanes), the log starts its write, trackers write their confirms, lanes and outboxes send.
+ * One turn of the event loop. Input (a socket read, a lane batch, a disk completion) is handled synchronously, and only
+ * marks what it has changed. `run` then does each kind of work once, in the order in which one feeds the next: queues
+ * deliver, the log starts its write, trackers write confirms, and lanes and outboxes send.
  */
 import type { Clock, Timers } from '@warren/kernel'
 
-/** Messages that a queue or a replica drops in one turn, which takes a few milliseconds. */
+/** The most messages that a queue or a replica drops in one turn, which takes a few milliseconds. */
 export const DROPPED_MAX = 65_536
 
 /**
- * What nobody waits for goes with what somebody does wait for, or when it has waited twice so long. On its own the acknowledgement of
- * one message would cost each node a second sync, and each mirror a second batch.
+ * Work that no client waits for is sent with the next urgent work, or after at most twice this time. Sent on its own,
+ * each acknowledgement would cost every node another sync, and every mirror another batch.
  */
 const LATER_MS = 5
 
-/** Of input at a time, on average: less, and what it asks for is done at once rather than with what else the loop has read. */
+/** While the average input is smaller than this, its work is done at once instead of being batched with other input. */
 const CALM_BYTES = 4096
 
-/** A thing with work at the end of a turn. */
+/** An object with work to do at the end of a turn. */
 export interface TurnMember {
-  /** Belongs to `Turn`: false at creation, touched by nobody else. */
+  /** Must be false at creation. Only `Turn` changes it. */
   marked: boolean
-  /** Does all of it, or does a part and marks itself again for the next turn. */
+  /** Does all the work, or does a part and marks itself again for the next turn. */
   flush(): void
 }
 
@@ -33,14 +33,14 @@ export class Turn {
   readonly #outboxes = new MarkedList()
   #startLog: () => void = () => {}
   #isLogDirty = false
-  /** Links that are to be marked later: whether a look has found them waiting already. */
+  /** The peer connections with deferred output. The value is true once it has waited for one timer period. */
   readonly #later = new Map<TurnMember, boolean>()
   #logLater: 'no' | 'young' | 'old' = 'no'
   #isLookingLater = false
   #isRequested = false
   #isRunning = false
   #averageBytes = 0
-  /** Since the last run that was waited for. */
+  /** Whether `hurry` has run since the last scheduled run. */
   #hasHurried = false
   #round = 0
 
@@ -48,12 +48,12 @@ export class Turn {
     this.#timers = timers
   }
 
-  /** Grows with each piece of input and each run: what belongs to one moment has one number. */
+  /** Increases with each piece of input and each run. `TurnTime` reads the clock once per round. */
   get round(): number {
     return this.#round
   }
 
-  /** Says how the log's write is started (`MessageLog.flush`); once, at assembly. */
+  /** Sets the function that starts the log's write (`MessageLog.flush`). Called once, at startup. */
   setLogStart(startLog: () => void): void {
     this.#startLog = startLog
   }
@@ -83,28 +83,28 @@ export class Turn {
     this.request()
   }
 
-  /** Calls `slice` now, and once in each turn for as long as it says that there is more to do. */
+  /** Calls `slice` now, and then once per turn for as long as it returns true. */
   inSlices(slice: () => boolean): void {
     if (slice()) this.queueDirty({ marked: false, flush: () => this.inSlices(slice) })
   }
 
-  /** What was appended to the log may wait a moment, for more to be written with it. */
+  /** Schedules a log write that may wait a few milliseconds for more appends. */
   logLater(): void {
     if (this.#isLogDirty || this.#logLater !== 'no') return
     this.#logLater = 'young'
     this.#lookLater()
   }
 
-  /** What was written for the link may wait a moment, for more to be sent with it. */
+  /** Schedules a flush of the peer connection that may wait a few milliseconds for more records. */
   linkLater(link: TurnMember): void {
     if (link.marked || this.#later.has(link)) return
     this.#later.set(link, false)
     this.#lookLater()
   }
 
-  /** Has `run` called soon. Marking does it, so few need to. */
+  /** Schedules `run`. Marking does this too, so few callers need it. */
   request(): void {
-    // While running, what a phase marks for a later phase is done in this run; the end of `run` asks again for the rest.
+    // During a run, work marked for a later phase is done in that run, and `run` schedules another for the remainder.
     if (this.#isRequested || this.#isRunning) return
     this.#isRequested = true
     this.#timers.soon(() => {
@@ -115,8 +115,8 @@ export class Turn {
   }
 
   /**
-   * So much input has been handled, all the way. While little comes at a time its work is done now, once in a round of the loop:
-   * the answer leaves a round earlier. When much comes, more of it goes into one write, one sync and one batch.
+   * Reports that `bytes` of input have been handled. At low load the work is done now, at most once per loop iteration,
+   * so the answer leaves an iteration earlier. At high load, waiting puts more into one write, sync and batch.
    */
   handled(bytes: number): void {
     this.#round += 1
@@ -124,7 +124,7 @@ export class Turn {
     this.hurry()
   }
 
-  /** Somebody waits for what was marked just now. */
+  /** At low load, does the marked work now, because a client waits for it. */
   hurry(): void {
     if (!this.#isRequested || this.#hasHurried || this.#averageBytes > CALM_BYTES) return
     this.#hasHurried = true
@@ -173,7 +173,7 @@ export class Turn {
   }
 }
 
-/** Two arrays that swap: what is marked during a flush waits for the next one. */
+/** Two alternating arrays, so that a member marked during a flush waits for the next flush. */
 class MarkedList {
   #current: TurnMember[] = []
   #spare: TurnMember[] = []
@@ -182,7 +182,7 @@ class MarkedList {
     return this.#current.length
   }
 
-  /** Whether it was not there yet. */
+  /** Returns false if the member was already marked. */
   add(member: TurnMember): boolean {
     if (member.marked) return false
     member.marked = true
@@ -204,7 +204,7 @@ class MarkedList {
   }
 }
 
-/** The clock, read once for all that is handled together: a look at it costs a tenth of a message. */
+/** The clock, read once per round, because a read costs a tenth of the time that a message takes. */
 export class TurnTime {
   readonly #turn: Turn
   readonly #clock: Clock
@@ -229,7 +229,7 @@ export class TurnTime {
     return this.#wallMs
   }
 
-  /** How far the clock has come since `wallMs`. */
+  /** The milliseconds that have passed since `wallMs` was read. */
   get passedMs(): number {
     const { wallMs } = this
     return Math.max(0, this.#clock.wallMs() - wallMs)

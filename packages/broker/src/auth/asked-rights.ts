@@ -25,7 +25,7 @@ export type Ask = (question: Question, answer: (allowed: boolean | undefined) =>
 
 const ANSWERS_MAX = 2_000
 const OPEN_MAX = 1_000
-/** After a failed request the refusal lasts only this long. */
+/** A refusal that results from a failed request lasts only this long. */
 const FAILED_MS = 1_000
 
 type Answer = { allowed: boolean; atMs: number; isRefreshing: boolean }

@@ -1,4 +1,7 @@
-/** Lets users in by one backend after the other, as configured: the first that knows who it is decides (RabbitMQ, Access Control). */
+/**
+ * Tries the configured authentication backends in order. The first that accepts the user decides (RabbitMQ: Access
+ * Control).
+ */
 import { fail, ok, type Result, type UserName } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
 import type { Authenticator, LoginError } from './authenticator.ts'
@@ -24,12 +27,12 @@ export class AuthChain {
     this.#steps = steps
   }
 
-  /** `done` is called exactly once, perhaps before this returns. */
+  /** `done` is called exactly once, possibly before this returns. */
   logIn(attempt: Attempt, done: (outcome: Outcome) => void): void {
     this.#try(0, attempt, [], done)
   }
 
-  /** `reasons`: why the backends before that one have refused, so that the log can say it. */
+  /** `reasons` collects the refusals of the earlier backends for the log. */
   #try(at: number, attempt: Attempt, reasons: readonly string[], done: (outcome: Outcome) => void): void {
     const step = this.#steps[at]
     if (step === undefined) {
@@ -68,7 +71,9 @@ export class AuthChain {
     })
   }
 
-  /** Once more behind a barrier: the user or its password may be new. */
+  /**
+   * A refusal is checked again after a barrier, because the user or the password may be newer than the local metadata.
+   */
   #internal({ user, password, peerHost }: Attempt, done: (outcome: Outcome) => void): void {
     const look = (): Outcome =>
       password === undefined
@@ -80,7 +85,7 @@ export class AuthChain {
     else done(outcome)
   }
 
-  /** Who it is, is known: the others say what it may do. */
+  /** Asks the authorisation backends for the permissions of an authenticated user. */
   #authorize(
     principal: Principal,
     backends: readonly (AuthBackend | 'internal')[],
@@ -120,7 +125,7 @@ export class AuthChain {
 }
 
 function principalOf({ name, tags, rights }: BackendAnswer & { readonly kind: 'accepted' }): Principal {
-  return { name: name as UserName, tags, rights } // Whatever a backend calls it.
+  return { name: name as UserName, tags, rights } // A backend may use any name.
 }
 
 function refusal({ user }: Pick<Attempt, 'user'>, reason: string): Outcome {

@@ -1,14 +1,14 @@
 /**
- * Decides whether a user may log in. Hashing is fast but not free, and clients that open a connection per message exist, so
- * passwords that were right are remembered: each with the stored hash it was right for, so that a changed password, a
- * deleted user or one made anew is never let in by memory.
+ * Authenticates users against the internal database. Some clients open a connection per message, so verified passwords
+ * are cached. Each entry records the stored hash that it matched, so the cache never accepts an old password, or that
+ * of a deleted or recreated user.
  */
 import { fail, ok, type Result, type UserName } from '@warren/kernel'
 import type { Metadata, UserRecord } from '@warren/model'
 import { LRUCache } from 'lru-cache'
 import type { Credentials } from './credentials.ts'
 
-/** The check of a password as a port: hashing is a matter of the platform. */
+/** Verifies passwords. The platform supplies the hash function. */
 export interface PasswordHash {
   /** Whether `password` (as the client sent it) belongs to `storedHash` (base64 of salt and SHA-256). Constant time. */
   verify(storedHash: string, password: string): boolean
@@ -19,16 +19,16 @@ const VERIFIED_MAX = 1_000
 export type LoginError =
   | { readonly kind: 'unknownUser'; readonly user: string }
   | { readonly kind: 'wrongPassword'; readonly user: string }
-  /** RabbitMQ's internal database never lets an empty password in. */
+  /** RabbitMQ's internal database never accepts an empty password. */
   | { readonly kind: 'emptyPassword'; readonly user: string }
   | { readonly kind: 'loopbackOnly'; readonly user: string }
-  /** By a backend outside of the cluster. */
+  /** Refused by the chain of authentication backends. */
   | { readonly kind: 'refusedOutside'; readonly user: string; readonly reason: string }
 
 export class Authenticator {
   readonly #hash: PasswordHash
   readonly #loopbackUsers: ReadonlySet<string>
-  /** User and password to the stored hash they were verified against. */
+  /** Maps a user and a password to the stored hash that they matched. */
   readonly #verified = new LRUCache<string, string>({ max: VERIFIED_MAX })
 
   constructor(options: { readonly hash: PasswordHash; readonly loopbackUsers: readonly string[] }) {
@@ -39,7 +39,7 @@ export class Authenticator {
   /** `peerHost` is the client's address as text. */
   login(metadata: Metadata, credentials: Credentials, peerHost: string): Result<UserRecord, LoginError> {
     const { user, password } = credentials
-    const record = metadata.user(user as UserName) // Only looked up: an unknown one is no user.
+    const record = metadata.user(user as UserName) // Only used for a lookup.
     if (record === undefined) return fail({ kind: 'unknownUser', user })
     if (password === '') return fail({ kind: 'emptyPassword', user })
     if (!this.#isVerified(record, password)) return fail({ kind: 'wrongPassword', user })
@@ -47,15 +47,15 @@ export class Authenticator {
     return ok(record)
   }
 
-  /** For who has proved to be that user before: as `login`, without the password. */
+  /** As `login`, for a user who has already been authenticated by other means. */
   admit(metadata: Metadata, user: string, peerHost: string): Result<UserRecord, LoginError> {
-    const record = metadata.user(user as UserName) // Only looked up: an unknown one is no user.
+    const record = metadata.user(user as UserName) // Only used for a lookup.
     if (record === undefined) return fail({ kind: 'unknownUser', user })
     if (this.keepsOut(user, peerHost)) return fail({ kind: 'loopbackOnly', user })
     return ok(record)
   }
 
-  /** Whether that user may not come from there. */
+  /** Whether the user may connect only through loopback, and `peerHost` is another address. */
   keepsOut(user: string, peerHost: string): boolean {
     return this.#loopbackUsers.has(user) && !isLoopback(peerHost)
   }
@@ -70,7 +70,7 @@ export class Authenticator {
   }
 }
 
-/** The true reason, for the log only: the client learns nothing but that it was refused. */
+/** The real reason, for the log only. The client learns only that it was refused. */
 export function loginErrorText(mechanism: string, error: LoginError): string {
   if (error.kind === 'loopbackOnly')
     return `${mechanism} login refused: user '${error.user}' can only connect via localhost`
@@ -78,7 +78,7 @@ export function loginErrorText(mechanism: string, error: LoginError): string {
   return `${mechanism} login refused: user '${error.user}' - invalid credentials`
 }
 
-/** 127.0.0.0/8, ::1, and the former mapped into IPv6. */
+/** 127.0.0.0/8, also when mapped into IPv6, and ::1. */
 function isLoopback(host: string): boolean {
   return host === '::1' || /^(::ffff:)?127\.\d{1,3}\.\d{1,3}\.\d{1,3}$/.test(host)
 }

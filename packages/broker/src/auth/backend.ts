@@ -1,9 +1,9 @@
-/** A place outside of the cluster that knows users: a port. HTTP services, directories and token issuers are behind it. */
+/** The interface of an external authentication backend, such as an HTTP service, an LDAP server or a token issuer. */
 import type { OutsideRights } from './principal.ts'
 
 export interface Attempt {
   readonly user: string
-  /** Undefined: it is known already that this is the user. */
+  /** Undefined if the user has already been authenticated. */
   readonly password: string | undefined
   /** The client's address as text. */
   readonly peerHost: string
@@ -16,15 +16,17 @@ export type BackendAnswer =
       readonly tags: readonly string[]
       readonly rights: OutsideRights
     }
-  /** Also when nobody could be asked. */
+  /** Also the answer if the backend is unreachable. */
   | { readonly kind: 'refused'; readonly reason: string }
 
 export interface AuthBackend {
-  /** `done` is called exactly once, within a time that the backend bounds. */
+  /** `done` is called exactly once, within the backend's timeout. */
   logIn(attempt: Attempt, done: (answer: BackendAnswer) => void): void
 }
 
-/** `authn` says who it is, `authz` what it may do: all of them have to allow it. Without any it is `authn` itself. */
+/**
+ * `authn` authenticates the user. Every backend in `authz` must allow an operation; if there is none, `authn` decides.
+ */
 export interface BackendStep {
   readonly authn: AuthBackend | 'internal'
   readonly authz: readonly (AuthBackend | 'internal')[]

@@ -1,8 +1,8 @@
-/** What a client proves its identity with: the response of connection.start-ok, by mechanism. Pure. */
+/** Parses the SASL response of `connection.start-ok`. Pure. */
 import { decodeTableBody, tableLookup } from '@warren/codec'
 import { fail, ok, type Result } from '@warren/kernel'
 
-/** All that there are, with RabbitMQ's words for them. */
+/** The supported mechanisms, with RabbitMQ's descriptions. */
 export const AUTH_MECHANISMS = {
   PLAIN: 'SASL PLAIN authentication mechanism',
   AMQPLAIN: 'QPid AMQPLAIN mechanism',
@@ -18,10 +18,9 @@ export interface Credentials {
 type CredentialsError =
   | { readonly kind: 'unknownMechanism'; readonly mechanism: string }
   | { readonly kind: 'malformedResponse'; readonly mechanism: string }
-  /** LOGIN and PASSWORD are there, but not both are longstr. */
+  /** LOGIN and PASSWORD are present, but at least one is not a long string. */
   | { readonly kind: 'wrongFieldType'; readonly mechanism: string }
 
-/** `response` are the octets of the client's answer. */
 export function readCredentials(mechanism: string, response: Buffer): Result<Credentials, CredentialsError> {
   switch (mechanism) {
     case 'PLAIN':
@@ -33,7 +32,7 @@ export function readCredentials(mechanism: string, response: Buffer): Result<Cre
   }
 }
 
-/** `NUL user NUL password`, without an authorization identity (RFC 4616 as RabbitMQ takes it). */
+/** `NUL user NUL password` (RFC 4616). As in RabbitMQ, an authorization identity is not accepted. */
 function readPlain(response: Buffer): Result<Credentials, CredentialsError> {
   const malformed = fail({ kind: 'malformedResponse', mechanism: 'PLAIN' } as const)
   if (response[0] !== 0) return malformed

@@ -1,10 +1,10 @@
 /**
- * Slows down who guesses passwords. A login that is right is never held up: behind one address there may be many clients, of which one has
- * an old password. Pure.
+ * Counts failed logins by address, to slow down password guessing. A correct login is never delayed, because many
+ * clients may share an address with one that has an old password. Pure.
  */
 import { LRUCache } from 'lru-cache'
 
-/** Of one address within a minute; each further refusal takes its time. */
+/** After this many failures from one address within a minute, each further refusal is delayed. */
 const FAILURES_MAX = 30
 const WINDOW_MS = 60_000
 const ADDRESSES_MAX = 10_000
@@ -14,7 +14,7 @@ type Window = { readonly endsAtMs: number; failures: number }
 export class FailedLogins {
   readonly #windows = new LRUCache<string, Window>({ maxSize: ADDRESSES_MAX, sizeCalculation: () => 1 })
 
-  /** A login from there has failed; whether there were too many of late. */
+  /** Counts a failed login, and returns whether the address has had too many. */
   note(address: string, nowMs: number): boolean {
     const known = this.#windows.get(address)
     const window = known !== undefined && nowMs < known.endsAtMs ? known : { endsAtMs: nowMs + WINDOW_MS, failures: 0 }

@@ -1,4 +1,4 @@
-/** The rights that several backends give together: what one of them refuses is refused. */
+/** Combines the permissions of several backends. An operation is allowed only if all of them allow it. */
 import type { UserName } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
 import type { OutsideRights } from './principal.ts'
@@ -7,7 +7,7 @@ export function joinedRights(all: readonly OutsideRights[]): OutsideRights {
   const [first, ...others] = all
   if (first === undefined) throw new RangeError('there are no rights to join')
   if (others.length === 0) return first
-  // Each is asked, so that each knows what it has to settle.
+  // No early exit: each backend must record the questions that it has to settle.
   const each = (allows: (rights: OutsideRights) => boolean): boolean => all.map(allows).every(Boolean)
   return {
     get isUnsettled() {
@@ -30,7 +30,7 @@ export function joinedRights(all: readonly OutsideRights[]): OutsideRights {
   }
 }
 
-/** Those that the metadata has for a user of this name, for who was found out otherwise. */
+/** The permissions in the internal database, for a user whom another backend has authenticated. */
 export function metadataRights(source: { readonly metadata: Metadata }, user: UserName): OutsideRights {
   return {
     isUnsettled: false,

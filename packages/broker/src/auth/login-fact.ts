@@ -1,11 +1,11 @@
-/** That somebody has logged in, or tried to: for whoever keeps a record of it. */
+/** A successful or failed login, as it is reported for auditing. */
 export interface LoginFact {
   readonly protocol: string
   readonly user: string
-  /** Its address, with the port if that is known. */
+  /** The client's address, with the port if that is known. */
   readonly peer: string
   readonly mechanism: string
-  /** Undefined: it was let in. */
+  /** Why the login was refused. Undefined if it succeeded. */
   readonly problem: string | undefined
 }
 

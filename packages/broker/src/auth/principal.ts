@@ -1,6 +1,7 @@
 /**
- * Who has logged in, and where its rights come from: the metadata, or a backend outside of it. What a backend is not known to allow is
- * refused first; `settle` asks it then, and whatever was refused is tried once more, as behind a barrier.
+ * An authenticated user, and the source of its permissions: the metadata or an external backend. An operation for which
+ * a backend's answer is not cached is refused at first. The caller then calls `settle`, which asks the backend, and
+ * tries the operation once more.
  */
 import type { ExchangeName, UserName, VhostName } from '@warren/kernel'
 import { type Access, type Metadata, servedResource } from '@warren/model'
@@ -10,13 +11,13 @@ export type ResourceKind = 'queue' | 'exchange'
 export interface Principal {
   readonly name: UserName
   readonly tags: readonly string[]
-  /** Undefined: the permissions of the metadata. */
+  /** Undefined if the permissions in the metadata apply. */
   readonly rights?: OutsideRights
 }
 
 export interface OutsideRights {
   mayEnter(vhost: VhostName): boolean
-  /** `name` of a resource; `` is the default exchange. */
+  /** The default exchange is passed as `amq.default`. */
   mayAccess(vhost: VhostName, access: Access, kind: ResourceKind, name: string): boolean
   mayAccessTopic(vhost: VhostName, exchange: ExchangeName, access: 'write' | 'read', routingKey: string): boolean
   /**
@@ -24,11 +25,11 @@ export interface OutsideRights {
    * known to have ended. It never waits, and an unreachable backend revokes nothing. Absent if consumers are not checked.
    */
   isRevoked?(vhost: VhostName, source?: { readonly kind: ResourceKind; readonly name: string }): boolean
-  /** Something was refused for not being known. */
+  /** Whether an operation was refused only because the backend has not answered yet. */
   readonly isUnsettled: boolean
-  /** Finds that out. `done` is called once, perhaps before this returns. */
+  /** Asks the backend the open questions. `done` is called once, possibly before this returns. */
   settle(done: () => void): void
-  /** A new secret in place of the one that was logged in with. `done` is given what is wrong with it. */
+  /** Replaces the secret that the user logged in with. `done` receives the reason if the new secret is refused. */
   renew(secret: string, done: (problem: string | undefined) => void): void
 }
 

@@ -1,16 +1,16 @@
 /**
- * Contents of the messages of which letters are to be written, where they are only on disk. Neighbours in the log come back together. Of
- * messages from all over it, as those that an exchange has delayed are, each is read by itself, some ahead of the writer: to bring back all
- * that lies around them would take a hundred times as long.
+ * Reads the paged-out messages that are about to be dead-lettered. Neighbours in the log are paged in together.
+ * Scattered messages, such as those of a delayed exchange, are read individually and ahead of the writer, because
+ * paging in their surroundings would take a hundred times as long.
  */
 import type { LogIndex, Position } from '@warren/kernel'
 import type { Endings } from '@warren/queue'
 import type { LocatedMessage, MessageLog } from '@warren/storage'
 
 const AHEAD = 128
-/** With so many there are enough for a while: to look for more takes time, too. */
+/** No more reads are started while this many are stored, because searching for candidates takes time too. */
 const ENOUGH = 64
-/** Octets of the log between two that come back together. */
+/** Messages that are closer than this many bytes in the log are paged in together. */
 const NEAR = 65_536
 
 type Content = LocatedMessage | 'reading' | 'notRead'
@@ -19,18 +19,18 @@ export class DeadLetterContents {
   readonly #endings: Endings
   readonly #messageLog: MessageLog
   readonly #onArrival: () => void
-  /** Of the next ones, by index. */
+  /** The individually read messages, by index. */
   readonly #apart = new Map<number, Content>()
   #isFetching = false
 
-  /** `onArrival`: the first may be here now. */
+  /** `onArrival` is called when the first message may be available. */
   constructor(endings: Endings, messageLog: MessageLog, onArrival: () => void) {
     this.#endings = endings
     this.#messageLog = messageLog
     this.#onArrival = onArrival
   }
 
-  /** Whether the first letter can be written; if not, `onArrival` comes. */
+  /** Whether the first waiting message is available. If not, it is read and `onArrival` is called. */
   isFirstHere(): boolean {
     const first = this.#endings.waitingAt(0)
     if (first === undefined || this.#isFetching) return false
@@ -39,7 +39,7 @@ export class DeadLetterContents {
     const content = this.#apart.get(first)
     if (content === 'notRead' || (content === undefined && this.#isNextNear(position))) this.#fetch(position)
     else {
-      // However many are read ahead: it may have been in memory when those were chosen.
+      // Even if enough are read ahead: this message may have been in memory when they were chosen.
       if (content === undefined) this.#readApart(first, position)
       if (this.#apart.size >= ENOUGH) this.#forgetGone()
       if (this.#apart.size < ENOUGH) this.#readAhead()
@@ -47,7 +47,7 @@ export class DeadLetterContents {
     return typeof content === 'object'
   }
 
-  /** Of a message that `isFirstHere` has found. */
+  /** Returns the content of the message for which `isFirstHere` returned true. */
   take(index: LogIndex, position: Position): LocatedMessage {
     const content = this.#apart.get(index)
     this.#apart.delete(index)
@@ -73,7 +73,7 @@ export class DeadLetterContents {
     }
   }
 
-  /** Those that have ended without a dead letter. */
+  /** Forgets the messages that have left the queue without being dead-lettered. */
   #forgetGone(): void {
     for (const index of [...this.#apart.keys()]) if (!this.#endings.table.has(index)) this.#apart.delete(index)
   }
@@ -84,11 +84,11 @@ export class DeadLetterContents {
       if (this.#apart.has(index)) this.#apart.set(index, content ?? 'notRead')
       if (this.#endings.waitingAt(0) === index) this.#onArrival()
     }
-    // Whatever is wrong with the disk, `fetch` says so.
+    // After a failed read, `fetch` is used, which reports the disk error.
     this.#messageLog.readApart(position).then(arrived, () => arrived(undefined))
   }
 
-  /** The second one lies beside the first. */
+  /** Whether the second waiting message is near the first one in the log. */
   #isNextNear(position: Position): boolean {
     const second = this.#endings.waitingAt(1)
     const next = second === undefined ? undefined : this.#positionOf(second)

@@ -32,11 +32,11 @@ import { DroppedStore } from './dropped-store.ts'
 const RETRY_MS = 1_000
 /** A confirm takes milliseconds. Without one for this long, the messages count as waiting for their target. */
 const STALLED_MS = 1_000
-/** In one turn: a few milliseconds. */
+/** The most messages dead-lettered in one turn, which takes a few milliseconds. */
 const DEAD_LETTERS_AT_ONCE = 256
 const DEFAULT_EXCHANGE = '' as ExchangeName
 
-/** Where a dead letter goes, whatever its content says. */
+/** The routing of a dead-lettered message, which may differ from the address in its content. */
 type DeadLetterRoute = Pick<OutgoingMessage, 'exchange' | 'routingKey' | 'extraKeys' | 'ttlMs'>
 
 /** A message that is being dead-lettered, as `Endings.again` needs it. */
@@ -54,19 +54,19 @@ export class DeadLetterWriter {
   readonly #content = new ByteWriter()
   readonly #keepDropped: DroppedStore
   readonly #contents: DeadLetterContents
-  /** Of dead letters that some queues have and others do not: who has them. */
+  /** For each message that only some of its targets have accepted, those targets. */
   readonly #reached = new Map<LogIndex, readonly QueueUid[]>()
-  /** Refused at least once, and still here. */
+  /** The messages that were refused at least once, and are still in the queue. */
   readonly #refused = new Set<number>()
-  /** Refused by one target, while another has yet to answer. */
+  /** The messages that one target has refused, while another has yet to answer. */
   readonly #failing = new Set<LogIndex>()
-  /** These reached no queue, and go to the retention queue next (W3). */
+  /** The messages that reached no queue, and go to the retention queue next (W3). */
   readonly #unroutable = new Set<number>()
   /** When a message last left, or the first one died. Infinity while there is none. */
   #progressAtMs = Number.POSITIVE_INFINITY
   #isPausing = false
   #isClosed = false
-  /** What has been logged: once is enough. */
+  /** The warnings that have been logged, each of which is logged only once. */
   readonly #told = new Set<string>()
 
   constructor(source: DeadLetterSource, endings: Endings, dependencies: PublishingDependencies) {
@@ -84,7 +84,7 @@ export class DeadLetterWriter {
     return isBlocked ? this.#endings.table.size : 0
   }
 
-  /** Writes the dead letters that are to be written, as far as there is room. */
+  /** Publishes the waiting messages until the publisher's window is full. */
   write(): void {
     this.#progressAtMs = Math.min(this.#progressAtMs, this.#dependencies.clock.nowMs())
     for (let left = DEAD_LETTERS_AT_ONCE; this.#isNextHere() && this.#publisher.hasRoom(); left -= 1) {
@@ -96,14 +96,14 @@ export class DeadLetterWriter {
     }
   }
 
-  /** The queue leads elsewhere: who leads it now sees to what has not left. */
+  /** This node no longer leads the queue. The next leader dead-letters the remaining messages. */
   close(): void {
     this.#isClosed = true
     this.#isPausing = true
     this.#publisher.close()
   }
 
-  /** False when there is none, during a pause (W2), and while its contents or its retention queue are awaited. */
+  /** False if no message waits, during a retry pause (W2), and while the content or the retention queue is awaited. */
   #isNextHere(): boolean {
     const index = this.#endings.waitingAt(0)
     if (index === undefined || this.#isPausing || this.#failing.size > 0) return false
@@ -200,7 +200,7 @@ export class DeadLetterWriter {
     })
   }
 
-  /** With this target the message would go round in a cycle, or wait here, for ever. */
+  /** Whether to skip a target with which the message would cycle, or wait in this queue, for ever. */
   #isSkipped(deadLetter: DeadLetter, bodyBytes: number, { name, settings }: QueueRecord): boolean {
     if (!isDelayQueue(this.#source.record.name) && isCycle(deadLetter, name)) {
       this.#tell('dead-letter cycle detected: messages are not sent to this target', name)
@@ -218,13 +218,13 @@ export class DeadLetterWriter {
   }
 }
 
-/** To the queue that keeps what `source` drops. */
+/** The route to the retention queue of `source`. */
 function wayToKept(source: QueueName, ttlMs: number | undefined): DeadLetterRoute {
   const way = { exchange: DEFAULT_EXCHANGE, routingKey: droppedQueueName(source), extraKeys: [] }
   return ttlMs === undefined ? way : { ...way, ttlMs }
 }
 
-/** However empty it is. One that refuses with a dead letter of its own takes it for that. */
+/** Whether the target would refuse the message even when empty. A target that dead-letters its overflow accepts it. */
 function neverTakes(settings: QueueSettings, bodyBytes: number): boolean {
   const { overflow, messagesMax, messageBytesMax, deadLetterExchange } = settings
   if (overflow === 'drop-head' || (overflow === 'reject-publish-dlx' && deadLetterExchange !== undefined)) return false

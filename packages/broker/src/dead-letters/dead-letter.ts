@@ -1,4 +1,4 @@
-/** The letter that tells of a message's death: the message itself, under another address and with that death in its headers. */
+/** Rewrites the content of a message for dead-lettering, for redelivery with a count, or for the end of its delay. */
 import {
   type ByteWriter,
   contentExchange,
@@ -20,7 +20,7 @@ import { type DeathHistory, type DeathReason, withDeath } from './death-record.t
 /** A queue that dead-letters. */
 export interface DeadLetterSource {
   readonly record: QueueRecord
-  /** Something was written, or let go. */
+  /** Schedules the queue's pump, because a message has left or more can be published. */
   mark(): void
 }
 
@@ -31,30 +31,30 @@ const REASONS: Readonly<Record<DeadEnding, DeathReason>> = {
   deliveryLimit: 'delivery_limit',
 }
 
-/** Where and when a message has ended, and where its dead letter goes. */
+/** Where, when and why a message died, and where it is sent. */
 export interface DeadLetterFacts {
   readonly queue: QueueName
   readonly ending: DeadEnding
   readonly timeSeconds: number
-  /** Undefined for one that is kept under the address that it had. */
+  /** Undefined for a message that goes to the retention queue under its original address. */
   readonly exchange: ExchangeName | undefined
-  /** In place of the message's own ones; the empty one is one too. */
+  /** Replaces the message's own routing keys, even if it is empty. */
   readonly routingKey: RoutingKey | undefined
-  /** Of the message's own ones, those that its readers are not shown. */
+  /** The message's routing keys that consumers do not see (`BCC`). */
   readonly hiddenKeys: readonly string[]
-  /** Before this death; see `DeathHistory`. */
+  /** The count before this death: see `DeathHistory`. */
   readonly recentDeaths: number
 }
 
-/** How the dead letter is routed; its content lies in the writer that was given. */
+/** The routing of a rewritten message. Its content is in the writer that the caller passed. */
 export interface DeadLetter extends DeathHistory {
   readonly routingKey: string
-  /** Of the header CC, and hidden ones. */
+  /** The keys of the `CC` header, and the hidden keys. */
   readonly extraKeys: readonly string[]
   readonly hiddenKeys: readonly string[]
 }
 
-/** Writes the dead letter of the content from `start` to `end` of `source`. */
+/** Writes the content from `start` to `end` of `source` with its new address and death headers. */
 export function writeDeadLetter(
   source: Buffer,
   start: number,
@@ -93,7 +93,7 @@ function withDelayRestored(entry: FieldEntry): FieldEntry {
   return delayMs < 0 ? { name: entry.name, value: { type: 'double', value: -delayMs } } : entry
 }
 
-/** Those in a header that names more keys. */
+/** The routing keys in a header such as `CC`. */
 function keysOf(headers: FieldTable, name: string): readonly string[] {
   const value = tableLookup(headers, name)
   return value?.type === 'array' ? value.value.flatMap((key) => (key.type === 'longstr' ? [key.value] : [])) : []
@@ -101,7 +101,7 @@ function keysOf(headers: FieldTable, name: string): readonly string[] {
 
 const DELIVERY_COUNT = 'x-delivery-count'
 
-/** Writes the content from `start` to `end` of `source` with that count in its headers. */
+/** Writes the content from `start` to `end` of `source` with the header `x-delivery-count`. */
 export function writeWithDeliveryCount(
   source: Buffer,
   start: number,
@@ -116,8 +116,7 @@ export function writeWithDeliveryCount(
   rewriteContent(source, start, end, { headers: counted }, writer)
 }
 
-/** Writes it from the content from `start` to `end` of `source`. */
-/** The message that an exchange has kept until its time has come, as it goes on. */
+/** Writes the content from `start` to `end` of `source` as a delayed exchange releases it. */
 export function writeDueMessage(
   source: Buffer,
   start: number,

@@ -1,6 +1,6 @@
 /**
- * What the headers of a message tell of its deaths, in RabbitMQ's words (Dead Letter Exchanges: Effects on Messages). `x-death` is an
- * array of tables, the newest first: one for each queue and reason, which counts how often.
+ * The death headers of a message, as in RabbitMQ (Dead Letter Exchanges: Effects on Messages). `x-death` is an array of
+ * tables, newest first, with one table and a count for each queue and reason.
  */
 import { type FieldEntry, type FieldTable, type FieldValue, fieldInteger, longstr, tableLookup } from '@warren/codec'
 import { type QueueName, RECENT_DEATHS_MAX } from '@warren/kernel'
@@ -11,11 +11,11 @@ export interface Death {
   readonly queue: QueueName
   readonly reason: DeathReason
   readonly timeSeconds: number
-  /** To which the message was published. */
+  /** The exchange to which the message was published. */
   readonly exchange: string
-  /** Those of the publish, with CC. */
+  /** The routing keys of the publish, including `CC`. */
   readonly routingKeys: readonly string[]
-  /** The property expiration, which the message loses. */
+  /** The `expiration` property, which dead-lettering removes. */
   readonly expiration: string | undefined
 }
 
@@ -40,7 +40,7 @@ export function withDeath({ headers, recentDeaths }: DeathHistory, death: Death)
   )
   const same = deaths[place]
   const entry = same?.type === 'table' ? withCount(same.value, (countOf(same.value) ?? 1) + 1) : newEntry(death)
-  const sortedEntry = known?.type === 'array' ? inOrder(entry) : entry // As RabbitMQ has it.
+  const sortedEntry = known?.type === 'array' ? inOrder(entry) : entry // As in RabbitMQ.
   const others = deaths.filter((_, at) => at !== place)
   const written: readonly FieldEntry[] = [
     { name: DEATHS, value: { type: 'array', value: [{ type: 'table', value: sortedEntry }, ...others] } },
@@ -92,7 +92,7 @@ function keyOf(death: FieldValue): string | undefined {
     : undefined
 }
 
-/** By name. */
+/** Sorts the entries by name. */
 function inOrder(table: FieldTable): FieldTable {
   return [...table].sort((one, other) => (one.name < other.name ? -1 : one.name > other.name ? 1 : 0))
 }

@@ -1,4 +1,7 @@
-/** The queue that keeps what another queue would drop (`retain-dropped`). It is declared when it is first needed. */
+/**
+ * The retention queue, which stores the messages that another queue would drop (`retain-dropped`). It is declared on
+ * first use.
+ */
 import type { MetadataAccess } from '@warren/cluster'
 import type { Log, Timers } from '@warren/kernel'
 import {
@@ -33,7 +36,10 @@ export class DroppedStore {
     this.#dependencies = dependencies
   }
 
-  /** Undefined if the source keeps nothing, or has been deleted. Older members would not know what such a queue is. */
+  /**
+   * Undefined if the source retains nothing or was deleted, or while older members would not recognise a retention
+   * queue.
+   */
   get settings(): KeepDroppedSettings | undefined {
     const { metadata } = this.#dependencies.metadata
     const { record } = this.#source

@@ -6,7 +6,7 @@
 import { contentExchange, readContentHeaders, tableLookup } from '@warren/codec'
 import type { MessageRef } from '@warren/kernel'
 
-/** A source retries every second. One that is silent for this long has been deleted, or has another target. */
+/** A source retries every second. After this long without a retry, it has been deleted or has another target. */
 const FORGET_MS = 60_000
 
 export class RefusedSources {

@@ -1,19 +1,19 @@
-/** A question about limits to every other node that is there, and what those say that answer in time. */
+/** Asks all other reachable nodes for their usage of limits, and answers their questions. */
 
 import type { MetadataAccess } from '@warren/cluster'
 import type { NodeId } from '@warren/kernel'
 import { parseJson } from '@warren/model'
 
-/** A node that does not answer for so long has nothing, as if it had died: clients do not wait for long. */
+/** A node that does not answer within this time counts as using nothing, so that clients do not wait long. */
 const ANSWER_MS = 1_000
 
 export interface MemberAnswer {
   readonly node: NodeId
-  /** Empty for one that does not say, or is of a version that cannot. */
+  /** One entry for each item of the question. Empty if the node did not answer, or is too old to know the question. */
   readonly list: readonly unknown[]
 }
 
-/** `done` is called once, during the call when there is nobody to ask. */
+/** `done` is called once, and during this call if there is no other node to ask. */
 export function askMembers(
   { metadata, nodeId }: { readonly metadata: MetadataAccess; readonly nodeId: NodeId },
   name: string,
@@ -40,7 +40,7 @@ export function askMembers(
   }
 }
 
-/** Has this node answer such questions, item by item. */
+/** Registers this node's answer to the question `name`. `answerTo` is called for each item. */
 export function answerMembers(
   metadata: MetadataAccess,
   name: string,

@@ -1,11 +1,12 @@
 /**
- * Lets connections and channels in, as many as their vhosts and users may have in the whole cluster (RabbitMQ: per-vhost and per-user
- * limits). Each node knows its own; who comes where there is a limit asks the others how many they have, and waits for the answers.
+ * Enforces the cluster-wide connection and channel limits of vhosts and users (RabbitMQ: per-vhost and per-user
+ * limits). Each node counts its own. Where a limit applies, a new connection or channel waits while the other nodes are
+ * asked for their counts.
  *
- * L1 There are never more than the limit says, but for those of nodes that do not answer. Of two that ask at the same time the one that
- *    came first goes first, and on two nodes the one on the node with the lower id: the other one counts it, and asks again when it was
- *    itself asked by that node meanwhile, as it may have been told too little.
- * L2 Nobody is refused because of somebody who is not let in either: it waits until that is known.
+ * L1 A limit is never exceeded, except by the counts of nodes that do not answer. Concurrent requests on one node are
+ * served in arrival order. Between nodes, the lower node id goes first: the other node counts its pending requests, and
+ * asks again if that node has asked meanwhile, because the earlier answer may be too low.
+ * L2 A request is not refused because of another that may be refused too. It waits for that outcome.
  */
 import type { MetadataAccess } from '@warren/cluster'
 import type { NodeId, Timers } from '@warren/kernel'
@@ -33,19 +34,19 @@ interface ConnectionLimiterOptions {
 
 const REQUEST = 'limits.places'
 const ATTEMPTS_MAX = 50
-/** For those in front to be let in or refused: some milliseconds. */
+/** The time for the requests ahead to be granted or refused. */
 const WAIT_MS = 5
 const WAIT_MS_MAX = 100
 
-/** Of one place, here. */
+/** This node's usage of one limit. */
 interface Taken {
   readonly place: Place
   held: number
-  /** Those who have not been let in yet, first come first. */
+  /** The pending requests, in arrival order. */
   readonly asking: LimitSlot[]
 }
 
-/** What another node has of a place: let in, and asking. */
+/** Another node's usage of a limit: granted slots and pending requests. */
 type Counts = readonly [held: number, asking: number]
 type Answer = { readonly isBefore: boolean; readonly counts: readonly Counts[] }
 
@@ -58,12 +59,12 @@ export class ConnectionLimiter {
     answerMembers(options.metadata, REQUEST, (key, from) => this.#tell(key, from < options.nodeId))
   }
 
-  /** One more in each of `places`, which counts until `LimitSlot.leave`. */
+  /** Creates a slot that counts against each of `places` from its grant until `LimitSlot.leave`. */
   arrive(places: readonly Place[]): LimitSlot {
     return new LimitSlot(this, places)
   }
 
-  /** Who has been let in here, by place. */
+  /** The number of slots granted on this node, by place. */
   held(): Iterable<{ readonly place: Place; readonly held: number }> {
     return this.#taken.values()
   }
@@ -112,7 +113,7 @@ export class ConnectionLimiter {
     })
   }
 
-  /** `isForGood`: also without those who ask. */
+  /** The first limit that is reached. `isForGood`: it is reached even without the pending requests. */
   #firstFull(
     slot: LimitSlot,
     limited: readonly Place[],
@@ -156,7 +157,7 @@ export class ConnectionLimiter {
   #askOthers(places: readonly Place[], done: (answers: readonly Answer[]) => void): void {
     const { nodeId } = this.#options
     askMembers(this.#options, REQUEST, places.map(keyOf), (answers) => {
-      done(answers.map(({ node, list }) => ({ isBefore: node < nodeId, counts: list as readonly Counts[] }))) // As `#tell` has them.
+      done(answers.map(({ node, list }) => ({ isBefore: node < nodeId, counts: list as readonly Counts[] })))
     })
   }
 
@@ -188,12 +189,12 @@ function withdraw({ asking }: Taken, slot: LimitSlot): void {
   if (at >= 0) asking.splice(at, 1)
 }
 
-/** One connection, or one channel, where it counts: for its vhost, for its user. */
+/** One connection or channel, counted against the limits of its vhost and its user. */
 export class LimitSlot {
   readonly places: readonly Place[]
   /** For the limiter: the slot has been granted. */
   isHeld = false
-  /** For the limiter: somebody who goes first has come since the other nodes were asked. */
+  /** For the limiter: a node that goes first has asked since this slot's question was sent. */
   isOvertaken = false
   readonly #connectionLimiter: ConnectionLimiter
   #hasEnded = false
@@ -207,13 +208,15 @@ export class LimitSlot {
     return this.#hasEnded
   }
 
-  /** Goes in if none of the places is limited; else `enter` has to ask. */
+  /** Grants the slot if no limit applies. If this returns false, the caller must use `enter`. */
   enterFreely(): boolean {
     this.isHeld = this.#connectionLimiter.enterFreely(this)
     return this.isHeld
   }
 
-  /** `done` is called once, perhaps during the call, unless `leave` comes before: with the limit that is in the way, if there is one. */
+  /**
+   * Calls `done` once, possibly at once, with the limit that refuses the slot, if any. It is not called after `leave`.
+   */
   enter(done: Entered): void {
     this.#connectionLimiter.enter(this, done)
   }

@@ -1,15 +1,15 @@
-/** What vhosts and users may have at most, as operators have set it: read from the metadata when that changes, not when somebody asks. */
+/** The limits of vhosts and users. They are read from the metadata when it changes, so that a lookup is cheap. */
 import type { MetadataAccess } from '@warren/cluster'
 import { limitIn, type MetadataEvent, USER_LIMITS, VHOST_LIMITS } from '@warren/model'
 
-/** Infinity where there is none. */
+/** A limit that is not set is Infinity. */
 interface OwnerLimits {
   readonly connections: number
   readonly channels: number
-  /** Of all its publishers together. */
+  /** The rates apply to all publishers together. */
   readonly messagesPerSecond: number
   readonly bytesPerSecond: number
-  /** Of the bodies that all queues of a vhost hold, or those that a user has declared. */
+  /** The body bytes in all queues of a vhost, or in all queues that a user has declared. */
   readonly lengthBytes: number
 }
 
@@ -19,9 +19,9 @@ export interface LimitOwner {
 }
 
 export class LimitTable {
-  /** Grows with every change. */
+  /** Increases with every change. */
   generation = 0
-  /** Somebody's publishers are limited, or the length of their queues: whoever is not asked nothing costs nothing. */
+  /** Whether any rate limit, or any length limit, is set. Without one, publishes skip those checks. */
   hasRates = false
   hasLengths = false
   readonly #vhosts = new Map<string, OwnerLimits>()
@@ -47,7 +47,7 @@ export class LimitTable {
     return (kind === 'vhost' ? this.#vhosts : this.#users).get(name)
   }
 
-  /** Called when something has changed. */
+  /** Calls `listener` after every change. */
   onChange(listener: () => void): void {
     this.#listeners.push(listener)
   }
@@ -84,7 +84,7 @@ export function isSet(limit: number): boolean {
   return limit < Number.POSITIVE_INFINITY
 }
 
-/** What goes with a deleted owner has no event of its own. */
+/** The limits of a deleted vhost or user have no events of their own. */
 function concerns(event: MetadataEvent): boolean {
   if (event.kind === 'vhostDeleted' || event.kind === 'userDeleted') return true
   if (event.kind !== 'parameterSet' && event.kind !== 'parameterCleared') return false

@@ -1,4 +1,4 @@
-/** What vhosts and users have on this node of what can be limited. */
+/** How much of their limits vhosts and users use on this node. */
 import type { ConnectionLimiter } from './connection-limiter.ts'
 import type { LimitOwner } from './limit-table.ts'
 import type { HoldingQueue } from './owner-lengths.ts'
@@ -6,12 +6,12 @@ import type { PublishMeters } from './publish-meters.ts'
 
 export interface OwnerUsage extends LimitOwner {
   connections: number
-  /** Of users only. */
+  /** Counted for users only. */
   channels: number
-  /** In the second before; undefined for an owner without a limit of them, for then nobody counts. */
+  /** The rates in the last second. They are measured only if a rate limit is set, and are undefined otherwise. */
   messagesPerSecond: number | undefined
   bytesPerSecond: number | undefined
-  /** Of the bodies in the queues that are led here. */
+  /** The body bytes in the queues that this node leads. */
   lengthBytes: number
 }
 
@@ -21,7 +21,7 @@ interface UsageSources {
   readonly queues: Iterable<HoldingQueue>
 }
 
-/** Owners that have nothing here are left out. O(owners + queues in use). */
+/** Omits the vhosts and users that use nothing on this node. O(owners + queues in use). */
 export function limitUsage({ connectionLimiter, meters, queues }: UsageSources): readonly OwnerUsage[] {
   const found = { vhost: new Map<string, OwnerUsage>(), user: new Map<string, OwnerUsage>() }
   const usageOf = ({ kind, name }: LimitOwner): OwnerUsage => {

@@ -1,10 +1,10 @@
 /**
- * `max-length-bytes` of vhosts and users: how many octets of bodies all queues of a vhost hold together, or all that a user has declared, on
- * whatever nodes. One who holds as many refuses publishes as a full queue does with `reject-publish`. Who published a message is not known once
- * it is in a queue: whoever declares queues answers for what is in them.
+ * Enforces `max-length-bytes` of vhosts and users: the body bytes in all queues of a vhost, or in all queues that a
+ * user has declared, across the cluster. At the limit, publishes are refused as with `reject-publish`. A queue does not
+ * know who published a message, so its messages count against the user who declared it.
  *
- * What comes in is counted, what goes out is not: once the count reaches the limit, the queues here are looked at again, and only what they
- * then hold counts. Of the other nodes it is known what they held a second ago.
+ * Only incoming messages are counted. When that count reaches the limit, it is replaced by the real size of the local
+ * queues. The sizes on other nodes are up to a second old.
  */
 import type { MetadataAccess } from '@warren/cluster'
 import type { Clock, NodeId, Timer, Timers } from '@warren/kernel'
@@ -15,7 +15,7 @@ import { isSet, type LimitOwner, type LimitTable } from './limit-table.ts'
 /** A queue that this node leads. */
 export interface HoldingQueue {
   readonly record: QueueRecord
-  /** Of bodies, ready and unacknowledged. */
+  /** The body bytes of ready, delayed and unacknowledged messages. */
   readonly heldBytes: number
 }
 
@@ -31,11 +31,11 @@ interface OwnerLengthsOptions {
 
 const REQUESTS = { vhost: 'limits.lengths', user: 'limits.user-lengths' } as const
 const ASK_MS = 1_000
-/** Somebody who is full is looked at again after this time. */
+/** At the limit, the local queues are measured at most this often. */
 const LOOK_AGAIN_MS = 20
 
 interface Length {
-  /** As it was counted, and what has come since. */
+  /** The last measured local size, plus the bytes accepted since. */
   here: number
   elsewhere: number
   fullUntilMs: number
@@ -53,7 +53,7 @@ class OwnerLengths {
     answerMembers(options.metadata, REQUESTS[options.kind], (name) => [this.#count(name)])
   }
 
-  /** Counts a message that is about to be taken, unless `name` has no room for it. */
+  /** Counts a message that is about to be accepted. Returns false if it would exceed the limit of `name`. */
   takes(name: string, bodyBytes: number): boolean {
     const { kind, limits } = this.#options
     const max = limits.of({ kind, name })?.lengthBytes ?? Number.POSITIVE_INFINITY
@@ -101,7 +101,7 @@ class OwnerLengths {
     })
   }
 
-  /** Only for those that somebody publishes to. */
+  /** Asks the other nodes, but only about the vhosts or users that have had publishes since the last answer. */
   #ask(): void {
     const names = [...this.#lengths].filter(([, { isAsked }]) => isAsked).map(([name]) => name)
     if (names.length === 0) return
@@ -119,7 +119,7 @@ class OwnerLengths {
   }
 }
 
-/** Whether the vhost of a queue, and the user who declared it, have room for one more message. */
+/** The length limits of a queue's vhost, and of the user who declared the queue. */
 export class LengthLimits {
   readonly #limits: OwnerLengthsOptions['limits']
   readonly #vhosts: OwnerLengths
@@ -131,12 +131,12 @@ export class LengthLimits {
     this.#users = new OwnerLengths({ ...options, kind: 'user' })
   }
 
-  /** Hot. Somebody is limited. */
+  /** Hot. Whether any length limit is set. */
   get isOn(): boolean {
     return this.#limits.hasLengths
   }
 
-  /** Counts a message that is about to be taken, unless there is no room for it. `declaredBy`: undefined for a queue of nobody. */
+  /** Counts a message that is about to be accepted. Returns false if it would exceed a limit. */
   takes(vhost: string, declaredBy: string | undefined, bodyBytes: number): boolean {
     if (!this.#vhosts.takes(vhost, bodyBytes)) return false
     return declaredBy === undefined || this.#users.takes(declaredBy, bodyBytes)

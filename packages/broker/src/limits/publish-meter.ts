@@ -1,16 +1,15 @@
 /**
- * How fast the publishers of one vhost or user may be, on this node: a bucket that time fills and messages empty. Once it is empty the gate is
- * shut, and who publishes is not read until the bucket has filled again. A message that is larger than the bucket passes, and the pause is
- * as long as it asks for.
+ * A token bucket for the publishers of one vhost or user on this node. While the bucket is empty, the gate is shut and
+ * those publishers are not read. A message larger than the bucket passes, and causes a correspondingly long pause.
  */
 import type { Clock, Timers } from '@warren/kernel'
 import { FlowGate } from '../flow-gate.ts'
 
-/** So much of a second may go at once. */
+/** The size of the bucket, in seconds of the rate. */
 const BURST_SECONDS = 0.1
 /** Shorter pauses are not worth a timer. */
 const PAUSE_MS_MIN = 5
-/** Then it is looked whether the rates have changed. */
+/** A longer pause is taken in steps, because the rates may change. */
 const PAUSE_MS_MAX = 1_000
 
 export interface MeterRates {
@@ -20,10 +19,10 @@ export interface MeterRates {
 
 export class PublishMeter {
   readonly gate = new FlowGate()
-  /** Since it was made, for whoever divides the rates among the nodes. */
+  /** The totals since the meter was created, from which `PublishMeters` computes the usage. */
   messages = 0
   bytes = 0
-  /** Somebody was held back since this was last set false. */
+  /** Whether the gate has been shut since this was last reset. */
   hasHeld = false
   readonly #clock: Clock
   readonly #timers: Timers
@@ -41,13 +40,13 @@ export class PublishMeter {
     this.#filledAtMs = clock.nowMs()
   }
 
-  /** What this node may take of the cluster's rate has changed. */
+  /** Sets this node's share of the cluster-wide rates. */
   setRates(rates: MeterRates): void {
     this.#fill()
     this.#rates = rates
   }
 
-  /** Hot. Counts a message; the gate, when its publisher ought to wait. */
+  /** Hot. Counts a message, and returns the gate if its publisher must wait. */
   take(bodyBytes: number): FlowGate | undefined {
     this.messages += 1
     this.bytes += bodyBytes
@@ -68,13 +67,13 @@ export class PublishMeter {
 
   #openAfter(waitMs: number): void {
     this.#timers.after(waitMs, () => {
-      const leftMs = this.#fill() // Timers may come early, and what was read already has been taken since.
+      const leftMs = this.#fill() // Timers may fire early, and messages that were already read have been counted since.
       if (leftMs < PAUSE_MS_MIN) this.gate.open()
       else this.#openAfter(leftMs)
     })
   }
 
-  /** How long it takes until there is something in the bucket. */
+  /** Refills the bucket, and returns the milliseconds until it is no longer empty. */
   #fill(): number {
     const { messagesPerSecond, bytesPerSecond } = this.#rates
     const nowMs = this.#clock.nowMs()

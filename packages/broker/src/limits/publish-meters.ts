@@ -1,7 +1,7 @@
 /**
- * Divides the publish rates of vhosts and users among the nodes. Each node tells the others once a second, while anybody is limited here, what came
- * through it; those that hold nobody back get what they use, the rest is divided evenly among those that do. So the rates hold for the whole
- * cluster but for the second in which publishers begin.
+ * Divides the publish rates of vhosts and users among the nodes. A node with limited publishers asks the others for
+ * their usage once a second. Nodes that throttle no publisher keep what they use, and the remainder is divided evenly
+ * among the others. So the rates hold for the cluster, except in the second in which publishers start.
  */
 import type { MetadataAccess } from '@warren/cluster'
 import type { Clock, NodeId, Timer, Timers } from '@warren/kernel'
@@ -19,7 +19,7 @@ interface PublishMetersOptions {
 
 const REQUEST = 'limits.rates'
 const SHARE_MS = 1_000
-/** Whoever begins to publish on a node finds at least so much of the whole. */
+/** Every node gets at least this fraction of a rate, so that a new publisher can start. */
 const SHARE_MIN = 0.05
 
 const UNLIMITED: MeterRates = {
@@ -32,10 +32,10 @@ interface Metered {
   readonly meter: PublishMeter
   /** The cluster-wide rates of which `meter` has this node's share. */
   limits: MeterRates
-  /** At the last look. */
+  /** The meter's totals at the last sample. */
   messages: number
   bytes: number
-  /** In the second before it. */
+  /** The usage in the second before the last sample. */
   used: MeterRates
   hasHeldBack: boolean
 }
@@ -56,12 +56,12 @@ export class PublishMeters {
     })
   }
 
-  /** Hot. Whether anybody is limited. */
+  /** Hot. Whether any rate limit is set. */
   get isOn(): boolean {
     return this.#options.limits.hasRates
   }
 
-  /** Those that count what a user publishes in a vhost; they hold as long as `generation` does. */
+  /** The meters that count a user's publishes in a vhost. They are valid until `generation` changes. */
   of(vhost: string, user: string): readonly PublishMeter[] {
     const owners: readonly LimitOwner[] = [
       { kind: 'vhost', name: vhost },
@@ -75,7 +75,7 @@ export class PublishMeters {
     return this.#options.limits.generation
   }
 
-  /** What came through this node in the last second, of those whose publishers are limited. */
+  /** The usage on this node in the last second, for each vhost and user with a rate limit. */
   used(): Iterable<{ readonly owner: LimitOwner; readonly used: MeterRates }> {
     return this.#metered.values()
   }
@@ -137,7 +137,7 @@ export class PublishMeters {
     let bytes = 0
     let held = 1
     for (const { list } of answers) {
-      const [theirMessages = 0, theirBytes = 0, isHeld = 0] = (list[at] ?? []) as readonly number[] // As it is answered above.
+      const [theirMessages = 0, theirBytes = 0, isHeld = 0] = (list[at] ?? []) as readonly number[]
       if (isHeld === 1) held += 1
       else {
         messages += theirMessages
@@ -152,7 +152,7 @@ export class PublishMeters {
   }
 }
 
-/** Notes what has come since the last look; whether anything has, now or then. */
+/** Samples the usage. Returns whether the meter was active in this interval or the previous one. */
 function look(metered: Metered): boolean {
   const { meter, used } = metered
   const wasActive = used.messagesPerSecond > 0

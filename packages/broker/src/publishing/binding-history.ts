@@ -1,4 +1,6 @@
-/** What is bound to an exchange of type `x-recent-history` gets the messages first that the exchange has kept: from whoever leads their queue. */
+/**
+ * Replays the history of an `x-recent-history` exchange to each new binding. The leader of the history queue does this.
+ */
 import { contentRoutingKey, readContentHeaders } from '@warren/codec'
 import type { ExchangeName, Position, QueueUid, VhostName } from '@warren/kernel'
 import { type BindingRecord, historyQueueName, type QueueRecord } from '@warren/model'
@@ -24,7 +26,7 @@ export class BindingHistory {
     this.#publisher = new InternalPublisher({ ...dependencies, onRoom: () => {} })
   }
 
-  /** The binding has just been made. */
+  /** Called for every new binding. */
   bound({ vhost, source, destination }: BindingRecord): void {
     const { metadata } = this.#dependencies.metadata
     if (metadata.exchange(vhost, source)?.type !== 'x-recent-history') return
@@ -32,7 +34,7 @@ export class BindingHistory {
     const history = record === undefined ? undefined : this.#localQueue(record.uid)
     if (history === undefined || destination.name === history.record.name) return
     const positions: Position[] = []
-    history.deliverNow() // So that it is no longer than it may be.
+    history.deliverNow() // Enforces the history's length limit first.
     history.forEachHeld(0, (_, position) => positions.push(position))
     for (const position of positions) this.#dependencies.messageLog.retain(position, 1)
     this.#copy(positions, [], (contents) => {
@@ -53,12 +55,15 @@ export class BindingHistory {
       isDeadLetter: false,
       goesTo: () => true,
       reached: () => {},
-      ended: () => {}, // A queue that is away by now does without.
+      ended: () => {}, // A queue that is unavailable misses the history.
     }
     this.#publisher.publish(message, content, 0, content.length)
   }
 
-  /** Of each that is not copied yet, which is then let go: what is published may move what lies in the log's memory. */
+  /**
+   * Copies and releases the messages. They are copied before any is published, because a publish may move the log's
+   * memory.
+   */
   #copy(positions: readonly Position[], copied: Buffer[], done: (contents: readonly Buffer[]) => void): void {
     const { messageLog } = this.#dependencies
     for (const [i, position] of positions.entries()) {

@@ -1,6 +1,7 @@
 /**
- * Publishes in the broker's own name: through an exchange, as a client would, with a confirm, and no more at a time than its window takes.
- * Each queue is published to by itself, so that who publishes learns which queue has the message, and repeats it for the others only.
+ * Publishes on behalf of the broker: through an exchange as a client would, with confirms, and within a window. Each
+ * target queue gets a publish of its own, so that the caller learns which queues have the message and retries only the
+ * others.
  */
 import type { MetadataAccess } from '@warren/cluster'
 import type { FieldTable } from '@warren/codec'
@@ -19,31 +20,33 @@ import type { ConfirmParts } from '../confirm-parts.ts'
 import type { FlowGate, GateWaiter } from '../flow-gate.ts'
 import { routingPart, takeContent } from '../take-content.ts'
 
-/** Where a message goes, and who wants to know what became of it. */
+/** The routing of a message, and the callbacks for its outcome. */
 export interface OutgoingMessage {
   readonly vhost: VhostName
   readonly exchange: ExchangeName
   readonly routingKey: string
   readonly extraKeys: readonly string[]
-  /** Of them, those that readers are not shown. */
+  /** The extra keys that consumers do not see. */
   readonly hiddenKeys: readonly string[]
   readonly headers: FieldTable
   readonly isDeadLetter: boolean
-  /** Of a dead-lettered message: see `headRecentDeaths`. */
+  /** For a dead-lettered message: see `headRecentDeaths`. */
   readonly recentDeaths?: number
-  /** It has a time to live of its own, of which its readers are not told. */
+  /** A TTL for the message that consumers do not see. */
   readonly ttlMs?: number
-  /** Of those that it is routed to. */
+  /** Filters the queues to which the message is routed. */
   goesTo(queue: QueueRecord): boolean
-  /** The queue has it, where it must be. */
+  /** The queue has confirmed the message. */
   reached(queue: QueueUid): void
-  /** A queue has not taken it, or the outcome is unknown. Other queues may have yet to answer. */
+  /** A queue has refused the message, or the outcome is unknown. Other queues may have yet to answer. */
   refused?(): void
-  /** Once, perhaps during `publish`. False: not all queues that it goes to have it. No queue at all is no fault. */
+  /**
+   * Called once, possibly during `publish`. `isSafe`: every target has the message, which is also true without targets.
+   */
   ended(isSafe: boolean): void
 }
 
-/** What every part of the broker needs that publishes messages of its own. */
+/** The dependencies of every component that publishes on behalf of the broker. */
 export interface PublishingDependencies {
   readonly metadata: MetadataAccess
   readonly messageLog: MessageLog
@@ -63,10 +66,10 @@ interface InternalPublisherOptions extends PublishingDependencies {
   readonly onRoom: () => void
 }
 
-/** Answers come with the disk's syncs: so many messages go out between two of them. */
+/** The window. Confirms arrive with disk syncs, so this many messages can be sent between two syncs. */
 const PENDING_MAX = 4096
 const PENDING_BYTES_MAX = 8 * 1024 ** 2
-/** What a barrier has told holds for so long: a stream of messages for which there is no queue is not slowed down by much. */
+/** The metadata counts as current for this long after a barrier, so that a stream of unroutable messages stays fast. */
 const FRESH_MS = 2
 
 /** A message, and how many queues have yet to answer. */
@@ -76,7 +79,7 @@ interface Publish {
   hasFailed: boolean
 }
 
-/** For one queue, which may answer several times: its log, its mirrors. */
+/** The publish to one queue, which may answer in several parts: its log and its mirrors. */
 interface Part {
   readonly publish: Publish
   readonly queue: QueueUid
@@ -96,21 +99,21 @@ export class InternalPublisher implements ConfirmParts, GateWaiter {
   #gate: FlowGate | undefined = undefined
   #isFull = false
   #freshUntilMs = Number.NEGATIVE_INFINITY
-  /** Those for which no queue was found, and their contents, until the metadata is known to be up to date. */
+  /** Copies of the unroutable messages, until a barrier shows that the metadata is current. */
   #unrouted: { readonly message: OutgoingMessage; readonly content: Buffer }[] = []
 
   constructor(options: InternalPublisherOptions) {
     this.#options = options
   }
 
-  /** Whoever is told no hears of it by `onRoom`. */
+  /** Whether the window has space. After a false result, `onRoom` is called once it has. */
   hasRoom(): boolean {
     const isOver = this.#parts.size + this.#unrouted.length >= PENDING_MAX || this.#pendingBytes >= PENDING_BYTES_MAX
     this.#isFull = isOver || this.#gate !== undefined
     return !this.#isFull
   }
 
-  /** The content (wire form) lies from `start` to `end` of `source` during this call. */
+  /** The content, in wire form, is the range `start` to `end` of `source`. It is read only during this call. */
   publish(message: OutgoingMessage, source: Buffer, start: number, end: number): void {
     const records: QueueRecord[] = []
     const { vhost, exchange, routingKey, headers, extraKeys } = message
@@ -128,7 +131,7 @@ export class InternalPublisher implements ConfirmParts, GateWaiter {
     if (targets.length === 0) message.ended(true)
   }
 
-  /** Nobody waits any more. */
+  /** Abandons the pending publishes without calling their callbacks. */
   close(): void {
     this.#gate?.forget(this)
     this.#parts.clear()
@@ -140,7 +143,7 @@ export class InternalPublisher implements ConfirmParts, GateWaiter {
     const part = this.#parts.get(seqNo)
     if (part === undefined) return
     part.answers = Math.max(parts, 1)
-    if (parts === 0) this.#answered(seqNo, true) // Where it must be already.
+    if (parts === 0) this.#answered(seqNo, true) // The message is already safe.
   }
 
   partDone(seqNo: number): void {
@@ -201,7 +204,10 @@ export class InternalPublisher implements ConfirmParts, GateWaiter {
     if (this.#isFull && this.hasRoom()) this.#options.onRoom()
   }
 
-  /** The exchange, or a queue, may be newer than the local metadata. One barrier serves all that come meanwhile. */
+  /**
+   * Retries after a barrier, because the exchange or a queue may be newer than the local metadata. Messages that arrive
+   * meanwhile share the barrier.
+   */
   #lookAgain(message: OutgoingMessage, content: Buffer): void {
     this.#unrouted.push({ message, content })
     if (this.#unrouted.length > 1) return

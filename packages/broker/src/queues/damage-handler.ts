@@ -1,11 +1,13 @@
 /**
- * What becomes of messages that this node's log finds damaged.
+ * Handles the messages that this node's log finds damaged.
  *
- * D1 Where a mirror that is in step has such a message, it leads from now on, and sends it to this node like all that a mirror lacks. One that is
- *    drained does so only if no other has it.
- * D2 Where none has it the message ends: its queue goes on with the others, and a note tells of it until an operator lets it go.
- * D3 A message that somebody has been handed is left alone: he may need nothing more of it. It is looked at again when it comes back.
- * D4 A replica asks its leader for what is damaged here, and keeps its place until that has come.
+ * D1 If an in-sync mirror has the message, it becomes the leader, and sends the message to this node like any missing
+ * one. A mirror on a draining node is chosen only if no other has the message.
+ * D2 If no mirror has the message, it is dropped and the queue continues. A note records the loss until an operator
+ * dismisses it.
+ * D3 An unacknowledged message is left alone, because its content may never be needed again. It is checked again if it
+ * is requeued.
+ * D4 A replica asks its leader for the damaged messages, and keeps their indexes until the copies arrive.
  */
 import type { MetadataAccess } from '@warren/cluster'
 import type { Clock, Log, LogIndex, NodeId, QueueUid } from '@warren/kernel'
@@ -15,7 +17,10 @@ import type { LocalQueue } from './local/local-queue.ts'
 import type { Replica } from './mirror/replica.ts'
 import { lostNote } from './notes/damage-notes.ts'
 
-/** For a mirror that has yet to connect. One that has the message is waited for as long as it is in step. */
+/**
+ * How long to wait for a mirror that has not connected yet. A mirror that has the message is awaited while it is in
+ * sync.
+ */
 const PATIENCE_MS = 30_000
 
 export interface DamageHandlerOptions {
@@ -36,9 +41,9 @@ interface Found {
 
 export class DamageHandler {
   readonly #options: DamageHandlerOptions
-  /** Since when messages of a queue wait for a mirror, in which epoch. */
+  /** For each queue and its current epoch, when each damaged message began to wait for a mirror. */
   readonly #waiting = new Map<QueueUid, { readonly epoch: number; readonly sinceMs: Map<LogIndex, number> }>()
-  /** The epoch in which a mirror was asked to lead. */
+  /** The epoch in which a leader transfer was proposed, by queue. */
   readonly #asked = new Map<QueueUid, number>()
 
   constructor(options: DamageHandlerOptions) {
@@ -67,7 +72,9 @@ export class DamageHandler {
     for (const mirror of replicas) mirror.tellDamaged()
   }
 
-  /** Nobody will ask for those of queues that are gone, or were never there: it is their name that is damaged. */
+  /**
+   * Logs the messages whose queues do not exist. No queue will ever ask for them, and the uid itself may be damaged.
+   */
   #tellStrays(messages: Iterable<DamagedMessage>): void {
     const { log, metadata } = this.#options
     for (const { file, offset, targets } of messages) {
@@ -76,7 +83,7 @@ export class DamageHandler {
     }
   }
 
-  /** What is left of a message does not say whose it is. */
+  /** Searches all queues for the messages whose damaged records do not name their queue. */
   #search(unknown: ReadonlyMap<number, DamagedMessage>, queues: Map<LocalQueue, Found[]>): void {
     const positions = new Set(unknown.keys())
     for (const queue of positions.size === 0 ? [] : this.#options.localQueues()) {
@@ -104,7 +111,7 @@ export class DamageHandler {
     }
   }
 
-  /** Whether the message may be had from a mirror: then that one is to lead. */
+  /** Whether a mirror may have the message. If one does, this proposes it as the leader. */
   #mayCome(queue: LocalQueue, index: LogIndex): boolean {
     const { uid, epoch, mirrors } = queue
     if (mirrors === undefined || queue.machine.held.peek(index)?.state === 'unacked') return false
@@ -123,11 +130,11 @@ export class DamageHandler {
     log.warn('messages are damaged on disk: a mirror that has them leads from now on', { vhost, queue: name, to })
     const rescue = metadata.metadata.featureFlags.has(RESCUED_MESSAGES.name) ? { isRescue: true as const } : {}
     metadata.propose({ kind: 'transferLeader', uid, to, ...rescue }, (outcome) => {
-      if (!outcome.ok) this.#asked.delete(uid) // It is tried again.
+      if (!outcome.ok) this.#asked.delete(uid) // The next report of the damage retries.
     })
   }
 
-  /** From the first question on. */
+  /** The time since the first call for this message. */
   #waitedMs(uid: QueueUid, epoch: number, index: LogIndex): number {
     const nowMs = this.#options.clock.nowMs()
     const known = this.#waiting.get(uid)

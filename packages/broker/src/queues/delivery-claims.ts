@@ -124,7 +124,10 @@ export class DeliveryClaims {
     return claims
   }
 
-  /** `accept`: whether the node gets a message that it claims. `done` is called once, unless the queue closes first. */
+  /**
+   * `accept` decides whether the node gets a message that it claims. `done` is called once, unless the queue closes
+   * first.
+   */
   #ask(queue: LocalQueue, node: NodeId, accept: (index: LogIndex) => boolean, done: () => void): void {
     const { metadata, clock, timers, log, openLane } = this.#options
     const deadlineMs = clock.nowMs() + CLAIM_WAIT_MS

@@ -1,4 +1,4 @@
-/** Takes a routed message to the queues it was routed to, and sees to it that the publisher's tracker hears of each part. */
+/** Passes a routed message to its queues, and has each part of the publish reported to the publisher's tracker. */
 import type { FieldTable } from '@warren/codec'
 import type { MessageRef } from '@warren/kernel'
 import { delayOf, QUEUE_TYPES } from '@warren/model'
@@ -11,18 +11,21 @@ import type { PeerClient } from './peers/client/peer-client.ts'
 import type { RemoteQueue } from './remote-queue.ts'
 import type { ResendBuffer } from './resend/resend-buffer.ts'
 
-/** Every implementation of `QueueOperations`, told apart by `kind`. */
+/** Every implementation of `QueueOperations`, distinguished by `kind`. */
 export type QueueHandle = LocalQueue | RemoteQueue
 
 export class MessageDispatcher {
   readonly #publisher: LocalPublisher
-  /** Of the publish under way; reused. */
+  /** The targets of the current publish. Reused, because this is the hot path. */
   readonly #localQueues: LocalQueue[] = []
   readonly #links: PeerClient[] = []
   readonly #resendBuffers: ResendBuffer[] = []
-  /** Those that have had the message. */
+  /** The targets for which the current publish is a duplicate. */
   readonly #had: LocalQueue[] = []
-  /** Persistent messages are not confirmed now: no disc node is heard that would remember their queues. */
+  /**
+   * Persistent publishes to durable queues are nacked, because no disc node is reachable to store those queues'
+   * metadata.
+   */
   refusesConfirms = false
   #refused = 0
 
@@ -30,14 +33,14 @@ export class MessageDispatcher {
     this.#publisher = publisher
   }
 
-  /** Messages not taken to a queue because its leader is away, once for each such queue. */
+  /** The messages not passed to a queue because its leader was unavailable, counted once for each such queue. */
   get refused(): number {
     return this.#refused
   }
 
   /**
-   * The time to live of a message with these headers in the queue of an exchange that delays it. It counts as having come when the turn
-   * began: what has passed since is added, or it would be due before its time.
+   * The TTL of a message with these headers in the queue of a delayed exchange. The message's arrival time is the start
+   * of the turn, so the time since then is added; otherwise the message would be due too early.
    */
   delayFor(headers: FieldTable): number {
     const { wallMs, passedMs } = this.#publisher.time
@@ -46,13 +49,16 @@ export class MessageDispatcher {
   }
 
   /**
-   * Enqueues the message in the first `targetCount` of `targets` (handles of a `QueueDirectory`, each queue once): copied once for
-   * all local queues, once for each other leader. Calls `tracker.expect(seqNo, parts)` first and settles the parts through it, at the earliest during this call.
-   * `targetCount` 0 is a confirmed publish. Where one queue is known to be out of reach, none gets a message that is to be confirmed: it
-   * will come again, and each time the others would have one more. Without a tracker it is dropped for that queue, and counted in `refused`.
+   * Enqueues the message in the first `targetCount` of `targets`, which must be distinct. The message is copied once
+   * for all local queues, once for each other leader, and once for each remote mirrored queue.
    *
-   * Returns the gate that has shut, or was shut, when this publisher ought to stop reading; the message was taken
-   * nevertheless. The caller pauses its transport and resumes it when the gate opens (`FlowGate.wait`).
+   * Calls `tracker.expect(seqNo, parts)` first, and then settles the parts, possibly during this call. A publish
+   * without targets is confirmed. If a target is known to be unavailable and the publish has a tracker, no queue gets
+   * the message: the publisher will retry, and each retry would add a duplicate to the other queues. Without a tracker,
+   * only that target misses the message, which is counted in `refused`.
+   *
+   * Returns a shut gate if the publisher must stop reading until it opens (`FlowGate.wait`). The message was still
+   * accepted.
    */
   publish(
     targets: readonly QueueHandle[],
@@ -119,7 +125,7 @@ export class MessageDispatcher {
       if (link.gate.isShut) gate = link.gate
     }
     for (let i = 0; i < resendCount; i += 1) {
-      const resendBuffer = this.#resendBuffers[i] as ResendBuffer // i < streamCount.
+      const resendBuffer = this.#resendBuffers[i] as ResendBuffer // i < resendCount.
       resendBuffer.publish(message, tracker, seqNo)
       gate = resendBuffer.shutGate ?? gate
     }

@@ -1,4 +1,7 @@
-/** Where the node's part in mirroring comes together: its replicas of others' queues, and the mirrors of its own. */
+/**
+ * This node's part in mirroring: its replicas of queues that other nodes lead, and the dispatch of mirror records to
+ * those replicas and to the queues that it leads.
+ */
 
 import type { MetadataAccess } from '@warren/cluster'
 import { readU32, readU64 } from '@warren/codec'
@@ -37,7 +40,10 @@ import {
   writeMirrorRuns,
 } from './wire/mirror-codec.ts'
 
-/** What a leader delivers here until it knows that this node mirrors its queue no more, or that it is deleted, refers to the replica. */
+/**
+ * How long a replica outlives its removal or its queue's deletion. Until the leader knows, its deliveries still refer
+ * to the replica.
+ */
 const LEAVE_MS = 5_000
 
 interface MirrorRegistryOptions {
@@ -51,9 +57,9 @@ interface MirrorRegistryOptions {
   readonly publisher: LocalPublisher
   readonly localQueue: (uid: QueueUid) => LocalQueue | undefined
   readonly localQueues: () => Iterable<LocalQueue>
-  /** This start of the node leads the queue. */
+  /** Whether this incarnation of the node leads the queue. */
   readonly leads: (queue: QueueRecord) => boolean
-  /** What the log held of a queue at the start, unless it has been claimed before. */
+  /** Takes the messages that the log recovered for the queue, unless they were claimed before. */
   readonly claimRecovered: (uid: QueueUid) => RecoveredQueue | undefined
   readonly openLane: (node: NodeId) => PeerConnection | undefined
 }
@@ -65,9 +71,9 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
   readonly parted: PartedReplicas
   readonly #options: MirrorRegistryOptions
   readonly #replicas = new Map<QueueUid, Replica>()
-  /** Those that the metadata names no more, and until when they stay. */
+  /** The replicas that the metadata no longer lists, and when each will be dropped. */
   readonly #leaving = new Map<QueueUid, number>()
-  /** Of thousands, those few that have something to tell when the log has synced. */
+  /** The replicas that must send an acknowledgement after a log sync. They are usually few among thousands. */
   readonly #awaitingSync = new Set<Replica>()
 
   constructor(options: MirrorRegistryOptions) {
@@ -84,7 +90,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     })
   }
 
-  /** The mirrors of a queue that leads here. */
+  /** Starts replicating a queue that this node leads. */
   lead(queue: LocalQueue): MirrorLeader {
     return new MirrorLeader(queue, {
       nodeId: this.nodeId,
@@ -102,12 +108,12 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     return this.#replicas.get(uid)
   }
 
-  /** Of the queues that it has a replica of. */
+  /** The queues that have a replica on this node. */
   uids(): Iterable<QueueUid> {
     return this.#replicas.keys()
   }
 
-  /** The queue leads elsewhere, and this node mirrors it. */
+  /** Finds or creates this node's replica of a queue that another node leads. */
   hold(record: QueueRecord): Replica {
     let replica = this.#replicas.get(record.uid)
     if (replica === undefined) {
@@ -121,7 +127,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     return replica
   }
 
-  /** For a promotion: no longer a replica. */
+  /** Removes a replica from the registry without discarding it, as a promotion requires. */
   release(uid: QueueUid): Replica | undefined {
     const replica = this.#replicas.get(uid)
     this.#replicas.delete(uid)
@@ -129,7 +135,10 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     return replica
   }
 
-  /** This node mirrors the queue no more; its leader may have yet to learn that. What may be the last copy stays. */
+  /**
+   * This node no longer mirrors the queue, which its leader may not know yet. A replica that may be the last copy
+   * stays.
+   */
   leave(queue: QueueRecord): void {
     const { uid, leader, epoch } = queue
     const replica = this.#replicas.get(uid)
@@ -139,7 +148,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     else this.#dropLater(uid)
   }
 
-  /** The queue is gone. Consumers here may be about to get what its leader delivered before. */
+  /** The queue was deleted. The replica stays for a while if deliveries that refer to it may be in transit. */
   deleted(uid: QueueUid): void {
     const leader = this.#replicas.get(uid)?.leader
     const link = leader === undefined ? undefined : this.#options.openLane(leader)?.link
@@ -151,12 +160,12 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     if (!this.#leaving.has(uid)) this.#leaving.set(uid, this.#options.clock.nowMs() + LEAVE_MS)
   }
 
-  /** Nobody needs what this node has of the queue. */
+  /** Discards the replica and its messages. */
   drop(uid: QueueUid): void {
     this.release(uid)?.discard(this.#options.metadata.metadata.queueByUid(uid) === undefined)
   }
 
-  /** The node has started anew, or is no member any more: what it published before that start is never sent again. */
+  /** Forgets the producers of a node's incarnations below `before`, which will never resend a publish. */
   forgetProducers(of: NodeId, before: number): void {
     const isOver = (node: string, incarnation: number) => node === of && incarnation < before
     for (const replica of this.#replicas.values()) replica.forgetProducers(isOver)
@@ -191,13 +200,12 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     this.#options.publisher.mirrorHasRoom(node)
   }
 
-  /** A lane has room again: what is missing goes on. */
+  /** The lane to the node is writable again, so synchronisation and publishers continue. */
   writable(node: NodeId): void {
     for (const queue of this.#options.localQueues()) queue.mirrors?.writable(node)
     this.#options.publisher.mirrorHasRoom(node)
   }
 
-  /** As `LocatesReplicated.fetchIfPagedOut`. */
   fetchIfPagedOut(uid: QueueUid, index: LogIndex, arrived: () => void): boolean {
     if (!this.messageLog.hasPagedOut) return false
     const position = this.#replicas.get(uid)?.positionOf(index)
@@ -214,7 +222,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     return this.messageLog.located
   }
 
-  /** One record of a peer's. False: its queue is yet to come. */
+  /** Handles one mirror record from a peer. Returns false if the record must wait for the metadata. */
   record(from: NodeId, kind: number, buffer: Buffer, start: number, end: number): boolean {
     const uid = readU64(buffer, start) as QueueUid
     const epoch = readU32(buffer, start + 8) as Epoch
@@ -255,13 +263,13 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     const { metadata } = this.#options.metadata
     const record = metadata.queueByUid(uid)
     if (record === undefined) return !metadata.mayComeYet(uid)
-    // What this node has yet to apply may take the replica away, or tell that another leads: that comes first.
+    // Metadata that this node has not applied yet may remove the replica or name another leader.
     if (metadata.appliedIndex < readU64(buffer, body)) return false
-    // It leads here until this node hears otherwise: of several queues that one command moves, it hears one after the other.
+    // The queue is still open here. When one command moves several queues, their events arrive one at a time.
     const local = this.#options.localQueue(uid)
     if (local !== undefined && local.epoch < epoch) return false
-    // Of a leader that the metadata has replaced. One that it does not name yet knows better.
-    // Or of one that has yet to learn that this node mirrors the queue no more.
+    // Ignore a leader that has been replaced, or that does not know yet that this node is no longer a mirror. A leader
+    // with a newer epoch than the local metadata is accepted.
     if (epoch < record.epoch || !record.mirrors.includes(this.nodeId)) return true
     const lane = this.#lane(from)
     if (lane === undefined) return true
@@ -285,7 +293,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
   #toReplica(replica: Replica, kind: number, buffer: Buffer, body: number, end: number): void {
     if (kind === KIND_MIRROR_MESSAGE) {
       const index = readU64(buffer, body) as LogIndex
-      const flags = buffer[body + 8] as number // A record is as long as its length says.
+      const flags = buffer[body + 8] as number // `isWellFormed` has checked the length.
       let record = body - MIRROR_HEADER_BYTES + MIRROR_MESSAGE_HEADER_BYTES
       if ((flags & MIRROR_NUMBERED) !== 0) {
         replica.numbered(readU32(buffer, record), readU64(buffer, record + 4))
@@ -303,7 +311,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
 
   #toLeader(queue: LocalQueue, from: NodeId, kind: number, buffer: Buffer, body: number): void {
     const { mirrors } = queue
-    // Of a replication session before the one that runs: since then the mirror may have been made anew.
+    // L4: ignore answers from an earlier replication session, because the replica may have been recreated since.
     if (mirrors?.sessionOf(from) !== readU64(buffer, body)) return
     if (kind === KIND_MIRROR_HAVE) mirrors?.compared(from, readMirrorRuns(buffer, body + 8))
     else if (kind === KIND_MIRROR_ACK) mirrors?.acknowledged(from, readU64(buffer, body + 8))

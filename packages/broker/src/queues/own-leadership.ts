@@ -1,7 +1,8 @@
 /**
- * Which queues this start of the node leads. Until it is announced, what it is said to lead was given to the one before, which may have
- * lost what it had in memory: to go on in that epoch would be to give its indexes out again. The announcement begins a new one; what the
- * metadata says on the way there, if nobody knew yet that the start before is over, is that its queues are down.
+ * Decides which queues this incarnation of the node leads. Until the incarnation is announced in the metadata, any
+ * leadership there belongs to the previous one. That one may have lost unsynced messages, so continuing its epoch would
+ * reuse indexes. The announcement starts a new epoch; it first marks the queues as down if the previous incarnation
+ * still counted as running.
  */
 import type { MetadataAccess } from '@warren/cluster'
 import type { NodeId, QueueUid } from '@warren/kernel'
@@ -12,7 +13,7 @@ export class OwnLeadership {
   readonly #incarnation: number | undefined
   readonly #metadata: MetadataAccess
 
-  /** `incarnation`: this start's; undefined when it has been announced. */
+  /** `incarnation` is that of this process, or undefined if it is known to be announced. */
   constructor(nodeId: NodeId, incarnation: number | undefined, metadata: MetadataAccess) {
     this.#nodeId = nodeId
     this.#incarnation = incarnation
@@ -23,13 +24,13 @@ export class OwnLeadership {
     return leader === this.#nodeId && state !== 'down' && this.isAnnounced
   }
 
-  /** As `LedQueues` has it. */
+  /** As `LedQueues.turnOf`. */
   turnOf(uid: QueueUid, epoch: number): 'toCome' | 'over' | 'deleted' {
     const { metadata } = this.#metadata
     if (metadata.mayComeYet(uid)) return 'toCome'
     const record = metadata.queueByUid(uid)
     if (record === undefined) return 'deleted'
-    // Of several queues that one command gave to this node, it hears one after the other.
+    // When one command gives this node several queues, their events arrive one at a time.
     return record.epoch < epoch || (record.epoch === epoch && this.covers(record)) ? 'toCome' : 'over'
   }
 

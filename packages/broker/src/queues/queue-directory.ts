@@ -1,10 +1,10 @@
 /**
- * Every queue of the cluster as a handle: uid -> `LocalQueue` for those that this node leads, `RemoteQueue` for the others.
- * A queue is opened on its leader when it has something to do there (messages that were recovered, mirrors, a client); `QueueRoles` follows
- * the metadata.
+ * Gives a handle for every queue of the cluster: a `LocalQueue` if this node leads it, and a `RemoteQueue` otherwise. A
+ * queue is opened on its leader only when it has recovered messages, mirrors or a client. `QueueRoles` follows the
+ * metadata.
  *
- * It is also where the queues are put together: it owns the links to the peers, hears the message log's syncs, and gives
- * recovered messages to their queues.
+ * The directory also assembles the parts of this folder, and connects them to the metadata, the message log and the
+ * lanes.
  */
 
 import type { DataLanes, MetadataAccess } from '@warren/cluster'
@@ -34,29 +34,29 @@ import { RemoteQueues } from './remote-queue.ts'
 import { ResendBuffers } from './resend/resend-buffers.ts'
 import { UnclaimedMessages } from './unclaimed-messages.ts'
 
-/** How often the message log is let give up what is mostly dead. */
+/** The interval of log compaction, mirror timeouts and other periodic work. */
 const MAINTENANCE_MS = 1_000
 
 interface QueueDirectoryOptions {
   readonly nodeId: NodeId
-  /** This start of the node: what the metadata says of an earlier one is over. Absent: it has been announced. */
+  /** The incarnation of this process. If absent, it is taken to be announced already. */
   readonly incarnation?: number
   readonly metadata: MetadataAccess
-  /** Its own when absent. */
+  /** If absent, the directory creates a table of its own. */
   readonly limits?: LimitTable
   readonly lanes: DataLanes
   readonly messageLog: MessageLog
-  /** What `MessageLog.open` found. */
+  /** The messages that `MessageLog.open` recovered. */
   readonly recovered: RecoveredQueues
   readonly turn: Turn
   readonly clock: Clock
   readonly timers: Timers
   readonly random: Random
   readonly log: Log
-  /** Unsynced bytes in the message log from which on publishers wait. */
+  /** Publishers wait while the message log has more unsynced bytes than this. */
   readonly unsyncedBytesMax: number
   readonly watchEndings?: WatchEndings
-  /** Absent: no queue is traced. */
+  /** If absent, no queue is traced. */
   readonly tracer?: Tracer | undefined
 }
 
@@ -137,7 +137,9 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     new DamageHandler(shared)
   }
 
-  /** Grows when a handle that was given out may be outdated, or its `isDown` may have changed: for those who keep handles. */
+  /**
+   * Increases when a handle may be outdated, or its `isDown` may have changed. Callers that cache handles compare it.
+   */
   get generation(): number {
     return this.#generation
   }
@@ -146,7 +148,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     return this.#links
   }
 
-  /** Opens the queues that this node leads and that have something to do, and hears metadata, log and lanes from now on. */
+  /** Opens the local queues that are not idle, and starts listening to the metadata, the log and the lanes. */
   open(): void {
     this.#isOpen = true
     this.messageLog.onDurable = (upTo) => {
@@ -172,8 +174,8 @@ export class QueueDirectory implements ServedQueues, LedQueues {
   }
 
   /**
-   * The handle of a queue. Keep it until `generation` has grown. Of a queue deleted meanwhile it is one that answers
-   * `notFound` and lets messages vanish, as if the deletion had come a moment later.
+   * The handle of a queue, valid until `generation` changes. The handle of a deleted queue answers `notFound` and
+   * discards publishes, as if the deletion had come a moment later.
    */
   get(record: QueueRecord): QueueHandle {
     const local = this.#local.find(record.uid)
@@ -186,12 +188,12 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     return this.#remote.open(current)
   }
 
-  /** As most of thousands, which need no object each when a node starts, or ever: nothing of it is here, and nobody here uses it. */
+  /** As `QueueRoles.isIdle`. */
   isIdle(record: QueueRecord): boolean {
     return this.#roles.isIdle(record)
   }
 
-  /** A queue that this node leads. */
+  /** Finds or opens a queue that this node leads. */
   localQueue(uid: QueueUid): LocalQueue | undefined {
     const known = this.#local.find(uid)
     if (known !== undefined || !this.#isOpen) return known
@@ -199,22 +201,22 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     return record !== undefined && this.#leadership.covers(record) ? this.#roles.openLocal(record) : undefined
   }
 
-  /** Those that are open. */
+  /** The open queues that this node leads. */
   localQueues(): Iterable<LocalQueue> {
     return this.#local.all()
   }
 
-  /** Of all queues that this node has led. */
+  /** The totals of all queues that this node has led since it started. */
   get counts(): NodeCounts {
     return this.#local.counts
   }
 
-  /** What this node mirrors of a queue that leads elsewhere. */
+  /** This node's replica of a queue that another node leads. */
   replica(uid: QueueUid): Replica | undefined {
     return this.#mirrors.replica(uid)
   }
 
-  /** Whether the message is here: at its leader, at a mirror, or recovered and not yet claimed. For checks: O(recovered). */
+  /** Whether this node has the message, in a queue, in a replica, or unclaimed. Only for checks: O(recovered). */
   holds(uid: QueueUid, index: LogIndex): boolean {
     const queue = this.#local.find(uid) ?? this.#mirrors.replica(uid)
     return queue === undefined ? this.#unclaimed.find(uid)?.indexes.includes(index) === true : queue.holds(index)
@@ -236,7 +238,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     return this.#metadata.metadata.mayComeYet(uid)
   }
 
-  /** The application stops: peers are told, nothing is heard any more. Queues stay as they are in the log. */
+  /** The application stops. Closes the peer sessions and stops listening. Queues stay as they are in the log. */
   close(): void {
     this.#isOpen = false
     this.claims.stop()

@@ -1,6 +1,6 @@
 /**
- * What this node is to each queue: its leader, a mirror, or one that reaches it elsewhere. That follows from the metadata, change by change, and
- * after a restore all at once; here queues are opened, passed on, taken over and let go.
+ * Keeps this node's role for each queue (leader, mirror or remote user) in line with the metadata. It opens, promotes,
+ * demotes and closes queues, event by event, or all at once after a metadata restore.
  */
 import type { MetadataAccess } from '@warren/cluster'
 import type { Log, NodeId, QueueUid } from '@warren/kernel'
@@ -17,7 +17,7 @@ import { handOn } from './resend/hand-on.ts'
 import type { ResendBuffers } from './resend/resend-buffers.ts'
 import type { UnclaimedMessages } from './unclaimed-messages.ts'
 
-/** Everything that has a part of some queue. */
+/** The components that hold state of queues. */
 export interface QueueParts {
   readonly nodeId: NodeId
   readonly metadata: MetadataAccess
@@ -31,7 +31,7 @@ export interface QueueParts {
   readonly local: LocalQueues
   readonly remote: RemoteQueues
   readonly unclaimed: UnclaimedMessages
-  /** What was said of queues may not hold any more. */
+  /** Called when handles may be outdated. */
   readonly changed: () => void
 }
 
@@ -42,14 +42,17 @@ export class QueueRoles {
     this.#parts = parts
   }
 
-  /** As most of thousands, which need no object each when a node starts, or ever: nothing of it is here, and nobody here uses it. */
+  /**
+   * Whether the queue has no mirrors, and no messages or users on this node. An idle queue needs no objects, which
+   * matters when a node starts with thousands of queues.
+   */
   isIdle({ uid, mirrors }: QueueRecord): boolean {
     const { resendBuffers, local, remote, unclaimed } = this.#parts
     const known = local.find(uid) ?? unclaimed.find(uid) ?? this.#parts.mirrors.replica(uid)
     return mirrors.length === 0 && (known ?? resendBuffers.find(uid)) === undefined && !remote.has(uid)
   }
 
-  /** In the order in which the metadata has them. */
+  /** Applies one metadata event. Events must be passed in order. */
   onEvent(event: MetadataEvent): void {
     const { nodeId, metadata, leadership, links, mirrors, local } = this.#parts
     switch (event.kind) {
@@ -75,7 +78,7 @@ export class QueueRoles {
         mirrors.forgetProducers(event.member.id, event.member.incarnation)
         this.#updateAlone(event.member.id)
         break
-      case 'nodeDown': // Unless the next event says that it is back, or removed.
+      case 'nodeDown': // Skipped if a later event of the batch has restarted or removed the node.
         if (metadata.metadata.member(event.member.id) === event.member) this.#updateAlone(event.member.id)
         break
       case 'memberRemoved':
@@ -87,7 +90,10 @@ export class QueueRoles {
     }
   }
 
-  /** Queues that live alone have no events of their own when their node comes or goes. `any`: after a restore. */
+  /**
+   * Updates the queues that `livesAlone` selects, which get no events when their node starts or stops. After a restore,
+   * `node` is `any`.
+   */
   #updateAlone(node: NodeId | 'any'): void {
     const { metadata, mirrors, unclaimed } = this.#parts
     for (const uid of new Set([...this.#inUse(), ...unclaimed.uids(), ...mirrors.uids()])) {
@@ -97,26 +103,26 @@ export class QueueRoles {
     }
   }
 
-  /** One that this node leads. */
+  /** Finds or opens a queue that this node leads. */
   openLocal(record: QueueRecord): LocalQueue {
     const { mirrors, resendBuffers, local, unclaimed, changed } = this.#parts
     const known = local.find(record.uid)
     if (known !== undefined) return known
     const recovered = unclaimed.claim(record.uid)
     const queue = local.open(record, recovered, mirrors.release(record.uid))
-    resendBuffers.update(record) // What waits for this leader comes before all else.
+    resendBuffers.update(record) // Buffered publishes are enqueued before any other (K4).
     changed()
     return queue
   }
 
-  /** `isRestored`: it may be of another history than what is known here. */
+  /** `isRestored`: the record comes from a snapshot, and may belong to another lineage. */
   #update(record: QueueRecord, isRestored = false): void {
     const { metadata, leadership, mirrors, resendBuffers, local } = this.#parts
     if (leadership.covers(record)) local.renew(record)
     mirrors.parted.consider(record)
     if (this.isIdle(record)) return
     this.#updateQueue(record, isRestored)
-    // A leader that is back within one command was down for no time: what waits for it goes on waiting.
+    // Use the latest record: if one command took the leader down and up again, buffered publishes must keep waiting.
     resendBuffers.update(metadata.metadata.queueByUid(record.uid) ?? record)
   }
 
@@ -149,7 +155,7 @@ export class QueueRoles {
     changed()
   }
 
-  /** `isLost`: nobody has deleted it. */
+  /** `isLost`: the queue went with its node, and was not deleted on request. */
   #remove(uid: QueueUid, isLost: boolean): void {
     const { mirrors, resendBuffers, remote, unclaimed, changed } = this.#parts
     const local = this.#parts.local.find(uid)
@@ -171,18 +177,18 @@ export class QueueRoles {
     this.#parts.links.queueClosed(local.uid)
   }
 
-  /** Makes queues and handles fit the metadata, whatever was known before. */
+  /** Brings all queues and handles in line with the metadata, whatever their previous state. */
   reconcile(): void {
     const { metadata, links, changed } = this.#parts
     for (const record of metadata.metadata.queuesNotAlone()) this.#update(record, true)
     this.#updateAlone('any')
     this.#renewAll()
-    this.#removeGone(true) // Why, nobody tells.
+    this.#removeGone(true) // A snapshot does not say why a queue is gone.
     changed()
     links.metadataAdvanced()
   }
 
-  /** Leases begin anew with the node. */
+  /** The `x-expires` leases start again when the node starts. */
   #renewAll(): void {
     const { metadata, leadership, local } = this.#parts
     for (const record of metadata.metadata.queues()) {

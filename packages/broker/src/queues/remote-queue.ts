@@ -1,7 +1,7 @@
 /**
- * A queue that another node leads, seen through the link to it. Made anew for each session: what was delivered in an older
- * one has been requeued by the leader, so an older handle's settlements go nowhere (PeerClient, I3), and it takes no more
- * messages, for they could not be settled through it. All else it passes on.
+ * The handle of a queue that another node leads. Each peer session gets a new handle. The leader requeues the
+ * deliveries of an ended session, so an outdated handle drops its settlements (`PeerClient`, I3). It also refuses to
+ * consume or get, because those messages could not be settled through it. All other operations still work.
  */
 import type { ByteReader } from '@warren/codec'
 import { fail, type LogIndex, ok, type QueueUid, type Result } from '@warren/kernel'
@@ -45,7 +45,7 @@ import {
 /** Shared by all handles of one queue. */
 interface RemoteQueueFacts {
   record: QueueRecord
-  /** Where publishes go, if it is, or was, mirrored (ResendBuffer, K4). */
+  /** Publishes use this buffer if the queue is or was mirrored (`ResendBuffer`, K4). */
   resendBuffer: ResendBuffer | undefined
 }
 
@@ -75,11 +75,11 @@ export class RemoteQueue implements QueueOperations {
     const { resendBuffer } = this
     return resendBuffer === undefined ? !this.isDown : resendBuffer.takesPublishes
   }
-  /** Where publishes go, if they are kept until they are answered. Hot. */
+  /** Hot. Defined if publishes to this queue are buffered until they are answered. */
   get resendBuffer(): ResendBuffer | undefined {
     return this.#facts.resendBuffer
   }
-  /** Made in a session that has ended. */
+  /** Whether the handle's session has ended. */
   get isOutdated(): boolean {
     return this.#sessionCount !== this.link.sessionCount
   }
@@ -92,7 +92,7 @@ export class RemoteQueue implements QueueOperations {
   }
 
   get(noAck: boolean, done: (result: Result<GotMessage | undefined, QueueError>) => void): void {
-    // The leader holds it until it is with the client, no_ack or not: see remote-consumer.ts.
+    // Even a no_ack message stays unacknowledged until the client has it: see remote-consumer.ts.
     const taken = noAck ? (index: LogIndex) => this.settle(index, 'ack') : undefined
     this.#behindPublishes(() => {
       if (this.isOutdated) done(fail({ kind: 'leaderDown' }))
@@ -108,7 +108,8 @@ export class RemoteQueue implements QueueOperations {
   }
 
   takeBack(indexes: Float64Array): void {
-    for (let i = 0; i < indexes.length; i += 1) this.settle(indexes[i] as LogIndex, 'requeue') // As it was given.
+    // The array holds log indexes.
+    for (let i = 0; i < indexes.length; i += 1) this.settle(indexes[i] as LogIndex, 'requeue')
   }
 
   deliverNow(): void {
@@ -152,7 +153,7 @@ export class RemoteQueue implements QueueOperations {
     this.#behindPublishes(() => this.#askNow(kind, request, timeoutMs, flags))
   }
 
-  /** Nothing overtakes what was published before. */
+  /** A request must not overtake earlier publishes. */
   #behindPublishes(action: () => void): void {
     if (this.resendBuffer === undefined) action()
     else this.resendBuffer.behindPublishes(action)
@@ -174,7 +175,7 @@ function answered<Value>(
   )
 }
 
-/** Those of other nodes that somebody here has a handle of. */
+/** The handles of the remote queues that are in use on this node. */
 export class RemoteQueues {
   readonly #links: PeerConnections
   readonly #resendBuffers: ResendBuffers
@@ -193,7 +194,7 @@ export class RemoteQueues {
     return this.#queues.has(uid)
   }
 
-  /** The handle that is of use now, if there is one already. */
+  /** The queue's current handle, if the queue is in use here. */
   find(uid: QueueUid): RemoteQueue | undefined {
     const known = this.#queues.get(uid)
     if (known?.handle.isOutdated === true) known.handle = new RemoteQueue(known.facts, known.handle.link)
@@ -214,14 +215,14 @@ export class RemoteQueues {
     known.facts.record = record
     known.facts.resendBuffer ??= this.#resendBufferOf(record)
     const { link } = known.handle
-    // One that has restarted may be back within one command.
+    // One command can take a restarted leader down and up again, and then only the epoch changes.
     const hasFailed = before.state !== 'down' && (record.state === 'down' || record.epoch !== before.epoch)
     const isUnavailable = record.leader !== before.leader || hasFailed
     if (isUnavailable) link.abandonQueue(record.uid)
     if (record.leader !== before.leader) this.#queues.delete(record.uid)
   }
 
-  /** It leads here from now on; its consumers follow it, whether or not its leader before has told them yet. */
+  /** This node now leads the queue. Its consumers move here, whether or not the previous leader has cancelled them. */
   cameHere(uid: QueueUid): void {
     this.#queues.get(uid)?.handle.link.abandonQueue(uid)
     this.#queues.delete(uid)

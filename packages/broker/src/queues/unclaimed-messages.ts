@@ -1,8 +1,10 @@
 /**
- * What the message log held when the node started, by queue, until the queue is opened here, or leads elsewhere and is not mirrored here, and
- * nobody counts on this node for it (parted-replicas.ts).
- * That it is so holds only once this start is announced: before, the metadata may have yet to say that this node is in step. And only
- * once that leader is connected: on each side of a partition a node that starts anew is told that the one on the other side leads.
+ * The messages that the log recovered at startup, by queue, until a local queue or a replica claims them.
+ *
+ * They are released if another node leads the queue, and this node is neither a mirror nor a parted replica
+ * (parted-replicas.ts). That is decided only after this incarnation is announced, because the metadata may not yet say
+ * that this node is in sync. The leader must also be connected: during a partition, a restarted node on either side can
+ * be told that a node on the other side leads.
  */
 import type { MetadataAccess } from '@warren/cluster'
 import type { Epoch, LogIndex, NodeId, QueueUid } from '@warren/kernel'
@@ -28,7 +30,7 @@ export class UnclaimedMessages {
     this.#isConnected = isConnected
   }
 
-  /** A copy. */
+  /** Returns a copy, so the caller may release queues while it iterates. */
   uids(): readonly QueueUid[] {
     return [...this.#queues.keys()]
   }
@@ -37,7 +39,7 @@ export class UnclaimedMessages {
     return this.#queues.get(uid)
   }
 
-  /** They are the queue's from now on. */
+  /** Passes the queue's recovered messages to the caller. */
   claim(uid: QueueUid): RecoveredQueue | undefined {
     const recovered = this.#queues.get(uid)
     this.#queues.delete(uid)
@@ -51,16 +53,19 @@ export class UnclaimedMessages {
     return { ...recovered, notes }
   }
 
-  /** The queue may come back to this node: what is let go now may not come back from the log then. */
+  /**
+   * Releases the messages if this node has no role for the queue. They are settled in the log, because the queue may
+   * return.
+   */
   releaseIfStray({ uid, leader, mirrors, parted }: QueueRecord, nodeId: NodeId): void {
     const recovered = this.#queues.get(uid)
     if (recovered === undefined || leader === nodeId || mirrors.includes(nodeId) || parted.includes(nodeId)) return
     if (!this.#isConnected(leader)) return
-    for (const key of recovered.notes.keys()) this.#forget(uid, key) // They tell of what goes now.
+    for (const key of recovered.notes.keys()) this.#forget(uid, key) // The notes refer to the released messages.
     const { firsts, counts, size } = IndexRuns.of(recovered.indexes)
     if (size > 0) this.#messageLog.appendSettle(uid, recovered.lastEpoch, recovered.lastIndex, firsts, counts, size)
     this.release(uid)
-    this.#messageLog.flush() // A mirror is in step once all that was appended before is durable.
+    this.#messageLog.flush() // A new replica is in sync only once all earlier appends are durable.
   }
 
   releaseStrays(metadata: Metadata, nodeId: NodeId): void {
@@ -70,7 +75,7 @@ export class UnclaimedMessages {
     }
   }
 
-  /** Nobody will want them. */
+  /** Releases the messages of a queue that no longer needs them. */
   release(uid: QueueUid): void {
     const recovered = this.claim(uid)
     if (recovered !== undefined) this.#messageLog.releaseQueue(uid, recovered)
@@ -80,11 +85,11 @@ export class UnclaimedMessages {
     this.#messageLog.appendNote(uid, 0 as Epoch, 0 as LogIndex, key, '')
   }
 
-  /** Of a producer that will never be heard of again. */
+  /** Whether the note belongs to a producer that will never resend a publish. */
   #isOfThePast(key: string, text: string): boolean {
     const producer = readProducerNote(key, text)
     if (producer === undefined) return false
-    const member = this.#metadata.metadata.member(producer.node as NodeId) // It was one when the note was written.
+    const member = this.#metadata.metadata.member(producer.node as NodeId) // The note was written from a node id.
     return member === undefined || producer.incarnation < member.incarnation
   }
 }

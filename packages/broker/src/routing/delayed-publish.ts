@@ -1,6 +1,6 @@
 /**
- * A publish of which some queues are those of exchanges that delay it: there it waits for its time as others wait to expire (model's
- * names.ts). So its time to live is another there than in the queues that get it at once, and the message is handed on twice.
+ * Publishes a message whose targets include the queues of delayed exchanges. In those queues the delay is the message's
+ * TTL. The other targets must not get that TTL, so the message is dispatched twice.
  */
 import { type MessageRef, NO_TTL } from '@warren/kernel'
 import { isDelayQueue } from '@warren/model'
@@ -8,12 +8,15 @@ import type { ConfirmParts } from '../confirm-parts.ts'
 import type { FlowGate } from '../flow-gate.ts'
 import type { MessageDispatcher, QueueHandle } from '../queues/message-dispatcher.ts'
 
-/** Whether the `delayFor` its headers has to be found for `publishDelayed`. */
+/** Whether `publishDelayed` needs the message's delay (`MessageDispatcher.delayFor`). */
 export function isAnyDelaying(targets: readonly QueueHandle[]): boolean {
   return targets.some(isDelaying)
 }
 
-/** Hot. As `MessageDispatcher.publish`, with `delayMs` for those queues that keep the message for so long: `NO_TTL` where none does. */
+/**
+ * Hot. As `MessageDispatcher.publish`. `delayMs` applies to the queues of delayed exchanges, and is `NO_TTL` if there
+ * are none.
+ */
 export function publishDelayed(
   dispatcher: MessageDispatcher,
   targets: readonly QueueHandle[],
@@ -49,7 +52,7 @@ function isDelaying({ record }: QueueHandle): boolean {
   return isDelayQueue(record.name)
 }
 
-/** Of one publish that was handed on twice, under the numbers 0 and 1: each is one part of it. */
+/** Tracks the two dispatches of one publish under the numbers 0 and 1, and reports each as one part. */
 class Halves implements ConfirmParts {
   readonly #tracker: ConfirmParts
   readonly #seqNo: number
@@ -68,7 +71,7 @@ class Halves implements ConfirmParts {
   }
 
   partDone(half: number): void {
-    const left = (this.#left[half] as number) - 1 // It is 0 or 1.
+    const left = (this.#left[half] as number) - 1 // `half` is 0 or 1.
     this.#left[half] = left
     if (left > 0) return
     if (this.#hasFailed[half] === true) this.#tracker.partFailed(this.#seqNo)

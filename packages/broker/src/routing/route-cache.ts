@@ -1,7 +1,7 @@
 /**
- * Where the publishes of one user in one vhost go: from the bytes of exchange and routing key to queue handles, rights
- * checked. A route holds until the metadata's or the queue directory's generation changes. Shared by all channels of the
- * user, each of which keeps the route of its last publish besides.
+ * Caches the routes of one user in one vhost: from the bytes of an exchange and a routing key to queue handles, with
+ * permissions checked. A route is valid until the generation of the metadata or of the queue directory changes. The
+ * user's channels share the cache, and each also remembers its last route.
  */
 
 import { contentExchange, contentRoutingKey } from '@warren/codec'
@@ -14,25 +14,28 @@ import type { QueueHandle } from '../queues/message-dispatcher.ts'
 import { isAnyTraced } from '../tracing/traced-publish.ts'
 import { isReplyName } from './reply-names.ts'
 
-/** Handles over all cached routes, with one for each route itself: about 2 MB of references. */
+/** The most handles in all cached routes, counting each route as one more: about 2 MB of references. */
 const CACHED_HANDLES_MAX = 262_144
 const NO_HANDLES: readonly QueueHandle[] = []
-/** No generation. */
+/** Matches no generation. */
 const NEVER = -1
 
 export interface Route {
   readonly exchange: ExchangeName
   readonly routingKey: string
   readonly outcome: RouteOutcome | 'accessRefused' | 'topicAccessRefused'
-  /** None unless `routed`. Queues that are down among them: who waits for a confirm is told no. */
+  /** Empty unless `routed`. Includes queues that are down, so that a publish with a confirm is nacked. */
   readonly targets: readonly QueueHandle[]
-  /** A name of direct reply-to on the default exchange: delivered besides, yet unroutable. */
+  /** A direct reply-to name on the default exchange. The message is delivered, although its outcome is `unroutable`. */
   readonly isReply: boolean
-  /** The targets hold for this message only: an exchange was met that looks at more than the key, or chooses anew each time. */
+  /**
+   * Each message must be routed by itself, because an exchange on the route uses more than the key, or chooses at
+   * random.
+   */
   readonly dependsOnHeaders: boolean
   /** Some of the targets are traced. */
   readonly isTraced: boolean
-  /** The messages have to be looked into, for one reason or the other. */
+  /** `dependsOnHeaders` or `isTraced`, so that the hot path tests one flag. */
   readonly isSpecial: boolean
   readonly metadata: Metadata
   readonly metadataGeneration: number
@@ -40,7 +43,7 @@ export interface Route {
 }
 
 interface RouteSource {
-  /** Read anew each time: a snapshot replaces it. */
+  /** Read on every use, because a snapshot replaces the metadata. */
   readonly metadata: { readonly metadata: Metadata }
   readonly directory: { readonly generation: number; get(record: QueueRecord): QueueHandle }
 }
@@ -70,7 +73,10 @@ export class RouteCache {
     )
   }
 
-  /** The route of the address from `start` to `bits` (exclusive) of `buffer`. A headers exchange is left for `routeMessage`. */
+  /**
+   * The route of the address from `start` to `bits` (exclusive) of `buffer`. If it `dependsOnHeaders`, use
+   * `routeMessage`.
+   */
   find(buffer: Buffer, start: number, bits: number): Route {
     const key = buffer.toString('latin1', start, bits)
     const cached = this.#routes.get(key)
@@ -80,7 +86,7 @@ export class RouteCache {
     return route
   }
 
-  /** The targets of one message by its headers and, if any, its additional keys. Rights were checked by `find`. */
+  /** Routes one message by its headers and its additional keys. `find` has checked the permissions. */
   routeMessage(route: Route, headers: HeadersSource, extraKeys: readonly string[] | undefined): readonly QueueHandle[] {
     const { router } = this.#source.metadata.metadata
     const outcome = router.route(this.#vhost, route.exchange, route.routingKey, headers, this.#records, extraKeys)
@@ -89,7 +95,7 @@ export class RouteCache {
 
   #make(exchangeText: string, routingKey: string): Route {
     const metadata = this.#source.metadata.metadata
-    const exchange = exchangeText as ExchangeName // Only looked up: an unknown one is no exchange.
+    const exchange = exchangeText as ExchangeName // Only used for a lookup.
     let dependsOnHeaders = false
     let outcome: Route['outcome'] | undefined = publishRefusal(
       metadata,
@@ -116,7 +122,7 @@ export class RouteCache {
       isTraced,
       isSpecial: dependsOnHeaders || isTraced,
       metadata,
-      // A refusal may be one no longer as soon as a backend has been asked.
+      // A refusal is not cached, because it may change as soon as a backend has answered.
       metadataGeneration: isRefusal(outcome) ? NEVER : metadata.generation,
       directoryGeneration: this.#source.directory.generation,
     }
@@ -133,9 +139,9 @@ function isRefusal(outcome: Route['outcome']): boolean {
   return outcome === 'accessRefused' || outcome === 'topicAccessRefused'
 }
 
-/** Whether nobody gets the message but the exchange itself, which remembers it for bindings to come. */
+/** Whether the only target is the history queue of an `x-recent-history` exchange. */
 export function isHistoryOnly(targets: readonly QueueHandle[]): boolean {
-  return targets.length === 1 && isHistoryQueue((targets[0] as QueueHandle).record.name) // There is one.
+  return targets.length === 1 && isHistoryQueue((targets[0] as QueueHandle).record.name) // The length is 1.
 }
 
 /** Whether none of the targets can take a message now. */

@@ -1,11 +1,13 @@
 /**
- * The first step of salvage, once a node that has lost its history knows the one it follows, and before its queues open: what
- * only the lost history may have gone on to confirm goes from the log to files.
+ * The first step of salvage (decision 0013). It runs after a node from the losing side of a partition has adopted the
+ * winning side's metadata, and before its queues open. Messages that only the losing side may have confirmed move from
+ * the log to files, from which `Salvager` republishes them.
  *
- * K1 Nothing leaves the log before all files, and the fact that they are whole, are on the disk: a crash before that begins anew.
- * K2 The lost history is remembered until what has to leave the log has left it, durably.
- * K3 What one attempt left in files is gone before the next begins: the cluster may have changed, and ask for less to be kept. But
- *    once they are whole they stay, whatever comes: a node that then leaves the history it was about to follow keeps more beside.
+ * K1 No message leaves the log until all files, and the record that they are complete, are on disk. After an earlier
+ * crash the step starts again.
+ * K2 The lost history is remembered until the messages have durably left the log.
+ * K3 The files of an incomplete attempt are deleted before the next attempt, because the cluster may have changed and
+ * need fewer messages. Complete files always stay. If the node then loses another partition, it adds more files.
  */
 import type { Disk, Epoch, Log, LogIndex, NodeId, Position, QueueUid } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
@@ -31,10 +33,10 @@ interface KeepAsideOptions {
 
 /** A settle record counts its ranges in 16 bits. */
 const RANGES_MAX = 4096
-/** More runs than that are not worth a comparison: some messages come twice. */
+/** With more runs than this the messages are not compared with the queue, and some may be duplicated. */
 const COMPARED_RUNS_MAX = 10_000
 
-/** Leaves in `recovered` what the queues may claim. Nothing to do unless a history was lost. */
+/** Returns `recovered` without the messages that left the log. Does nothing unless a history was lost. */
 export async function keepAside(options: KeepAsideOptions): Promise<RecoveredQueues> {
   const { disk, recovered } = options
   let history = await readLostHistory(disk)
@@ -67,7 +69,7 @@ async function keepQueues(
     const lost = known.get(uid)
     const found = metadata.queueByUid(uid)
     if (lost === undefined && found === undefined) {
-      // What a queue that was deleted in good order, here or there, has left in the log.
+      // Neither side has the queue: these may be the remains of a regular deletion.
       if (history.isComplete) dropped.push({ uid, from: 0 })
       if (history.isComplete || !metadata.mayComeYet(uid)) continue
     }
@@ -87,7 +89,7 @@ interface KeptQueue {
   readonly found: Pick<LostQueue, 'vhost' | 'name'> | undefined
   readonly queue: RecoveredQueue
   readonly plan: SalvagePlan
-  /** Place in `queue` of the first message that is kept. */
+  /** The offset in `queue` of the first message to save. */
   readonly first: number
 }
 
@@ -146,7 +148,7 @@ function runsOf(indexes: Float64Array): Runs {
   return Array.from(firsts, (first, i) => [first, counts[i] as number]) // i < size.
 }
 
-/** Of the titles of what is kept of it. */
+/** The common prefix of the files that are saved from this history. */
 function prefixOf({ incarnation, lineage, part }: LostHistory): string {
   return `${String(incarnation).padStart(10, '0')}-${lineage}-${part}-`
 }
@@ -166,7 +168,7 @@ async function dropFromLog(options: KeepAsideOptions, dropped: NonNullable<LostH
   await durable(messageLog)
 }
 
-/** Settles and releases what is numbered `from` or later. */
+/** Settles and releases the messages with index `from` or higher, and returns the others. */
 function drop(messageLog: MessageLog, uid: QueueUid, queue: RecoveredQueue, from: number): RecoveredQueue {
   const { positions, indexes, bodies, lastIndex, lastEpoch, notes } = queue
   const first = placeOf(from, indexes)
@@ -191,7 +193,9 @@ function drop(messageLog: MessageLog, uid: QueueUid, queue: RecoveredQueue, from
   }
 }
 
-/** What they have numbered is not in the queue any more, or not all of it: of that nobody knows then. */
+/**
+ * Forgets the producers, because the queue no longer has all their messages. Resent publishes then count as unknown.
+ */
 function forgetProducers(messageLog: MessageLog, uid: QueueUid, notes: Notes): Notes {
   const left = new Map(notes)
   for (const [key, text] of notes) {
@@ -202,7 +206,7 @@ function forgetProducers(messageLog: MessageLog, uid: QueueUid, notes: Notes): N
   return left
 }
 
-/** Everything appended so far. A disk that fails ends the process by itself. */
+/** Resolves once all appends so far are synced. A disk failure stops the process. */
 function durable(messageLog: MessageLog): Promise<void> {
   const { appendedSequence } = messageLog
   if (messageLog.durableSequence >= appendedSequence) return Promise.resolve()
@@ -216,7 +220,7 @@ function durable(messageLog: MessageLog): Promise<void> {
   })
 }
 
-/** Of the first of the ascending `indexes` that is not below `index`; their number when there is none. */
+/** The offset of the first of the ascending `indexes` that is at least `index`, or their length if there is none. */
 function placeOf(index: number, indexes: Float64Array): number {
   let [low, high] = [0, indexes.length]
   while (low < high) {

@@ -1,4 +1,4 @@
-/** What is known of a file of kept messages, as its file of facts has it. */
+/** The JSON file that describes a file of salvaged messages. */
 
 import type { NodeId, QueueName, QueueUid, VhostName } from '@warren/kernel'
 import { parseJson } from '@warren/model'
@@ -8,27 +8,27 @@ import type { KeptFileFormat } from './kept-file.ts'
 export type Runs = readonly (readonly [first: number, count: number])[]
 
 export interface KeptFacts {
-  /** Of the file of messages, and of these facts. */
+  /** The format of both files. */
   readonly formatVersion: KeptFileFormat
   readonly vhost: VhostName | ''
-  /** Empty: the name was not known any more. */
+  /** Empty if the name was no longer known. */
   readonly queue: QueueName | ''
-  /** Still to be published. */
+  /** The number of messages that have yet to be republished. */
   readonly messages: number
-  /** Below the data directory. */
+  /** The path of the message file, relative to the data directory. */
   readonly file: string
-  /** Of the history that was left. */
+  /** The lineage of the lost history. */
   readonly lineage: number
   readonly uid: QueueUid
-  /** Who led the queue there, and is to publish what was in it; this node if it did, or if nobody is known to have. */
+  /** The queue's leader in the lost history, which must republish the messages. This node if no leader is known. */
   readonly leader: NodeId
-  /** Of those messages that the cluster's queue may have under the same index. */
+  /** The messages that the surviving queue may have under the same index. */
   readonly compared: Runs
-  /** The history whose queue that is: in another one the same indexes may name other messages. */
+  /** The lineage for which `compared` holds. In another one, the same indexes may name other messages. */
   readonly comparedIn: number
-  /** Those of `compared` that the queue had when it was asked. Undefined: it was not asked yet. */
+  /** The messages of `compared` that the queue had when it was asked. Undefined until it has been asked. */
   readonly held: Runs | undefined
-  /** Everything before it in the file has been published. */
+  /** All messages before this offset in the file have been republished. */
   readonly offset: number
 }
 
@@ -36,10 +36,10 @@ export function keptFactsText(facts: KeptFacts): string {
   return `${JSON.stringify(facts)}\n`
 }
 
-/** Of what this version keeps. */
+/** The format that this version writes. */
 export const KEPT_FORMAT = 2
 
-/** Undefined: that is not what was written, or a later version wrote it. */
+/** Undefined if the file is damaged, or was written by a later version. */
 export function parseKeptFacts(bytes: Uint8Array): KeptFacts | undefined {
   const json = parseObject(bytes) ?? {}
   if (json['formatVersion'] !== 1 && json['formatVersion'] !== KEPT_FORMAT) return undefined
@@ -48,11 +48,11 @@ export function parseKeptFacts(bytes: Uint8Array): KeptFacts | undefined {
   )
   const areNumbers = [json['messages'], json['lineage'], json['uid'], json['offset'], json['comparedIn']].every(isCount)
   const areRuns = isRuns(json['compared']) && (json['held'] === undefined || isRuns(json['held']))
-  // All fields have been looked at; names were parsed when they were declared.
+  // Every field has been checked. The names were parsed when they were declared.
   return areTexts && areNumbers && areRuns ? (json as unknown as KeptFacts) : undefined
 }
 
-/** Undefined: not JSON, or no object. */
+/** Undefined unless the bytes are a JSON object or array. */
 export function parseObject(bytes: Uint8Array): { readonly [key: string]: unknown } | undefined {
   const json = parseJson(Buffer.from(bytes).toString())
   return typeof json === 'object' && json !== null ? (json as { readonly [key: string]: unknown }) : undefined
@@ -70,7 +70,7 @@ export function isRuns(value: unknown): value is Runs {
   return true
 }
 
-/** Zero, or a number that can be counted to. */
+/** Whether the value is a non-negative safe integer. */
 export function isCount(value: unknown): value is number {
   return Number.isSafeInteger(value) && (value as number) >= 0
 }

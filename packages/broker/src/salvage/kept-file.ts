@@ -1,10 +1,10 @@
 /**
- * A file of messages that a lost history has left behind, in the order of their queue:
+ * A file of salvaged messages, in queue order:
  *
- *   entry   u32 entryBytes | u32 crc32 of all that follows | u64 index | record: head and content (kernel's message-head.ts)
+ *   entry   u32 entry bytes | u32 crc32 of the remainder | u64 index | head and content (message-head.ts)
  *
- * Written once, read from the front in pieces. Numbers are big-endian. In files of format 1 there is an octet of flags (bit 0: persistent)
- * in place of the head.
+ * The file is written once, and read sequentially in pieces. Integers are big-endian. Format 1 has a byte of flags (bit
+ * 0: persistent) in place of the head.
  */
 import { readU64, writeU64 } from '@warren/codec'
 import { type DiskFile, isRecord, MessageRef } from '@warren/kernel'
@@ -17,7 +17,7 @@ const FORMAT_1_FLAGS_BYTES = 1
 const CRC_OFFSET = 4
 const CHECKED_OFFSET = 8
 const INDEX_OFFSET = 8
-/** Written, and read, at once; a larger entry is alone. */
+/** The size of one write or read. A larger entry is written and read by itself. */
 const PIECE_BYTES = 262_144
 
 export class KeptFileWriter {
@@ -32,7 +32,7 @@ export class KeptFileWriter {
     this.#crc32 = crc32
   }
 
-  /** The record lies from `start` to `end`; it may change once the promise is resolved. */
+  /** Appends the record from `start` to `end` of `source`, which must not change until the promise resolves. */
   async add(index: number, source: Buffer, start: number, end: number): Promise<void> {
     const bytes = HEADER_BYTES + end - start
     if (this.#used + bytes > PIECE_BYTES) await this.#flush()
@@ -46,7 +46,7 @@ export class KeptFileWriter {
     else await this.#write(piece)
   }
 
-  /** Everything is on the disk when this resolves. */
+  /** Resolves once the whole file is synced. */
   async end(): Promise<void> {
     await this.#flush()
     await new Promise<void>((resolve, reject) => {
@@ -71,13 +71,13 @@ export class KeptFileWriter {
 /** One entry; valid until the next read. */
 export interface KeptMessage {
   readonly index: number
-  /** Of the entry in the file, and of the one behind it. */
+  /** The file offsets of this entry and of the next one. */
   readonly offset: number
   readonly nextOffset: number
   readonly message: MessageRef
 }
 
-/** The file is not what was written. */
+/** The file differs from what was written. */
 export class DamagedKeptFileError extends Error {
   override readonly name = 'DamagedKeptFileError'
 }
@@ -89,10 +89,10 @@ export class KeptFileReader {
   readonly #format: KeptFileFormat
   readonly #message = new MessageRef()
   #piece = Buffer.alloc(0)
-  /** Where in the file `#piece` begins. */
+  /** The file offset of `#piece`. */
   #base: number
 
-  /** From the entry at `offset` on; `endOffset` is the end of the file. */
+  /** Reads from the entry at `offset` onwards. `endOffset` is the size of the file. */
   constructor(file: DiskFile, crc32: Crc32, offset: number, endOffset: number, format: KeptFileFormat) {
     this.#file = file
     this.#format = format
@@ -101,7 +101,9 @@ export class KeptFileReader {
     this.#endOffset = endOffset
   }
 
-  /** The entry at `offset`, or undefined at the end. Rejects with a `DamagedKeptFileError` where there is none. */
+  /**
+   * The entry at `offset`, or undefined at the end of the file. Rejects with `DamagedKeptFileError` if it is invalid.
+   */
   async read(offset: number): Promise<KeptMessage | undefined> {
     if (offset >= this.#endOffset) return undefined
     if (!this.#has(offset, HEADER_BYTES)) await this.#load(offset, PIECE_BYTES)

@@ -1,7 +1,9 @@
 /**
- * `kept-aside/` of the data directory: for each queue of a lost history a file of messages and a file of facts, which is there
- * as long as one of the messages has not been published again. And the list of queues that this node led in histories it left: what
- * is in no file of those has been dealt with, which others ask who mirrored them; but for those who may have had more of it than this node.
+ * The folder `kept-aside/` in the data directory. For each salvaged queue it has a message file and a facts file, until
+ * every message has been republished.
+ *
+ * It also lists the queues that this node led in lost histories. If a listed queue has no file, its messages have been
+ * dealt with. Former mirrors ask for that before they delete their own copies, unless they may have had more messages.
  */
 import type { Disk, NodeId } from '@warren/kernel'
 import { isCount, type KeptFacts, keptFactsText, parseKeptFacts, parseObject } from './kept-facts.ts'
@@ -10,7 +12,7 @@ const FACTS = '.json'
 const MESSAGES = '.messages'
 const LED = 'led.queues'
 const FOLDER = 'kept-aside'
-/** Histories that a node remembers to have left. */
+/** The most lost histories that a node remembers. */
 const HISTORIES_MAX = 64
 
 export interface KeptEntry {
@@ -21,7 +23,7 @@ export interface KeptEntry {
 interface LedHistory {
   readonly lineage: number
   readonly uids: readonly number[]
-  /** By uid, where there are any. */
+  /** By uid, the nodes that may have had more messages of the queue than this node. */
   readonly mayHaveMore?: { readonly [uid: string]: readonly NodeId[] }
 }
 
@@ -36,7 +38,9 @@ export class KeptStore {
     return new KeptStore(await dataDirectory.subdirectory(FOLDER))
   }
 
-  /** By title, so in the order in which they were kept. Files of facts that are damaged, or of another version, stay, and are nobody's. */
+  /**
+   * Lists the entries by title, which is the order in which they were saved. Unreadable facts files are left in place.
+   */
   async entries(): Promise<{ readonly entries: readonly KeptEntry[]; readonly unreadable: readonly string[] }> {
     const entries: KeptEntry[] = []
     const unreadable: string[] = []
@@ -66,7 +70,7 @@ export class KeptStore {
     await this.#disk.replaceFile(`${title}${FACTS}`, Buffer.from(keptFactsText(facts)))
   }
 
-  /** The facts first: messages without are nobody's. What is gone already is no matter. */
+  /** Removes the facts first, because `sweep` removes a message file without facts. Missing files are ignored. */
   async remove(title: string): Promise<void> {
     const names = await this.#disk.list()
     for (const name of [`${title}${FACTS}`, `${title}${MESSAGES}`]) {
@@ -76,7 +80,9 @@ export class KeptStore {
     }
   }
 
-  /** What an attempt to keep messages under titles that begin with `prefix` has left; none of it was published. */
+  /**
+   * Removes the files of an incomplete attempt, whose titles start with `prefix`. None of them has been republished.
+   */
   async clear(prefix: string): Promise<void> {
     const names = (await this.#disk.list()).filter((name) => name.startsWith(prefix))
     for (const suffix of [FACTS, MESSAGES]) {
@@ -85,7 +91,7 @@ export class KeptStore {
     }
   }
 
-  /** What a crash has left behind of a removal. */
+  /** Removes the message files that a crash during `remove` has left. */
   async sweep(): Promise<void> {
     const names = new Set(await this.#disk.list())
     for (const name of names) {
@@ -99,7 +105,7 @@ export class KeptStore {
     return bytes === undefined ? [] : parseLed(bytes)
   }
 
-  /** This node led these queues in a history that it has left; with who may have had more of each. */
+  /** Records that this node led these queues in a lost history, each with the nodes that may have had more messages. */
   async addLed(lineage: number, queues: ReadonlyMap<number, readonly NodeId[]>): Promise<void> {
     const known = await this.led()
     const before = known.find((history) => history.lineage === lineage)
@@ -112,7 +118,7 @@ export class KeptStore {
   }
 }
 
-/** Damaged is empty: who asks hears that nothing is known, and publishes what it has itself. */
+/** A damaged list counts as empty. Former mirrors then get the answer `unknown`, and republish their own copies. */
 function parseLed(bytes: Uint8Array): readonly LedHistory[] {
   const { histories } = parseObject(bytes) ?? {}
   return Array.isArray(histories) ? histories.filter(isLedHistory) : []

@@ -1,6 +1,7 @@
 /**
- * What a node that leaves its history for another's has to remember of it: the queues that it led or mirrored there, or had once in step. In a file of
- * the data directory from before the Raft state goes until what those queues hold, and the other history may not, is kept aside.
+ * The facts that a node on the losing side of a partition must remember about its metadata history: the queues that it
+ * led, mirrored or once had in sync. The file is written before the Raft state is discarded, and removed once
+ * `keepAside` has saved the messages.
  */
 import type { Disk, Lineage, NodeId, QueueUid } from '@warren/kernel'
 import type { Metadata, QueueRecord } from '@warren/model'
@@ -11,33 +12,40 @@ const FORMAT_VERSION = 1
 
 export interface LostHistory {
   readonly lineage: Lineage
-  /** The start of the node that was the last one there: with the lineage it names what is kept. */
+  /** The node's last incarnation in that history. With the lineage, it names the saved files. */
   readonly incarnation: number
-  /** False: more may have happened there than `queues` shows. */
+  /** False if the history may have had changes that `queues` does not show. */
   readonly isComplete: boolean
-  /** Members that ran on that side at its end. */
+  /** The members that were running on the losing side at its end. */
   readonly running: readonly NodeId[]
   readonly queues: readonly LostQueue[]
-  /** Files of it are written in parts, from 0 on: one more each time that the history which was to be followed was left as well. */
+  /**
+   * Numbers the sets of saved files from 0. It increases each time the node also leaves the history that it was about
+   * to adopt.
+   */
   readonly part: number
-  /** Everything of this part is in its files; from these indexes on the log has to let go. */
+  /** Set once the files of this part are complete: the log must drop the messages from these indexes on. */
   readonly dropped?: readonly { readonly uid: QueueUid; readonly from: number }[]
-  /** After that the history which was to be followed was left: what stayed in the log for its queues has to be looked at again. */
+  /**
+   * After the files were complete, the node also left the history that it was adopting. The log must be checked again.
+   */
   readonly isLeftAgain?: boolean
 }
 
 export interface LostQueue
   extends Pick<QueueRecord, 'uid' | 'vhost' | 'name' | 'leader' | 'epoch' | 'epochs' | 'syncSet'> {
-  /** Mirrors that left the sync set of this leader and did not come back, and how far they had everything then. */
+  /** The mirrors that left this leader's sync set and did not return, with the index that each had reached. */
   readonly parted: readonly PartedMirror[]
-  /** Of the queue's parted replicas those of which this node cannot say so: who led in place of them may never have had all. */
+  /**
+   * The parted replicas whose progress this node does not know. They may have messages that a later leader never had.
+   */
   readonly mayHaveMore?: readonly NodeId[]
 }
 
 export interface PartedMirror {
   readonly node: NodeId
   readonly index: number
-  /** The start of the node that had it. */
+  /** The incarnation of the node that had those messages. */
   readonly incarnation: number
 }
 
@@ -45,16 +53,17 @@ interface HistoryToLeave {
   readonly self: NodeId
   readonly lineage: Lineage
   readonly incarnation: number
-  /** As it was at the end; undefined where it was never read. */
+  /** The final metadata of that history. Undefined if it was never loaded. */
   readonly metadata: Metadata | undefined
-  /** Of a queue that the node led until now. */
+  /** The parted mirrors of a queue that the node led until now. */
   readonly partedOf: (uid: QueueUid) => readonly PartedMirror[]
 }
 
 export async function rememberHistory(disk: Disk, leaving: HistoryToLeave): Promise<void> {
   const older = await readLostHistory(disk)
   if (older !== undefined) {
-    // It has not been dealt with, so that the node took nothing in since: it tells what the log holds.
+    // Salvage has not finished, so the node has accepted no messages since, and the older record still describes the
+    // log.
     if (older.dropped !== undefined) await writeHistory(disk, { ...older, isLeftAgain: true })
     return
   }
@@ -63,7 +72,7 @@ export async function rememberHistory(disk: Disk, leaving: HistoryToLeave): Prom
   for (const record of metadata?.queues() ?? []) {
     const { uid, vhost, name, leader, epoch, epochs, syncSet } = record
     if (![leader, ...record.mirrors, ...record.parted].includes(self)) continue
-    // One that came back may have dropped, by what this history had decided, what it had.
+    // A mirror that has restarted may have dropped its messages, as this history told it to.
     const parted = leaving.partedOf(uid).filter(({ node, incarnation: had }) => {
       const member = metadata?.member(node)
       return member?.running === false && member.incarnation === had
@@ -71,7 +80,7 @@ export async function rememberHistory(disk: Disk, leaving: HistoryToLeave): Prom
     const mayHaveMore = record.parted.filter((node) => node !== self && !parted.some((mirror) => mirror.node === node))
     queues.push({ uid, vhost, name, leader, epoch, epochs, syncSet, parted, mayHaveMore })
   }
-  // A ram node that was not running had forgotten all of it.
+  // A ram node that was not running has no metadata left.
   const isComplete = metadata?.member(self) !== undefined
   const running = [...(metadata?.members() ?? [])].filter((member) => member.running).map(({ id }) => id)
   await writeHistory(disk, { lineage, incarnation, isComplete, running, queues, part: 0 })
@@ -81,14 +90,17 @@ export async function writeHistory(disk: Disk, history: LostHistory): Promise<vo
   await disk.replaceFile(FILE, Buffer.from(JSON.stringify({ formatVersion: FORMAT_VERSION, ...history })))
 }
 
-/** Rejects with a text for the operator when it cannot be read: without it what the log holds might be taken for what it is not. */
+/**
+ * Rejects with a text for the operator if the file is unreadable, because the log's indexes could then be
+ * misinterpreted.
+ */
 export async function readLostHistory(disk: Disk): Promise<LostHistory | undefined> {
   const bytes = await disk.readFile(FILE)
   if (bytes === undefined) return undefined
   const json = parseObject(bytes)
   if (json === undefined) throw new Error(`${FILE} cannot be read; restore it from a backup, or reset the node`)
   const { formatVersion, ...history } = json
-  if (formatVersion === FORMAT_VERSION) return history as unknown as LostHistory // As it was written.
+  if (formatVersion === FORMAT_VERSION) return history as unknown as LostHistory // Written by `writeHistory`.
   throw new Error(
     `${FILE} has format ${formatVersion}; this version reads ${FORMAT_VERSION}. Start the version that wrote it.`,
   )

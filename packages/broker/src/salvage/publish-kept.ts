@@ -1,4 +1,7 @@
-/** One attempt at one file of kept messages: reads, publishes and waits for the confirms, until the end or the first refusal. */
+/**
+ * One attempt to republish a file of salvaged messages. It publishes and awaits confirms until the end or the first
+ * refusal.
+ */
 import type { Clock, Timers } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { Crc32 } from '@warren/storage'
@@ -11,35 +14,35 @@ import type { SalvageWindow } from './salvage-window.ts'
 
 interface PublishKeptOptions {
   readonly entry: KeptEntry
-  /** Of the attempt before, begun again: it knows what was confirmed behind something that was refused. */
+  /** Carried over from the previous attempt, so that messages confirmed after a refused one are not published again. */
   readonly window: SalvageWindow
   readonly store: KeptStore
   readonly crc32: Crc32
   readonly port: SalvagePort
   readonly clock: Clock
   readonly timers: Timers
-  /** The queue as it is now, or why it cannot take anything. */
+  /** Returns the current target queue, or the reason why there is none. */
   readonly target: () => QueueRecord | string
   readonly isStopped: () => boolean
-  /** `published` more are where they must be; that goes to the disk next. */
+  /** Called when `published` more messages are confirmed or skipped, before that progress is saved. */
   readonly advanced: (entry: KeptEntry, published: number) => void
 }
 
-/** done: nothing is left, the file is gone. */
+/** `done`: every message is republished, and the file is removed. */
 export type PublishOutcome = { readonly kind: 'done' } | { readonly kind: 'waiting'; readonly reason: string }
 
 const PENDING_MAX = 256
 const PENDING_BYTES_MAX = 1_048_576
-/** Behind one that has no answer yet so many may be found in the queue. */
+/** The most messages that may be sent or skipped after an unanswered one. */
 const WINDOW_MAX = 16_384
-/** Between two lots the event loop, and the clients, have their turn: 12,800 messages a second at most. */
+/** Each lot is followed by a pause for the clients' traffic, which limits the rate to 12,800 messages a second. */
 const LOT = 64
 const LOT_BYTES = 262_144
-/** Of a message that is sent. */
+/** The cost of a skipped message, relative to a published one. */
 const SKIPPED_SHARE = 1 / 64
 const PAUSE_MS = 5
 const PROGRESS_MS = 1_000
-/** Longer than any decision on who leads a queue takes. */
+/** Longer than any leader change takes. */
 const ANSWER_TIMEOUT_MS = 60_000
 const BLOCKED_POLL_MS = 500
 
@@ -87,7 +90,7 @@ class Attempt implements GateWaiter {
     return this.#window.failed > 0 ? { kind: 'waiting', reason: 'the queue refuses them' } : { kind: 'done' }
   }
 
-  /** Nothing calls back any more. */
+  /** Unregisters the callbacks. */
   end(): void {
     this.#gate?.forget(this)
     this.#window.onAnswer = () => {}
@@ -98,7 +101,7 @@ class Attempt implements GateWaiter {
     this.#wake()
   }
 
-  /** Until the end, or why not. */
+  /** Returns undefined at the end of the file, or the reason for stopping earlier. */
   async #sendAll(): Promise<string | undefined> {
     const held = toIndexRuns(this.#entry.facts.held ?? [])
     let offset = this.#entry.facts.offset
@@ -153,7 +156,7 @@ class Attempt implements GateWaiter {
     return undefined
   }
 
-  /** V2: the facts tell how far it has come. */
+  /** Saves the progress in the facts file (`Salvager`, V2). */
   async #save(): Promise<void> {
     const { store, advanced, clock } = this.#options
     this.#savedAtMs = clock.nowMs()
@@ -166,7 +169,7 @@ class Attempt implements GateWaiter {
     await store.write(this.#entry)
   }
 
-  /** Whether it has come true, in time and before the stop. */
+  /** Waits until `isTrue`. Returns false after the timeout, or if the node stops. */
   async #until(isTrue: () => boolean, timeoutMs: number): Promise<boolean> {
     const { clock, isStopped } = this.#options
     const deadlineMs = clock.nowMs() + timeoutMs
@@ -178,7 +181,7 @@ class Attempt implements GateWaiter {
     return true
   }
 
-  /** Or until something is answered. */
+  /** Waits for `delayMs`, or until an answer arrives or the gate opens. */
   #pause(delayMs: number): Promise<void> {
     return new Promise((resolve) => {
       const timer = this.#options.timers.after(delayMs, resolve)

@@ -1,25 +1,28 @@
 /**
- * What of a queue's messages in this node's log goes to a file, and what leaves the log, when the node follows another history.
- * By indexes (decision 0011): up to the last epoch that both histories had, an index names the same message in both.
+ * Decides which of a queue's messages are saved to a file, and which leave the log, when this node adopts the winning
+ * side's history. Up to the last epoch that both histories share, an index names the same message in both (decision
+ * 0011).
  *
- * S1 Who has led since in the other history, and was there, has what was confirmed while it was in the sync set: so nothing is to be
- *    saved if it still is, by the lost history, nor what it had when it was put out. The rest may be in the other history or not.
- * S2 A side that goes on takes the others down one by one, and may promote one of them first, which never leads there: so it is
- *    looked at all that led later. And one that was put out and then followed the lost history has only what that left it.
- *    And whom the other history still takes to lead, though it is of this side or has crashed, comes as a new start, without what it had not
- *    synced; and anyone else in the sync set there may be promoted before it.
- * S3 What came in a later epoch is only here, and its indexes may name other messages there: it has to leave the log.
+ * S1 A later leader on the winning side has every message that was confirmed while it was in the sync set. So nothing
+ * is saved if the lost history still has it in the sync set; otherwise the messages after its removal are saved. The
+ * winning side may or may not have those.
+ * S2 The winning side declares the other nodes down one by one, and may promote one of them that never really leads. So
+ * all later leaders are considered. A node that left the sync set and then followed the lost history has only what that
+ * history left it. If the winning side's leader is on the losing side or has crashed, it returns without its unsynced
+ * messages, and any other member of its sync set may be promoted first.
+ * S3 Messages of later epochs exist only on the losing side, and their indexes may name other messages on the winning
+ * side. They must leave the log.
  */
 import { EPOCH_INDEXES, type NodeId } from '@warren/kernel'
 import { commonEpoch, type QueueRecord } from '@warren/model'
 import type { LostHistory, LostQueue } from './lost-history.ts'
 
 export interface SalvagePlan {
-  /** What has this index or a later one goes to a file. */
+  /** Messages from this index on are saved to a file. */
   readonly keepFrom: number
-  /** And leaves the log from here on. */
+  /** Messages from this index on leave the log. */
   readonly dropFrom: number
-  /** Below, the queue may have the message under the same index. */
+  /** Below this index, the surviving queue may have the same message under the same index. */
   readonly comparedBelow: number
 }
 
@@ -28,11 +31,14 @@ const STAYS: SalvagePlan = { keepFrom: NOTHING, dropFrom: NOTHING, comparedBelow
 
 /** What is known of the two sides. */
 export interface Sides extends Pick<LostHistory, 'isComplete' | 'running'> {
-  /** The node is heard in the other history, as the very start that is said to run there. */
+  /** Whether the node is reachable, in the incarnation that the winning side's metadata lists as running. */
   readonly isThere: (node: NodeId) => boolean
 }
 
-/** `lost`: as the lost history had it; undefined: it had it no more, or is not complete. `found`: as the other one has it. */
+/**
+ * `lost` is the queue in the lost history: undefined if it was deleted there, or that history is incomplete. `found` is
+ * the queue on the winning side.
+ */
 export function planSalvage(
   { isComplete, running, isThere }: Sides,
   lost: LostQueue | undefined,
@@ -44,7 +50,7 @@ export function planSalvage(
   const { promoteOnFailure, promoteOnShutdown } = settings.mirroring ?? {}
   const isAnyPromoted = promoteOnFailure === 'always' || promoteOnShutdown === 'always'
   const leadsOn = leader === self && (isAnyPromoted ? mirrors.length === 0 : syncSet.every((node) => node === self))
-  // It is where it was: nothing of it is anywhere else, unless somebody else led it meanwhile.
+  // The queue stays on this node. No other node has its messages, unless one led it meanwhile.
   const { epoch: shared } = commonEpoch(lost ?? found, found)
   const isOwn = epochs.every((begun) => begun.epoch <= shared || begun.leader === self)
   if (leadsOn && isOwn && (lost === undefined || lost.leader === self)) return STAYS
@@ -56,14 +62,14 @@ export function planSalvage(
   const { epoch, successor } = commonEpoch(lost, found)
   const end = (epoch + 1) * EPOCH_INDEXES
   const later = epochs.filter((begun) => begun.epoch > epoch).map((begun) => begun.leader)
-  // It leads as it did before, unless it is only waited for.
+  // The current leader keeps its messages only if it is really running on the winning side (S2).
   if (leader === self || running.includes(leader) || !isThere(leader)) later.push(leader, ...syncSet)
   const mayLack = successor === 'unknown' || isAnyPromoted
   const keptFrom = mayLack ? 0 : Math.min(end, ...later.map((node) => firstLackedBy(node, lost)))
   return { keepFrom: leadsOn ? end : keptFrom, dropFrom: end, comparedBelow: end }
 }
 
-/** Of what was confirmed. */
+/** The first index of a confirmed message that the node may lack. */
 function firstLackedBy(node: NodeId, { syncSet, parted }: LostQueue): number {
   if (syncSet.includes(node)) return NOTHING
   const had = parted.find((mirror) => mirror.node === node)

@@ -1,4 +1,4 @@
-/** What salvage wants of the node around it. */
+/** The services of the node that salvage uses. */
 
 import type { LogIndex, MessageRef, NodeId, QueueUid } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
@@ -8,13 +8,16 @@ import type { QueueHandle } from '../queues/message-dispatcher.ts'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
 
 export interface SalvagePort {
-  /** Publishers of clients are blocked. */
+  /** Whether a resource alarm blocks publishers. */
   readonly isBlocked: boolean
   /** As `MessageDispatcher.publish`, to one queue. */
   publish(queue: QueueRecord, message: MessageRef, tracker: ConfirmParts, seqNo: number): FlowGate | undefined
-  /** Calls back, perhaps within this call, once the mirrors in step have all that the queue has now. False: it does not lead here. */
+  /**
+   * Calls `done`, possibly at once, when the sync set has all of the queue's current messages. False if this node does
+   * not lead it.
+   */
   whenSafe(uid: QueueUid, done: (isSafe: boolean) => void): void
-  /** Undefined: the queue does not lead here. */
+  /** Undefined if this node does not lead the queue. */
   holds(uid: QueueUid, index: LogIndex): boolean | undefined
 }
 
@@ -49,8 +52,8 @@ export class DirectorySalvagePort implements SalvagePort {
   }
 }
 
-/** Whom to ask; `salvage-question.ts` has the questions, and what the answers say. */
+/** Sends the questions of salvage-question.ts to other nodes. */
 export interface SalvagePeers {
-  /** Undefined: no answer, for now. */
+  /** Resolves to undefined if the node does not answer. */
   ask(node: NodeId, question: object): Promise<Uint8Array | undefined>
 }

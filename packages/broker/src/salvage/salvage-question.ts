@@ -1,38 +1,43 @@
 /**
- * What nodes ask each other about what was kept aside, and how it is answered. JSON over the control lanes; what is not as written
- * here is refused, by who is asked, and no answer, for who asks.
+ * The questions that nodes ask each other during salvage, as JSON over the control lanes. A malformed question is
+ * refused, and a malformed answer counts as no answer.
  */
 import type { LogIndex, NodeId, QueueUid } from '@warren/kernel'
 import { IndexRuns } from '@warren/queue'
 import { isCount, isRuns, parseObject, type Runs } from './kept-facts.ts'
 import type { SalvagePeers, SalvagePort } from './salvage-port.ts'
 
-/** Looked up at once: some milliseconds. */
+/** The most indexes in one question. Looking them up takes a few milliseconds. */
 const INDEXES_MAX = 16_384
 const RUNS_MAX = 1_000
 
 /**
- * held: which of these messages the queue holds that leads there. published: what became of a queue that it led in the lost history
- * `of`. Only who follows the history `lineage` may answer: another one's queue may hold other messages, and who has not left the
- * lost history yet knows nothing of what it will keep.
+ * `held` asks a queue's leader which of these messages the queue has. `published` asks a node whether it has
+ * republished a queue that it led in the lost history `of`.
+ *
+ * Only a node with the given `lineage` may answer. In another history the indexes may name other messages, and a node
+ * that has not left the lost history yet does not know what it will save.
  */
 type SalvageQuestion =
   | { readonly kind: 'held'; readonly lineage: number; readonly uid: QueueUid; readonly runs: Runs }
   | { readonly kind: 'published'; readonly lineage: number; readonly of: number; readonly uid: QueueUid }
 
 interface HeldAnswer {
-  /** Null: the queue does not lead there, or its mirrors do not follow. */
+  /** Null if the node does not lead the queue, or stopped leading before the messages were safe. */
   readonly held: Runs | null
 }
 
 export interface PublishedAnswer {
-  /** yes: nothing of it is left to publish. no: some is. unknown: it did not lead that queue, has forgotten, or cannot read it. */
+  /**
+   * `yes`: nothing is left to republish. `no`: some messages are left. `unknown`: the node did not lead the queue, has
+   * forgotten it, or cannot read its file.
+   */
   readonly published: Published
 }
 
 type Published = 'yes' | 'no' | 'unknown'
 
-/** Undefined: not a question. */
+/** Undefined for a malformed question. */
 export function parseQuestion(payload: Uint8Array): SalvageQuestion | undefined {
   const { kind, lineage, uid, runs, of } = parseObject(payload) ?? {}
   if (!isCount(lineage) || !isCount(uid)) return undefined
@@ -41,7 +46,9 @@ export function parseQuestion(payload: Uint8Array): SalvageQuestion | undefined 
   return countOf(runs) <= INDEXES_MAX ? { kind, lineage, uid: uid as QueueUid, runs } : undefined
 }
 
-/** Everything that the queue has now, its mirrors in step have by then: a message that it holds is not lost with its leader. */
+/**
+ * Answers only once the sync set has all current messages, so that a reported message survives the loss of the leader.
+ */
 export function answerHeld(
   { uid, runs }: SalvageQuestion & { readonly kind: 'held' },
   port: SalvagePort,
@@ -50,7 +57,7 @@ export function answerHeld(
   port.whenSafe(uid, (isSafe) => answer({ held: isSafe ? heldOf(uid, runs, port) : null }))
 }
 
-/** Those of `runs` that the queue holds, asked of its leader piece by piece; undefined where no leader answers. */
+/** Asks the leader, piece by piece, which of `runs` the queue has. Undefined if a piece gets no answer. */
 export async function askHeld(
   peers: SalvagePeers,
   leader: NodeId,
@@ -63,7 +70,7 @@ export async function askHeld(
     if (answer === undefined) return undefined
     for (const run of answer) {
       const last = held.at(-1)
-      // A run that a piece ended within.
+      // Joins a run that was split between two pieces.
       if (last !== undefined && last[0] + last[1] === run[0]) held[held.length - 1] = [last[0], last[1] + run[1]]
       else held.push(run)
     }
@@ -71,7 +78,7 @@ export async function askHeld(
   return held
 }
 
-/** Undefined: no answer. */
+/** Undefined if the node does not answer. */
 export async function askPublished(
   peers: SalvagePeers,
   leader: NodeId,
@@ -89,7 +96,7 @@ export function toIndexRuns(runs: Runs): IndexRuns {
   )
 }
 
-/** Some of `asked`, or undefined. */
+/** Undefined unless the answer is a subset of `asked`. */
 function parseHeld(payload: Uint8Array | undefined, asked: Runs): Runs | undefined {
   const { held } = payload === undefined ? {} : (parseObject(payload) ?? {})
   if (!isRuns(held)) return undefined
@@ -106,7 +113,7 @@ function heldOf(uid: QueueUid, runs: Runs, port: SalvagePort): Runs | null {
     }
   }
   const { firsts, counts } = IndexRuns.of(held)
-  return Array.from(firsts, (first, i) => [first, counts[i] as number]) // As many.
+  return Array.from(firsts, (first, i) => [first, counts[i] as number]) // Both arrays have the same length.
 }
 
 function countOf(runs: Runs): number {

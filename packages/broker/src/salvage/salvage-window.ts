@@ -1,6 +1,6 @@
 /**
- * Pure: how far one file of kept messages has been published again. Records are sent in order; each is told of once, in any order;
- * everything before `offset` is where it must be, so that a crash goes on from there.
+ * Tracks the progress of republishing one file. Records are sent in order, and answered in any order. Every record
+ * before `offset` is confirmed or skipped, so the work can resume there after a crash. Pure.
  */
 import type { ConfirmParts } from '../confirm-parts.ts'
 
@@ -13,9 +13,9 @@ interface Sent {
 }
 
 export class SalvageWindow implements ConfirmParts {
-  /** Sent, or skipped, and not yet behind `offset`: by offset. */
+  /** The sent or skipped records that `offset` has not passed, by their offset. */
   readonly #records = new Map<number, Sent>()
-  /** Something sent was answered. */
+  /** Called when a sent record is answered. */
   onAnswer: () => void = () => {}
   #offset: number
   #passed = 0
@@ -31,12 +31,12 @@ export class SalvageWindow implements ConfirmParts {
     return this.#offset
   }
 
-  /** Records that `offset` has gone past. */
+  /** The number of records that `offset` has passed. */
   get passed(): number {
     return this.#passed
   }
 
-  /** Sent and without an answer. */
+  /** The number of sent records without an answer. */
   get pending(): number {
     return this.#pending
   }
@@ -45,22 +45,22 @@ export class SalvageWindow implements ConfirmParts {
     return this.#pendingBytes
   }
 
-  /** Sent or skipped records that `offset` has not gone past. */
+  /** The number of sent or skipped records that `offset` has not passed. */
   get size(): number {
     return this.#records.size
   }
 
-  /** Refused, or unknown: to be sent again. */
+  /** The number of records that were refused or have an unknown outcome. They must be sent again. */
   get failed(): number {
     return this.#failed
   }
 
-  /** Whether the record at `offset` was confirmed when it was sent before, in front of one that was refused. */
+  /** Whether an earlier attempt has already had the record at `offset` confirmed. */
   isDone(offset: number): boolean {
     return this.#records.get(offset)?.isDone === true
   }
 
-  /** `offset` is the record's number as a publish, too. */
+  /** The record's `offset` also serves as its publish sequence number. */
   send(offset: number, nextOffset: number): void {
     const bytes = nextOffset - offset
     this.#records.set(offset, { nextOffset, bytes, partsLeft: 1, isFailed: false, isDone: false })
@@ -74,7 +74,7 @@ export class SalvageWindow implements ConfirmParts {
     this.#advance()
   }
 
-  /** What was refused may be sent again; what had no answer is given up, and answers nothing any more. */
+  /** Returns the window for the next attempt. It remembers the confirmed records; all others are sent again. */
   beginAgain(): SalvageWindow {
     const next = new SalvageWindow(this.#offset)
     for (const [offset, record] of this.#records) if (record.isDone) next.#records.set(offset, record)

@@ -1,13 +1,14 @@
 /**
- * Publishes again what was kept aside of lost histories (keep-aside.ts), into the queues of the same vhosts and names: one file at a
- * time, in order, with few unconfirmed, beside the clients' publishes.
+ * Republishes the messages that `keepAside` has saved into their queues: one file at a time, in order, and with few
+ * unconfirmed messages, alongside the clients' traffic.
  *
- * V1 A message leaves its file only once the queue has confirmed it, by the rules for persistent messages, or was found to have it.
- * V2 Progress is on the disk now and then: a crash publishes some again, and loses none.
- * V3 Who led the queue in the lost history publishes what was in it. Who mirrored it there keeps its own copy until that one says
- *    that it is done, and publishes it if that one knows nothing of it, cannot read it, or is no member any more: where more
- *    than one mirrored it, then each does. Rather twice than never.
- * V4 What cannot be published stays, and is tried again: after a while, at most five minutes, and when the queue is declared.
+ * V1 A message leaves its file only once the queue has confirmed it, or was found to have it.
+ * V2 Progress is saved periodically. After a crash some messages are republished twice, and none is lost.
+ * V3 The queue's leader in the lost history republishes its messages. A former mirror retains its own copy until that
+ * leader reports that it is done. The mirror republishes the copy if the leader knows nothing of the queue, cannot read
+ * its file, or has left the cluster. Several mirrors then each do so: a duplicate is better than a loss.
+ * V4 A file that cannot be republished stays. It is retried with a backoff of up to five minutes, and when its queue is
+ * declared or changed.
  */
 import type { MetadataAccess, RequestDone, RequestHandler } from '@warren/cluster'
 import { type Clock, fail, type Log, type NodeId, ok, type Timer, type Timers } from '@warren/kernel'
@@ -25,7 +26,7 @@ export interface SalvagerOptions {
   readonly store: KeptStore
   readonly crc32: Crc32
   readonly self: NodeId
-  /** keep: nothing is published, only shown. */
+  /** With `keep`, the files are only listed and never republished. */
   readonly mode: 'republish' | 'keep'
   readonly metadata: Pick<MetadataAccess, 'metadata' | 'request' | 'handle' | 'onEvents' | 'reachable'>
   readonly port: SalvagePort
@@ -34,12 +35,12 @@ export interface SalvagerOptions {
   readonly log: Log
 }
 
-/** For the operator. */
+/** The state of one file, as operators see it. */
 export interface SalvageFacts extends Pick<KeptFacts, 'vhost' | 'queue' | 'messages' | 'file'> {
   readonly state: 'publishing' | 'waiting' | 'kept'
-  /** Of what it waits for. */
+  /** Why the file is waiting. */
   readonly reason: string
-  /** Since this start of the node. */
+  /** The messages republished since the node started. */
   readonly published: number
 }
 
@@ -51,11 +52,11 @@ interface Kept {
   published: number
   dueAtMs: number
   waitMs: number
-  /** Its file is not what was written. */
+  /** The message file failed its checks. */
   isDamaged: boolean
 }
 
-/** In `kept-aside/` at the start. */
+/** The contents of `kept-aside/` at startup. */
 type Found = Awaited<ReturnType<KeptStore['entries']>> & { readonly led: Awaited<ReturnType<KeptStore['led']>> }
 
 const REQUEST = 'salvage'
@@ -67,9 +68,9 @@ const ASK_TIMEOUT_MS = 5_000
 export class Salvager implements SalvagePeers {
   readonly #options: SalvagerOptions
   readonly #kept = new Set<Kept>()
-  /** Of each queue that messages are kept for. */
+  /** The files by vhost and queue name. */
   readonly #byQueue = new Map<string, Kept[]>()
-  /** Of each lost history, the queues that this node led in it. */
+  /** The queues that this node led, by the lineage of the lost history. */
   readonly #led: ReadonlyMap<number, Found['led'][number]>
   readonly #hasUnreadable: boolean
   readonly #unsubscribe: () => void
@@ -89,7 +90,7 @@ export class Salvager implements SalvagePeers {
     })
   }
 
-  /** Begins at once with what is there; nothing is kept aside later in the life of the application. */
+  /** Starts on the existing files at once. No file is added while the application runs. */
   static async start(options: SalvagerOptions): Promise<Salvager> {
     const { store, log } = options
     await store.sweep()
@@ -100,7 +101,7 @@ export class Salvager implements SalvagePeers {
     return salvager
   }
 
-  /** Resolves when nothing is under way any more. */
+  /** Resolves once the current attempt has ended. */
   async stop(): Promise<void> {
     this.#isStopped = true
     this.#timer?.cancel()
@@ -141,7 +142,7 @@ export class Salvager implements SalvagePeers {
     } else if (event.kind === 'nodeUp') this.#tryEarlier(this.#kept)
   }
 
-  /** Their queue may take messages now. */
+  /** Retries these files soon, because their queue may accept messages now. */
   #tryEarlier(those: Iterable<Kept>): void {
     for (const kept of those) {
       if (kept.state === 'waiting') kept.dueAtMs = Math.min(kept.dueAtMs, this.#nowMs() + WAIT_MS_MIN)
@@ -205,7 +206,7 @@ export class Salvager implements SalvagePeers {
     })
   }
 
-  /** The one that has been due for longest, so that each has its turn, however many others there are. */
+  /** The file that has been due for longest, so that none starves. */
   #due(): Kept | undefined {
     const nowMs = this.#nowMs()
     let first: Kept | undefined
@@ -279,7 +280,7 @@ export class Salvager implements SalvagePeers {
     return outcome
   }
 
-  /** V3. */
+  /** Decides whether this node must republish the file (V3). */
   async #isMine({ leader, lineage, uid }: KeptFacts): Promise<'mine' | 'published' | { readonly reason: string }> {
     const { self, metadata } = this.#options
     const member = metadata.metadata.member(leader)
@@ -290,17 +291,21 @@ export class Salvager implements SalvagePeers {
     return answer === 'yes' ? 'published' : 'mine'
   }
 
-  /** The queue, or why there is none. */
+  /** The target queue, or the reason why there is none. */
   #target({ vhost, queue: name, uid }: KeptFacts): QueueRecord | string {
     if (vhost === '' || name === '') return 'nobody knows the name of their queue any more'
     const { metadata } = this.#options.metadata
-    const queue = metadata.queueByUid(uid) ?? metadata.queue(vhost, name) // It may have another name in the other history.
+    // The winning side may have renamed the queue.
+    const queue = metadata.queueByUid(uid) ?? metadata.queue(vhost, name)
     if (queue === undefined) return 'there is no such queue'
     if (!queue.durable || queue.exclusiveOwner !== undefined) return 'the queue is not durable'
     return queue.state === 'down' ? 'the queue is down' : queue
   }
 
-  /** Once: what it has then is not published, what it had had before that and has no more comes again. */
+  /**
+   * Asks the queue once which messages it has. Those are skipped; any that it has already delivered and removed are
+   * duplicated.
+   */
   async #compare(kept: Kept, queue: QueueRecord): Promise<boolean> {
     const { entry } = kept
     const { compared, comparedIn, uid, held } = entry.facts
@@ -312,7 +317,7 @@ export class Salvager implements SalvagePeers {
     return true
   }
 
-  /** The history that this node follows. */
+  /** The lineage of this node's current metadata. */
   get #lineage(): number {
     return this.#options.metadata.metadata.lineage
   }

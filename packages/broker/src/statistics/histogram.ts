@@ -1,8 +1,8 @@
-/** How many values there were of which size, for metrics. */
+/** Counts values in buckets, for metrics. */
 export class Histogram {
-  /** Ascending. */
+  /** The upper bounds of the buckets, ascending. */
   readonly bounds: readonly number[]
-  /** By place in `bounds`: of values up to that bound, and above the one before; behind them those above all bounds. */
+  /** The count of each bucket (not cumulative), followed by the count of the values above all bounds. */
   readonly counts: Float64Array
   sum = 0
 
@@ -11,7 +11,7 @@ export class Histogram {
     this.counts = new Float64Array(bounds.length + 1)
   }
 
-  /** Hot. Small values are the quickest. */
+  /** Hot. Small values are the fastest to add. */
   add(value: number): void {
     const { bounds, counts } = this
     let place = 0

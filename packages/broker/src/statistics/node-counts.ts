@@ -1,26 +1,26 @@
-/** What the queues of this node have counted since it started, those included that have been deleted or lead elsewhere: it never goes back. */
+/** The totals of this node's queues since it started. They include deleted and moved queues, so they never decrease. */
 import type { QueueType } from '@warren/model'
 import type { DeadEnding, Ending } from '@warren/queue'
 import { Histogram } from './histogram.ts'
 import { QueueTrends } from './queue-trends.ts'
 
-/** From a consumer that keeps up to one that has been away for a day. */
+/** The range covers a consumer that keeps up, and one that has been absent for a day. */
 const WAIT_BOUNDS_MS = [10, 100, 1_000, 10_000, 60_000, 600_000, 3_600_000, 86_400_000]
 
-/** Messages that have ended so. */
+/** The number of messages by the reason of their death. */
 type DeadCounts = Record<DeadEnding, number>
 export type DeadByType = Readonly<Record<QueueType, DeadCounts>>
 
 export class NodeCounts {
-  /** How long messages waited, in ms, until they were handed out first. */
+  /** The milliseconds that messages waited before their first delivery. */
   readonly waits = new Histogram(WAIT_BOUNDS_MS)
   readonly deadLettered: DeadByType = { classic: noneDead(), quorum: noneDead() }
-  /** Likewise, where there was to be no dead letter. */
+  /** The messages that died in queues without dead-lettering. */
   readonly dropped: DeadByType = { classic: noneDead(), quorum: noneDead() }
-  /** Messages that could not be read from the disk any more. */
+  /** The messages that were lost to disk damage. */
   damaged = 0
   readonly trends = new QueueTrends()
-  /** Of queues that are not here any more; the others have their own. */
+  /** The totals of the queues that have closed. Open queues have their own counts. */
   pastPublished = 0
   pastDiskWrites = 0
 

@@ -1,28 +1,28 @@
 /**
- * How the queues of this node have been doing lately, for whoever asks why one grows: means over about a minute and an hour, from looks every
- * ten seconds. A queue that nobody uses has no entry.
+ * The recent rates of this node's queues, for diagnosing why one grows. They are moving averages over about a minute
+ * and an hour, sampled every ten seconds. An unused queue has no entry.
  */
 import type { QueueUid } from '@warren/kernel'
 import type { ConsumerFacts, QueueStatistics } from '../queue-operations.ts'
 
-/** A second, but for `Ms`. */
+/** Rates are per second. */
 export interface QueueTrend {
   readonly published: number
   readonly acknowledged: number
   readonly delivered: number
   readonly redelivered: number
-  /** Of messages in the queue; below 0 while it shrinks. */
+  /** The change in the queue's length. Negative while it shrinks. */
   readonly growth: number
   readonly publishedHourly: number
   /** The rates between the last two samples, which the one-minute means lag behind. Undefined after the first sample. */
   readonly latest: LatestRates | undefined
-  /** For how long `BURST_FACTOR` times the hourly mean has been published; undefined while it is less. */
+  /** How long the publish rate has been at least `BURST_FACTOR` times its hourly mean. Undefined while it is lower. */
   readonly burstMs: number | undefined
-  /** For how long it has been watched. */
+  /** How long the queue has been sampled. */
   readonly watchedMs: number
-  /** For how long no message was acknowledged while some were out; 0 when none is. */
+  /** How long unacknowledged messages have existed without any acknowledgement. 0 if there are none. */
   readonly stuckMs: number
-  /** Since the last consumer was seen; undefined while there is one, and where there was none. */
+  /** The last consumer, and how long ago it was present. Undefined if the queue has a consumer, or never had one. */
   readonly deserted: { readonly forMs: number; readonly channelName: string; readonly user: string } | undefined
 }
 
@@ -31,11 +31,11 @@ type LatestRates = Pick<QueueTrend, 'published' | 'acknowledged' | 'delivered' |
 interface TrendingQueue {
   readonly uid: QueueUid
   numbers(): QueueStatistics
-  /** At once: it is here. */
+  /** Calls `done` at once, because the queue is local. */
   consumers(done: (result: { readonly ok: boolean; readonly value?: readonly ConsumerFacts[] }) => void): void
 }
 
-/** A second, over the last minute or for as long as the queue has been watched. */
+/** Rates per second, over the last minute or for as long as the queue has been sampled. */
 export type RecentRates = {
   readonly publish: number
   readonly deliver_get: number
@@ -43,9 +43,9 @@ export type RecentRates = {
   readonly redeliver: number
 }
 
-/** So many times the hourly mean is more than comes and goes by chance. */
+/** A rate of this many times the hourly mean is more than random variation. */
 export const BURST_FACTOR = 3
-/** Between two looks at a queue; each second it is the turn of a part of them. */
+/** The seconds between two samples of a queue. Each second a tenth of the queues is sampled. */
 const ROUNDS = 10
 const MINUTE_MS = 60_000
 const HOUR_MS = 3_600_000
@@ -56,7 +56,7 @@ interface Entry {
   readonly sinceMs: number
   atMs: number
   ackedMs: number
-  /** Of the last look before a burst. */
+  /** The time of the last sample before the current burst. */
   calmMs: number | undefined
   lastConsumer: { readonly seenMs: number; readonly channelName: string; readonly user: string } | undefined
 }
@@ -76,14 +76,14 @@ export class QueueTrends {
   #round = 0
   #nowMs = 0
 
-  /** To be called once a second. */
+  /** Must be called once a second. */
   sample(queues: Iterable<TrendingQueue>, nowMs: number): void {
     this.#round = (this.#round + 1) % ROUNDS
     this.#nowMs = nowMs
     for (const queue of queues) if (queue.uid % ROUNDS === this.#round) this.#lookAt(queue, nowMs)
   }
 
-  /** As of the last look at any. */
+  /** The queue's trend at the time of the last `sample` call. */
   of(uid: QueueUid): QueueTrend | undefined {
     const entry = this.#entries.get(uid)
     if (entry === undefined) return undefined
@@ -106,7 +106,7 @@ export class QueueTrends {
     const entry = this.#entries.get(uid)
     if (entry === undefined || entry.atMs === entry.sinceMs) return undefined
     const { published, delivered, acknowledged, redelivered } = entry.trend
-    // The means began at zero: so much of what came since has arrived in them.
+    // The means start at zero. Dividing by the weight of the samples so far removes that bias.
     const share = 1 - Math.exp((entry.sinceMs - entry.atMs) / MINUTE_MS)
     const of = (mean: number): number => Math.round((mean / share) * 100) / 100
     return { publish: of(published), deliver_get: of(delivered), ack: of(acknowledged), redeliver: of(redelivered) }
@@ -141,7 +141,7 @@ export class QueueTrends {
     const of = (name: 'published' | 'acknowledged' | 'redelivered'): number =>
       mean(trend[name], numbers[name] - before[name], MINUTE_MS)
     const delivered = numbers.delivered + numbers.got - before.delivered - before.got
-    // In the first hour, of what has been seen: else an even rate would pass for a burst after the silence that nobody saw.
+    // In the first hour, average only over the sampled time. Otherwise a steady rate would look like a burst.
     const usualOverMs = Math.min(HOUR_MS, entry.atMs - entry.sinceMs)
     const perSecond = (grown: number): number => (grown * 1000) / elapsedMs
     entry.trend = {
@@ -159,7 +159,7 @@ export class QueueTrends {
       growth: mean(trend.growth, lengthOf(numbers) - lengthOf(before), MINUTE_MS),
       publishedHourly: mean(trend.publishedHourly, numbers.published - before.published, usualOverMs),
     }
-    // It begins with the first look that is high, which the mean of a minute follows later; a pause shorter than that does not end it.
+    // A burst starts with the first high sample. The one-minute mean then sustains it across shorter pauses.
     const highest = Math.max(entry.trend.published, ((numbers.published - before.published) * 1000) / elapsedMs)
     const isBurst = highest > 0 && highest >= entry.trend.publishedHourly * BURST_FACTOR
     entry.calmMs = isBurst ? (entry.calmMs ?? entry.atMs) : undefined

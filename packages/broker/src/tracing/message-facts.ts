@@ -1,9 +1,9 @@
-/** What spans say of a message, under the names of OpenTelemetry's conventions for messaging and RabbitMQ. */
+/** The span names and attributes of a message, following OpenTelemetry's conventions for messaging and RabbitMQ. */
 import { contentBodyBytes, contentExchange, contentRoutingKey, readContentProperties } from '@warren/codec'
 import type { QueueRecord } from '@warren/model'
 import type { Attributes } from './span.ts'
 
-/** Of a content in wire form. `queue`: where it waits, or is handed out. */
+/** `source` holds the content in wire form. `queue` is undefined for a publish. */
 export function messageAttributes(
   source: Buffer,
   start: number,
@@ -26,7 +26,7 @@ export function messageAttributes(
   }
 }
 
-/** Low in variety, for people choose and count by it: the exchange, but a queue that was published to by its name. */
+/** Span names must have low cardinality, so this uses the exchange, or the queue for the default exchange. */
 export function publishName(source: Buffer, start: number, targets: readonly QueueRecord[]): string {
   const exchange = contentExchange(source, start)
   if (exchange !== '') return `publish ${exchange}`
@@ -34,13 +34,13 @@ export function publishName(source: Buffer, start: number, targets: readonly Que
   return queue === undefined ? 'publish' : queueSpanName('publish', queue)
 }
 
-/** A queue that belongs to one client, or was named by the broker, has no name that anybody would look for. */
+/** The names of exclusive and server-named queues are omitted, because they are not useful to search for. */
 export function queueSpanName(operation: 'publish' | 'wait' | 'deliver', queue: QueueRecord): string {
   const isAnonymous = queue.exclusiveOwner !== undefined || queue.name.startsWith('amq.')
   return isAnonymous ? operation : `${operation} ${queue.name}`
 }
 
-/** As the conventions join them: what is empty, or there already, is left out. */
+/** Joins the parts as the conventions require, omitting empty and repeated ones. */
 function destination(exchange: string, routingKey: string, queue: string | undefined): string {
   const parts = [exchange, routingKey, queue === routingKey ? '' : (queue ?? '')].filter((part) => part !== '')
   return parts.length === 0 ? 'amq.default' : parts.join(':')

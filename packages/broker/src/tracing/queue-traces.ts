@@ -1,9 +1,9 @@
 /**
- * The spans of one traced queue, on its leader: how long each sampled message waits, and how long somebody has it. It stands between the queue
- * machine and the pump while the queue is traced, and nowhere otherwise.
+ * Creates the spans of one traced queue on its leader: how long each sampled message waits, and how long a consumer
+ * holds it. It sits between the queue machine and `MachineHost` only while the queue is traced.
  *
- * A message is remembered from the time it is handed out until it leaves. Whether it is sampled its headers tell, each time anew: so nothing is
- * kept for those that wait, and whoever leads the queue next goes on. What a restart or a failover interrupts is not told, but what follows is.
+ * A message is remembered from its delivery until it leaves the queue. Its headers say whether it is sampled, so
+ * waiting messages need no state, and the next leader continues the trace. A span that a crash interrupts is lost.
  */
 import { readContentHeaders } from '@warren/codec'
 import { headArrival, type LogIndex, type Position } from '@warren/kernel'
@@ -18,16 +18,16 @@ import type { Tracer } from './tracer.ts'
 
 interface TracedQueue {
   readonly record: QueueRecord
-  /** Hands the message to the consumer. */
+  /** Passes the message to the consumer. */
   deliver(consumer: QueueConsumer<LocalRequest>, index: LogIndex, position: Position, redelivered: boolean): void
 }
 
 interface Remembered {
   readonly context: TraceContext
   readonly attributes: Attributes
-  /** Who got it last. */
+  /** The attributes of the last consumer that received the message. */
   to: Attributes
-  /** Somebody has it; else it came back, and waits again. */
+  /** True while a consumer holds the message, and false after a requeue. */
   isOut: boolean
   sinceMs: number
 }
@@ -52,7 +52,7 @@ export class QueueTraces {
     this.#messageLog = messageLog
   }
 
-  /** In the pump's place, which then does it. */
+  /** Traces a delivery, and then makes it. */
   deliver(consumer: QueueConsumer<LocalRequest>, index: LogIndex, position: Position, redelivered: boolean): void {
     const { consumerTag, channelName } = consumer.request.options
     const to = { 'warren.consumer_tag': consumerTag, 'warren.channel': channelName }
@@ -60,7 +60,7 @@ export class QueueTraces {
     this.#queue.deliver(consumer, index, position, redelivered)
   }
 
-  /** The message leaves the ready ones: its wait ends, and its delivery begins. */
+  /** Ends the message's wait span, and starts its delivery span. */
   handedOut(index: LogIndex, position: Position, redelivered: boolean, to: Attributes): void {
     const known = this.#remembered.get(index)
     const message = known ?? this.#read(position, redelivered)
@@ -74,7 +74,7 @@ export class QueueTraces {
     if (known === undefined) this.#remembered.set(index, message)
   }
 
-  /** Whoever had it is done with it otherwise than by an acknowledgement. */
+  /** Ends the delivery span of a message that was requeued, returned or rejected. */
   settled(index: LogIndex, outcome: MachineOutcome): void {
     const known = this.#remembered.get(index)
     if (known?.isOut !== true) return
@@ -87,7 +87,10 @@ export class QueueTraces {
     }
   }
 
-  /** It is out of the queue for good. One that nobody had has waited in vain; purged ones may be millions, and are not looked at. */
+  /**
+   * The message has left the queue. An expired or overflowed one ends its wait span. Purged messages, which may be
+   * millions, are not read.
+   */
   ended(index: LogIndex, position: Position, ending: Ending): void {
     const known = this.#remembered.get(index)
     const hasWaited = ending === 'expired' || ending === 'overflow'
@@ -100,7 +103,7 @@ export class QueueTraces {
     if (known !== undefined) this.#forget(index)
   }
 
-  /** The queue is not traced any more, or not here; `outcome`: what ends the deliveries under way. */
+  /** Tracing of the queue ends on this node. The open delivery spans end with `outcome`. */
   close(outcome: string): void {
     const nowMs = this.#tracer.nowMs()
     for (const [index, known] of this.#remembered) {
@@ -113,7 +116,9 @@ export class QueueTraces {
     if (this.#remembered.delete(index)) this.#tracer.forget()
   }
 
-  /** Undefined: it is not sampled. Since when one waits that came back before it was remembered, nobody knows: 0. */
+  /**
+   * Undefined if the message is not sampled. `sinceMs` is 0 for a redelivered message, whose requeue time is unknown.
+   */
   #read(position: Position, redelivered: boolean): Remembered | undefined {
     this.#messageLog.locate(position)
     const { buffer, recordStart, contentStart } = this.#messageLog.located
@@ -121,7 +126,7 @@ export class QueueTraces {
     const context = headers.ok ? readTraceContext(headers.value) : undefined
     if (context?.isSampled !== true) return undefined
     const attributes = messageAttributes(buffer, contentStart, 'wait', this.#queue.record)
-    // It arrived within the millisecond that its head tells: behind the beginning of its publish.
+    // The arrival time is rounded down. Adding a millisecond keeps the wait from starting before its publish span.
     const sinceMs = redelivered ? 0 : headArrival(buffer, recordStart) + 1
     return { context, attributes, to: {}, isOut: false, sinceMs }
   }

@@ -1,13 +1,13 @@
-/** A span of OpenTelemetry, as the broker tells it; who sends it is the node's business. */
+/** An OpenTelemetry span as the broker creates it. The node's `SpanSink` exports it. */
 
 export type AttributeValue = string | number | boolean | readonly string[]
-/** Those that are undefined are left out. */
+/** Undefined attributes are omitted. */
 export type Attributes = Readonly<Record<string, AttributeValue | undefined>>
 
 export interface Span {
   /** 32 hexadecimal digits. */
   readonly traceId: string
-  /** 16 of them. */
+  /** 16 hexadecimal digits. */
   readonly spanId: string
   /** Undefined for the first span of a trace. */
   readonly parentId: string | undefined
@@ -19,13 +19,13 @@ export interface Span {
   readonly startMs: number
   readonly endMs: number
   readonly attributes: Attributes
-  /** Why it failed; undefined when it did not. */
+  /** The reason for a failure. Undefined after a success. */
   readonly problem: string | undefined
 }
 
-/** Where spans go: it takes them at once, keeps no more than it has room for, and never fails. */
+/** Receives spans. It never blocks or fails, and drops the spans that exceed its buffer. */
 export interface SpanSink {
   take(span: Span): void
-  /** A span was not made, for want of room. */
+  /** Counts a span that was not created because a limit was reached. */
   lost(): void
 }

@@ -11,13 +11,13 @@ export interface TraceContext {
 const PARENT = 'traceparent'
 const STATE = 'tracestate'
 const SAMPLED = 1
-/** Version, trace, span, flags; a later version may have more behind a dash. */
+/** Version, trace id, span id and flags. A later version may append fields after a dash. */
 const FORM = /^([0-9a-f]{2})-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})(-.*)?$/
 const ZEROS = /^0+$/
-/** What everybody has to pass on; a longer one is nobody's duty. */
+/** The length that the specification requires to be propagated. A longer state is dropped. */
 const STATE_CHARACTERS_MAX = 512
 
-/** Undefined when there is none, or none that is well-formed. */
+/** Undefined if the headers have no well-formed context. */
 export function readTraceContext(headers: FieldTable): TraceContext | undefined {
   const parent = tableLookup(headers, PARENT)
   const found = parent?.type === 'longstr' ? FORM.exec(parent.value) : null
@@ -31,7 +31,9 @@ export function readTraceContext(headers: FieldTable): TraceContext | undefined 
   return { traceId, spanId, isSampled, state: isKept ? state.value : '' }
 }
 
-/** The headers with a new trace in place of what was there: what came with no `traceparent` that could be read belongs to none. */
+/**
+ * Returns the headers with a new context. An existing `tracestate` is removed, because it belongs to no valid trace.
+ */
 export function withTraceContext(headers: FieldTable, { traceId, spanId }: TraceContext): FieldTable {
   const others = headers.filter(({ name }) => name !== PARENT && name !== STATE)
   return [...others, { name: PARENT, value: longstr(`00-${traceId}-${spanId}-01`) }]

@@ -1,6 +1,6 @@
 /**
- * The span of one publish: from its coming until every queue has it where it must be, if its client waits for a confirm. It stands between the
- * queues and the client's tracker, and passes everything on.
+ * The span of one publish. It lasts until every queue has confirmed the message, if the client uses confirms. It sits
+ * between the queues and the client's tracker, and forwards every call.
  */
 
 import type { FieldTable } from '@warren/codec'
@@ -10,18 +10,18 @@ import { messageAttributes, publishName } from './message-facts.ts'
 import type { Attributes } from './span.ts'
 import type { SampledMessage, Tracer } from './tracer.ts'
 
-/** Of a message that goes to thousands the first ones tell enough. */
+/** A span lists only this many queues, because a message may go to thousands. */
 const QUEUES_TOLD_MAX = 16
 
 interface PublishFacts {
-  /** Content in wire form, during the call only. */
+  /** The content in wire form, valid only during the call. */
   readonly source: Buffer
   readonly start: number
   readonly targets: readonly QueueOperations[]
   readonly connection: string
 }
 
-/** Undefined: the message is not traced. `headers`: those that it is to be stored with. */
+/** Undefined if the message is not sampled. `headers` are the headers with which it would be stored. */
 export function tracePublish(tracer: Tracer, headers: FieldTable, facts: PublishFacts): TracedPublish | undefined {
   const message = tracer.sample(headers, highestTraceRate(facts.targets))
   return message && new TracedPublish(tracer, message, facts)
@@ -51,18 +51,18 @@ export class TracedPublish implements ConfirmParts {
     }
   }
 
-  /** Those to store it with, where the broker has begun its trace; undefined: it stays as it is. */
+  /** The headers to store if the broker has started the trace. Undefined if the message is unchanged. */
   get ownHeaders(): FieldTable | undefined {
     return this.#message.headers
   }
 
-  /** Who is to hear of the publish, in place of `tracker`. */
+  /** Returns the tracker to pass to the dispatcher in place of `tracker`. */
   before(tracker: ConfirmParts | undefined): ConfirmParts | undefined {
     this.#tracker = tracker
     return tracker === undefined ? undefined : this
   }
 
-  /** The queues have been given the message. Without a confirm nobody waits for more. */
+  /** The message has been dispatched. Without a confirm, the span ends here. */
   handedOn(): void {
     if (this.#tracker === undefined) this.#end()
   }
@@ -89,7 +89,7 @@ export class TracedPublish implements ConfirmParts {
     if (this.#parts === 0) this.#end()
   }
 
-  /** A context of its own is that of this span: what follows is told below it. */
+  /** If the broker started the trace, this span is its root, and the message's later spans are its children. */
   #end(): void {
     const { context, headers } = this.#message
     const isFirst = headers !== undefined
@@ -98,7 +98,7 @@ export class TracedPublish implements ConfirmParts {
       spanId: isFirst ? context.spanId : this.#tracer.spanId(),
       parentId: isFirst ? undefined : context.spanId,
       traceState: context.state,
-      // Below a client's span it must not be taken for the consumer that the message was sent to.
+      // Under a client's span, this one must not be mistaken for the consumer of the message.
       kind: isFirst ? 'producer' : 'internal',
       name: this.#name,
       startMs: this.#startMs,

@@ -1,22 +1,22 @@
 /**
- * Makes the spans of this node. Which messages have any is decided once, when a client publishes: its own decision holds if the message
- * carries one, else the rates of its queues decide, and the message is given a context. From then on everybody goes by the headers: other
- * nodes, whoever leads a queue next, dead letters and consumers.
+ * Creates the spans of this node. Sampling is decided once, when a client publishes. If the message has a trace
+ * context, its flag decides. Otherwise the rates of its queues decide, and a sampled message is given a context. From
+ * then on the headers decide: on other nodes, at later leaders, and after dead-lettering.
  */
 import type { FieldTable } from '@warren/codec'
 import type { Clock, Random } from '@warren/kernel'
 import type { Span, SpanSink } from './span.ts'
 import { readTraceContext, type TraceContext, withTraceContext } from './trace-context.ts'
 
-/** Messages of which something is remembered until they leave: some 10 MB. */
+/** The most messages that are remembered until they leave their queues: about 10 MB. */
 const REMEMBERED_MAX = 8_192
-/** More than a clock that counts whole milliseconds is ever behind. */
+/** More than the rounding error of a clock that counts whole milliseconds. */
 const CLOCK_STEP_MS = 2
 
-/** A message that is traced, and where its spans belong. */
+/** A sampled message, and the trace to which its spans belong. */
 export interface SampledMessage {
   readonly context: TraceContext
-  /** With a context of the broker's own; undefined: as they are. */
+  /** The headers with a context that the broker created. Undefined if the message had its own. */
   readonly headers: FieldTable | undefined
 }
 
@@ -30,7 +30,7 @@ export class Tracer {
   readonly #clock: Clock
   readonly #random: Random
   readonly #sink: SpanSink
-  /** From the clock's time to that since 1970. */
+  /** The difference between wall time and monotonic time. */
   #offsetMs = Number.NEGATIVE_INFINITY
   #remembered = 0
 
@@ -40,16 +40,19 @@ export class Tracer {
     this.#sink = sink
   }
 
-  /** Since 1970, finer than the wall clock tells it. */
+  /** Milliseconds since 1970, with fractions. */
   nowMs(): number {
     const nowMs = this.#clock.nowMs()
     const offsetMs = this.#clock.wallMs() - nowMs
-    // The wall clock tells whole milliseconds, so the largest difference is the truest, until somebody sets it.
+    // The wall clock rounds down, so the largest difference is the most accurate, until the clock is set back.
     if (offsetMs > this.#offsetMs || offsetMs < this.#offsetMs - CLOCK_STEP_MS) this.#offsetMs = offsetMs
     return nowMs + this.#offsetMs
   }
 
-  /** Of a publish to queues of which the highest rate is `rate`. Undefined: it is not traced. */
+  /**
+   * Decides whether to trace a publish. `rate` is the highest sampling rate of its queues. Undefined if it is not
+   * traced.
+   */
   sample(headers: FieldTable, rate: number): SampledMessage | undefined {
     const context = readTraceContext(headers)
     if (context !== undefined) return context.isSampled ? { context, headers: undefined } : undefined
@@ -62,12 +65,12 @@ export class Tracer {
     return this.#id(2)
   }
 
-  /** Takes a span that has ended; it never ends before it began. */
+  /** Exports a finished span, and corrects an end time that precedes its start. */
   tell(span: Span): void {
     this.#sink.take(span.endMs < span.startMs ? { ...span, endMs: span.startMs } : span)
   }
 
-  /** Whether one more message may be remembered; then `forget` is owed. */
+  /** Reserves space to remember one message. After a true result, the caller must call `forget`. */
   remember(): boolean {
     if (this.#remembered >= REMEMBERED_MAX) {
       this.#sink.lost()
@@ -81,7 +84,7 @@ export class Tracer {
     this.#remembered -= 1
   }
 
-  /** Never all zeros: that is no id. */
+  /** Never all zeros, which is an invalid id. */
   #id(words: number): string {
     let id = ''
     for (let i = 0; i < words; i += 1) id += (1 + this.#random.below(0xffff_ffff)).toString(16).padStart(8, '0')

@@ -1,17 +1,17 @@
-/** Exchanges of type `x-message-deduplication`, and which of them a message has come through on its way to a queue. */
+/** Tracks the exchanges of type `x-message-deduplication`, and which of them lie on the route to a queue. */
 import type { MetadataAccess } from '@warren/cluster'
 import type { ExchangeRecord, Metadata, MetadataEvent, QueueRecord } from '@warren/model'
 
-/** By the exchange that a message was published to. */
+/** The deduplicating exchange on the route, by the exchange to which a message was published. */
 export type ExchangesOnTheWay = ReadonlyMap<string, ExchangeRecord>
 
 export class DeduplicatingExchanges {
-  /** Hot. There is one in the cluster. */
+  /** Hot. Whether the cluster has any deduplicating exchange. */
   isOn = false
   readonly #metadata: Pick<MetadataAccess, 'metadata'>
   readonly #onChange: () => void
 
-  /** `onChange`: one has come or gone. */
+  /** `onChange` is called when a deduplicating exchange may have been declared or deleted. */
   constructor(metadata: Pick<MetadataAccess, 'metadata' | 'onEvents' | 'onRestored'>, onChange: () => void) {
     this.#metadata = metadata
     this.#onChange = onChange
@@ -26,12 +26,15 @@ export class DeduplicatingExchanges {
     metadata.onRestored(() => this.#look())
   }
 
-  /** Grows when `onTheWayTo` may have another answer. */
+  /** Increases when the result of `onTheWayTo` may have changed. */
   get generation(): number {
     return this.#metadata.metadata.routingGeneration
   }
 
-  /** Of several the one nearest to the queue's name in the metadata. O(bindings on all ways to the queue). */
+  /**
+   * If a route has several deduplicating exchanges, the first that the router lists counts. O(bindings on all routes to
+   * the queue).
+   */
   onTheWayTo({ vhost, name }: QueueRecord): ExchangesOnTheWay {
     const { metadata } = this.#metadata
     const found = new Map<string, ExchangeRecord>()
@@ -60,7 +63,7 @@ function isAny(metadata: Metadata): boolean {
   return false
 }
 
-/** What goes with a deleted vhost has no event of its own. */
+/** The exchanges of a deleted vhost have no events of their own. */
 function concerns(event: MetadataEvent): boolean {
   if (event.kind === 'vhostDeleted') return true
   const isOfExchange = event.kind === 'exchangeDeclared' || event.kind === 'exchangeDeleted'

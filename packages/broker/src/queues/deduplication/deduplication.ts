@@ -1,6 +1,7 @@
 /**
- * Whether a queue has had a message, by its id: of all that come to it, if its arguments or its policy say so, and of those that came
- * through an exchange of type `x-message-deduplication`, which each queue remembers for itself. So an id is taken in one step with its message.
+ * Detects duplicate messages in one queue by their ids. It checks all messages if the queue's arguments or policy say
+ * so, and also those routed through an `x-message-deduplication` exchange. Each queue remembers the exchange's ids for
+ * itself, so that an id is stored atomically with its message.
  */
 import { contentExchange, readContentHeaders } from '@warren/codec'
 import type { LogIndex, MessageRef } from '@warren/kernel'
@@ -19,7 +20,7 @@ export interface DeduplicationDependencies {
   readonly deduplicating: DeduplicatingExchanges
   readonly time: TurnTime
   readonly idBudget: IdBudget
-  /** What is published next has an id that is to be noted before. */
+  /** Has the publisher call `Admission.noteId` before it writes the next message. */
   awaitId(): void
 }
 
@@ -28,18 +29,21 @@ interface NewId {
   readonly settings: DeduplicationSettings
 }
 
-/** Ids of all that comes to the queue. Those that came through an exchange have its declaration as their scope: it may be declared anew. */
+/**
+ * The scope of the queue's own ids. An exchange's scope is the index of its declaration, so a new declaration starts
+ * empty.
+ */
 const OWN = ''
 
 export class Deduplication {
-  /** Messages that were left out since the queue was opened here. */
+  /** The duplicates discarded since the queue was opened here. */
   duplicates = 0
   readonly #queue: DeduplicatingQueue
   readonly #dependencies: DeduplicationDependencies
   readonly #scopes = new Map<string, SeenIds>()
   #onTheWay: ExchangesOnTheWay = new Map()
   #generation = -1
-  /** Of the message that was let in last, until it is published: it may yet be refused. */
+  /** The id of the last admitted message, until that message is written or refused. */
   #id: string | undefined = undefined
   #ttlMs: number | undefined = undefined
   #isTransient = false
@@ -50,7 +54,7 @@ export class Deduplication {
     this.#dependencies = dependencies
   }
 
-  /** Of a queue that is opened here. */
+  /** Restores the ids from the queue's notes. Undefined if there are none. */
   static recall(
     queue: DeduplicatingQueue,
     dependencies: DeduplicationDependencies,
@@ -68,7 +72,7 @@ export class Deduplication {
     return Array.from(this.#scopes.values()).reduce((sum, { size }) => sum + size, 0)
   }
 
-  /** If not, its id is taken with it by `note`, or let go by `refused`. */
+  /** If this returns false, `note` then records the message's id, or `refused` discards it. */
   isDuplicate(message: MessageRef): boolean {
     this.refused()
     const own = this.#queue.record.settings.deduplication
@@ -81,7 +85,7 @@ export class Deduplication {
     if (exchange?.deduplication !== undefined)
       this.#takers.push({ ids: this.#idsOf(String(exchange.declaredAt)), settings: exchange.deduplication })
     const { wallMs } = this.#dependencies.time
-    // An exempt message still records its id, so that it keeps later duplicates out.
+    // An exempt message still records its id, so that later duplicates are detected.
     const isExempt = message.isReplacement || isDeadLetteredOrMoved(headers.value)
     if (!isExempt && this.#takers.some(({ ids }) => ids.has(id, wallMs))) {
       this.#takers.length = 0
@@ -100,7 +104,7 @@ export class Deduplication {
     this.#takers.length = 0
   }
 
-  /** The message is published now. */
+  /** Records the id of the message that is about to be written. */
   note(): void {
     if (this.#id === undefined) return
     const { wallMs } = this.#dependencies.time
@@ -114,13 +118,13 @@ export class Deduplication {
     this.refused()
   }
 
-  /** The queue has been purged: its own ids go, as with RabbitMQ's plugin; not those of exchanges. */
+  /** A purge forgets the queue's own ids, as in RabbitMQ's plugin, but not those of exchanges. */
   purged(): void {
     this.refused()
     this.#scopes.get(OWN)?.purged(this.#queue.nextIndex - 1)
   }
 
-  /** Ids that nobody asks for any more go. */
+  /** Forgets the scopes that no longer apply to the queue. */
   prune(): void {
     this.refused()
     const { record } = this.#queue

@@ -1,10 +1,10 @@
-/** The id by which a message is told from others, as the headers of RabbitMQ's deduplication plugin have it. */
+/** Reads a message's deduplication id from the headers that RabbitMQ's deduplication plugin uses. */
 import { type FieldTable, type FieldValue, fieldInteger, readContentHeaders, tableLookup } from '@warren/codec'
 import { positiveInteger } from '@warren/model'
 
 const ID = 'x-deduplication-header'
 const TTL = 'x-cache-ttl'
-/** Longer ones are remembered by a fingerprint. */
+/** A longer id is replaced by its fingerprint. */
 const ID_LENGTH_MAX = 64
 
 /** Undefined for a message without an id. */
@@ -36,13 +36,13 @@ export function isForeignDeadLetter(headers: FieldTable, queue: string): boolean
   return deaths.type !== 'array' || !deaths.value.some(isOwn)
 }
 
-/** For how many milliseconds the message itself wants its id to be remembered. */
+/** How long the message asks for its id to be remembered, in milliseconds. */
 export function idTtlMs(headers: FieldTable): number | undefined {
   const value = tableLookup(headers, TTL)
   return value === undefined ? undefined : positiveInteger(value)
 }
 
-/** Text and numbers differ, as in the plugin; a list, a table or nothing is no id. */
+/** A string and a number are different ids, as in the plugin. An array, a table or void is no id. */
 function idText(value: FieldValue): string | undefined {
   switch (value.type) {
     case 'longstr':
@@ -65,7 +65,7 @@ function binaryText(bytes: Uint8Array): string {
   return `=${Buffer.from(bytes).toString('base64')}`
 }
 
-/** 128 bits: four hashes, each with a factor of its own. */
+/** About 128 bits: four 32-bit hashes with different factors. */
 function fingerprint(text: string): string {
   return [0x9e3779b1, 0x85ebca77, 0xc2b2ae3d, 0x27d4eb2f].map((factor) => hashWith(factor, text)).join('.')
 }

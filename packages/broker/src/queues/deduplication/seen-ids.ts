@@ -1,26 +1,28 @@
 /**
- * Ids that a queue has taken, each with the index of its message, as notes of the queue: so mirrors and log keep them, and whoever leads next
- * goes on with them.
+ * The deduplication ids of one queue and scope, each with the index of its message. They are stored as notes, so the
+ * log and the mirrors have them, and the next leader continues with them.
  *
- * S1 The note of an id stands in front of its message, in the log and in the replication session to mirrors. So a message is never there without its id. An
- *    id may be there without its message, where the end of a log or a replication session was lost: its index is beyond the last one there, and it is void.
- *    The ids that a mirror receives when its replication session begins are `sure`: valid whatever their index, because their messages may have been
- *    consumed long ago. The mirror stores a sure id of a live message only after that message (`WithheldIds`).
- * S2 An id is as durable as its message: that of a transient one is void after a restart, as the message is gone.
- * S3 There are as many notes as ids at the most: a new id takes the place of one that is over, or of the oldest once there is no room.
- * S4 After a purge an id stands for a message that is still there, and for nothing else: one note says up to which index.
+ * S1 The note of an id precedes its message, in the log and in the replication session. So a message never exists
+ * without its id. An id may exist without its message if the end of the log or session was lost; its index is then
+ * above the last one, and it is void. The ids that a mirror receives at the start of a session are `sure`: valid
+ * whatever their index, because their messages may have been consumed long ago. The mirror stores the sure id of a
+ * queued message only after that message (`WithheldIds`).
+ * S2 An id is as durable as its message: a restart voids the ids of transient messages.
+ * S3 There are never more notes than ids. A new id reuses the slot of an expired one, or of the oldest one at the
+ * limit.
+ * S4 After a purge, an older id counts only while its message is still in the queue. One note records the purged index.
  */
 import { type Log, type LogIndex, NumberRing } from '@warren/kernel'
 import type { Note } from '../notes/queue-notes.ts'
 
 const PREFIX = 'id '
-/** S4. */
+/** The key of the note for S4. */
 const VOID = 'ids-void'
-/** Each takes some 400 octets of memory, and its own length twice. */
+/** Each id takes about 400 bytes of memory, plus twice its length. */
 const IDS_MAX = 1_000_000
-/** Instead of a time: as long as there is room. */
+/** The expiry time of an id that is remembered until the limit evicts it. */
 export const FOR_EVER = Number.POSITIVE_INFINITY
-/** Of the oldest, with each new one: so that they become fewer again. */
+/** Each new id checks this many of the oldest for expiry. With more than one, the number of ids can shrink. */
 const LOOKED_AT = 2
 
 const TRANSIENT = '~'
@@ -28,17 +30,17 @@ const SURE = '+'
 
 interface SeenId {
   readonly id: string
-  /** Of its message. */
+  /** The index of the id's message. */
   readonly index: LogIndex
-  /** A time, 0 or `FOR_EVER`. */
+  /** The expiry time: milliseconds since 1970, 0 or `FOR_EVER`. */
   readonly untilMs: number
   readonly isTransient: boolean
 }
 
-/** What the queue had when it was opened here. */
+/** The state of the queue when it was opened here. */
 export interface SeenBefore {
   readonly lastIndex: number
-  /** From the log alone: nobody has kept what was in memory. */
+  /** The queue was recovered from the log, so its transient messages are gone. */
   readonly isRestart: boolean
 }
 
@@ -51,18 +53,18 @@ export interface SeeingQueue {
 export class SeenIds {
   readonly #queue: SeeingQueue
   readonly #scope: string
-  /** An id stands for its message as long as the queue has that, whatever its time. */
+  /** An id counts for as long as its message is in the queue, even after its expiry time. */
   readonly #isWhileHeld: boolean
   readonly #slots = new Map<string, number>()
   /** Slots, the oldest id first. */
   readonly #order = new NumberRing()
   readonly #free: number[] = []
   #slotCount = 0
-  /** S4, and how many of those that are here it concerns. */
+  /** The index of the last purge (S4), and the number of stored ids up to it. */
   #voidTo = 0
   #voidCount = 0
 
-  /** `scope`: ids of one are nothing to the others. */
+  /** The ids of different scopes are independent. */
   constructor(queue: SeeingQueue, scope: string, isWhileHeld: boolean) {
     this.#queue = queue
     this.#scope = scope
@@ -73,7 +75,7 @@ export class SeenIds {
     return this.#order.size - this.#voidCount
   }
 
-  /** When the queue is opened here: what the notes of this scope say. S1, S2. */
+  /** Restores the ids from this scope's notes when the queue is opened, and deletes the void ones (S1, S2). */
   recall(notes: readonly SeenNote[], { lastIndex, isRestart }: SeenBefore): void {
     const slots = new Set<number>()
     this.#voidTo = this.#isWhileHeld ? Number(this.#queue.notes.get(VOID) ?? 0) : 0
@@ -99,7 +101,7 @@ export class SeenIds {
     return slot !== undefined && this.#isStanding(slot, nowMs)
   }
 
-  /** The message with that id comes next, under `index`. `idsMax` undefined: as many as there is room for. */
+  /** Records the id of the message that is enqueued next. If `idsMax` is undefined, only `IDS_MAX` applies. */
   take({ id, index, untilMs, isTransient }: SeenId, idsMax: number | undefined, nowMs: number): void {
     const slot = this.#vacate(idsMax, nowMs)
     this.#order.push(slot)
@@ -110,7 +112,7 @@ export class SeenIds {
     )
   }
 
-  /** The queue is purged: what came up to `index` may come again, but for messages that somebody has. */
+  /** The queue was purged. The ids up to `index` are accepted again, except those of unacknowledged messages. */
   purged(index: number): void {
     if (this.#order.size === 0) return
     this.#voidTo = index
@@ -128,7 +130,7 @@ export class SeenIds {
     this.#slotCount = 0
   }
 
-  /** S3. */
+  /** Returns the slot for a new id (S3). */
   #vacate(idsMax: number | undefined, nowMs: number): number {
     const order = this.#order
     let vacant: number | undefined
@@ -136,7 +138,7 @@ export class SeenIds {
       const slot = order.at(0)
       if (order.size < Math.min(idsMax ?? IDS_MAX, IDS_MAX) && this.#isStanding(slot, nowMs)) {
         if (idsMax !== undefined) break
-        order.push(order.shift()) // Those behind it may be over, and there is no order to keep.
+        order.push(order.shift()) // Later ids may have expired, and without a limit the order does not matter.
         continue
       }
       order.shift()
@@ -187,7 +189,7 @@ export function seenNotes(queue: SeeingQueue): ReadonlyMap<string, readonly Seen
   return scopes
 }
 
-/** As its leader tells a mirror that begins: S1. Other notes stay as they are. */
+/** Marks an id as sure for the start of a replication session (S1). Other notes are returned unchanged. */
 export function sureNote(note: Note): Note {
   const [key, text] = note
   return !key.startsWith(PREFIX) || text.startsWith(SURE) ? note : [key, SURE + text]
@@ -219,12 +221,15 @@ function readSeen(text: string): SeenId & { readonly isSure: boolean } {
   }
 }
 
-/** They take some 800 MB. */
+/** This many ids take about 800 MB. */
 const NODE_IDS_MAX = 2_000_000
-/** They are counted anew after so many new ones. */
+/** The ids are counted again after this many new ones. */
 const IDS_BETWEEN = 4096
 
-/** How many ids the queues of a node may remember together, whatever each of them is told: beyond it a new one takes the place of its queue's oldest. */
+/**
+ * Limits the ids of all queues on a node, whatever their settings. At the limit, a new id replaces the oldest one of
+ * its queue.
+ */
 export class IdBudget {
   readonly #count: () => number
   readonly #log: Log
@@ -232,14 +237,14 @@ export class IdBudget {
   #left = 0
   #isSpent = false
 
-  /** `count`: of those that are remembered now. */
+  /** `count` returns the number of ids that are remembered now. */
   constructor(count: () => number, log: Log, max = NODE_IDS_MAX) {
     this.#count = count
     this.#log = log
     this.#max = max
   }
 
-  /** To be asked for each new id. */
+  /** Whether the limit is reached. Must be called once for each new id. */
   isSpent(): boolean {
     this.#left -= 1
     if (this.#left > 0) return this.#isSpent

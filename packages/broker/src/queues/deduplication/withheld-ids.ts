@@ -8,7 +8,7 @@ import type { Note, QueueNotes } from '../notes/queue-notes.ts'
 import { seenIdOf } from './seen-ids.ts'
 
 export class WithheldIds {
-  /** By message. A message has one id note for its queue, and one for a deduplicating exchange. */
+  /** By message index. A message can have one id note for its queue, and one for a deduplicating exchange. */
   readonly #keysByIndex = new Map<number, readonly string[]>()
   readonly #texts = new Map<string, string>()
 

@@ -20,7 +20,7 @@ export function isWritten(admittance: Admittance): boolean {
   return admittance === 'taken' || admittance === 'refusedAndDeadLettered'
 }
 
-/** Whether vhost and user have room for a message of that size, which then counts. */
+/** The `max-length-bytes` limits of vhosts and users. `takes` counts the message if it fits. */
 export interface Room {
   readonly isOn: boolean
   takes(vhost: string, declaredBy: string | undefined, bodyBytes: number): boolean
@@ -30,7 +30,7 @@ export interface AdmissionDependencies extends DeduplicationDependencies {
   readonly room: Room
 }
 
-/** Since the queue was opened here: messages that were left out, because it had had them; and the ids by which it tells. */
+/** The duplicates discarded since the queue was opened here, and the number of ids that it remembers. */
 export interface SeenFacts {
   readonly duplicates?: number
   readonly idsRemembered?: number
@@ -38,7 +38,7 @@ export interface SeenFacts {
 
 interface AdmittingQueue extends DeduplicatingQueue {
   readonly machine: { isFullFor(bodyBytes: number): boolean }
-  /** Hands out what somebody can take: then it may be full no more. */
+  /** Makes pending deliveries, after which the queue may no longer be full. */
   deliverNow(): void
 }
 
@@ -61,27 +61,26 @@ export class Admission {
     this.#room = dependencies.room
   }
 
-  /** The queue has been opened here. */
+  /** Restores the deduplication ids when the queue is opened. */
   recall(before: SeenBefore): void {
     this.#deduplication = Deduplication.recall(this.#queue, this.#dependencies, before)
   }
 
-  /** The queue is empty by an operator's will. */
   purged(): void {
     this.#deduplication?.purged()
   }
 
-  /** Exchanges that look at ids have come or gone. */
+  /** Forgets unused ids after a deduplicating exchange was declared or deleted. */
   prune(): void {
     this.#deduplication?.prune()
   }
 
-  /** Ids that the queue remembers. */
+  /** The number of deduplication ids that the queue remembers. */
   get idCount(): number {
     return this.#deduplication?.idCount ?? 0
   }
 
-  /** Absent where no ids are looked at. */
+  /** Empty if the queue does not deduplicate. */
   get seen(): SeenFacts {
     const { duplicates = 0 } = this.#deduplication ?? {}
     return this.#deduplicates || this.idCount > 0 ? { duplicates, idsRemembered: this.idCount } : {}
@@ -98,7 +97,7 @@ export class Admission {
     this.#deadLettersRefused = settings.overflow === 'reject-publish-dlx' && settings.deadLetterExchange !== undefined
   }
 
-  /** Hot. `isConfirmed`: the publisher waits for an answer, and so for the replicas that `min-in-sync` asks for. */
+  /** Hot. `isConfirmed`: the publisher waits for a confirm, which needs the replicas that `min-in-sync` requires. */
   ask(message: MessageRef, isConfirmed: boolean): Admittance {
     return message.isDeadLetter ? this.#askInOrder(message, isConfirmed) : this.#ask(message, isConfirmed)
   }
@@ -124,7 +123,7 @@ export class Admission {
     return admittance
   }
 
-  /** The message that was taken last is published now: its id comes before it. */
+  /** Records the deduplication id of the last admitted message. Must precede the write of that message. */
   noteId(): void {
     this.#deduplication?.note()
   }

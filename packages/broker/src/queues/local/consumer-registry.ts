@@ -86,7 +86,7 @@ export class ConsumerRegistry {
     })
   }
 
-  /** `isWanted`: whether the client is still there when the queue is able to answer. */
+  /** `isWanted` says whether the client still waits when the queue is able to answer. */
   get(noAck: boolean, done: GetDone, isWanted: () => boolean): void {
     if (this.#deletion.delays(() => this.get(noAck, done, isWanted), done)) return
     this.#pump.afterDeliveries(() => {
@@ -119,7 +119,7 @@ export class ConsumerRegistry {
     for (const index of claim.indexes) this.#claimed.set(index, key)
   }
 
-  /** Holders that have subscribed again continue where they were. O(claimed + consumers). */
+  /** Gives the holders that have subscribed again their messages back. O(claimed + consumers). */
   resumeHolders(): void {
     const claimed = this.#claimed
     if (claimed !== undefined) {

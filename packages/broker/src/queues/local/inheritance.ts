@@ -1,4 +1,7 @@
-/** What a queue takes over when it is opened on its leader, from the log or from the replica that it was here, and what it leaves to the next one. */
+/**
+ * Loads a queue's messages when it opens on its leader, from the log or from this node's replica. Also records the TTL
+ * eras that the next leader will need.
+ */
 import type { LogIndex } from '@warren/kernel'
 import { NO_TTL, type Position, type PositionBatch } from '@warren/kernel'
 import { type QueueRecord, queueSettings } from '@warren/model'
@@ -35,8 +38,8 @@ export class Inheritance {
   }
 
   /**
-   * What the log has recovered, or the replica that the queue was here until now. How far deliveries had come, as `DeliveryReach` reads it;
-   * undefined when nobody can tell: then all of it may have been seen.
+   * Loads the recovered messages, or those of the replica. Returns the delivery watermark as `DeliveryReach` reads it,
+   * or undefined if it is unknown: then every message counts as delivered.
    */
   adopt(
     machine: QueueMachine<LocalRequest>,
@@ -60,7 +63,7 @@ export class Inheritance {
     return word
   }
 
-  /** What comes from now on lives as long as the queue says now. */
+  /** Records the queue's current TTL for the messages that follow, if it has changed. */
   beginEra(): void {
     const { record, nextIndex } = this.#queue
     const news = this.#eras.begin(nextIndex, record.settings.messageTtlMs ?? Number.POSITIVE_INFINITY)
@@ -68,12 +71,12 @@ export class Inheritance {
   }
 }
 
-/** Of the note in this node's log, which says what its leader knew: of no use if another one has led since, or perhaps has. */
+/** The watermark in this node's log. It is useless if another node has led the queue since, or may have. */
 function ownWord(text: string | undefined, record: QueueRecord): string | undefined {
   return text !== undefined && hasLedSince(Number.parseInt(text, 10), record) ? text : undefined
 }
 
-/** Whether the node that leads the queue now has led it in all epochs after `since`, as far as anybody can tell. */
+/** Whether the current leader is known to have led the queue in every epoch after `since`. */
 export function hasLedSince(since: number, { epoch, epochs, leader }: QueueRecord): boolean {
   const later = epochs.filter((each) => each.epoch > since)
   return later.length === epoch - since && later.every((each) => each.leader === leader)
@@ -85,13 +88,14 @@ interface AdoptionOptions {
   readonly hasPriorities: boolean
   readonly messageLog: MessageLog
   readonly time: TurnTime
-  /** Those that count as seen, although they lie above what the queue's reach covers; undefined when all do. */
+  /** The messages above the watermark that count as delivered. Undefined if all messages do. */
   readonly seen: ReadonlySet<number> | undefined
 }
 
 /**
- * Hands one message after the other to the machine, ascending; `meta` as in message-meta.ts. Heads are looked at only where they matter. A
- * time to live goes on by the clocks of those who had the message: what a clock is behind that comes later.
+ * Returns a function that adds batches of messages to the machine, in index order. Message heads are read only if a
+ * priority or a TTL requires it. A TTL counts from the recorded arrival time, so a message expires later on a node
+ * whose clock is behind.
  */
 function adoptWith(options: AdoptionOptions): (batch: PositionBatch) => void {
   const { machine, eras, hasPriorities, messageLog, time, seen } = options

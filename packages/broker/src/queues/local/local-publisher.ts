@@ -27,9 +27,9 @@ export class LocalPublisher {
   readonly #unsyncedBytesMax: number
   readonly time: TurnTime
   readonly #pending = new PendingParts()
-  /** Of the last publish: the log sequence that must be synced, or 0. */
+  /** The log sequence that the last publish waits for, or 0. */
   #logSequence = 0
-  /** Of the last publish: the queues whose mirrors must be awaited. */
+  /** The queues whose mirrors the last publish waits for. */
   readonly #mirrored: LocalQueue[] = []
   #mirroredCount = 0
   /** The queues from this position in `#mirrored` on already had the message. */
@@ -157,7 +157,7 @@ export class LocalPublisher {
     for (let i = 0; i < count; i += 1) (queues[i] as LocalQueue).admission.noteId() // i < count.
   }
 
-  /** Tells `tracker` once the log has synced `sequence`. */
+  /** Reports to `tracker` once the log has synced `sequence`. */
   awaitDurable(sequence: number, tracker: ConfirmParts, seqNo: number): void {
     this.#pending.add(sequence, tracker, seqNo)
   }

@@ -263,7 +263,7 @@ export class LocalQueue implements QueueOperations {
     done(this.consumerRegistry.add(options, options.noAck))
   }
 
-  /** `isWanted`: whether the client is still there when the queue is able to answer. */
+  /** `isWanted` says whether the client still waits when the queue is able to answer. */
   get(noAck: boolean, done: GetDone, isWanted: () => boolean = () => true): void {
     this.consumerRegistry.get(noAck, done, isWanted)
   }
@@ -318,7 +318,7 @@ export class LocalQueue implements QueueOperations {
 
   /** The queue has been unused for its `x-expires` period. It is deleted once it has no pending dead letters. */
   leaseEnded(): void {
-    this.deliverNow() // What expires with the queue has ended before it.
+    this.deliverNow() // Messages that expire at the same time are dead-lettered first.
     const { consumerCount, endings } = this.machine
     if (this.isClosed || consumerCount > 0) return
     if (endings.table.size > 0) this.#dependencies.renew(this.#record)

@@ -35,13 +35,13 @@ interface LocalQueuesOptions {
   readonly clock: Clock
   readonly timers: Timers
   readonly log: Log
-  /** The mirrors of a queue that has some. */
+  /** Starts replicating a queue that has mirrors. */
   readonly lead: (queue: LocalQueue) => MirrorLeader
   readonly publishing: PublishingDependencies
   readonly publisher: LocalPublisher
   /** Called for a queue that opens with the messages of an earlier leader. */
   readonly collectClaims: (queue: LocalQueue) => void
-  /** Opens the queue, if it leads here. */
+  /** Opens the queue, if this node leads it. */
   readonly openQueue: (uid: QueueUid) => LocalQueue | undefined
   readonly watchEndings?: WatchEndings
   readonly tracer?: Tracer | undefined

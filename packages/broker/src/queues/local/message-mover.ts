@@ -1,6 +1,7 @@
 /**
- * Carries messages of a queue that is led here to other places. One is held back while it is under way, and leaves when its new place has
- * confirmed it: whatever fails, it is in one of the two; in both, if this node ends in between.
+ * Moves or copies messages out of a local queue. A message is withheld from consumers while it is in transit, and is
+ * removed only once its targets have confirmed it. So a failure never loses it, but a crash in between leaves it in
+ * both places.
  */
 import { ByteWriter, type FieldTable, rewriteContent } from '@warren/codec'
 import type { ExchangeName, LogIndex } from '@warren/kernel'
@@ -8,18 +9,21 @@ import type { QueueRecord } from '@warren/model'
 import { InternalPublisher, type PublishingDependencies } from '../../publishing/internal-publisher.ts'
 import type { MessagePeek, PeekedMessage } from './message-peek.ts'
 
-/** Where one message goes, as a publish would name it. */
+/** The destination of one message, as a publish would name it. */
 export interface MoveTarget {
   readonly exchange: ExchangeName
   readonly routingKey: string
-  /** Of the header CC. */
+  /** The routing keys of the `CC` header. */
   readonly extraKeys: readonly string[]
-  /** What its readers are told of its address; absent: what they were told so far. */
+  /** The exchange and routing key that consumers will see. If absent, the message keeps those that it has. */
   readonly address?: { readonly exchange: string; readonly routingKey: string }
   readonly headers: FieldTable
 }
 
-/** `absent`: it neither waits nor rests in the queue; `skipped`: there was no target for it; `refused`: no queue has taken it, or not each one. */
+/**
+ * `absent`: the message is neither ready nor delayed. `skipped`: it had no target. `refused`: it reached no queue, or
+ * one of the target queues did not accept it.
+ */
 export type MoveOutcome = 'moved' | 'absent' | 'skipped' | 'refused'
 
 interface MovingQueue {
@@ -34,15 +38,15 @@ interface MovingQueue {
 
 interface MoveRequest {
   readonly index: LogIndex
-  /** It stays where it is, too. */
+  /** The message also stays in the source queue. */
   readonly isCopy: boolean
-  /** Undefined when it is to stay; `nowhere`: it is dropped. The message may be looked at during the call. */
+  /** Returns undefined to skip the message, or `nowhere` to drop it. The message is valid only during the call. */
   readonly targetOf: (message: PeekedMessage) => MoveTarget | 'nowhere' | undefined
-  /** Once. */
+  /** Called once, unless the queue closes first. */
   readonly done: (outcome: MoveOutcome) => void
 }
 
-/** Asked for, and not under way: one before them is yet to come from the disk, or there was no room. */
+/** The most requests that wait for a disk read or for the publisher's window. */
 const WAITING_MAX = 256
 
 export class MessageMover {
@@ -57,21 +61,23 @@ export class MessageMover {
     this.#publisher = new InternalPublisher({ ...publishing, onRoom: () => this.#moveNext() })
   }
 
-  /** Whether one more may be asked for now. */
+  /** Whether the caller may add another request. */
   hasRoom(): boolean {
     return this.#waiting.length < WAITING_MAX && this.#publisher.hasRoom()
   }
 
   /**
-   * They leave in the order in which they are asked for. What stays is not touched. One that is refused comes back as redelivered, for a
-   * later one may have been handed out meanwhile.
+   * Moves the messages in request order. A skipped message is not touched. A refused one is requeued as redelivered,
+   * because a later message may have been delivered meanwhile.
    */
   move(request: MoveRequest): void {
     this.#waiting.push(request)
     this.#moveNext()
   }
 
-  /** The queue is led here no longer: nobody hears what becomes of those that are under way, and they are still in the log. */
+  /**
+   * The queue has closed on this node. Pending requests are never answered, and their messages are still in the log.
+   */
   close(): void {
     this.#waiting = []
     this.#publisher.close()

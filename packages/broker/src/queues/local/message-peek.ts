@@ -1,18 +1,18 @@
-/** Looks into a queue that lives here: nothing is taken, marked, counted or delayed by it. */
+/** Reads the messages of a local queue without taking, marking, counting or delaying them. */
 import { type Clock, headArrival, type LogIndex } from '@warren/kernel'
 import type { HeldMessage, QueueMachine } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
 import type { LocalRequest } from '../../queue-operations.ts'
 
-/** A message where it lies. `source` holds its content (wire form) during the call that it is given to, no longer. */
+/** A message in its queue. `source` holds its content in wire form, and is valid only during the callback. */
 export interface PeekedMessage extends Omit<HeldMessage, 'position' | 'deadlineMs' | 'restsUntilMs'> {
   readonly index: LogIndex
-  /** Milliseconds since 1970; so is `expiresMs`, which is undefined for one that does not expire now. */
+  /** Milliseconds since 1970, as is `expiresMs`, which is undefined if the message cannot expire now. */
   readonly arrivedMs: number
   readonly expiresMs: number | undefined
-  /** When one that rests is ready again; undefined for others. */
+  /** When the retry delay ends. Undefined if the message is not delayed. */
   readonly dueMs: number | undefined
-  /** How often it has come back; undefined where that is not counted. */
+  /** How often the message was requeued. Undefined if the queue does not count that. */
   readonly returns: number | undefined
   readonly source: Buffer
   readonly contentStart: number
@@ -30,12 +30,12 @@ export class MessagePeek {
     this.#clock = clock
   }
 
-  /** At most `max` of the indexes from `from` on, that one included: upwards, or downwards with `isBackwards`. */
+  /** Up to `max` indexes, starting at `from`, in ascending order or (`isBackwards`) descending order. */
   near(from: number, isBackwards: boolean, max: number): readonly LogIndex[] {
     return this.#machine.held.near(from, isBackwards, max)
   }
 
-  /** The one way to a message's content for who only looks. `take` is called once, perhaps later; with undefined for one that is not here. */
+  /** Calls `take` once, after a disk read if necessary. It gets undefined if the message is gone or damaged. */
   read(index: LogIndex, take: (message: PeekedMessage | undefined) => void): void {
     const { held, returns } = this.#machine
     const found = held.peek(index)

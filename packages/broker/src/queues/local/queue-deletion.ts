@@ -1,10 +1,12 @@
 /**
- * How a queue that lives here is deleted: its record goes through the metadata, and when that is done the directory has closed it. An
- * auto-delete queue goes with its last consumer.
+ * Deletes a local queue, on request, on expiry, or after the last consumer of an auto-delete queue. The deletion is
+ * proposed to the metadata, and the directory closes the queue when it is applied.
  *
- * D1 What this leader has judged, that nobody uses the queue or that it is empty, holds as long as it leads: a proposal that comes later is refused.
- * D2 A proposal without an answer may take effect at any time, and whatever was done with the queue until then would be lost. So it is
- *    repeated until the outcome is known, and nobody uses the queue before. Only who wants it gone whatever is in it is told, and left to it.
+ * D1 A leader's finding that the queue is unused or empty holds only in its own epoch. A proposal that arrives later is
+ * refused.
+ * D2 An unanswered proposal may take effect at any time, and would undo whatever was done with the queue until then. So
+ * it is repeated until its outcome is known, and the queue cannot be used meanwhile. Only an unconditional deletion is
+ * not repeated: its client gets the error.
  */
 
 import type { ProposeOutcome } from '@warren/cluster'
@@ -13,12 +15,17 @@ import type { DeleteQueue, QueueRecord } from '@warren/model'
 import type { DeleteOptions, QueueError } from '../../queue-operations.ts'
 
 const RETRY_MS = 5_000
-/** The proposal itself has waited long for a majority. */
+/** Short, because the proposal itself has already waited long for a majority. */
 const DOUBT_RETRY_MS = 1_000
-/** Consumers of a mirrored queue come back when their node can be reached again; one that cannot is declared down by then. */
+/**
+ * The consumers of a mirrored queue return when their node is reachable again. After this time it has been declared
+ * down.
+ */
 const RETURN_MS = 10_000
 
-/** wanted: somebody has asked for it, whatever is in the queue. unused: it was found to be so, or empty. expired: for as long as it may be. */
+/**
+ * `wanted`: an unconditional request. `unused`: the queue was found unused or empty. `expired`: `x-expires` has passed.
+ */
 export type DeletionCause = 'wanted' | 'unused' | 'expired'
 
 type Done = (result: Result<void, QueueError>) => void
@@ -33,13 +40,13 @@ interface DeletableQueue {
 export interface DeletionDependencies {
   readonly timers: Timers
   readonly log: Log
-  /** Calls `done` once the local metadata holds all that was committed before; after a while in any case. */
+  /** Calls `done` once the local metadata includes all earlier commits, or after a timeout. */
   refresh(done: () => void): void
   /** Proposes the deletion of the queue's record; after a success the directory has closed the queue. */
   deleteRecord(record: QueueRecord, cause: DeletionCause, done: Done): void
 }
 
-/** Why a queue may not be deleted; if-empty is looked at first (amqp: queue.delete). */
+/** Why a queue may not be deleted. `if-empty` is checked first, as in RabbitMQ. */
 export function obstacleTo(options: DeleteOptions, ready: number, consumers: number): QueueError | undefined {
   if (options.ifEmpty && ready > 0) return { kind: 'notEmpty' }
   if (options.ifUnused && consumers > 0) return { kind: 'inUse' }
@@ -47,7 +54,7 @@ export function obstacleTo(options: DeleteOptions, ready: number, consumers: num
 }
 
 export class QueueDeletion {
-  /** On its way through the metadata. */
+  /** A deletion has been proposed, and its outcome is not known yet. */
   isUnderWay = false
   /** D2 */
   #isInDoubt = false
@@ -60,7 +67,7 @@ export class QueueDeletion {
     this.#dependencies = dependencies
   }
 
-  /** `answered` hears of the first attempt, `ended` of the one whose outcome is known. */
+  /** `answered` receives the result of the first attempt, and `ended` the final result. */
   begin(cause: DeletionCause, answered: Done, ended: Done = () => {}): void {
     this.isUnderWay = true
     this.#dependencies.deleteRecord(this.#queue.record, cause, (result) => {
@@ -81,8 +88,8 @@ export class QueueDeletion {
   }
 
   /**
-   * Whoever uses the queue while an attempt is under way waits for its outcome: then this is true, and `again` is called; `failed` if there
-   * was an attempt before, for nobody knows how long it will take.
+   * Returns true if a deletion is pending, so that a request cannot proceed. `again` is then called after the attempt.
+   * If an earlier attempt had no outcome, `failed` is called at once instead, because the wait has no bound.
    */
   delays(again: () => void, failed: (result: Result<never, QueueError>) => void): boolean {
     if (!this.isUnderWay || this.#queue.isClosed) return false
@@ -91,7 +98,7 @@ export class QueueDeletion {
     return true
   }
 
-  /** Nobody has used the queue for long enough. `failed`: it lives on, for now. */
+  /** The queue's `x-expires` period has passed. `failed` is called if the queue survives. */
   expired(failed: () => void): void {
     if (this.isUnderWay) return
     const { vhost, name } = this.#queue.record
@@ -103,9 +110,10 @@ export class QueueDeletion {
   }
 
   /**
-   * The last consumer of an auto-delete queue has gone. `done` comes after the attempt, so that a client that cancels and then declares
-   * anew does not meet the dying queue; without `done` the consumer was lost from sight. Consumers may follow a mirrored queue to its next
-   * leader before this node has heard of that one: then it is not abandoned.
+   * An auto-delete queue has lost its last consumer. `done` is called after the attempt, so that a client that cancels
+   * and then declares again does not get the old queue. `done` is undefined if the consumer's node became unreachable.
+   * The consumers of a mirrored queue may have moved to a leader that this node does not know yet, so the metadata is
+   * refreshed first.
    */
   abandoned(done: (() => void) | undefined): void {
     if (this.#queue.record.mirrors.length === 0) this.#beginAbandoned(done ?? (() => {}))
@@ -113,7 +121,7 @@ export class QueueDeletion {
     else this.#dependencies.refresh(() => this.#beginAbandoned(done))
   }
 
-  /** One that is refused is repeated for as long as nobody consumes. */
+  /** A refused deletion is retried for as long as the queue has no consumer. */
   #beginAbandoned(done: () => void): void {
     const queue = this.#queue
     if (this.isUnderWay || queue.isClosed || !queue.machine.isAbandoned) {
@@ -130,7 +138,10 @@ export class QueueDeletion {
   }
 }
 
-/** What the proposal to delete a queue came to. `isGone`: the queue is not here any more. Only what is `unavailable` may still take effect. */
+/**
+ * Translates the outcome of the proposal. `isGone`: the queue is no longer open here. Only a proposal that ends as
+ * `unavailable` may still take effect.
+ */
 export function deletionResult(outcome: ProposeOutcome, isGone: boolean): Result<void, QueueError> {
   if (outcome.ok) {
     const isDeleted = outcome.value.kind === 'queueDeleted' && outcome.value.changed
@@ -138,12 +149,13 @@ export function deletionResult(outcome: ProposeOutcome, isGone: boolean): Result
   }
   const { error } = outcome
   if (error.kind === 'notFound' || error.kind === 'noSuchVhost') return fail({ kind: 'notFound' })
-  // The proposal was applied before, and its answer was lost: gone is gone.
+  // The proposal was applied, but its answer was lost.
   if (error.kind === 'outcomeUnknown' && isGone) return ok(undefined)
-  return fail(error.kind === 'unavailable' ? error : { kind: 'leaderDown' }) // Else it leads elsewhere by now, or is about to.
+  // The queue has a new leader, or is about to get one.
+  return fail(error.kind === 'unavailable' ? error : { kind: 'leaderDown' })
 }
 
-/** What has to hold still when the deletion takes effect: for what this leader has seen of the queue speaks for its own epoch only. */
+/** The conditions that must still hold when the deletion is applied (D1). */
 export function conditionsOf(
   { epoch, settings }: QueueRecord,
   cause: DeletionCause,

@@ -31,18 +31,18 @@ export function statisticsOf(
   }
 }
 
-/** What only a look at the messages tells, for operators who ask. */
+/** The figures that require inspecting the messages, and so are computed only on request. */
 export interface QueueContents {
-  /** In the log under the queue's name, and their body bytes. */
+  /** The messages that are in the log for this queue, and their body bytes. */
   readonly messagesPersistent: number
   readonly messageBytesPersistent: number
   /** Messages written to the log since the queue was opened. */
   readonly diskWrites: number
-  /** Property of the first message, in seconds since 1970, if its contents are in memory (as in RabbitMQ). */
+  /** The first message's `timestamp` property, in seconds since 1970. Absent if it is paged out, as in RabbitMQ. */
   readonly headTimestamp?: number
 }
 
-/** What a queue that is idle on its leader (`QueueDirectory.isIdle`) would say, were it opened for that. */
+/** The figures of an idle queue (`QueueDirectory.isIdle`), so that it need not be opened to report them. */
 export const IDLE_STATISTICS: QueueStatistics & QueueContents & QueueWaits = {
   messagesReady: 0,
   messagesUnacknowledged: 0,
@@ -66,7 +66,7 @@ export const IDLE_STATISTICS: QueueStatistics & QueueContents & QueueWaits = {
   diskReads: 0,
 }
 
-/** Costs what `inLog` does. */
+/** As expensive as `inLog`. */
 export function contentsOf(machine: QueueMachine<LocalRequest>, messageLog: MessageLog): QueueContents {
   const { messages, bytes } = machine.held.inLog()
   const counts = { messagesPersistent: messages, messageBytesPersistent: bytes, diskWrites: machine.counts.logged }

@@ -1,8 +1,9 @@
 /**
- * Sends a mirror what it lacks, a slice at a time, while new messages are streamed to it. Who is waited for gets all of it as fast as
- * the lane takes it. To any other the next slice goes when it has written and synced the one before, and a while after: so what is
- * filled in takes the lane, both logs and both threads only for a slice between two messages of the replication session, and leaves them the disks
- * for three times as long as it had them.
+ * Synchronises a mirror: sends the messages that it lacks in slices, while new messages are replicated as usual.
+ *
+ * A mirror that confirms wait for is synchronised as fast as its lane allows. Any other mirror gets the next slice only
+ * after it has synced the previous one, and after a pause of three times as long as that took. So synchronisation
+ * delays a new message by one slice at most, and leaves the disks free most of the time.
  */
 import type { LogIndex, Position } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
@@ -11,16 +12,19 @@ import type { MessageLog } from '@warren/storage'
 import type { BatchWriter } from '../wire/batch-writer.ts'
 import { MIRROR_FILL, type MirrorHeader, writeMirrorFilled, writeMirrorMessage } from '../wire/mirror-codec.ts'
 
-/** To who is waited for: about a millisecond of either thread. */
+/** The slice for a mirror that confirms wait for: about a millisecond of work on either node. */
 const SLICE_BYTES = 262_144
-/** What it costs to find out that a message has been settled meanwhile. */
+/** The cost, in bytes of the slice, of finding that a missing message has been settled. */
 const GONE_BYTES = 32
 
 interface FilledQueue extends MirrorHeader {
   positionOf(index: LogIndex): Position | undefined
 }
 
-/** Whether the next slice may go in the next turn. `arrived`: what it waits for has come from the disk. */
+/**
+ * Sends one slice, and returns whether another may follow in the next turn. `arrived` is called when a paged-out
+ * message that stopped the slice has been read.
+ */
 export function fillSlice(
   queue: FilledQueue,
   progress: MirrorProgress,
@@ -57,14 +61,14 @@ export function fillSlice(
     writeMirrorMessage(writer, queue, index, MIRROR_FILL, buffer, recordStart, contentEnd)
     left -= contentEnd - recordStart
   }
-  if (isAwaited) return isHere && !lane.isCongested // Else once it has room.
+  if (isAwaited) return isHere && !lane.isCongested // A congested lane resumes it when writable.
   if (left === bytes) return false
   progress.sliceSent(nowMs)
   writeMirrorFilled(writer, queue, false)
   return false
 }
 
-/** Mirrors that come late are filled without being told to. */
+/** Whether new mirrors are synchronised without an operator's command. */
 export function isSyncedByItself({ settings }: QueueRecord): boolean {
   return settings.mirroring?.syncMode === 'automatic'
 }

@@ -1,13 +1,23 @@
 /**
- * A leader's side of its mirrors: streams to them what the queue takes in and lets go, fills those that lag, and says what all
- * members of the sync set have: only that may be confirmed, for each of them may lead next.
+ * The leader's side of replication (decision 0011). It sends every message, settlement and note to the mirrors,
+ * synchronises those that lag, and tracks the index that the whole sync set has. Confirms go no further than that
+ * index, because any member of the sync set may be the next leader.
  *
- * L1 `safe` is the least of what the members of the sync set have acknowledged: those of the committed set, and those whose way
- *    into it has been proposed. One whose way out has been proposed counts until that is committed.
- * L2 A publish is told only when it is safe. What waits when this leader ends is told as failed: unknown; unless the queue is deleted.
- * L3 A mirror that joins has everything that lives here, and all that was confirmed without it, before it is proposed.
- * L4 What a mirror has told does not count for one that was made anew, or whose node has started anew: each answer names its replication session.
- * L5 Of a quorum queue nothing becomes safe while fewer than a majority are in step.
+ * A replication session runs: open -> have, then messages, notes and settlements -> ack. Missing messages are sent in
+ * slices, each ending with filled -> fillAck. The records are in mirror-codec.ts.
+ *
+ * L1 `safe` is the lowest index that the members of the sync set have acknowledged. This includes mirrors whose
+ * addition has been proposed. A mirror whose removal has been proposed counts until the removal is committed.
+ * L2 A publish is confirmed only when it is safe. Publishes that still wait when this leader closes are failed, which
+ * means that their outcome is unknown. If the queue was deleted, they are confirmed.
+ * L3 A mirror is proposed for the sync set only when it has every message of the queue, including all that were
+ * confirmed without it.
+ * L4 An answer does not count for a replica that was recreated, or whose node has restarted: each answer names its
+ * replication session.
+ * L5 In a quorum queue nothing becomes safe while fewer than a majority of the replicas are in sync.
+ *
+ * If a mirror crashes, confirms wait until its removal from the sync set is committed. If the leader crashes, the
+ * metadata promotes a member of the sync set, which has every confirmed message by L1.
  */
 
 import type { LogIndex, NodeId } from '@warren/kernel'
@@ -33,20 +43,20 @@ export class MirrorLeader {
   readonly #queue: MirroredQueue
   readonly #host: MirrorLeaderHost
   readonly #mirrors = new Map<NodeId, MirrorProgress>()
-  /** What all that are in step have, whether a quorum queue may confirm it or not: for notes. */
+  /** The index that the sync set has, even without a majority (L5). Delivery watermarks wait for it. */
   readonly known = new SafeIndex()
   readonly #safe = new SafeIndex()
   readonly #settled = new SettleRanges()
   readonly #changes: SyncSetChanges
-  /** The replication session begun last to each mirror; one of an epoch and leader has a number of its own. */
+  /** The latest replication session of each mirror. Numbers are unique for this leader. */
   readonly #sessions = new Map<NodeId, number>()
   #lastSession = 0
   readonly #parted = new Map<NodeId, { readonly index: number; readonly incarnation: number }>()
-  /** Of the members of the sync set, when they came into it. */
+  /** The incarnation that each member of the sync set had when it joined. */
   readonly #incarnations = new Map<NodeId, number>()
-  /** The committed sync set, when the record was last looked at. */
+  /** The committed sync set at the last `update`. */
   #inSync: readonly NodeId[] = []
-  /** Of the record, when it was last looked at. */
+  /** The record's `mirrorsChangedAt` at the last `update`. */
   #mirrorsChangedAt = 0
   #isClosed = false
 
@@ -57,25 +67,25 @@ export class MirrorLeader {
     this.update()
   }
 
-  /** All members of the sync set have everything up to here. */
+  /** Every member of the sync set has everything up to this index. */
   get safe(): number {
     return this.#safe.value
   }
 
-  /** That replica has everything up to here. */
+  /** The index up to which the node's replica has everything. */
   reachedBy(node: NodeId): number {
-    if (node === this.#host.nodeId) return Number.POSITIVE_INFINITY // Its own log is awaited apart.
+    if (node === this.#host.nodeId) return Number.POSITIVE_INFINITY // The local log is awaited separately.
     return this.#mirrors.get(node)?.acknowledged ?? 0
   }
 
-  /** The queue's record has changed. */
+  /** The metadata of the queue changed. */
   update(): void {
     const { mirrors, syncSet, mirrorsChangedAt } = this.#queue.record
     const isChanged = mirrorsChangedAt !== this.#mirrorsChangedAt
     this.#mirrorsChangedAt = mirrorsChangedAt
     const before = new Map(this.#mirrors)
     for (const node of before.keys()) {
-      // L4: perhaps it was dropped and made anew, or its node has started anew.
+      // L4: the replica may have been dropped and recreated, or its node may have restarted.
       if (mirrors.includes(node) && (!isChanged || syncSet.includes(node))) continue
       const incarnation = this.#incarnations.get(node) ?? 0
       if (this.#inSync.includes(node)) this.#parted.set(node, { index: this.reachedBy(node), incarnation })
@@ -99,17 +109,17 @@ export class MirrorLeader {
     this.#advance()
   }
 
-  /** Who left the sync set of this leader, as which start of the node, and up to which index it had everything then. */
+  /** The mirrors that left this leader's sync set, each with its incarnation and the index that it had reached. */
   get parted(): readonly { readonly node: NodeId; readonly index: number; readonly incarnation: number }[] {
     return Array.from(this.#parted, ([node, { index, incarnation }]) => ({ node, index, incarnation }))
   }
 
-  /** A session with the node has begun: compares, then streams. */
+  /** Starts a replication session with the node: first a comparison, then new messages. */
   opened(node: NodeId): void {
     const progress = this.#mirrors.get(node)
     const lane = this.#host.lane(node)
     if (progress === undefined || lane === undefined || this.#isClosed) return
-    this.#writeSettled() // What is gone is not among what lives, and must not be told twice.
+    this.#writeSettled() // Settled messages are absent from `alive`, and must not be reported again.
     progress.opened(this.#queue.lastIndex)
     const alive = this.#queue.heldRuns()
     this.#lastSession += 1
@@ -121,12 +131,12 @@ export class MirrorLeader {
     lane.mark()
   }
 
-  /** Hot. Whether the mirror on that node has a message that lives, by when it reads what is written to its lane now. */
+  /** Hot. Whether the node's replica will have the message by the time it reads what is written to its lane now. */
   isAt(node: NodeId, index: LogIndex): boolean {
     return this.#mirrors.get(node)?.hasBeenSent(index) === true
   }
 
-  /** The other members of the sync set that have a message that lives; `untold` while none has said so, and one may have it. */
+  /** The other members of the sync set that have the message. `untold` if none has reported it but one may have it. */
   holdersOf(index: LogIndex): readonly NodeId[] | 'untold' {
     const others = this.#queue.record.syncSet.filter((node) => node !== this.#host.nodeId)
     const words = others.map((node) => this.#mirrors.get(node)?.knowsOf(index) ?? 'untold')
@@ -143,12 +153,15 @@ export class MirrorLeader {
     this.#changes.stopJoining(node)
   }
 
-  /** The lane to the node has room again. */
+  /** The lane to the node is writable again. */
   writable(node: NodeId): void {
     if (this.#mirrors.get(node)?.mayFill) this.#host.mark()
   }
 
-  /** Hot. The queue has taken a message in under `index`; every mirror gets its record. Returns one that is waited for and has no room. */
+  /**
+   * Hot. Sends a newly enqueued message to every mirror. Returns an awaited mirror whose lane is congested, if there is
+   * one.
+   */
   append(
     index: LogIndex,
     source: Buffer,
@@ -163,7 +176,7 @@ export class MirrorLeader {
       const lane = this.#host.lane(node)
       if (lane === undefined) continue
       if (lane.isCongested && !this.#isAwaited(node)) {
-        progress.closed() // Nobody waits for it: compared anew at a tick when its lane has room, and filled.
+        progress.closed() // No confirm waits for this mirror. A later tick starts a new session with it.
         continue
       }
       if (producer === undefined) writeMirrorMessage(lane.writer, this.#queue, index, 0, source, start, end)
@@ -174,7 +187,10 @@ export class MirrorLeader {
     return full
   }
 
-  /** What is appended from now on comes behind it. With an `index`, which no message has, `known` tells when it is there. */
+  /**
+   * Sends a note to the mirrors, ahead of all later messages. Given an `index` that no message uses, `known` reaches
+   * that index when the sync set has the note.
+   */
   noted(note: Note, index = 0 as LogIndex): void {
     for (const [node, progress] of this.#mirrors) {
       const lane = progress.isStreaming ? this.#host.lane(node) : undefined
@@ -184,51 +200,52 @@ export class MirrorLeader {
     }
   }
 
-  /** Tells `tracker` once the message with `index`, and all before it, is safe. */
+  /** Reports to `tracker` once the message at `index`, and every earlier one, is safe. */
   await(index: LogIndex, tracker: ConfirmParts, seqNo: number): void {
     if (this.#isClosed) tracker.partFailed(seqNo)
     else this.#safe.await(index, tracker, seqNo)
   }
 
-  /** Those that wait for more to be safe: somebody else sees to it that they hear. */
+  /** Hands the waiting publishes to the caller, which must answer them. */
   takeWaiting(take: (index: number, tracker: ConfirmParts, seqNo: number) => void): void {
     this.#safe.takeWaiting(take)
   }
 
-  /** The message is gone from the queue. */
+  /** The message has left the queue. */
   settled(index: LogIndex): void {
     if (this.#mirrors.size === 0) return
     this.#settled.add(index)
     this.#host.mark()
   }
 
-  /** The turn's end: what is gone is told, what is missing is filled in. */
+  /** At the end of the turn: sends the settlements, and the next slice to each mirror that is being synchronised. */
   flush(): void {
     if (this.#isClosed) return
     this.#writeSettled()
     for (const [node, progress] of this.#mirrors) if (progress.mayFill) this.#fill(node, progress)
   }
 
-  /** The mirror's node has told what it holds of what lived. */
+  /** A mirror has reported which of the queue's messages it has. */
   compared(node: NodeId, have: IndexRuns): void {
-    this.#parted.delete(node) // It has been there since, perhaps made anew.
+    this.#parted.delete(node) // The replica may have been recreated since it left the sync set.
     const progress = this.#mirrors.get(node)
-    if (progress?.isInSync) progress.opened(this.#queue.lastIndex) // Nobody has asked: some of what it had is damaged.
-    // A member of the sync set is waited for. Of others the operator decides; if he has not, one that returns gets what it missed, and
-    // a new mirror is filled if the policy says so.
+    // An unsolicited report: some of the mirror's messages are damaged.
+    if (progress?.isInSync) progress.opened(this.#queue.lastIndex)
+    // An awaited mirror is always synchronised. For the others an operator's command decides. Without one, a returning
+    // mirror is synchronised, and a new mirror only if the policy says so.
     const isAutomatic = isSyncedByItself(this.#queue.record)
     const isFilled = this.#isAwaited(node) || (progress?.isWanted ?? (have.total > 0 || isAutomatic))
     progress?.compared(this.#queue.heldRuns().without(have), isFilled)
     this.#host.mark()
   }
 
-  /** sync_queue: fills all that lag. The number of those. */
+  /** `sync_queue`: synchronises all mirrors that lag, and returns their number. */
   sync(): number {
     this.#host.mark()
     return Array.from(this.#mirrors.values()).filter((progress) => progress.setFilling(true)).length
   }
 
-  /** cancel_sync_queue. The number of those that were being filled. */
+  /** `cancel_sync_queue`: returns the number of mirrors whose synchronisation was stopped. */
   cancelSync(): number {
     const optional = Array.from(this.#mirrors).filter(([node]) => !this.#isAwaited(node))
     const filling = optional.filter(([, { phase }]) => phase === 'filling')
@@ -236,7 +253,7 @@ export class MirrorLeader {
     return filling.length
   }
 
-  /** Messages that every mirror that is being filled has been sent; undefined when none is. */
+  /** The fewest messages sent to any mirror that is being synchronised. Undefined if none is. */
   get syncedCount(): number | undefined {
     const counts = Array.from(this.#mirrors.values()).flatMap(({ filledCount }) => filledCount ?? [])
     return counts.length === 0 ? undefined : Math.min(...counts)
@@ -259,11 +276,13 @@ export class MirrorLeader {
     this.#changes.grow(node, progress)
   }
 
-  /** Now and then: who does not answer is proposed to be left out, who is in step to be let in. */
+  /**
+   * Called periodically. Proposes to remove unresponsive mirrors from the sync set, and to add those that are in sync.
+   */
   tick(nowMs: number): void {
     const { record } = this.#queue
     for (const [node, progress] of this.#mirrors) {
-      // Not as soon as there is room: to compare a long queue takes as long as the lane does to be full again.
+      // Not done as soon as the lane is writable: comparing a long queue takes long enough for the lane to fill again.
       if (progress.phase === 'closed' && this.#host.lane(node)?.isCongested === false) this.opened(node)
       if (progress.drain((index) => this.#queue.holds(index as LogIndex))) this.#host.mark()
       const timeoutMs = ackTimeoutMs(record, node)
@@ -275,7 +294,7 @@ export class MirrorLeader {
     }
   }
 
-  /** It leads no more, or the queue has been deleted: then what was published to it counts as done (RabbitMQ: confirm.ack). */
+  /** This node no longer leads the queue. If the queue was deleted, pending publishes are confirmed, as in RabbitMQ. */
   close(isDeleted: boolean): void {
     this.#isClosed = true
     this.#changes.close()
@@ -292,7 +311,7 @@ export class MirrorLeader {
     if (!needsMajority(record) || !isBelowMinimum(record)) this.#safe.advance(safe) // L5
   }
 
-  /** What is confirmed waits for it. */
+  /** Whether confirms wait for this mirror. */
   #isAwaited(node: NodeId): boolean {
     return this.#changes.isComing(node) || this.#queue.record.syncSet.includes(node)
   }

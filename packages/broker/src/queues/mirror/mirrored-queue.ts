@@ -1,4 +1,4 @@
-/** A queue with mirrors and its node, as its leader's side of them needs them. */
+/** The interfaces through which `MirrorLeader` sees its queue and its node. */
 import type { Clock, Epoch, LogIndex, NodeId, Position, QueueUid, Timers } from '@warren/kernel'
 import type { Command, QueueRecord } from '@warren/model'
 import type { IndexRuns } from '@warren/queue'
@@ -6,17 +6,16 @@ import type { MessageLog } from '@warren/storage'
 import type { QueueNotes } from '../notes/queue-notes.ts'
 import type { BatchWriter } from '../wire/batch-writer.ts'
 
-/** A way to a mirror's node that is open. */
+/** An open lane to a mirror's node. */
 export interface MirrorLane {
   readonly writer: BatchWriter
   readonly isCongested: boolean
-  /** Something was written. */
+  /** Sends the written records at the end of the turn. */
   mark(): void
-  /** Something was written that nobody waits for. */
+  /** Sends the written records with the next batch, or after a few milliseconds. */
   markLater(): void
 }
 
-/** The queue, as its mirrors need it. */
 export interface MirroredQueue {
   readonly uid: QueueUid
   readonly record: QueueRecord
@@ -25,7 +24,7 @@ export interface MirroredQueue {
   readonly notes: QueueNotes
   heldRuns(): IndexRuns
   holds(index: LogIndex): boolean
-  /** Where a message lies that is still here, and whether it is persistent. */
+  /** The message's position in the log. Undefined if it has left the queue. */
   positionOf(index: LogIndex): Position | undefined
 }
 
@@ -34,11 +33,11 @@ export interface MirrorLeaderHost {
   readonly messageLog: MessageLog
   readonly clock: Clock
   readonly timers: Timers
-  /** Undefined while there is none. */
+  /** Undefined while the lane is closed. */
   lane(node: NodeId): MirrorLane | undefined
-  /** The start of the node that the metadata knows last. */
+  /** The node's latest incarnation in the metadata. */
   incarnationOf(node: NodeId): number
-  /** `flush` is to be called at the turn's end. */
+  /** Schedules `MirrorLeader.flush` for the end of the turn. */
   mark(): void
   propose(command: Command, done: (outcome: 'done' | 'refused' | 'unknown') => void): void
 }

@@ -1,7 +1,9 @@
 /**
- * Queues that this node has had in step and mirrors no more. It is counted on for them (model's state/parted.ts) as long as their leader may
- * have died without anybody knowing. So it asks the leader, says that it lets go what it has only when that one, alive, has answered, and does so
- * when that is decided. A leader that is replaced meanwhile is asked anew, for what is said in an epoch that is over is refused.
+ * Releases the replicas that were in sync on this node and have been removed as mirrors (`parted` in the metadata).
+ *
+ * Such a replica may be the last copy, because the leader may have died unnoticed. So the node asks the leader first.
+ * Once the leader has answered, the node proposes to give the replica up, and drops it when that is committed. A new
+ * leader is asked again, because a proposal from an earlier epoch is refused.
  */
 import type { Epoch, NodeId, QueueUid } from '@warren/kernel'
 import type { Command, Metadata, QueueRecord } from '@warren/model'
@@ -11,9 +13,9 @@ import type { MirrorLane } from './mirrored-queue.ts'
 interface PartedReplicasOptions {
   readonly nodeId: NodeId
   readonly metadata: () => Metadata
-  /** Undefined while there is none. */
+  /** Undefined while the lane is closed. */
   readonly lane: (node: NodeId) => MirrorLane | undefined
-  /** This start of the node leads the queue. */
+  /** Whether this incarnation of the node leads the queue. */
   readonly leads: (queue: QueueRecord) => boolean
   readonly propose: (command: Command, done: () => void) => void
 }
@@ -27,7 +29,7 @@ export class PartedReplicas {
     this.#options = options
   }
 
-  /** The queue has changed, or was found at the start. */
+  /** Called for a queue whose metadata changed, and for every mirrored queue at startup. */
   consider(queue: QueueRecord): void {
     if (!isCountedOn(queue, this.#options.nodeId)) this.#queues.delete(queue.uid)
     else if (!this.#queues.has(queue.uid)) {
@@ -45,14 +47,14 @@ export class PartedReplicas {
     }
   }
 
-  /** A node asks whether it may let go. No answer: it asks again. */
+  /** A node asks whether it may drop its replica. Without an answer it asks again. */
   asked(from: NodeId, uid: QueueUid, epoch: Epoch): void {
     const queue = this.#options.metadata().queueByUid(uid)
     if (queue?.epoch !== epoch || queue.mirrors.includes(from) || !this.#options.leads(queue)) return
     this.#write(from, KIND_MIRROR_MAY_LEAVE, queue)
   }
 
-  /** The leader of that epoch lives, and knows that this node mirrors the queue no more. False: that is no news, or not so any more. */
+  /** The leader of `epoch` is alive and knows of the removal. Returns false for a repeated or outdated answer. */
   allowed(uid: QueueUid, epoch: Epoch): boolean {
     if (!this.#queues.has(uid) || this.#proposed.has(uid)) return false
     this.#proposed.add(uid)
@@ -73,7 +75,7 @@ export class PartedReplicas {
   }
 }
 
-/** It mirrors the queue no more, and what it has of it may be the last copy. */
+/** Whether the node no longer mirrors the queue, but its replica may be the last copy. */
 export function isCountedOn({ leader, mirrors, parted }: QueueRecord, node: NodeId): boolean {
   return parted.includes(node) && leader !== node && !mirrors.includes(node)
 }

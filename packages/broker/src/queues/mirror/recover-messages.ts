@@ -4,7 +4,7 @@ import type { RecoveredQueue } from '@warren/storage'
 
 const BATCH_MESSAGES = 4096
 
-/** What the log has recovered of a queue, in its order. O(messages). */
+/** The messages that the log recovered for a queue, in index order. O(messages). */
 export function* recoveredBatches({ positions, indexes, bodies }: RecoveredQueue): Generator<PositionBatch, void> {
   const room = new Uint32Array(Math.min(BATCH_MESSAGES, bodies.length))
   for (let from = 0; from < bodies.length; from += BATCH_MESSAGES) {
@@ -14,7 +14,7 @@ export function* recoveredBatches({ positions, indexes, bodies }: RecoveredQueue
   }
 }
 
-/** What a queue keeps in mind of the message whose record is at `at`; `flags` of `MESSAGE_LOGGED` and so on. */
+/** The in-memory summary (message-meta.ts) of the message whose record starts at `at`. */
 export function metaOf(buffer: Buffer, at: number, flags: number): number {
   const timed = (headFlags(buffer, at) & HEAD_HAS_TTL) === 0 ? 0 : MESSAGE_TIMED
   return messageMeta(headBodyBytes(buffer, at), flags | timed)

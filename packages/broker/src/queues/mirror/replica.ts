@@ -1,15 +1,19 @@
 /**
- * A copy of a queue that leads elsewhere: messages by index, in memory and, where they must outlive this node, in its log. No
- * order, no consumers; a promotion sorts it once. An index names one message for ever (its high part is the epoch in which it was
- * given out), so what a replica holds from an earlier life or an earlier epoch is right, if the leader still has that index.
+ * A mirror's copy of a queue: a set of messages by index, in memory and, if they are persistent, in the log. A replica
+ * has no order and no consumers; a promotion sorts it once. An index names one message for ever, because its high part
+ * is the epoch in which it was assigned. So a message from before a restart, or from an earlier epoch, is valid as long
+ * as the leader has that index.
  *
- * R1 An acknowledged index, and everything streamed before it, is synced if persistent, in memory otherwise.
- * R2 Nothing of an epoch before `epoch` is taken in.
- * R3 `producers` says of a publish that it was taken only if its message is here, or was settled. What the leader has taken, and may
- *    be missing here, is unknown until all that was missing has come.
- * R4 How far deliveries have come is the leader's word, which reaches a replica in step before anything goes out for the first time. It holds
- *    for the next leader if that one was in step to the end; so it is not in this node's log.
- * R5 `notes` has a deduplication id only if its message is here, was settled, or is the next record of the replication session.
+ * R1 An acknowledged index, and everything replicated before it, is synced if persistent, and in memory otherwise.
+ * R2 Records of an epoch before `epoch` are ignored.
+ * R3 `producers` lists a publish as accepted only if its message is here or was settled. A publish that the leader
+ * accepted, and that may be missing here, is unknown until the replica is synchronised.
+ * R4 The delivery watermark reaches an in-sync replica before the first deliveries that it covers. The next leader may
+ * use it only if its replica stayed in sync to the end, so a mirror does not write it to its log.
+ * R5 `notes` has a deduplication id only if its message is here, was settled, or is the next record of the session.
+ *
+ * After a crash the replica is recovered from the log, without its transient messages and the watermark. The next
+ * replication session drops the messages that the leader no longer has, and sends the missing ones.
  */
 import {
   type Epoch,
@@ -39,16 +43,16 @@ export interface ReplicaHost {
   readonly nodeId: NodeId
   readonly messageLog: MessageLog
   readonly turn: Turn
-  /** To the leader, in the replication session's epoch. */
+  /** Acknowledges `index` to the leader, in the current replication session. */
   acknowledge(replica: Replica, index: number): void
   acknowledgeFill(replica: Replica): void
-  /** What is here of what lives, where less is than the leader believes. */
+  /** Reports the messages that are here, when they are fewer than the leader believes. */
   tellHeld(replica: Replica, held: IndexRuns): void
-  /** `durable` is to be called with each sync from now on, as long as the replica `isAwaitingSync`. */
+  /** Has `durable` called after every log sync, for as long as the replica `isAwaitingSync`. */
   awaitSync(replica: Replica): void
 }
 
-/** Clocks that differ by less are as good as equal: a difference may as well come from the way here. */
+/** A smaller difference between the clocks is ignored, because it may be network latency. */
 const AHEAD_MS_MIN = 20
 /** Looking up this many settled indexes that are not here takes about a millisecond. */
 const ABSENT_INDEXES_MAX = 65_536
@@ -56,34 +60,34 @@ const ABSENT_INDEXES_MAX = 65_536
 export class Replica implements TurnMember {
   marked = false
   readonly uid: QueueUid
-  /** The leader's number of the replication session that runs: what is told to it is told of that one. */
+  /** The leader's number for the current replication session. Every answer carries it. */
   session = 0
   readonly #isDurable: boolean
   readonly #host: ReplicaHost
   readonly #messages = new MessageTable()
   readonly #marks = new DurableMarks()
-  /** Of those in the log. */
+  /** Settled persistent messages that have yet to be recorded in the log. */
   readonly #settled = new SettleRanges()
   notes: QueueNotes
   readonly #withheldIds = new WithheldIds()
-  /** As the leader has it, while messages may be missing here. */
+  /** The leader's producer table, while messages may be missing here (R3). */
   #leaderProducers: ProducerTable | undefined = undefined
-  /** Of the message that follows: its producer's number, 0 if that does not number it. */
+  /** The producer number of the next message, or 0 if it has none. */
   #nextProducer = 0
   #nextSequence = 0
-  /** In which the producers were told: their sequences belong to the indexes of that epoch's leader. */
+  /** The epoch in which the producer table was received. Its sequences refer to the messages of that epoch's leader. */
   #producersEpoch = 0
   #epoch: Epoch
-  /** Who streams to it; undefined before anybody did. */
+  /** The leader of the current replication session. Undefined if there is no session. */
   #leader: NodeId | undefined = undefined
-  /** R4; empty or undefined when everything may have been seen. */
+  /** The delivery watermark (R4). Empty or undefined if any message may have been delivered. */
   #deliveredWord: string | undefined = undefined
   #isInSync = false
   #lastIndex = 0
   #streamed = 0
   #marked = 0
   #fillSequence: number | undefined = undefined
-  /** In the log: once it is synced, so is every message that came over a lane. */
+  /** Once the log has synced this sequence, every persistent message received so far is durable. */
   #messagesSequence = 0
   /** How far this node's clock is ahead of the leader's. */
   #aheadMs = 0
@@ -111,17 +115,17 @@ export class Replica implements TurnMember {
     return this.#messages.has(index)
   }
 
-  /** Where it lies; undefined when it is not here. */
+  /** The message's position in the log. Undefined if the replica does not have it. */
   positionOf(index: LogIndex): Position | undefined {
     return this.#messages.find(index) ? (this.#messages.takenPosition as Position) : undefined
   }
 
-  /** As `DeliveryReach` reads it; undefined when nobody can tell (R4). */
+  /** The delivery watermark, as `DeliveryReach` reads it. Undefined if it is unknown (R4). */
   get deliveredWord(): string | undefined {
     return this.#isInSync && this.#deliveredWord !== '' ? this.#deliveredWord : undefined
   }
 
-  /** The metadata has gone on by more than this node was told: it may have been out of step. */
+  /** The replica may have been out of sync, for example during metadata changes that a snapshot skipped. */
   doubt(): void {
     this.#isInSync = false
   }
@@ -134,21 +138,21 @@ export class Replica implements TurnMember {
     this.#leader = undefined
   }
 
-  /** The leader knows that this is no mirror any more: nothing that it sends from now on refers to what is here. */
+  /** The leader knows that this node is no longer a mirror, so its later deliveries do not refer to the replica. */
   sessionEnded(): void {
     this.#leader = undefined
   }
 
-  /** What the log held of the queue when the node started. */
+  /** Loads the messages and notes that the log recovered at startup. */
   recover(recovered: RecoveredQueue): void {
     this.notes.recover(recovered.notes)
-    this.notes.set(DELIVERED_NOTE, '') // It led then.
+    this.notes.set(DELIVERED_NOTE, '') // R4: a logged watermark dates from when this node led.
     for (const key of transientIdKeys(this.notes)) this.notes.set(key, '') // R5
     for (const batch of recoveredBatches(recovered)) this.#messages.setAll(batch)
     this.#lastIndex = Math.max(this.#lastIndex, recovered.lastIndex, recovered.indexes.at(-1) ?? 0)
   }
 
-  /** Of a queue that led here until now, whose messages follow; that with `lastIndex` may have gone. */
+  /** Takes over the notes of a queue that this node led until now. Its messages follow through `hold`. */
   inherit(notes: QueueNotes, lastIndex: LogIndex): void {
     this.notes = notes
     this.#lastIndex = Math.max(this.#lastIndex, lastIndex)
@@ -157,13 +161,13 @@ export class Replica implements TurnMember {
     this.#producersEpoch = 0
   }
 
-  /** Takes over one reference, of a queue that led here until now. */
+  /** Adds a message, and takes over one reference to it. */
   hold(index: number, position: Position, meta: number): void {
     this.#messages.set(index, position, meta)
     this.#lastIndex = Math.max(this.#lastIndex, index)
   }
 
-  /** A replication session begins: what does not live at the leader goes. Returns what is held of the rest. */
+  /** Starts a replication session. Drops the messages that the leader no longer has, and returns the remaining ones. */
   open(leader: NodeId, epoch: Epoch, opened: MirrorOpen, wallMs: number): IndexRuns {
     const { alive, session, producersSince, notes } = opened
     this.session = session
@@ -177,8 +181,8 @@ export class Replica implements TurnMember {
     this.#deliveredWord = notes.find(([key]) => key === DELIVERED_NOTE)?.[1]
     const producers = new ProducerTable(producersSince)
     for (const note of notes) takeProducer(note, producers)
-    // What was taken in under another leader this one may lack, and have under another index. In the log that is said before it is let go:
-    // whoever leads from there answers for what the log says (T1 of ProducerTable).
+    // A new leader may lack a publish that an earlier one accepted, or have it under another index. The log must forget
+    // the producers before their messages, because a leader that recovers from it trusts them (`ProducerTable`, T1).
     if (epoch !== this.#producersEpoch) this.notes.forgetProducers(() => true)
     this.notes.producers = producers.sharedWith(this.notes.producers)
     this.#leaderProducers = producers
@@ -188,19 +192,20 @@ export class Replica implements TurnMember {
     this.#streamed = 0
     this.#marked = 0
     this.#fillSequence = undefined
-    this.#messagesSequence = this.#host.messageLog.appendedSequence // What it held already may be on its way to the disk.
+    this.#messagesSequence = this.#host.messageLog.appendedSequence // Earlier messages may not be synced yet.
     this.settle(held.without(alive))
-    // In the log before what follows: the next leader has under another index what was sent to it again, and one of them is enough.
+    // Log the settlements before any new message. A resent publish has another index at the new leader, and recovery
+    // must not find both copies.
     this.#logSettled()
     return this.#wholeRuns()
   }
 
-  /** Some of its messages are damaged on this node's disk: the leader is asked for them. They stay until they have come. */
+  /** Asks the leader to resend the messages that are damaged on this node's disk. They stay until they are replaced. */
   tellDamaged(): void {
     if (this.#leader !== undefined) this.#host.tellHeld(this, this.#wholeRuns())
   }
 
-  /** One that is new, or has another text: of a producer that publishes with numbers, and did not before, say. `index`: as a message's, or 0. */
+  /** Applies a new or changed note. An `index` above 0 is acknowledged as a message's index would be. */
   note(note: Note, index: number): void {
     if (index > 0) {
       this.#streamed = index
@@ -213,7 +218,7 @@ export class Replica implements TurnMember {
     this.#withheldIds.supersede(note[0])
     const isOfProducer = takeProducer(note, this.#leaderProducers ?? this.notes.producers)
     if (!isOfProducer) this.notes.set(...inMirrorTime(note, this.#aheadMs))
-    // What the leader has of it from before a restart may be missing here (R3).
+    // Messages that the leader has of this producer from before a restart may be missing here (R3).
     else if (this.#leaderProducers !== undefined)
       this.notes.producers = this.#leaderProducers.sharedWith(this.notes.producers)
   }
@@ -223,13 +228,13 @@ export class Replica implements TurnMember {
     this.#leaderProducers?.prune(isOver, () => {})
   }
 
-  /** Hot. The message that follows has that sequence of that producer. */
+  /** Hot. Sets the producer and the sequence of the next message. */
   numbered(producer: number, sequence: number): void {
     this.#nextProducer = producer
     this.#nextSequence = sequence
   }
 
-  /** Hot. A message of the replication session, or one that was missing: its record lies from `start` to `end`. */
+  /** Hot. Stores a new or (`isFill`) a missing message, whose record is the range `start` to `end` of `source`. */
   message(index: LogIndex, isFill: boolean, source: Buffer, start: number, end: number): void {
     if (!isFill) this.#streamed = index
     this.#mark()
@@ -245,7 +250,7 @@ export class Replica implements TurnMember {
     if (this.#messages.find(index)) {
       const position = this.#messages.takenPosition as Position
       if (!messageLog.damage.has(position)) return
-      this.#messages.take(index) // The log has the new one behind it: that one counts.
+      this.#messages.take(index) // The new copy is later in the log, so recovery uses it.
       messageLog.release(position)
     }
     const position = messageLog.beginMessage(toDisk, toDisk ? 1 : 0, end - start, producer > 0)
@@ -262,7 +267,7 @@ export class Replica implements TurnMember {
     if (toDisk) turn.logDirty()
   }
 
-  /** Those that are not here are no matter. */
+  /** Drops the messages in `runs`. Indexes that are not here are ignored. */
   settle(runs: IndexRuns): void {
     for (let i = 0; i < runs.size; i += 1) {
       const first = runs.firsts[i] as number // i < size.
@@ -272,7 +277,7 @@ export class Replica implements TurnMember {
     }
   }
 
-  /** All that was missing has come, or a slice of it. */
+  /** The leader has sent a slice of the missing messages, or (`isAll`) the last of them. */
   filled(isAll: boolean): void {
     if (isAll && this.#leaderProducers !== undefined) this.notes.producers = this.#leaderProducers
     if (isAll) this.#leaderProducers = undefined
@@ -281,7 +286,7 @@ export class Replica implements TurnMember {
     this.#mark()
   }
 
-  /** The turn's end. */
+  /** At the end of the turn: logs the settlements, and acknowledges the messages that are durable. */
   flush(): void {
     if (this.#isClosed) return
     const { messageLog } = this.#host
@@ -298,7 +303,7 @@ export class Replica implements TurnMember {
     return !this.#isClosed && (!this.#marks.isEmpty || this.#fillSequence !== undefined)
   }
 
-  /** The log has synced `upTo`. */
+  /** The log has synced everything up to `upTo`. */
   durable(upTo: number): void {
     if (this.#isClosed) return
     if (this.#marks.durable(upTo) && this.#marks.reached <= this.#streamed) {
@@ -310,7 +315,7 @@ export class Replica implements TurnMember {
     }
   }
 
-  /** Ascending; where each lies is told by `take`. Then this replica is empty, and done. */
+  /** For a promotion: passes all messages to `take` in index order, closes the replica, and returns the last index. */
   handOver(take: (batch: PositionBatch) => void): LogIndex {
     for (const batch of this.#messages.takeAll()) take(batch)
     const isWhole = this.#producersEpoch === this.#epoch && this.#leaderProducers === undefined
@@ -319,7 +324,10 @@ export class Replica implements TurnMember {
     return this.#lastIndex as LogIndex
   }
 
-  /** This node is no mirror of the queue any more, or the queue is deleted: nothing of it may come back from the log. */
+  /**
+   * This node no longer mirrors the queue, or the queue was deleted. No message may be recovered from the log
+   * afterwards.
+   */
   discard(isDeleted: boolean): void {
     this.notes.close(isDeleted)
     if (isDeleted) this.#letGoInSlices()
@@ -328,13 +336,16 @@ export class Replica implements TurnMember {
     this.#host.messageLog.releaseQueue(this.uid)
   }
 
-  /** If this node leads one day, a time to live goes on whatever the leader's clock said. */
+  /** Converts the arrival time to this node's clock, so that the TTL is still right after a promotion. */
   #arriveByOwnClock(buffer: Buffer, at: number): void {
     const arrivalMs = Math.max(0, headArrival(buffer, at) + this.#aheadMs)
     writeArrival(buffer, at, headFlags(buffer, at), arrivalMs)
   }
 
-  /** Only for a queue that is deleted: what the log moves before its slice has come lies behind the settle. */
+  /**
+   * Only for a deleted queue. Compaction may move a message behind the settle record before its slice releases it, and
+   * recovery would then find the message again.
+   */
   #letGoInSlices(): void {
     const { messageLog, turn } = this.#host
     this.#logSettled()
@@ -379,7 +390,7 @@ export class Replica implements TurnMember {
     turn.logLater()
   }
 
-  /** Takes time for the messages that are here, not for the length of the run. */
+  /** Takes time in proportion to the messages that are here, not to the length of the run. */
   #dropHeld(first: number, count: number): void {
     const held = this.#runs()
     this.settle(held.without(held.without(new IndexRuns(Float64Array.of(first), Float64Array.of(count)))))

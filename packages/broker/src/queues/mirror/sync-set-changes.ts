@@ -1,6 +1,6 @@
 /**
- * Mirrors on their way into a queue's sync set, and out of it: what its leader has proposed, and what is known to have become of that. Whoever
- * is on the way in is waited for as if it were there (L1 of MirrorLeader).
+ * The pending changes to a queue's sync set, as its leader proposes them. Confirms wait for a mirror that is being
+ * added as if it were a member already (`MirrorLeader`, L1).
  */
 import type { NodeId } from '@warren/kernel'
 import { needsMajority, type QueueRecord, replicasMin } from '@warren/model'
@@ -8,8 +8,8 @@ import type { MirrorProgress } from '@warren/queue'
 import type { MirroredQueue, MirrorLeaderHost } from './mirrored-queue.ts'
 
 /**
- * On its way into the sync set, and waited for. joining: from then on, but what was confirmed before, up to `index`, it may lack.
- * unknown: whether it was let in will be known once a later proposal has an outcome.
+ * A mirror that is being added. `joining`: it may still lack messages up to `index`, which were confirmed without it.
+ * `unknown`: the outcome of the proposal is unknown until a later proposal has one.
  */
 type Growing = { readonly kind: 'joining'; readonly index: number } | { readonly kind: 'proposed' | 'unknown' }
 
@@ -21,7 +21,7 @@ export class SyncSetChanges {
   readonly #shrinking = new Set<NodeId>()
   #isClosed = false
 
-  /** `changed`: others are waited for than before. */
+  /** `changed` is called when the set of awaited mirrors may have changed. */
   constructor(
     queue: Pick<MirroredQueue, 'uid' | 'epoch' | 'record' | 'lastIndex'>,
     propose: MirrorLeaderHost['propose'],
@@ -32,7 +32,7 @@ export class SyncSetChanges {
     this.#changed = changed
   }
 
-  /** Those on the way in. */
+  /** The mirrors that are being added. */
   coming(): Iterable<NodeId> {
     return this.#growing.keys()
   }
@@ -41,22 +41,24 @@ export class SyncSetChanges {
     return this.#growing.has(node)
   }
 
-  /** It has to have all that was confirmed without it, and is not proposed yet. */
+  /** Whether the mirror is still catching up with earlier confirms, and has not been proposed yet. */
   isJoining(node: NodeId): boolean {
     return this.#growing.get(node)?.kind === 'joining'
   }
 
-  /** It was proposed, and nobody knows whether it will be let in. */
+  /** Whether the mirror was proposed, and the outcome is unknown. */
   isInDoubt(node: NodeId): boolean {
     return this.#growing.get(node)?.kind === 'unknown'
   }
 
-  /** It has come in, or is no mirror any more. */
+  /** The node has joined the sync set, or is no longer a mirror. */
   end(node: NodeId): void {
     this.#growing.delete(node)
   }
 
-  /** L3: first it is waited for, then it has all that was confirmed before, then it is proposed. */
+  /**
+   * L3: confirms start to wait for the mirror, it catches up with all earlier confirms, and only then is it proposed.
+   */
   grow(node: NodeId, progress: MirrorProgress): void {
     if (!progress.isInSync || this.#isClosed || this.#queue.record.syncSet.includes(node)) return
     const growing = this.#growing.get(node) ?? { kind: 'joining', index: this.#queue.lastIndex }
@@ -75,7 +77,7 @@ export class SyncSetChanges {
     })
   }
 
-  /** It was not proposed, so nobody counts on it. */
+  /** Stops waiting for a mirror that has not been proposed, and so cannot be promoted. */
   stopJoining(node: NodeId): void {
     if (!this.isJoining(node)) return
     this.#growing.delete(node)
@@ -88,24 +90,26 @@ export class SyncSetChanges {
     const { uid, epoch } = this.#queue
     this.#propose({ kind: 'shrinkSyncSet', uid, epoch, node }, (outcome) => {
       this.#shrinking.delete(node)
-      // A proposal before this one cannot take effect any more.
+      // Once this proposal has an outcome, an earlier one can no longer take effect.
       if (outcome !== 'unknown') this.#growing.delete(node)
       this.#changed()
     })
   }
 
-  /** It leads no more. */
+  /** This node no longer leads the queue. */
   close(): void {
     this.#isClosed = true
   }
 }
 
 const TIMEOUT_MS = 3000
-/** Of a quorum queue, which needs a majority only: a slow minority holds no confirm up for longer. */
+/** A quorum queue needs only a majority, so a slow minority delays its confirms for no longer than this. */
 const QUORUM_TIMEOUT_MS = 1000
 
-/** Infinite for one without which a quorum queue could confirm nothing either. */
-/** How long a mirror may owe an answer before the queue goes on without it. */
+/**
+ * How long a mirror may owe an answer before it is removed from the sync set. Infinite if a quorum queue could not
+ * confirm without that mirror anyway.
+ */
 export function ackTimeoutMs(queue: QueueRecord, mirror: NodeId): number {
   if (!needsMajority(queue) || !queue.syncSet.includes(mirror)) return TIMEOUT_MS
   return queue.syncSet.length > replicasMin(queue) ? QUORUM_TIMEOUT_MS : Number.POSITIVE_INFINITY

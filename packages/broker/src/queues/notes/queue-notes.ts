@@ -1,19 +1,22 @@
 /**
- * Small facts of one queue by key, of which the last text counts: which producers were seen, how far deliveries have come. The leader's
- * count; its mirrors hear of each in the order of the replication session, and each replica has them in its log behind what it appended before.
+ * The notes of one queue: small texts by key, such as producer sequences and the delivery watermark. The latest text of
+ * a key counts. The leader writes the notes, and the mirrors receive them in order with the messages. Each replica
+ * appends a note to its log after everything that preceded it.
  */
 import type { Epoch, LogIndex, QueueUid } from '@warren/kernel'
 import { type ProducerNote, type ProducerTable, producerKey, producerText, readProducerNote } from '@warren/queue'
 import type { MessageLog, Notes } from '@warren/storage'
 import type { Turn, TurnMember } from '../../turn.ts'
 
-/** How far deliveries have come (local/pump/delivery-notes.ts): the epoch of the leader whose word it is, and what `DeliveryReach` reads. */
+/**
+ * The key of the delivery watermark (delivery-notes.ts). Its text is the leader's epoch and the text of
+ * `DeliveryReach`.
+ */
 export const DELIVERED_NOTE = 'delivered'
 
-/** An empty text forgets the key. */
+/** An empty text deletes the key. */
 export type Note = readonly [key: string, text: string]
 
-/** What they are logged with; a leader's surroundings, and a replica's. */
 interface NoteDependencies {
   readonly messageLog: MessageLog
   readonly turn: Turn
@@ -21,16 +24,16 @@ interface NoteDependencies {
 
 export class QueueNotes implements TurnMember {
   marked = false
-  /** Which publishes of other nodes the queue has taken in, of those that may come again. */
+  /** The publishes of other nodes that the queue has accepted, and that may be resent. */
   producers: ProducerTable
   readonly #uid: QueueUid
   readonly #isLogged: boolean
   readonly #dependencies: NoteDependencies
-  /** All but those of producers, which have a table. */
+  /** All notes except those of producers. */
   readonly #texts = new Map<string, string>()
   #isClosed = false
 
-  /** `isLogged`: the queue is to be found again after a restart. */
+  /** `isLogged`: the queue survives a restart. */
   constructor(uid: QueueUid, isLogged: boolean, dependencies: NoteDependencies, producers: ProducerTable) {
     this.producers = producers
     this.#uid = uid
@@ -42,12 +45,12 @@ export class QueueNotes implements TurnMember {
     return this.#texts.get(key)
   }
 
-  /** A copy. */
+  /** Returns a copy, so the caller may change notes while it iterates. */
   startingWith(prefix: string): readonly Note[] {
     return [...this.#texts].filter(([key]) => key.startsWith(prefix))
   }
 
-  /** What the log had when the node started. */
+  /** Loads the notes that the log recovered at startup. */
   recover(notes: Notes): void {
     for (const [key, text] of notes) {
       const producer = readProducerNote(key, text)
@@ -63,19 +66,19 @@ export class QueueNotes implements TurnMember {
     this.#log(key, text)
   }
 
-  /** For a mirror: those of producers too. */
+  /** All notes, including those of producers, for the start of a replication session. */
   all(): readonly Note[] {
     return [...this.#texts, ...Array.from(this.producers.producers(), noteOf)]
   }
 
-  /** All that the leader has; those that are none of producers replace what was known here. */
+  /** Replaces the notes by the leader's. Producer notes are ignored. */
   takeAll(notes: readonly Note[]): void {
     const texts = new Map(notes.filter(([key, text]) => readProducerNote(key, text) === undefined))
     for (const key of [...this.#texts.keys()]) if (!texts.has(key)) this.set(key, '')
     for (const [key, text] of texts) this.set(key, text)
   }
 
-  /** A producer has taken something that is in the log: at the turn's end, behind the messages, that is said there. */
+  /** Logs the changed producers at the end of the turn, so that their notes follow their messages. */
   mark(): void {
     if (!this.marked && this.#isLogged) this.#dependencies.turn.queueDirty(this)
   }
@@ -87,12 +90,15 @@ export class QueueNotes implements TurnMember {
     }
   }
 
-  /** Those who will never be heard of again. */
+  /** Forgets the producers that will never resend a publish. */
   forgetProducers(isOver: (node: string, incarnation: number) => boolean): void {
     this.producers.prune(isOver, (producer) => this.#log(producerKey(producer), ''))
   }
 
-  /** The queue is here no more. Unless it is deleted it may come back, without its messages: so the log forgets what it says of them, first. */
+  /**
+   * The queue leaves this node. Unless it was deleted, it may return without its messages, so the notes about them are
+   * deleted from the log first.
+   */
   close(isDeleted: boolean): void {
     if (!isDeleted && !this.#isClosed) {
       for (const key of [...this.#texts.keys()]) this.set(key, '')
@@ -113,12 +119,13 @@ export function noteOf(producer: ProducerNote): Note {
   return [producerKey(producer), producerText(producer)]
 }
 
-/** As its leader tells of it; false for a note of something else. */
+/** Adds a producer note from the leader to `producers`. Returns false for any other note. */
 export function takeProducer([key, text]: Note, producers: ProducerTable): boolean {
   const note = readProducerNote(key, text)
   if (note === undefined) return false
   const producer = producers.add(note.node, note.incarnation, note.number)
-  for (const [run, first] of note.firsts.entries()) producer.addRun(first, note.lasts[run] as number) // As many.
+  // Both arrays have the same length.
+  for (const [run, first] of note.firsts.entries()) producer.addRun(first, note.lasts[run] as number)
   producer.raise(note.highest)
   return true
 }

@@ -25,7 +25,7 @@ export function inMirrorTime(note: Note, aheadMs: number): Note {
   return untilMs === 0 ? note : [key, returnsText(returns, untilMs + aheadMs, group)]
 }
 
-/** The messages that were requeued, or that an earlier leader delivered. */
+/** The messages that were requeued, or that an earlier leader may have delivered. */
 export function seenOf(notes: QueueNotes): ReadonlySet<number> {
   return new Set(notes.startingWith(RETURNS_NOTE).map(([key]) => Number(key.slice(RETURNS_NOTE.length))))
 }
@@ -44,7 +44,8 @@ export function recallReturns(machine: QueueMachine<LocalRequest>, notes: QueueN
     }
     const [returns = 0, untilMs = 0, group = 0] = text.split(' ').map(Number)
     machine.returns.recall(index, returns)
-    // It was waiting to be dead-lettered. Without a target it stays, because a policy may only now have lowered the limit.
+    // The message was waiting to be dead-lettered. Without a target it stays, because a policy may only just have
+    // lowered the limit.
     if (returns > (machine.returns.max ?? returns) && machine.endings.isDeadLettering && machine.pull(index)) {
       machine.settle(index, 'requeue', nowMs)
       continue

@@ -1,13 +1,14 @@
 /**
- * Which time to live a queue gave to its messages, and from which index on: it is fixed when a message comes, so that a policy that changes
- * later, perhaps while the queue's node was down, does not touch what waits. Before the first era the queue's own argument counts.
+ * The history of a queue's message TTL: each era is a TTL and the first index to which it applies. A message's TTL is
+ * fixed when it is enqueued, so a later policy change does not affect it, even across a restart. Without a note, the
+ * queue's own argument applies.
  */
 import type { LogIndex } from '@warren/kernel'
 
-/** The key of the queue's note that tells of them. */
+/** The key of the note that lists the eras. */
 export const TTL_NOTE = 'ttl'
 const NO_TTL_TEXT = '-'
-/** Older ones are as good as forgotten: their messages count as those of the oldest that is known. */
+/** Older eras are forgotten, and their messages get the TTL of the oldest remaining era. */
 const ERAS_MAX = 32
 
 interface Era {
@@ -18,7 +19,7 @@ interface Era {
 export class TtlEras {
   #eras: readonly Era[]
 
-  /** `declaredMs`: of the queue's arguments, Infinity for none. `text`: of the note, if there is one. */
+  /** `declaredMs` is the TTL in the queue's arguments, or Infinity. `text` is the note, if there is one. */
   constructor(declaredMs: number, text: string | undefined) {
     const read = (text ?? '').split(' ').filter((word) => word !== '')
     const known = read.map((word): Era => {
@@ -28,20 +29,20 @@ export class TtlEras {
     this.#eras = known.length === 0 ? [{ first: 0, ttlMs: declaredMs }] : known
   }
 
-  /** Whether it has given any. */
+  /** Whether any era has a TTL. */
   get hasAny(): boolean {
     return this.#eras.some(({ ttlMs }) => ttlMs !== Number.POSITIVE_INFINITY)
   }
 
-  /** Infinity for none. Asked for each message that a queue is opened with. */
+  /** Infinity for no TTL. Called for each message when a queue is opened. */
   ttlOf(index: LogIndex): number {
     const eras = this.#eras
     let at = eras.length - 1
-    while (at > 0 && (eras[at] as Era).first > index) at -= 1 // Within bounds, as below: there is always one.
+    while (at > 0 && (eras[at] as Era).first > index) at -= 1 // There is always at least one era.
     return (eras[at] as Era).ttlMs
   }
 
-  /** From `first` on messages have this time to live. The text of the note, if that is news. */
+  /** Starts an era at `first`, and returns the new text of the note. Returns undefined if the TTL is unchanged. */
   begin(first: LogIndex, ttlMs: number): string | undefined {
     if (this.#eras.at(-1)?.ttlMs === ttlMs) return undefined
     this.#eras = [...this.#eras, { first, ttlMs }].slice(-ERAS_MAX)

@@ -1,4 +1,4 @@
-/** Both directions of one peer: our use of its queues (`PeerClient`), its use of ours (`PeerServer`), and the lane they share. */
+/** Both directions of queue traffic with one peer (`PeerClient` and `PeerServer`), and the lane that they share. */
 import type { DataLanes } from '@warren/cluster'
 import type { Clock, Lineage, Log, NodeId, QueueUid, Random, Timers } from '@warren/kernel'
 import type { Turn, TurnMember } from '../../turn.ts'
@@ -19,7 +19,7 @@ export interface PeerConnectionOptions {
   readonly peer: NodeId
   readonly lanes: DataLanes
   readonly slabs: BatchSlabs
-  /** Of this node's metadata, now. */
+  /** The current lineage of this node's metadata. */
   readonly lineage: () => Lineage
   readonly served: ServedQueues & LedQueues
   readonly publisher: LocalPublisher
@@ -28,28 +28,28 @@ export interface PeerConnectionOptions {
   readonly timers: Timers
   readonly random: Random
   readonly log: Log
-  /** The session has opened or closed: what was said of the peer's queues may have changed. */
+  /** Called when the session opens or closes, because the handles of the peer's queues may then be outdated. */
   readonly changed: () => void
   readonly mirrors: MirrorRecords
   readonly resendBuffers: ResendRecords
 }
 
-/** Publishes that are kept until they are answered. */
+/** The part of `ResendBuffers` that a connection uses. */
 interface ResendRecords {
   behindPublishes(uid: QueueUid, action: () => void): void
-  /** The session with the node has begun or ended. */
+  /** The session with the peer has opened or closed. */
   laneChanged(peer: NodeId): void
   writable(): void
   produced(buffer: Buffer, start: number): void
 }
 
-/** Who takes the records between leaders and mirrors. */
+/** Handles the records between leaders and mirrors. */
 export interface MirrorRecords extends LocatesReplicated {
   opened(peer: NodeId): void
   closed(peer: NodeId): void
-  /** A lane has room again. */
+  /** The lane to the peer is writable again. */
   writable(peer: NodeId): void
-  /** False: the queue is yet to come. */
+  /** Returns false if the record must wait for the metadata. */
   record(peer: NodeId, kind: number, buffer: Buffer, start: number, end: number): boolean
 }
 
@@ -91,7 +91,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     this.#options.turn.linkLater(this)
   }
 
-  /** Of the session now open. */
+  /** The server of the open session, if there is one. */
   get handler(): PeerServer | undefined {
     return this.#handler
   }
@@ -112,7 +112,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     this.#produced?.close()
     this.#produced = undefined
     this.#options.log.info('queue link to a peer is closed', { peer: this.lane.peer })
-    // Handles are replaced before anybody is told, so that who asks again gets a new one.
+    // Handles are replaced before any callback runs, so that a retry gets a new handle.
     this.link.closed(this.#options.changed)
     handler?.close()
     this.#options.mirrors.closed(this.lane.peer)

@@ -1,4 +1,4 @@
-/** The links to all peers, by node; hears the data lanes. */
+/** The connections to all peers, by node. Receives the events of the data lanes. */
 import type { DataLaneListener, DataLanes } from '@warren/cluster'
 import type { Lineage, NodeId, QueueUid } from '@warren/kernel'
 import { BatchSlabs } from '../wire/batch-slabs.ts'
@@ -11,7 +11,7 @@ export class PeerConnections implements DataLaneListener {
   readonly #lanes: DataLanes
   readonly #slabs = new BatchSlabs()
   readonly #peers = new Map<NodeId, PeerConnection>()
-  /** When it was last looked at. */
+  /** The lineage at the last `metadataAdvanced`. */
   #lineage: Lineage
 
   constructor(options: PeerConnectionsOptions) {
@@ -20,13 +20,13 @@ export class PeerConnections implements DataLaneListener {
     this.#lineage = options.lineage()
   }
 
-  /** Hears the lanes from now on. `peers` may be connected already. */
+  /** Starts listening to the lanes. Some of `peers` may be connected already. */
   open(peers: Iterable<NodeId>): void {
     this.#lanes.listener = this
     for (const peer of peers) if (this.#lanes.isUp(peer)) this.onUp(peer)
   }
 
-  /** The link to a peer, connected or not. */
+  /** Finds or creates the connection to a peer, whether or not its session is open. */
   get(peer: NodeId): PeerConnection {
     let link = this.#peers.get(peer)
     if (link === undefined) {
@@ -36,7 +36,7 @@ export class PeerConnections implements DataLaneListener {
     return link
   }
 
-  /** The way to a peer, if it is open. */
+  /** The connection to a peer, if its session is open. */
   openLane(peer: NodeId): PeerConnection | undefined {
     const link = this.#peers.get(peer)
     return link?.lane.isOpen === true ? link : undefined
@@ -67,7 +67,7 @@ export class PeerConnections implements DataLaneListener {
     this.#slabs.sent(batch)
   }
 
-  /** Metadata was applied: records that waited for it may go on. */
+  /** Metadata was applied, so parked records may be handled now. */
   metadataAdvanced(): void {
     const lineage = this.#options.lineage()
     if (lineage !== this.#lineage) {
@@ -81,13 +81,13 @@ export class PeerConnections implements DataLaneListener {
     for (const peer of this.#peers.values()) peer.queueClosed(uid)
   }
 
-  /** The node is no member any more. */
+  /** The node has left the cluster. */
   forget(peer: NodeId): void {
     this.#peers.get(peer)?.lane.leave()
     this.#peers.delete(peer)
   }
 
-  /** Says goodbye to all peers and hears nothing any more. */
+  /** Closes the sessions with all peers, and stops listening to the lanes. */
   close(): void {
     if (this.#lanes.listener === this) this.#lanes.listener = undefined
     for (const peer of this.#peers.values()) peer.lane.leave()

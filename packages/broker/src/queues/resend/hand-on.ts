@@ -1,14 +1,16 @@
 /**
- * A leader that has been replaced while it ran: what it took in, and cannot know the next one to have, goes on to that one as publishes of
- * this node, in their order and in front of all that comes later. So nobody who published here loses anything, or has to publish it anew.
+ * Forwards the unsafe messages of a leader that was replaced while it ran. Messages that the next leader may lack are
+ * sent to it as publishes of this node, in order and ahead of all later ones. So their publishers lose nothing and need
+ * not retry.
  *
- * H1 The next leader tells by the index whether it has the message (`ProducerTable.fateOfIndex`). It can do so only if it took over from
- *    the very epoch in which the index was given out, so only that is handed on.
- * H2 What a producer has numbered is not: whoever sent it keeps it, and sends it again.
- * H3 What another node published without naming the epoch (PeerServer, I6) may be older than what that node has sent to the next leader
- *    itself, since it knew of the mirrors. So the next leader only tells whether it has it, and the publisher is told no if it has not. Who
- *    wants no confirm would not hear of that: his go on like the others, late rather than lost.
- * H4 What is only on disk takes its place among the others, and is sent, with all behind it, when it has been read.
+ * H1 The next leader decides by the index whether it has the message (`ProducerTable.fateOfIndex`). It can do so only
+ * if it took over directly from the epoch in which the index was assigned, so nothing is forwarded otherwise.
+ * H2 A numbered message is not forwarded, because its producer's `ResendBuffer` resends it.
+ * H3 A message that another node published without an epoch (`PeerServer`, I6) may be older than messages that the same
+ * node has since sent to the next leader. So the next leader only reports whether it has the message, and the publish
+ * is nacked if not. A publisher without confirms would not notice, so its messages are forwarded like the others: late
+ * rather than lost.
+ * H4 A paged-out message keeps its place. It is sent, with all later ones, once it has been read from disk.
  */
 import { MessageRef } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
@@ -22,7 +24,7 @@ import { ProducerIntake } from '../peers/server/producer-intake.ts'
 import { PRODUCE_LATE, PRODUCE_REDELIVERED } from '../wire/resend-codec.ts'
 import type { ResendBuffers } from './resend-buffers.ts'
 
-/** Before the queue is closed or becomes a replica. `record` is that of the next leader. O(messages held). */
+/** Call before the queue is closed or demoted. `record` names the next leader. O(messages in the queue). */
 export function handOn(
   queue: LocalQueue,
   record: QueueRecord,
@@ -34,7 +36,7 @@ export function handOn(
   if (mirrors === undefined || record.epoch !== epoch + 1) return
   const waiting = new Map<number, { readonly tracker: ConfirmParts; readonly seqNo: number }>()
   mirrors.takeWaiting((index, tracker, seqNo) => {
-    // Whoever published it waits first; others only want to know whether it is safe here.
+    // The first waiter for an index is its publisher. Later ones only want to know whether it is safe on this leader.
     const isOther = tracker instanceof ProducerIntake || tracker instanceof RepeatedPublish
     if (waiting.has(index) || isOther) tracker.partFailed(seqNo)
     else waiting.set(index, { tracker, seqNo })
@@ -63,7 +65,7 @@ export function handOn(
       return
     }
     const bring = resendBuffer.handOnLater(metaBytes(meta), flags, index, epoch, tracker, seqNo)
-    messageLog.retain(position, 1) // The queue lets go of it now.
+    messageLog.retain(position, 1) // The queue is about to release it.
     messageLog.fetch(position, () => {
       const isHere = !messageLog.damage.has(position)
       if (isHere) take()
@@ -71,7 +73,7 @@ export function handOn(
       messageLog.release(position)
     })
   })
-  // It has been consumed, but of its id the next leader may know nothing.
+  // The remaining messages have been consumed. But the next leader may not know their deduplication ids.
   const isSafe = queue.admission.idCount === 0
   for (const { tracker, seqNo } of waiting.values()) {
     if (isSafe) tracker.partDone(seqNo)

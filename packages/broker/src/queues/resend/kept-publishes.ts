@@ -1,20 +1,21 @@
 /**
- * Publishes that may have to be sent again: records and who waits, by sequence, in a ring. Sequences are dense and settle in any order;
- * the ring's head moves over what has settled. Records lie in slabs, which go back to the pool when all in them has settled.
+ * The unconfirmed publishes of one `ResendBuffer`: a ring of records and trackers, by sequence. Sequences have no gaps
+ * and settle in any order; the head of the ring advances past settled ones. Records are stored in slabs, which return
+ * to the pool when all their records have settled.
  */
 import { MessageRef } from '@warren/kernel'
 import type { ConfirmParts } from '../../confirm-parts.ts'
 
 const SLOTS_INITIAL = 16
 const SLOTS_AT_REST_MAX = 1024
-/** What a message takes beside its record. */
+/** The memory that a message takes in addition to its record. */
 const SLOT_BYTES = 72
 
-/** Memory for what is kept, used again: fresh memory costs more than the copy into it. */
+/** Reusable memory for records. Allocating fresh memory costs more than copying into it. */
 export class Slab {
   readonly buffer: Buffer
   used = 0
-  /** How many messages in it are kept. */
+  /** The number of unsettled messages in the slab. */
   live = 0
 
   constructor(bytes: number) {
@@ -22,7 +23,7 @@ export class Slab {
   }
 }
 
-/** Stands for the memory of those that are yet to come from the disk. */
+/** The placeholder slab of messages that are still being read from disk. */
 const TO_COME = new Slab(0)
 
 export class KeptPublishes {
@@ -37,7 +38,7 @@ export class KeptPublishes {
   #origins = new Float64Array(SLOTS_INITIAL)
   #keptAtMs = new Float64Array(SLOTS_INITIAL)
   readonly #pool: SlabPool
-  /** The one that is being filled. */
+  /** The slab that is being filled. */
   #slab: Slab | undefined = undefined
   #oldest = 1
   #next = 1
@@ -45,7 +46,7 @@ export class KeptPublishes {
   readonly found = new MessageRef()
   foundFlags = 0
   foundOrigin = 0
-  /** Of the publish that `take` took. */
+  /** The publish that `take` removed. */
   takenTracker: ConfirmParts | undefined = undefined
   takenSeqNo = 0
   takenBytes = 0
@@ -54,11 +55,11 @@ export class KeptPublishes {
     this.#pool = pool
   }
 
-  /** The oldest that is kept; `next` when there is none. */
+  /** The oldest unsettled sequence, or `next` if there is none. */
   get oldest(): number {
     return this.#oldest
   }
-  /** The next to be given out. */
+  /** The next sequence to be assigned. */
   get next(): number {
     return this.#next
   }
@@ -66,13 +67,13 @@ export class KeptPublishes {
     return this.#oldest === this.#next
   }
 
-  /** Hot. What it counts for, in bytes; its sequence is what `next` was. */
+  /** Hot. Stores a publish under the sequence `next`, and returns the bytes that it counts for. */
   add(message: MessageRef, flags: number, tracker: ConfirmParts | undefined, seqNo: number, nowMs: number): number {
     const slot = this.#addSlot(flags, tracker, seqNo, nowMs)
     return this.#write(slot, message) + SLOT_BYTES
   }
 
-  /** As `add`, of a message of about so many octets that `fill` brings later. */
+  /** As `add`, for a message of about `bytes` whose content `fill` supplies later. */
   addToCome(bytes: number, flags: number, tracker: ConfirmParts | undefined, seqNo: number, nowMs: number): number {
     const slot = this.#addSlot(flags, tracker, seqNo, nowMs)
     this.#slabs[slot] = TO_COME
@@ -81,12 +82,12 @@ export class KeptPublishes {
     return bytes + SLOT_BYTES
   }
 
-  /** Whether it is yet to come: until then nothing behind it may be sent. */
+  /** Whether the content is still being read. No later publish may be sent until then. */
   isToCome(sequence: number): boolean {
     return this.#slabs[sequence & (this.#slabs.length - 1)] === TO_COME
   }
 
-  /** By how much more it counts than was said; 0 if it has settled meanwhile. */
+  /** Supplies the content, and returns the difference from the estimated size. Returns 0 if the publish has settled. */
   fill(sequence: number, message: MessageRef): number {
     if (sequence < this.#oldest || !this.isToCome(sequence)) return 0
     const slot = sequence & (this.#slabs.length - 1)
@@ -120,14 +121,14 @@ export class KeptPublishes {
     return slot
   }
 
-  /** Of the one added last: this node led the queue in `epoch`, and has had it under the index `origin`. */
+  /** Records that the last added message had the index `origin` while this node led the queue in `epoch`. */
   hadAs(origin: number, epoch: number): void {
     const slot = (this.#next - 1) & (this.#slabs.length - 1)
     this.#origins[slot] = origin
     this.#firstEpochs[slot] = epoch
   }
 
-  /** Takes it in hand, in the `found` fields; false for one that has settled. */
+  /** Loads the publish into the `found` fields. Returns false if it has settled. */
   find(sequence: number, nowMs: number): boolean {
     const slot = sequence & (this.#slabs.length - 1)
     const slab = this.#slabs[slot]
@@ -140,7 +141,7 @@ export class KeptPublishes {
     return true
   }
 
-  /** It is sent to the leader of `epoch`. The epoch in which it was sent first. */
+  /** Records a send to the leader of `epoch`. Returns the epoch of the first send. */
   sent(sequence: number, epoch: number): number {
     const slot = sequence & (this.#slabs.length - 1)
     const first = this.#firstEpochs[slot] as number // Within bounds by the mask.
@@ -149,7 +150,9 @@ export class KeptPublishes {
     return epoch
   }
 
-  /** It has settled: who waits is in the `taken` fields. False when it had already. */
+  /**
+   * Removes a settled publish, and leaves its tracker in the `taken` fields. Returns false if it had settled before.
+   */
   take(sequence: number): boolean {
     if (sequence < this.#oldest || sequence >= this.#next) return false
     const mask = this.#slabs.length - 1
@@ -168,7 +171,7 @@ export class KeptPublishes {
     return true
   }
 
-  /** Of thousands of queues each was busy once. */
+  /** Shrinks an empty ring, because each of thousands of queues may have been busy once. */
   #rest(): void {
     if (this.#slabs.length <= SLOTS_AT_REST_MAX) return
     if (this.#slab !== undefined) this.#pool.give(this.#slab)
@@ -180,7 +183,7 @@ export class KeptPublishes {
     const current = this.#slab
     if (current !== undefined && current.used + bytes <= current.buffer.length) return current
     const slab = this.#pool.take(bytes, current)
-    if (slab.buffer.length === bytes) return slab // A large one, by itself.
+    if (slab.buffer.length === bytes) return slab // A large message has a slab of its own.
     if (current?.live === 0) this.#pool.give(current)
     this.#slab = slab
     return slab
@@ -234,13 +237,16 @@ export class KeptPublishes {
 
 const SLAB_BYTES_MIN = 4096
 const SLAB_BYTES_MAX = 262_144
-/** 8 MiB: what is under way at full speed. More is given back. */
+/** 8 MiB, about the amount in flight at full speed. Further slabs are left to the garbage collector. */
 const SPARE_MAX = 32
 
 export class SlabPool {
   readonly #spare: Slab[] = []
 
-  /** Room for `bytes`, and for more if it is to follow on `last`, which was filled. */
+  /**
+   * Returns a slab for at least `bytes`. Each slab is twice as large as the full one before it (`last`), up to the
+   * limit.
+   */
   take(bytes: number, last: Slab | undefined): Slab {
     if (bytes > SLAB_BYTES_MAX / 4) return new Slab(bytes)
     const length = last === undefined ? SLAB_BYTES_MIN : Math.min(SLAB_BYTES_MAX, last.buffer.length * 2)
@@ -248,7 +254,7 @@ export class SlabPool {
     return this.#spare.pop() ?? new Slab(SLAB_BYTES_MAX)
   }
 
-  /** Nothing in it is kept any more. */
+  /** Takes back a slab that has no unsettled message. */
   give(slab: Slab): void {
     slab.used = 0
     if (slab.buffer.length === SLAB_BYTES_MAX && this.#spare.length < SPARE_MAX) this.#spare.push(slab)

@@ -1,16 +1,21 @@
 /**
- * This node's publishes to one queue that leads elsewhere, and is, or was, mirrored. Each is kept until it is answered, and sent
- * again, in order, when the way to the leader breaks or another leads; the leader leaves out what it has (`ProducerTable`).
+ * This node's publishes to one remote queue that is or was mirrored. Each publish is stored until it is answered. It is
+ * resent, in order, when the lane to the leader breaks or the leader changes. The leader skips the publishes that it
+ * already has (`ProducerTable`).
  *
- * K1 A publish is answered once: by a leader, or as failed when there has been none to send to for `LEADERLESS_MS_MAX`, at once when
- *    it has been decided that none can lead (decision 0007: no replica in step runs), or as done when the queue has been deleted.
- * K2 To one leader, in one epoch and session, sequences are sent in ascending order, from the oldest that is not answered.
- *    So what it takes in has no gap but for what it refused, and the order of publishing is the order in the queue.
- * K3 Answers of another epoch than that of the leader sent to are ignored: what it takes in may not be in the one that leads now.
- * K4 Nothing overtakes: once there is a resend buffer, all that is published to the queue goes this way, also when its mirrors have gone, for
- *    its leader may learn that later; when this node becomes the leader, all that is kept is taken in before anything else can be.
+ * K1 A publish is answered once. Normally a leader answers. The publish fails after `LEADERLESS_MS_MAX` without a
+ * leader, or at once if the metadata says that no in-sync replica runs (decision 0007). It is confirmed if the queue is
+ * deleted.
+ * K2 Within one epoch and session, sequences are sent in ascending order, starting with the oldest unanswered one. So
+ * the leader's only gaps are the publishes that it refused, and the queue keeps the publishing order.
+ * K3 Answers from another epoch than the current target's are ignored, because the current leader may lack those
+ * messages.
+ * K4 No publish overtakes another. Once the buffer exists, every publish to the queue uses it, even after the mirrors
+ * are removed, because the leader may learn of that later. If this node becomes the leader, the buffered publishes are
+ * enqueued before any other.
  *
- * Publishers wait at `gate` while anything is unsent, or all resend buffers together keep too much.
+ * Publishers wait at `gate` while a publish is unsent, or while all resend buffers together are full. The buffer is in
+ * memory only: if this node crashes, none of its publishes was confirmed.
  */
 import type { MessageRef, NodeId, QueueUid, Timer } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
@@ -23,10 +28,10 @@ import { PRODUCE_CONFIRMED, PRODUCE_HAD, writeProduce } from '../wire/resend-cod
 import { KeptPublishes } from './kept-publishes.ts'
 import type { ResendBuffers } from './resend-buffers.ts'
 
-/** Detection takes up to five seconds, a decision and a promotion one; a client that waits longer had better hear of it. */
+/** Failure detection takes up to five seconds, and a promotion about one. Well beyond that, a nack is more useful. */
 const LEADERLESS_MS_MAX = 15_000
 
-/** Where publishes go now: a session with the leader, or the queue, which leads here. */
+/** The current destination: a session with the leader, or the queue itself if this node leads it. */
 type Target =
   | { readonly kind: 'peer'; readonly peer: PeerConnection; readonly session: number; readonly epoch: number }
   | { readonly kind: 'local'; readonly intake: ProducerIntake; readonly epoch: number }
@@ -38,11 +43,11 @@ export class ResendBuffer {
   readonly #kept: KeptPublishes
   #record: QueueRecord
   #target: Target | undefined = undefined
-  /** The next to be sent to the target. */
+  /** The next sequence to send to the target. */
   #cursor = 1
   #leaderless: Timer | undefined = undefined
   #hasGivenUp = false
-  /** What is to come behind the publishes before `sequence`. */
+  /** Actions that must wait until the publishes before `sequence` have been sent. */
   readonly #behind: { readonly sequence: number; readonly action: () => void }[] = []
   #isPumping = false
 
@@ -60,18 +65,18 @@ export class ResendBuffer {
   get isUnsent(): boolean {
     return this.#cursor < this.#kept.next
   }
-  /** What is published is sent, or kept until it can be. */
+  /** Whether a publish is sent, or buffered until it can be. */
   get takesPublishes(): boolean {
     return this.#target !== undefined || (this.#mayGoOn && !this.#hasGivenUp)
   }
-  /** The gate at which a publisher is to wait now. */
+  /** The gate at which a publisher must wait now, if any. */
   get shutGate(): FlowGate | undefined {
     if (this.gate.isShut) return this.gate
     const target = this.#target
     return target?.kind === 'peer' && target.peer.link.gate.isShut ? target.peer.link.gate : undefined
   }
 
-  /** Hot. One part of a publish; `tracker` hears of it once. */
+  /** Hot. Buffers and sends one part of a publish. `tracker` is called once for it. */
   publish(message: MessageRef, tracker: ConfirmParts | undefined, seqNo: number): void {
     if (!this.takesPublishes || this.#resendBuffers.isOverLimit) {
       tracker?.partFailed(seqNo)
@@ -83,15 +88,15 @@ export class ResendBuffer {
     if (this.isUnsent || this.#resendBuffers.isFull) this.gate.shut()
   }
 
-  /** Runs `action` when all that was published until now is on its way to the leader; at once while there is none. */
+  /** Runs `action` once all earlier publishes have been sent, or at once if there is no leader to send to. */
   behindPublishes(action: () => void): void {
     if (this.isUnsent && this.#target !== undefined) this.#behind.push({ sequence: this.#kept.next, action })
     else action()
   }
 
   /**
-   * What this node took in under the index `origin` while it led the queue in `epoch`, and the next leader may not have: as if it had
-   * been sent first then.
+   * Forwards a message that had the index `origin` while this node led the queue in `epoch`, and that the next leader
+   * may lack. It counts as first sent in that epoch.
    */
   handOn(
     message: MessageRef,
@@ -114,8 +119,8 @@ export class ResendBuffer {
   }
 
   /**
-   * As `handOn`, of a message that is yet to come from the disk, and has about so many octets. What it returns is called then, without one
-   * if it cannot be read.
+   * As `handOn`, for a paged-out message of about `bytes`. Call the returned function with the message once it has been
+   * read, or with undefined if it is unreadable.
    */
   handOnLater(
     bytes: number,
@@ -142,13 +147,15 @@ export class ResendBuffer {
     }
   }
 
-  /** The queue's record has changed. */
+  /** The metadata of the queue changed. */
   update(record: QueueRecord): void {
     this.#record = record
     this.aim()
   }
 
-  /** The leader, or the way to it, may be another: then all that is kept is sent, from the oldest on (K2). */
+  /**
+   * Checks the target. If the leader or the session has changed, resends all publishes, starting with the oldest (K2).
+   */
   aim(): void {
     const leader = this.#resendBuffers.localQueue(this.uid)
     if (this.#isAimedAt(leader)) return
@@ -167,7 +174,7 @@ export class ResendBuffer {
     }
   }
 
-  /** Sends what is unsent, as far as there is room. */
+  /** Sends the unsent publishes until the lane is congested. */
   pump(): void {
     if (this.#isPumping) return
     this.#isPumping = true
@@ -179,15 +186,15 @@ export class ResendBuffer {
     this.considerGate()
   }
 
-  /** The leader's answer. */
+  /** Applies a leader's answer to `count` sequences. */
   settle(epoch: number, first: number, count: number, isFailed: boolean): void {
     if (this.#target?.epoch !== epoch) return // K3
     this.#settle(first, first + count, isFailed)
   }
 
   /**
-   * The queue has been deleted: what was published to it counts as done (RabbitMQ: confirm.ack). `isLost`: it went with its node, and nobody
-   * has asked for that; then what was not answered has failed.
+   * The queue was deleted, so pending publishes are confirmed, as in RabbitMQ. They fail if the queue was lost with its
+   * node (`isLost`).
    */
   deleted(isLost: boolean): void {
     this.#close(isLost)
@@ -203,7 +210,7 @@ export class ResendBuffer {
     if (!this.isUnsent && !this.#resendBuffers.isFull) this.gate.open()
   }
 
-  /** The leader may be there still, behind a lane that broke, or come back from its disk, or be replaced: that is to be decided yet. */
+  /** Whether a leader may still appear: the lane may reopen, the leader may restart, or a mirror may be promoted. */
   get #mayGoOn(): boolean {
     const { mirrors, state } = this.#record
     return mirrors.length > 0 && state !== 'down'
@@ -321,6 +328,6 @@ export class ResendBuffer {
     this.#stopWaiting()
     this.#hasGivenUp = true
     this.#settleAll(isFailed)
-    this.gate.open() // However much the others keep: nobody looks at this one any more.
+    this.gate.open() // Even if the other buffers are full, because nothing would open this gate later.
   }
 }

@@ -1,4 +1,4 @@
-/** The publishes of this node that are kept until they are answered: a resend buffer for each mirrored queue that leads elsewhere. */
+/** The resend buffers of this node, one for each remote mirrored queue, and their shared memory limit. */
 import { readU32, readU64 } from '@warren/codec'
 import type { Log, NodeId, QueueUid, Timers } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
@@ -10,9 +10,9 @@ import { readProduced } from '../wire/resend-codec.ts'
 import { SlabPool } from './kept-publishes.ts'
 import { ResendBuffer } from './resend-buffer.ts'
 
-/** Kept by all resend buffers; from here on publishers wait. */
+/** Publishers wait while all buffers together store more than this. */
 const KEPT_BYTES_MAX = 33_554_432
-/** Publishes beyond this fail: their publishers read on although the gate is shut, or there are very many of them. */
+/** Publishes fail beyond this size. It is reached only if publishers ignore the gate, or if there are very many. */
 const KEPT_BYTES_LIMIT = 134_217_728
 
 interface ResendBuffersOptions {
@@ -22,7 +22,7 @@ interface ResendBuffersOptions {
   readonly timers: Timers
   readonly log: Log
   readonly openQueue: (uid: QueueUid) => LocalQueue | undefined
-  /** The way to a peer, if it is open. */
+  /** The connection to a peer, if its session is open. */
   readonly openLane: (node: NodeId) => PeerConnection | undefined
 }
 
@@ -36,7 +36,7 @@ export class ResendBuffers {
   readonly slabs = new SlabPool()
   readonly #options: ResendBuffersOptions
   readonly #resendBuffers = new Map<QueueUid, ResendBuffer>()
-  /** Those that wait for room on a lane. */
+  /** The buffers that wait for a congested lane. */
   #unsent = new Set<ResendBuffer>()
   #keptBytes = 0
   #isFull = false
@@ -51,7 +51,7 @@ export class ResendBuffers {
     this.log = options.log
   }
 
-  /** Publishers are to wait. */
+  /** Whether publishers must wait. */
   get isFull(): boolean {
     return this.#isFull
   }
@@ -75,7 +75,7 @@ export class ResendBuffers {
     return this.#resendBuffers.get(uid)
   }
 
-  /** Of a queue that is mirrored: the same as long as the queue lives, so that its sequences go on. */
+  /** Finds or creates the buffer of a mirrored queue. It lasts as long as the queue, so that its sequences continue. */
   of(record: QueueRecord): ResendBuffer {
     let resendBuffer = this.#resendBuffers.get(record.uid)
     if (resendBuffer === undefined) {
@@ -85,12 +85,12 @@ export class ResendBuffers {
     return resendBuffer
   }
 
-  /** The queue's record, or what this node is to it, has changed. */
+  /** The metadata of the queue changed, or this node's role for it. */
   update(record: QueueRecord): void {
     this.#resendBuffers.get(record.uid)?.update(record)
   }
 
-  /** The queue has been deleted, or is lost with its node. */
+  /** The queue was deleted, or was lost with its node. */
   forget(uid: QueueUid, isLost: boolean): void {
     const resendBuffer = this.#resendBuffers.get(uid)
     if (resendBuffer === undefined) return
@@ -99,19 +99,19 @@ export class ResendBuffers {
     resendBuffer.deleted(isLost)
   }
 
-  /** Runs `action` when all that was published to the queue until now is on its way to its leader. */
+  /** Runs `action` once all earlier publishes to the queue have been sent to its leader. */
   behindPublishes(uid: QueueUid, action: () => void): void {
     const resendBuffer = this.#resendBuffers.get(uid)
     if (resendBuffer === undefined) action()
     else resendBuffer.behindPublishes(action)
   }
 
-  /** A session with the node has begun or ended. */
+  /** A session with the node has opened or closed. */
   laneChanged(node: NodeId): void {
     for (const resendBuffer of this.#resendBuffers.values()) if (resendBuffer.leader === node) resendBuffer.aim()
   }
 
-  /** A lane has room again. */
+  /** A lane is writable again. */
   writable(): void {
     if (this.#unsent.size === 0) return
     const unsent = this.#unsent
@@ -119,7 +119,7 @@ export class ResendBuffers {
     for (const resendBuffer of unsent) resendBuffer.pump()
   }
 
-  /** A leader's answers. */
+  /** Applies a leader's `produced` record. */
   produced(buffer: Buffer, start: number): void {
     const resendBuffer = this.#resendBuffers.get(readU64(buffer, start) as QueueUid)
     const epoch = readU32(buffer, start + 8)
@@ -127,7 +127,7 @@ export class ResendBuffers {
     readProduced(buffer, start + 12, (first, count, isFailed) => resendBuffer.settle(epoch, first, count, isFailed))
   }
 
-  /** For resend buffers: more is kept, or less. */
+  /** Counts bytes that a buffer has stored. */
   keep(bytes: number): void {
     this.#keptBytes += bytes
     if (this.#keptBytes > KEPT_BYTES_MAX) this.#isFull = true

@@ -1,22 +1,22 @@
 /**
- * The memory that batches are written in. What the lanes have sent is used again: V8 collects everything whenever 64 MiB of buffers have been
- * made, which a node that hands 100 MiB a second on would have it do each second.
+ * Reusable memory for outgoing batches. V8 runs a full garbage collection for every 64 MiB of new buffers, which would
+ * be at least once a second on a node that forwards 100 MiB/s.
  */
 
 const SLAB_BYTES = 262_144
-/** Free ones that are kept, for all peers together. */
+/** The most free slabs that are retained, for all peers together. */
 const FREE_MAX = 16
 
 export interface BatchSlab {
   readonly buffer: Buffer
-  /** Batches in it that a lane still has. */
+  /** The number of batches in this slab that a lane has not sent yet. */
   lentCount: number
-  /** Nothing more is written to it. */
+  /** No more batches are written to this slab. */
   isFull: boolean
 }
 
 export class BatchSlabs {
-  /** By their memory. Of what a session had that broke nothing is heard: it goes with whoever has it. */
+  /** Keyed by memory. A broken lane never reports its batches as sent, so their slabs must be collectable. */
   readonly #slabs = new WeakMap<ArrayBufferLike, BatchSlab>()
   #free: BatchSlab[] = []
 
@@ -31,13 +31,13 @@ export class BatchSlabs {
     return slab
   }
 
-  /** Nothing more will be written to it. */
+  /** No more batches will be written to the slab. */
   full(slab: BatchSlab): void {
     slab.isFull = true
     this.#consider(slab)
   }
 
-  /** A lane has sent what lies there, which may be no slab's. */
+  /** A lane has sent the batch. Memory that does not belong to a slab is ignored. */
   sent({ buffer }: Uint8Array): void {
     const slab = this.#slabs.get(buffer)
     if (slab === undefined) return

@@ -1,8 +1,8 @@
 /**
- * Writes records into batches. A batch is a slice of a slab, and its bytes belong to the lane once it is emitted, so
- * nothing is copied twice; the slab is replaced when what is left of it is small. In front is the room that a lane wants.
+ * Writes records into batches. A batch is a slice of a slab and belongs to the lane once it is emitted, so nothing is
+ * copied twice. Each batch starts with `LANE_ROOM_BYTES` that the lane uses for its own header.
  *
- * Hot: `begin`, fill `buffer` from `offset` on, `end`. Exactly the announced bytes are written between the two.
+ * Hot: call `begin`, write exactly the announced bytes to `buffer` at `offset`, then call `end`.
  */
 import { LANE_ROOM_BYTES } from '@warren/cluster'
 import { writeU32, writeU64 } from '@warren/codec'
@@ -19,21 +19,23 @@ import {
   RECORD_HEADER_BYTES,
 } from './peer-codec.ts'
 
-/** A batch is sent without waiting for the turn's end when it is this large (amortises the cost of a gRPC message). */
+/**
+ * A batch of this size is sent before the end of the turn. It is large enough to amortise the cost of a gRPC message.
+ */
 const BATCH_BYTES = 131_072
 const NO_BUFFER = Buffer.alloc(0)
-/** A fragment's record, header and all, is as large as the largest whole record. */
+/** Makes a fragment, with its header, as large as the largest unfragmented record. */
 const FRAGMENT_BYTES = RECORD_BODY_BYTES_MAX - FRAGMENT_HEADER_BYTES
 
 export class BatchWriter {
-  /** Where the body of the record begun is to be written. */
+  /** The caller writes the body of the current record here. */
   buffer: Buffer = NO_BUFFER
   offset = 0
   readonly #slabs: BatchSlabs
   readonly #emit: (batch: Buffer) => void
   #lent: BatchSlab | undefined = undefined
   #slab: Buffer = NO_BUFFER
-  /** Where the batch begins in the slab, and where it ends so far; equal when it is empty. */
+  /** The current batch's range in the slab. Both are equal while it is empty. */
   #start = 0
   #end = 0
   #largeBytes = 0
@@ -45,14 +47,16 @@ export class BatchWriter {
     this.#emit = emit
   }
 
-  /** For the batches begun from now on; what was not emitted belongs to the past and is dropped. */
+  /**
+   * Sets the sessions that later batches name. Records that were not emitted belong to the old session and are dropped.
+   */
   setSessions(session: number, peerSession: number): void {
     this.#end = this.#start
     this.#session = session
     this.#peerSession = peerSession
   }
 
-  /** Makes room for a record of `kind`. May emit the batch before it. */
+  /** Starts a record of `kind`. This may emit the current batch. */
   begin(kind: number, bodyBytes: number): void {
     if (bodyBytes > RECORD_BODY_BYTES_MAX) {
       this.#largeBytes = 1 + bodyBytes
@@ -72,13 +76,13 @@ export class BatchWriter {
     this.offset = at + RECORD_HEADER_BYTES
   }
 
-  /** The record is complete. */
+  /** Completes the current record. */
   end(): void {
     if (this.#largeBytes > 0) this.#fragment()
     else if (this.#end - this.#start >= BATCH_BYTES) this.seal()
   }
 
-  /** Emits what there is, if anything. */
+  /** Emits the current batch, unless it is empty. */
   seal(): void {
     if (this.#end === this.#start) return
     const batch = this.#slab.subarray(this.#start, this.#end)
@@ -87,7 +91,7 @@ export class BatchWriter {
     this.#emit(batch)
   }
 
-  /** Emits a batch that tells the peer our session, that we know its own, and of which history we are. */
+  /** Emits the batch that opens a session. It names both sessions and this node's lineage. */
   greet(lineage: Lineage): void {
     this.begin(KIND_HISTORY, HISTORY_BYTES)
     writeU64(this.buffer, this.offset, lineage)

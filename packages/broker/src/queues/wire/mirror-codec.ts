@@ -1,23 +1,25 @@
 /**
- * The records between a queue's leader and its mirrors, on the same lanes as the others (peer-codec.ts). Each names the queue
- * and the leader's epoch; one of an epoch that is over is dropped.
+ * The records between a queue's leader and its mirrors. They share the lanes and the framing of peer-codec.ts. Each
+ * starts with `u64 uid | u32 epoch`, and a record of a past epoch is dropped. The remaining fields are:
  *
  * To a mirror:
- *   open      u64 uid | u32 epoch | u64 mirrors changed at (a metadata index) | u64 session | u64 the leader's clock | runs: what lives | u32 epoch since which
- *             producers are known | u32 count | count x note: all there are; a replication session begins
- *   note      u64 uid | u32 epoch | note: one that is new, or has another text | u64 index, which is acknowledged as a message's is, or 0
- *   message   u64 uid | u32 epoch | u64 index | u8 flags (bit 1 filled in, bit 2 numbered by its producer)
- *             | with bit 2: u32 producer's number, u64 sequence | record, as it is in the leader's log
- *   settle    u64 uid | u32 epoch | runs: gone
- *   filled    u64 uid | u32 epoch | u8: 1 when all that was missing has been sent, 0 for a slice of it
+ *   open      u64 metadata index of the last mirror change | u64 session | u64 leader's clock | runs of all messages
+ *             | u32 epoch since which producers are known | u32 count | count x note. Starts a replication session.
+ *   note      note, new or changed | u64 index to acknowledge as if it were a message, or 0
+ *   message   u64 index | u8 flags (bit 1 sent to synchronise, bit 2 numbered by its producer)
+ *             | with bit 2: u32 producer number, u64 sequence | the record as it is in the leader's log
+ *   settle    runs of messages that have left the queue
+ *   filled    u8 1 after the last missing message, 0 after a slice
  * To the leader:
- *   have      u64 uid | u32 epoch | u64 session | runs: of those that live
- *   ack       u64 uid | u32 epoch | u64 session | u64 index: everything streamed up to here is where it must be
- *   fillAck   u64 uid | u32 epoch | u64 session: so is everything that was filled in, up to the last `filled`
- * Between the leader and one that mirrors the queue no more (parted-replicas.ts):
- *   leave     u64 uid | u32 epoch: may this node let go what it has?
- *   mayLeave  u64 uid | u32 epoch: it may
- * where runs = u32 count | count x (u64 first, u32 length), and note = longstr key | longstr text
+ *   have      u64 session | runs of the leader's messages that the mirror has
+ *   ack       u64 session | u64 index up to which the new messages are stored
+ *   fillAck   u64 session. The missing messages up to the last `filled` are stored.
+ * Between the leader and a former mirror (parted-replicas.ts):
+ *   leave     The former mirror asks whether it may drop its replica.
+ *   mayLeave  The leader agrees.
+ *
+ * runs = u32 count | count x (u64 first, u32 length)
+ * note = longstr key | longstr text
  */
 import { ByteReader, ByteWriter, readU32, readU64, writeU32, writeU64 } from '@warren/codec'
 import type { Epoch, LogIndex, QueueUid } from '@warren/kernel'
@@ -40,7 +42,7 @@ export const MIRROR_HEADER_BYTES = 12
 export const MIRROR_MESSAGE_HEADER_BYTES = MIRROR_HEADER_BYTES + 9
 export const MIRROR_FILL = 2
 export const MIRROR_NUMBERED = 4
-/** In front of the record of a numbered message. */
+/** The producer number and the sequence that precede the record of a numbered message. */
 export const MIRROR_NUMBER_BYTES = 12
 const RUN_BYTES = 12
 
@@ -53,7 +55,7 @@ export interface MirrorHeader {
   readonly epoch: Epoch
 }
 
-/** Begins a record: `bodyBytes` after the header, from the offset that is returned on. The caller ends it. */
+/** Starts a record and writes its header. The caller writes `bodyBytes` at the returned offset, and ends the record. */
 function beginMirrorRecord(writer: BatchWriter, kind: number, header: MirrorHeader, bodyBytes: number): number {
   writer.begin(kind, MIRROR_HEADER_BYTES + bodyBytes)
   writeU64(writer.buffer, writer.offset, header.uid)
@@ -61,7 +63,7 @@ function beginMirrorRecord(writer: BatchWriter, kind: number, header: MirrorHead
   return writer.offset + MIRROR_HEADER_BYTES
 }
 
-/** A record of up to two numbers. */
+/** Writes a record of up to two numbers. */
 export function writeMirrorNumbers(
   writer: BatchWriter,
   kind: number,
@@ -75,7 +77,7 @@ export function writeMirrorNumbers(
   writer.end()
 }
 
-/** `first` and `second` go in front of the runs. */
+/** Writes a record of runs, preceded by `first` and `second` if they are given. */
 export function writeMirrorRuns(
   writer: BatchWriter,
   kind: number,
@@ -113,7 +115,7 @@ export function readMirrorRuns(buffer: Buffer, start: number): IndexRuns {
   return new IndexRuns(firsts, counts)
 }
 
-/** What lives at the leader, and which publishes it has taken in: a replication session begins. */
+/** Starts a replication session with the leader's messages, producers and notes. */
 export function writeMirrorOpen(
   writer: BatchWriter,
   header: MirrorHeader,
@@ -139,14 +141,14 @@ export function writeMirrorOpen(
 
 export interface MirrorOpen {
   readonly session: number
-  /** The leader's clock: it tells when messages arrived. */
+  /** The leader's clock, to which the arrival times of messages refer. */
   readonly wallMs: number
   readonly alive: IndexRuns
   readonly producersSince: number
   readonly notes: readonly Note[]
 }
 
-/** From behind the metadata index on. */
+/** `start` is the offset after the metadata index. */
 export function readMirrorOpen(buffer: Buffer, start: number, end: number): MirrorOpen {
   const session = readU64(buffer, start)
   const wallMs = readU64(buffer, start + 8)
@@ -170,7 +172,7 @@ export function readMirrorNote(buffer: Buffer, start: number, end: number): read
   return [readNote(reader), reader.u64()]
 }
 
-/** Hot. A message of the replication session, or one that was missing: its record lies from `start` to `end` of `source`. */
+/** Hot. Writes a new or a missing message, whose record is the range `start` to `end` of `source`. */
 export function writeMirrorMessage(
   writer: BatchWriter,
   header: MirrorHeader,
@@ -193,7 +195,7 @@ export function writeMirrorFilled(writer: BatchWriter, header: MirrorHeader, isA
   writer.end()
 }
 
-/** Hot. A message of the replication session, with the number that its producer gave it. */
+/** Hot. Writes a new message with the number that its producer gave it. */
 export function writeNumberedMessage(
   writer: BatchWriter,
   header: MirrorHeader,

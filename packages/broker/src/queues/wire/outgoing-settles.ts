@@ -1,4 +1,4 @@
-/** Settlements of one remote queue's messages, gathered over a turn and sent to its leader as ranges. */
+/** Collects the settlements of remote queues over a turn, and writes them to their leaders as ranges. */
 import { type ByteWriter, writeU32, writeU64 } from '@warren/codec'
 import type { LogIndex, QueueUid } from '@warren/kernel'
 import { type MachineOutcome, SettleRanges } from '@warren/queue'
@@ -19,7 +19,7 @@ const OUTCOMES: readonly MachineOutcome[] = ['ack', 'discard', 'requeue', 'retur
 
 export class OutgoingSettles {
   readonly uid: QueueUid
-  /** Among those with something to send. Belongs to `PeerSettles`. */
+  /** Whether `PeerSettles` has listed this queue for writing. */
   isListed = false
   readonly #ranges: Readonly<Record<MachineOutcome, SettleRanges>> = {
     ack: new SettleRanges(),
@@ -62,7 +62,7 @@ export class OutgoingSettles {
   }
 }
 
-/** Publish sequences settled, for the node that sent them. Clears `ranges`. */
+/** Writes the confirmed or failed publish sequences of a peer, and clears `ranges`. */
 export function writeSettled(ranges: SettleRanges, isFailed: boolean, writer: BatchWriter): void {
   for (let from = 0; from < ranges.size; from += RANGES_PER_RECORD_MAX) {
     const to = Math.min(from + RANGES_PER_RECORD_MAX, ranges.size)
@@ -84,14 +84,14 @@ export function writeRanges(ranges: SettleRanges, from: number, to: number, buff
   }
 }
 
-/** A record whose body was written elsewhere. */
+/** Writes a record whose body is complete in `body`. */
 export function writeRecord(kind: number, body: ByteWriter, writer: BatchWriter): void {
   writer.begin(kind, body.length)
   body.buffer.copy(writer.buffer, writer.offset, 0, body.length)
   writer.end()
 }
 
-/** The leader has ended a consumer: its queue leads elsewhere, or is deleted. */
+/** Reports that the leader has cancelled a consumer, because its queue has a new leader or was deleted. */
 export function writeCancelled(writer: BatchWriter, consumerId: number, reason: CancelReason): void {
   writer.begin(KIND_CANCELLED, 5)
   writeU32(writer.buffer, writer.offset, consumerId)
@@ -99,12 +99,12 @@ export function writeCancelled(writer: BatchWriter, consumerId: number, reason: 
   writer.end()
 }
 
-/** What is settled of one peer's queues, and has yet to be written to its lane. */
+/** The unwritten settlements for the queues of one peer. */
 export class PeerSettles {
   readonly #queues = new Map<QueueUid, OutgoingSettles>()
   #unwritten: OutgoingSettles[] = []
 
-  /** Where settlements of a queue's messages are gathered; the same until the queue is forgotten. */
+  /** Returns the collector for a queue's settlements. It stays the same until `forget`. */
   of(uid: QueueUid): OutgoingSettles {
     let settles = this.#queues.get(uid)
     if (settles === undefined) {
@@ -118,7 +118,7 @@ export class PeerSettles {
     this.#queues.delete(uid)
   }
 
-  /** Hot. Whether the queue had nothing to write before. */
+  /** Hot. Returns true if this is the queue's first unwritten settlement. */
   add(settles: OutgoingSettles, index: LogIndex, outcome: MachineOutcome): boolean {
     settles.add(index, outcome)
     if (settles.isListed) return false
@@ -127,7 +127,7 @@ export class PeerSettles {
     return true
   }
 
-  /** Each write is a settlement of its own: of what comes back in one, a queue drops what is too much together. */
+  /** Each write is one settlement for the queue: it enforces its length limit once for all messages requeued by it. */
   write(writer: BatchWriter): void {
     const unwritten = this.#unwritten
     for (let i = 0; i < unwritten.length; i += 1) {
@@ -138,7 +138,7 @@ export class PeerSettles {
     unwritten.length = 0
   }
 
-  /** The session has ended: what was settled in it may not reach the next one. */
+  /** The session has ended. Its settlements must not reach the next session. */
   clear(): void {
     for (const settles of this.#unwritten) {
       settles.isListed = false

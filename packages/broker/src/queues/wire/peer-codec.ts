@@ -1,44 +1,47 @@
 /**
  * The records that two nodes exchange about queues, in batches on their data lanes. Integers are big-endian.
  *
- *   batch    u8 version | u32 session of the sender | u32 session of the receiver as the sender knows it (0: not) | record*
- *   record   u8 kind | u32 bytes of the body | body
+ *   batch    u8 version | u32 sender's session | u32 receiver's session, 0 if unknown to the sender | record*
+ *   record   u8 kind | u32 body bytes | body
  *
- * To the owner of a queue:
- *   publish     u64 sequence, 0 without answer | u16 count | count x u64 uid | record: head and content (kernel's message-head.ts)
- *   settle      u64 uid | u8 outcome | u32 count | count x (u64 first, u32 length) | u8 1 behind a requeue that is a release
- *   credit      u32 consumer | u32 messages | u32 bytes: taken by the sink, so that as much may follow
- *   consume     request | u32 consumer | u8 flags (bit 0 no_ack, bit 1 exclusive) | i32 priority | u32 prefetch | names | table
- *   cancel      request | u32 consumer | optionally u8 1: its successor waits for a second cancel. Older nodes do not read on
- *   get, purge, statistics, consumers, declared: request;  delete   request | u8 flags (bit 0 if-unused, bit 1 if-empty)
- *               where request = u32 id | u64 uid
- * From the owner:
+ * To the leader of a queue, where request = u32 id | u64 uid:
+ *   publish     u64 sequence, 0 for no answer | u16 count | count x u64 uid | head and content (message-head.ts)
+ *   settle      u64 uid | u8 outcome | u32 count | count x (u64 first, u32 length) | u8 1 if a requeue is a release
+ *   credit      u32 consumer | u32 messages | u32 bytes that the sink has taken
+ *   consume     request | u32 consumer | u8 flags (bit 0 no_ack, bit 1 exclusive) | i32 priority | u32 prefetch
+ *               | names | arguments
+ *   cancel      request | u32 consumer | optional u8 1: its successor waits for a second cancel. Older nodes ignore it.
+ *   delete      request | u8 flags (bit 0 if-unused, bit 1 if-empty)
+ *   get, purge, statistics, consumers, declared   request
+ * From the leader:
  *   settled     u8 failed | u32 count | count x (u64 first, u32 length) of publish sequences
- *   flow        u8 stopped: the log is behind, publishers are to wait
- *   deliver     u32 consumer | u64 index | u8 flags (bit 0 redelivered, bit 1 in your replica) | content, or with bit 1 its u32 length
- *   claims      request | u32 epoch; the reply has u32 count | count x (connection | channel | consumer tag | u32 n | n x u64 index).
- *               Older nodes reply that the owner is down
- *   cancelled   u32 consumer | u8 whether its queue leads elsewhere, rather than being deleted
- *   reply       u32 id | u8 status | by request
- *   gotReply    u32 id | u64 uid | u8 status | u8 flags (bit 0 message, bit 1 redelivered) | u64 index | u32 remaining | content
- * Either way:
- *   history     u64 lineage of the sender's metadata; alone in the batches that greet. Older nodes do not say.
- *   fragment    u32 bytes of the whole | u32 offset | bytes: of a record (kind and body) too large for one batch; its
- *               fragments follow one another with nothing between
+ *   flow        u8 stopped: the log or a mirror is behind, so publishers must wait
+ *   deliver     u32 consumer | u64 index | u8 flags (bit 0 redelivered, bit 1 use the receiver's replica)
+ *               | content, or with bit 1 its u32 length
+ *   claims      request | u32 epoch. Older nodes reply that the leader is down. The reply has u32 count
+ *               | count x (connection | channel | consumer tag | u32 n | n x u64 index).
+ *   cancelled   u32 consumer | u8 1 if the queue has a new leader, 0 if it was deleted
+ *   reply       u32 id | u8 status | result, depending on the request
+ *   gotReply    u32 id | u64 uid | u8 status | u8 flags (bit 0 message, bit 1 redelivered) | u64 index
+ *               | u32 remaining | content
+ * In both directions:
+ *   history     u64 lineage of the sender's metadata. It is the only record of a greeting. Older nodes omit it.
+ *   fragment    u32 total bytes | u32 offset | part of a record (kind and body) that is too large for one batch.
+ *               No other record comes between the fragments of one record.
  */
 import { type ByteReader, type ByteWriter, encodeTable, type FieldTable, readTable } from '@warren/codec'
 import { assertNever, type LogIndex } from '@warren/kernel'
 import type { MachineOutcome } from '@warren/queue'
 import type { Claim, ConsumerFacts, QueueError, QueueStatistics } from '../../queue-operations.ts'
 
-/** 2: messages come with their heads. */
+/** Version 2 sends messages with their heads. Batches of another version are ignored. */
 export const PEER_PROTOCOL_VERSION = 2
 export const BATCH_HEADER_BYTES = 9
 export const RECORD_HEADER_BYTES = 5
-/** A record with a larger body travels in fragments. Also the size beyond which contents are handed on without a copy. */
+/** A record with a larger body is sent in fragments. The receiver can then retain its content without a copy. */
 export const RECORD_BODY_BYTES_MAX = 65_536
 export const FRAGMENT_HEADER_BYTES = 8
-/** The broker's cap on a body, 512 MiB, and some for its properties. */
+/** The broker's limit for a body, 512 MiB, plus 16 MiB for the properties. */
 export const FRAGMENTED_BYTES_MAX = 553_648_128
 
 export const KIND_FRAGMENT = 1
@@ -78,26 +81,26 @@ export const DELETE_IF_EMPTY = 2
 /** Ranges per record, so that a record stays below `RECORD_BODY_BYTES_MAX`. */
 export const RANGES_PER_RECORD_MAX = 4096
 
-/** Whether a record goes to the leader of a queue, or comes from it. */
+/** Whether records of this kind are handled by `PeerServer` rather than `PeerClient`. */
 export function isForLeader(kind: number): boolean {
   return kind === KIND_PUBLISH || kind === KIND_SETTLE || kind === KIND_CREDIT || kind >= KIND_CONSUME
 }
 
-/** By code; what is released goes as a requeue. */
+/** Indexed by outcome code. A release is sent as a requeue with a trailing flag. */
 const OUTCOMES: readonly MachineOutcome[] = ['ack', 'discard', 'requeue', 'return']
 
 export function outcomeCode(outcome: MachineOutcome): number {
   return OUTCOMES.indexOf(outcome === 'release' ? 'requeue' : outcome)
 }
 
-/** Undefined for a code that no version knows. */
+/** Undefined for an unknown code. */
 export function outcomeOf(code: number): MachineOutcome | undefined {
   return OUTCOMES[code]
 }
 
 export const STATUS_OK = 0
 
-/** Status and what belongs to it, in front of a reply's result. */
+/** Writes the status that precedes a reply's result. */
 export function writeStatus(error: QueueError | undefined, writer: ByteWriter): void {
   writer.u8(error === undefined ? STATUS_OK : errorCode(error))
   if (error !== undefined && error.kind === 'unavailable') writer.longstr(error.text)
@@ -147,7 +150,7 @@ function errorCode(error: QueueError): number {
   }
 }
 
-/** What the leader has to know of a consumer. */
+/** The fields of a consumer that the leader needs. */
 export interface ConsumeRecord {
   readonly consumerId: number
   readonly noAck: boolean

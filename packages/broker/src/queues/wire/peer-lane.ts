@@ -1,21 +1,22 @@
 /**
- * One peer's data lane with sessions: an ordered stream of records in each direction, of which both ends agree when it
- * began. Everything that belongs to a session (consumers, held messages, pending publishes) ends with it.
+ * The data lane to one peer, divided into sessions. A session is an ordered stream of records in each direction, and
+ * both ends agree on where it starts. Its consumers, unacknowledged messages and pending publishes end with it.
  *
- * A batch names the session of its sender and the one it believes the receiver to be in.
- * S1 A session is open once the peer has named ours: then it will accept what we send.
- * S2 A batch is heeded only if it names both sessions rightly; so nothing of an old session reaches a new one, even
- *    if one end noticed a break and the other did not.
- * S3 A peer that names a session we do not know has begun anew: ours is closed first, then it greets and opens again.
- * S4 After `closed` no record of that session is handed on.
- * S5 No session opens between nodes of different histories (decision 0010): the epochs and indexes of the one mean something else
- *    in the other. Who comes into another history begins a new session with everybody.
+ * Each batch names its sender's session, and the session that the sender believes the receiver to be in.
  *
- * Congestion: when the lane says that its window is full, batches wait here; `isCongested` tells consumers' sinks to
- * refuse credit and shuts the publishers' gate. What may wait is bounded by those two and by who asks `waitingBytes`.
+ * S1 A session is open once the peer has named this node's session, because the peer then accepts this node's batches.
+ * S2 A batch is accepted only if it names both sessions correctly. So no record of an old session reaches a new one,
+ * even if only one end noticed the break.
+ * S3 An unknown peer session means that the peer has started again. The current session closes before the next opens.
+ * S4 After `closed`, no record of that session reaches the listener.
+ * S5 No session opens between nodes of different lineages (decision 0010), because their epochs and indexes name
+ * different messages. A node whose lineage changes resets all its sessions.
  *
- * A record may be refused for now (its queue's declaration has not been applied here yet): then it and all that follows
- * wait, in order, for `resume`. Too much or too long of that breaks the session, which the other end handles as a loss.
+ * Congestion: batches wait here while the lane's window is full. `isCongested` stops deliveries and shuts the
+ * publishers' gate. That, and the callers' checks of `waitingBytes`, bound the waiting batches.
+ *
+ * Parking: the listener may refuse a record until this node has applied some metadata. That record and all later ones
+ * then wait, in order, for `resume`. If too many wait, or for too long, the session is reset.
  */
 
 import type { DataLanes } from '@warren/cluster'
@@ -34,7 +35,7 @@ import {
   RECORD_HEADER_BYTES,
 } from './peer-codec.ts'
 
-/** Records that wait for the metadata: what a fast peer sends in the time of a slow apply, and more is a fault. */
+/** About what a fast peer sends while the metadata is applied slowly. More than that indicates a fault. */
 const PARKED_BYTES_MAX = 33_554_432
 const PARKED_MS_MAX = 10_000
 
@@ -42,11 +43,11 @@ export interface PeerLaneListener {
   opened(): void
   closed(): void
   /**
-   * One record. False: not yet, `resume` will be called. `buffer` is valid during the call; unless `isOwned`: then it
-   * is never written again and may be kept.
+   * Handles one record, or returns false to park it until `resume`. `buffer` is valid only during the call, unless
+   * `isOwned`: then it is never overwritten and may be retained.
    */
   record(kind: number, buffer: Buffer, start: number, end: number, isOwned: boolean): boolean
-  /** A congested lane has room again. */
+  /** A congested lane is writable again. */
   writable(): void
 }
 
@@ -54,7 +55,7 @@ interface PeerLaneOptions {
   readonly slabs: BatchSlabs
   readonly peer: NodeId
   readonly lanes: DataLanes
-  /** Of this node's metadata, now. */
+  /** The current lineage of this node's metadata. */
   readonly lineage: () => Lineage
   readonly random: Random
   readonly timers: Timers
@@ -79,10 +80,10 @@ export class PeerLane {
   #isCongested = false
   #waiting: Buffer[] = []
   #waitingBytes = 0
-  /** A record in fragments: what came of it so far. */
+  /** The record that is being reassembled from fragments. */
   #whole: Buffer | undefined = undefined
   #wholeFilled = 0
-  /** Records (not batches) in the order received, when one of them has to wait. */
+  /** The parked records, without batch headers, in the order in which they were received. */
   #parked: Buffer[] = []
   #parkedBytes = 0
   #parkTimer: Timer | undefined = undefined
@@ -104,7 +105,7 @@ export class PeerLane {
   get isCongested(): boolean {
     return this.#isCongested
   }
-  /** Bytes that the lane has not taken yet. */
+  /** The bytes of the batches that wait for the congested lane. */
   get waitingBytes(): number {
     return this.#waitingBytes
   }
@@ -125,7 +126,7 @@ export class PeerLane {
     this.#close()
   }
 
-  /** Tells the peer that this end goes away (the application stops, the process does not). */
+  /** Notifies the peer that this end closes although the process keeps running, for example after `stop_app`. */
   leave(): void {
     if (this.#isUp) {
       this.writer.setSessions(0, this.#peerSession)
@@ -134,7 +135,7 @@ export class PeerLane {
     this.down()
   }
 
-  /** Sends what was written. */
+  /** Sends the written records. */
   flush(): void {
     this.writer.seal()
   }
@@ -154,7 +155,7 @@ export class PeerLane {
     if (!this.#isCongested) this.#listener.writable()
   }
 
-  /** A batch came. Its bytes are read during this call only. */
+  /** Handles a received batch. Its bytes are read only during this call. */
   batch(batch: Buffer): void {
     if (!this.#isUp) return
     if (batch.length < BATCH_HEADER_BYTES || batch[0] !== PEER_PROTOCOL_VERSION) {
@@ -174,13 +175,13 @@ export class PeerLane {
     else this.#read(batch, BATCH_HEADER_BYTES, batch.length)
   }
 
-  /** What made a record wait may have come: tries again, in order. */
+  /** Offers the parked records to the listener again, in order. */
   resume(): void {
     if (this.#parked.length === 0) return
     const parked = this.#parked
     this.#parked = []
     this.#parkedBytes = 0
-    this.#stopParkTimer() // As long as some of it goes on, the rest may wait anew.
+    this.#stopParkTimer() // The records that are parked again get a new deadline.
     const session = this.#session
     for (const records of parked) {
       if (this.#session !== session) return
@@ -189,7 +190,7 @@ export class PeerLane {
     }
   }
 
-  /** Ends the session and begins another: what is under way is lost, and both ends know it. */
+  /** Ends the session and starts another. Records in transit are lost, and both ends know that. */
   reset(reason: string): void {
     if (!this.#isUp) return
     this.#log.warn('session with a peer is begun anew', { peer: this.peer, reason })
@@ -202,7 +203,7 @@ export class PeerLane {
     this.writer.greet(this.#lineage())
   }
 
-  /** S5. What opens a session is always a greeting. */
+  /** S5. The first batch of a session is always a greeting. */
   #isOfOurHistory(greeting: Buffer): boolean {
     const body = BATCH_HEADER_BYTES + RECORD_HEADER_BYTES
     const isTold = greeting.length >= body + HISTORY_BYTES && greeting[BATCH_HEADER_BYTES] === KIND_HISTORY
@@ -292,7 +293,7 @@ export class PeerLane {
       this.#whole = undefined
       return true
     }
-    // The last fragment is parked and completes the record once more.
+    // The last fragment is parked, and completes the record again on `resume`.
     this.#wholeFilled = offset
     return false
   }

@@ -99,7 +99,7 @@ function isIndex(buffer: Buffer, at: number): boolean {
   return readU64(buffer, at) < Number.MAX_SAFE_INTEGER
 }
 
-/** A head followed by content. */
+/** Whether the range holds a message head followed by content. */
 function isMessage(buffer: Buffer, start: number, end: number): boolean {
   if (!isRecord(buffer, start, end)) return false
   return headBodyBytes(buffer, start) <= end - start && isContent(buffer, contentStartOf(buffer, start), end)
@@ -121,7 +121,7 @@ function hasRanges(buffer: Buffer, start: number, end: number): boolean {
   return Number.isFinite(countIndexes(buffer, start, end))
 }
 
-/** Of `u32 count | count x (u64 first, u32 length)`. Infinity if the ranges are malformed. */
+/** Counts the indexes in `u32 count | count x (u64 first, u32 length)`. Infinity if the ranges are malformed. */
 function countIndexes(buffer: Buffer, start: number, end: number): number {
   const first = start + link.RANGES_HEADER_BYTES
   const last = first + readU32(buffer, start) * link.RANGE_BYTES

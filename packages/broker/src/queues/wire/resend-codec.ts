@@ -1,12 +1,13 @@
 /**
- * Publishes that are kept by the node that sends them until they are answered, on the same lanes as the other records (peer-codec.ts).
+ * The records between a `ResendBuffer` and the leader of a mirrored queue. They share the lanes and the framing of
+ * peer-codec.ts.
  *
- * To the leader of a mirrored queue:
- *   produce    u64 uid | u32 epoch | u32 incarnation of the producer | u64 sequence | u32 epoch in which it was sent first | u8 flags
- *              (bit 1 a confirm is wanted, bit 2 the sender led the queue in that epoch, bit 3 and has handed it out, bit 4 it comes too
- *              late to be taken in)
- *              | with bit 2: u64 index that it had there | record
- * From it:
+ * To the leader:
+ *   produce    u64 uid | u32 epoch | u32 producer's incarnation | u64 sequence | u32 epoch of the first send | u8 flags
+ *              | with bit 2: u64 index that the message had at the sender | head and content
+ *              Flags: bit 1 a confirm is wanted, bit 2 the sender led the queue in the epoch of the first send,
+ *              bit 3 the sender has delivered the message, bit 4 too late to be enqueued (hand-on.ts, H3).
+ * From the leader:
  *   produced   u64 uid | u32 epoch | u8 failed | u32 count | count x (u64 first, u32 length) of sequences
  */
 import { readU32, readU64, writeU32, writeU64 } from '@warren/codec'
@@ -27,7 +28,7 @@ export const PRODUCE_LATE = 16
 export const PRODUCE_ORIGIN_BYTES = 8
 const PRODUCED_HEADER_BYTES = 13
 
-/** Hot. Begins the record of a publish; the message's own goes to the offset that is returned, and the caller ends it. */
+/** Hot. Starts a produce record. The caller writes the message at the returned offset, and ends the record. */
 export function writeProduce(
   writer: BatchWriter,
   uid: QueueUid,
@@ -52,7 +53,7 @@ export function writeProduce(
   return offset + headerBytes
 }
 
-/** Answers to a resend buffer's publishes. Clears `ranges`. */
+/** Writes the answers to a resend buffer's publishes, and clears `ranges`. */
 export function writeProduced(
   ranges: SettleRanges,
   header: { readonly uid: QueueUid; readonly epoch: number },
@@ -72,7 +73,7 @@ export function writeProduced(
   ranges.clear()
 }
 
-/** Calls `settle` for each range of a produced record, from behind its uid and epoch on. */
+/** Calls `settle` for each range of a produced record. `start` is the offset after the uid and the epoch. */
 export function readProduced(
   buffer: Buffer,
   start: number,

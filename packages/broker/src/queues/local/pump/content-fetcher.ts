@@ -1,6 +1,6 @@
 /**
- * Contents of a queue that are only on disk: brought back when consumers get there, the next ones ahead of them. Whoever looks at the queue
- * meanwhile waits for the first of them, for its consumers would have it by now.
+ * Reads a queue's paged-out messages from disk when consumers reach them, and reads ahead. A request that inspects the
+ * queue meanwhile waits for the first message, because consumers would otherwise have received it already.
  */
 import type { QueueMachine } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
@@ -9,15 +9,15 @@ import type { LocalRequest } from '../../../queue-operations.ts'
 export class ContentFetcher {
   readonly #machine: QueueMachine<LocalRequest>
   readonly #messageLog: MessageLog
-  /** The queue is to be pumped: more of it is here. */
+  /** Schedules the queue's pump after a read. */
   readonly #mark: () => void
   #isFetching = false
   #waiting: (() => void)[] = []
-  /** Who waits until the first message is here, or has yet to look at it now that it is. */
+  /** The number of callers that wait for the first message, or have yet to be called now that it has been read. */
   waitingCount = 0
   /** Reads from disk that the queue has started. */
   diskReads = 0
-  /** The next ones are to be asked for when so many have been handed out. */
+  /** The next read-ahead starts when this many messages have been delivered. */
   #aheadAt = 1
 
   constructor(machine: QueueMachine<LocalRequest>, messageLog: MessageLog, mark: () => void) {
@@ -26,12 +26,12 @@ export class ContentFetcher {
     this.#mark = mark
   }
 
-  /** Consumers would take what is not here. */
+  /** Whether consumers have credit for a message that is paged out. */
   get isBehind(): boolean {
     return this.#machine.canPump && this.#machine.isFirstPagedOut
   }
 
-  /** All has been handed out that is here. */
+  /** Starts the reads that are due after the queue has delivered what it can. */
   pumped(): void {
     if (!this.#messageLog.hasPagedOut) return
     const { canPump, counts, readyBytes, readyCount } = this.#machine
@@ -47,14 +47,14 @@ export class ContentFetcher {
     this.#aheadAt = handedOut + step
   }
 
-  /** `act` when the first message is here, or is not needed any more. */
+  /** Calls `act` once the first message is in memory, or is no longer needed. */
   whenHere(act: () => void): void {
     this.#waiting.push(act)
     this.waitingCount += 1
     this.#fetch()
   }
 
-  /** Nothing is handed out any more: nobody need wait. */
+  /** Calls all waiters. */
   close(): void {
     const waiting = this.#waiting
     this.#waiting = []

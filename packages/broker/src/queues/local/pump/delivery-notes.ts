@@ -1,17 +1,20 @@
 /**
- * Tells how far the deliveries of a queue have come, in a note that its log and its mirrors have: so only what somebody may have seen is
- * marked redelivered after a restart, and when another node leads.
+ * Maintains a queue's delivery watermark (decision 0023): a note in the log and on the mirrors that says how far
+ * deliveries may have come. After a restart or a leader change, only the messages that it covers are marked as
+ * redelivered.
  *
- * D1 What waits goes out for the first time when a note that counts it as seen is safe: synced here, and with the mirrors that are in step.
- * D2 Without a note everything counts as seen. There is none while nothing unseen waits: what comes then lies behind its end in log and
- *    lanes, so whoever has the message has that too, and it goes out at once.
- * D3 When nobody consumes, or deliveries have rested for a while, the note tells exactly what has gone out.
- * D4 While they go on it is ahead of them: by what consumers have room for, and by some milliseconds' worth once there are many. So much at
- *    most is marked although nobody has seen it, if the node dies just then.
- * D5 A full disk takes no notes, and can only be emptied: then nothing waits for it.
+ * D1 A queued message is first delivered only after a watermark that covers it is safe: synced locally, and stored by
+ * all in-sync mirrors.
+ * D2 Without a watermark, every message counts as delivered. There is none while no undelivered message waits. A
+ * message that arrives then follows the deletion of the watermark in the log and on the lanes. So every replica that
+ * has the message knows of the deletion, and the message is delivered at once.
+ * D3 The watermark is exact while the queue has no consumers, or deliveries have paused.
+ * D4 During deliveries the watermark runs ahead by the consumers' credit and, at high rates, by a few milliseconds'
+ * worth of messages. A crash marks at most that many messages as redelivered that never were.
+ * D5 A full disk cannot store the watermark, and only consuming frees it. So deliveries do not wait for a full disk.
  *
- * Transient messages of a queue without mirrors, and exclusive queues, have no part in this: nobody finds them again. Nor have transient queues
- * with mirrors: there everything counts as seen.
+ * Exclusive queues, and transient messages in queues without mirrors, need no watermark, because they are never
+ * recovered. Transient mirrored queues have none either: after a leader change all their messages count as delivered.
  */
 import type { Clock, LogIndex, Timers } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
@@ -23,11 +26,11 @@ import type { Turn } from '../../../turn.ts'
 import { DELIVERED_NOTE } from '../../notes/queue-notes.ts'
 import type { PumpedQueue } from './pumped-queue.ts'
 
-/** Deliveries that are further apart than this are each told exactly. */
+/** After a pause of this length in deliveries, the watermark is made exact. */
 const REST_MS = 10
-/** Told ahead at most. */
+/** The most messages by which the watermark runs ahead of the consumers' credit. */
 const AHEAD_MAX = 8192
-/** Told ahead at most of what has gone out without a rest: an eighth. So the first few are exact. */
+/** It also runs ahead by at most an eighth of the deliveries since the last pause, so the first few are exact. */
 const AHEAD_SHIFT = 3
 
 export interface NotedDependencies {
@@ -35,7 +38,7 @@ export interface NotedDependencies {
   readonly turn: Turn
   readonly clock: Clock
   readonly timers: Timers
-  /** Tells `tracker` when the log has synced `sequence`. */
+  /** Reports to `tracker` once the log has synced `sequence`. */
   awaitDurable(sequence: number, tracker: ConfirmParts, seqNo: number): void
 }
 
@@ -54,9 +57,9 @@ export class DeliveryNotes implements ConfirmParts {
   readonly #machine: QueueMachine<LocalRequest>
   readonly #pump: NotedPump
   readonly #dependencies: NotedDependencies
-  /** Without the epoch; undefined when there is no note. */
+  /** The text of the watermark, without its epoch. Undefined if there is no watermark. */
   #told: string | undefined = undefined
-  /** On its way: what may go out then, `undefined` for everything. */
+  /** The delivery limit that applies once the pending watermark is safe. Undefined for no limit. */
   #extension: Extension | undefined = undefined
   #attempt = 0
   #awaitsLog = false
@@ -68,10 +71,10 @@ export class DeliveryNotes implements ConfirmParts {
   #handedOut = 0
   #handedOutAtMs = Number.NEGATIVE_INFINITY
   #extendedAtMs = Number.NEGATIVE_INFINITY
-  /** How many had been handed out when deliveries began after a rest. */
+  /** The delivery count at the end of the last pause. */
   #streakStart = 0
   #isWatching = false
-  /** A mirror may know less than this node; see `doubtMirrors`. */
+  /** A mirror may have an older watermark than this node: see `doubtMirrors`. */
   #isDoubtful = false
   #isClosed = false
 
@@ -86,24 +89,26 @@ export class DeliveryNotes implements ConfirmParts {
     return this.#awaitsLog || this.#awaitsMirrors
   }
 
-  /** Those of a transient queue are not told: what waits there would wait for them, behind all that is on its way to them. */
+  /** False for a transient queue, whose deliveries would otherwise wait behind all traffic to the mirrors. */
   get #isForMirrors(): boolean {
     return this.#queue.mirrors !== undefined && this.#queue.record.durable
   }
 
-  /** What may go out is still on its way from the disk. */
+  /** Whether a request waits for a paged-out message that the watermark already covers. */
   get #isForGets(): boolean {
     return this.#pump.contents.waitingCount > 0
   }
 
-  /** Hot. Something unseen waits, and there is no note; or there is one, and nothing waits. */
+  /** Hot. Whether undelivered messages wait without a watermark, or a watermark exists although no message waits. */
   get isDue(): boolean {
     const machine = this.#machine
     if (machine.reach.isLimited) return machine.readyCount === 0 && !this.isExtending
     return machine.mayLeaveUnseen(this.#isForMirrors)
   }
 
-  /** What the queue holds has been adopted; `word`: how far deliveries had come, undefined when nobody can tell. */
+  /**
+   * Called after the queue has loaded its messages. `word` is the inherited watermark, or undefined if it is unknown.
+   */
   begin(word: string | undefined): void {
     const { reach } = this.#machine
     if (word === undefined || this.#machine.readyCount === 0) return
@@ -111,7 +116,7 @@ export class DeliveryNotes implements ConfirmParts {
     this.#told = reach.exactText()
   }
 
-  /** Somebody else has led the queue meanwhile, and may have given out anything. */
+  /** Another node has led the queue meanwhile, and may have delivered any message. */
   doubtOwn(): void {
     const { reach, lastIndex } = this.#machine
     reach.coverAll(lastIndex)
@@ -119,18 +124,18 @@ export class DeliveryNotes implements ConfirmParts {
     this.#told = undefined
   }
 
-  /** The queue is led in a new epoch. */
+  /** Writes the watermark again for a new epoch. */
   renew(): void {
     this.#write(undefined)
   }
 
-  /** Another node may take over that knows less than this one: it has to be told before anything goes out. */
+  /** A mirror may have an older watermark, so a new one must be safe before any first delivery. */
   doubtMirrors(): void {
     this.#isDoubtful = this.#machine.readyCount > 0
     if (this.#isDoubtful) this.#machine.reach.holdAll()
   }
 
-  /** All has gone out that may. True when more may go out now. */
+  /** Called after the queue has delivered what it may. Returns true if more may be delivered now. */
   pumped(nowMs: number): boolean {
     const machine = this.#machine
     const { delivered, got } = machine.counts
@@ -149,17 +154,17 @@ export class DeliveryNotes implements ConfirmParts {
     else if (this.#isForGets) this.#watch()
     else if (machine.consumerCount === 0) this.#tellExactly()
     else if (reach.isLimited && this.#ahead > 0 && reach.left(machine.firstPriority) < this.#ahead / 2) {
-      this.#extend(0, nowMs) // Before anybody has to wait for it.
+      this.#extend(0, nowMs) // Before a consumer has to wait for it.
     } else if (!reach.isLimited || this.#told !== reach.exactText()) this.#watch()
     return false
   }
 
-  /** `act` when what is on its way has been told, and what may go out then has. */
+  /** Calls `act` once the pending watermark is safe, and the messages that it covers have been delivered. */
   whenExtended(act: () => void): void {
     this.#waiting.push(act)
   }
 
-  /** `act` when the first message may go out: for a basic.get. */
+  /** Calls `act` once the first message may be delivered to a `basic.get`. */
   whenAllowed(act: () => void): void {
     this.#getsWaiting += 1
     this.#waiting.push(() => {
@@ -169,7 +174,7 @@ export class DeliveryNotes implements ConfirmParts {
     if (!this.isExtending) this.#extend(0, this.#dependencies.clock.nowMs())
   }
 
-  /** The node stops, or the queue is led here no more. */
+  /** This node no longer leads the queue. */
   close(): void {
     this.#isClosed = true
     this.#awaitsLog = false
@@ -177,7 +182,7 @@ export class DeliveryNotes implements ConfirmParts {
     this.#tellWaiting()
   }
 
-  /** What has gone out is told exactly, whatever is on its way: nothing more will go out before that is told anew. */
+  /** Abandons a pending extension and makes the watermark exact. Further first deliveries need a new watermark. */
   rest(): void {
     if (this.#isClosed) return
     this.#attempt += 1
@@ -186,7 +191,7 @@ export class DeliveryNotes implements ConfirmParts {
     if (this.#machine.mayLeaveUnseen(this.#isForMirrors)) this.#tellExactly()
   }
 
-  /** The queue has another order, of which the note says nothing. Whoever waits for what was on its way looks again. */
+  /** The delivery order has changed, so the watermark no longer applies. Waiters for a pending extension try again. */
   reordered(): void {
     this.#told = undefined
     if (!this.#machine.reach.isLimited && !this.isExtending) return
@@ -197,7 +202,7 @@ export class DeliveryNotes implements ConfirmParts {
 
   expect(): void {}
 
-  /** Even numbers are of the log, odd ones of the mirrors. */
+  /** `part` is twice the attempt for the log, and one more for the mirrors. */
   partDone(part: number): void {
     if (part >> 1 !== this.#attempt || !this.isExtending) return
     if ((part & 1) === 0) this.#awaitsLog = false
@@ -211,10 +216,10 @@ export class DeliveryNotes implements ConfirmParts {
     this.#pump.mark()
   }
 
-  /** The queue is led here no more. */
+  /** A part fails only when the queue closes, and `close` answers the waiters. */
   partFailed(): void {}
 
-  /** What may go out has: whoever waited for that has his turn. */
+  /** Calls the waiters, after the deliveries that the new watermark allows. */
   #tellWaiting(): void {
     this.#hasExtended = false
     const waiting = this.#waiting
@@ -262,7 +267,7 @@ export class DeliveryNotes implements ConfirmParts {
     if (index !== undefined) mirrors?.known.await(index, this, part + 1)
   }
 
-  /** D2. When something unseen waits, only for checks, which empty a queue in one go. */
+  /** Deletes the watermark (D2). Only checks that drain a queue at once call this while undelivered messages wait. */
   endNote(): void {
     if (!this.#machine.reach.isLimited) return
     this.#machine.reach.free()
@@ -281,7 +286,7 @@ export class DeliveryNotes implements ConfirmParts {
     if (isNews) this.#write(undefined)
   }
 
-  /** `index`: for its way to the mirrors to be awaited. */
+  /** With an `index`, the caller can wait until the mirrors have the watermark. */
   #write(index: LogIndex | undefined): void {
     const { epoch, record } = this.#queue
     const text = this.#told === undefined ? '' : `${epoch} ${this.#told}${orderWord(record)}`
@@ -298,7 +303,7 @@ export class DeliveryNotes implements ConfirmParts {
     })
   }
 
-  /** `count` messages have gone out since the look before. */
+  /** `count` is the number of deliveries since the previous check. */
   #look(count: number): void {
     const machine = this.#machine
     if (this.isExtending) {
@@ -320,7 +325,7 @@ export class DeliveryNotes implements ConfirmParts {
     this.#watch()
   }
 
-  /** Most of what waits will not go out for long: it is not to count as seen. */
+  /** Sets a watermark, because most of the backlog will not be delivered soon and must not count as delivered. */
   #limitTo(ahead: number): void {
     const machine = this.#machine
     const { firstPriority } = machine
@@ -331,7 +336,9 @@ export class DeliveryNotes implements ConfirmParts {
     this.#write(undefined)
   }
 
-  /** With `count` more unseen ones up to it, of the priority that is next. Those that came back, and go out before them, are none. */
+  /**
+   * The index that covers `count` more undelivered messages of the next priority. Requeued messages are not counted.
+   */
   #indexAfter(count: number): LogIndex {
     const { reach, firstIndex, firstPriority } = this.#machine
     return (Math.max(firstIndex - 1, reach.reached(firstPriority)) + count) as LogIndex
@@ -344,7 +351,7 @@ function orderWord({ former }: QueueRecord): string {
   return reorderedAt === 0 ? '' : ` @${reorderedAt}`
 }
 
-/** `text` of the note, if it is about the order that the queue has now. */
+/** Returns the watermark's `text` if it refers to the queue's current delivery order. */
 export function ofThisOrder(text: string | undefined, record: QueueRecord): string | undefined {
   return text?.endsWith(orderWord(record)) === true ? text : undefined
 }

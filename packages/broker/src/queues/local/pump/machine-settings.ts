@@ -31,7 +31,7 @@ export function orderOf({ name, settings }: QueueRecord, messageLog: MessageLog)
 /** Reads the priority that the publisher gave a message, even if the queue had no priorities then. */
 export function priorityIn(messageLog: MessageLog): (position: number) => number {
   return (position) => {
-    messageLog.readHead(position as Position) // The queue holds it.
+    messageLog.readHead(position as Position) // The queue holds this position.
     return messageLog.head.priority
   }
 }

@@ -1,4 +1,4 @@
-/** How long the messages of a queue wait, and how many of them do so on disk only. */
+/** How long the messages of a queue wait, and how many of them are paged out. */
 import { headArrival } from '@warren/kernel'
 import type { QueueMachine } from '@warren/queue'
 import type { LocatedMessage, MessageLog } from '@warren/storage'
@@ -6,17 +6,17 @@ import type { LocalRequest } from '../../../queue-operations.ts'
 import type { NodeCounts } from '../../../statistics/node-counts.ts'
 import type { TurnTime } from '../../../turn.ts'
 
-/** Contents leave memory by the chunk, whatever queue they are of: so it is not counted, but looked up for so many, evenly spread. */
+/** Paging works on pages that queues share, so a queue cannot count its paged-out messages. It samples this many. */
 const SAMPLES_MAX = 64
 
-/** Those that came back, or were here before the queue was opened, count only while they wait. */
+/** Redelivered messages are not included in `waitedCount` and `waitedMs`. */
 export interface QueueWaits {
-  /** Messages that were handed out for the first time, and how long they had waited by then. */
+  /** The number of first deliveries, and the total time that those messages had waited. */
   readonly waitedCount: number
   readonly waitedMs: number
-  /** Of the one that waits longest; absent when none waits. */
+  /** The age of the first ready message. Absent if there is none. */
   readonly oldestWaitMs?: number
-  /** Ready ones whose contents are only on disk, by samples; absent when there are none. */
+  /** An estimate of the ready messages that are paged out. Absent if there are none. */
   readonly messagesPagedOut?: number
 }
 
@@ -37,7 +37,7 @@ export class MessageWaits {
     this.#dependencies = dependencies
   }
 
-  /** Hot. The message is handed out for the first time. */
+  /** Hot. Counts the first delivery of a message. */
   ended({ buffer, recordStart }: LocatedMessage): void {
     const waitedMs = this.#since(headArrival(buffer, recordStart))
     this.#waitedCount += 1
@@ -45,7 +45,7 @@ export class MessageWaits {
     this.#dependencies.counts.waits.add(waitedMs)
   }
 
-  /** Asked of ten thousand queues for one list: spreads would cost more than all the rest. */
+  /** Avoids spreads, which would dominate the cost of listing ten thousand queues. */
   facts(): QueueWaits {
     const facts: { -readonly [Name in keyof QueueWaits]: QueueWaits[Name] } = {
       waitedCount: this.#waitedCount,
@@ -73,7 +73,7 @@ export class MessageWaits {
     const samples = messageLog.hasPagedOut ? Math.min(SAMPLES_MAX, readyCount) : 0
     let pagedOut = 0
     for (let i = 0; i < samples; i += 1) {
-      // Those that have come back stand in no line, and are taken for the first one.
+      // Requeued messages have no place in the ring, so the first ready message stands in for them.
       const position = held.positionAhead(Math.floor(((i + 0.5) * readyCount) / samples)) ?? held.firstReady()
       if (position !== undefined && messageLog.paging.isPagedOut(position)) pagedOut += 1
     }

@@ -34,7 +34,7 @@ export class QueuePump implements TurnMember {
   readonly #host: MachineHost
   readonly #dependencies: PumpDependencies
   #deadLetters: DeadLetterWriter | undefined = undefined
-  /** When `deadlineCame` will be called. */
+  /** The time at which `deadlineCame` will be called. */
   #wakesAtMs = Number.POSITIVE_INFINITY
 
   constructor(queue: PumpedQueue, host: MachineHost, dependencies: PumpDependencies) {

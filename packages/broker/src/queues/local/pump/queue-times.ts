@@ -1,15 +1,15 @@
 /**
- * What queues of this node wait for: their next message to expire, and the end of the lease of those that nobody uses (`x-expires`). One
- * timer for all of them, those included that have not been opened since the start.
+ * One timer for the deadlines of all local queues: the next message expiry or retry, and the end of the `x-expires`
+ * lease. Leases also run for queues that have not been opened.
  */
 import type { Clock, QueueUid, Timer, Timers } from '@warren/kernel'
 import { DueTimes } from '@warren/queue'
 
-/** A longer delay than 2^31 ms makes a timer of Node end at once. */
+/** Longer waits take several steps, because Node fires a timer of 2^31 ms or more at once. */
 const DELAY_MS_MAX = 3_600_000
 
 export interface TimedQueues {
-  /** A message may have expired. */
+  /** A message may have expired, or its retry delay may have ended. */
   deadlineCame(uid: QueueUid): void
   leaseEnded(uid: QueueUid): void
 }
@@ -29,13 +29,13 @@ export class QueueTimes {
     this.#queues = queues
   }
 
-  /** When the next message of the queue expires; Infinity for none. In the time of `Clock.nowMs`, as the rest. */
+  /** Sets the queue's next deadline, in the time of `Clock.nowMs`. Infinity for none. */
   setDeadline(uid: QueueUid, timeMs: number): void {
     this.#deadlines.set(uid, timeMs)
     this.#wakeBy(timeMs)
   }
 
-  /** The queue is used, or has none: its lease begins anew. */
+  /** Starts the queue's lease again, or removes it if `leaseMs` is undefined. */
   setLease(uid: QueueUid, leaseMs: number | undefined): void {
     if (leaseMs === undefined) {
       this.#leases.delete(uid)
@@ -67,10 +67,10 @@ export class QueueTimes {
   #wake(): void {
     const nowMs = this.#clock.nowMs()
     for (let uid = this.#deadlines.takeDue(nowMs); uid !== undefined; uid = this.#deadlines.takeDue(nowMs)) {
-      this.#queues.deadlineCame(uid as QueueUid) // `setDeadline` was given it.
+      this.#queues.deadlineCame(uid as QueueUid) // The keys are queue uids.
     }
     for (let uid = this.#leases.takeDue(nowMs); uid !== undefined; uid = this.#leases.takeDue(nowMs)) {
-      this.#queues.leaseEnded(uid as QueueUid) // As above.
+      this.#queues.leaseEnded(uid as QueueUid) // The keys are queue uids.
     }
     this.#wakesAtMs = Number.POSITIVE_INFINITY
     this.#wakeBy(Math.min(this.#deadlines.nextMs, this.#leases.nextMs))

@@ -1,6 +1,6 @@
 /**
- * What has gone from a queue, collected over a turn and written to the log as ranges. A settle record may be lost in a crash (then the
- * message comes again, marked redelivered); it is never written before the message it settles.
+ * Collects the messages that leave a queue during a turn, and writes them to the log as ranges. A settle record is
+ * never written before its message. A crash may lose the record, and the message is then redelivered.
  */
 
 import type { LogIndex } from '@warren/kernel'
@@ -9,7 +9,7 @@ import type { MessageLog } from '@warren/storage'
 import type { Turn } from '../../../turn.ts'
 import type { PumpedQueue } from './pumped-queue.ts'
 
-/** A settle record counts its ranges in 16 bits; at this many they are written without waiting for the turn's end. */
+/** A settle record counts its ranges in 16 bits. At this many, they are written before the end of the turn. */
 const RANGES_MAX = 8192
 
 export class SettleJournal {
@@ -40,6 +40,6 @@ export class SettleJournal {
     const { uid, epoch, lastIndex } = this.#queue
     this.#messageLog.appendSettle(uid, epoch, lastIndex, firsts, counts, size)
     this.#ranges.clear()
-    this.#turn.logLater() // After a crash what it settles comes again, as it may anyway.
+    this.#turn.logLater() // No confirm waits for a settlement.
   }
 }

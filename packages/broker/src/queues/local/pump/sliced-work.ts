@@ -1,7 +1,8 @@
 /**
- * What a queue has to do for millions of messages: those of a consumer that has died come back, it is purged, or they are too many or too old. A
- * slice of that is done in each turn, so that nobody waits long for the event loop. Until all is done the queue does nothing else, nor tells how
- * much it has: so it is for everybody as if it took no time. The same holds while a new leader asks which messages clients still hold.
+ * Bulk work that may involve millions of messages: requeueing those of a lost consumer, purging, and dropping expired
+ * or excess messages. One slice is done per turn, so that the event loop is never blocked for long. Until the work is
+ * complete, the queue neither delivers nor reports its length, so the work appears atomic. The same applies while a new
+ * leader collects claims (`DeliveryClaims`).
  */
 
 import type { Clock, LogIndex } from '@warren/kernel'
@@ -10,15 +11,15 @@ import { DROPPED_MAX } from '../../../turn.ts'
 
 /** Deliveries per queue and turn: enough to fill an outbox, few enough that a full queue does not stall its neighbours. */
 export const PUMP_BUDGET = 4096
-/** To put a message back in its place takes as long as to let go of so many. */
+/** Requeueing a message takes as long as dropping this many. */
 const RETURN_COST = 4
-/** In a slice. */
+/** The most messages that one slice requeues. */
 export const RETURNED_MAX = DROPPED_MAX / RETURN_COST
 
 interface Job {
-  /** Of one message. */
+  /** The cost of one message, relative to dropping it. */
   readonly cost: number
-  /** Sees to at most `max` messages, and says to how many: fewer when that was all. */
+  /** Processes at most `max` messages and returns their number. Fewer than `max` means that the job is complete. */
   work(max: number): number
 }
 
@@ -43,12 +44,12 @@ export class SlicedWork {
     return this.#isHeldUp || this.hasMore
   }
 
-  /** `step` has something to do. */
+  /** Whether `step` has work to do. */
   get hasMore(): boolean {
     return this.#jobs.length > 0
   }
 
-  /** Until `goOn`: the other nodes have yet to report what their clients hold. */
+  /** Blocks the queue until `goOn`, while the other nodes report the messages that their clients hold. */
   holdUp(): void {
     this.#isHeldUp = true
   }
@@ -62,13 +63,16 @@ export class SlicedWork {
     let at = 0
     const work = (max: number): number => {
       const from = at
-      for (; at < indexes.length && at < from + max; at += 1) giveBack(indexes[at] as LogIndex) // As it was given.
+      // The array holds log indexes.
+      for (; at < indexes.length && at < from + max; at += 1) giveBack(indexes[at] as LogIndex)
       return at - from
     }
     this.#jobs.push({ cost: RETURN_COST, work })
   }
 
-  /** Drops what waits now, not what comes meanwhile. `done` hears how many those were: also if the queue was closed before the last. */
+  /**
+   * Drops the messages that wait now, but no later ones. `done` receives their number, even if the queue closes first.
+   */
   purge(done: (count: number) => void): void {
     const last = this.#machine.lastIndex
     let count = 0
@@ -82,14 +86,14 @@ export class SlicedWork {
     this.whenDone(() => done(count))
   }
 
-  /** Pumps until there is nothing left to do. False when a slice was not enough: the rest is under way. */
+  /** Pumps until nothing is left to do. Returns false if one slice was not enough; a job then does the remainder. */
   pumpAll(nowMs: number): boolean {
     if (this.#pump(DROPPED_MAX, nowMs) < DROPPED_MAX) return true
     this.#jobs.push({ cost: 1, work: (max) => this.#dropMore(max) })
     return false
   }
 
-  /** Once a turn, while it is under way. */
+  /** Does one slice. Called once per turn while `hasMore`. */
   step(): void {
     let budget = DROPPED_MAX
     for (let job = this.#jobs[0]; job !== undefined && budget > 0; job = this.#jobs[0]) {
@@ -101,34 +105,34 @@ export class SlicedWork {
     this.#tell()
   }
 
-  /** `act` when all of it is done, or the queue is closed; at once if nothing is under way. */
+  /** Calls `act` once all work is complete or the queue is closed, which may be at once. */
   whenDone(act: () => void): void {
     if (this.isUnderWay) this.#waiting.push(act)
     else act()
   }
 
-  /** Whoever closes the queue looks after its messages. */
+  /** Abandons the jobs. The caller releases the queue's messages. */
   close(): void {
     this.#jobs = []
     this.#isHeldUp = false
     this.#tell()
   }
 
-  /** As `Job.work`. Nobody waits for mere deliveries: fast consumers might want a slice in each turn for long. */
+  /** As `Job.work`. The job ends when only deliveries remain, because fast consumers could keep it running for long. */
   #dropMore(max: number): number {
     const nowMs = this.#clock.nowMs()
     const hasDrops = this.#machine.isOverfull || this.#machine.nextDeadlineMs <= nowMs
     return hasDrops && !this.#isHeldUp ? this.#pump(max, nowMs) : 0
   }
 
-  /** As `Job.work`; it may be a few more. */
+  /** As `Job.work`, but it may exceed `max` slightly. */
   #pump(max: number, nowMs: number): number {
     let messages = 0
     while (messages < max && this.#machine.pump(PUMP_BUDGET, nowMs)) messages += PUMP_BUDGET
     return messages
   }
 
-  /** One of them may begin something new: the others wait for that, too. */
+  /** Calls the waiters. If one of them starts new work, the remaining ones wait for that too. */
   #tell(): void {
     if (!this.isUnderWay) for (const act of this.#waiting.splice(0)) this.whenDone(act)
   }

@@ -1,30 +1,29 @@
 /**
- * This node's side of the queues that one peer owns: publishes, consumers and requests on their way to it, and its answers.
- * `PeerServer` is the other end; `PeerLane` carries the records of both, in order, in sessions.
+ * This node's use of the queues that one peer leads: publishes, consumers and requests, and the peer's answers.
+ * `PeerServer` is the other end. `PeerLane` carries the records of both, in order and in sessions.
  *
- * Flow: publish -> settled (when the leader's log synced it, or at once if it need not); consume -> reply, deliver*,
- * settle*, credit*; cancel -> reply; get -> gotReply, settle; purge, delete, statistics, consumers -> reply.
+ * Flow: publish -> settled; consume -> reply, deliver*, settle*, credit*; cancel -> reply; get -> gotReply, settle;
+ * purge, delete, statistics, consumers -> reply.
  *
  * I1 A publish that wants an answer is settled exactly once: by the peer, or as failed when the session ends. Failed
- *    means unknown: the leader may have it. The client publishes it again, or not; we never do
- *    (to mirrored queues: ../resend/publish-stream.ts).
+ * means unknown, because the leader may have the message. This class never resends; `ResendBuffer` does that for
+ * mirrored queues.
  * I2 Every request is answered exactly once: by the peer, by its deadline, or with `leaderDown` when the session ends.
- * I3 A message that the peer counts as held by us is either with a client, in a consumer's stash, or sent back
- *    ('return'). When a session ends the peer requeues all we held, so none of our settlements may reach its next
- *    session: handles remember the session they were made in, and buffered settlements are dropped.
- * I4 Settlements gathered in this turn are written before any request, so that a nack and then a get on one channel
- *    see each other.
+ * I3 A message that the peer counts as held by this node is with a client, in a consumer's stash, or returned. The peer
+ * requeues all of them when the session ends, so no settlement may reach the next session. Handles remember their
+ * session, and unwritten settlements are dropped.
+ * I4 Settlements are written before any later request, so that a get sees the effect of an earlier nack on its channel.
  *
- * Races
- *   A consume or get times out and its answer comes later: the consumer is cancelled right after it (the lane is
- *   ordered), the message is sent back.
- *   Deliveries that the leader sent before it had our cancel are handed on as far as the sink takes them; the rest is sent back.
- *   The leader cancels (queue deleted) while our cancel is under way: it answers the cancel nevertheless.
- *   The queue is declared by a command that the leader has not applied yet: the leader lets our records wait (link-handler.ts).
- *   The peer stops and opens within one breath: `PeerLane` closes the session first (S3), so `closed` always comes between.
+ * Races:
+ * - A consume or get times out, and its answer arrives later. The cancel follows the consume on the ordered lane, and
+ *   the message of the get is returned.
+ * - Deliveries cross a cancel. They go to the sink while it has credit, and the others are returned.
+ * - The leader cancels a consumer while this node's cancel is in transit. The leader still answers the cancel.
+ * - The leader has not applied the queue's declaration yet. It parks the records (`PeerServer`, I4).
+ * - The peer restarts quickly. `PeerLane` closes the old session first (S3), so `closed` is always called.
  *
- * Publishers wait at `gate` while the lane is congested or the peer says that its log is behind. Nothing else waits for
- * the lane: requests and settlements are small and bounded by what clients have outstanding.
+ * Publishers wait at `gate` while the lane is congested or the peer has stopped them. Requests and settlements never
+ * wait: they are small, and bounded by what clients have outstanding.
  */
 import { ByteWriter, readU32, readU64, writeU16, writeU32, writeU64 } from '@warren/codec'
 import {
@@ -65,7 +64,7 @@ import { AnsweredRequest, GetRequest, PeerRequests, type PendingRequest, REQUEST
 import { type ConsumeDone, type ConsumerPeer, type LocatesReplicated, RemoteConsumer } from './remote-consumer.ts'
 import { RemotePublishes } from './remote-publishes.ts'
 
-/** A publish beyond this fails: its publisher reads on although the gate is shut, or there are very many of them. */
+/** Publishes fail beyond this backlog. It is reached only if publishers ignore the gate, or if there are very many. */
 const WAITING_BYTES_MAX = 134_217_728
 const LEADER_DOWN: QueueError = { kind: 'leaderDown' }
 
@@ -74,14 +73,14 @@ interface PeerClientOptions {
   readonly clock: Clock
   readonly timers: Timers
   readonly replicas: LocatesReplicated
-  /** Runs `action` when all that this node has published to the queue is on its way (ResendBuffer). */
+  /** Runs `action` once this node's earlier publishes to the queue have been sent (`ResendBuffer`). */
   readonly behindPublishes: (uid: QueueUid, action: () => void) => void
-  /** There is something to write at the end of the turn. */
+  /** Schedules `flush` for the end of the turn. */
   readonly mark: () => void
 }
 
 export class PeerClient implements ConsumerPeer {
-  /** Where publishers to this peer wait. */
+  /** Publishers to this peer wait here. */
   readonly gate = new FlowGate()
   readonly #lane: PeerLane
   readonly #mark: () => void
@@ -94,7 +93,7 @@ export class PeerClient implements ConsumerPeer {
   readonly #body = new ByteWriter()
   #lastConsumerId = 0
   #toWake: RemoteConsumer[] = []
-  /** The queues that the publish under way goes to; hot, reused. */
+  /** The target queues of the current publish. Reused, because this is the hot path. */
   readonly #targets: QueueUid[] = []
   #targetCount = 0
   #isStoppedByPeer = false
@@ -114,7 +113,7 @@ export class PeerClient implements ConsumerPeer {
   get isOpen(): boolean {
     return this.#lane.isOpen
   }
-  /** Grows when a session ends: what was made before is of no use after. */
+  /** Increases when a session ends, which makes the handles of that session outdated. */
   get sessionCount(): number {
     return this.#sessionCount
   }
@@ -128,18 +127,18 @@ export class PeerClient implements ConsumerPeer {
     return this.#requests.size
   }
 
-  /** Adds a queue to the publish that follows. */
+  /** Adds a target queue to the next publish. */
   addTarget(uid: QueueUid): void {
     this.#targets[this.#targetCount] = uid
     this.#targetCount += 1
   }
 
-  /** There is no publish after all. */
+  /** Abandons the publish for which targets were added. */
   dropTargets(): void {
     this.#targetCount = 0
   }
 
-  /** Hot. Sends the message to the targets added since the last publish: one record. */
+  /** Hot. Sends the message, as one record, to the targets added since the last publish. */
   publish(message: MessageRef, tracker: ConfirmParts | undefined, seqNo: number): void {
     const count = this.#targetCount
     this.#targetCount = 0
@@ -165,17 +164,20 @@ export class PeerClient implements ConsumerPeer {
     if (this.#lane.isCongested) this.gate.shut()
   }
 
-  /** Where settlements of a queue's messages are gathered; the same until the queue is forgotten. */
+  /** Returns the collector for a queue's settlements. It stays the same until `forgetQueue`. */
   settlesOf(uid: QueueUid): OutgoingSettles {
     return this.#settles.of(uid)
   }
 
-  /** The queue has been deleted. Its consumers hear it from the leader, behind the last that it delivered to them. */
+  /** The queue was deleted. The leader cancels its consumers itself, after its last delivery to them. */
   forgetQueue(uid: QueueUid): void {
     this.#settles.forget(uid)
   }
 
-  /** The queue's leader is down, says the metadata, whatever its lane says. The leader is told in case it lives. */
+  /**
+   * Ends the queue's consumers because the metadata says that its leader is down. The leader gets cancels in case it is
+   * alive.
+   */
   abandonQueue(uid: QueueUid): void {
     for (const consumer of [...this.#consumers.values()]) {
       if (consumer.settles.uid !== uid) continue
@@ -201,7 +203,7 @@ export class PeerClient implements ConsumerPeer {
     const request = new AnsweredRequest(
       () => consumer.answered(ok(consumer)),
       (error) => {
-        // Refused, or nobody knows: then the leader may have it, and is told otherwise.
+        // After a timeout the leader may have added the consumer, so it is cancelled.
         consumer.leave()
         if (error.kind === 'timeout') this.#sendCancel(consumer, () => {})
         else this.#consumers.delete(consumer.id)
@@ -213,10 +215,7 @@ export class PeerClient implements ConsumerPeer {
     this.#send(KIND_CONSUME)
   }
 
-  /**
-   * Sends a request about a queue; `request` is answered or failed once, within `timeoutMs`. Every request kind but
-   * consume and cancel goes this way.
-   */
+  /** Sends any request except consume, cancel and claims. `request` is answered or failed once, within `timeoutMs`. */
   ask(kind: number, uid: QueueUid, request: PendingRequest, timeoutMs: number, flags?: number): void {
     if (!this.#lane.isOpen) {
       request.failed(LEADER_DOWN)
@@ -252,7 +251,7 @@ export class PeerClient implements ConsumerPeer {
     })
   }
 
-  /** A second cancel, behind the settlements (I4). Consumer ids are not reused, so another session ignores it. */
+  /** Sends a second cancel, after the settlements (I4). Consumer ids are not reused, so another session ignores it. */
   handOver(consumer: RemoteConsumer): void {
     this.#behindPublishes(consumer.settles.uid, () => {
       if (this.#lane.isOpen) this.#sendCancel(consumer, () => {})
@@ -265,7 +264,7 @@ export class PeerClient implements ConsumerPeer {
     this.#send(KIND_CLAIMS)
   }
 
-  /** The turn's end: what was gathered is written; the lane is flushed by the caller. */
+  /** At the end of the turn: wakes consumers and writes the settlements. The caller flushes the lane. */
   flush(): void {
     const toWake = this.#toWake
     this.#toWake = []
@@ -276,7 +275,7 @@ export class PeerClient implements ConsumerPeer {
     this.writeSettles()
   }
 
-  /** One record of the leader's; false when it is not for this side of the link. */
+  /** Handles one record from the leader. Returns false for a kind that the client does not handle. */
   record(kind: number, buffer: Buffer, start: number, end: number, isOwned: boolean): boolean {
     switch (kind) {
       case KIND_DELIVER:
@@ -311,12 +310,12 @@ export class PeerClient implements ConsumerPeer {
     }
   }
 
-  /** The lane has room again. */
+  /** The lane is writable again. */
   writable(): void {
     this.#openGate()
   }
 
-  /** The session has ended; the lane is not open. `onChange` is called before anybody is told. */
+  /** The session has ended. `onChange` is called before any publish, request or consumer is failed. */
   closed(onChange: () => void): void {
     this.#sessionCount += 1
     this.#isStoppedByPeer = false
@@ -354,7 +353,7 @@ export class PeerClient implements ConsumerPeer {
       this.#consumers.delete(consumer.id)
       done()
     }
-    // After a timeout the consumer stays listed, so that what may still come for it is sent back.
+    // After a timeout the consumer stays registered, so that late deliveries to it are returned.
     const request = new AnsweredRequest(ended, (error) => (error.kind === 'timeout' ? done() : ended()))
     const body = this.#begin(request, consumer.settles.uid, REQUEST_TIMEOUT_MS)
     body.u32(consumer.id)
@@ -376,7 +375,7 @@ export class PeerClient implements ConsumerPeer {
     this.#mark()
   }
 
-  /** What is settled later is settled apart. */
+  /** Writes the collected settlements now, so that the leader applies them separately from later ones. */
   writeSettles(): void {
     this.#settles.write(this.#lane.writer)
   }

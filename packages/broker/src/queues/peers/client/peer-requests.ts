@@ -5,13 +5,15 @@ import type { GotMessage, QueueError } from '../../../queue-operations.ts'
 import { GOT_MESSAGE, GOT_REDELIVERED, readStatus, STATUS_OK } from '../../wire/peer-codec.ts'
 
 export const REQUEST_TIMEOUT_MS = 10_000
-/** The leader changes the metadata, for which it has 10 s itself. */
+/** The leader must change the metadata, which has a timeout of 10 s itself. */
 export const DELETE_TIMEOUT_MS = 15_000
-/** How often deadlines are looked at: a request may live so much longer. */
+/** The interval between deadline checks. A request may time out this much too late. */
 const SWEEP_MS = 1_000
 
 export interface PendingRequest {
-  /** The answer's bytes, from behind its request id on; valid during the call unless `isOwned`. */
+  /**
+   * Receives the answer from the offset after its request id. `buffer` is valid only during the call, unless `isOwned`.
+   */
   answered(buffer: Buffer, start: number, end: number, isOwned: boolean): void
   failed(error: QueueError): void
 }
@@ -38,12 +40,12 @@ export class AnsweredRequest implements PendingRequest {
   }
 }
 
-/** basic.get: the reply carries the message. Layout behind the uid: see `gotReply` in peer-codec.ts. */
+/** A `basic.get`, whose reply carries the message: see `gotReply` in peer-codec.ts. */
 export class GetRequest implements PendingRequest {
   readonly #done: (result: Result<GotMessage | undefined, QueueError>) => void
   readonly #taken: ((index: LogIndex) => void) | undefined
 
-  /** `taken` is called behind `done` when the message needs no acknowledgement by the client. */
+  /** `taken` is called after `done`, to settle a message that the client will not acknowledge. */
   constructor(
     done: (result: Result<GotMessage | undefined, QueueError>) => void,
     taken: ((index: LogIndex) => void) | undefined,
@@ -52,7 +54,7 @@ export class GetRequest implements PendingRequest {
     this.#taken = taken
   }
 
-  /** The message in a reply, if there is one. */
+  /** The index of the message in a reply, if it has one. */
   static indexOf(buffer: Buffer, start: number): LogIndex | undefined {
     const flags = buffer[start + 1] as number // A reply has at least a header.
     if (buffer[start] !== STATUS_OK || (flags & GOT_MESSAGE) === 0) return undefined
@@ -93,7 +95,7 @@ export class PeerRequests {
     return this.#pending.size
   }
 
-  /** The id to send; `request` is answered or failed exactly once. */
+  /** Returns the request id to send. `request` is answered or failed exactly once. */
   add(request: PendingRequest, timeoutMs: number): number {
     this.#lastId = (this.#lastId + 1) >>> 0
     this.#pending.set(this.#lastId, { request, deadlineMs: this.#clock.nowMs() + timeoutMs })
@@ -101,7 +103,7 @@ export class PeerRequests {
     return this.#lastId
   }
 
-  /** The request that waits under `id`, which it does no more; undefined when it has timed out. */
+  /** Removes and returns a pending request. Undefined if it has timed out. */
   take(id: number): PendingRequest | undefined {
     const pending = this.#pending.get(id)
     this.#pending.delete(id)

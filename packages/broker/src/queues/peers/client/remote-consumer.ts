@@ -1,9 +1,9 @@
 /**
- * A consumer of a queue that another node leads. The leader sends ahead, within a window; what the sink cannot take yet
- * waits here. What the client has not seen goes back to the leader when the consumer goes.
+ * A consumer of a queue that another node leads. The leader sends ahead within a window, and deliveries wait in a stash
+ * until the sink has credit. When the consumer ends, the stashed messages return to the leader.
  *
- * no_ack: the leader holds such messages as unacknowledged until this node has given them to the sink and says so. So a
- * lane that breaks loses none of them (some may come twice).
+ * The leader treats no_ack deliveries as unacknowledged until this node reports that the sink has taken them. So a
+ * broken lane loses none of them, although some may be delivered twice.
  */
 import { readU32, readU64 } from '@warren/codec'
 import { fail, type LogIndex, type QueueUid, type Result } from '@warren/kernel'
@@ -18,29 +18,29 @@ import type {
 import type { OutgoingSettles } from '../../wire/outgoing-settles.ts'
 import { DELIVER_FROM_REPLICA, DELIVER_HEADER_BYTES, DELIVER_REDELIVERED } from '../../wire/peer-codec.ts'
 
-/** Messages on their way to a consumer without a prefetch limit of its own. */
+/** The most messages in transit to a consumer without a prefetch limit. */
 export const WINDOW_MESSAGES = 2_000
-/** Bytes on their way to any consumer; one message may exceed it. */
+/** The most bytes in transit to any consumer. One message may exceed it. */
 export const WINDOW_BYTES = 4_194_304
-/** The leader hears of what was taken at a quarter of a window. */
+/** Credit is returned to the leader in steps of a quarter of a window. */
 const CREDIT_MESSAGES = WINDOW_MESSAGES / 4
 const CREDIT_BYTES = WINDOW_BYTES / 4
-/** Credit of a consumer whose limit was taken away: its window of bytes still holds. */
+/** The message credit of a consumer whose prefetch limit was removed. The byte window still applies. */
 const UNLIMITED_MESSAGES = 0x7fffffff
 
 /** The replicas of this node. */
 export interface LocatesReplicated {
-  /** Whether the message is there, but not in memory; `arrived` is called when `locate` finds it. */
+  /** Starts reading a paged-out message and returns true, or returns false if no read is needed or possible. */
   fetchIfPagedOut(uid: QueueUid, index: LogIndex, arrived: () => void): boolean
-  /** Undefined when it is not there. Overwritten by the next look at the log. */
+  /** Undefined if no replica has the message. The result is overwritten by the next lookup in the log. */
   locate(uid: QueueUid, index: LogIndex): LocatedMessage | undefined
 }
 
-/** The link, as its consumers see it. */
+/** The part of `PeerClient` that its consumers use. */
 export interface ConsumerPeer {
   readonly replicas: LocatesReplicated
   settle(settles: OutgoingSettles, index: LogIndex, outcome: 'ack' | 'return'): void
-  /** Has `takeStash` called at the end of the turn. */
+  /** Schedules `takeStash` for the end of the turn. */
   wakeLater(consumer: RemoteConsumer): void
   sendCredit(consumerId: number, messages: number, bytes: number): void
   cancelConsumer(consumer: RemoteConsumer, done: () => void, delaysHandOver: boolean): void
@@ -52,31 +52,31 @@ export type ConsumeDone = (result: Result<ConsumerHandle, QueueError>) => void
 interface StashedMessage {
   readonly index: LogIndex
   readonly redelivered: boolean
-  /** Of one that is in this node's replica, and was not in memory, its octets. */
+  /** The content, or only its size if the message is paged out in this node's replica. */
   readonly content: Buffer | number
 }
 
 export class RemoteConsumer implements ConsumerHandle {
   readonly id: number
   readonly settles: OutgoingSettles
-  /** In the link's list of those to wake. Belongs to `PeerClient`. */
+  /** Whether `PeerClient` has listed this consumer to be woken. */
   isListed = false
   readonly #link: ConsumerPeer
   readonly #sink: ConsumerSink
   readonly #noAck: boolean
-  /** Credit for messages returns when they are settled, or (here) when the sink has taken them. */
+  /** If true, message credit returns when the sink takes a message. Otherwise it returns with the settlement. */
   readonly #isCreditedWhenTaken: boolean
-  /** Who waits for the leader's word; undefined once it has come, or does not matter any more. */
+  /** Receives the leader's answer to the consume request. Undefined once it has been called. */
   #done: ConsumeDone | undefined
   #stash: StashedMessage[] = []
-  /** The first of the stash that has not been handed on. */
+  /** The first stashed message that the sink has not taken. */
   #stashHead = 0
   #takenMessages = 0
   #takenBytes = 0
-  /** Nobody wants more, but what the leader sent before it heard of that. */
+  /** A cancel is in transit. Deliveries that the leader sent before receiving it are still accepted. */
   #isLeaving = false
   #isGone = false
-  /** How many messages the leader may have with this consumer that are not settled. */
+  /** The most unsettled messages that the leader may have sent to this consumer. */
   #messagesMax: number
 
   constructor(
@@ -96,10 +96,10 @@ export class RemoteConsumer implements ConsumerHandle {
     this.#messagesMax = options.prefetch === 0 ? UNLIMITED_MESSAGES : options.prefetch
   }
 
-  /** Hot. The record of a delivery. */
+  /** Hot. Handles a deliver record. */
   delivered(record: Buffer, start: number, end: number, isOwned: boolean): void {
     const index = readU64(record, start + 4) as LogIndex
-    const flags = record[start + 12] as number // A record is as long as its length says.
+    const flags = record[start + 12] as number // `isWellFormed` has checked the length.
     const isRedelivered = (flags & DELIVER_REDELIVERED) !== 0
     const contentStart = start + DELIVER_HEADER_BYTES
     if ((flags & DELIVER_FROM_REPLICA) === 0) {
@@ -122,7 +122,7 @@ export class RemoteConsumer implements ConsumerHandle {
     else this.deliver(index, isRedelivered, located.buffer, located.contentStart, located.contentEnd, false)
   }
 
-  /** Hot. A delivery came. */
+  /** Hot. Passes a delivery to the sink, stashes it, or returns it. */
   deliver(index: LogIndex, redelivered: boolean, source: Buffer, start: number, end: number, isOwned: boolean): void {
     if (this.#isGone) {
       this.#link.settle(this.settles, index, 'return')
@@ -133,7 +133,7 @@ export class RemoteConsumer implements ConsumerHandle {
       return
     }
     if (this.#isLeaving) {
-      this.leave() // So is what follows: it is not to be seen without this one.
+      this.leave() // Later deliveries are returned too, or they would overtake this one.
       this.#link.settle(this.settles, index, 'return')
       return
     }
@@ -154,7 +154,7 @@ export class RemoteConsumer implements ConsumerHandle {
     this.#messagesMax = messagesMax
   }
 
-  /** Gives the sink what it takes. It may cancel in the middle of that. */
+  /** Passes stashed messages to the sink while it has credit. The sink may cancel the consumer meanwhile. */
   takeStash(): void {
     while (this.#stashHead < this.#stash.length && this.#sink.hasCredit()) {
       const { index, redelivered, content } = this.#stash[this.#stashHead] as StashedMessage // Checked above.
@@ -186,7 +186,7 @@ export class RemoteConsumer implements ConsumerHandle {
     this.#link.handOver(this)
   }
 
-  /** No delivery reaches the sink from now on. What waited here, and what still comes, goes back. */
+  /** Stops all deliveries to the sink. Stashed messages and later deliveries return to the leader. */
   leave(): void {
     this.#isGone = true
     const left = this.#stash.slice(this.#stashHead)
@@ -195,14 +195,14 @@ export class RemoteConsumer implements ConsumerHandle {
     for (const { index } of left) this.#link.settle(this.settles, index, 'return')
   }
 
-  /** The leader has taken the consumer, or not. */
+  /** The leader has accepted or refused the consumer. */
   answered(result: Result<ConsumerHandle, QueueError>): void {
     const done = this.#done
     this.#done = undefined
     done?.(result)
   }
 
-  /** The queue or its leader has gone. A consumer that was never taken is refused, for only one that was can be cancelled. */
+  /** The queue or its leader is gone. A consumer that was not accepted yet is refused instead of cancelled. */
   ended(reason: CancelReason): void {
     if (this.#isGone) return
     this.leave()
@@ -211,7 +211,7 @@ export class RemoteConsumer implements ConsumerHandle {
     else this.answered(fail({ kind: reason === 'leaderDown' ? 'leaderDown' : 'notFound' }))
   }
 
-  /** More of the replica is in memory. */
+  /** A paged-out message of the replica has been read. */
   readonly #arrived = (): void => {
     if (this.#stash.length > 0) this.#link.wakeLater(this)
   }
@@ -222,7 +222,7 @@ export class RemoteConsumer implements ConsumerHandle {
     else this.#hand(index, redelivered, located.buffer, located.contentStart, located.contentEnd)
   }
 
-  /** This node mirrors the queue no more, which its leader has not learned in time. The message goes back, and its room. */
+  /** Returns a message, and its credit, that the leader wrongly expected in this node's replica. */
   #giveBack(index: LogIndex, bytes: number): void {
     this.#link.settle(this.settles, index, 'return')
     this.#link.sendCredit(this.id, this.#isCreditedWhenTaken ? 1 : 0, bytes)
@@ -240,7 +240,7 @@ export class RemoteConsumer implements ConsumerHandle {
   }
 }
 
-/** Both ends decide it alike. With a prefetch limit, and for no_ack, credit for a message returns with its settlement. */
+/** Both ends apply this rule. With a prefetch limit or no_ack, message credit returns with the settlement. */
 export function isCreditedWhenTaken(noAck: boolean, prefetch: number): boolean {
   return !noAck && prefetch === 0
 }

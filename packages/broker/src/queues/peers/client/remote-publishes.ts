@@ -1,6 +1,6 @@
 /**
- * Publishes sent to a peer that it has not settled: trackers and their numbers by sequence, in a ring. Sequences are dense
- * and settle in any order; the ring's head moves over what has settled.
+ * The publishes that a peer has not answered yet: a ring of trackers and their numbers, by sequence. Sequences have no
+ * gaps and settle in any order; the head of the ring advances past settled ones.
  */
 import type { ConfirmParts } from '../../../confirm-parts.ts'
 
@@ -10,16 +10,16 @@ export class RemotePublishes {
   // The length stays a power of two, so that a mask replaces the modulo.
   #trackers: (ConfirmParts | undefined)[] = new Array<ConfirmParts | undefined>(SLOTS_INITIAL).fill(undefined)
   #seqNos = new Float64Array(SLOTS_INITIAL)
-  /** The oldest sequence that has not settled, and the next to be given out. */
+  /** The oldest unsettled sequence, and the next one to be assigned. */
   #oldest = 1
   #next = 1
 
-  /** From the oldest unsettled to the newest, settled ones between them included. */
+  /** The number of sequences from the oldest unsettled one to the newest, including settled ones between them. */
   get span(): number {
     return this.#next - this.#oldest
   }
 
-  /** The sequence under which the peer will answer. */
+  /** Returns the sequence under which the peer will answer. */
   add(tracker: ConfirmParts, seqNo: number): number {
     if (this.#next - this.#oldest === this.#trackers.length) this.#grow()
     const sequence = this.#next
@@ -46,7 +46,7 @@ export class RemotePublishes {
     this.#trim()
   }
 
-  /** The peer is gone: what it has not settled has failed, as far as anybody knows. Sequences begin anew. */
+  /** The session has ended. Fails all unsettled publishes, whose outcome is unknown, and restarts the sequences. */
   failAll(): void {
     const from = this.#oldest
     const to = this.#next

@@ -1,4 +1,4 @@
-/** What a peer holds unacknowledged of one queue here: index -> consumer id (0 for basic.get). */
+/** The unacknowledged messages that a peer holds of one local queue: index -> consumer id (0 for `basic.get`). */
 
 import { readU32, readU64 } from '@warren/codec'
 import { type LogIndex, PositionTable } from '@warren/kernel'
@@ -8,7 +8,7 @@ import { outcomeOf, RANGE_BYTES, RANGES_HEADER_BYTES } from '../../wire/peer-cod
 
 export class HeldMessages {
   readonly queue: LocalQueue
-  /** With the consumer in place of a position. */
+  /** The table's position field stores the consumer id. */
   #indexes = new PositionTable()
 
   constructor(queue: LocalQueue) {
@@ -20,16 +20,16 @@ export class HeldMessages {
   }
 
   add(index: LogIndex, consumerId: number): void {
-    this.#indexes.take(index) // In place of whoever had it.
+    this.#indexes.take(index) // Replaces an earlier holder.
     this.#indexes.set(index, consumerId, 0)
   }
 
-  /** The consumer that held it; -1 when the peer does not hold it (any more). */
+  /** Removes the message, and returns the consumer that held it. Returns -1 if the peer does not hold it. */
   take(index: LogIndex): number {
     return this.#indexes.take(index) ? this.#indexes.takenPosition : -1
   }
 
-  /** The session has ended. Ascending. O(n). */
+  /** Removes and returns all indexes, in ascending order. */
   takeAll(): Float64Array {
     const indexes = this.#indexes.sortedIndexes()
     this.#indexes = new PositionTable()
@@ -37,10 +37,13 @@ export class HeldMessages {
   }
 }
 
-/** Indexes in one range; more is nonsense, since nobody holds so many. */
+/** No peer holds this many messages, so a longer range is cut off. */
 const RANGE_LENGTH_MAX = 16_777_216
 
-/** Hot. One record, from behind the uid of its queue. `credit`: so many of those that a consumer had are settled. */
+/**
+ * Hot. Applies a settle record, from the offset after its uid. `credit` receives the number of settled messages of each
+ * consumer.
+ */
 export function takeSettles(
   held: HeldMessages,
   buffer: Buffer,
@@ -48,13 +51,13 @@ export function takeSettles(
   end: number,
   credit: (consumerId: number, messages: number) => void,
 ): void {
-  const known = outcomeOf(buffer[start] as number) // A record is as long as its length says.
+  const known = outcomeOf(buffer[start] as number) // `isWellFormed` has checked the length.
   if (known === undefined) return
   if (known === 'requeue') held.queue.deliverNow()
   const ranges = start + 1 + RANGES_HEADER_BYTES
   const rangesEnd = ranges + readU32(buffer, start + 1) * RANGE_BYTES
   const outcome = rangesEnd < end ? 'release' : known
-  // Of a consumer that has died there may be a million: the queue takes those back a part in each turn.
+  // A consumer that has died may return a million messages. The queue requeues those in slices, one per turn.
   const count = outcome === 'requeue' ? Math.min(countIn(buffer, ranges, rangesEnd), held.count) : 0
   const returned = count > RETURNED_MAX ? new Float64Array(count) : undefined
   let taken = 0

@@ -1,6 +1,6 @@
 /**
- * A consumer on another node, as its queue here sees it: a sink with credit that writes deliveries to the peer's lane.
- * Credit for bytes returns when the far sink has taken them; credit for messages then too, or with their settlement
+ * The leader's view of a consumer on another node: a sink with credit that writes deliveries to the peer's lane. Byte
+ * credit returns when the remote sink has taken a message. Message credit returns then too, or with the settlement
  * (`isCreditedWhenTaken`).
  */
 import { writeU32, writeU64 } from '@warren/codec'
@@ -30,14 +30,14 @@ export class PeerConsumer implements ConsumerSink {
   readonly id: number
   readonly held: HeldMessages
   readonly isCreditedWhenTaken: boolean
-  /** Set once the queue has accepted it. */
+  /** Set once the queue has accepted the consumer. */
   handle: LocalConsumer | undefined = undefined
   readonly #lane: PeerLane
   readonly #mark: () => void
   readonly #onCancelled: (consumer: PeerConsumer, reason: CancelReason) => void
   #messages: number
   #bytes = WINDOW_BYTES
-  /** Refused because the lane was congested: to be woken when it is not. */
+  /** A delivery was refused because the lane was congested, so `resume` must wake the queue. */
   isHeldUp = false
 
   constructor(options: PeerConsumerOptions) {
@@ -75,7 +75,7 @@ export class PeerConsumer implements ConsumerSink {
     this.#messages -= 1
     this.#bytes -= bytes
     this.held.add(index, this.id)
-    // A mirror got it on this lane before; then it need not come twice.
+    // If the peer mirrors the queue and has received the message on this lane, only the index is sent.
     const isThere = isAsStored && this.held.queue.mirrors?.isAt(this.#lane.peer, index) === true
     const writer = this.#lane.writer
     writer.begin(KIND_DELIVER, DELIVER_HEADER_BYTES + (isThere ? 4 : bytes))
@@ -93,14 +93,14 @@ export class PeerConsumer implements ConsumerSink {
     this.#onCancelled(this, reason)
   }
 
-  /** As much may follow. */
+  /** Adds credit that the peer has returned. */
   credit(messages: number, bytes: number): void {
     this.#messages += messages
     this.#bytes += bytes
     this.handle?.creditAvailable()
   }
 
-  /** The lane has room again. */
+  /** The lane is writable again. */
   resume(): void {
     if (!this.isHeldUp) return
     this.isHeldUp = false

@@ -1,4 +1,4 @@
-/** What this node answers to the requests that a peer makes of its queues: one answer each, none once the session is over. */
+/** Writes the replies to a peer's requests: one for each request, and none after the session has ended. */
 import { ByteWriter, writeU32, writeU64 } from '@warren/codec'
 import type { QueueUid, Result } from '@warren/kernel'
 import type { GotMessage, QueueError } from '../../../queue-operations.ts'
@@ -20,7 +20,7 @@ export class PeerReplies {
   readonly #body = new ByteWriter()
   #isClosed = false
 
-  /** `mark`: there is something to write at the end of the turn. */
+  /** `mark` schedules a flush of the lane for the end of the turn. */
   constructor(lane: PeerLane, mark: () => void) {
     this.#lane = lane
     this.#mark = mark
@@ -31,7 +31,7 @@ export class PeerReplies {
     else this.status(id, result.error)
   }
 
-  /** `undefined` for done. */
+  /** `error` is undefined for a success. */
   status(id: number, error: QueueError | undefined, writeResult?: (body: ByteWriter) => void): void {
     if (this.#isClosed) return
     const body = this.#body
@@ -43,7 +43,7 @@ export class PeerReplies {
     this.#mark()
   }
 
-  /** Of a basic.get: no message when `got` is undefined. */
+  /** Replies to a `basic.get`. `got` is undefined if the queue is empty. */
   got(id: number, uid: QueueUid, error: QueueError | undefined, got: GotMessage | undefined): void {
     if (this.#isClosed) return
     if (error !== undefined || got === undefined) {
@@ -71,7 +71,7 @@ export class PeerReplies {
     this.#mark()
   }
 
-  /** The session is over. */
+  /** The session has ended. */
   close(): void {
     this.#isClosed = true
   }

@@ -1,25 +1,27 @@
 /**
- * This node's side of its own queues for one peer, in one session: takes the peer's publishes, consumers and requests,
- * and answers them. `PeerClient` is the other end; one handler lives as long as its session and is never used again.
+ * Serves this node's queues to one peer for one session: its publishes, consumers and requests. `PeerClient` is the
+ * other end. Each session gets a new server.
  *
- * I1 A publish is answered when it is where it must be: persistent in a durable queue, when the log has synced it; otherwise, when
- *    enqueued. To a queue that is deleted it counts as done (RabbitMQ: confirm.ack), to one that leads elsewhere by now as failed.
- * I2 What was delivered or got is held under the peer's name until the peer settles it; a settlement of anything else
- *    is ignored. So no late or repeated settlement can touch a message that somebody else holds.
- * I3 When the session ends, its consumers go and everything held is requeued, once, unless the peer claims it (`DeliveryClaims`).
- * I4 A record for a queue whose declaration this node has not applied yet waits, and all records behind it (order!). A
- *    queue's uid is the index of its declaration in the metadata's log, so "not yet" and "no more" are told apart.
- * I5 A consumer has at most its window under way: see `PeerConsumer`; while the lane is congested it has no credit.
- * I6 These publishes name no epoch. To a queue that has led elsewhere meanwhile one that comes late would come in behind what followed it:
- *    refused. Whoever knows that the queue has mirrors names the epoch (`ResendBuffer`).
+ * I1 A publish is confirmed when it is safe (`LocalPublisher`). A publish to a deleted queue is confirmed too, as in
+ * RabbitMQ. A publish to a queue that has another leader fails.
+ * I2 A delivered message is held in the peer's name until the peer settles it, and other settlements are ignored. So a
+ * late or repeated settlement cannot affect a message that another consumer holds.
+ * I3 When the session ends, its consumers are removed and its messages are requeued once, unless the peer claims them
+ * (`DeliveryClaims`).
+ * I4 A record for a queue whose declaration this node has not applied yet is parked, with all later records. A queue's
+ * uid is the index of its declaration in the metadata log, which distinguishes "not yet" from "deleted".
+ * I5 A consumer has at most its window in transit (`PeerConsumer`), and no credit while the lane is congested.
+ * I6 These publishes name no epoch. A mirrored queue that has had another leader refuses them, because a delayed one
+ * would be enqueued after later ones. A node that knows of the mirrors names the epoch (`ResendBuffer`).
  *
- * Races
- *   Cancel against deliveries: what was written before the reply reaches the peer, which sends it back.
- *   Cancel against deletion: the consumer has gone when the cancel comes; the cancel is answered all the same.
- *   Delete: checked here, then proposed as metadata; a message or consumer that comes between is deleted with the queue.
- *   Its reply comes after this node has applied the deletion, so the reply's count is what was ready at that moment.
- *   The session ends while a deletion or a sync is under way: its answer finds the handler closed and is dropped.
- * When this node's log falls behind, the peer is told to stop its publishers, and to go on when the gate opens.
+ * Races:
+ * - Cancel and deliveries: deliveries written before the reply reach the peer, which returns them.
+ * - Cancel and deletion: the consumer is already gone, and the cancel is still answered.
+ * - Delete: the conditions are checked here, and then the deletion is proposed. A message that arrives in between is
+ *   deleted with the queue. The reply counts the messages that were ready when the deletion was applied.
+ * - The session ends during a deletion or a sync: the server is closed, so the answer is dropped.
+ *
+ * While this node's log or a mirror is behind, a flow record stops the peer's publishers.
  */
 import { ByteReader, readU16, readU32, readU64 } from '@warren/codec'
 import { type LogIndex, MessageRef, type NodeId, type QueueUid, type Result } from '@warren/kernel'
@@ -69,7 +71,7 @@ export interface ServedQueues {
   }
   localQueue(uid: QueueUid): LocalQueue | undefined
   isKnown(uid: QueueUid): boolean
-  /** The queue was declared by a command that has not been applied here. */
+  /** Whether the queue may have been declared by a command that this node has not applied yet. */
   isYetToCome(uid: QueueUid): boolean
 }
 
@@ -77,7 +79,7 @@ interface PeerServerOptions {
   readonly lane: PeerLane
   readonly served: ServedQueues
   readonly publisher: LocalPublisher
-  /** There is something to write at the end of the turn. */
+  /** Schedules `flush` for the end of the turn. */
   readonly mark: () => void
 }
 
@@ -94,9 +96,9 @@ export class PeerServer implements ConfirmParts, GateWaiter {
   readonly #failed = new SettleRanges()
   readonly #answers: PeerReplies
   readonly #parts = new PublishParts()
-  /** The targets of the publish under way; hot, reused. */
+  /** The target queues of the current publish. Reused, because this is the hot path. */
   readonly #targets: LocalQueue[] = []
-  /** Those that have had its message. */
+  /** The targets for which the current publish is a duplicate. */
   readonly #had: LocalQueue[] = []
   readonly #message = new MessageRef()
   #hasStoppedPeer = false
@@ -117,7 +119,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
     return Array.from(this.#held.values()).reduce((count, held) => count + held.count, 0)
   }
 
-  /** One record of the peer's. False: its queue is yet to come. */
+  /** Handles one record from the peer. Returns false if it must be parked (I4). */
   record(kind: number, buffer: Buffer, start: number, end: number): boolean {
     switch (kind) {
       case KIND_PUBLISH:
@@ -133,7 +135,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
     }
   }
 
-  /** The parts are publish sequences of the peer's. */
+  /** `PublishParts` counts the parts. The sequences that follow are the peer's publish sequences. */
   expect(): void {}
 
   partDone(sequence: number): void {
@@ -154,18 +156,18 @@ export class PeerServer implements ConfirmParts, GateWaiter {
     this.#sendFlow(0)
   }
 
-  /** The turn's end: what was gathered is written; the lane is flushed by the caller. */
+  /** At the end of the turn: writes the confirms and nacks. The caller flushes the lane. */
   flush(): void {
     if (this.#done.size > 0) writeSettled(this.#done, false, this.#lane.writer)
     if (this.#failed.size > 0) writeSettled(this.#failed, true, this.#lane.writer)
   }
 
-  /** The lane has room again. */
+  /** The lane is writable again. */
   writable(): void {
     for (const consumer of this.#consumers.values()) consumer.resume()
   }
 
-  /** The queue has been deleted or leads elsewhere; its consumers have been told. */
+  /** The queue was deleted or has a new leader. Its consumers have been cancelled. */
   queueClosed(uid: QueueUid): void {
     this.#held.delete(uid)
   }
@@ -175,7 +177,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
     this.#heldOf(queue).add(index, 0)
   }
 
-  /** I3. The lane is not open any more. */
+  /** The session has ended (I3). */
   close(): void {
     this.#isClosed = true
     this.#answers.close()
@@ -190,7 +192,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
   }
 
   #publish(buffer: Buffer, start: number, end: number): boolean {
-    const sequence = readU64(buffer, start) // A record is as long as its length says.
+    const sequence = readU64(buffer, start) // `isWellFormed` has checked the length.
     const isAnswered = sequence > 0
     const record = start + PUBLISH_HEADER_BYTES + readU16(buffer, start + 8) * UID_BYTES
     const message = this.#message
@@ -209,9 +211,9 @@ export class PeerServer implements ConfirmParts, GateWaiter {
         if (admittance === 'unsafe') isUnavailable = true
         if (isWritten(admittance)) this.#targets[count++] = queue
       } else if (this.#served.isYetToCome(uid)) return false
-      else if (this.#served.isKnown(uid)) isUnavailable = true // It leads elsewhere by now.
+      else if (this.#served.isKnown(uid)) isUnavailable = true // The queue has another leader.
     }
-    if (isUnavailable && isAnswered) count = 0 // It will come again: see MessageDispatcher.
+    if (isUnavailable && isAnswered) count = 0 // The publisher will retry: see `MessageDispatcher.publish`.
     const publisher = this.#publisher
     let parts = publisher.publish(this.#targets, count, message)
     if (hadCount > 0) parts = publisher.join(this.#had, hadCount, message.isPersistent)
@@ -222,7 +224,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
     return true
   }
 
-  /** The log, or a mirror, may have fallen behind. */
+  /** Stops the peer's publishers if the log or a mirror has fallen behind. */
   considerFlow(): void {
     if (this.#hasStoppedPeer || this.#publisher.shutGate === undefined) return
     this.#hasStoppedPeer = true
@@ -297,7 +299,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
     }
   }
 
-  /** It may wait; once the session is over, the message stays where it is. */
+  /** The get may have to wait. If the session ends meanwhile, it takes no message. */
   #get(id: number, queue: LocalQueue): void {
     const answer = (result: Result<GotMessage | undefined, QueueError>): void => {
       this.#answers.got(id, queue.uid, result.ok ? undefined : result.error, result.ok ? result.value : undefined)
@@ -315,7 +317,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
       mark: this.#mark,
       onCancelled: (gone, reason) => this.#consumerCancelled(gone, reason),
     })
-    // Held here until the peer's client has it, no_ack or not: see remote-consumer.ts.
+    // Even no_ack deliveries stay unacknowledged until the peer's client has them: see remote-consumer.ts.
     const added = queue.consumerRegistry.add({ ...record, sink: consumer }, false)
     if (!added.ok) {
       this.#answers.status(id, added.error)
@@ -336,7 +338,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
       this.#consumers.delete(consumerId)
       this.#answers.status(id, undefined)
     }
-    // Until then it is given messages, which nobody would give back if the lane closed and it was not known any more.
+    // The consumer receives messages until the cancel completes. It stays registered, so that `close` can remove it.
     if (handle === undefined) answer()
     else handle.cancel(answer, delaysHandOver)
   }

@@ -1,10 +1,11 @@
 /**
- * A peer's publishes to mirrored queues that lead here, in one session: each queue's in the order in which the peer sent them, those it
- * sends again included. `ResendBuffer` is the other end.
+ * Receives a peer's publishes to the mirrored queues that this node leads, for one session. `ResendBuffer` is the other
+ * end. Each queue gets the publishes in the order in which the peer sent or resent them.
  *
- * A record names the epoch of the leader that it is for. One for an epoch that this node has yet to apply waits (PeerServer, I4); one
- * for an epoch that is over is dropped: the peer will hear of the new one, and send it again. So nothing is taken in behind a gap.
- * So is one of a start of the peer that is over, which the lane has brought late: nobody waits for it, and its numbers are forgotten.
+ * A record names the leader's epoch. A record for an epoch that this node has not applied yet is parked (`PeerServer`,
+ * I4). A record for a past epoch is dropped, because the peer resends it once it knows the new epoch. So no message is
+ * enqueued after a gap. A delayed record from an earlier incarnation of the peer is dropped too: no publisher waits for
+ * it, and its producer has been forgotten.
  */
 import { readU32, readU64 } from '@warren/codec'
 import { MessageRef, type NodeId, type QueueUid } from '@warren/kernel'
@@ -15,12 +16,12 @@ import type { PeerLane } from '../../wire/peer-lane.ts'
 import { PRODUCE_HAD, PRODUCE_HEADER_BYTES, PRODUCE_ORIGIN_BYTES, writeProduced } from '../../wire/resend-codec.ts'
 import { ProducerIntake } from './producer-intake.ts'
 
-/** The queues that lead here, and those who publish to them. */
+/** The queues that this node leads, and the nodes that publish to them. */
 export interface LedQueues {
   localQueue(uid: QueueUid): LocalQueue | undefined
-  /** Of a queue that does not lead here in that epoch: whether it may still. */
+  /** For a queue that is not open here in that epoch: whether it may still open. */
   turnOf(uid: QueueUid, epoch: number): 'toCome' | 'over' | 'deleted'
-  /** That start of the node is over. */
+  /** Whether the node has restarted since that incarnation. */
   isOver(node: NodeId, incarnation: number): boolean
 }
 
@@ -28,7 +29,7 @@ interface ProducedQueuesOptions {
   readonly lane: PeerLane
   readonly served: LedQueues
   readonly publisher: LocalPublisher
-  /** There is something to write at the end of the turn. */
+  /** Schedules `flush` for the end of the turn. */
   readonly mark: () => void
 }
 
@@ -48,7 +49,7 @@ export class ProducedQueues {
     this.#options = options
   }
 
-  /** Hot. One produce record. False: its queue, or its epoch, is yet to come. */
+  /** Hot. Handles one produce record. Returns false if it must be parked until its queue or epoch is known. */
   record(buffer: Buffer, start: number, end: number): boolean {
     const uid = readU64(buffer, start) as QueueUid
     const epoch = readU32(buffer, start + 8)
@@ -63,7 +64,7 @@ export class ProducedQueues {
       produced = this.#open(queue, incarnation)
     }
     const firstEpoch = readU32(buffer, start + 24)
-    const flags = buffer[start + 28] as number // A record is as long as its length says.
+    const flags = buffer[start + 28] as number // `isWellFormed` has checked the length.
     const isHad = (flags & PRODUCE_HAD) !== 0
     const body = start + PRODUCE_HEADER_BYTES
     const origin = isHad ? readU64(buffer, body) : 0
@@ -73,7 +74,7 @@ export class ProducedQueues {
     return true
   }
 
-  /** The turn's end: the lane is flushed by the caller. */
+  /** At the end of the turn: writes the answers. The caller flushes the lane. */
   flush(): void {
     const toWrite = this.#toWrite
     if (toWrite.length === 0) return
@@ -86,7 +87,7 @@ export class ProducedQueues {
     }
   }
 
-  /** The queue has been deleted or leads elsewhere. */
+  /** The queue was deleted or has a new leader. */
   queueClosed(uid: QueueUid): void {
     this.#queues.get(uid)?.intake.close()
     this.#queues.delete(uid)
@@ -102,7 +103,7 @@ export class ProducedQueues {
   #stray(uid: QueueUid, epoch: number, sequence: number): boolean {
     const turn = this.#options.served.turnOf(uid, epoch)
     if (turn !== 'deleted') return turn === 'over'
-    const gone = new ProducedAnswers(uid, epoch) // Deleted: it counts as done (RabbitMQ: confirm.ack).
+    const gone = new ProducedAnswers(uid, epoch) // A publish to a deleted queue is confirmed, as in RabbitMQ.
     gone.done.add(sequence)
     this.#list(gone)
     return true
@@ -132,7 +133,7 @@ export class ProducedQueues {
   }
 }
 
-/** What has been answered in this turn. */
+/** The answers for one queue in the current turn. */
 class ProducedAnswers {
   readonly uid: QueueUid
   readonly epoch: number

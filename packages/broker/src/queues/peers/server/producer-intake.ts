@@ -1,6 +1,7 @@
 /**
- * The leader's end of one producer's publishes to one queue, in one epoch: takes in what is new, leaves out what the queue has had
- * already, and answers each when it is where it must be. Of a replaced leader nothing is answered: the next one will.
+ * The leader's end of one producer's publishes to one queue, in one epoch. It enqueues new publishes, skips those that
+ * the queue already had, and confirms each when it is safe. A replaced leader answers nothing, because the producer
+ * resends to the next leader.
  */
 import type { MessageRef } from '@warren/kernel'
 import type { Producer, SequenceFate } from '@warren/queue'
@@ -15,7 +16,7 @@ interface ProducerIntakeOptions {
   readonly queue: LocalQueue
   readonly producer: Producer
   readonly publisher: LocalPublisher
-  /** Failed: it was not taken in, or nobody knows. Once for each sequence at most. */
+  /** Called at most once for each sequence. `isFailed`: the publish was refused, or its outcome is unknown. */
   readonly answer: (sequence: number, isFailed: boolean) => void
 }
 
@@ -34,7 +35,10 @@ export class ProducerIntake implements ConfirmParts {
     this.#answer = options.answer
   }
 
-  /** Hot. `firstEpoch`: of the leader to whom it was sent first, or who had it under the index `origin`. */
+  /**
+   * Hot. `firstEpoch` is the epoch of the leader that was first sent the message, or that had it under the index
+   * `origin`.
+   */
   take(sequence: number, firstEpoch: number, flags: number, origin: number, message: MessageRef): void {
     const { queue } = this
     const { isPersistent } = message
@@ -54,7 +58,8 @@ export class ProducerIntake implements ConfirmParts {
     if (admittance !== 'taken') this.#answer(sequence, true)
     if (!isWritten(admittance)) return
     const publisher = this.#publisher
-    // A leader before may have given it out before any other had it; of what that one hands on itself it says so.
+    // An earlier leader may have delivered the message before any mirror had it. If that leader forwards the message
+    // itself, it says whether it did.
     const isHad = (flags & PRODUCE_HAD) !== 0
     const wasDelivered = isHad ? (flags & PRODUCE_REDELIVERED) !== 0 : firstEpoch < queue.epoch
     const producer = this.#producer
@@ -70,7 +75,7 @@ export class ProducerIntake implements ConfirmParts {
     return firstEpoch < producers.since ? 'unknown' : 'new'
   }
 
-  /** The queue leads elsewhere by now, or who wants to know has gone. */
+  /** The queue has a new leader, or the producer's session has ended. */
   close(): void {
     this.#isClosed = true
   }
@@ -81,6 +86,6 @@ export class ProducerIntake implements ConfirmParts {
     if (!this.#isClosed && this.#parts.done(sequence)) this.#answer(sequence, false)
   }
 
-  /** The leader has been replaced: the next one knows. */
+  /** A part fails only when the leader is replaced. The next leader answers the publish. */
   partFailed(): void {}
 }

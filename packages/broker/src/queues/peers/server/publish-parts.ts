@@ -1,20 +1,22 @@
-/** Counts the parts of another node's publishes that have more than one (the log, each mirrored queue): one answer for each publish. */
+/**
+ * Counts the parts (the log, each mirrored queue) of another node's publishes, so that each publish is answered once.
+ */
 import { NumberMap } from '@warren/kernel'
 import type { ConfirmParts } from '../../../confirm-parts.ts'
 import type { LocalPublisher } from '../../local/local-publisher.ts'
 
 export class PublishParts {
-  /** Those still to come, by the publish's sequence; negative once one has failed. A publish that is not here has one. */
+  /** The outstanding parts by sequence, negative once a part has failed. A publish with one part has no entry. */
   readonly #left = new NumberMap()
 
-  /** `tracker` hears of each part of the publish that `publisher` has just made, when the log and the mirrors have it. */
+  /** Has each part of the last publish of `publisher` reported to `tracker` once it is safe. */
   await(tracker: ConfirmParts, sequence: number, publisher: LocalPublisher, parts: number): void {
     if (parts > 1) this.#left.set(sequence, parts)
     if (parts === 0) tracker.partDone(sequence)
     else publisher.awaitParts(tracker, sequence)
   }
 
-  /** Hot. Whether that was the last part, and none has failed. */
+  /** Hot. Returns true if this was the last part and none has failed. */
   done(sequence: number): boolean {
     const left = this.#left.get(sequence)
     if (left === undefined) return true
@@ -22,7 +24,7 @@ export class PublishParts {
     return left === 1
   }
 
-  /** Whether it is news. */
+  /** Returns true if this is the first part to fail. */
   failed(sequence: number): boolean {
     const left = this.#left.get(sequence)
     if (left === undefined) return true
