@@ -101,6 +101,14 @@ test('a wait that is in vain says what was missing last', async () => {
   expect(await wait('-P', '123', '--cookie-file', file)).toMatchObject({ exitCode: 75 })
 })
 
+test('wait retries a TLS mismatch, because a starting node listens before it publishes its TLS files', async () => {
+  const mismatch: ControlFailure = { kind: 'tlsMismatch', host: 'hare', port: 25672, text: 'the node requires TLS' }
+  answers = [DOWN, mismatch, BOOTING]
+  expect(await wait('-P', '123')).toMatchObject({ exitCode: 0, err: '' })
+  answers = Array.from({ length: 1000 }, () => mismatch)
+  expect(await wait('-P', '123')).toMatchObject({ exitCode: 69, err: expect.stringContaining(mismatch.text) })
+})
+
 test('wait wants either a file or a process id', async () => {
   expect((await wait()).err).toMatch(/^Error \(argument validation\): "No pid or pidfile specified"\n/)
   const both = await wait('/run/pid', '--pid', '1')

@@ -34,7 +34,7 @@ export async function waitForNode(
     if (!processes.isAlive(found.value)) return refused('process_not_running')
     const started = await askStartup()
     if (!started.ok && isSilent(started.error)) {
-      silence = started.error.kind === 'commandFailed' ? started.error : timeout
+      silence = isDown(started.error) ? timeout : started.error
       await processes.sleep(STEP_MS)
       silentMs += STEP_MS
       continue
@@ -52,7 +52,12 @@ export async function waitForNode(
 
 function isSilent(failure: ControlFailure): boolean {
   const isWithoutCookie = failure.kind === 'commandFailed' && failure.exitCode === EXIT_CONFIG
-  return isWithoutCookie || failure.kind === 'unreachable' || failure.kind === 'connectionLost'
+  // A starting node listens before it publishes the location of its TLS files for local clients.
+  return isWithoutCookie || failure.kind === 'tlsMismatch' || isDown(failure)
+}
+
+function isDown(failure: ControlFailure): boolean {
+  return failure.kind === 'unreachable' || failure.kind === 'connectionLost'
 }
 
 function isBooting(failure: ControlFailure): boolean {
