@@ -2,7 +2,7 @@
 
 import { withoutPort } from '@warren/kernel'
 import { factText, isFacts } from '../output/facts.ts'
-import { type CommandDeclaration, type OptionSpec, quoted } from '../spec/command-spec.ts'
+import { inSection, type OptionSpec, quoted } from '../spec/command-spec.ts'
 import { EXIT_BAD_DATA, EXIT_USAGE } from '../spec/exit-code.ts'
 import { positiveInteger } from '../spec/spec-parts.ts'
 
@@ -13,10 +13,9 @@ const DATA_DIRECTORY: OptionSpec = {
   text: 'data directory of a stopped node (default: WARREN_DATA_DIR, then .warren/<node> in the working directory)',
 }
 
-export const CLUSTER_SPECS: readonly CommandDeclaration[] = [
+export const CLUSTER_SPECS = inSection('Cluster', [
   {
     name: 'await_online_nodes',
-    section: 'Cluster',
     summary: 'Waits for <count> nodes to join the cluster',
     usage: '<count> [--timeout <timeout>]',
     arguments: [{ name: 'count', text: 'how many nodes must be up for this command to exit. 1 returns at once' }],
@@ -30,9 +29,7 @@ export const CLUSTER_SPECS: readonly CommandDeclaration[] = [
   {
     name: 'change_cluster_node_type',
     aliases: ['changeclusternode_type', 'cluster_node_type'],
-    section: 'Cluster',
     summary: 'Changes the type of the cluster node. The node leaves, is reset and joins again',
-    usage: '<disc | ram>',
     arguments: [{ name: 'disc | ram', text: 'disc (or disk): metadata on disk; ram: in memory only' }],
     banner: ({ node, arguments: [type] }) => [`Turning ${node} into a ${type} node`],
     check: ({ arguments: [type = ''] }) =>
@@ -53,7 +50,6 @@ export const CLUSTER_SPECS: readonly CommandDeclaration[] = [
   },
   {
     name: 'forget_cluster_node',
-    section: 'Cluster',
     summary: 'Removes a stopped node from the cluster, and deletes the durable queues that have no other replica',
     usage: '[--offline] <existing_cluster_member_node>',
     arguments: [{ name: 'existing_cluster_member_node', text: 'The node to be removed' }],
@@ -69,7 +65,6 @@ export const CLUSTER_SPECS: readonly CommandDeclaration[] = [
   },
   {
     name: 'force_boot',
-    section: 'Cluster',
     summary: 'Makes a stopped or waiting node start without the other cluster members',
     usage: '[--data-dir <directory>]',
     options: [DATA_DIRECTORY],
@@ -78,7 +73,6 @@ export const CLUSTER_SPECS: readonly CommandDeclaration[] = [
   },
   {
     name: 'rename_cluster_node',
-    section: 'Cluster',
     summary: 'Renames cluster members in the data directory of a stopped node',
     usage: '[--data-dir <directory>] <oldnode1> <newnode1> [oldnode2] [newnode2] ...',
     arguments: [{ name: 'nodes', text: 'Pairs of old and new node names', isVariadic: true }],
@@ -107,9 +101,7 @@ export const CLUSTER_SPECS: readonly CommandDeclaration[] = [
   },
   {
     name: 'update_cluster_nodes',
-    section: 'Cluster',
     summary: 'Updates the member list of a stopped node from another cluster member',
-    usage: '<seed_node>',
     arguments: [
       {
         name: 'seed_node',
@@ -119,7 +111,7 @@ export const CLUSTER_SPECS: readonly CommandDeclaration[] = [
     ],
     banner: ({ node, arguments: [seed = ''] }) => [`Will seed ${node} from ${withoutPort(seed)} on next start`],
   },
-]
+])
 
 function renameBanner(names: readonly string[]): readonly string[] {
   const pairs: string[] = []

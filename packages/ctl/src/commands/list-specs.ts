@@ -19,7 +19,6 @@ const BINDING_COLUMNS = 'source_name source_kind destination_name destination_ki
 export const LIST_SPECS: readonly CommandDeclaration[] = [
   list({
     name: 'list_queues',
-    section: 'Monitoring, observability and health checks',
     summary: 'Lists queues and their properties',
     usage: `[--vhost <vhost>] [--online] [--offline] [--local] ${HEADERS} [<column>, ...] ${TIMEOUT}`,
     banner: ({ vhost, timeoutSeconds }) => [
@@ -52,7 +51,6 @@ export const LIST_SPECS: readonly CommandDeclaration[] = [
   }),
   list({
     name: 'list_unresponsive_queues',
-    section: 'Monitoring, observability and health checks',
     summary: 'Lists queues whose leader does not respond',
     usage: `[--vhost <vhost>] [--local] [--queue-timeout <queue-timeout>] ${HEADERS} [<column>, ...] ${TIMEOUT}`,
     banner: ({ vhost }) => [`Listing unresponsive queues for vhost ${vhost} ...`],
@@ -66,7 +64,6 @@ export const LIST_SPECS: readonly CommandDeclaration[] = [
   }),
   list({
     name: 'list_exchanges',
-    section: 'Monitoring, observability and health checks',
     summary: 'Lists exchanges',
     usage: `[--vhost <vhost>] ${HEADERS} [<column> ...] ${TIMEOUT}`,
     banner: ({ vhost }) => [`Listing exchanges for vhost ${vhost} ...`],
@@ -76,7 +73,6 @@ export const LIST_SPECS: readonly CommandDeclaration[] = [
   }),
   list({
     name: 'list_bindings',
-    section: 'Monitoring, observability and health checks',
     summary: 'Lists all bindings on a vhost',
     usage: `[--vhost <vhost>] ${HEADERS} [<column> ...] ${TIMEOUT}`,
     banner: ({ vhost }) => [`Listing bindings for vhost ${vhost}...`],
@@ -86,7 +82,6 @@ export const LIST_SPECS: readonly CommandDeclaration[] = [
   }),
   list({
     name: 'list_connections',
-    section: 'Monitoring, observability and health checks',
     summary: 'Lists AMQP 0.9.1 connections of all nodes',
     usage: `[--local] ${HEADERS} [<column> ...] ${TIMEOUT}`,
     banner: () => ['Listing connections ...'],
@@ -97,7 +92,6 @@ export const LIST_SPECS: readonly CommandDeclaration[] = [
   }),
   list({
     name: 'list_channels',
-    section: 'Monitoring, observability and health checks',
     summary: 'Lists all channels of all nodes',
     usage: `[--local] ${HEADERS} [<column> ...] ${TIMEOUT}`,
     banner: () => ['Listing channels ...'],
@@ -108,7 +102,6 @@ export const LIST_SPECS: readonly CommandDeclaration[] = [
   }),
   list({
     name: 'list_consumers',
-    section: 'Monitoring, observability and health checks',
     summary: 'Lists all consumers for a vhost',
     usage: `[--vhost <vhost>] ${HEADERS} [<column> ...] ${TIMEOUT}`,
     banner: ({ vhost }) => [`Listing consumers in vhost ${vhost} ...`],

@@ -1,14 +1,13 @@
 /** Before and after a node is stopped for a while: what rabbitmq-upgrade and rabbitmq-queues do in RabbitMQ. */
 import { factText, isFacts } from '../output/facts.ts'
-import type { CommandDeclaration, CommandSpec } from '../spec/command-spec.ts'
+import { type CommandDeclaration, type CommandSpec, inSection } from '../spec/command-spec.ts'
 
 const AWAIT_SECONDS = 120
 const CHECK_TIMEOUT_SECONDS = 60
 
-export const MAINTENANCE_SPECS: readonly CommandDeclaration[] = [
+export const MAINTENANCE_SPECS = inSection('Maintenance', [
   {
     name: 'drain',
-    section: 'Maintenance',
     summary:
       'Puts the node in maintenance mode: closes client connections and moves queue leaders to synchronised replicas',
     banner: ({ node }) => [
@@ -17,7 +16,6 @@ export const MAINTENANCE_SPECS: readonly CommandDeclaration[] = [
   },
   {
     name: 'revive',
-    section: 'Maintenance',
     summary: 'Puts the node out of maintenance and into regular operating mode',
     banner: ({ node }) => [
       `Will put node ${node} back into regular operating mode. The node will again serve client traffic and host primary queue replicas.`,
@@ -25,7 +23,6 @@ export const MAINTENANCE_SPECS: readonly CommandDeclaration[] = [
   },
   {
     name: 'post_upgrade',
-    section: 'Maintenance',
     summary: 'Runs post-upgrade tasks: spreads the leaders of replicated queues evenly over the nodes',
     banner: () => ['Executing post upgrade tasks...'],
     result: { kind: 'done', text: () => 'Rebalancing queue masters...\n' }, // As RabbitMQ says it.
@@ -51,7 +48,7 @@ export const MAINTENANCE_SPECS: readonly CommandDeclaration[] = [
     summary: 'Exits with a non-zero code if quorum queues would lose their majority without the target node',
     risk: 'quorum of any quorum queues',
   }),
-]
+])
 
 type Words = Pick<CommandSpec, 'name' | 'summary'>
 

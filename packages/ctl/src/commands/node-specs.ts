@@ -6,7 +6,7 @@ import { showTerm } from '../output/erlang-term.ts'
 import { factText, isFacts } from '../output/facts.ts'
 import { factsTerm } from '../output/facts-term.ts'
 import { statusText, UNITS, type Unit } from '../output/status-text.ts'
-import type { ArgumentRefusal, CommandDeclaration, Invocation } from '../spec/command-spec.ts'
+import { type ArgumentRefusal, type Invocation, inSection } from '../spec/command-spec.ts'
 import { EXIT_BAD_DATA, EXIT_USAGE } from '../spec/exit-code.ts'
 
 const STATUS_TIMEOUT_SECONDS = 60
@@ -14,7 +14,7 @@ const SHUTDOWN_TIMEOUT_SECONDS = 120
 const UNIT_NAMES = Object.keys(UNITS)
 const NO_ARGUMENTS = { arguments: [], options: [] } as const
 
-export const NODE_SPECS: readonly CommandDeclaration[] = [
+export const NODE_SPECS = inSection('Nodes', [
   {
     ...NO_ARGUMENTS,
     name: 'await_startup',
@@ -34,7 +34,6 @@ export const NODE_SPECS: readonly CommandDeclaration[] = [
   },
   {
     name: 'shutdown',
-    section: 'Nodes',
     summary: 'Stops a node and waits for its process to exit. Does not require a PID file',
     usage: '[--wait|--no-wait] [--timeout <timeout>]',
     options: [
@@ -60,7 +59,6 @@ export const NODE_SPECS: readonly CommandDeclaration[] = [
   },
   {
     name: 'stop',
-    section: 'Nodes',
     summary: 'Stops the application and the process of a node',
     usage: '[--idempotent] [<pidfile>]',
     arguments: [
@@ -90,7 +88,6 @@ export const NODE_SPECS: readonly CommandDeclaration[] = [
   },
   {
     name: 'wait',
-    section: 'Nodes',
     summary: "Waits for a local node to start, given its PID file or process id. See also 'ctl await_startup'",
     usage: '[<pidfile>] [--pid|-P <pid>] [--timeout <timeout>]',
     arguments: [
@@ -194,7 +191,6 @@ export const NODE_SPECS: readonly CommandDeclaration[] = [
     name: 'set_cluster_name',
     section: 'Configuration and Environment',
     summary: 'Sets the cluster name',
-    usage: '<name>',
     arguments: [{ name: 'name', text: 'New name of the cluster' }],
     banner: ({ arguments: [name] }) => [`Setting cluster name to ${name} ...`],
   },
@@ -205,7 +201,7 @@ export const NODE_SPECS: readonly CommandDeclaration[] = [
     summary: 'Replaces the Erlang cookie on all cluster nodes without a restart',
     banner: ({ node }) => [`Rotating the Erlang cookie of node ${node} and its cluster ...`],
   },
-]
+])
 
 /** Only a process of this machine can be watched. */
 function isLocalOrNotAwaited({ node, options }: Invocation, hostName: string): ArgumentRefusal | undefined {

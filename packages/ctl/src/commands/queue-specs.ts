@@ -3,7 +3,7 @@
 import type { Json } from '@warren/rpc/client'
 import { factNumber, isFacts } from '../output/facts.ts'
 import { listWriter } from '../output/list-writer.ts'
-import type { CommandDeclaration } from '../spec/command-spec.ts'
+import { inSection } from '../spec/command-spec.ts'
 import { named } from '../spec/spec-parts.ts'
 
 const REASON = { name: 'explanation', text: 'Reason that is sent to the client' } as const
@@ -16,10 +16,9 @@ const LEADER_COLUMNS = {
 } as const
 const REBALANCED: readonly string[] = ['all', 'classic', 'quorum']
 
-export const QUEUE_SPECS: readonly CommandDeclaration[] = [
+export const QUEUE_SPECS = inSection('Queues', [
   {
     name: 'delete_queue',
-    section: 'Queues',
     summary: 'Deletes a queue',
     usage: '[--vhost <vhost>] <queue_name> [--if-empty|-e] [--if-unused|-u] [--timeout <timeout>]',
     arguments: [{ name: 'queue_name', text: 'Name of the queue' }],
@@ -44,7 +43,6 @@ export const QUEUE_SPECS: readonly CommandDeclaration[] = [
   },
   {
     name: 'purge_queue',
-    section: 'Queues',
     summary: 'Purges a queue (removes all messages in it)',
     usage: '[--vhost <vhost>] <queue> [--timeout <timeout>]',
     arguments: [{ name: 'queue', text: 'Name of the queue' }],
@@ -53,7 +51,6 @@ export const QUEUE_SPECS: readonly CommandDeclaration[] = [
   },
   {
     name: 'sync_queue',
-    section: 'Queues',
     summary: 'Synchronises the mirrors of a queue and waits until they are in sync; the queue stays available',
     usage: '[--vhost <vhost>] <queue> [--timeout <timeout>]',
     arguments: [{ name: 'queue', text: 'Name of the queue' }],
@@ -62,7 +59,6 @@ export const QUEUE_SPECS: readonly CommandDeclaration[] = [
   },
   {
     name: 'cancel_sync_queue',
-    section: 'Queues',
     summary: 'Cancels a mirror synchronisation that sync_queue or a policy started',
     usage: '[--vhost <vhost>] <queue> [--timeout <timeout>]',
     arguments: [{ name: 'queue', text: 'Name of the queue' }],
@@ -72,7 +68,6 @@ export const QUEUE_SPECS: readonly CommandDeclaration[] = [
   },
   {
     name: 'transfer_leader',
-    section: 'Queues',
     summary: 'Moves the leader of a replicated queue to a node with a synchronised replica',
     usage: '[--vhost <vhost>] <queue> <node> [--timeout <timeout>]',
     arguments: [
@@ -86,7 +81,6 @@ export const QUEUE_SPECS: readonly CommandDeclaration[] = [
   },
   {
     name: 'rebalance',
-    section: 'Queues',
     summary: 'Re-balances leaders of replicated queues across up-and-running cluster nodes',
     usage: '< all | classic | quorum > [--vhost-pattern <pattern>] [--queue-pattern <pattern>]',
     arguments: [{ name: 'type', text: 'queue type, must be one of: all, classic, quorum' }],
@@ -98,7 +92,7 @@ export const QUEUE_SPECS: readonly CommandDeclaration[] = [
       REBALANCED.includes(type) ? [`Re-balancing leaders of ${type} queues...`] : [],
     result: { kind: 'done', text: leadersTable, json: leadersJson },
   },
-]
+])
 
 function leadersTable(value: Json | undefined): string {
   const rows = leaderRows(value)
@@ -123,10 +117,9 @@ function leaderRows(value: Json | undefined): readonly (readonly [string, Json])
   return nodes.map((node) => Object.entries(LEADER_COLUMNS).map(([key, column]) => [column, node[key] ?? 0] as const))
 }
 
-export const CONNECTION_SPECS: readonly CommandDeclaration[] = [
+export const CONNECTION_SPECS = inSection('Operations', [
   {
     name: 'close_all_connections',
-    section: 'Operations',
     summary: 'Instructs the broker to close all connections for the specified vhost or entire node',
     usage: '[--vhost <vhost> --limit <limit>] [-n <node> --global] [--per-connection-delay <delay>] <explanation>',
     arguments: [REASON],
@@ -151,19 +144,15 @@ export const CONNECTION_SPECS: readonly CommandDeclaration[] = [
   },
   {
     name: 'close_all_user_connections',
-    section: 'Operations',
     summary: 'Instructs the broker to close all connections of the specified user',
-    usage: '<username> <explanation>',
     arguments: [{ name: 'username', text: 'user whose connections are closed on all nodes' }, REASON],
     banner: ({ arguments: [user, reason] }) => [`Closing connections of user ${user}, reason: ${reason}...`],
   },
   {
     name: 'close_connection',
-    section: 'Operations',
     summary:
       'Instructs the broker to close the connection associated with a process id, as list_connections pid shows it',
-    usage: '<connection pid> <explanation>',
     arguments: [{ name: 'connection pid', text: 'Connection id, as list_connections pid shows it' }, REASON],
     banner: ({ arguments: [pid, reason] }) => [`Closing connection ${pid}, reason: ${reason}...`],
   },
-]
+])

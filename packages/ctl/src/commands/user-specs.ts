@@ -5,6 +5,7 @@ import {
   type ArgumentSpec,
   type CommandDeclaration,
   type Invocation,
+  inSection,
   type OptionSpec,
   quoted,
 } from '../spec/command-spec.ts'
@@ -21,10 +22,9 @@ const VHOST: ArgumentSpec = { name: 'vhost', text: 'Name of the virtual host' }
 const ADDED =
   "Done. Don't forget to grant the user permissions to some virtual hosts! See 'rabbitmqctl help set_permissions' to learn more."
 
-export const USER_SPECS: readonly CommandDeclaration[] = [
+export const USER_SPECS = inSection('Users', [
   {
     name: 'add_user',
-    section: 'Users',
     summary:
       'Creates a new user in the internal database. This user will have no permissions for any virtual hosts by default.',
     usage: '<username> <password>',
@@ -37,7 +37,6 @@ export const USER_SPECS: readonly CommandDeclaration[] = [
   },
   {
     name: 'authenticate_user',
-    section: 'Users',
     summary: 'Attempts to authenticate a user. Exits with a non-zero code if authentication fails.',
     usage: '<username> <password>',
     arguments: [USER, PASSWORD],
@@ -47,7 +46,6 @@ export const USER_SPECS: readonly CommandDeclaration[] = [
   },
   {
     name: 'change_password',
-    section: 'Users',
     summary: 'Changes the user password',
     usage: '<username> <password>',
     arguments: [USER, PASSWORD],
@@ -58,9 +56,7 @@ export const USER_SPECS: readonly CommandDeclaration[] = [
   },
   {
     name: 'hash_password',
-    section: 'Users',
     summary: 'Hashes a password for use in a definitions file',
-    usage: '<cleartext_password>',
     arguments: [{ name: 'cleartext_password', text: 'the password' }],
     needs: 'node',
     banner: () => ['Will hash password ...'],
@@ -68,18 +64,14 @@ export const USER_SPECS: readonly CommandDeclaration[] = [
   },
   {
     name: 'clear_password',
-    section: 'Users',
     summary: 'Clears (resets) password and disables password login for a user',
-    usage: '<username>',
     arguments: [USER],
     banner: (invocation) => [`Clearing password for user ${first(invocation)} ...`],
     check: named('user'),
   },
   {
     name: 'delete_user',
-    section: 'Users',
     summary: 'Removes a user from the internal database',
-    usage: '<username>',
     arguments: [USER],
     banner: (invocation) => [`Deleting user ${first(invocation)} ...`],
     check: named('user'),
@@ -87,7 +79,6 @@ export const USER_SPECS: readonly CommandDeclaration[] = [
   },
   {
     name: 'set_user_tags',
-    section: 'Users',
     summary: 'Sets user tags',
     usage: '<username> <tag> [...]',
     arguments: [
@@ -105,12 +96,11 @@ export const USER_SPECS: readonly CommandDeclaration[] = [
     check: named('user'),
     hasJsonErrors: true,
   },
-]
+])
 
-export const PERMISSION_SPECS: readonly CommandDeclaration[] = [
+export const PERMISSION_SPECS = inSection('Access Control', [
   {
     name: 'clear_permissions',
-    section: 'Access Control',
     summary: 'Revokes user permissions for a vhost',
     usage: '[--vhost <vhost>] <username>',
     arguments: [USER],
@@ -120,7 +110,6 @@ export const PERMISSION_SPECS: readonly CommandDeclaration[] = [
   },
   {
     name: 'clear_topic_permissions',
-    section: 'Access Control',
     summary: 'Clears user topic permissions for a vhost or exchange',
     usage: '[--vhost <vhost>] <username> [<exchange>]',
     arguments: [USER, { name: 'exchange', text: 'Clears only the permissions for this exchange', isOptional: true }],
@@ -134,7 +123,6 @@ export const PERMISSION_SPECS: readonly CommandDeclaration[] = [
   },
   {
     name: 'set_topic_permissions',
-    section: 'Access Control',
     summary: 'Sets user topic permissions for an exchange',
     usage: '[--vhost <vhost>] <username> <exchange> <write> <read>',
     arguments: [
@@ -149,9 +137,7 @@ export const PERMISSION_SPECS: readonly CommandDeclaration[] = [
   },
   {
     name: 'set_permissions_globally',
-    section: 'Access Control',
     summary: 'Sets user permissions in all existing virtual hosts',
-    usage: '<username> <conf> <write> <read>',
     arguments: [
       USER,
       { name: 'conf', text: 'Configuration permission pattern' },
@@ -162,7 +148,6 @@ export const PERMISSION_SPECS: readonly CommandDeclaration[] = [
   },
   {
     name: 'set_permissions',
-    section: 'Access Control',
     summary: 'Sets user permissions for a vhost',
     usage: '[--vhost <vhost>] <username> <conf> <write> <read>',
     arguments: [
@@ -175,7 +160,7 @@ export const PERMISSION_SPECS: readonly CommandDeclaration[] = [
       `Setting permissions for user ${first(invocation)} in vhost ${quoted(invocation.vhost)} ...`,
     ],
   },
-]
+])
 
 const VHOST_METADATA: readonly OptionSpec[] = [
   { flags: '--default-queue-type <type>', text: 'type of queues that are declared without one: classic or quorum' },
@@ -183,10 +168,9 @@ const VHOST_METADATA: readonly OptionSpec[] = [
   { flags: '--tags <tags>', text: 'comma-separated list of tags' },
 ]
 
-export const VHOST_SPECS: readonly CommandDeclaration[] = [
+export const VHOST_SPECS = inSection('Virtual hosts', [
   {
     name: 'add_vhost',
-    section: 'Virtual hosts',
     summary: 'Creates a virtual host',
     usage:
       '<vhost> [--description <description>] [--tags "<tag1>,<tag2>,<...>"] [--default-queue-type <classic|quorum>]',
@@ -197,7 +181,6 @@ export const VHOST_SPECS: readonly CommandDeclaration[] = [
   },
   {
     name: 'update_vhost_metadata',
-    section: 'Virtual hosts',
     summary: 'Updates the description, tags, default queue type or deletion protection of a virtual host',
     usage:
       '<vhost> [--description <description>] [--tags "<tag1>,<tag2>,<...>"] [--default-queue-type <classic|quorum>] [--protected-from-deletion[=<true|false>]]',
@@ -214,7 +197,6 @@ export const VHOST_SPECS: readonly CommandDeclaration[] = [
   },
   {
     name: 'set_vhost_tags',
-    section: 'Virtual hosts',
     summary: 'Sets virtual host tags',
     usage: '<vhost> <tag> [...]',
     arguments: [
@@ -232,17 +214,13 @@ export const VHOST_SPECS: readonly CommandDeclaration[] = [
   },
   {
     name: 'enable_vhost_deletion_protection',
-    section: 'Virtual hosts',
     summary: 'Protects a virtual host from deletion',
-    usage: '<vhost>',
     arguments: [VHOST],
     banner: (invocation) => [`Protecting virtual host ${first(invocation)} from removal by updating its metadata...`],
   },
   {
     name: 'disable_vhost_deletion_protection',
-    section: 'Virtual hosts',
     summary: 'Removes the deletion protection of a virtual host',
-    usage: '<vhost>',
     arguments: [VHOST],
     banner: (invocation) => [
       `Removing deletion protection from virtual host ${first(invocation)} by updating its metadata...`,
@@ -250,7 +228,6 @@ export const VHOST_SPECS: readonly CommandDeclaration[] = [
   },
   {
     name: 'restart_vhost',
-    section: 'Virtual hosts',
     summary: 'Has no effect: in Warren a virtual host cannot stop separately from its node',
     usage: '[--vhost <vhost>]',
     banner: ({ vhost, node }) => [`Trying to restart vhost '${vhost}' on node '${node}' ...`],
@@ -268,13 +245,11 @@ export const VHOST_SPECS: readonly CommandDeclaration[] = [
   tracing({ name: 'trace_off', summary: 'Disables the firehose tracer', verb: 'Stopping', done: 'disabled' }),
   {
     name: 'delete_vhost',
-    section: 'Virtual hosts',
     summary: 'Deletes a virtual host and everything in it',
-    usage: '<vhost>',
     arguments: [VHOST],
     banner: (invocation) => [`Deleting vhost ${first(invocation)} ...`],
   },
-]
+])
 
 /** The first argument as the banners show it: in quotes, nothing escaped. */
 function first(invocation: Invocation): string {

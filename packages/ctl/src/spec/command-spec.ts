@@ -110,13 +110,29 @@ export interface CommandSpec {
   readonly exitCodeOf?: (value: Json | undefined, invocation: Invocation) => number
 }
 
-const DEFAULTS = { usage: '', arguments: [], options: [], needs: 'app', result: { kind: 'done' } } as const
+const DEFAULTS = { arguments: [], options: [], needs: 'app', result: { kind: 'done' } } as const
 
-/** By default a command takes no arguments or options, needs the running application and prints no result. */
-export type CommandDeclaration = Omit<CommandSpec, keyof typeof DEFAULTS> & Partial<CommandSpec>
+/**
+ * By default a command takes no arguments or options, needs the running application and prints no result. The default
+ * usage line lists the arguments.
+ */
+export type CommandDeclaration = Omit<CommandSpec, keyof typeof DEFAULTS | 'usage'> & Partial<CommandSpec>
+
+/** Declares commands that are in the given help section unless they name another. */
+export function inSection(
+  section: Section,
+  declarations: readonly (Omit<CommandDeclaration, 'section'> & Partial<CommandSpec>)[],
+): readonly CommandDeclaration[] {
+  return declarations.map((declaration) => ({ section, ...declaration }))
+}
 
 export function specsByName(declarations: readonly CommandDeclaration[]): ReadonlyMap<string, CommandSpec> {
-  return new Map(declarations.map((declaration) => [declaration.name, { ...DEFAULTS, ...declaration }]))
+  return new Map(
+    declarations.map((declaration) => {
+      const words = declaration.arguments?.map(({ name, isOptional }) => (isOptional ? `[<${name}>]` : `<${name}>`))
+      return [declaration.name, { ...DEFAULTS, usage: words?.join(' ') ?? '', ...declaration }]
+    }),
+  )
 }
 
 export interface ArgumentRefusal {

@@ -9,7 +9,7 @@ export const LIST_TIMEOUT_SECONDS = 60
 
 interface ListFacts {
   readonly name: string
-  readonly section: Section
+  readonly section?: Section
   readonly summary: string
   readonly usage?: string
   readonly banner: (invocation: Invocation) => readonly string[]
@@ -24,7 +24,15 @@ interface ListFacts {
 
 /** A command whose result is a list; columns are parted by spaces. */
 export function list(facts: ListFacts): CommandSpec {
-  const { name, section, summary, usage = '', banner, kinds, options = [] } = facts
+  const {
+    name,
+    section = 'Monitoring, observability and health checks',
+    summary,
+    usage = '',
+    banner,
+    kinds,
+    options = [],
+  } = facts
   const columns = facts.columns?.split(' ')
   const columnArgument: ArgumentSpec | undefined = columns && {
     name: 'column',
@@ -67,3 +75,10 @@ export function positiveInteger({ arguments: [text = ''] }: Invocation): Argumen
 export function indented(value: Json): string {
   return `${JSON.stringify(value, undefined, 2)}\n`
 }
+
+/** For a command whose only argument is a queue. */
+export const ON_QUEUE = {
+  usage: '[--vhost <vhost>] <queue>',
+  arguments: [{ name: 'queue', text: 'Name of the queue' }],
+  check: named('queue name'),
+} as const

@@ -63,7 +63,6 @@ export const PREVIEW_SPECS: readonly CommandDeclaration[] = [
   }),
   list({
     name: 'search',
-    section: 'Monitoring, observability and health checks',
     summary: 'Finds up to 20 objects of any kind by name',
     usage: '<text>',
     banner: ({ arguments: [text] }) => [`Searching for "${text}" ...`],
@@ -72,7 +71,6 @@ export const PREVIEW_SPECS: readonly CommandDeclaration[] = [
   }),
   list({
     name: 'list_applications',
-    section: 'Monitoring, observability and health checks',
     summary: 'Lists connected applications, grouped by client-provided connection name',
     usage: '[<column> ...]',
     banner: () => ['Listing applications ...'],
@@ -81,7 +79,6 @@ export const PREVIEW_SPECS: readonly CommandDeclaration[] = [
   }),
   list({
     name: 'list_limits',
-    section: 'Monitoring, observability and health checks',
     summary: 'Lists the limits of all virtual hosts and users with their usage, highest usage first',
     usage: '[<column> ...]',
     banner: () => ['Listing limits ...'],

@@ -5,7 +5,6 @@ import { list } from '../../spec/spec-parts.ts'
 export const FEDERATION_SPECS: readonly CommandDeclaration[] = [
   list({
     name: 'federation_status',
-    section: 'Monitoring, observability and health checks',
     summary: 'Displays the federation links of all nodes',
     usage: '[--only-down]',
     options: [{ flags: '--only-down', text: 'only links which are not running' }],
@@ -21,7 +20,6 @@ export const FEDERATION_SPECS: readonly CommandDeclaration[] = [
     name: 'restart_federation_link',
     section: 'Operations',
     summary: 'Restarts a federation link',
-    usage: '<id>',
     arguments: [{ name: 'id', text: 'Link id, as federation_status shows it' }],
     banner: ({ node, arguments: [id] }) => [`Restarting federation link ${id} on node ${node}`],
   },

@@ -7,7 +7,6 @@ const NAME = [{ name: 'name', text: 'Name of the shovel' }] as const
 export const SHOVEL_SPECS: readonly CommandDeclaration[] = [
   list({
     name: 'shovel_status',
-    section: 'Monitoring, observability and health checks',
     summary: 'Displays the shovels of all nodes, with the termination reason of those that are not running',
     banner: ({ node }) => [`Shovel status on node ${node}`],
     preset:

@@ -3,7 +3,7 @@
 import { isFacts } from '../../output/facts.ts'
 import type { CommandDeclaration, CommandSpec, Invocation, OptionSpec } from '../../spec/command-spec.ts'
 import { EXIT_UNAVAILABLE } from '../../spec/exit-code.ts'
-import { indented, list, named } from '../../spec/spec-parts.ts'
+import { indented, list, named, ON_QUEUE } from '../../spec/spec-parts.ts'
 import { FILTER_OPTIONS } from './message-specs.ts'
 
 const JOB_OPTIONS: readonly OptionSpec[] = [
@@ -113,10 +113,8 @@ export const MOVE_SPECS: readonly CommandDeclaration[] = [
     requestName: () => 'end_pauses',
     section: 'Queues',
     summary: 'Ends the retry delay of all delayed messages in a queue (delayed-retry)',
-    usage: '[--vhost <vhost>] <queue>',
-    arguments: [{ name: 'queue', text: 'Name of the queue' }],
+    ...ON_QUEUE,
     banner: ({ vhost, arguments: [queue] }) => [`Ending retry delays in queue '${queue}' in vhost '${vhost}' ...`],
-    check: named('queue name'),
     result: { kind: 'done', text: (count) => `${count} messages are ready` },
   },
   list({
@@ -132,7 +130,6 @@ export const MOVE_SPECS: readonly CommandDeclaration[] = [
     name: 'stop_job',
     section: 'Operations',
     summary: 'Stops a job; messages in flight still reach their destination',
-    usage: '<id>',
     arguments: [{ name: 'id', text: 'Job id, as list_jobs shows it' }],
     banner: ({ arguments: [id] }) => [`Stopping job ${id} ...`],
   },

@@ -1,12 +1,11 @@
 /** Commands that change a queue while it is in use. RabbitMQ has no equivalent commands. */
 
-import type { CommandDeclaration } from '../../spec/command-spec.ts'
-import { named } from '../../spec/spec-parts.ts'
+import { inSection } from '../../spec/command-spec.ts'
+import { named, ON_QUEUE } from '../../spec/spec-parts.ts'
 
-export const CHANGE_SPECS: readonly CommandDeclaration[] = [
+export const CHANGE_SPECS = inSection('Queues', [
   {
     name: 'change_queue',
-    section: 'Queues',
     summary: 'Changes the name, type or arguments of a queue, keeping its messages, bindings and consumers',
     usage: '[--vhost <vhost>] <queue> [--name <name>] [--type <type>] [--arguments <json>] [--forget] [--dry-run]',
     arguments: [{ name: 'queue', text: 'Name of the queue' }],
@@ -33,7 +32,6 @@ export const CHANGE_SPECS: readonly CommandDeclaration[] = [
   },
   {
     name: 'spread_queue',
-    section: 'Queues',
     summary: 'Splits a queue into message groups, so that many consumers can share it while order is kept per key',
     usage: '[--vhost <vhost>] <queue> --by <key>',
     arguments: [{ name: 'queue', text: 'Name of the queue' }],
@@ -45,11 +43,8 @@ export const CHANGE_SPECS: readonly CommandDeclaration[] = [
     name: 'unspread_queue',
     aliases: ['join_queue'],
     requestName: () => 'join_queue',
-    section: 'Queues',
     summary: 'Undoes spread_queue: the queue delivers its messages as it did before',
-    usage: '[--vhost <vhost>] <queue>',
-    arguments: [{ name: 'queue', text: 'Name of the queue' }],
+    ...ON_QUEUE,
     banner: ({ vhost, arguments: [queue] }) => [`Undoing the spread of queue '${queue}' in vhost '${vhost}' ...`],
-    check: named('queue name'),
   },
-]
+])

@@ -3,7 +3,7 @@
 import type { Json } from '@warren/rpc/client'
 import { type Facts, isFacts } from '../../output/facts.ts'
 import { listWriter } from '../../output/list-writer.ts'
-import type { CommandDeclaration } from '../../spec/command-spec.ts'
+import { inSection } from '../../spec/command-spec.ts'
 import { EXIT_USAGE } from '../../spec/exit-code.ts'
 import { named } from '../../spec/spec-parts.ts'
 
@@ -11,10 +11,9 @@ const QUEUE = { name: 'queue', text: 'quorum queue name' } as const
 const NODE = { name: 'node', text: 'node of the replica', isNode: true } as const
 const ERRORS_ONLY = { flags: '--errors-only', text: 'only list queues which reported an error' } as const
 
-export const QUORUM_SPECS: readonly CommandDeclaration[] = [
+export const QUORUM_SPECS = inSection('Queues', [
   {
     name: 'quorum_status',
-    section: 'Queues',
     summary: 'Displays quorum status of a quorum queue',
     usage: '[--vhost <vhost>] <queue>',
     arguments: [QUEUE],
@@ -24,7 +23,6 @@ export const QUORUM_SPECS: readonly CommandDeclaration[] = [
   },
   {
     name: 'peek',
-    section: 'Queues',
     summary:
       'Shows a message of a quorum queue without consuming it. See also list_messages, which works for any queue',
     usage: '[--vhost <vhost>] <queue> <position> [--timeout <timeout>]',
@@ -40,7 +38,6 @@ export const QUORUM_SPECS: readonly CommandDeclaration[] = [
   },
   {
     name: 'reclaim_quorum_memory',
-    section: 'Queues',
     summary: 'Has no effect: Warren frees the memory of consumed messages automatically',
     usage: '[--vhost <vhost>] <queue>',
     arguments: [QUEUE],
@@ -48,7 +45,6 @@ export const QUORUM_SPECS: readonly CommandDeclaration[] = [
   },
   {
     name: 'add_member',
-    section: 'Queues',
     summary: 'Adds a quorum queue member (replica) on the given node',
     usage: '[--vhost <vhost>] <queue> <node> [--timeout <timeout>]',
     arguments: [QUEUE, NODE],
@@ -57,7 +53,6 @@ export const QUORUM_SPECS: readonly CommandDeclaration[] = [
   },
   {
     name: 'delete_member',
-    section: 'Queues',
     summary: 'Removes a quorum queue member (replica) on the given node',
     usage: '[--vhost <vhost>] <queue> <node>',
     arguments: [QUEUE, NODE],
@@ -66,7 +61,6 @@ export const QUORUM_SPECS: readonly CommandDeclaration[] = [
   },
   {
     name: 'grow',
-    section: 'Queues',
     summary: 'Grows quorum queue clusters by adding a member (replica) on the specified node for all matching queues',
     usage: '<node> <all | even> [--vhost-pattern <pattern>] [--queue-pattern <pattern>]',
     arguments: [
@@ -87,7 +81,6 @@ export const QUORUM_SPECS: readonly CommandDeclaration[] = [
   },
   {
     name: 'shrink',
-    section: 'Queues',
     summary: 'Shrinks quorum queue clusters by removing any members (replicas) on the given node',
     usage: '<node> [--errors-only]',
     arguments: [NODE],
@@ -95,7 +88,7 @@ export const QUORUM_SPECS: readonly CommandDeclaration[] = [
     banner: ({ arguments: [node] }) => [`Shrinking quorum queues on ${node}...`],
     result: { kind: 'facts', text: changeLines },
   },
-]
+])
 
 function statusTable(value: Json): string {
   return drawnTable(Array.isArray(value) ? value.filter(isFacts) : [])

@@ -1,14 +1,13 @@
 /** The log of a node, from afar. */
 
 import { factList, isFacts } from '../../output/facts.ts'
-import type { CommandDeclaration } from '../../spec/command-spec.ts'
+import { inSection } from '../../spec/command-spec.ts'
 
 const DIAGNOSTICS = 'Monitoring, observability and health checks'
 
-export const LOG_SPECS: readonly CommandDeclaration[] = [
+export const LOG_SPECS = inSection(DIAGNOSTICS, [
   {
     name: 'log_location',
-    section: DIAGNOSTICS,
     summary: 'Shows the log location of the node',
     usage: '[--all|-a]',
     options: [{ flags: '-a, --all', text: 'lists all locations; Warren has only one' }],
@@ -18,7 +17,6 @@ export const LOG_SPECS: readonly CommandDeclaration[] = [
   },
   {
     name: 'log_tail',
-    section: DIAGNOSTICS,
     summary: 'Prints the last lines of the log of the node',
     usage: '[--number|-N <number>]',
     options: [{ flags: '-N, --number <number>', text: 'number of lines (default: 50, at most 2000)', isNumber: true }],
@@ -28,7 +26,6 @@ export const LOG_SPECS: readonly CommandDeclaration[] = [
   },
   {
     name: 'log_tail_stream',
-    section: DIAGNOSTICS,
     summary: 'Streams the log of the node',
     usage: '[--duration|-d <seconds>]',
     options: [{ flags: '-d, --duration <seconds>', text: 'duration in seconds, at most one hour', isNumber: true }],
@@ -37,7 +34,7 @@ export const LOG_SPECS: readonly CommandDeclaration[] = [
       `Streaming logs from node ${node} ${duration === undefined ? 'indefinitely' : `for ${duration} seconds`} ...`,
     ],
   },
-]
+])
 
 /** A result of lines. */
 export function lines(value: Parameters<typeof isFacts>[0]): string {

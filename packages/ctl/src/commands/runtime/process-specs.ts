@@ -2,16 +2,15 @@
 
 import { type Facts, factList, factNumber, factsBelow, factText, isFacts } from '../../output/facts.ts'
 import { showAmount, showFloat, UNITS, type Unit } from '../../output/status-text.ts'
-import type { ArgumentRefusal, CommandDeclaration } from '../../spec/command-spec.ts'
+import { type ArgumentRefusal, inSection } from '../../spec/command-spec.ts'
 import { EXIT_USAGE } from '../../spec/exit-code.ts'
 
 const DIAGNOSTICS = 'Monitoring, observability and health checks'
 const CERTIFICATE_UNITS = ['days', 'weeks', 'months', 'years']
 
-export const PROCESS_SPECS: readonly CommandDeclaration[] = [
+export const PROCESS_SPECS = inSection(DIAGNOSTICS, [
   {
     name: 'server_version',
-    section: DIAGNOSTICS,
     summary: 'Displays the RabbitMQ version that the node reports to clients',
     needs: 'node',
     banner: ({ node }) => [`Asking node ${node} for its RabbitMQ version...`],
@@ -19,7 +18,6 @@ export const PROCESS_SPECS: readonly CommandDeclaration[] = [
   },
   {
     name: 'memory_breakdown',
-    section: DIAGNOSTICS,
     summary: 'Displays the memory usage of the node by category',
     usage: '[--unit <unit>]',
     options: [{ flags: '--unit <unit>', text: `unit of the sizes: ${Object.keys(UNITS).join(', ')}` }],
@@ -33,14 +31,12 @@ export const PROCESS_SPECS: readonly CommandDeclaration[] = [
   },
   {
     name: 'certificates',
-    section: DIAGNOSTICS,
     summary: 'Displays the certificates of the listeners of the node',
     banner: ({ node }) => [`Certificates of node ${node} ...`],
     result: { kind: 'facts', text: certificatesText },
   },
   {
     name: 'check_certificate_expiration',
-    section: DIAGNOSTICS,
     summary: 'Exits with a non-zero code if a certificate of the listeners of the node expires soon',
     usage: '[--within <period>] [--unit <unit>]',
     options: [
@@ -52,7 +48,7 @@ export const PROCESS_SPECS: readonly CommandDeclaration[] = [
     hasJsonErrors: true,
     result: { kind: 'done', text: (value) => (isFacts(value) ? factText(value, 'message') : '') },
   },
-]
+])
 
 function unitRefusal(unit: string, known: readonly string[]): ArgumentRefusal | undefined {
   if (known.includes(unit)) return undefined

@@ -1,12 +1,12 @@
 /** Settings of a running node: memory, disk, log, listeners. */
 
 import { factText, isFacts } from '../../output/facts.ts'
-import { type ArgumentRefusal, badArgument, type CommandDeclaration, type Invocation } from '../../spec/command-spec.ts'
+import { type ArgumentRefusal, badArgument, type Invocation, inSection } from '../../spec/command-spec.ts'
 import { EXIT_BAD_DATA, EXIT_USAGE } from '../../spec/exit-code.ts'
 
 const SETTINGS = 'Configuration and Environment'
 
-export const SETTING_SPECS: readonly CommandDeclaration[] = [
+export const SETTING_SPECS = inSection('Operations', [
   {
     name: 'set_vm_memory_high_watermark',
     section: SETTINGS,
@@ -43,13 +43,11 @@ export const SETTING_SPECS: readonly CommandDeclaration[] = [
     name: 'set_log_level',
     section: SETTINGS,
     summary: 'Sets the log level until the node restarts',
-    usage: '<log_level>',
     arguments: [{ name: 'log_level', text: 'debug, info, warning, error, critical, none' }],
     banner: ({ arguments: [level] }) => [`Setting log level to "${level}" ...`],
   },
   {
     name: 'eval',
-    section: 'Operations',
     summary: 'Evaluates the Erlang expressions that common probes and scripts use; arbitrary Erlang is not supported',
     usage: '<expression>',
     arguments: [
@@ -64,15 +62,12 @@ export const SETTING_SPECS: readonly CommandDeclaration[] = [
   },
   {
     name: 'force_gc',
-    section: 'Operations',
     summary: 'Runs a full garbage collection, which pauses the node for a few hundred milliseconds',
     banner: ({ node }) => [`Will ask all processes on node ${node} to schedule a full sweep GC`],
   },
   {
     name: 'hipe_compile',
-    section: 'Operations',
     summary: 'DEPRECATED. Has no effect',
-    usage: '<directory>',
     arguments: [{ name: 'directory', text: 'ignored' }],
     needs: 'node',
     banner: () => ['This command is a no-op. HiPE is no longer supported by modern Erlang versions'],
@@ -84,7 +79,6 @@ export const SETTING_SPECS: readonly CommandDeclaration[] = [
   },
   {
     name: 'suspend_listeners',
-    section: 'Operations',
     summary: 'Stops accepting client connections; existing connections stay open',
     banner: ({ node }) => [
       `Will suspend client connection listeners on node ${node}. The node will no longer accept client connections!`,
@@ -92,13 +86,12 @@ export const SETTING_SPECS: readonly CommandDeclaration[] = [
   },
   {
     name: 'resume_listeners',
-    section: 'Operations',
     summary: 'Resumes accepting client connections',
     banner: ({ node }) => [
       `Will resume client connection listeners on node ${node}. The node will now accept client connections`,
     ],
   },
-]
+])
 
 const AMOUNT = /^\d{1,15}\s*([kmgtp]i?b?)?$/i
 
