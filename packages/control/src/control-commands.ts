@@ -1,4 +1,4 @@
-/** Carries out what `ctl` asks: looks the command up, checks the state of the application, runs it, words refusals. */
+/** Executes ctl's requests: looks up the command, checks the state of the application and runs the command. */
 
 import { assertNever, type Log } from '@warren/kernel'
 import { carriedByNode, findBodies } from '@warren/migration'
@@ -9,6 +9,7 @@ import {
   CommandRefusal,
   type ControlCommand,
   type ControlCommandTable,
+  exactArguments,
 } from './adapter/command.ts'
 import { internalError, processRuns, unknownCommand, wrongState } from './adapter/failures.ts'
 import { PERMISSION_COMMANDS } from './commands/access/permission-commands.ts'
@@ -131,22 +132,22 @@ export class ControlCommands implements ControlHandler {
       case 'running': {
         const app = node.app()
         if (app === undefined) return wrongState('running', node.awaited ?? READYING[node.appState])
-        announce(context)
+        begin(command, context)
         return command.run({ ...context, app })
       }
       case 'stopped':
         if (node.appState !== 'stopped') return wrongState('stopped')
-        announce(context)
+        begin(command, context)
         this.#log.info('control command', { command: request.command, arguments: request.arguments })
         return command.run(context)
       case 'notRunning':
         if (!['stopped', 'booting', 'paused'].includes(node.appState)) return wrongState('stopped')
-        announce(context)
+        begin(command, context)
         return command.run(context)
       case 'noProcess':
         return processRuns()
       case 'anything':
-        announce(context)
+        begin(command, context)
         return command.run(context)
       default:
         return assertNever(command)
@@ -154,9 +155,10 @@ export class ControlCommands implements ControlHandler {
   }
 }
 
-/** Where the start waits for nobody. */
+/** The explanation while a start is not waiting for other nodes. */
 const READYING: { readonly [state in AppState]?: string } = { booting: 'and not ready yet' }
 
-function announce({ request, emitRow }: CommandContext): void {
+function begin(command: ControlCommand, { request, emitRow }: CommandContext): void {
   if (request.options[ANNOUNCE] === true) emitRow(null)
+  if (command.takesNoArguments) exactArguments(request, 0)
 }

@@ -1,4 +1,4 @@
-/** What a control command is given, and how it reads its arguments. */
+/** The context of a control command, and functions that read its arguments and options. */
 import type { Log } from '@warren/kernel'
 import { NAME_BYTES_MAX } from '@warren/model'
 import type { AppControl, NodeControl } from '@warren/operations'
@@ -16,13 +16,14 @@ export interface AppContext extends CommandContext {
   readonly app: AppControl
 }
 
-/** `needs` is the state of the application that the command can run in. */
-export type ControlCommand =
+/** `needs` is the state of the application in which the command can run. */
+export type ControlCommand = { readonly takesNoArguments?: true } & (
   | { readonly needs: 'running'; run(context: AppContext): Promise<ControlReply> }
-  /** notRunning: stopped, or waiting for the others, be it at its start or since they were lost. */
+  /** `notRunning`: stopped, or waiting for other nodes during the start or a partition. */
   | { readonly needs: 'stopped' | 'notRunning' | 'anything'; run(context: CommandContext): Promise<ControlReply> }
-  /** The process has to be down: whoever is asked refuses. */
+  /** The process must be down, so a node that receives the command refuses it. */
   | { readonly needs: 'noProcess' }
+)
 
 export type ControlCommandTable = Readonly<Record<string, ControlCommand>>
 
@@ -59,7 +60,7 @@ export function argument(request: ControlRequest, index: number): string {
   return value
 }
 
-/** A name of 1 to 255 bytes; what names what is `role`. Throws CommandRefusal. */
+/** A name of 1 to 255 bytes; `role` is its label in an error text. Throws CommandRefusal. */
 export function nameArgument(request: ControlRequest, index: number, role: string): string {
   const name = argument(request, index)
   if (name === '') throw new CommandRefusal(badArgument(`${role} cannot be an empty string`))

@@ -4,10 +4,9 @@ import { ok } from '@warren/kernel'
 import type { Command } from '@warren/model'
 import { z } from 'zod'
 import type { NodeControl } from '../node/node-control.ts'
-import { defineAction, type Outcome } from '../registry/action.ts'
-import { refusal } from '../registry/action-error.ts'
+import { defineAction, type Outcome, refusal } from '../registry/action.ts'
 import { EXCHANGE, STRINGS, USER, VHOST } from '../registry/fields.ts'
-import { proposeAll } from '../registry/metadata-changes.ts'
+import { proposeAll } from '../registry/run-action.ts'
 
 /** `password` takes precedence. An empty password or hash disables password authentication. */
 const CREDENTIALS = { password: z.string().optional(), passwordHash: z.string().optional() }

@@ -3,8 +3,7 @@
 import { ok } from '@warren/kernel'
 import { FEATURE_FLAG_NAMES, FEATURE_FLAGS, type FeatureFlag, type Metadata } from '@warren/model'
 import { z } from 'zod'
-import { defineAction } from '../registry/action.ts'
-import { refusal } from '../registry/action-error.ts'
+import { defineAction, refusal } from '../registry/action.ts'
 
 /** `unavailable`: some member's software does not have it. */
 export type FeatureFlagFacts = FeatureFlag & { readonly state: 'enabled' | 'disabled' | 'unavailable' }

@@ -1,4 +1,4 @@
-/** The cluster as its nodes see it: who is there, who hears whom, what may be stopped. */
+/** The members of the cluster, which of them reach each other, and which may be stopped safely. */
 
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { type NodeId, ok } from '@warren/kernel'
@@ -66,7 +66,7 @@ export async function clusterFacts(place: Place): Promise<ClusterFacts> {
     disc_nodes: { total: disc.length, running: discRunning, majority },
     members: members.map((member) => {
       const { led = 0, mirrors = 0, inSync = 0, stopping = 0 } = counts.get(member.id) ?? {}
-      // Without a majority nobody is declared down: only one that answers is sure to go on.
+      // Without a majority no node is declared down, so only those that respond count as running.
       const goingOn = disc.filter(({ id }) => id !== member.id && views.has(id)).length
       const isNeeded = member.role === 'disc' && member.running && goingOn < majority
       return {

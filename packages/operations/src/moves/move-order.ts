@@ -27,7 +27,7 @@ export const MOVE_INPUT = JOB_INPUT.extend({ to: DESTINATION, isCopy: z.boolean(
 export const MOVE_ORDER = MOVE_INPUT.extend({ user: z.string().optional(), isLimited: z.boolean() })
 export type MoveOrder = z.output<typeof MOVE_ORDER>
 
-/** What would become of the messages. */
+/** The result of a dry run. */
 export type MoveForecast = {
   readonly targets: readonly { readonly queue: string; readonly messages: number }[]
   /** Those that would be dropped. */

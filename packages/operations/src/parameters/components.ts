@@ -14,8 +14,7 @@ import {
   upstreamSetFaults,
 } from '@warren/shovel'
 import { z } from 'zod'
-import { defineAction } from '../registry/action.ts'
-import { refusal } from '../registry/action-error.ts'
+import { defineAction, refusal } from '../registry/action.ts'
 import { isJsonObject, JSON_VALUE, VHOST } from '../registry/fields.ts'
 
 export interface ComponentParameter {

@@ -11,8 +11,7 @@ import {
   VHOST_LIMITS,
 } from '@warren/model'
 import { z } from 'zod'
-import { defineAction } from '../registry/action.ts'
-import { refusal } from '../registry/action-error.ts'
+import { defineAction, refusal } from '../registry/action.ts'
 import { isJsonObject, JSON_VALUE, type JsonObject } from '../registry/fields.ts'
 
 /** Whose they are. */

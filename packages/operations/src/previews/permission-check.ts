@@ -3,8 +3,7 @@
 import { type ExchangeName, fail, ok, type VhostName } from '@warren/kernel'
 import { compilePattern, type Metadata, servedResource } from '@warren/model'
 import { z } from 'zod'
-import { defineAction, type Outcome } from '../registry/action.ts'
-import { refusal } from '../registry/action-error.ts'
+import { defineAction, type Outcome, refusal } from '../registry/action.ts'
 import { USER, VHOST } from '../registry/fields.ts'
 
 const QUESTION = z.object({

@@ -4,8 +4,7 @@ import { type FieldTable, fieldToPlain, longstr, type PlainTable, plainToTable, 
 import { ok, type QueueName } from '@warren/kernel'
 import { type ChangeQueue, GROUPS_BY_ROUTING_KEY, type Json, type QueueRecord } from '@warren/model'
 import { z } from 'zod'
-import { defineQueueAction, type Outcome } from '../registry/action.ts'
-import { refusal } from '../registry/action-error.ts'
+import { defineQueueAction, type Outcome, refusal } from '../registry/action.ts'
 import { JSON_OBJECT, NO_INPUT } from '../registry/fields.ts'
 import { runOnQueue } from '../registry/run-action.ts'
 

@@ -4,8 +4,7 @@ import { assertNever } from '@warren/kernel'
 import { isDelayQueue, type QueueRecord } from '@warren/model'
 import { z } from 'zod'
 import type { AppControl } from '../node/node-control.ts'
-import { defineQueueAction, type Outcome } from '../registry/action.ts'
-import { refusal, unavailable } from '../registry/action-error.ts'
+import { defineQueueAction, type Outcome, refusal, unavailable } from '../registry/action.ts'
 import { NO_INPUT } from '../registry/fields.ts'
 
 /** The result is the number of ready messages that were deleted. */

@@ -3,8 +3,7 @@
 import { fail, type NodeId, ok, type QueueUid } from '@warren/kernel'
 import { compilePattern, type MemberRecord, type QueueRecord } from '@warren/model'
 import { z } from 'zod'
-import { type ActionContext, defineAction, type Outcome } from '../registry/action.ts'
-import { refusal } from '../registry/action-error.ts'
+import { type ActionContext, defineAction, type Outcome, refusal } from '../registry/action.ts'
 
 export type LeaderCount = {
   readonly node: string

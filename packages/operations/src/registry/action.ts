@@ -2,12 +2,13 @@
  * An operator action is declared once, with its input schema, its permission and the node that runs it. ctl commands
  * and HTTP routes only translate arguments and results. `run-action.ts` validates the input and forwards the action.
  */
+
 import type { Principal } from '@warren/broker'
-import type { Log, QueueUid, Result, VhostName } from '@warren/kernel'
-import type { Access, Command, QueueRecord } from '@warren/model'
+import type { Unavailable } from '@warren/cluster'
+import { type Failure, fail, type Log, type QueueUid, type Result, type VhostName } from '@warren/kernel'
+import { type Access, type Command, type DomainError, domainErrorText, type QueueRecord } from '@warren/model'
 import type { z } from 'zod'
 import type { Place } from '../node/node-control.ts'
-import type { ActionError } from './action-error.ts'
 
 export type Outcome<Value> = Result<Value, ActionError>
 type Returned<Value> = Outcome<Value> | Promise<Outcome<Value>>
@@ -88,4 +89,36 @@ export function defineQueueAction<Schema extends z.ZodObject, Output>(
   action: QueueDeclaration<Schema, Output>,
 ): QueueAction<Schema, Output> {
   return { ...action, takesQueue: true }
+}
+
+/**
+ * - `invalid`: the input is wrong, whatever the state of the cluster.
+ * - `rejected`: a rule or the current state forbids the action.
+ * - `missing`: an object that the input names does not exist.
+ * - `protected`: the object is protected from deletion.
+ */
+const REFUSAL_KINDS = ['invalid', 'rejected', 'missing', 'protected'] as const
+
+export type Refusal = {
+  readonly kind: (typeof REFUSAL_KINDS)[number]
+  readonly text: string
+  readonly cause?: DomainError
+}
+/** Why an action failed. ctl turns the kind into an exit code, and the HTTP API into a status. */
+export type ActionError = Refusal | DomainError | Unavailable
+
+export function refusal(kind: Refusal['kind'], text: string): Failure<ActionError> {
+  return fail({ kind, text })
+}
+
+export function unavailable(text: string): Failure<ActionError> {
+  return fail({ kind: 'unavailable', text })
+}
+
+export function actionErrorText(error: ActionError): string {
+  return hasOwnText(error) ? error.text : domainErrorText(error).text
+}
+
+function hasOwnText(error: ActionError): error is Refusal | Unavailable {
+  return error.kind === 'unavailable' || REFUSAL_KINDS.some((kind) => kind === error.kind)
 }

@@ -5,11 +5,20 @@
  * `{ actionError }`. A node fails a query that it does not know, and the caller sees that node as unavailable.
  */
 import { fail, type NodeId, ok } from '@warren/kernel'
-import type { Json, MemberRecord, QueueRecord } from '@warren/model'
+import type { Command, Json, MemberRecord, QueueRecord } from '@warren/model'
 import { z } from 'zod'
 import type { Place } from '../node/node-control.ts'
-import type { Action, ActionContext, AnyAction, Outcome, QueueAction } from './action.ts'
-import { type ActionError, actionErrorText, refusal, unavailable } from './action-error.ts'
+import {
+  type Action,
+  type ActionContext,
+  type ActionError,
+  type AnyAction,
+  actionErrorText,
+  type Outcome,
+  type QueueAction,
+  refusal,
+  unavailable,
+} from './action.ts'
 import { QUEUE_UID } from './fields.ts'
 
 /** Well below ctl's default timeout, so that one dead node does not cost a whole list. */
@@ -113,4 +122,13 @@ function demand<Schema extends z.ZodObject>(schema: Schema, query: unknown): z.o
   const parsed = parse(schema, query)
   if (parsed.ok) return parsed.value
   throw new Error(actionErrorText(parsed.error))
+}
+
+/** Proposes several changes of the metadata. Stops at the first refusal; the earlier changes stay applied. */
+export async function proposeAll({ app }: Place, commands: readonly Command[]): Promise<Outcome<void>> {
+  for (const command of commands) {
+    const outcome = await app.propose(command)
+    if (!outcome.ok) return outcome
+  }
+  return ok(undefined)
 }

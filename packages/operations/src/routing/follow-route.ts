@@ -7,6 +7,7 @@ import type { Place } from '../node/node-control.ts'
 import type { StatisticsJson } from '../node/node-reports.ts'
 import { queueNumbers } from '../queues/queue-numbers.ts'
 import { isQueueDown } from '../queues/queue-view.ts'
+import { membersOf } from '../registry/members.ts'
 
 export interface SampleMessage {
   readonly exchange: ExchangeName
@@ -54,7 +55,7 @@ export async function followRoute(
   const route = app.metadata.router.explain(vhost, exchange, { routingKey, extraKeys, headers, properties })
   if (route === undefined) return undefined
   const queues = route.queues.slice(0, QUEUES_MAX)
-  const members = new Map([...app.metadata.members()].map((member) => [member.id, member]))
+  const members = membersOf({ app })
   const up = queues.filter((queue) => !isQueueDown(queue, members))
   const numbers = await queueNumbers(place, up, { contents: false, warnings: [] })
   return {

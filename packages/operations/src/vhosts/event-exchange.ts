@@ -5,7 +5,7 @@ import { type Command, EVENT_EXCHANGE_PARAMETER, type Metadata, RABBITMQ_4_DEFIN
 import { z } from 'zod'
 import { defineAction } from '../registry/action.ts'
 import { NO_INPUT, VHOST } from '../registry/fields.ts'
-import { proposeAll } from '../registry/metadata-changes.ts'
+import { proposeAll } from '../registry/run-action.ts'
 
 const PLACE = { component: EVENT_EXCHANGE_PARAMETER, name: EVENT_EXCHANGE_PARAMETER }
 

@@ -15,10 +15,9 @@ import {
 } from '@warren/model'
 import { z } from 'zod'
 import type { Place } from '../node/node-control.ts'
-import { defineAction } from '../registry/action.ts'
-import { refusal } from '../registry/action-error.ts'
+import { defineAction, refusal } from '../registry/action.ts'
 import { STRINGS, VHOST } from '../registry/fields.ts'
-import { proposeAll } from '../registry/metadata-changes.ts'
+import { proposeAll } from '../registry/run-action.ts'
 
 /** What is shown of a vhost. */
 export interface VhostFacts {

@@ -19,8 +19,8 @@ import { noSuchUserTerm, notAuthenticated } from '../../adapter/failures.ts'
 const LOOPBACK = '127.0.0.1'
 
 export const USER_COMMANDS: ControlCommandTable = {
-  list_node_auth_attempt_stats: { needs: 'running', run: listLogins },
-  reset_node_auth_attempt_metrics: { needs: 'running', run: forgetLogins },
+  list_node_auth_attempt_stats: { needs: 'running', takesNoArguments: true, run: listLogins },
+  reset_node_auth_attempt_metrics: { needs: 'running', takesNoArguments: true, run: forgetLogins },
   hash_password: { needs: 'anything', run: hashPassword },
   add_user: actionCommand(addUser, {
     arguments: 2,
@@ -56,13 +56,11 @@ function userName({ request }: AppContext): string {
 }
 
 /** By protocol; user names are not recorded. */
-async function listLogins({ app, node, request }: AppContext): Promise<ControlReply> {
-  exactArguments(request, 0)
+async function listLogins({ app, node }: AppContext): Promise<ControlReply> {
   return done({ attempts: [...loginRows(app.totals())], node: node.name, result: 'ok' })
 }
 
-async function forgetLogins({ app, request }: AppContext): Promise<ControlReply> {
-  exactArguments(request, 0)
+async function forgetLogins({ app }: AppContext): Promise<ControlReply> {
   app.forgetLogins()
   return DONE
 }

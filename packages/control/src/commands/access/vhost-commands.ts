@@ -12,7 +12,6 @@ import {
   type ControlCommand,
   type ControlCommandTable,
   DONE,
-  exactArguments,
   nameArgument,
   textOption,
   vhostOption,
@@ -47,7 +46,7 @@ export const VHOST_COMMANDS: ControlCommandTable = {
       error.kind === 'noSuchVhost' ? refused(`Virtual host "${error.vhost}" does not exist`, EXIT_BAD_DATA) : undefined,
   }),
   update_vhost_metadata: actionCommand(updateVhost, { arguments: 1, input: metadataOptions }),
-  restart_vhost: { needs: 'running', run: restartVhost },
+  restart_vhost: { needs: 'running', takesNoArguments: true, run: restartVhost },
   trace_on: tracing(true),
   trace_off: tracing(false),
 }
@@ -88,7 +87,6 @@ function protection(isProtected: boolean): ControlCommand {
 
 /** A vhost runs wherever the application does: there is nothing of its own that could have stopped. */
 async function restartVhost({ app, node, request }: AppContext): Promise<ControlReply> {
-  exactArguments(request, 0)
   const name = vhostOption(request)
   if (app.metadata.vhost(name as VhostName) !== undefined) return DONE // Looked up only.
   return refused(

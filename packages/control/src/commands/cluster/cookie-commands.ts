@@ -1,17 +1,18 @@
 /** rotate_cookie: another secret for all nodes, while they run. */
 import { actionErrorText, type CookieStep, runOnNode, takeCookieStep } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
-import { type AppContext, type ControlCommandTable, DONE, exactArguments } from '../../adapter/command.ts'
+import { type AppContext, type ControlCommandTable, DONE } from '../../adapter/command.ts'
 import { refused } from '../../adapter/failures.ts'
 
-export const COOKIE_COMMANDS: ControlCommandTable = { rotate_cookie: { needs: 'running', run: rotateCookie } }
+export const COOKIE_COMMANDS: ControlCommandTable = {
+  rotate_cookie: { needs: 'running', takesNoArguments: true, run: rotateCookie },
+}
 
 /**
  * First all nodes take proofs by both cookies, then all turn to the new one, then the old one is forgotten. Whatever breaks off in between
  * leaves a cluster whose nodes understand each other.
  */
-async function rotateCookie({ node, app, request, log }: AppContext): Promise<ControlReply> {
-  exactArguments(request, 0)
+async function rotateCookie({ node, app, log }: AppContext): Promise<ControlReply> {
   const members = [...app.metadata.members()]
   const away = members.filter(({ running }) => !running).map(({ name }) => name)
   if (away.length > 0) {

@@ -28,13 +28,13 @@ import { describeLocalData } from './local-data.ts'
 export const FORMATION_STATE = 'formation_state'
 
 export const LIFECYCLE_COMMANDS: ControlCommandTable = {
-  [FORMATION_STATE]: { needs: 'anything', run: formationState },
+  [FORMATION_STATE]: { needs: 'anything', takesNoArguments: true, run: formationState },
   stop: { needs: 'anything', run: stop },
   shutdown: { needs: 'anything', run: shutdown },
-  stop_app: { needs: 'anything', run: stopApp },
-  start_app: { needs: 'anything', run: startApp },
-  reset: { needs: 'stopped', run: reset },
-  force_reset: { needs: 'stopped', run: forceReset },
+  stop_app: { needs: 'anything', takesNoArguments: true, run: stopApp },
+  start_app: { needs: 'anything', takesNoArguments: true, run: startApp },
+  reset: { needs: 'stopped', takesNoArguments: true, run: reset },
+  force_reset: { needs: 'stopped', takesNoArguments: true, run: forceReset },
   join_cluster: { needs: 'anything', run: joinCluster },
   change_cluster_node_type: { needs: 'stopped', run: changeType },
 }
@@ -71,16 +71,14 @@ async function shutdown(context: CommandContext): Promise<ControlReply> {
   return done({ pid })
 }
 
-async function stopApp({ node, log, request }: CommandContext): Promise<ControlReply> {
-  exactArguments(request, 0)
+async function stopApp({ node, log }: CommandContext): Promise<ControlReply> {
   log.info('stop_app requested by ctl')
   await node.stopApp()
   return DONE
 }
 
 /** A start waits for the other nodes for as long as it takes: whoever asked for it is told once, and what else can be done. */
-async function startApp({ node, log, request, emitRow }: CommandContext): Promise<ControlReply> {
-  exactArguments(request, 0)
+async function startApp({ node, log, emitRow }: CommandContext): Promise<ControlReply> {
   log.info('start_app requested by ctl')
   const waiting = setInterval(() => {
     const { awaited } = node
@@ -97,19 +95,16 @@ async function startApp({ node, log, request, emitRow }: CommandContext): Promis
 }
 
 /** Value: whether this node belongs to a cluster, be it one of its own, and whether that can be joined here. */
-async function formationState({ node, request }: CommandContext): Promise<ControlReply> {
-  exactArguments(request, 0)
+async function formationState({ node }: CommandContext): Promise<ControlReply> {
   return done({ name: node.name, state: node.isBlank ? 'blank' : 'member', running: node.appState === 'running' })
 }
 
-async function reset({ node, request }: CommandContext): Promise<ControlReply> {
-  exactArguments(request, 0)
+async function reset({ node }: CommandContext): Promise<ControlReply> {
   const outcome = await node.reset()
   return outcome.ok ? DONE : resetRefused(outcome.error)
 }
 
-async function forceReset({ node, request }: CommandContext): Promise<ControlReply> {
-  exactArguments(request, 0)
+async function forceReset({ node }: CommandContext): Promise<ControlReply> {
   await node.forceReset()
   return DONE
 }

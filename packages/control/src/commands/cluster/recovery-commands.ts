@@ -26,7 +26,7 @@ import {
 export const RECOVERY_COMMANDS: ControlCommandTable = {
   update_cluster_nodes: { needs: 'stopped', run: updateClusterNodes },
   // A node that waits for the others at its start is meant too.
-  force_boot: { needs: 'notRunning', run: forceBoot },
+  force_boot: { needs: 'notRunning', takesNoArguments: true, run: forceBoot },
   rename_cluster_node: { needs: 'noProcess' },
 }
 
@@ -51,8 +51,7 @@ async function updateClusterNodes({ node, request }: CommandContext): Promise<Co
   }
 }
 
-async function forceBoot({ node, log, request }: CommandContext): Promise<ControlReply> {
-  exactArguments(request, 0)
+async function forceBoot({ node, log }: CommandContext): Promise<ControlReply> {
   log.warn('force_boot requested by ctl')
   const outcome = await node.forceBoot()
   return outcome.ok ? DONE : forceRefused(outcome.error)

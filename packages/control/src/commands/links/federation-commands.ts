@@ -5,12 +5,11 @@ import { type AppContext, type ControlCommandTable, DONE, exactArguments, flagOp
 import { refused } from '../../adapter/failures.ts'
 
 export const FEDERATION_COMMANDS: ControlCommandTable = {
-  federation_status: { needs: 'running', run: showLinks },
+  federation_status: { needs: 'running', takesNoArguments: true, run: showLinks },
   restart_federation_link: { needs: 'running', run: restart },
 }
 
 async function showLinks(context: AppContext): Promise<ControlReply> {
-  exactArguments(context.request, 0)
   await context.app.barrier() // Best effort.
   const isDownOnly = flagOption(context.request, 'only-down')
   for (const link of await listFederationLinks(context))

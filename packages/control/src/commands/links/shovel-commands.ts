@@ -8,7 +8,7 @@ import { type AppContext, type ControlCommandTable, DONE, exactArguments, vhostO
 import { refused } from '../../adapter/failures.ts'
 
 export const SHOVEL_COMMANDS: ControlCommandTable = {
-  shovel_status: { needs: 'running', run: showShovels },
+  shovel_status: { needs: 'running', takesNoArguments: true, run: showShovels },
   restart_shovel: { needs: 'running', run: restart },
   delete_shovel: actionCommand(clearParameter, {
     arguments: 1,
@@ -18,7 +18,6 @@ export const SHOVEL_COMMANDS: ControlCommandTable = {
 }
 
 async function showShovels(context: AppContext): Promise<ControlReply> {
-  exactArguments(context.request, 0)
   await context.app.barrier() // Best effort.
   for (const shovel of await listShovels(context)) context.emitRow(rowOf(shovel))
   return DONE

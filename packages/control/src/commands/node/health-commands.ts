@@ -18,21 +18,21 @@ import { EXIT_UNAVAILABLE, failure, refused } from '../../adapter/failures.ts'
 import { listenerFact } from './status-facts.ts'
 
 export const HEALTH_COMMANDS: ControlCommandTable = {
-  check_running: { needs: 'anything', run: checkRunning },
-  is_running: { needs: 'anything', run: isRunning },
-  is_booting: { needs: 'anything', run: isBooting },
-  check_local_alarms: { needs: 'running', run: checkLocalAlarms },
+  check_running: { needs: 'anything', takesNoArguments: true, run: checkRunning },
+  is_running: { needs: 'anything', takesNoArguments: true, run: isRunning },
+  is_booting: { needs: 'anything', takesNoArguments: true, run: isBooting },
+  check_local_alarms: { needs: 'running', takesNoArguments: true, run: checkLocalAlarms },
   check_alarms: { needs: 'running', run: checkAlarms },
   alarms: { needs: 'running', run: async (context) => done(alarmValue(await askAlarms(context))) },
-  listeners: { needs: 'running', run: listeners },
+  listeners: { needs: 'running', takesNoArguments: true, run: listeners },
   check_port_listener: { needs: 'running', run: checkPortListener },
   check_protocol_listener: { needs: 'running', run: checkProtocolListener },
-  check_port_connectivity: { needs: 'running', run: checkPortConnectivity },
-  check_virtual_hosts: { needs: 'running', run: checkVirtualHosts },
+  check_port_connectivity: { needs: 'running', takesNoArguments: true, run: checkPortConnectivity },
+  check_virtual_hosts: { needs: 'running', takesNoArguments: true, run: checkVirtualHosts },
   erlang_cookie_hash: { needs: 'anything', run: async ({ node }) => done({ result: 'ok', value: node.cookie.hash }) },
   // Deprecated in RabbitMQ, and without a check of its own here.
   node_health_check: { needs: 'running', run: async () => DONE },
-  report: { needs: 'running', run: report },
+  report: { needs: 'running', takesNoArguments: true, run: report },
 }
 
 const ALARM_NAMES: Readonly<Record<string, string>> = {
@@ -41,14 +41,12 @@ const ALARM_NAMES: Readonly<Record<string, string>> = {
   file_descriptor_limit: 'File descriptor limit alarm',
 }
 
-async function checkRunning({ node, request }: CommandContext): Promise<ControlReply> {
-  exactArguments(request, 0)
+async function checkRunning({ node }: CommandContext): Promise<ControlReply> {
   const message = runningText(node)
   return node.appState === 'running' ? done({ message }) : refused(message)
 }
 
-async function isRunning({ node, request }: CommandContext): Promise<ControlReply> {
-  exactArguments(request, 0)
+async function isRunning({ node }: CommandContext): Promise<ControlReply> {
   return done({ message: runningText(node), result: node.appState === 'running' })
 }
 
@@ -58,8 +56,7 @@ function runningText({ name, appState }: CommandContext['node']): string {
     : `RabbitMQ on node ${name} is not running or has not fully booted yet (check with is_booting)`
 }
 
-async function isBooting({ node, request }: CommandContext): Promise<ControlReply> {
-  exactArguments(request, 0)
+async function isBooting({ node }: CommandContext): Promise<ControlReply> {
   const result = node.appState === 'booting'
   const state = result ? 'booting' : 'fully booted (check with is_running), stopped or has not started booting yet'
   return done({ message: `RabbitMQ on node ${node.name} is ${state}`, result })
@@ -107,14 +104,12 @@ async function checkAlarms(context: AppContext): Promise<ControlReply> {
   return done({ message: `Node ${node} reported no alarms, local or clusterwide` })
 }
 
-async function checkLocalAlarms({ node, request }: AppContext): Promise<ControlReply> {
-  exactArguments(request, 0)
+async function checkLocalAlarms({ node }: AppContext): Promise<ControlReply> {
   const lines = alarmsOf([node.snapshot()]).map(alarmLine)
   return lines.length > 0 ? refused(lines.join('\n')) : done({ message: `Node ${node.name} reported no local alarms` })
 }
 
-async function listeners({ node, request }: AppContext): Promise<ControlReply> {
-  exactArguments(request, 0)
+async function listeners({ node }: AppContext): Promise<ControlReply> {
   const facts = node.snapshot().listeners.map((listener) => listenerFact(listener, node.name))
   return done({ listeners: facts, node: node.name, result: 'ok' })
 }
@@ -144,8 +139,7 @@ async function checkProtocolListener({ node, request }: AppContext): Promise<Con
   )
 }
 
-async function checkPortConnectivity({ node, request }: AppContext): Promise<ControlReply> {
-  exactArguments(request, 0)
+async function checkPortConnectivity({ node }: AppContext): Promise<ControlReply> {
   const { listeners: all } = node.snapshot()
   const accepted = await Promise.all(all.map((listener) => node.connects(listener)))
   const deaf = all.filter((_, i) => accepted[i] !== true)
@@ -169,13 +163,11 @@ function inOrder(ports: readonly number[]): string {
 }
 
 /** A node whose application runs serves all of them. */
-async function checkVirtualHosts({ node, request }: AppContext): Promise<ControlReply> {
-  exactArguments(request, 0)
+async function checkVirtualHosts({ node }: AppContext): Promise<ControlReply> {
   return done({ message: `Node ${node.name} reported all vhosts as running` })
 }
 
 /** The parts are commands of their own; `ctl` asks for them once it knows the vhosts. */
-async function report({ app, request }: AppContext): Promise<ControlReply> {
-  exactArguments(request, 0)
+async function report({ app }: AppContext): Promise<ControlReply> {
   return done({ vhosts: [...app.metadata.vhosts()].map((vhost) => vhost.name) })
 }

@@ -1,19 +1,12 @@
 /** The log of a node, from afar: log_tail log_tail_stream log_location. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ControlReply } from '@warren/rpc'
-import {
-  type CommandContext,
-  type ControlCommandTable,
-  DONE,
-  done,
-  exactArguments,
-  numberOption,
-} from '../../adapter/command.ts'
+import { type CommandContext, type ControlCommandTable, DONE, done, numberOption } from '../../adapter/command.ts'
 
 export const LOG_COMMANDS: ControlCommandTable = {
-  log_tail: { needs: 'anything', run: logTail },
-  log_tail_stream: { needs: 'anything', run: streamLog },
-  log_location: { needs: 'anything', run: logLocation },
+  log_tail: { needs: 'anything', takesNoArguments: true, run: logTail },
+  log_tail_stream: { needs: 'anything', takesNoArguments: true, run: streamLog },
+  log_location: { needs: 'anything', takesNoArguments: true, run: logLocation },
 }
 
 const TAIL_LINES = 50
@@ -21,13 +14,11 @@ const TAIL_LINES = 50
 const STREAM_SECONDS_MAX = 3600
 
 async function logTail({ node, request }: CommandContext): Promise<ControlReply> {
-  exactArguments(request, 0)
   return done({ lines: [...node.settings.logTail(numberOption(request, 'number') ?? TAIL_LINES)] })
 }
 
 /** A row for each line from now on. */
 async function streamLog({ node, request, emitRow }: CommandContext): Promise<ControlReply> {
-  exactArguments(request, 0)
   const seconds = Math.min(numberOption(request, 'duration') ?? STREAM_SECONDS_MAX, STREAM_SECONDS_MAX)
   const end = node.settings.onLogLine((line) => emitRow({ line }))
   await sleep(seconds * 1000)
@@ -35,7 +26,6 @@ async function streamLog({ node, request, emitRow }: CommandContext): Promise<Co
   return DONE
 }
 
-async function logLocation({ node, request }: CommandContext): Promise<ControlReply> {
-  exactArguments(request, 0)
+async function logLocation({ node }: CommandContext): Promise<ControlReply> {
   return done({ lines: [...node.snapshot().logFiles] })
 }

@@ -16,11 +16,11 @@ import {
 import { changeRefused, EXIT_UNAVAILABLE, type Failure, failure, refused, wrongState } from '../../adapter/failures.ts'
 
 export const MAINTENANCE_COMMANDS: ControlCommandTable = {
-  drain: { needs: 'running', run: drain },
-  revive: { needs: 'running', run: revive },
+  drain: { needs: 'running', takesNoArguments: true, run: drain },
+  revive: { needs: 'running', takesNoArguments: true, run: revive },
   check_if_node_is_mirror_sync_critical: { needs: 'running', run: checkCritical },
-  await_online_synchronized_mirror: { needs: 'running', run: awaitMirrors },
-  check_if_node_is_quorum_critical: { needs: 'running', run: checkQuorum },
+  await_online_synchronized_mirror: { needs: 'running', takesNoArguments: true, run: awaitMirrors },
+  check_if_node_is_quorum_critical: { needs: 'running', takesNoArguments: true, run: checkQuorum },
   await_online_quorum_plus_one: { needs: 'running', run: awaitQuorum },
 }
 
@@ -32,7 +32,6 @@ const AWAIT_POLL_MS = 100
  * decided the node goes on serving. Idempotent.
  */
 async function drain(context: AppContext): Promise<ControlReply> {
-  exactArguments(context.request, 0)
   const { app, log } = context
   const refusal = await mark(context, true)
   if (refusal !== undefined) return refusal
@@ -46,7 +45,6 @@ async function drain(context: AppContext): Promise<ControlReply> {
 
 /** Also of a node that is not drained, where it changes nothing. */
 async function revive(context: AppContext): Promise<ControlReply> {
-  exactArguments(context.request, 0)
   const refusal = await mark(context, false)
   if (refusal !== undefined) return refusal
   const opened = await context.app.openToClients()
@@ -82,7 +80,6 @@ async function checkCritical(context: AppContext): Promise<ControlReply> {
 }
 
 async function awaitMirrors(context: AppContext): Promise<ControlReply> {
-  exactArguments(context.request, 0)
   await context.app.barrier() // Best effort.
   return waitUntil(
     context,
@@ -91,8 +88,7 @@ async function awaitMirrors(context: AppContext): Promise<ControlReply> {
   )
 }
 
-async function checkQuorum({ app, node, request }: AppContext): Promise<ControlReply> {
-  exactArguments(request, 0)
+async function checkQuorum({ app, node }: AppContext): Promise<ControlReply> {
   await app.barrier() // Best effort.
   if ([...app.metadata.members()].length === 1) return done({ message: alone(node.name) })
   const critical = quorumCriticalQueues(app.metadata.queues(), node.id)

@@ -7,7 +7,6 @@ import {
   type ControlCommandTable,
   DONE,
   done,
-  exactArguments,
   numberOption,
 } from '../../adapter/command.ts'
 import { refused, timedOut } from '../../adapter/failures.ts'
@@ -15,17 +14,16 @@ import { statusFacts } from './status-facts.ts'
 
 export const NODE_COMMANDS: ControlCommandTable = {
   ping: { needs: 'anything', run: async ({ node }) => done({ node: node.name }) },
-  status: { needs: 'running', run: status },
+  status: { needs: 'running', takesNoArguments: true, run: status },
   environment: { needs: 'anything', run: async ({ node }) => done({ warren: node.environment() }) },
   version: { needs: 'anything', run: version },
-  await_startup: { needs: 'anything', run: awaitStartup },
+  await_startup: { needs: 'anything', takesNoArguments: true, run: awaitStartup },
 }
 
 const AWAIT_STARTUP_SECONDS = 300
 const AWAIT_STEP_MS = 10_000
 
-async function status({ node, app, request }: AppContext): Promise<ControlReply> {
-  exactArguments(request, 0)
+async function status({ node, app }: AppContext): Promise<ControlReply> {
   const isUnderMaintenance = app.metadata.member(node.id)?.isDraining === true
   const { wayOut } = app
   return done(statusFacts(node.snapshot(), { ...totals(app.metadata), isUnderMaintenance, wayOut }))
@@ -44,7 +42,6 @@ async function version({ node }: CommandContext): Promise<ControlReply> {
 
 /** Emits a line each ten seconds, so that whoever waits sees that it goes on. */
 async function awaitStartup({ node, request, emitRow }: CommandContext): Promise<ControlReply> {
-  exactArguments(request, 0)
   const timeoutMs = (numberOption(request, 'timeout') ?? AWAIT_STARTUP_SECONDS) * 1000
   let leftMs = timeoutMs
   for (;;) {

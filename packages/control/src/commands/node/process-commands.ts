@@ -19,7 +19,6 @@ import {
   type CommandContext,
   type ControlCommandTable,
   done,
-  exactArguments,
   flagOption,
   numberOption,
   textOption,
@@ -32,9 +31,9 @@ export const PROCESS_COMMANDS: ControlCommandTable = {
     run: async ({ node }) => done({ result: 'ok', value: node.snapshot().rabbitmqVersion }),
   },
   plugins: { needs: 'anything', run: plugins },
-  memory_breakdown: { needs: 'running', run: memoryBreakdown },
-  certificates: { needs: 'running', run: certificates },
-  check_certificate_expiration: { needs: 'running', run: checkCertificates },
+  memory_breakdown: { needs: 'running', takesNoArguments: true, run: memoryBreakdown },
+  certificates: { needs: 'running', takesNoArguments: true, run: certificates },
+  check_certificate_expiration: { needs: 'running', takesNoArguments: true, run: checkCertificates },
 }
 
 const WITHIN = 4
@@ -58,8 +57,7 @@ async function plugins({ node, request }: CommandContext): Promise<ControlReply>
 }
 
 /** Resident memory by purpose, the largest part first. */
-async function memoryBreakdown({ node, request }: AppContext): Promise<ControlReply> {
-  exactArguments(request, 0)
+async function memoryBreakdown({ node }: AppContext): Promise<ControlReply> {
   const { totalBytes, parts } = node.snapshot().memory
   const known = parts.reduce((sum, [, bytes]) => sum + bytes, 0)
   // Messages are buffers too, so the parts may come to more than there is.
@@ -69,13 +67,11 @@ async function memoryBreakdown({ node, request }: AppContext): Promise<ControlRe
   return done(Object.fromEntries(all.map(([name, bytes]) => [name, { bytes, percentage: share(bytes) }])))
 }
 
-async function certificates({ node, request }: AppContext): Promise<ControlReply> {
-  exactArguments(request, 0)
+async function certificates({ node }: AppContext): Promise<ControlReply> {
   return done({ certificates: certifiedListeners(node.snapshot()).map(certificateFact) })
 }
 
 async function checkCertificates({ node, request }: AppContext): Promise<ControlReply> {
-  exactArguments(request, 0)
   const count = numberOption(request, 'within') ?? WITHIN
   const unit = textOption(request, 'unit') ?? 'weeks'
   if (!isPeriodUnit(unit))

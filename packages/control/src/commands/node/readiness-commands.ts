@@ -15,9 +15,17 @@ import {
 import { badArgument, refused } from '../../adapter/failures.ts'
 
 export const READINESS_COMMANDS: ControlCommandTable = {
-  check_if_metadata_store_is_initialized: { needs: 'anything', run: checkMetadataStore },
-  check_if_metadata_store_is_initialized_with_data: { needs: 'anything', run: checkMetadataStore },
-  check_if_new_quorum_queue_replicas_have_finished_initial_sync: { needs: 'running', run: checkInitialSync },
+  check_if_metadata_store_is_initialized: { needs: 'anything', takesNoArguments: true, run: checkMetadataStore },
+  check_if_metadata_store_is_initialized_with_data: {
+    needs: 'anything',
+    takesNoArguments: true,
+    run: checkMetadataStore,
+  },
+  check_if_new_quorum_queue_replicas_have_finished_initial_sync: {
+    needs: 'running',
+    takesNoArguments: true,
+    run: checkInitialSync,
+  },
   check_for_quorum_queues_without_an_elected_leader: { needs: 'running', run: checkLeaders },
   // Warren keeps everything that RabbitMQ has deprecated, and its virtual hosts have no process that could be missing.
   check_if_any_deprecated_features_are_used: {
@@ -29,15 +37,13 @@ export const READINESS_COMMANDS: ControlCommandTable = {
 }
 
 /** The application starts only after the metadata has been loaded and has caught up with the cluster. */
-async function checkMetadataStore({ node, request }: CommandContext): Promise<ControlReply> {
-  exactArguments(request, 0)
+async function checkMetadataStore({ node }: CommandContext): Promise<ControlReply> {
   return node.app() === undefined
     ? refused(`Metadata store on node ${node.name} has not yet completed its initialization`)
     : done({ message: `Metadata store on node ${node.name} has completed its initialization` })
 }
 
-async function checkInitialSync({ node, app, request }: AppContext): Promise<ControlReply> {
-  exactArguments(request, 0)
+async function checkInitialSync({ node, app }: AppContext): Promise<ControlReply> {
   const syncing = quorumQueues(app).filter(
     ({ mirrors, syncSet }) => mirrors.includes(node.id) && !syncSet.includes(node.id),
   )

@@ -17,11 +17,11 @@ export const SETTING_COMMANDS: ControlCommandTable = {
   set_vm_memory_high_watermark: { needs: 'running', run: setMemoryWatermark },
   set_disk_free_limit: { needs: 'running', run: setDiskFreeLimit },
   set_log_level: { needs: 'running', run: setLogLevel },
-  force_gc: { needs: 'running', run: forceCollection },
+  force_gc: { needs: 'running', takesNoArguments: true, run: forceCollection },
   // Who has standard output rotates what he writes it to; RabbitMQ refuses as well.
   rotate_logs: { needs: 'running', run: async () => refused('This command does not rotate logs anymore [deprecated]') },
-  suspend_listeners: { needs: 'running', run: suspendListeners },
-  resume_listeners: { needs: 'running', run: resumeListeners },
+  suspend_listeners: { needs: 'running', takesNoArguments: true, run: suspendListeners },
+  resume_listeners: { needs: 'running', takesNoArguments: true, run: resumeListeners },
 }
 
 const BYTES = byteCount(0, Number.MAX_SAFE_INTEGER, '2GB')
@@ -80,21 +80,18 @@ async function setLogLevel({ node, request, log }: AppContext): Promise<ControlR
   return DONE
 }
 
-async function forceCollection({ node, request }: AppContext): Promise<ControlReply> {
-  exactArguments(request, 0)
+async function forceCollection({ node }: AppContext): Promise<ControlReply> {
   node.settings.collectGarbage()
   return DONE
 }
 
-async function suspendListeners({ app, request, log }: AppContext): Promise<ControlReply> {
-  exactArguments(request, 0)
+async function suspendListeners({ app, log }: AppContext): Promise<ControlReply> {
   app.suspendListeners()
   log.warn('listeners suspended: new client connections are refused')
   return DONE
 }
 
-async function resumeListeners({ app, request, log }: AppContext): Promise<ControlReply> {
-  exactArguments(request, 0)
+async function resumeListeners({ app, log }: AppContext): Promise<ControlReply> {
   const resumed = await app.resumeListeners()
   if (!resumed.ok) return refused(resumed.error.text)
   log.info('listeners resumed')

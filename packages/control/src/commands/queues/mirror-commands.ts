@@ -18,8 +18,8 @@ const POLL_MS = 50
 const UNFILLED_MS = 2000
 
 /**
- * Fills the mirrors that lag, and answers once all that run are in step, or nobody fills them any more, for cancel_sync_queue is
- * obeyed. The queue goes on meanwhile.
+ * Synchronises the lagging mirrors while the queue keeps serving. Responds once all running mirrors are in sync, or the
+ * synchronisation has been cancelled.
  */
 async function syncQueue(context: AppContext): Promise<ControlReply> {
   const record = await queueOrNotFound(context)
