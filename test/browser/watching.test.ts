@@ -171,7 +171,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     const ready = page.getByRole('columnheader', { name: 'Ready' })
     await ready.waitFor()
     expect(await ready.getAttribute('aria-sort')).toBe('descending')
-    expect(await page.getByRole('columnheader', { name: 'Virtual host' }).count()).toBe(0)
+    expect(await page.getByRole('columnheader', { name: 'Vhost' }).count()).toBe(0)
     await page.getByLabel('Filter by name').fill('/(/')
     await page.locator('input[aria-invalid=true]').waitFor()
     await page.getByLabel('Filter by name').fill('nobody')

@@ -137,6 +137,7 @@ test('findings report the latest rates, and end as soon as those contradict the 
   expect(
     findings(numbers, { ...mean, latest: { ...latest, published: 0, growth: -20 } }, { isHeldUp: true }),
   ).toMatchObject([{ code: 'steady', facts: { empty_in_seconds: 30 } }])
+  expect(findings(numbers, { latest }, { messagesMax: 1000 })).toMatchObject([{ facts: { full_in_seconds: null } }])
   expect(findings(numbers, { latest: undefined })).toMatchObject([{ code: 'steady', facts: { measured: false } }])
 })
 

@@ -140,7 +140,9 @@ function isGrowing(trend: QueueTrend | undefined): trend is QueueTrend & { reado
 /** When it will be empty, or at its limit, at this pace. */
 function steady({ record, numbers, trend }: QueueSight): Finding {
   const messages = messagesIn(numbers)
-  const growth = trend?.latest?.growth ?? 0
+  const latest = trend?.latest?.growth ?? 0
+  // A short spike in a queue that is otherwise level is not growth.
+  const growth = latest > 0 && (trend?.growth ?? 0) <= SLOW_GROWTH ? 0 : latest
   const { messagesMax } = record.settings
   const emptyInSeconds = growth < -SLOW_GROWTH && messages > 0 ? Math.ceil(messages / -growth) : null
   const isFilling = growth > SLOW_GROWTH && messagesMax !== undefined

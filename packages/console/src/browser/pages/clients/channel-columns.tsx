@@ -17,7 +17,7 @@ const unroutableOf = ({ message_stats: stats }: Channel): number =>
 export const CHANNEL_COLUMNS: readonly Column<Channel>[] = [
   nameColumn<Channel>(channelKey, { title: 'Channel' }),
   textColumn('user', 'User'),
-  textColumn('vhost', 'Virtual host'),
+  textColumn('vhost', 'Vhost'),
   textColumn('node', 'Node'),
   {
     id: 'mode',
@@ -36,7 +36,7 @@ export const CHANNEL_COLUMNS: readonly Column<Channel>[] = [
     cell: ({ prefetch_count: count }) => (count === 0 ? 'no limit' : countText(count)),
   }),
   countColumn('messages_unacknowledged', 'Unacked', { isMain: true }),
-  countColumn('messages_unconfirmed', 'Unconfirmed'),
+  countColumn('messages_unconfirmed', 'Unconfirmed', { isExtra: true }),
   countColumn('consumer_count', 'Consumers', { isExtra: true }),
   rateColumn('publish', 'Published'),
   {

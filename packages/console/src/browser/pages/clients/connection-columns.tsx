@@ -61,7 +61,7 @@ export const CONNECTION_COLUMNS: readonly Column<Connection>[] = [
     cell: (connection) => <ConnectionName connection={connection} />,
   }),
   textColumn('user', 'User'),
-  textColumn('vhost', 'Virtual host'),
+  textColumn('vhost', 'Vhost'),
   textColumn('node', 'Node'),
   {
     id: 'state',

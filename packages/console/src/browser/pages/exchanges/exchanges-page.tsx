@@ -36,7 +36,7 @@ const COLUMNS: readonly Column<Exchange>[] = [
     ),
     text: ({ name }) => name,
   },
-  textColumn('vhost', 'Virtual host'),
+  textColumn('vhost', 'Vhost'),
   textColumn('type', 'Type'),
   {
     id: 'features',

@@ -27,6 +27,12 @@ test('each finding has a title with its figures, and advice', () => {
   )
 })
 
+test('an empty queue is not described as filling', () => {
+  expect(told('steady', { messages: 0, growth_per_second: 9, full_in_seconds: 300 }).title).toBe(
+    'healthy: the queue is empty',
+  )
+})
+
 test('slow consumers with a prefetch of 1 get advice about round trips', () => {
   const slow = { consumers: 1, consumers_needed: 2, ms_per_message: 40, one_at_a_time: true }
   expect(told('too_slow', slow).advice).toContain(

@@ -94,17 +94,18 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
       'The messages are lost, and the queue continues without them. Check the disk. The queue’s page lists the damaged messages.',
   }),
   steady: ({ messages, growth_per_second: growth, empty_in_seconds: empty, full_in_seconds: full, measured }) => ({
-    title: isKnown(empty)
-      ? `draining: empty in ${durationText(empty * 1000)} at the current rate`
-      : isKnown(full)
-        ? `filling: full in ${durationText(full * 1000)} at the current rate`
-        : messages === 0
-          ? 'healthy: the queue is empty'
-          : measured === false
-            ? 'measuring the queue’s rates'
-            : number(growth) > 0
-              ? `growing by ${rateText(growth)}`
-              : 'healthy: the queue length is stable',
+    title:
+      messages === 0
+        ? 'healthy: the queue is empty'
+        : isKnown(empty)
+          ? `draining: empty in ${durationText(empty * 1000)} at the current rate`
+          : isKnown(full)
+            ? `filling: full in ${durationText(full * 1000)} at the current rate`
+            : measured === false
+              ? 'measuring the queue’s rates'
+              : number(growth) > 0
+                ? `growing by ${rateText(growth)}`
+                : 'healthy: the queue length is stable',
     advice: '',
   }),
   alarm: ({ resource }) => ({

@@ -46,7 +46,7 @@ const ALL: readonly Column<FederationLink>[] = [
   { id: 'type', title: 'Kind', sort: 'type', cell: ({ type }) => type, text: ({ type }) => type },
   {
     id: 'vhost',
-    title: 'Virtual host',
+    title: 'Vhost',
     sort: 'vhost',
     cell: ({ vhost }) => vhost,
     text: ({ vhost }) => vhost,

@@ -31,7 +31,7 @@ const DIFFERENCES: readonly Column<MigrationPlan['differences' | 'warnings'][num
     isHead: true,
     cell: ({ kind, name }) => <Name text={`${kind} ${name}`} />,
   },
-  { id: 'vhost', title: 'Virtual host', cell: ({ vhost }) => vhost },
+  { id: 'vhost', title: 'Vhost', cell: ({ vhost }) => vhost },
   { id: 'means', title: 'Effect', isMain: true, cell: ({ means }) => <Name text={means} /> },
 ]
 /** Keeps the table quick to render. */

@@ -15,7 +15,7 @@ const ALL: readonly Column<Shovel>[] = [
   nameColumn(({ vhost, name }) => hashOf(['shovels', vhost, name]), { fields: [] }),
   {
     id: 'vhost',
-    title: 'Virtual host',
+    title: 'Vhost',
     sort: 'vhost',
     cell: ({ vhost }) => vhost,
     text: ({ vhost }) => vhost,

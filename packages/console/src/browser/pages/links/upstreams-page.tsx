@@ -26,7 +26,7 @@ const ALL: readonly Column<Parameter>[] = [
   nameColumn(({ vhost, name }) => hashOf(['federation-upstreams', vhost, name]), { fields: [] }),
   {
     id: 'vhost',
-    title: 'Virtual host',
+    title: 'Vhost',
     sort: 'vhost',
     cell: ({ vhost }) => vhost,
     text: ({ vhost }) => vhost,

@@ -23,7 +23,7 @@ function columns(
     nameColumn(({ vhost, name }) => hashOf(['policies', vhost, name], { kind: kindInUrl }), {
       fields: ['name', 'vhost'],
     }),
-    textColumn('vhost', 'Virtual host'),
+    textColumn('vhost', 'Vhost'),
     {
       id: 'pattern',
       title: 'Pattern',

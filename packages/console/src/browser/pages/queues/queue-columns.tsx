@@ -37,7 +37,7 @@ export const QUEUE_COLUMNS: readonly Column<Queue>[] = [
     ),
     text: ({ name }) => name,
   },
-  textColumn('vhost', 'Virtual host'),
+  textColumn('vhost', 'Vhost'),
   {
     id: 'type',
     title: 'Type',

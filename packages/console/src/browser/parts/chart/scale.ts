@@ -23,7 +23,7 @@ export function axisOf(largest: number): { readonly end: number; readonly step: 
   return { end: Math.ceil(largest / step - 1e-9) * step, step }
 }
 
-const TICK_STEPS_S = [5, 10, 15, 30, 60, 120, 300, 600, 900, 1_800, 3_600, 7_200, 10_800, 21_600, 43_200]
+const TICK_STEPS_S = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1_800, 3_600, 7_200, 10_800, 21_600, 43_200]
 /** The space that one time label needs. */
 const TICK_WIDTH = 72
 

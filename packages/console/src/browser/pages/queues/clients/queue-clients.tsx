@@ -38,8 +38,8 @@ export function QueueClients({ queue }: { readonly queue: Queue }): JSX.Element 
           <Table
             label="Consumers"
             columns={[
-              application(ofConsumer),
-              ...CONSUMER_COLUMNS.filter(({ id }) => id !== 'queue' && id !== 'held' && !id.endsWith('-rate')),
+              consumerName(ofConsumer),
+              ...CONSUMER_COLUMNS.filter(({ id }) => !['queue', 'tag', 'held'].includes(id) && !id.endsWith('-rate')),
               ...consumerRates(countedOf),
               ...held(heldBy),
               library(ofConsumer),
@@ -139,17 +139,17 @@ function useConnections(vhost: string): ConnectionOf {
   return (name = '') => byName.get(name)
 }
 
-function application<Row>(connectionOf: (row: Row) => Connection | undefined): Column<Row> {
-  return {
-    id: 'application',
-    title: 'Application',
-    isMain: true,
-    cell: (row) => (
-      <b>
-        <Name text={connectionOf(row)?.user_provided_name ?? ''} />
-      </b>
-    ),
-  }
+/** The application with the consumer tag below it, because two columns would not fit. */
+function consumerName(connectionOf: (row: Consumer) => Connection | undefined): Column<Consumer> {
+  const cell = (row: Consumer) => (
+    <>
+      <Name text={connectionOf(row)?.user_provided_name ?? ''} />
+      <small class="quiet">
+        <Name text={row.consumer_tag} />
+      </small>
+    </>
+  )
+  return { id: 'tag', title: 'Application and consumer tag', isHead: true, cell }
 }
 
 function library<Row>(connectionOf: (row: Row) => Connection | undefined): Column<Row> {
@@ -183,7 +183,16 @@ function Publishers({
       ) : (
         <Table
           label="Publishers"
-          columns={[application(ofPublisher), ...PUBLISHERS, library(ofPublisher)]}
+          columns={[
+            {
+              id: 'application',
+              title: 'Application',
+              isMain: true,
+              cell: (row) => ofPublisher(row)?.user_provided_name,
+            },
+            ...PUBLISHERS,
+            library(ofPublisher),
+          ]}
           rows={publishers}
           keyOf={({ channel }) => channel}
         />
