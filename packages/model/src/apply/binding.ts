@@ -75,24 +75,25 @@ export function removeBinding(target: Change, binding: BindingNode): void {
  */
 export function removeExchange(target: Change, exchange: ExchangeNode): void {
   const leaving = [exchange]
+  const unbind = (binding: BindingNode): void => {
+    target.removeBinding(binding)
+    // A source is added only once, because it has no further binding to lose.
+    if (isDone(binding.source)) leaving.push(binding.source)
+  }
   for (const node of leaving) {
     for (const binding of node.matcher.bindings()) target.removeBinding(binding)
-    for (const binding of node.inbound.values()) {
-      target.removeBinding(binding)
-      // Each source comes here once: it has no further binding to lose.
-      if (isDone(binding.source)) leaving.push(binding.source)
-    }
+    for (const binding of node.inbound.values()) unbind(binding)
     target.removeExchange(node)
-    removeOwnQueue(target, node.record)
+    const queue = internalQueue(target.state, node.record)
+    if (queue === undefined) continue
+    for (const binding of queue.inbound.values()) unbind(binding)
+    target.removeQueue(queue.record, 'deleted')
   }
 }
 
-function removeOwnQueue(target: Change, exchange: ExchangeRecord): void {
+function internalQueue(state: MetadataState, exchange: ExchangeRecord): QueueNode | undefined {
   const name = ownQueueName(exchange)
-  const queue = name === undefined ? undefined : target.state.vhosts.get(exchange.vhost)?.queues.get(name)
-  if (queue === undefined) return
-  removeInbound(target, queue)
-  target.removeQueue(queue.record, 'deleted')
+  return name === undefined ? undefined : state.vhosts.get(exchange.vhost)?.queues.get(name)
 }
 
 /** Removes the bindings that lead to a queue that is about to go. */

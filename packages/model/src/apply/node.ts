@@ -83,7 +83,7 @@ export function takeDown(target: Change, member: MemberRecord, end: Exclude<Node
 export function takeAllDown(target: Change, node: NodeId | undefined): void {
   const stopped = [...target.state.members.values()].filter(({ id, running }) => id !== node && running)
   for (const member of stopped) markDown(target, member)
-  for (const queue of target.state.queuesNotAlone()) {
+  for (const queue of remaining(target, target.state.queuesNotAlone())) {
     if (stopped.some(({ id }) => id === queue.leader)) loseLeader(target, queue, 'failed')
     else {
       for (const { id } of stopped.filter((member) => queue.mirrors.includes(member.id))) {
@@ -114,7 +114,7 @@ function markDown(target: Change, member: MemberRecord): void {
 
 function stopMember(target: Change, member: MemberRecord, end: NodeEnd): void {
   markDown(target, member)
-  for (const queue of target.state.queuesNotAlone()) {
+  for (const queue of remaining(target, target.state.queuesNotAlone())) {
     if (queue.leader === member.id) loseLeader(target, queue, end)
     else if (queue.mirrors.includes(member.id)) loseMirror(target, queue, member.id)
   }
@@ -125,7 +125,7 @@ function stopMember(target: Change, member: MemberRecord, end: NodeEnd): void {
  * replica left, be that one down or out of step: nothing better will ever come. Without any, the queue is deleted.
  */
 export function leaveQueues(target: Change, node: NodeId): void {
-  for (const queue of queuesOn(target.state, node)) {
+  for (const queue of remaining(target, queuesOn(target.state, node))) {
     const left = {
       ...queue,
       mirrors: without(queue.mirrors, node),
@@ -286,4 +286,12 @@ function queuesOn(state: MetadataState, node: NodeId): readonly QueueRecord[] {
   return state.queuesWhere(({ record: { leader, mirrors, parted } }) => {
     return leader === node || mirrors.includes(node) || parted.includes(node)
   })
+}
+
+/**
+ * Skips the queues that are deleted during the iteration: deleting one queue can delete an auto-delete exchange, and
+ * with it that exchange's internal queue.
+ */
+function* remaining({ state }: Change, queues: readonly QueueRecord[]): Iterable<QueueRecord> {
+  for (const queue of queues) if (state.queuesByUid.has(queue.uid)) yield queue
 }

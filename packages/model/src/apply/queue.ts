@@ -119,7 +119,8 @@ export function decideConnectionClosed(state: MetadataState, command: Connection
 export function removeQueue(target: Change, queue: QueueRecord, reason: QueueDeletedReason): void {
   const node = target.state.vhosts.get(queue.vhost)?.queues.get(queue.name)
   if (node !== undefined) removeInbound(target, node)
-  target.removeQueue(queue, reason)
+  // One of those exchanges may have had this queue as its internal queue, and deleted it.
+  if (target.state.queuesByUid.has(queue.uid)) target.removeQueue(queue, reason)
 }
 
 /** Why a queue that exists is not the one declared: its node first, then owner, flags and arguments. */
