@@ -1,17 +1,16 @@
 /**
- * The unit of a synced write: one header and everything that was gathered while the write before it ran.
+ * A block is the unit of a synced write: a header and everything that was appended during the previous write.
  *
  *   0  u32 magic            'WBLK'
- *   4  u32 blockBytes       this header included
- *   8  u32 crc32            of all that follows it in the block, continued from the seed of the file
+ *   4  u32 blockBytes       including this header
+ *   8  u32 crc32            of the rest of the block, seeded with the file's seed (but see entry-block.ts)
  *  12  u32 owner            low 32 bits of the segment id (message log) or of the generation (Raft log)
- *  16  u64 blockSequence    +1 from block to block over all files of a log
+ *  16  u64 blockSequence    increases by 1 per block, across all files of a log
  *  24  payload
  *
- * The seed is the checksum of the file's own header, which names the node, the file's current life and a random salt.
- * So what an earlier life left behind in a recycled file, or a block that a client placed inside a message body, is
- * not valid.
- * Numbers are big-endian, as in AMQP.
+ * The seed is the checksum of the file header, which contains the node id, the segment id or generation, and a random
+ * salt. Stale blocks in a recycled file and blocks forged inside a message body are therefore invalid. Numbers are
+ * big-endian, as in AMQP.
  */
 import { type Pause, STEP_BYTES } from './pause.ts'
 
@@ -21,23 +20,22 @@ const MAGIC_BYTES = Buffer.from('WBLK', 'latin1')
 const CRC_OFFSET = 8
 const CHECKED_OFFSET = 12
 const TWO_32 = 4294967296
-/** A file's present life comes first; a few more are for what a damaged block says. */
+/** The first id is normally the right one. The others allow for damaged block headers. */
 const OWNERS_MAX = 4
 
-/** Which blocks are valid in a file. */
+/** Determines which blocks are valid in a file. */
 export interface BlockOwner {
   /** Taken modulo 2^32. */
   readonly id: number
   readonly seed: number
   readonly crc32: Crc32
-  /** Whether a block is as it was written, where that is not told by a CRC of all its octets; its magic, length and owner are right. */
+  /** Replaces the CRC over all bytes of a block. Magic, length and owner have already been checked. */
   readonly isIntact?: (bytes: Buffer, offset: number, blockBytes: number) => boolean
 }
 
-/** A file of blocks in memory. */
 export interface BlockFile {
   readonly bytes: Buffer
-  /** Behind these are only zeroes. */
+  /** The file contains only zeroes from this offset on. */
   readonly usedBytes: number
   readonly owner: BlockOwner
 }
@@ -60,7 +58,7 @@ export function sealBlock(
   header.writeUInt32BE(crc, CRC_OFFSET)
 }
 
-/** Bytes of the valid block at `offset`, or 0 when there is none that ends by `end`. */
+/** Returns the size of the valid block at `offset`, or 0 if no valid block ends at or before `end`. */
 export function validBlockBytes(bytes: Buffer, offset: number, end: number, owner: BlockOwner): number {
   const blockBytes = claimedBlockBytes(bytes, offset, end, owner)
   if (blockBytes === 0) return 0
@@ -69,7 +67,7 @@ export function validBlockBytes(bytes: Buffer, offset: number, end: number, owne
   return crc === bytes.readUInt32BE(offset + CRC_OFFSET) ? blockBytes : 0
 }
 
-/** The same for blocks that may be large: they are checked in steps. */
+/** Like `validBlockBytes`, but computes the CRC in steps, because the block may be large. */
 export async function validLargeBlockBytes(
   bytes: Buffer,
   offset: number,
@@ -86,7 +84,7 @@ export async function validLargeBlockBytes(
   return blockBytes > 0 && crc === bytes.readUInt32BE(offset + CRC_OFFSET) ? blockBytes : 0
 }
 
-/** By its header, which may be anything; 0 when it cannot be one. */
+/** Returns the size given in the unverified block header, or 0 if the header is implausible. */
 function claimedBlockBytes(bytes: Buffer, offset: number, end: number, owner: BlockOwner): number {
   if (offset + BLOCK_HEADER_BYTES > end) return 0
   if (bytes.readUInt32BE(offset) !== BLOCK_MAGIC) return 0
@@ -95,13 +93,13 @@ function claimedBlockBytes(bytes: Buffer, offset: number, end: number, owner: Bl
   return blockBytes < BLOCK_HEADER_BYTES || offset + blockBytes > end ? 0 : blockBytes
 }
 
-/** Whether a block of that file begins at `at`, by its first octets and its owner. */
+/** Checks only the magic and the owner, not the checksum. */
 export function isBlockHeader(bytes: Buffer, at: number, owner: BlockOwner): boolean {
   if (at + BLOCK_HEADER_BYTES > bytes.length || bytes.readUInt32BE(at) !== BLOCK_MAGIC) return false
   return bytes.readUInt32BE(at + 12) === owner.id % TWO_32
 }
 
-/** Whether there is anything in `bytes` that may be a block, valid or not, and ends behind them. */
+/** Whether `bytes` contains a possible block, valid or not, that extends beyond its end. */
 export function isCutOff(bytes: Buffer): boolean {
   for (let at = bytes.indexOf(MAGIC_BYTES); at >= 0; at = bytes.indexOf(MAGIC_BYTES, at + 1)) {
     if (at + BLOCK_HEADER_BYTES > bytes.length || at + bytes.readUInt32BE(at + 4) > bytes.length) return true
@@ -109,7 +107,7 @@ export function isCutOff(bytes: Buffer): boolean {
   return false
 }
 
-/** The owners of what looks like blocks, in the order in which they come: the first `OWNERS_MAX`, for a message may be full of such. */
+/** Returns the first owner ids found in possible block headers. A message body may be full of them, hence the limit. */
 export function ownersNamedIn(bytes: Buffer): ReadonlySet<number> {
   const ids = new Set<number>()
   const isLeft = (at: number): boolean => at >= 0 && at + BLOCK_HEADER_BYTES <= bytes.length && ids.size < OWNERS_MAX
@@ -124,8 +122,8 @@ export function blockSequenceAt(bytes: Buffer, offset: number): number {
 }
 
 /**
- * Offset of a valid block at or after `from`, or -1. Asked behind the place where the blocks end: only one block is
- * ever being written, so a valid one behind an invalid one means that synced bytes have changed.
+ * Returns the offset of a valid block at or after `from`, or -1. Only one block is written at a time, so a valid block
+ * after an invalid one proves that synced data has changed.
  */
 export async function findLaterBlock(file: BlockFile, from: number, pause: Pause): Promise<number> {
   const { bytes, usedBytes, owner } = file
@@ -139,5 +137,5 @@ export async function findLaterBlock(file: BlockFile, from: number, pause: Pause
   return -1
 }
 
-/** zlib's CRC-32 as a port: `seed` continues an earlier sum. The server passes node:zlib's, tests may as well. */
+/** The signature of zlib's CRC-32. `seed` continues an earlier checksum. */
 export type Crc32 = (bytes: Uint8Array, seed?: number) => number

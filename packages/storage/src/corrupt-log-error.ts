@@ -1,6 +1,6 @@
 /**
- * What is on disk cannot be what was written and synced: the node refuses to start on it, because going on would lose
- * confirmed messages without a word. A torn end of the newest file is no corruption and is cut silently.
+ * The data on disk differs from the data that was synced. The node refuses to start, because it would otherwise lose
+ * confirmed messages silently. A torn last block is not corruption and is discarded without an error.
  */
 export class CorruptLogError extends Error {
   override readonly name = 'CorruptLogError'

@@ -1,17 +1,17 @@
 /**
- * The first sector of a segment or Raft log file. Its checksum seeds those of the file's blocks (see block.ts).
+ * The first sector of a segment or Raft log file. Its checksum seeds the checksums of the file's blocks (block.ts).
  *
  *   0  u32 magic            'WSEG' or 'WRFT'
  *   4  u16 format version
  *   6  u16 length of the node id
- *   8  u64 id               of the segment, or the generation of the Raft log
+ *   8  u64 id               the segment id, or the generation of the Raft log
  *  16  node id, UTF-8, at most 200 bytes
- * 216  u8  flags            bit 0: nobody recovers what is in the file
+ * 216  u8  flags            bit 0: a spill file, which is not recovered
  * 248  u32 salt             random for each run of the node
- * 252  u32 crc32            of the 252 bytes before it
+ * 252  u32 crc32            of the preceding 252 bytes
  *
- * Blocks begin at byte 512, so that writing them never rewrites the header's sector. A sector is written whole or not
- * at all; hence a header is valid, or all zero (the file is unused), or corrupt.
+ * Blocks begin at byte 512, so writing them never rewrites the header's sector. Sector writes are assumed to be atomic,
+ * so a header is valid, all zero (the file is unused) or corrupt.
  */
 import type { BlockOwner, Crc32 } from './block.ts'
 
@@ -27,27 +27,26 @@ const TWO_32 = 4294967296
 
 type FileKind = 'segment' | 'raft'
 const MAGICS: Readonly<Record<FileKind, number>> = { segment: 0x57534547, raft: 0x57524654 }
-/** Written by this version; all before them are read. */
+/** The formats that this version writes. All earlier formats remain readable. */
 const FORMAT_VERSIONS: Readonly<Record<FileKind, number>> = { segment: 2, raft: 1 }
 
 export interface FileHeader {
   readonly id: number
   readonly nodeId: string
-  /** Below 2^32. Not to be guessed, so that nobody can place valid blocks inside a message. */
+  /** Below 2^32. Must be unpredictable, so that a client cannot place valid blocks inside a message. */
   readonly salt: number
-  /** Of the format of what follows; that of this version when absent. */
+  /** Defaults to the current format version. */
   readonly version?: number
-  /** For messages that end with the process: a start gives the file back, whatever is in it. */
+  /** Marks a spill file. Recovery discards its contents. */
   readonly isPassing?: boolean
 }
 
 type ParsedHeader =
   | { readonly kind: 'valid'; readonly header: Required<FileHeader> }
-  /** Never used, or given back. */
+  /** Never used, or retired. */
   | { readonly kind: 'unused' }
   | { readonly kind: 'invalid'; readonly reason: string }
 
-/** One sector. */
 export function encodeFileHeader(kind: FileKind, header: FileHeader, crc32: Crc32): Buffer {
   const bytes = Buffer.alloc(FILE_HEADER_BYTES)
   const nodeId = Buffer.from(header.nodeId).subarray(0, NODE_ID_BYTES_MAX)
@@ -63,7 +62,6 @@ export function encodeFileHeader(kind: FileKind, header: FileHeader, crc32: Crc3
   return bytes
 }
 
-/** Which blocks are valid behind this header. */
 export function ownerOf(kind: FileKind, header: FileHeader, crc32: Crc32): BlockOwner {
   return { id: header.id, seed: encodeFileHeader(kind, header, crc32).readUInt32BE(CRC_OFFSET), crc32 }
 }
@@ -86,7 +84,7 @@ export function parseFileHeader(kind: FileKind, bytes: Buffer, crc32: Crc32): Pa
   return { kind: 'valid', header: { id, nodeId, salt, version, isPassing } }
 }
 
-/** Of a header that is not valid: this part of it may be right all the same. */
+/** Reads the salt of an invalid header. That field may have survived the damage. */
 export function claimedSalt(bytes: Buffer): number {
   return bytes.readUInt32BE(SALT_OFFSET)
 }

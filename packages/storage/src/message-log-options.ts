@@ -8,28 +8,28 @@ export interface MessageLogOptions {
   readonly disk: Disk
   readonly crc32: Crc32
   readonly log: Log
-  /** Whose log this is: written into each segment and checked when one is opened. */
+  /** Written into each segment header and checked during recovery. */
   readonly nodeId?: string
-  /** A random number below 2^32, another one each time: makes checksums that nobody can guess. */
+  /** A random number below 2^32, different for each run. Makes the checksums unpredictable. */
   readonly salt?: number
-  /** 64 MiB; a larger record has a larger segment. */
+  /** Default 64 MiB. A larger record gets a larger segment. */
   readonly segmentBytes?: number
-  /** 1 MiB; at most 4 MiB. */
+  /** Default 1 MiB, at most 4 MiB. */
   readonly pageBytes?: number
   /**
-   * What dead messages may keep of the disk, and of memory, before live ones are moved away from among them: 8
-   * segments, and 64 chunks. Beyond it the disk may take 4 times the live bytes, memory twice.
+   * The disk space and memory that dead messages may occupy, beyond twice the live bytes, before compaction starts. The
+   * defaults are 8 segments and 64 pages. The disk slack applies to recently filled segments only.
    */
   readonly diskSlackBytes?: number
   readonly memorySlackBytes?: number
-  /** Of contents in memory: what is beyond it leaves, and is read back when it is wanted. Without one everything stays. */
+  /** The memory budget for message contents. The excess is paged out. Unlimited by default. */
   readonly memoryBytes?: number
-  /** Waited for now and then while the log is opened, so that the process does other things too. */
+  /** Awaited regularly during recovery, so that the process stays responsive. */
   readonly pause?: Pause
-  /** What is found of a format without heads gets one: takes the content from `start` to `end` in hand. */
+  /** Parses the content from `start` to `end` into `message`. Needed for format 1, whose messages have no head. */
   readonly takeContent?: TakeContent
-  /** In ms since 1970: when such messages count as having arrived, if this version comes upon them for the first time. */
+  /** Unix time in ms. Becomes the arrival time of format 1 messages when they are first recovered. */
   readonly nowMs?: number
-  /** A write or sync failed: nothing becomes durable any more, the node must stop. Called at most once. */
+  /** Called at most once, after an I/O failure. Nothing becomes durable afterwards, so the node must stop. */
   onFailure(error: Error): void
 }

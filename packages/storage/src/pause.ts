@@ -1,11 +1,10 @@
 /**
- * Reading back what is on disk takes seconds, and the process has more to do meanwhile: it votes, and answers heartbeats and
- * `ctl`. So recovery waits for a `Pause` after each step of a few milliseconds.
+ * Recovery takes seconds, during which the process must still vote and answer heartbeats and `ctl`. Recovery therefore
+ * awaits a `Pause` after every few milliseconds of work.
  */
 export type Pause = () => Promise<void>
 
-/** For those that have nothing else to do. */
 export const NO_PAUSE: Pause = async () => undefined
 
-/** What a step reads. Memory that was never touched costs the most of it: 5 microseconds a page on some machines. */
+/** The bytes read between two pauses. First access to memory dominates the cost: up to 5 µs per OS page. */
 export const STEP_BYTES = 2 * 1024 * 1024

@@ -1,24 +1,25 @@
 /**
- * The log of one node's messages: in memory while they are live, on disk while they must survive.
+ * Stores the messages of one node: in memory while they are live, and on disk if they must survive a restart.
  *
- * An entry is written once into a chunk of memory, where it is read from as long as it lives; the same bytes go to disk
- * in blocks (block.ts), one write and sync at a time (group-commit.ts), into segments (segment-files.ts). Settles
- * (acknowledged, rejected, purged) are entries of the same log. The README draws the format.
+ * An entry is written once into a page of memory and is read from that page. The same bytes are written to segment
+ * files (segment-files.ts) in blocks (block.ts), one write and sync at a time (group-commit.ts). Settles (acknowledged,
+ * rejected or purged messages) are entries in the same log. The README describes the format.
  *
- * L1  An entry lies in one chunk, one block and one segment. The entries of a chunk are all of one segment, or in
- *     memory only.
- * L2  Bytes of a chunk do not change from `endMessage` on until the chunk is freed: no live message, sealed, and no
- *     write of it under way.
- * L3  `onDurable(upTo)`: every entry with an append sequence up to `upTo` survives a power loss.
- * L4  On recovery a message is there if it was durable and no durable settle after it names its index. What was not
- *     durable may be there or not, but a suffix only: entries are lost from the newest on.
- * L5  Segments go from the oldest on, when nothing in them is live (segment-retirement.ts).
- * L6  As long as a queue is not released, its last index is on disk: repeated before the segment goes that said so.
- * L7  After a failed write or sync nothing is reported durable; `onFailure` is called once. A full disk is no failure: what is
- *     appended waits for room.
+ * L1. An entry is in exactly one page, block and segment. The entries of a page all belong to one segment, or are all
+ *     in memory only.
+ * L2. An entry's bytes do not change from `endMessage` until its page is freed. A page is freed when it is sealed, has
+ *     no live message and is not being written.
+ * L3. After `onDurable(upTo)`, every entry with an append sequence up to `upTo` survives a power loss.
+ * L4. Recovery returns a message if it was durable and no later durable settle names its index. A crash may lose
+ *     entries that were not yet durable, but only a suffix of the log.
+ * L5. Segments are retired oldest first, once they contain no live message (segment-retirement.ts).
+ * L6. A queue's last index stays on disk until the queue is released. It is appended again before the segment that
+ *     records it is retired.
+ * L7. After a failed write or sync, nothing is reported durable and `onFailure` is called once. A full disk is not a
+ *     failure: appended entries wait for space.
  *
- * Hot: beginMessage, setTarget, endMessage, retain, appendSettle, locate, release. They allocate nothing but a chunk
- * when one is full and an extent when the chunk or block changes.
+ * Hot: beginMessage, setTarget, endMessage, retain, appendSettle, locate, release. They allocate only a page when the
+ * current one is full, and an extent when the page or block changes.
  */
 import { assert, type Epoch, type LogIndex, type Position, type QueueUid } from '@warren/kernel'
 import { BLOCK_HEADER_BYTES } from '../block.ts'
@@ -51,23 +52,23 @@ import { GroupCommit } from './writing/group-commit.ts'
 import { QueueEntries } from './writing/queue-entries.ts'
 
 export class MessageLog {
-  /** Where the record of the message just begun goes: `recordBytes` from `recordOffset`. It stays there until the turn's end. */
+  /** The caller of `beginMessage` writes the record here, at `recordOffset`. It stays in place until the turn ends. */
   recordBuffer: Buffer
   recordOffset = 0
-  /** Valid until the message is released, but overwritten by the next `locate`. */
+  /** The result of `locate`. Valid until the message is released or `locate` is called again. */
   readonly located: LocatedMessage
-  /** What `readHead` has found. */
+  /** The result of `readHead`. */
   readonly head: HeadFacts
-  /** Called once per sync with the append sequence up to which everything is durable. Set by the owner. */
+  /** Set by the user of the log. Called after each sync with the highest durable append sequence. */
   onDurable: (upTo: number) => void = () => {}
   /**
-   * Whether a queue certainly no longer holds an index. Asked now and then for messages of several queues, to keep
-   * segments few; without it one such message can keep all segments after it. Set by the owner.
+   * Set by the user of the log. Compaction needs it to move messages that are in several queues. Without it, one such
+   * message can prevent the retirement of its segment and all later ones.
    */
   isSettled: IsSettled | undefined = undefined
 
   readonly paging: Paging
-  /** What is not as it was written. Whoever waits for a message asks there whether it will ever come. */
+  /** A reader that waits for a message checks here whether the message is damaged and will never arrive. */
   readonly damage: DamagedMessages
   readonly #files: SegmentFiles
   readonly #memory: MessageMemory
@@ -81,15 +82,15 @@ export class MessageLog {
   #durableSequence = 0
   #unsyncedBytes = 0
   #isClosing = false
-  // The message between `beginMessage` and `endMessage`; `#openEnd` is 0 when there is none.
+  // The message between `beginMessage` and `endMessage`. `#openEnd` is 0 if there is none.
   #openPage: Page
   #openStart = 0
   #openEnd = 0
   #openTargets = 0
 
   /**
-   * Recovers what is on disk. Rejects with a `CorruptLogError` when that cannot be what was written.
-   * Cost: reads the log once, and its segments with live messages a second time.
+   * Recovers the log from disk. Rejects with a `CorruptLogError` if the damage cannot be contained. Reads the log once,
+   * and the segments with live messages a second time.
    */
   static async open(options: MessageLogOptions): Promise<{ log: MessageLog; recovered: RecoveredQueues }> {
     const opened = await openLog(options)
@@ -104,7 +105,8 @@ export class MessageLog {
     this.damage = new DamagedMessages(this.#memory, opened.damaged)
     this.located = this.#memory.located
     this.head = this.#memory.head
-    this.#openPage = new Page(Buffer.alloc(MESSAGE_BYTES_MIN), undefined, true) // Stands for "none": never in the store.
+    // A placeholder that is never in the page store.
+    this.#openPage = new Page(Buffer.alloc(MESSAGE_BYTES_MIN), undefined, true)
     this.recordBuffer = this.#openPage.buffer
     this.#blocks = new BlockQueue(opened.files, opened.appendSegment, (segment) => this.#retirement.add(segment))
     this.#commit = new GroupCommit({
@@ -157,7 +159,7 @@ export class MessageLog {
     }
   }
 
-  /** Of the newest entry that goes to disk; entries count from 1 in each run. */
+  /** The sequence number of the newest entry appended for the disk. Numbering starts at 1 in each run. */
   get appendedSequence(): number {
     return this.#blocks.appendedSequence
   }
@@ -166,17 +168,16 @@ export class MessageLog {
     return this.#durableSequence
   }
 
-  /** Appended for the disk and not yet durable. */
   get unsyncedBytes(): number {
     return this.#unsyncedBytes
   }
 
-  /** The disk is full: what is appended waits in memory until there is room. */
+  /** While the disk is full, appended entries wait in memory. */
   get lacksRoom(): boolean {
     return this.#commit.lacksRoom
   }
 
-  /** Of the entries of messages that have references. */
+  /** The total entry size of all live messages. */
   get liveBytes(): number {
     return this.#memory.liveBytes
   }
@@ -185,32 +186,32 @@ export class MessageLog {
     return this.#memory.liveMessages
   }
 
-  /** Of the chunks in use: what `memoryBytes` of the options bounds. */
+  /** The size of the pages in use, which the `memoryBytes` option limits. */
   get contentBytes(): number {
     return this.#memory.pages.usedBytes
   }
 
-  /** Of the chunks in memory, in use and pooled: what the log really takes. */
+  /** The size of all allocated pages, including free ones. */
   get memoryBytes(): number {
     return this.#memory.pages.bytes
   }
 
-  /** Of the log's files, spare ones included. */
+  /** The size of the log's files, including spares. */
   get diskBytes(): number {
     return this.#files.bytes
   }
 
   /**
-   * Makes room for a message with one reference. The caller then writes its record (head and content) to `recordBuffer` at
-   * `recordOffset`, calls `setTarget` for each target, and `endMessage`; no other append may come between.
-   * Targets are queues that must find the message after a restart; `toDisk` false means none. `isNumbered` is what `isNumbered` tells.
+   * Reserves space for a message with one reference. The caller then writes the record (head and content) to
+   * `recordBuffer` at `recordOffset`, calls `setTarget` for each target, and calls `endMessage`, with no other append
+   * in between. Targets are the queues that must recover the message after a restart; there are none unless `toDisk`.
    */
   beginMessage(toDisk: boolean, targetCount: number, recordBytes: number, isNumbered: boolean): Position {
     assert(this.#openEnd === 0, 'the message before this one was not ended')
     assert(targetCount <= TARGETS_MAX && (toDisk || targetCount === 0), 'targets do not fit the message')
     const recordStart = MESSAGE_TARGETS + targetCount * TARGET_BYTES
     const entryBytes = recordStart + recordBytes
-    // A head and an AMQP content have 40 bytes at least; a copy may lose all targets, and must still fill a granule of live bits.
+    // A head and an AMQP content take at least 40 bytes. Even a copy without targets must fill a live-bit granule.
     assert(MESSAGE_TARGETS + recordBytes >= MESSAGE_BYTES_MIN, 'a message without content')
     const page = this.#memory.pageFor(toDisk ? this.#blocks.reserve(entryBytes) : undefined, entryBytes)
     const start = page.used
@@ -224,7 +225,7 @@ export class MessageLog {
     return this.#memory.positionOf(page, start)
   }
 
-  /** Of the message just begun: target `i` of `targetCount`. */
+  /** Sets target `i` of the open message. */
   setTarget(i: number, uid: QueueUid, epoch: Epoch, index: LogIndex): void {
     assert(i < this.#openTargets, 'more targets than announced')
     const at = this.#openStart + MESSAGE_TARGETS + i * TARGET_BYTES
@@ -232,7 +233,7 @@ export class MessageLog {
     this.#queues.mention(uid, epoch, index, this.#blocks.segment.id)
   }
 
-  /** The append sequence to wait for in `onDurable`; 0 when the message does not go to disk. */
+  /** Returns the append sequence to wait for in `onDurable`, or 0 if the message is in memory only. */
   endMessage(): number {
     const page = this.#openPage
     const start = this.#openStart
@@ -246,15 +247,15 @@ export class MessageLog {
     return this.#blocks.append(page, start, end)
   }
 
-  /** Adds references to a message, which begins with one: a message in n queues needs n-1 extra ones. */
+  /** A message starts with one reference, so a message in n queues needs n - 1 extra references. */
   retain(position: Position, extraReferences: number): void {
     this.#memory.retain(position, extraReferences)
   }
 
   /**
-   * The messages of a queue with these indexes are gone: `counts[i]` of them from `firsts[i]` on, for `ranges` of
-   * them. `operationIndex` is the place of this operation itself among the queue's operations, 0 if it takes none.
-   * Their positions must be released as well. Returns the append sequence.
+   * Records that a queue has removed messages: for each `i` below `ranges`, `counts[i]` indexes from `firsts[i]`.
+   * `operationIndex` is the index of this operation in the queue, or 0 if it has none. The caller must also release the
+   * messages' positions. Returns the append sequence.
    */
   appendSettle(
     uid: QueueUid,
@@ -269,63 +270,64 @@ export class MessageLog {
   }
 
   /**
-   * A small fact of a queue, which `RecoveredQueue.notes` tells as long as the queue is not released; of each key the last value counts,
-   * an empty one forgets it. It survives if anything does that was appended later. `operationIndex` as of a settle. Returns the append sequence.
+   * Stores a small key-value pair for a queue, which `RecoveredQueue.notes` returns until the queue is released. The
+   * last value of a key wins, and an empty value deletes it. A note survives a crash if any later entry does.
+   * `operationIndex` is as in `appendSettle`. Returns the append sequence.
    */
   appendNote(uid: QueueUid, epoch: Epoch, operationIndex: LogIndex, key: string, value: string): number {
     assert(this.#openEnd === 0, 'the message before this note was not ended')
     return this.#entries.note(uid, epoch, operationIndex, key, value)
   }
 
-  /** Fills `head`, of a message that has a reference, wherever its contents are. */
+  /** Fills `head` for a live message, even if it is paged out. */
   readHead(position: Position): void {
     this.#memory.readHead(position)
   }
 
-  /** Hot. Whether there are messages whose contents are not here. */
+  /** Hot. */
   get hasPagedOut(): boolean {
     return this.#memory.pages.hasPagedOut
   }
 
-  /** Hot. Whether `locate` may be called now: else the contents are only on disk, and `fetch` brings them. */
+  /** Hot. Whether `locate` may be called now. Otherwise the message is paged out and needs a `fetch`. */
   isHere(position: Position): boolean {
     return this.#memory.isHere(position)
   }
 
   /**
-   * Reads back what is not here. `arrived` is called once, not at once: when it has come or nobody needs it any more, and never if the log
-   * is closed before. It stays until the end of that turn at least.
+   * Reads a paged-out message back. Calls `arrived` once, asynchronously, when the message is in memory or has been
+   * released, unless the log closes first. The message stays in memory at least until the end of that turn.
    */
   fetch(position: Position, arrived: () => void): void {
     this.paging.fetch(position, arrived)
   }
 
   /**
-   * Reads a single message that is not here, for whoever wants few of those around it: they stay away, and so does it. Undefined when that
-   * cannot be: `fetch` it then.
+   * Reads one paged-out message without paging it in, for callers that need few messages of a page. Resolves to
+   * undefined if that is not possible; the caller should then use `fetch`.
    */
   readApart(position: Position): Promise<LocatedMessage | undefined> {
     return this.paging.readApart(position)
   }
 
-  /** Fills `located`. The message must have a reference, and be here (`isHere`). */
+  /** Fills `located`. The message must be live and in memory. */
   locate(position: Position): void {
     this.#memory.locate(position)
   }
 
-  /** Whether its producer keeps the message, and sends it again where it is in doubt. */
+  /** See `FLAG_NUMBERED`. */
   isNumbered(position: Position): boolean {
     return this.#memory.isNumbered(position)
   }
 
-  /** One reference less. With the last one the message is gone, and its memory once its chunk holds no other. */
+  /** Drops one reference. The message dies with its last reference, and a page is freed with its last message. */
   release(position: Position): void {
     this.#memory.release(position)
   }
 
   /**
-   * The queue is gone for good: its last index need not be remembered. `unclaimed`, its recovered messages that nobody
-   * took over, are released as well.
+   * Forgets the last index and notes of a deleted queue. Also releases `unclaimed`, the queue's recovered messages if
+   * no queue has taken them over.
    */
   releaseQueue(uid: QueueUid, unclaimed?: RecoveredQueue): void {
     this.#queues.forget(uid)
@@ -334,7 +336,7 @@ export class MessageLog {
     for (const position of unclaimed.positions) this.release(position as Position)
   }
 
-  /** Begins to write what was appended; when a write is under way, once that is done. Not once it closes. */
+  /** Starts writing the appended entries, after the current write if there is one. Does nothing once closing. */
   flush(): void {
     if (this.#commit.hasFailed || this.#isClosing) return
     if (!this.#commit.isWriting) this.#retirement.step()
@@ -342,18 +344,18 @@ export class MessageLog {
   }
 
   /**
-   * To be called now and then, each second or so: moves live messages out of memory and segments that are mostly dead,
-   * which also happens after each sync, but a log without persistent messages has none; and gives back free memory.
-   * About a millisecond; some more while there is much to give back.
+   * Call about once a second. Compacts sparse pages and segments and frees unused memory. Compaction also runs after
+   * each sync, but a log without persistent messages never syncs. Takes about a millisecond, or several while there is
+   * much memory to free.
    */
   maintain(): void {
     assert(this.#openEnd === 0, 'the message before this was not ended')
     if (this.#commit.hasFailed || this.#isClosing) return
     this.#upkeep.maintain()
-    this.flush() // Gives up segments, too, that have emptied since the last write.
+    this.flush() // Also retires segments that have emptied since the last write.
   }
 
-  /** Writes and syncs what was appended, then closes the files. After a failure it only closes. */
+  /** Writes and syncs the appended entries, then closes the files. After a failure it only closes them. */
   async close(): Promise<void> {
     assert(!this.#isClosing, 'the log is closed twice')
     this.#isClosing = true

@@ -1,4 +1,4 @@
-/** `raft.log` as a whole: made in one piece, and read back. raft-log.ts has what its blocks hold. */
+/** Encodes and recovers a whole `raft.log` file. raft-log.ts describes its blocks. */
 
 import type { Crc32 } from '../block.ts'
 import { BLOCK_HEADER_BYTES, blockSequenceAt, findLaterBlock, sealBlock, validLargeBlockBytes } from '../block.ts'
@@ -9,7 +9,7 @@ import { decodeRecords, encodeEntry, encodeHardState, encodeSnapshot } from './r
 import { RaftState } from './raft-state.ts'
 
 export const FILE_NAME = 'raft.log'
-/** Read back between two pauses. */
+/** The number of records recovered between two pauses. */
 const STEP_RECORDS = 250
 
 export interface Recovered {
@@ -57,7 +57,7 @@ export async function recover(bytes: Buffer, nodeId: string, crc32: Crc32, pause
   return { state, header, end: at, lastBlockAt, blockSequence }
 }
 
-/** A whole file: the state in one block. The snapshot, most of it, is not copied. */
+/** Encodes a file with the whole state in one block. The snapshot, which is the largest part, is not copied. */
 export function encodeFile(header: FileHeader, state: RaftState, crc32: Crc32): readonly Buffer[] {
   const snapshot = state.snapshot === undefined ? [] : encodeSnapshot(state.snapshot)
   const rest = Buffer.concat([encodeHardState(state.hardState), ...state.entries.map(encodeEntry)])

@@ -1,14 +1,15 @@
 /**
- * What Raft must not forget: term and vote, entries, the last snapshot. One file, `raft.log`.
+ * Stores Raft's persistent state in one file, `raft.log`: term, vote, entries and the latest snapshot.
  *
- * R1  The file begins with one block that holds the whole state as of the file's making (snapshot, hard state,
- *     entries); each later block holds what one or more `persist` calls added. A compaction or a snapshot from the
- *     leader makes a new file with the next generation and replaces the old one atomically.
- * R2  One block is written and synced at a time, in the order of the calls. So a torn block can only be the last one,
- *     which nobody was told about: it is cut. A bad block before a good one is corruption, and refused.
- * R3  `done` without an error: all of the call is durable. After a failed write or sync every `done` has the error.
- * R4  On a full disk there is room in the file for what a cluster needs to live: votes, terms, who is up. A snapshot of the node's own
- *     finds none beside the old file, which then stays: it says the same in more words. What has to have room waits for it.
+ * R1. The first block holds the whole state at the time the file was created. Each later block holds the changes from
+ *     one or more `persist` calls. A compaction or a snapshot from the leader atomically replaces the file with one of
+ *     the next generation.
+ * R2. Blocks are written and synced one at a time, in call order. A crash can therefore tear only the last block, which
+ *     was never reported durable and is discarded. An invalid block before a valid one is corruption.
+ * R3. `done` without an error means that everything in the call is durable. After a failed write or sync, every `done`
+ *     receives the error.
+ * R4. The file has reserved space, so that votes, terms and node status can still be stored on a full disk. A
+ *     compaction that does not fit is skipped, because the old file holds the same state. Other writes wait for space.
  */
 import { type Disk, type DiskDone, type DiskFile, DiskFullError } from '@warren/kernel'
 import { BLOCK_HEADER_BYTES, type BlockOwner, type Crc32, sealBlock } from '../block.ts'
@@ -26,45 +27,45 @@ import {
 import { RaftState } from './raft-state.ts'
 
 /**
- * The file has at least so much room behind the last block, as long as the disk gives it: some ten thousand elections. Made as much again
- * at a time, so that most syncs find no metadata of the file to write.
+ * The minimum reserve after the last block, enough for about ten thousand elections. The file grows by at least this
+ * much at a time, so most syncs have no file metadata to write.
  */
 const ROOM_BYTES = 1024 * 1024
 
 interface RaftLogOptions {
-  /** Whose log this is; checked when it is opened. */
+  /** Written into the file header and checked during recovery. */
   readonly nodeId?: string
-  /** A random number below 2^32, another one each time. */
+  /** A random number below 2^32, different for each run. */
   readonly salt?: number
-  /** Waited for now and then while the log is opened, so that the process does other things too. */
+  /** Awaited regularly during recovery, so that the process stays responsive. */
   readonly pause?: Pause
-  /** 1 MiB: kept free in the file for a full disk. */
+  /** The space reserved in the file for a full disk. Default 1 MiB. */
   readonly roomBytes?: number
 }
 
 interface RecoveredRaft {
   readonly log: RaftLog
   readonly hardState: RaftHardState
-  /** Contiguous, from the one after the snapshot (from 1 without) on. */
+  /** Contiguous, starting after the snapshot, or at index 1 without one. */
   readonly entries: readonly RaftEntry[]
   readonly snapshot: RaftSnapshot | undefined
 }
 
-/** What one Ready asks to be on disk; in this order. */
+/** The state that one `Ready` needs persisted. The parts are applied in this order. */
 export interface RaftPersist {
-  /** From the leader: takes the place of everything stored. */
+  /** A snapshot from the leader. It replaces the stored snapshot and all entries. */
   readonly snapshot?: RaftSnapshot | undefined
-  /** Take the place of what is stored from the first one's index on. */
+  /** These replace the stored entries from the first one's index on. */
   readonly entries?: readonly RaftEntry[] | undefined
   readonly hardState?: RaftHardState | undefined
-  /** False when only the commit index moved: that may wait for the next call. Default true. */
+  /** False if only the commit index changed, which may wait for the next write. Default true. */
   readonly mustSync?: boolean
 }
 
 export class RaftLog {
   readonly #disk: Disk
   readonly #crc32: Crc32
-  /** Of this run; a file of an earlier one keeps its own salt. */
+  /** The salt for new files. A file from an earlier run keeps its own. */
   readonly #salt: number
   readonly #roomBytes: number
   readonly #state: RaftState
@@ -72,17 +73,17 @@ export class RaftLog {
   #fileBytes: number
   #header: FileHeader
   #owner: BlockOwner
-  /** Where the next block goes. */
+  /** The offset for the next block. */
   #end: number
   #blockSequence: number
-  /** Encoded entries of the next block. */
+  /** The encoded entries for the next block. */
   #records: Buffer[] = []
-  /** The next block ends with the hard state. */
+  /** Whether the next block must end with the hard state. */
   #hasNewHardState = false
-  /** The next write makes a new file instead; for the leader's snapshot it has to. */
+  /** Whether the next write replaces the file. A snapshot from the leader requires it. */
   #rewrites: 'no' | 'ifThereIsRoom' | 'always' = 'no'
   #lacksRoom = false
-  /** Whether there is more room is to be seen later, or now. */
+  /** The state of the retry that restores the reserve after the disk was full. */
   #roomCheck: 'none' | 'later' | 'due' = 'none'
   #waiting: DiskDone[] = []
   #isBusy = false
@@ -90,7 +91,7 @@ export class RaftLog {
   #failure: Error | undefined = undefined
   #idleWaiters: (() => void)[] = []
 
-  /** Makes the file when there is none. Rejects with a `CorruptLogError` when it cannot be what was written. */
+  /** Creates the file if it does not exist. Rejects with a `CorruptLogError` if it is corrupt. */
   static async open(disk: Disk, crc32: Crc32, options: RaftLogOptions = {}): Promise<RecoveredRaft> {
     const nodeId = options.nodeId ?? ''
     const salt = options.salt ?? 0
@@ -103,8 +104,8 @@ export class RaftLog {
     const bytes = asBuffer(contents)
     const recovered = await recover(bytes, nodeId, crc32, options.pause ?? NO_PAUSE)
     const file = await disk.open(FILE_NAME, 'existing')
-    // From here on it counts as durable, but the last block may be in the page cache only. A sync is not enough: Linux takes the
-    // pages of a write that failed for clean. The first block was synced before the file got its name.
+    // The last block counts as durable from now on, but may be only in the OS page cache. A sync is not enough, because
+    // Linux marks OS pages clean after a failed write. The first block was synced before the file's rename.
     if (recovered.blockSequence > 1) {
       await writeAndSync(file, [bytes.subarray(recovered.lastBlockAt, recovered.end)], recovered.lastBlockAt)
     }
@@ -129,27 +130,27 @@ export class RaftLog {
     this.#blockSequence = recovered.blockSequence
   }
 
-  /** The first entry after the snapshot, stored or not. */
+  /** The index after the snapshot, whether or not that entry exists. */
   get firstIndex(): number {
     return this.#state.firstIndex
   }
 
-  /** Of the last entry, durable or on its way. */
+  /** Includes entries that are not yet durable. */
   get lastIndex(): number {
     return this.#state.lastIndex
   }
 
-  /** Bytes in use of the file: grows with each call, until a compaction. */
+  /** The used part of the file, which grows until the next compaction. */
   get usedBytes(): number {
     return this.#end
   }
 
-  /** The disk is full: what is left is for what a cluster cannot do without. */
+  /** While the disk is full, the reserve should be used only for essential entries (R4). */
   get lacksRoom(): boolean {
     return this.#lacksRoom
   }
 
-  /** `done` once all of it is durable. Calls may overlap. `done` is never called before this returns. */
+  /** Calls `done` asynchronously once all parts are durable. Calls may overlap. */
   persist(parts: RaftPersist, done: DiskDone): void {
     if (this.#failure === undefined) this.#add(parts)
     const isNeeded = parts.mustSync !== false || parts.snapshot !== undefined || (parts.entries?.length ?? 0) > 0
@@ -166,7 +167,7 @@ export class RaftLog {
     this.#enqueue(done)
   }
 
-  /** Writes what waits, then closes the file. */
+  /** Finishes the pending writes, then closes the file. */
   async close(): Promise<void> {
     this.#isClosing = true
     this.#start()
@@ -201,7 +202,7 @@ export class RaftLog {
 
   #start(): void {
     if (this.#isBusy || this.#failure !== undefined) return
-    // Without anyone waiting, and before a close, a new hard state may wait.
+    // A hard state that no caller waits for is written with the next block, or at close.
     if (this.#waiting.length === 0 && !(this.#isClosing && this.#hasNewHardState) && this.#roomCheck !== 'due') return
     this.#isBusy = true
     const waiting = this.#waiting
@@ -229,7 +230,7 @@ export class RaftLog {
     await this.#write([header, ...records], offset)
   }
 
-  /** Some file systems find out only now that there is no room; the whole block is written again then. */
+  /** Some file systems report a full disk only at the write or sync. The whole block is then written again. */
   async #write(block: readonly Buffer[], offset: number): Promise<void> {
     for (;;) {
       try {
@@ -244,7 +245,7 @@ export class RaftLog {
     }
   }
 
-  /** So that blocks can go up to `end`, with some room behind it if there is any. */
+  /** Preallocates the file up to `end`, plus the reserve if the disk has space for it. */
   async #makeRoom(end: number): Promise<void> {
     const isCheckedLater = this.#roomCheck === 'later'
     if (!isCheckedLater) this.#roomCheck = 'none'
@@ -274,7 +275,7 @@ export class RaftLog {
     })
   }
 
-  /** Nobody waits for room at the end. */
+  /** Rejects instead of waiting once the log is closing. */
   #roomLater(missing: DiskFullError): Promise<void> {
     return this.#isClosing ? Promise.reject(missing) : this.#disk.roomLater(missing)
   }
@@ -284,7 +285,7 @@ export class RaftLog {
       const isNeeded = this.#rewrites === 'always'
       const [records, hasNewHardState] = [this.#records, this.#hasNewHardState]
       this.#rewrites = 'no'
-      this.#records = [] // The state has their effect.
+      this.#records = [] // `#state` already includes these records.
       this.#hasNewHardState = false
       try {
         return await this.#replaceFile()
@@ -292,7 +293,7 @@ export class RaftLog {
         if (!(error instanceof DiskFullError)) throw error
         this.#records = [...records, ...this.#records]
         this.#hasNewHardState ||= hasNewHardState
-        // What follows a leader's snapshot that came meanwhile does not fit the old file.
+        // If a snapshot from the leader arrived meanwhile, the entries after it cannot be appended to the old file.
         if (!isNeeded && !this.#hasSnapshotToKeep()) return this.#append()
         this.#rewrites = 'always'
         this.#lacksRoom = true
@@ -305,7 +306,7 @@ export class RaftLog {
     return this.#rewrites === 'always'
   }
 
-  /** By one with the state as it is now. */
+  /** Replaces the file with one that holds the current state. */
   async #replaceFile(): Promise<void> {
     const header = { id: this.#header.id + 1, nodeId: this.#header.nodeId, salt: this.#salt }
     const parts = encodeFile(header, this.#state, this.#crc32)
@@ -365,7 +366,7 @@ function writeAndSync(file: DiskFile, buffers: readonly Buffer[], offset: number
   })
 }
 
-/** After the caller's turn: a callback that comes before its call returns surprises. */
+/** Defers a callback, so that it never runs before the call that registered it has returned. */
 function later(call: () => void): void {
   void Promise.resolve().then(call)
 }

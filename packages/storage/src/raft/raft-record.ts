@@ -1,11 +1,12 @@
 /**
- * Records of the Raft log, the payload of its blocks. Numbers are big-endian; a u64 holds a safe integer.
+ * The records in the blocks of the Raft log. Numbers are big-endian; a u64 holds a safe integer.
  *
  * hard state  u32 recordBytes | u8 1 | u64 term | u64 commitIndex | u8 hasVote | votedFor
  * entry       u32 recordBytes | u8 2 | u8 kind | u64 index | u64 term | configuration | data
  * snapshot    u32 recordBytes | u8 3 | u64 index | u64 term | configuration | state
  *
- * configuration: u32 bytes, then u16 voters | u16 learners | each u16 length and UTF-8. Length 0 stands for none.
+ * A configuration is u32 bytes | u16 voters | u16 learners | (u16 length, UTF-8 name) for each member. If `bytes` is 0,
+ * there is no configuration and the other fields are absent.
  */
 interface RaftConfiguration {
   readonly voters: readonly string[]
@@ -56,7 +57,7 @@ export function encodeHardState(hardState: RaftHardState): Buffer {
   return Buffer.concat(record(KIND_HARD_STATE, [body, vote]))
 }
 
-/** One buffer, for there are many of them and most are small. */
+/** Returns a single buffer, because entries are numerous and mostly small. */
 export function encodeEntry(entry: RaftEntry): Buffer {
   const configuration = encodeConfiguration(entry.configuration)
   const dataAt = ENTRY_HEAD_BYTES + configuration.length
@@ -71,7 +72,7 @@ export function encodeEntry(entry: RaftEntry): Buffer {
   return bytes
 }
 
-/** Buffers that make up the record, one behind the other. The state is not copied. */
+/** Returns the parts of the record in order. The state is not copied. */
 export function encodeSnapshot(snapshot: RaftSnapshot): Buffer[] {
   const body = Buffer.alloc(16)
   writeNumber(body, 0, snapshot.index)
@@ -79,7 +80,7 @@ export function encodeSnapshot(snapshot: RaftSnapshot): Buffer[] {
   return record(KIND_SNAPSHOT, [body, encodeConfiguration(snapshot.configuration), asBuffer(snapshot.state)])
 }
 
-/** Throws a RangeError when the bytes are no sequence of records: the caller has checked their checksum. */
+/** Throws a `RangeError` if a record is malformed. The caller has verified the checksum. */
 export function* decodeRecords(bytes: Buffer): Generator<RaftRecord> {
   for (let at = 0; at < bytes.length; ) {
     const recordBytes = bytes.readUInt32BE(at)
@@ -106,7 +107,7 @@ function decodeBody(kind: number, body: Buffer): RaftRecord {
     case KIND_SNAPSHOT: {
       const { configuration, end } = decodeConfiguration(body, 16)
       if (configuration === undefined) throw new RangeError('a snapshot without configuration')
-      // In place: it is most of what was read.
+      // The state is not copied, because it is most of the file.
       const state = new Uint8Array(body.buffer, body.byteOffset + end, body.length - end)
       const snapshot = { index: readNumber(body, 0), term: readNumber(body, 8), configuration, state }
       return { kind: 'snapshot', snapshot }

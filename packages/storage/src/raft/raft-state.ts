@@ -1,11 +1,11 @@
-/** What a Raft log holds, in memory: the effect of its records, in order. Small, as the metadata is. */
+/** The contents of the Raft log in memory: the result of applying its records in order. */
 import { assert } from '@warren/kernel'
 import type { RaftEntry, RaftHardState, RaftRecord, RaftSnapshot } from './raft-record.ts'
 
 export class RaftState {
   hardState: RaftHardState = { term: 0, votedFor: undefined, commitIndex: 0 }
   snapshot: RaftSnapshot | undefined = undefined
-  /** Contiguous, from the one after the snapshot on. */
+  /** Contiguous, starting after the snapshot. */
   #entries: RaftEntry[] = []
 
   get entries(): readonly RaftEntry[] {
@@ -26,7 +26,7 @@ export class RaftState {
     else this.install(record.snapshot)
   }
 
-  /** Drops what is stored from the entry's index on (Raft §5.3), then adds it. The snapshot covers older ones. */
+  /** Replaces the entries from this index on (Raft §5.3). Ignores an entry that the snapshot covers. */
   put(entry: RaftEntry): void {
     if (entry.index < this.firstIndex) return
     assert(entry.index <= this.lastIndex + 1, 'a gap in the Raft log')
@@ -34,13 +34,13 @@ export class RaftState {
     this.#entries.push(entry)
   }
 
-  /** The leader's snapshot takes the place of everything. */
+  /** Installs a snapshot from the leader, which replaces all entries. */
   install(snapshot: RaftSnapshot): void {
     this.snapshot = snapshot
     this.#entries = []
   }
 
-  /** The node's own snapshot takes the place of the entries up to its index. */
+  /** Replaces the entries up to the snapshot's index with the node's own snapshot. */
   compact(snapshot: RaftSnapshot): void {
     if (snapshot.index < this.firstIndex) return
     assert(snapshot.index <= this.lastIndex, 'a snapshot of entries that are not stored')

@@ -1,9 +1,9 @@
 /**
- * Messages whose octets on disk are not those that were written: a checksum tells when they are read.
+ * Tracks messages that failed their checksum when they were read from disk.
  *
- * D1 One of them is never here (`MessageLog.isHere`), so nobody is handed it. The others of its chunk come back without it.
- * D2 It lives until its owner lets go of it. He is told when it is found, when somebody wants it, and each second or so for as long as it is
- *    held.
+ * D1 A damaged message is never in memory, so it is never delivered. The rest of its page is read back without it.
+ * D2 A damaged message stays live until its queue releases it. It is reported when it is found, when it is requested,
+ * and about once a second until it is released.
  */
 import type { Position } from '@warren/kernel'
 import type { EvictedPage } from '../segments/evicted-page.ts'
@@ -14,24 +14,24 @@ export interface DamagedMessage {
   readonly position: Position
   readonly file: string
   readonly offset: number
-  /** Whose it is, as far as that can be read: it may be wrong, or not all. */
+  /** Read from the damaged entry, so the list may be wrong or incomplete. */
   readonly targets: readonly DamagedTarget[]
 }
 
-/** Why it is told: it has just been found, somebody waits for it, or it is still there. */
+/** The reason for a report: the message was just found, a reader is waiting for it, or it is still not released. */
 export type DamageOccasion = 'found' | 'wanted' | 'still'
 
-/** By the offset in their chunk. */
+/** Keyed by the message's offset in its page. */
 export type DamagedOffsets = ReadonlyMap<number, readonly DamagedTarget[]>
 
 export class DamagedMessages {
-  /** Set by the owner. */
+  /** Set by the user of the log. */
   onFound: (messages: readonly DamagedMessage[], occasion: DamageOccasion) => void = () => {}
   readonly #memory: MessageMemory
   readonly #pages: Map<EvictedPage, DamagedOffsets>
   #waiting: (() => void)[] = []
 
-  /** `pages`: what a start has found, as `setApart` returns it. */
+  /** `pages` contains the damage found during recovery. */
   constructor(memory: MessageMemory, pages: ReadonlyMap<EvictedPage, DamagedOffsets>) {
     this.#memory = memory
     this.#pages = new Map(pages)
@@ -41,19 +41,22 @@ export class DamagedMessages {
     return this.#pages.size > 0
   }
 
-  /** Hot where it is false for all. Of a message that has a reference. */
+  /** Hot while there is no damage. The message must be live. */
   has(position: Position): boolean {
     return this.#pages.size > 0 && this.#memory.evictedPageOf(position)?.isDamaged === true
   }
 
-  /** They stay away when the others of the chunk come back. Returns where they are now. */
+  /** Moves the damaged messages to a page of their own, which is never read back, and returns that page. */
   setApart(away: EvictedPage, damaged: DamagedOffsets): EvictedPage {
     const apart = this.#memory.setApart(away, [...damaged.keys()])
     this.#pages.set(apart, damaged)
     return apart
   }
 
-  /** Somebody wants one of them. `act` when its owner has let go of it, or later: he may have other ways to get it. Not at once. */
+  /**
+   * Reports that a damaged message is needed. Calls `act` asynchronously: once the message is released, or otherwise at
+   * the next periodic report, because the queue may be able to get another copy.
+   */
   await(position: Position, act: () => void): void {
     void Promise.resolve().then(() => {
       const away = this.has(position) ? this.#memory.evictedPageOf(position) : undefined
@@ -63,7 +66,7 @@ export class DamagedMessages {
     })
   }
 
-  /** To be called each second or so. */
+  /** Call about once a second. */
   tellAll(occasion: DamageOccasion = 'still'): void {
     if (this.#pages.size === 0 && this.#waiting.length === 0) return
     for (const away of [...this.#pages.keys()]) this.tell(away, occasion)

@@ -1,4 +1,3 @@
-/** Whose a damaged message is. */
 import { EPOCH_INDEXES, type Epoch, type LogIndex, type QueueUid } from '@warren/kernel'
 import { ENTRY_COUNT, ENTRY_KIND, getNumber, KIND_MESSAGE, MESSAGE_TARGETS, TARGET_BYTES } from '../entries/entry.ts'
 
@@ -8,7 +7,7 @@ export interface DamagedTarget {
   readonly epoch: Epoch
 }
 
-/** Of the message at `at`, which ends by `end`: those of its targets that may be right. They may be wrong all the same. */
+/** Reads the plausible targets of the damaged message between `at` and `end`. They may still be wrong. */
 export function targetsAt(view: DataView, at: number, end: number): readonly DamagedTarget[] {
   const targets: DamagedTarget[] = []
   const isMessage = at + MESSAGE_TARGETS <= end && view.getUint8(at + ENTRY_KIND) === KIND_MESSAGE
@@ -19,7 +18,7 @@ export function targetsAt(view: DataView, at: number, end: number): readonly Dam
     const epoch = view.getUint32(target + 8)
     const index = getNumber(view, target + 12)
     const isPossible = uid > 0 && Number.isSafeInteger(uid) && index > 0 && Number.isSafeInteger(index)
-    // The high part of an index is the epoch in which it was given out.
+    // The high part of an index is the epoch in which it was assigned.
     if (!isPossible || index / EPOCH_INDEXES >= epoch + 1) break
     targets.push({ uid: uid as QueueUid, index: index as LogIndex, epoch: epoch as Epoch })
   }

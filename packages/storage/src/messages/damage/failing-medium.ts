@@ -1,16 +1,16 @@
 /**
- * Reading from a medium that fails in places. What it does not give back counts as zeroes, which no checksum takes for what was there: so
- * it is damage like any other, and costs what it has hit.
+ * Reads from a disk with bad sectors. Unreadable bytes become zeroes and fail their checksum, so they are handled like
+ * any other damage and affect only the entries that they belong to.
  */
 import { type DiskFile, type Log, UnreadableError } from '@warren/kernel'
 
-/** Systems read whole pages: nothing smaller can be had beside a place that fails. */
+/** The operating system reads whole OS pages, so a smaller read next to a bad sector would fail too. */
 const PAGE_BYTES = 4096
 
-/** So much is missing from there on. May throw, if that is too much. */
+/** Receives an unreadable range. May throw to abort the read. */
 export type TellGap = (offset: number, bytes: number, error: UnreadableError) => void
 
-/** As `DiskFile.read`, but for what cannot be read. */
+/** Like `DiskFile.read`, but fills unreadable ranges with zeroes and reports them. */
 export async function readAround(file: DiskFile, target: Uint8Array, offset: number, tell: TellGap): Promise<number> {
   try {
     return await file.read(target, offset)

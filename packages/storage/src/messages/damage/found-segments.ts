@@ -1,4 +1,4 @@
-/** Which files of a message log hold which segments. Their ids have no gap: they are retired from the oldest on. */
+/** Maps the files of a message log to segments. Segments are retired oldest first, so their ids have no gap. */
 import type { Log } from '@warren/kernel'
 import type { Crc32 } from '../../block.ts'
 import { CorruptLogError } from '../../corrupt-log-error.ts'
@@ -14,7 +14,7 @@ interface SegmentSearch {
   readonly log: Log
 }
 
-/** Oldest first, with their files open. Files that hold none are given back, once it is clear that none is missing. */
+/** Returns the segments oldest first, with open files. Unused files are recycled only if no segment is missing. */
 export async function findSegments(search: SegmentSearch): Promise<Segment[]> {
   const { files, crc32 } = search
   const { headers, unused } = await readHeaders(search)
@@ -31,12 +31,12 @@ export async function findSegments(search: SegmentSearch): Promise<Segment[]> {
       `holds segment ${segment.id}, but the one before it is ${before.id}`,
     )
   }
-  // Where the oldest ones are missing no gap tells of it.
+  // A missing oldest segment leaves no gap in the ids. Only its orphaned summary reveals the loss.
   for (const file of files.summarizedBut([...headers.keys()])) {
     search.log.error('a file of the message log is gone, and what it held', { file })
   }
   for (const file of unused) {
-    // Without any segment the ids begin again at 1, and with them the seeds: old blocks might look valid.
+    // Without any segment, ids restart at 1 and seeds may repeat. Remove the file, or old blocks might look valid.
     if (segments.length === 0) file.bytes = 0
     await files.adoptUnused(file)
   }
@@ -47,7 +47,7 @@ async function readHeaders(search: SegmentSearch) {
   const { files, nodeId, crc32 } = search
   const headers = new Map<SegmentFile, FileHeader>()
   const unused: SegmentFile[] = []
-  /** With what is wrong; undefined for zeroes. */
+  /** The value is the reason why the header is invalid, or undefined if it is all zero. */
   const headerless = new Map<SegmentFile, string | undefined>()
   for (const name of await files.list()) {
     const file = await files.openFile(name)

@@ -1,9 +1,9 @@
 /**
- * What the header of a segment's file said before it was damaged. Its blocks name the segment, and the salt is that of all segments made in one
- * run: a block that is valid behind the header that these give shows that this was the one.
+ * Reconstructs a damaged segment header. The file's blocks contain the segment id, and all segments of one run share a
+ * salt. A candidate header is correct if a block in the file is valid under it.
  *
- * A header of zeroes is also that of a file that was given back, whose old blocks are as valid as ever. Those are older than all segments in use,
- * and lost their summary first.
+ * A retired file also has a zeroed header and valid old blocks. It differs in that its id is lower than that of every
+ * segment in use, and its summary was removed first.
  */
 
 import type { Crc32 } from '../../block.ts'
@@ -13,24 +13,24 @@ import { NO_PAUSE } from '../../pause.ts'
 import { segmentOf } from '../segments/segment.ts'
 import type { SegmentFile } from '../segments/segment-files.ts'
 
-/** Looked through for a whole block, of each spare file too at each start: a millisecond or two. */
+/** Every start searches this much of each spare file too, which takes a millisecond or two. */
 const SOUGHT_BYTES = 4 * 1024 * 1024
 
 interface HeaderlessFile {
   readonly file: SegmentFile
-  /** Else all that is known is that the header is wrong. */
+  /** False if the header is invalid but not all zero. */
   readonly isZeroed: boolean
   readonly hasSummary: boolean
 }
 
 interface HeaderSearch {
-  /** Of the other files. */
+  /** The valid headers of the other files. */
   readonly whole: readonly FileHeader[]
   readonly nodeId: string
   readonly crc32: Crc32
 }
 
-/** Undefined when nothing shows what it was, or that the file was in use. */
+/** Returns undefined if the header cannot be reconstructed, or if nothing shows that the file was in use. */
 export async function findLostHeader(
   { file, isZeroed, hasSummary }: HeaderlessFile,
   { whole, nodeId, crc32 }: HeaderSearch,
@@ -41,7 +41,8 @@ export async function findLostHeader(
   const ids = new Set(whole.map(({ id }) => id))
   const oldest = whole.reduce((least, { id }) => Math.min(least, id), Number.POSITIVE_INFINITY)
   const salts = new Set(whole.map(({ salt }) => salt))
-  if (!isZeroed) salts.add(claimedSalt(bytes)) // Anybody could put a block into a message that is valid with zeroes.
+  // A salt of zero is not tried, because a client could forge a block for it.
+  if (!isZeroed) salts.add(claimedSalt(bytes))
   for (const id of ownersNamedIn(bytes)) {
     const mayBeInUse = !isZeroed || id > oldest || (hasSummary && id === oldest - 1)
     if (ids.has(id) || !mayBeInUse) continue

@@ -1,6 +1,6 @@
 /**
- * XXH32 (xxHash specification 0.1.1, "XXH32 Algorithm Description"): the checksum of an entry. The CRC of zlib is as fast for a megabyte,
- * but a call of it for each message costs as much again as the message (decision 0019).
+ * XXH32 (xxHash specification 0.1.1, "XXH32 Algorithm Description"), the checksum of an entry. zlib's CRC is as fast on
+ * large inputs, but calling it once per message would double the cost of a message (decision 0019).
  */
 const PRIME_1 = 0x9e3779b1 | 0
 const PRIME_2 = 0x85ebca77 | 0
@@ -9,7 +9,7 @@ const PRIME_4 = 0x27d4eb2f | 0
 const PRIME_5 = 0x165667b1 | 0
 const STRIPE_BYTES = 16
 
-/** Hot. Of the octets from `start` to `end`; below 2^32. */
+/** Hot. Returns an unsigned 32-bit checksum of the bytes from `start` to `end`. */
 export function checksumOf(view: DataView, start: number, end: number, seed: number): number {
   let at = start
   let sum = (seed + PRIME_5) | 0
@@ -40,7 +40,7 @@ export function checksumOf(view: DataView, start: number, end: number, seed: num
   return (sum ^ (sum >>> 16)) >>> 0
 }
 
-/** Hot. One checksum for many, in their order: any other `sum` would give another one. */
+/** Hot. Folds `sum` into an order-dependent checksum of checksums. A different `sum` always changes the result. */
 export function joinChecksum(joined: number, sum: number): number {
   return round(joined | 0, sum) >>> 0
 }

@@ -1,16 +1,17 @@
 /**
- * Blocks of the message log: as in block.ts, but the CRC is of the header and of the checksums of the entries, joined in their order.
- * So each octet is summed up once, an entry can be trusted without the rest of its block, and a torn block is still found out.
+ * Blocks of the message log have the layout in block.ts, but their CRC covers only the header and the joined checksums
+ * of the entries. Each byte is thus checksummed once, an entry can be verified without its block, and a torn block is
+ * still detected.
  */
 import { BLOCK_HEADER_BYTES, type BlockOwner, sealBlock } from '../../block.ts'
 import { joinChecksum } from './checksum.ts'
 import { ENTRY_PREFIX_BYTES, entryChecksum, isEntryIntact, viewOf } from './entry.ts'
 
-/** Of a block without entries. */
+/** The joined checksum of a block without entries. */
 export const NO_ENTRIES = 1
 const CRC_OFFSET = 8
 
-/** Fills `header`; `joined`: `joinChecksum` of the block's entries, from `NO_ENTRIES` on. */
+/** Fills `header`. `joined` is `joinChecksum` folded over the block's entries, starting with `NO_ENTRIES`. */
 export function sealEntryBlock(
   header: Buffer,
   blockBytes: number,
@@ -23,7 +24,7 @@ export function sealEntryBlock(
   sealBlock(header, [sum], blockBytes, sequence, owner)
 }
 
-/** As `BlockOwner.isIntact`. */
+/** Implements `BlockOwner.isIntact`. */
 export function isEntryBlockIntact(bytes: Buffer, offset: number, blockBytes: number, owner: BlockOwner): boolean {
   const view = viewOf(bytes)
   const end = offset + blockBytes

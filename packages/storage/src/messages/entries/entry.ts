@@ -1,14 +1,14 @@
 /**
- * The form of an entry, in memory and on disk alike. Numbers are big-endian; a u64 holds a safe integer.
+ * The format of an entry, which is the same in memory and on disk. Numbers are big-endian; a u64 holds a safe integer.
  *
- * every one  u32 entryBytes | u32 checksum of all that follows (checksum.ts) | u8 kind | u8 flags | u16 count | ...
- * message    count x (u64 uid, u32 epoch, u64 index) | record: head and content (kernel's message-head.ts)
- * settle     u64 uid | u32 epoch | u64 operationIndex | count x (u64 first, u32 messages)
- * note       u64 uid | u32 epoch | u64 operationIndex | key, of count octets | value, both UTF-8
+ * prefix   u32 entryBytes | u32 checksum of the rest (checksum.ts) | u8 kind | u8 flags | u16 count
+ * message  count x (u64 uid, u32 epoch, u64 index) | record: head and content (kernel's message-head.ts)
+ * settle   u64 uid | u32 epoch | u64 operationIndex | count x (u64 first, u32 messages)
+ * note     u64 uid | u32 epoch | u64 operationIndex | key (count bytes) | value, both UTF-8
  *
- * A settle without ranges only says how far the queue's indexes have come; a note without a value forgets it. The checksum begins with
- * the seed of the segment's blocks, so that no content can hold an entry. A message that is in memory only has none.
- * A kind from 128 on may be left out by who does not know it.
+ * A settle without ranges only records the queue's last index. A note with an empty value deletes its key. The checksum
+ * is seeded like the segment's blocks, so message content cannot forge an entry. A message that is only in memory has
+ * no checksum. Readers skip unknown kinds of 128 and above.
  */
 import { checksumOf } from './checksum.ts'
 
@@ -16,7 +16,7 @@ export const KIND_MESSAGE = 1
 export const KIND_SETTLE = 2
 export const KIND_NOTE = 3
 export const KIND_OPTIONAL_MIN = 128
-/** Of a message: its producer has numbered it, and sends it again where it is in doubt. */
+/** The message's producer has given it a sequence number and resends it if the outcome is unknown. */
 export const FLAG_NUMBERED = 1
 
 export const ENTRY_PREFIX_BYTES = 12
@@ -28,14 +28,14 @@ export const TARGETS_MAX = 65535
 const ENTRY_CHECKSUM = 4
 const ENTRY_CHECKED = 8
 
-/** Where things are in an entry; older segments have them elsewhere (`LAYOUT_1`). */
+/** Field offsets within an entry. Format 1 segments use `LAYOUT_1`. */
 export interface EntryLayout {
   readonly prefixBytes: number
   readonly kind: number
   readonly flags: number
   readonly count: number
   readonly targets: number
-  /** Of a settle or note: uid, epoch and operation index; ranges or key follow. */
+  /** The offset of the uid, epoch and operation index in a settle or note. The ranges or the key follow. */
   readonly queue: number
 }
 
@@ -56,7 +56,7 @@ const QUEUE_OPERATION = 24
 
 const TWO_32 = 4294967296
 
-/** A safe integer as a u64. `setUint32` truncates, which is what the high half needs. */
+/** Writes a safe integer as a u64. `setUint32` truncates the fraction of the high half. */
 export function setNumber(view: DataView, offset: number, value: number): void {
   view.setUint32(offset, value / TWO_32)
   view.setUint32(offset + 4, value >>> 0)
@@ -66,7 +66,7 @@ export function getNumber(view: DataView, offset: number): number {
   return view.getUint32(offset) * TWO_32 + view.getUint32(offset + 4)
 }
 
-/** What every entry begins with, but for its checksum. */
+/** Leaves the checksum zero; `sealEntry` sets it. */
 export function writePrefix(
   view: DataView,
   at: number,
@@ -86,7 +86,7 @@ export function writeTarget(view: DataView, at: number, uid: number, epoch: numb
   setNumber(view, at + 12, index)
 }
 
-/** Behind the prefix of a settle or a note. */
+/** Writes the fields that follow the prefix of a settle or note. */
 export function writeQueue(view: DataView, at: number, uid: number, epoch: number, operationIndex: number): void {
   setNumber(view, at + ENTRY_PREFIX_BYTES, uid)
   view.setUint32(at + QUEUE_EPOCH, epoch)
@@ -97,7 +97,7 @@ export function entryChecksum(view: DataView, at: number): number {
   return view.getUint32(at + ENTRY_CHECKSUM)
 }
 
-/** Hot. The entry from `at` to `end` is complete, and goes into a segment with that seed. */
+/** Hot. Sets the checksum of a complete entry. `seed` is that of the file that the entry is written to. */
 export function sealEntry(view: DataView, at: number, end: number, seed: number): void {
   view.setUint32(at + ENTRY_CHECKSUM, checksumOf(view, at + ENTRY_CHECKED, end, seed))
 }
@@ -111,7 +111,7 @@ export function viewOf(bytes: Uint8Array): DataView {
 }
 
 /**
- * Entries of segments of format 1, which are read as long as there are any:
+ * The entries of format 1 segments, which are still read but no longer written:
  *
  * message  u32 entryBytes | u8 1 | u8 flags (bit 0: persistent) | u16 targets | u64 producer | u64 sequence
  *          | targets x (u64 uid, u32 epoch, u64 index) | content

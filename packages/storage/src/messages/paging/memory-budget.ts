@@ -1,8 +1,8 @@
 /**
- * Keeps the contents in memory within a budget: chunks that are on disk as they are leave it, those first that nobody has looked at for the
- * longest time. So what consumers are at stays, and what nobody wants for hours takes some octets a message.
+ * Keeps message contents within the memory budget by paging out the least recently used pages. Pages near consumers
+ * stay in memory, while an idle backlog costs a few bytes per message.
  *
- * The hand of a clock goes around all chunks: one that was looked at since it came by last is spared once.
+ * This is the clock algorithm: a page that was accessed since the hand last passed it is spared once.
  */
 
 import { ENTRY_LAYOUT } from '../entries/entry.ts'
@@ -10,16 +10,16 @@ import type { Page } from '../segments/page.ts'
 import type { PageStore } from '../segments/page-store.ts'
 import type { PassingFiles } from '../segments/passing-files.ts'
 
-/** In one step: some 50 µs each. A block that is written has no more. */
+/** Pages evicted per step, at about 50 µs each. One written block does not span more pages than this. */
 const LEAVING_MAX = 16
-/** The same once a second, where there is no hurry: so of small messages, each of which is looked at, no more than of large ones. */
+/** The limits for the periodic step. Eviction visits every message, so the number of messages is limited too. */
 const RESTING = { pages: 64, messages: 65_536 }
 const LOOKS_MAX = 1024
-/** Whoever waits for a chunk looks at it in the turn in which it has come, if at all. */
+/** A reader accesses a page in the turn in which it arrives, or not at all, so two periodic calls are enough. */
 export const AWAITED_CALLS = 2
-/** Of the budget: what is left to those that nobody looks at. */
+/** The share of the budget that idle pages may keep. */
 const REST_SHARE = 1 / 8
-/** Written to a passing file in one go. */
+/** Pages per write to a spill file. */
 const PASSING_MAX = 8
 
 export class MemoryBudget {
@@ -38,16 +38,16 @@ export class MemoryBudget {
     return this.#bytes
   }
 
-  /** To be called each second or so. What nobody looks at leaves little by little, so that a node at rest is small. */
+  /** Call about once a second. Gradually evicts idle pages, so that an idle node uses little memory. */
   rest(): void {
     for (const page of this.#pages.all()) if (page.awaited > 0) page.awaited -= 1
-    // What is left of a backlog lies all over the slabs that it took, and would keep them all.
+    // The remains of a backlog are scattered over its slabs and would prevent all of them from being freed.
     const restBytes = this.#bytes * REST_SHARE
     const isScattered = this.#pages.bytes > restBytes + this.#pages.slabBytes
     this.step(isScattered ? 0 : restBytes, RESTING.pages, RESTING.messages)
   }
 
-  /** Cheap while there is enough. */
+  /** Cheap while usage is within the budget. */
   step(bytes = this.#bytes, leavingMax = LEAVING_MAX, messagesMax = Number.POSITIVE_INFINITY): void {
     const pages = this.#pages
     const passing: Page[] = []
@@ -71,7 +71,7 @@ export class MemoryBudget {
     if (passing.length > 0) this.#passing.write(passing)
   }
 
-  /** Undefined where the hand begins anew. */
+  /** Returns undefined when the hand wraps around. */
   #next(): Page | undefined {
     this.#hand ??= this.#pages.all()
     const next = this.#hand.next()
@@ -85,7 +85,7 @@ function mayLeave(page: Page): boolean {
   return page.sealed && page.unsyncedExtents === 0 && page.liveMessages > 0 && page.awaited === 0
 }
 
-/** All of it, as it is in memory. */
+/** Whether the page's entries are on disk in the same format as in memory. */
 function isOnDisk(page: Page): boolean {
   return page.passing !== undefined || (page.segment?.layout === ENTRY_LAYOUT && !page.place.isEmpty)
 }

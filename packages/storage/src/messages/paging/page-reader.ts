@@ -1,9 +1,10 @@
 /**
- * Reads chunks back from disk: those that somebody waits for first, then those that somebody will want soon. Each live message is compared
- * with its checksum before anybody sees it.
+ * Reads pages back from disk: first those that a reader waits for, then those requested as read-ahead. Every live
+ * message is verified against its checksum before use.
  *
- * A disk that fails to read is asked again each second, for it may be at the end of a network; then what it does not give back is damaged.
- * To give up a message is written to the same disk: one that has gone altogether stops the node first, and costs nothing.
+ * A failed read is retried every second, because the disk may be a network volume. After the last retry, the unreadable
+ * messages count as damaged. Discarding a message requires a write to the same disk, so if the whole disk has failed,
+ * the node stops before any message is discarded.
  */
 import { type DiskFile, type Log, UnreadableError } from '@warren/kernel'
 import type { DamagedMessages, DamagedOffsets } from '../damage/damaged-messages.ts'
@@ -17,9 +18,9 @@ import type { SegmentFile, SegmentFiles } from '../segments/segment-files.ts'
 import { AWAITED_CALLS } from './memory-budget.ts'
 import { type Read, RunReader } from './run-reader.ts'
 
-/** At once: the others of libuv's four threads are for the log's own writes. */
+/** Concurrent reads. The other two of libuv's four threads remain free for the log's writes. */
 const READS_MAX = 2
-/** Of a chunk, before what cannot be read is given up. */
+/** Failed reads of a page before its unreadable parts count as damaged. */
 const FAILED_READS_MAX = 5
 
 interface PageReaderOptions {
@@ -27,7 +28,7 @@ interface PageReaderOptions {
   readonly memory: MessageMemory
   readonly damage: DamagedMessages
   readonly log: Log
-  /** A chunk has come back: there is more in memory now. */
+  /** Called when a page has been read back and memory use has grown. */
   onBack(): void
   onFailure(error: Error): void
 }
@@ -39,17 +40,17 @@ interface OpenFile {
 }
 
 export class PageReader {
-  /** Chunks that were asked for since the log was opened. */
+  /** The number of pages requested since the log was opened. */
   requestedCount = 0
   readonly #options: PageReaderOptions
   readonly #awaited: EvictedPage[] = []
   #ahead: EvictedPage[] = []
-  /** The disk has failed to give them back, and is to be asked again. */
+  /** Pages whose read failed and will be retried. */
   #failed: EvictedPage[] = []
   readonly #files = new Map<SegmentFile, OpenFile>()
   readonly #runs = new RunReader()
   #reads = 0
-  /** By `use`. */
+  /** Calls of `use` in progress. */
   #uses = 0
   #isClosed = false
   #idleWaiters: (() => void)[] = []
@@ -58,12 +59,12 @@ export class PageReader {
     this.#options = options
   }
 
-  /** Chunks that are wanted, and those that are read just now. */
+  /** The number of pages that are queued or being read. */
   get underWay(): number {
     return this.#awaited.length + this.#ahead.length + this.#reads
   }
 
-  /** `arrived` is called once the chunk is in memory, or nobody needs it any more. */
+  /** Calls `arrived` once the page is in memory or has no live message left. */
   await(away: EvictedPage, arrived: () => void): void {
     if (away.awaited === undefined) {
       away.awaited = []
@@ -74,7 +75,6 @@ export class PageReader {
     this.#start()
   }
 
-  /** Somebody will want it soon. */
   readAhead(away: EvictedPage): void {
     if (away.isDamaged || away.awaited !== undefined || away.isReading || this.#ahead.includes(away)) return
     this.#ahead.push(away)
@@ -82,7 +82,7 @@ export class PageReader {
     this.#start()
   }
 
-  /** To be called each second or so: closes files that nobody has read since, and asks again for what could not be read. */
+  /** Call about once a second. Retries failed reads and closes files that were not read since the last call. */
   rest(): void {
     this.#runs.rest()
     for (const away of this.#failed.splice(0)) {
@@ -97,7 +97,7 @@ export class PageReader {
     }
   }
 
-  /** For somebody who reads a piece of the file himself. Undefined once this is closed. */
+  /** Lends a file handle to a caller that does its own read. Resolves to undefined after `close`. */
   async use<Value>(file: SegmentFile, read: (handle: DiskFile) => Promise<Value>): Promise<Value | undefined> {
     if (this.#isClosed) return undefined
     const open = this.#open(file)
@@ -113,7 +113,7 @@ export class PageReader {
     }
   }
 
-  /** Nobody is told any more of what was to come. */
+  /** Pending callbacks are never called. */
   async close(): Promise<void> {
     this.#isClosed = true
     if (this.#reads + this.#uses > 0) await new Promise<void>((resolve) => this.#idleWaiters.push(resolve))
@@ -138,7 +138,7 @@ export class PageReader {
       () => this.#done(away, page),
       (error: unknown) => {
         if (away.liveMessages === 0) {
-          this.#done(away, page) // Nobody needs it any more, and its file may have gone for that.
+          this.#done(away, page) // The page has no live message left, so its file may have been retired.
           return
         }
         this.#ended(away)
@@ -172,9 +172,10 @@ export class PageReader {
       if (apart !== undefined) memory.pages.releasedAway(away, 0)
     }
     away.isBack = true
-    // Before anybody is told: once one of them has looked at the chunk, or moved its messages, nothing keeps it for the others.
+    // Evict before the callbacks run: once one reader has accessed the page, nothing pins it for the others.
     this.#options.onBack()
-    if (apart !== undefined) damage.tell(apart, 'found') // Whoever waits for one of them finds his queue without it.
+    // Report first, so that the queues drop damaged messages before the waiting readers run.
+    if (apart !== undefined) damage.tell(apart, 'found')
     this.#tell(away)
     this.#start()
   }
@@ -207,12 +208,12 @@ export class PageReader {
       const handle = await open.handle
       const read: Read = async (target, offset) => {
         const bytes = await (isLastTry ? readAround(handle, target, offset, tellGap) : handle.read(target, offset))
-        target.fill(0, bytes) // Of a file that was cut short. What lay there before may be whole messages, but other ones.
+        target.fill(0, bytes) // The file may be truncated, and the reused buffer may contain other valid messages.
       }
       await this.#runs.read(read, away, page)
     } catch (error) {
       if (!isLastTry || !(error instanceof UnreadableError)) throw error
-      tellGap(away.place.offsetOf(0), away.used, error) // Not even the file can be opened.
+      tellGap(away.place.offsetOf(0), away.used, error) // The file cannot even be opened.
       page.buffer.fill(0, 0, away.used)
     } finally {
       open.reads -= 1
@@ -224,7 +225,8 @@ export class PageReader {
     if (known !== undefined) return known
     const open = { handle: this.#options.files.openAgain(file), reads: 0, isIdle: false }
     this.#files.set(file, open)
-    open.handle.catch(() => this.#files.delete(file)) // Whoever reads hears of it; the next one tries again.
+    // The reader receives the error, and the next read reopens the file.
+    open.handle.catch(() => this.#files.delete(file))
     return open
   }
 
@@ -239,8 +241,8 @@ export class PageReader {
 }
 
 /**
- * Whatever was read between the live messages becomes one dead entry each: then the chunk can be gone through again. So do messages that
- * are not as they were written; returns where they begin.
+ * Verifies the live messages of a page that was read back, and returns the damaged ones. Each gap between intact
+ * messages becomes one dead entry, so that the page can be iterated again.
  */
 function mend(away: EvictedPage, page: Page): DamagedOffsets {
   const { view } = page

@@ -2,8 +2,7 @@
  * Pages message contents out when memory exceeds its budget, and reads them back on demand. Positions do not change,
  * and heads (`readHead`) stay readable.
  *
- * P1 Paged-out contents are on disk exactly as they were in memory: synced in their segment, or in a file that is not
- *    recovered.
+ * P1 Paged-out contents are on disk exactly as they were in memory: synced in their segment, or in a spill file.
  * P2 A page that a reader waits for stays in memory until that reader has accessed it.
  * P3 Contents that are read back are verified against their checksum before they are used.
  */
@@ -19,7 +18,7 @@ import { SpotReader } from './spot-reader.ts'
 
 /** The share of the budget for reading ahead of consumers. */
 const AHEAD_SHARE = 0.25
-/** For all queues together. */
+/** The limit applies to all queues together. */
 const READ_AHEAD_PAGES_MAX = 16
 const STEPS_PER_PAGE = 8
 /** How many page numbers are searched per page that may be read ahead. The others are in memory or freed. */
@@ -59,27 +58,27 @@ export class Paging {
     this.#aheadMax = Math.min(READ_AHEAD_PAGES_MAX, Math.floor((memoryBytes * AHEAD_SHARE) / memory.pages.pageBytes))
   }
 
-  /** Whether anything is being read back, or waits for that. */
+  /** Whether any page read is queued or in progress. */
   get isReading(): boolean {
     return this.#reader.underWay > 0
   }
 
-  /** How often a chunk of messages was to be read back from disk. */
+  /** The number of page reads requested so far. */
   get readCount(): number {
     return this.#reader.requestedCount
   }
 
-  /** Live messages whose contents are only on disk. O(chunks), a thousand for a gibibyte. */
+  /** The number of live messages that are paged out. O(pages), with a thousand pages per GiB. */
   get pagedOutMessages(): number {
     return this.#memory.pages.countAwayMessages()
   }
 
-  /** For statistics: unlike `MessageLog.isHere` it is no reason for the contents to stay in memory. */
+  /** For statistics. Unlike `MessageLog.isHere`, this does not mark the page as recently used. */
   isPagedOut(position: Position): boolean {
     return this.#memory.isPagedOut(position)
   }
 
-  /** As `MessageLog.fetch`. */
+  /** See `MessageLog.fetch`. */
   fetch(position: Position, arrived: () => void): void {
     const away = this.#memory.evictedPageOf(position)
     if (away === undefined) {
@@ -96,12 +95,12 @@ export class Paging {
     if (passage !== undefined) this.#readBehind(away.number, this.#share(passage))
   }
 
-  /** As `MessageLog.readApart`. */
+  /** See `MessageLog.readApart`. */
   readApart(position: Position): Promise<LocatedMessage | undefined> {
     return this.#spots.read(position)
   }
 
-  /** Where the entry of a message lies that is not in memory: for checks. */
+  /** The file and offset of a paged-out message, for tests. */
   placeOnDisk(position: Position): DiskPlace | undefined {
     return this.#memory.placeOnDisk(position)
   }
@@ -134,7 +133,7 @@ export class Paging {
     return step
   }
 
-  /** To be called whenever more may be in memory, or more of it on disk. */
+  /** Call whenever memory use may have grown or more pages may have reached the disk. */
   step(): void {
     this.#budget.step()
   }
@@ -150,7 +149,7 @@ export class Paging {
     await this.#reader.close()
     await this.#passing.close()
   }
-  /** How many chunks may be read ahead of `reader`. */
+  /** The number of pages that may be read ahead for `reader`. */
   #share(reader: object): number {
     this.#readers.add(reader)
     return Math.floor(this.#aheadMax / Math.max(this.#readers.size, this.#readersBefore))
@@ -175,7 +174,7 @@ const PASSAGES_MAX = 32
 
 /** One sequential scan. */
 interface Passage {
-  /** Number of the chunk that was asked for last. */
+  /** The number of the page that was requested last. */
   latest: number
 }
 

@@ -1,23 +1,23 @@
-/** Puts a chunk together from the runs in which it lies in its file, with as few reads as the gaps between them allow. */
+/** Assembles a page from its runs in a file, with as few reads as the gaps between the runs allow. */
 
 import type { EvictedPage } from '../segments/evicted-page.ts'
 import type { Page } from '../segments/page.ts'
 
-/** Read over, rather than begun anew behind it. */
+/** A gap up to this size is read along with the runs, which is cheaper than a second read. */
 const GAP_BYTES_MAX = 65536
-/** Of a buffer that is kept: a chunk with the headers of its blocks, or with as much between its runs. */
+/** The largest buffer that is reused: enough for a page and as many bytes of block headers and gaps. */
 const SPARE_BYTES_MAX = 2 * 1024 * 1024
-/** The next stretch is about as long, and is to fit as well. */
+/** Headroom, so that the next read of a similar size fits the same buffer. */
 const ROOM_FACTOR = 1.125
 
 /** Fills all of `target`. */
 export type Read = (target: Uint8Array, offset: number) => Promise<void>
 
 export class RunReader {
-  /** As many as there were reads at once: pages that were never touched cost more than the copy out of them. */
+  /** One buffer per concurrent read. They are reused because touching new OS pages costs more than the copy. */
   #spares: Buffer[] = []
 
-  /** What is missing between the runs in the file is so in the chunk, too. */
+  /** Parts of the page that belong to no run have undefined contents. */
   async read(read: Read, away: EvictedPage, page: Page): Promise<void> {
     const { starts } = away.place
     for (let from = 0; from < starts.length && (starts[from] as number) < away.used; ) {
@@ -27,12 +27,12 @@ export class RunReader {
     }
   }
 
-  /** To be called each second or so: a node at rest keeps no buffer. */
+  /** Call about once a second, so that an idle node keeps no buffers. */
   rest(): void {
     this.#spares = []
   }
 
-  /** The runs from `from` to `to`, in one go. */
+  /** Reads the runs from `from` up to `to` with one read. */
   async #readStretch(read: Read, away: EvictedPage, page: Page, from: number, to: number): Promise<void> {
     const { starts, offsets } = away.place
     const endOf = (run: number): number => Math.min(starts[run + 1] ?? away.used, away.used)
@@ -59,11 +59,11 @@ export class RunReader {
   }
 }
 
-/** Behind the last run that is read together with the one at `from`. */
+/** Returns the index after the last run that can be read together with run `from`. */
 function stretchFrom({ place: { starts, offsets }, used }: EvictedPage, from: number): number {
   let to = from + 1
   for (; to < starts.length && (starts[to] as number) < used; to += 1) {
-    const before = offsets[to - 1] as number // Within bounds, as all here.
+    const before = offsets[to - 1] as number // All indexes here are in bounds.
     const end = before + (starts[to] as number) - (starts[to - 1] as number)
     const offset = offsets[to] as number
     if (offset <= before || offset - end > GAP_BYTES_MAX) break

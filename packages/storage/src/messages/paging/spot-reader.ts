@@ -1,6 +1,6 @@
 /**
- * Reads single messages whose chunk is only on disk, and leaves it there: for whoever wants few of each chunk. What cannot be read so, or is
- * not as it was written, is for `PageReader` to judge.
+ * Reads single messages of paged-out pages without paging them in, for callers that need few messages of each page.
+ * Read errors and damage are left to `PageReader`.
  */
 import { contentStartOf, type Position, UnreadableError } from '@warren/kernel'
 import {
@@ -15,7 +15,7 @@ import {
 import type { LocatedMessage, MessageMemory } from '../segments/message-memory.ts'
 import type { PageReader } from './page-reader.ts'
 
-/** Most messages are smaller; the rest of a larger one takes a second read. */
+/** Most messages are smaller than this. A larger one needs a second read. */
 const FIRST_BYTES = 4096
 
 export class SpotReader {
@@ -27,7 +27,7 @@ export class SpotReader {
     this.#reader = reader
   }
 
-  /** The message must have a reference until then. Undefined: `fetch` it. */
+  /** The message must stay live until the read ends. On undefined, the caller should use `fetch`. */
   async read(position: Position): Promise<LocatedMessage | undefined> {
     const place = this.#memory.spotOf(position)
     if (place === undefined) return undefined
@@ -43,7 +43,7 @@ export class SpotReader {
       })
       return entry === undefined ? undefined : locateIn(entry, seed)
     } catch (error) {
-      if (error instanceof UnreadableError) return undefined // Whoever fetches the chunk hears of it.
+      if (error instanceof UnreadableError) return undefined // The `fetch` that follows handles the error.
       throw error
     }
   }

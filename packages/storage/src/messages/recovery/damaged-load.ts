@@ -1,4 +1,4 @@
-/** Messages that a start has found damaged: alive, and nowhere to be read. */
+/** Loads the messages that recovery found damaged. They are live, but can never be read. */
 import { HEAD_ARRIVED, HEAD_PERSISTENT, MESSAGE_HEAD_BYTES_MIN, NO_TTL, writeHead } from '@warren/kernel'
 import type { DamagedOffsets } from '../damage/damaged-messages.ts'
 import type { DamagedTarget } from '../damage/damaged-target.ts'
@@ -11,14 +11,14 @@ import type { Segment } from '../segments/segment.ts'
 import type { LoadedPart } from './live-runs.ts'
 import { locationOffset } from './recovery-scan.ts'
 
-/** By their location, those that are damaged. */
+/** The targets of each damaged message, keyed by its location. */
 export type DamagedLocations = ReadonlyMap<number, readonly DamagedTarget[]>
 
-/** Its head says nothing, least of all that its time is over. */
+/** A neutral head for damaged messages. Its arrival time is far in the future, so the message never expires. */
 const NO_HEAD = Buffer.alloc(MESSAGE_HEAD_BYTES_MIN)
 writeHead(NO_HEAD, 0, HEAD_ARRIVED | HEAD_PERSISTENT, 0, 0, 2 ** 47, NO_TTL)
 
-/** `which`: their places in the part. */
+/** `which` contains the indexes of the damaged messages in the part. */
 export function addDamaged(
   { locations, positions }: LoadedPart,
   which: readonly number[],

@@ -1,6 +1,6 @@
 /**
- * What is left of a stretch of a segment whose blocks are not as they were written. Each entry has a checksum of its own, so those that are
- * whole count as if nothing had happened, in their order. Between them entries begin where one ends, or anywhere.
+ * Recovers the intact entries from a damaged range of a segment. Each entry has its own checksum, so intact entries are
+ * applied normally and in order. After damage, the next entry may begin at any offset.
  */
 import { BLOCK_HEADER_BYTES, type BlockOwner, isBlockHeader } from '../../block.ts'
 import { targetsAt } from '../damage/damaged-target.ts'
@@ -24,7 +24,9 @@ interface Stretch {
   readonly to: number
 }
 
-/** Ascending; `damaged`: an entry, or more than one, was there, which began at `at` if anybody can tell. */
+/**
+ * Visits the range in order. `damaged` receives the bytes of one or more entries; the first probably begins at `at`.
+ */
 export function readStretch(
   stretch: Stretch,
   intact: (at: number) => void,
@@ -48,25 +50,25 @@ export function readStretch(
   }
 }
 
-/** Of the entry with which the damage from `at` to `end` begins: what lies behind it there were other ones. */
+/** Returns the end of the first entry in the damaged range from `at` to `end`. The rest belonged to other entries. */
 export function endOfDamaged(view: DataView, at: number, end: number, seed: number): number {
   const isOnlyItsLength = isEntryIntact(view, at, end, seed)
   return isOnlyItsLength ? end : Math.min(end, at + view.getUint32(at))
 }
 
-/** Behind the entry at `at`, or 0 when it is not whole. */
+/** Returns the end of the entry at `at`, or 0 if it is not intact. */
 function endOfIntact(view: DataView, at: number, to: number, seed: number): number {
   if (at + ENTRY_PREFIX_BYTES > to) return 0
   const end = at + view.getUint32(at)
   return end >= at + ENTRY_PREFIX_BYTES && end <= to && isEntryIntact(view, at, end, seed) ? end : 0
 }
 
-/** Where something whole begins behind the damage at `at`: where that ends by its own word, or else the first that can be found. */
+/** Finds the next entry or block after the damage at `at`: by the entry's length if plausible, otherwise by search. */
 function nextIntact(view: DataView, { bytes, owner, to }: Stretch, at: number): number {
   const isWhole = (next: number): boolean =>
     endOfIntact(view, next, to, owner.seed) > 0 || isBlockHeader(bytes, next, owner)
   const claimed = at + ENTRY_PREFIX_BYTES <= to ? at + view.getUint32(at) : to
-  // Its neighbour may be damaged as well, and is to be told apart.
+  // The next entry may be damaged too, and should be reported separately.
   const isNext = (next: number): boolean =>
     isWhole(next) || (next + ENTRY_PREFIX_BYTES <= to && mayBeEntry(view, at, to) && mayBeEntry(view, next, to))
   if (claimed === to || (claimed > at && claimed < to && isNext(claimed))) return claimed
@@ -76,7 +78,7 @@ function nextIntact(view: DataView, { bytes, owner, to }: Stretch, at: number): 
   return to
 }
 
-/** Cheap, and false for nearly everything that is none. */
+/** A cheap filter that rejects nearly every offset at which no entry begins. */
 function mayBeEntry(view: DataView, at: number, to: number): boolean {
   const entryBytes = view.getUint32(at)
   if (entryBytes < ENTRY_PREFIX_BYTES || entryBytes > to - at) return false

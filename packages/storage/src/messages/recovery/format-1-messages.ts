@@ -1,6 +1,6 @@
 /**
- * Messages of segments of format 1 in today's form: they had no head. What it says of the content is read from there; that they arrived
- * when this version came upon them first is the best that can be said.
+ * Converts format 1 messages, which have no head, to the current format. The head is derived from the content. The
+ * arrival time was not stored, so the time of the first recovery by a newer version is used.
  */
 import { assert, MessageRef } from '@warren/kernel'
 import type { TakeContent } from '../../message-log-options.ts'
@@ -17,12 +17,12 @@ export class Format1Messages {
     this.#arrivalMs = arrivalMs
   }
 
-  /** Of the entry at `offset`, once it is copied. */
+  /** The size of the entry at `offset` after conversion. */
   entryBytes(bytes: Buffer, view: DataView, offset: number): number {
     return this.#take(bytes, view, offset) + this.#message.recordBytes
   }
 
-  /** Writes the entry at `offset` to `page`, behind what is there. */
+  /** Writes the converted entry at `page.used`. */
   copy(bytes: Buffer, view: DataView, offset: number, page: Page): void {
     const recordStart = this.#take(bytes, view, offset)
     const targets = view.getUint16(offset + LAYOUT_1.count)
@@ -33,7 +33,7 @@ export class Format1Messages {
     this.#message.writeArrived(page.buffer, start + recordStart, this.#arrivalMs)
   }
 
-  /** Takes the message in hand; where its record begins in an entry. */
+  /** Parses the message into `#message` and returns the offset of the record in the converted entry. */
   #take(bytes: Buffer, view: DataView, offset: number): number {
     assert(this.#takeContent !== undefined, 'who opens a log of an old format says how contents are read')
     const targetBytes = view.getUint16(offset + LAYOUT_1.count) * TARGET_BYTES

@@ -9,7 +9,7 @@ import { locationSegment, type RecoveryScan } from './recovery-scan.ts'
 
 /** The work between two pauses: a few milliseconds. */
 const STEP_MESSAGES = 100_000
-/** What a queue without messages costs, in messages. */
+/** The fixed cost of a queue, expressed in messages. */
 const QUEUE_MESSAGES = 10
 
 /** The runs of one segment. Run `i` has the messages of `queues[i]` from `froms[i]` up to `tos[i]`. */
@@ -21,10 +21,10 @@ interface Runs {
 }
 
 export class LiveRuns {
-  /** With locations in place of positions, until `place` has been called for the segment. */
+  /** Contains locations instead of positions until `place` has been called for their segment. */
   readonly recovered: RecoveredQueues = new Map()
   readonly #bySegment = new Map<number, Runs>()
-  /** Reused for every part, because touching new memory pages costs more than the work done in them. */
+  /** Reused for every part, because touching new OS pages costs more than the work done in them. */
   #room: LoadedPart = roomFor(0)
   #messagesAtPause = 0
 
@@ -35,12 +35,12 @@ export class LiveRuns {
     return runs
   }
 
-  /** The ordinals of the segments that have any, ascending. */
+  /** The ordinals of the segments with live messages, ascending. */
   segments(): readonly number[] {
     return [...this.#bySegment.keys()].sort((left, right) => left - right)
   }
 
-  /** Each location once, whatever queues it is in. Valid until the next call. */
+  /** Lists each live location of the segment once, even if it is in several queues. Valid until the next call. */
   partOf(segment: number): LoadedPart {
     const { queues, froms, tos, messages } = this.#runsOf(segment)
     if (this.#room.locations.length < messages) this.#room = roomFor(messages * 2)
@@ -67,11 +67,11 @@ export class LiveRuns {
     const { queues, froms, tos, messages } = this.#runsOf(segment)
     const isReferenced = messages > locations.length ? new Uint8Array(locations.length) : undefined
     for (const [run, queue] of queues.entries()) {
-      const to = tos[run] as number // There is one for each queue, as below.
+      const to = tos[run] as number // `froms` and `tos` have one element per run.
       let at = -1
       for (let i = froms[run] as number; i < to; i += 1) {
         const location = queue.positions[i] as number // A run lies within its queue.
-        // The next message of a queue is mostly the next one in the log.
+        // The next message of a queue is usually the next one in the log.
         at = locations[at + 1] === location ? at + 1 : indexOf(locations, location)
         const position = positions[at] as number // Every location is in `locations`.
         queue.positions[i] = position
@@ -118,7 +118,7 @@ export class LiveRuns {
   #addRuns(queue: RecoveredQueue, first: number, end: number): void {
     const { positions: locations } = queue
     for (let from = first, to = first; from < end; from = to) {
-      const segment = locationSegment(locations[from] as number) // Within bounds, as below.
+      const segment = locationSegment(locations[from] as number) // In bounds, as below.
       while (to < end && locationSegment(locations[to] as number) === segment) to += 1
       const runs = this.#runsOf(segment)
       runs.queues.push(queue)
@@ -143,13 +143,12 @@ function roomFor(messages: number): LoadedPart {
   }
 }
 
-/** Whether the values are strictly ascending. */
 function isAscending(numbers: Float64Array): boolean {
   for (let i = 1; i < numbers.length; i += 1) if ((numbers[i] as number) <= (numbers[i - 1] as number)) return false
   return true
 }
 
-/** Moves each value once to the front, and says how many there are. */
+/** Moves the distinct values to the front and returns their number. */
 function distinct(sorted: Float64Array): number {
   let kept = 0
   for (let i = 0; i < sorted.length; i += 1) {
@@ -160,7 +159,7 @@ function distinct(sorted: Float64Array): number {
   return kept
 }
 
-/** Binary search for a value that is there. */
+/** Binary search. The value must be present. */
 function indexOf(sorted: Float64Array, value: number): number {
   let low = 0
   let high = sorted.length - 1

@@ -1,4 +1,15 @@
-/** Opens the files of a message log: finds out what is live, where the log ends, and that nothing is missing. */
+/**
+ * Recovers a message log: finds the live messages and the end of the log, and checks that nothing is missing.
+ *
+ * The first pass (recovery-scan.ts) replays every segment, or its summary, to find the live messages. The second pass
+ * (recovery-load.ts) loads them. Recovery handles the state after a crash as follows:
+ *
+ * - An invalid last block was torn and never reported durable (G1). It is ignored and later overwritten.
+ * - An invalid block before a valid one is damage. Its intact entries are applied, and the rest is reported.
+ * - The last valid block may not have been synced. It is written and synced again.
+ * - Trailing segments without blocks were only prepared. They are retired.
+ * - A gap in the segment ids, or an unexplained gap in the block sequence, is a `CorruptLogError`.
+ */
 import type { Log, NumberMap, QueueUid } from '@warren/kernel'
 import { BLOCK_HEADER_BYTES, blockSequenceAt, isBlockHeader, validBlockBytes } from '../../block.ts'
 import { CorruptLogError } from '../../corrupt-log-error.ts'
@@ -21,10 +32,10 @@ import { loadMessages } from './recovery-load.ts'
 import { assertNothingBehind, RecoveryScan, type ScannedSegment, type SegmentBytes } from './recovery-scan.ts'
 import { SegmentReader, SummaryReader } from './segment-reader.ts'
 
-/** What the log takes of the disk at a time. */
+/** The unit in which the log allocates disk space. */
 export const SEGMENT_BYTES = 64 * 1024 * 1024
 const PAGE_BYTES = 1024 * 1024
-/** Stands for the log itself in notes: no queue has it. */
+/** The uid for notes about the log itself. No queue has this uid. */
 export const LOG_UID = 0 as QueueUid
 const READ_FORMAT_1 = 'format 1 was read at'
 
@@ -34,7 +45,7 @@ export interface OpenedLog {
   readonly queues: QueueTable
   readonly notes: NoteTable
   readonly recovered: RecoveredQueues
-  /** In use, oldest first; the last one is `appendSegment`. */
+  /** The segments in use, oldest first. The last one is `appendSegment`. */
   readonly segments: readonly Segment[]
   readonly appendSegment: Segment
   readonly blockSequence: number
@@ -42,7 +53,7 @@ export interface OpenedLog {
   readonly liveMessages: number
   readonly liveBytes: number
   readonly damaged: ReadonlyMap<EvictedPage, DamagedOffsets>
-  /** Of the log itself: they are to be appended. */
+  /** Notes about the log itself that the caller must append. */
   readonly newNotes: readonly (readonly [key: string, value: string])[]
 }
 
@@ -76,7 +87,7 @@ class LogRecovery {
   readonly #scan = new RecoveryScan()
   readonly #reader: SegmentReader
   readonly #summaries: SummaryReader
-  /** Of the newest segment that has any. */
+  /** The offset of the last block in the newest segment that has blocks. */
   #lastBlockAt = 0
 
   constructor(files: SegmentFiles, pages: PageStore, log: Log, options: MessageLogOptions) {
@@ -140,7 +151,7 @@ class LogRecovery {
     for (const stretch of this.#scan.unreadable) this.#log.error('part of the message log is damaged', { ...stretch })
   }
 
-  /** The next segment tells when there have been more blocks in this one than can be read. */
+  /** Detects damage at the end of `segment`: the first block sequence of `next` shows whether blocks are missing. */
   async #scanLostEnd(segment: Segment, next: Segment): Promise<void> {
     if (segment.summarizing !== undefined || segment.layout !== ENTRY_LAYOUT) return
     const header = Buffer.alloc(BLOCK_HEADER_BYTES)
@@ -151,7 +162,7 @@ class LogRecovery {
     const { end, blocks } = claimedBlocks(read, segment.end)
     const isAll = blockSequenceAt(header, 0) === this.#scan.blockSequence + blocks + 1
     this.#scan.scanDamaged(read, segment.end, end)
-    // Nothing is left of the others, not even how long they were: the file was cut short, or has zeroes there.
+    // Even the lengths of the remaining blocks are lost: the file was truncated or zeroed.
     const bytes = this.#files.segmentBytes - end
     if (!isAll && bytes > 0) this.#scan.unreadable.push({ file: read.fileName, offset: end, bytes })
     segment.end = end
@@ -166,7 +177,7 @@ class LogRecovery {
     return this.#scan.scanSummary({ id, fileName: file?.name ?? '' }, summary.bytes, summary.blocks, this.#pause)
   }
 
-  /** The segments up to the last one with blocks. Those behind it were prepared and come to nothing. */
+  /** Returns the segments up to the last one with blocks, and retires the later ones, which were only prepared. */
   async #dropUnwritten(segments: readonly Segment[]): Promise<Segment[]> {
     const newest = segments.findLastIndex((segment) => segment.durableBlocks > 0)
     const used = segments.slice(0, newest + 1)
@@ -186,9 +197,9 @@ class LogRecovery {
   }
 
   /**
-   * From here on it counts as durable, but it may be in the page cache only: the process before may have ended during this write, or
-   * because of it. Linux takes the pages of a write that failed for clean, so that a sync does not bring them to the disk. All
-   * blocks before it were synced, or the last one would not have been written.
+   * The last block counts as durable from now on, but may be only in the OS page cache: the previous process may have
+   * stopped during that write, or because it failed. Linux marks OS pages clean after a failed write, so a sync alone
+   * is not enough. All earlier blocks were synced before the last one was written (G1).
    */
   async #writeLastBlockAgain(segment: Segment): Promise<void> {
     const { bytes } = await this.#reader.read(segment)
@@ -200,14 +211,14 @@ class LogRecovery {
     await sync(handle)
   }
 
-  /** Messages of format 1 count as having arrived when a later version came upon them first: in which start that was, a note says. */
+  /** The arrival time of format 1 messages is the time of their first recovery. A note preserves it across restarts. */
   #readFormat1At(segments: readonly Segment[]): { readonly readFormat1AtMs: number; readonly isNew: boolean } {
     const known = this.#scan.notes.of(LOG_UID).get(READ_FORMAT_1)
     const isNew = known === undefined && segments.some(({ layout }) => layout !== ENTRY_LAYOUT)
     return { readFormat1AtMs: known === undefined ? (this.#options.nowMs ?? 0) : Number(known), isNew }
   }
 
-  /** What is appended to the segment it would not know of. */
+  /** The summary would not cover the entries that are about to be appended to the segment. */
   async #forgetSummary(segment: Segment): Promise<void> {
     if (segment.file !== undefined) await this.#files.removeSummary(segment.file)
     segment.summarizing = undefined
@@ -220,7 +231,7 @@ class LogRecovery {
   }
 }
 
-/** Where blocks end by their own word, and how many they are; where even that is lost, they may go as far as there is anything. */
+/** Follows the lengths in unverified block headers. If those are lost too, the range extends to the last used byte. */
 function claimedBlocks({ bytes, usedBytes, owner }: SegmentBytes, from: number): { end: number; blocks: number } {
   let end = from
   let blocks = 0

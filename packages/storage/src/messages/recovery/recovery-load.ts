@@ -1,6 +1,6 @@
 /**
- * The second pass of recovery: copies the live messages, and only those, into chunks. Two passes cost a second read
- * of the segments concerned, but memory for what is live instead of for all that was ever appended.
+ * The second pass of recovery: copies the live messages into pages. Two passes read some segments twice, but need
+ * memory only for the live messages instead of for everything in the log.
  */
 import { NumberMap } from '@warren/kernel'
 import { type Pause, STEP_BYTES } from '../../pause.ts'
@@ -30,13 +30,13 @@ interface LoadedMessages {
 export async function loadMessages(options: {
   readonly scan: RecoveryScan
   readonly pages: PageStore
-  /** What is beyond it does not stay in memory. */
+  /** Pages beyond this budget are paged out immediately. */
   readonly memoryBytes: number
-  /** In the order of the scan. */
+  /** In scan order. */
   readonly segments: readonly Segment[]
   /** The bytes of a segment's file, valid until the next call. */
   read(segment: Segment): Promise<Buffer>
-  /** Of a segment that was scanned by it. `next`: whose is asked for then. */
+  /** Returns the summary if the first pass used it. `next` is the segment to prefetch. */
   readSummary(segment: Segment, next: Segment | undefined): Promise<Buffer | undefined>
   readonly old: Format1Messages
   readonly pause: Pause
@@ -49,7 +49,7 @@ export async function loadMessages(options: {
   let liveMessages = 0
   let liveBytes = 0
   for (const [i, ordinal] of ordinals.entries()) {
-    const segment = segments[ordinal] as Segment // The scan saw it.
+    const segment = segments[ordinal] as Segment // The ordinal comes from the scan of `segments`.
     const part = runs.partOf(ordinal)
     const summary = await options.readSummary(segment, segments[ordinals[i + 1] ?? -1])
     if (summary !== undefined) liveBytes += await loadSummarized(summary, segment, part, pages, pause)
@@ -68,14 +68,14 @@ export async function loadMessages(options: {
   return { recovered: runs.recovered, extraReferences, liveMessages, liveBytes, damaged }
 }
 
-/** Copies the entries at `locations` into chunks, fills `positions`, and returns the bytes of the entries. */
+/** Copies the entries at `locations` into pages, fills `positions`, and returns the total size of the entries. */
 async function loadSegment(
   bytes: Buffer,
   segment: Segment,
   options: LoadedPart & {
     readonly pages: PageStore
     readonly memoryBytes: number
-    /** They are left out. */
+    /** These locations are skipped. */
     readonly lost: DamagedLocations
     readonly old: Format1Messages
     readonly pause: Pause
@@ -120,7 +120,7 @@ async function loadSegment(
       page.place.add(page.used, offset)
     } else old.copy(bytes, view, offset, page)
     page.markLive(page.used, entryBytes)
-    // Who of several targets still holds it is not to be seen from the references.
+    // The reference count does not show which of several targets still holds the message (C3).
     if (view.getUint16(offset + layout.count) > 1) page.markShared(page.used)
     positions[i] = pages.positionOf(page, page.used)
     bodies[i] = bodyOf(page.buffer, headAt(page.view, page.used))

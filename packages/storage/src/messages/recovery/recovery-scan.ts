@@ -1,7 +1,6 @@
 /**
- * The first pass of recovery: reads blocks in append order and keeps, for each queue, where its live messages lie.
- * Entries are applied in the order in which they were appended: a settle, or a later message with the same index,
- * ends the life of an earlier message.
+ * The first pass of recovery: replays the entries in append order and records the location of each queue's live
+ * messages. A settle removes an earlier message, and a later message with the same index replaces it.
  */
 import { EPOCH_INDEXES, PositionTable } from '@warren/kernel'
 import { BLOCK_HEADER_BYTES, type BlockFile, blockSequenceAt, findLaterBlock, validBlockBytes } from '../../block.ts'
@@ -26,10 +25,10 @@ import { NoteTable } from '../tables/note-table.ts'
 import { QueueTable } from '../tables/queue-table.ts'
 import { endOfDamaged, readStretch } from './damaged-stretch.ts'
 
-/** The uid, epoch and operation index of a settle or note. */
+/** The size of the uid, epoch and operation index in a settle or note. */
 const QUEUE_BYTES = 20
 
-/** A location is the ordinal of the segment in the scan and the offset in its file. */
+/** A location encodes the segment's ordinal in the scan and the offset in its file. */
 const LOCATION_SPAN = 4294967296
 
 export function locationSegment(location: number): number {
@@ -37,10 +36,10 @@ export function locationSegment(location: number): number {
 }
 
 export function locationOffset(location: number): number {
-  return location >>> 0 // The remainder, at a tenth of its cost.
+  return location >>> 0 // Ten times faster than the remainder operator.
 }
 
-/** A queue's next message has an index that is higher by less, but for one of a new epoch. */
+/** Within an epoch, the indexes of a queue's consecutive messages differ by less than this. */
 const LIKELY_SPAN = 2 ** 24
 
 interface UnreadableStretch {
@@ -49,14 +48,13 @@ interface UnreadableStretch {
   readonly bytes: number
 }
 
-/** One segment's file in memory. */
 export interface SegmentBytes extends BlockFile {
   readonly fileName: string
   readonly layout: EntryLayout
 }
 
 export interface ScannedSegment {
-  /** Where the next block would go. */
+  /** The offset for the next block. */
   readonly end: number
   readonly blocks: number
   readonly lastBlockAt: number
@@ -67,23 +65,23 @@ export class RecoveryScan {
   readonly notes = new NoteTable()
   /** uid -> index -> location. */
   readonly live = new Map<number, PositionTable>()
-  /** Those of them that are damaged, by location. */
+  /** The targets of damaged messages, by location. */
   readonly damaged = new Map<number, readonly DamagedTarget[]>()
-  /** Where nobody can tell what there was. */
+  /** Damaged ranges that cannot be attributed to a message. */
   readonly unreadable: UnreadableStretch[] = []
-  /** Consecutive entries are mostly of one queue. */
+  /** Consecutive entries usually belong to the same queue. */
   #latestUid = 0
   #latestMessages: PositionTable | undefined = undefined
   #blockSequence = 0
-  /** There have been blocks that cannot be read since. */
+  /** Whether damaged blocks were skipped since the last valid block. */
   #hasGap = false
   #ordinal = -1
   #segmentId = 0
   #fileName = ''
-  /** Where the blocks of the segment before ended: a gap in the sequence points there. */
+  /** The end of the previous segment's blocks, which is reported if the sequence has a gap. */
   #previous = { fileName: '', end: 0 }
 
-  /** Of the last valid block; 0 when there was none. */
+  /** The sequence of the last valid block, or 0. */
   get blockSequence(): number {
     return this.#blockSequence
   }
@@ -121,7 +119,7 @@ export class RecoveryScan {
     return { end: offset, blocks, lastBlockAt }
   }
 
-  /** Of the segment scanned last: between `from` and `to` there have been blocks, which are not as they were written. */
+  /** Applies the intact entries of the damaged range from `from` to `to` in the segment that was scanned last. */
   scanDamaged({ bytes, owner, fileName }: SegmentBytes, from: number, to: number): void {
     const view = viewOf(bytes)
     this.#hasGap = true
@@ -136,7 +134,7 @@ export class RecoveryScan {
     )
   }
 
-  /** As `scan`, by the segment's summary. */
+  /** Like `scan`, but reads the segment's summary. */
   async scanSummary(
     { fileName, id }: { readonly fileName: string; readonly id: number },
     summary: Buffer,
@@ -181,7 +179,7 @@ export class RecoveryScan {
     }
   }
 
-  /** The entry at `at`, which lies at `offset` of the segment. */
+  /** Applies the entry at `at` in `view`. `offset` is its offset in the segment file. */
   #scanEntry(view: DataView, at: number, layout: EntryLayout, offset: number): void {
     const end = at + view.getUint32(at)
     const counted = view.getUint16(at + layout.count)
@@ -217,7 +215,7 @@ export class RecoveryScan {
     }
   }
 
-  /** Where a queue has another copy, that one counts. False when all have: or the damage says so. */
+  /** An earlier copy takes precedence over a damaged one. Returns false if no target needs the damaged message. */
   #scanDamagedMessage(offset: number, targets: readonly DamagedTarget[]): boolean {
     const location = this.#ordinal * LOCATION_SPAN + offset
     for (const { uid, index, epoch } of targets) {
@@ -225,23 +223,23 @@ export class RecoveryScan {
       if (messages.has(index)) continue
       messages.set(index, location, 0)
       this.damaged.set(location, targets)
-      // An epoch that is too high would hide what comes later.
+      // A damaged epoch that is too high would hide the queue's later indexes.
       this.queues.mention(uid, Math.min(epoch, this.queues.lastEpoch(uid) || epoch), index, this.#segmentId)
     }
     return this.damaged.has(location)
   }
 
-  /** What is told of a damaged message may be damaged itself. */
+  /** The targets of a damaged message may themselves be damaged. */
   #isLikely({ uid, index }: DamagedTarget): boolean {
     const lastIndex = this.queues.lastIndex(uid)
     return lastIndex === 0 || Math.abs(index - lastIndex) < LIKELY_SPAN || index % EPOCH_INDEXES < LIKELY_SPAN
   }
 
-  /** `at`: of the uid. */
+  /** Records the last index from a settle or note and returns its uid. `at` is the offset of the uid. */
   #mention(view: DataView, at: number): number {
     const uid = getNumber(view, at)
     if (uid > 0) this.queues.mention(uid, view.getUint32(at + 8), getNumber(view, at + 12), this.#segmentId)
-    return uid // 0: the log itself.
+    return uid // Uid 0 is the log itself.
   }
 
   #scanSettle(view: DataView, at: number, ranges: number): void {
@@ -274,7 +272,7 @@ export class RecoveryScan {
   }
 }
 
-/** Fails when a valid block lies behind the end of the blocks: then what lies between was synced and has changed. */
+/** Throws if a valid block follows `end`, because the bytes in between were then synced and have changed (G1). */
 export async function assertNothingBehind(segment: SegmentBytes, end: number, pause: Pause): Promise<void> {
   const later = await findLaterBlock(segment, end, pause)
   if (later < 0) return

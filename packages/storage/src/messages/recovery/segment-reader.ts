@@ -1,7 +1,7 @@
 /**
- * Reads segment files one at a time into a reused buffer. Touching a new memory page costs 5 microseconds on some
- * machines, a sixth of a second for 64 MiB, so only the written part of a segment is read. V8 marks its whole heap when
- * another 64 MiB are allocated, touched or not, so a nearly empty segment gets a buffer for its beginning only.
+ * Reads segment files one at a time into a reused buffer. Touching a new OS page costs 5 µs on some machines, a sixth
+ * of a second for 64 MiB, so only the written part of a segment is copied. V8 marks its whole heap when another 64 MiB
+ * are allocated, touched or not, so a nearly empty segment gets a buffer for its beginning only.
  */
 import { assert, type DiskFile, type Log } from '@warren/kernel'
 import { isCutOff } from '../../block.ts'
@@ -20,7 +20,7 @@ export class SegmentReader {
   #isScanned = false
   readonly #step = Buffer.alloc(STEP_BYTES)
   readonly #zeroes = Buffer.alloc(STEP_BYTES)
-  /** The size of the largest file so far. */
+  /** As large as the largest file so far. */
   #buffer: Buffer = Buffer.alloc(0)
   /** The buffer is untouched beyond this offset. */
   #touchedBytes = 0
@@ -40,7 +40,7 @@ export class SegmentReader {
     this.#isScanned = true
   }
 
-  /** Valid until another segment is read. Behind `bytes` its file has only zeroes. */
+  /** The result is valid until another segment is read. The file contains only zeroes after `bytes`. */
   async read(segment: Segment): Promise<SegmentBytes> {
     const { file, owner } = segment
     assert(file?.handle !== undefined, 'a segment is read while its file is open')
@@ -65,7 +65,7 @@ export class SegmentReader {
 
   async #load(file: DiskFile, fileBytes: number): Promise<void> {
     if (this.#buffer.length < fileBytes) {
-      this.#buffer = Buffer.alloc(fileBytes) // Zeroes that take no memory yet.
+      this.#buffer = Buffer.alloc(fileBytes) // The zeroes take no physical memory until they are touched.
       this.#touchedBytes = 0
     }
     this.#usedBytes = 0

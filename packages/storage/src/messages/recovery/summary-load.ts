@@ -1,4 +1,4 @@
-/** The second pass of recovery for a segment that has a summary: its live messages are known, and stay on disk. */
+/** The second pass of recovery for a segment with a summary. Its live messages are registered as paged out. */
 import { assert } from '@warren/kernel'
 import type { Pause } from '../../pause.ts'
 import { ENTRY_COUNT, ENTRY_FLAGS, viewOf } from '../entries/entry.ts'
@@ -11,14 +11,14 @@ import { forEachRecord, headAt } from '../segments/segment-summary.ts'
 import { bodyOf, type LoadedPart } from './live-runs.ts'
 import { locationOffset } from './recovery-scan.ts'
 
-/** Messages that one chunk has room for: from one place in the part up to another. */
+/** A range of the part's messages that fits into one page. */
 interface Group {
   readonly from: number
   readonly to: number
   readonly bytes: number
 }
 
-/** As `loadSegment`. */
+/** The counterpart of `loadSegment`: fills the part's positions and returns the total size of the entries. */
 export async function loadSummarized(
   summary: Buffer,
   segment: Segment,
@@ -42,7 +42,7 @@ export async function loadSummarized(
   return liveBytes
 }
 
-/** Where the entries of those locations lie in the summary. */
+/** Returns the offset in the summary of the entry for each location. */
 function recordsOf(summary: Buffer, locations: Float64Array): Uint32Array {
   const records = new Uint32Array(locations.length)
   let found = 0
@@ -57,7 +57,7 @@ function recordsOf(summary: Buffer, locations: Float64Array): Uint32Array {
 
 function groupFrom(from: number, view: DataView, records: Uint32Array, pages: PageStore): Group {
   const { sharedRecordBytesMax, pageBytes } = pages
-  let bytes = view.getUint32(records[from] as number) // Within bounds, as below.
+  let bytes = view.getUint32(records[from] as number) // In bounds, as below.
   let to = from + 1
   if (bytes > sharedRecordBytesMax) return { from, to, bytes }
   for (; to < records.length; to += 1) {
@@ -82,7 +82,7 @@ function addPage(
   const messages = new AwayMessages(to - from)
   let used = 0
   for (let i = from; i < to; i += 1) {
-    const at = records[i] as number // A group lies within the part, as below.
+    const at = records[i] as number // A group is a range of the part, so `i` is in bounds.
     const head = headAt(view, at)
     place.add(used, locationOffset(locations[i] as number))
     messages.add(used, view.getUint16(at + ENTRY_COUNT) > 1, view.getUint8(at + ENTRY_FLAGS), summary, head)

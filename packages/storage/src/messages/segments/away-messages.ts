@@ -1,19 +1,19 @@
 /**
- * Where the live messages of a chunk begin, and what their heads say. Messages of one kind that came together take two octets each: what is
- * the same of all of them, or follows from the first, is told once.
+ * The offsets and head fields of the live messages in a paged-out page. Fields that are constant or regular are stored
+ * once, so similar messages that arrived together take two bytes each.
  */
 import { headArrival, headPriority, headTtlMs, NO_TTL } from '@warren/kernel'
 
 export const MARK_LIVE = 1
-/** It had more than one reference at some time. */
+/** The message has had more than one reference at some time. */
 export const MARK_SHARED = 2
 const TWO_16 = 65536
 const TWO_32 = 4294967296
 
-/** Of a message's head, in ms since 1970 and ms. */
+/** The fields of a message head that remain available while the message is paged out. */
 export interface HeadFacts {
   arrivalMs: number
-  /** `NO_TTL` when it has none of its own. */
+  /** `NO_TTL` if the message has no TTL of its own. */
   ttlMs: number
   priority: number
   /** Entry flags. */
@@ -21,23 +21,23 @@ export interface HeadFacts {
 }
 
 export class AwayMessages {
-  /** All that were announced have been added when it is asked for anything. */
+  /** Exactly this many messages must be added before any is read. */
   readonly size: number
-  /** Ascending; undefined where each lies `#stride` behind the one before. */
+  /** Ascending. Undefined if the messages are evenly spaced, `#stride` apart. */
   #offsets: Uint32Array | undefined
   #firstOffset = 0
   #stride = 0
-  /** Undefined while all are live, and none shared. */
+  /** Undefined while all messages are live and none is shared. */
   #marks: Uint8Array | undefined = undefined
-  /** One number stands for all. */
+  /** A single number if all messages have the same flags. */
   #flags: Uint8Array | number
-  /** Since the first one. */
+  /** Relative to `#firstArrivalMs`. */
   #arrivals: Uint16Array | Uint32Array | Float64Array
   #firstArrivalMs = 0
   #priorities: Uint8Array | undefined = undefined
   #ttls: Float64Array | undefined = undefined
   #added = 0
-  /** They are mostly looked at one after the other. */
+  /** The index found last. Messages are usually accessed in order. */
   #latest = 0
 
   constructor(count: number) {
@@ -47,13 +47,13 @@ export class AwayMessages {
     this.#arrivals = new Float64Array(count)
   }
 
-  /** `head`: where it lies in `buffer`. */
+  /** `head` is the offset of the message head in `buffer`. */
   add(offset: number, isShared: boolean, flags: number, buffer: Buffer, head: number): void {
     const i = this.#begin(offset, isShared ? MARK_LIVE | MARK_SHARED : MARK_LIVE)
     this.#tell(i, headArrival(buffer, head), headTtlMs(buffer, head), headPriority(buffer, head), flags)
   }
 
-  /** All have been added. */
+  /** Compresses the arrays. Call after the last `add`. */
   end(): this {
     this.#packOffsets()
     this.#packArrivals()
@@ -63,7 +63,7 @@ export class AwayMessages {
     return this
   }
 
-  /** Copies of those at these places. */
+  /** Copies the messages with these indexes. */
   pick(places: readonly number[]): AwayMessages {
     const picked = new AwayMessages(places.length)
     const facts: HeadFacts = { arrivalMs: 0, ttlMs: NO_TTL, priority: 0, flags: 0 }
@@ -75,7 +75,7 @@ export class AwayMessages {
     return picked.end()
   }
 
-  /** The place of the one that begins at `offset`, or -1. */
+  /** Returns the index of the message that begins at `offset`, or -1. */
   find(offset: number): number {
     const latest = this.#latest
     if (this.#offsets === undefined) {
@@ -90,7 +90,7 @@ export class AwayMessages {
     return this.#search(this.#offsets, offset)
   }
 
-  /** `i` is within bounds, as below. */
+  /** `i` must be in bounds, here and in the following methods. */
   offsetAt(i: number): number {
     return this.#offsets === undefined ? this.#firstOffset + i * this.#stride : (this.#offsets[i] as number)
   }
@@ -143,7 +143,7 @@ export class AwayMessages {
     this.#stride = stride
   }
 
-  /** Most came within seconds, or weeks. */
+  /** The arrival times of a page usually span seconds (16 bits) or at most weeks (32 bits). */
   #packArrivals(): void {
     const arrivals = this.#arrivals
     let [firstMs, lastMs] = [Number.POSITIVE_INFINITY, 0]
@@ -155,7 +155,7 @@ export class AwayMessages {
     const spanMs = lastMs - firstMs
     if (!(spanMs < TWO_32)) return
     const small = spanMs < TWO_16 ? new Uint16Array(arrivals.length) : new Uint32Array(arrivals.length)
-    for (let i = 0; i < arrivals.length; i += 1) small[i] = (arrivals[i] as number) - firstMs // As above.
+    for (let i = 0; i < arrivals.length; i += 1) small[i] = (arrivals[i] as number) - firstMs // i < length.
     this.#firstArrivalMs = firstMs
     this.#arrivals = small
   }

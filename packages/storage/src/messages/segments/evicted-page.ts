@@ -1,6 +1,6 @@
 /**
- * What memory keeps of a chunk whose contents are only on disk: which messages in it are live, where they begin, and what their heads say
- * that somebody may have to know at once.
+ * The in-memory index of a paged-out page: its live messages, their offsets, and the head fields that must be available
+ * without a disk read.
  */
 import { assert } from '@warren/kernel'
 import { ENTRY_COUNT, ENTRY_FLAGS, ENTRY_KIND, KIND_MESSAGE, MESSAGE_TARGETS, TARGET_BYTES } from '../entries/entry.ts'
@@ -11,19 +11,19 @@ import type { PassingFile } from './passing-files.ts'
 import type { Segment } from './segment.ts'
 
 interface EvictedPageFacts {
-  /** As of a chunk in memory. */
+  /** The same number as the page had in memory. */
   readonly number: number
   readonly segment: Segment | undefined
-  /** Set when it lies there, and not in its segment. */
+  /** Set if the contents are in a spill file instead of a segment. */
   readonly passing: PassingFile | undefined
   readonly place: PageLocation
-  /** Up to the end of its last entry. */
+  /** The end of the last entry. */
   readonly used: number
-  /** It holds one record, too large to share a chunk. */
+  /** The page holds one record that is too large to share a page. */
   readonly isSingle: boolean
   readonly liveBytes: number
   readonly isSummarized: boolean
-  /** None of its messages is as it was written: it never comes back. */
+  /** All messages of the page are damaged, so it is never read back. */
   readonly isDamaged?: boolean
 }
 
@@ -37,14 +37,14 @@ export class EvictedPage {
   readonly isSummarized: boolean
   readonly isDamaged: boolean
   liveMessages: number
-  /** Of a message that was released while it was away, the average counted. */
+  /** An estimate: releasing a paged-out message subtracts the average size. */
   liveBytes: number
-  /** Who is told when it has come; undefined while nobody has asked for it. */
+  /** The callbacks of the waiting readers. Undefined if no reader is waiting. */
   awaited: (() => void)[] | undefined = undefined
-  /** Now, or again once the disk has failed to. */
+  /** Also true while a failed read waits for its retry. */
   isReading = false
   failedReads = 0
-  /** It is in memory again, or nobody needs it: another object stands for it. */
+  /** This object is obsolete: the page is in memory again, or has no live message. */
   isBack = false
   readonly #messages: AwayMessages
 
@@ -63,7 +63,7 @@ export class EvictedPage {
     this.#messages = messages
   }
 
-  /** Of a chunk that has a place on disk. O(entries), some 50 µs. */
+  /** The page must be on disk. O(entries), about 50 µs. */
   static of(page: Page): EvictedPage {
     const messages = new AwayMessages(page.liveMessages)
     forEachLive(page, (at, head) => {
@@ -72,7 +72,7 @@ export class EvictedPage {
     return new EvictedPage(page, messages.end())
   }
 
-  /** These messages, which are live and ascend, are damaged: from now on they are in a chunk of their own. */
+  /** Moves damaged messages to a new page. `offsets` must be ascending and refer to live messages. */
   setApart(number: number, offsets: readonly number[]): EvictedPage {
     const messages = this.#messages
     const places = offsets.map((offset) => this.#live(offset))
@@ -91,7 +91,7 @@ export class EvictedPage {
     return this.#has(offset, MARK_LIVE)
   }
 
-  /** Behind the message that begins at `offset`: where the next one does that was live when the chunk left, or the end. */
+  /** An upper bound for the end of the message at `offset`: the next offset that was live at eviction, or `used`. */
   endOf(offset: number): number {
     const next = this.#messages.find(offset) + 1
     return next > 0 && next < this.#messages.size ? this.#messages.offsetAt(next) : this.used
@@ -105,7 +105,7 @@ export class EvictedPage {
     this.#messages.mark(this.#live(offset), MARK_LIVE | MARK_SHARED)
   }
 
-  /** The octets that it counted for. */
+  /** Returns the estimated size of the message. */
   markDead(offset: number): number {
     this.#messages.mark(this.#live(offset), 0)
     const bytes = this.liveMessages === 1 ? this.liveBytes : Math.floor(this.liveBytes / this.liveMessages)
@@ -118,7 +118,7 @@ export class EvictedPage {
     this.#messages.read(this.#live(offset), head)
   }
 
-  /** Ascending. */
+  /** Visits the messages in offset order. */
   forEachLive(take: (offset: number, isShared: boolean) => void): void {
     const messages = this.#messages
     for (let i = 0; i < messages.size; i += 1) {
@@ -139,7 +139,7 @@ export class EvictedPage {
   }
 }
 
-/** Ascending; `head`: where the message's head begins. */
+/** Visits the live messages in offset order. `head` is the offset of the message head. */
 export function forEachLive(page: Page, take: (at: number, head: number) => void): void {
   const { view } = page
   let left = page.liveMessages

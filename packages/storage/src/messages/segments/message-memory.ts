@@ -1,4 +1,4 @@
-/** The live messages, in memory or away: which chunk the next entry goes to, who still refers to a message, when memory is free. */
+/** Tracks the live messages, in memory or paged out: allocates their entries, counts references and frees pages. */
 import {
   assert,
   contentStartOf,
@@ -19,16 +19,16 @@ import type { SegmentFile } from './segment-files.ts'
 
 const OUTLIVED = 'a position outlived its message'
 
-/** Where `locate` found a message; one object, overwritten by each call. */
+/** The result of `locate`. Each call overwrites the same object. */
 export interface LocatedMessage {
   buffer: Buffer
-  /** Where its head begins; the content follows it. */
+  /** The offset of the head. The content follows it. */
   recordStart: number
   contentStart: number
   contentEnd: number
 }
 
-/** `bytesMax`: it is no longer; `seed`: of its checksum. */
+/** `bytesMax` is an upper bound for the entry's size, and `seed` is the seed of its checksum. */
 interface DiskSpot {
   readonly file: SegmentFile
   readonly offset: number
@@ -51,11 +51,11 @@ interface MessageMemoryOptions {
 
 export class MessageMemory {
   readonly located: LocatedMessage = { buffer: Buffer.alloc(0), recordStart: 0, contentStart: 0, contentEnd: 0 }
-  /** What `readHead` found. */
+  /** The result of `readHead`. */
   readonly head: HeadFacts = { arrivalMs: 0, ttlMs: NO_TTL, priority: 0, flags: 0 }
   readonly #pages: PageStore
   readonly #extraReferences: NumberMap
-  /** Of messages that were moved: first position -> present one, and back. */
+  /** For moved messages: original position -> current position, and the reverse. */
   readonly #movedTo = new NumberMap()
   readonly #movedFrom = new NumberMap()
   #diskPage: Page | undefined = undefined
@@ -82,7 +82,7 @@ export class MessageMemory {
     return this.#pages
   }
 
-  /** A chunk with room for the entry at `used`, for entries of `segment` only, or of none (undefined). */
+  /** Returns a page of `segment` with space for the entry at `used`. An undefined segment means memory only. */
   pageFor(segment: Segment | undefined, entryBytes: number): Page {
     if (entryBytes > this.#pages.sharedRecordBytesMax) {
       const page = this.#pages.takeExact(entryBytes, segment, 'single')
@@ -105,7 +105,7 @@ export class MessageMemory {
     return this.#pages.positionOf(page, start)
   }
 
-  /** The message at `start` to `end` is complete and has one reference. */
+  /** Registers the complete entry from `start` to `end` as a live message with one reference. */
   add(page: Page, start: number, end: number): void {
     page.used = end
     this.#markLive(page, start, end - start)
@@ -140,7 +140,7 @@ export class MessageMemory {
     if (page.liveMessages === 0) this.#pages.freeIfDone(page)
   }
 
-  /** Whether `locate` finds the message: not while its contents are only on disk. */
+  /** False while the message is paged out. */
   isHere(position: Position): boolean {
     if (!this.#pages.hasPagedOut) return true
     const page = this.#pages.find(position)
@@ -148,12 +148,12 @@ export class MessageMemory {
     return this.#pages.find(this.#resolve(position)) !== undefined
   }
 
-  /** Its chunk does not count as looked at. */
+  /** Does not mark the page as recently used. */
   isPagedOut(position: Position): boolean {
     return this.#pages.findAway(this.#resolve(position)) !== undefined
   }
 
-  /** Where its contents are that are not here; undefined when they are, or nobody has the message any more. */
+  /** Returns undefined if the message is in memory or its page has been freed. */
   evictedPageOf(position: Position): EvictedPage | undefined {
     const now = this.#resolve(position)
     return this.#pages.find(now) === undefined ? this.#pages.findAway(now) : undefined
@@ -185,7 +185,7 @@ export class MessageMemory {
     return { file: file.name, offset: away.place.offsetOf(start) }
   }
 
-  /** As `placeOnDisk`, for who reads that one message. Undefined for a damaged one, too. */
+  /** Like `placeOnDisk`, with the details needed to read the message. Undefined for a damaged message. */
   spotOf(position: Position): DiskSpot | undefined {
     const away = this.evictedPageOf(position)
     const { file, owner } = away?.passing ?? away?.segment ?? {}
@@ -194,7 +194,7 @@ export class MessageMemory {
     return { file, offset: away.place.offsetOf(start), bytesMax: away.endOf(start) - start, seed: owner.seed }
   }
 
-  /** Fills `head`, of a live message wherever it is. */
+  /** Fills `head` for a live message, even if it is paged out. */
   readHead(position: Position): void {
     const now = this.#resolve(position)
     const page = this.#pages.find(now)
@@ -214,13 +214,12 @@ export class MessageMemory {
     head.flags = view.getUint8(start + ENTRY_FLAGS)
   }
 
-  /** Whether the producer of a live message has numbered it. */
   isNumbered(position: Position): boolean {
     this.readHead(position)
     return (this.head.flags & FLAG_NUMBERED) !== 0
   }
 
-  /** The contents of `away` are in `page`. */
+  /** Replaces an evicted page with `page`, into which its contents have been read. */
   comeBack(away: EvictedPage, page: Page): void {
     const { segment, liveBytes } = away
     this.#pages.comeBack(away, page)
@@ -228,14 +227,14 @@ export class MessageMemory {
       page.markLive(offset, page.view.getUint32(offset))
       if (isShared) page.markShared(offset)
     })
-    // What was released while it was away counted by the average.
+    // Correct the estimates for the messages that were released while paged out.
     this.#liveBytes += page.liveBytes - liveBytes
     if (segment !== undefined) segment.liveBytes += page.liveBytes - liveBytes
   }
 
   /**
-   * The live message at `start` of `from` now is the entry at `toStart` of `to`, complete there. Its position remains
-   * valid: it is looked up from now on.
+   * Records that the live message at `start` in `from` has been copied to `toStart` in `to`. Its original position
+   * remains valid through `#movedTo`.
    */
   move(from: Page, start: number, to: Page, toStart: number, toBytes: number): void {
     const fromBytes = from.view.getUint32(start)
@@ -247,7 +246,7 @@ export class MessageMemory {
     this.#moved(this.#pages.positionOf(from, start), this.#pages.positionOf(to, toStart), isShared)
   }
 
-  /** These messages of a chunk are damaged: they do not come back with the others. Their positions remain valid. */
+  /** Moves damaged messages to a page that is never read back. Their positions remain valid. */
   setApart(away: EvictedPage, offsets: readonly number[]): EvictedPage {
     const apart = this.#pages.setApart(away, offsets)
     for (const offset of offsets) {
@@ -257,13 +256,13 @@ export class MessageMemory {
     return apart
   }
 
-  /** The position that was given out for the message that lies there now. */
+  /** The original position of the message that is now at `offset` in `page`. */
   firstPositionOf(page: { readonly number: number }, offset: number): Position {
     const now = this.#pages.positionOf(page, offset)
     return (this.#movedFrom.get(now) ?? now) as Position
   }
 
-  /** A write that read from this chunk has ended. */
+  /** Call when a disk write from this page has finished. */
   written(page: Page): void {
     page.unsyncedExtents -= 1
     this.#pages.freeIfDone(page)
@@ -281,7 +280,7 @@ export class MessageMemory {
     this.#pages.releasedAway(away, bytes)
   }
 
-  /** False when there is only one reference left. */
+  /** Drops an extra reference. Returns false if only one reference is left. */
   #releaseExtra(now: Position): boolean {
     const extra = this.#extraReferences.get(now)
     if (extra === undefined) return false
@@ -326,7 +325,7 @@ export class MessageMemory {
     segment.liveBytes -= bytes
   }
 
-  /** Where the message lies now that had this position when it was appended. */
+  /** Maps a message's original position to its current one. */
   #resolve(position: Position): Position {
     return (this.#movedTo.get(position) ?? position) as Position
   }

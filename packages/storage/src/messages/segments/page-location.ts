@@ -1,4 +1,4 @@
-/** Where the entries of a chunk lie in their file: in runs, each of which is as long as its way to the next one. */
+/** Maps offsets in a page to offsets in its file. Each run is contiguous in both and ends where the next run starts. */
 import { assert } from '@warren/kernel'
 
 type Numbers = { readonly length: number; readonly [place: number]: number }
@@ -7,7 +7,7 @@ export class PageLocation {
   #starts: number[] | Uint32Array = []
   #offsets: number[] | Uint32Array = []
 
-  /** Of the runs, which ascend: offsets in the chunk, and in the file. */
+  /** The start of each run in the page, ascending. `offsets` has the corresponding file offsets. */
   get starts(): Numbers {
     return this.#starts
   }
@@ -20,7 +20,7 @@ export class PageLocation {
     return this.#starts.length === 0
   }
 
-  /** What begins at `start` of the chunk, behind all that was added before, lies at `offset` of the file. */
+  /** Records that page offset `start` is at file offset `offset`. Calls must be in ascending order of `start`. */
   add(start: number, offset: number): void {
     const last = this.#starts.length - 1
     if (last >= 0 && offset - (this.#offsets[last] as number) === start - (this.#starts[last] as number)) return
@@ -29,14 +29,14 @@ export class PageLocation {
     this.#offsets.push(offset)
   }
 
-  /** All has been added. Where each message was written by itself there are as many runs, and lists take twice as much. */
+  /** Call after the last `add`. There may be one run per message, and typed arrays take half the memory. */
   end(): void {
     if (!Array.isArray(this.#starts)) return
     this.#starts = Uint32Array.from(this.#starts)
     this.#offsets = Uint32Array.from(this.#offsets)
   }
 
-  /** Where in the file that lies which is at `at` of the chunk. */
+  /** The file offset for page offset `at`. */
   offsetOf(at: number): number {
     let low = 0
     let high = this.#starts.length - 1

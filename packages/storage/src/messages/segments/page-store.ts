@@ -1,6 +1,6 @@
 /**
- * All chunks by number, in memory or away on disk, and the free ones. A chunk number is never given out twice, so a position that outlives
- * its message is found out.
+ * Holds all pages by number, in memory or paged out, and the pool of free pages. Page numbers are never reused, so a
+ * position that outlives its message is detected.
  */
 import { assert, type Position } from '@warren/kernel'
 import { EvictedPage } from './evicted-page.ts'
@@ -8,15 +8,15 @@ import { Page } from './page.ts'
 import type { Segment } from './segment.ts'
 import { SLAB_PAGES, Slab } from './slab.ts'
 
-/** Offsets take the low 22 bits of a position: chunks are at most 4 MiB, but for those of a single record. */
+/** The offset takes the low 22 bits of a position, so a page is at most 4 MiB unless it holds a single record. */
 const PAGE_SPAN = 4194304
-/** A record above this has a chunk of its own, so that it does not leave the rest of a common one unused. */
+/** A larger record gets its own page, so that it does not waste the rest of a pooled page. */
 const POOLED_RECORD_BYTES_MAX = 65536
-/** Free chunks that are kept at least: fresh pages cost more than the copy into them. */
+/** The minimum number of free pages to keep. Touching new OS pages costs more than copying into them. */
 const RESIDENT_PAGES_MIN = 32
-/** Calls of `letGo` in a row that found some to spare before it does anything: a backlog comes and goes within seconds. */
+/** Memory is freed only after this many consecutive periodic calls with a surplus. Backlogs often return quickly. */
 const CALM_CALLS = 5
-/** Let go at a time: each takes 1 to 2 ms. */
+/** Slabs freed per call. Each takes 1 to 2 ms. */
 const LET_GO_SLABS_MAX = 8
 
 export class PageStore {
@@ -24,15 +24,15 @@ export class PageStore {
   readonly #pages = new Map<number, Page>()
   readonly #away = new Map<number, EvictedPage>()
   #awayLiveBytes = 0
-  /** Oldest first. The older ones are filled first, so that the others become free. */
+  /** Oldest first. Older slabs are filled first, so that the newer ones can become free. */
   #slabs: readonly Slab[] = []
   #freePages = 0
-  /** So many were free all the time since the last `letGo`. */
+  /** The lowest number of free pages since the last periodic call. */
   #sparePages = 0
   #calmCalls = 0
   #nextNumber = 1
   #bytes = 0
-  /** Consecutive look-ups mostly fall into one chunk. */
+  /** Consecutive lookups usually hit the same page. */
   #latest: Page | undefined = undefined
 
   constructor(pageBytes: number) {
@@ -40,27 +40,25 @@ export class PageStore {
     this.#pageBytes = pageBytes
   }
 
-  /** Bytes of the chunks in use and of the free ones. */
+  /** The size of all pages in memory, including free ones. */
   get bytes(): number {
     return this.#bytes
   }
 
-  /** Bytes of the chunks in use. */
   get usedBytes(): number {
     return this.#bytes - this.#freePages * this.#pageBytes
   }
 
-  /** Whether any is away. */
   get hasPagedOut(): boolean {
     return this.#away.size > 0
   }
 
-  /** Of the messages in those that are away. */
+  /** The live bytes in paged-out pages. */
   get awayLiveBytes(): number {
     return this.#awayLiveBytes
   }
 
-  /** Chunks in memory. */
+  /** The number of pages in use in memory. */
   get size(): number {
     return this.#pages.size
   }
@@ -69,12 +67,12 @@ export class PageStore {
     return this.#pageBytes
   }
 
-  /** What goes back to the system in one piece. */
+  /** The unit in which memory is returned to the operating system. */
   get slabBytes(): number {
     return this.#pageBytes * SLAB_PAGES
   }
 
-  /** The largest record that shares a chunk with others. */
+  /** The size of the largest record that shares a page with others. */
   get sharedRecordBytesMax(): number {
     return Math.min(POOLED_RECORD_BYTES_MAX, this.#pageBytes)
   }
@@ -83,24 +81,24 @@ export class PageStore {
     return this.#add(this.#common(), this.newNumber(), segment)
   }
 
-  /** A chunk of exactly `bytes`; `single` when one record will fill it. Never used again. */
+  /** Allocates an unpooled page of exactly `bytes`. `single` means that one record fills it. */
   takeExact(bytes: number, segment: Segment | undefined, use: 'exact' | 'single'): Page {
     return this.#add(this.#exact(bytes, use === 'single'), this.newNumber(), segment)
   }
 
-  /** Memory for what is read back; `return` or `comeBack` follows. */
+  /** Allocates a page to read an evicted page into. The caller must pass it to `return` or `comeBack`. */
   lend({ used, isSingle }: EvictedPage): Page {
     return isSingle || used > this.#pageBytes || used * 2 < this.#pageBytes
       ? this.#exact(used, isSingle)
       : this.#common()
   }
 
-  /** Nobody needs any more what was to be read into it. */
+  /** Frees a page from `lend` that is no longer needed. */
   return(page: Page): void {
     this.#free(page)
   }
 
-  /** Its contents are in `page` now, up to `used`. */
+  /** Replaces an evicted page with `page`, which holds its contents up to `used`. */
   comeBack(away: EvictedPage, page: Page): void {
     const { used } = page
     this.#away.delete(away.number)
@@ -114,30 +112,29 @@ export class PageStore {
     page.isSummarized = away.isSummarized
   }
 
-  /** For a chunk; never given out twice. */
   newNumber(): number {
     this.#nextNumber += 1
     return this.#nextNumber - 1
   }
 
-  /** Its contents, which are on disk, leave memory. */
+  /** Evicts a page. Its contents must be on disk. */
   leave(page: Page): void {
     if (!page.isSummarized) page.isSummarized = page.segment?.summary?.addPage(page) === true
     this.addAway(EvictedPage.of(page))
     this.#remove(page)
   }
 
-  /** One that is only on disk, under a number that `newNumber` gave. */
+  /** Registers a paged-out page, whose number must come from `newNumber`. */
   addAway(away: EvictedPage): void {
     this.#away.set(away.number, away)
     this.#awayLiveBytes += away.liveBytes
     away.segment?.evictedPages.add(away)
   }
 
-  /** As `EvictedPage.setApart`. */
+  /** See `EvictedPage.setApart`. */
   setApart(away: EvictedPage, offsets: readonly number[]): EvictedPage {
     const apart = away.setApart(this.newNumber(), offsets)
-    this.#awayLiveBytes -= apart.liveBytes // They are only counted elsewhere.
+    this.#awayLiveBytes -= apart.liveBytes // The bytes only move between pages, and the next call adds them again.
     this.addAway(apart)
     if (apart.passing !== undefined) apart.passing.pages += 1
     return apart
@@ -153,7 +150,7 @@ export class PageStore {
     return this.#away.get(Math.floor(position / PAGE_SPAN))
   }
 
-  /** A message in it was released, which counted for so many octets. */
+  /** Accounts for the release of a paged-out message with an estimated size of `bytes`. */
   releasedAway(away: EvictedPage, bytes: number): void {
     this.#awayLiveBytes -= bytes
     if (away.liveMessages > 0) return
@@ -162,7 +159,7 @@ export class PageStore {
     away.passing?.release()
   }
 
-  /** Undefined when the chunk is gone: the message there was released, or moved. */
+  /** Marks the page as recently used. Returns undefined if it is paged out or has been freed. */
   find(position: Position): Page | undefined {
     const number = Math.floor(position / PAGE_SPAN)
     const latest = this.#latest
@@ -176,12 +173,11 @@ export class PageStore {
     return page
   }
 
-  /** In the order in which they were taken; may be iterated while chunks come and go. */
+  /** In allocation order. Pages may be added and removed during the iteration. */
   all(): MapIterator<Page> {
     return this.#pages.values()
   }
 
-  /** The offset in the chunk that `find` gave for this position. */
   offsetIn(page: { readonly number: number }, position: Position): number {
     return position - page.number * PAGE_SPAN
   }
@@ -190,14 +186,14 @@ export class PageStore {
     return (page.number * PAGE_SPAN + offset) as Position
   }
 
-  /** Called whenever a chunk might have become useless. */
+  /** Call whenever a page may have become unused. */
   freeIfDone(page: Page): void {
     if (page.liveMessages > 0 || !page.sealed || page.unsyncedExtents > 0 || page.number === 0) return
     page.passing?.release()
     this.#remove(page)
   }
 
-  /** To be called each second or so: gives back to the system what nobody has needed for some calls. */
+  /** Call about once a second. Returns slabs that have been unused for several calls to the operating system. */
   letGo(): void {
     const spare = this.#sparePages - RESIDENT_PAGES_MIN
     this.#calmCalls = spare > 0 ? this.#calmCalls + 1 : 0

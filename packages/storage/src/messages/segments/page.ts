@@ -1,6 +1,7 @@
 /**
- * A stretch of memory that holds entries one behind the other, and which of its messages are live.
- * Bytes once written never change until the chunk is freed: a write to disk may be reading them.
+ * A page is a buffer of consecutive entries with a bitmap of its live messages. It is 1 MiB by default and unrelated to
+ * the operating system's pages. Written bytes never change until the page is freed, because a disk write may be reading
+ * them (L2).
  */
 import { assert } from '@warren/kernel'
 import { viewOf } from '../entries/entry.ts'
@@ -9,42 +10,41 @@ import type { PassingFile } from './passing-files.ts'
 import type { Segment } from './segment.ts'
 import type { Slab } from './slab.ts'
 
-/** A live bit covers this many bytes; no two messages begin within one granule (a prefix, a head and a content are more). */
+/** Each live bit covers 32 bytes. Every message is at least that long, so no two messages begin in one granule. */
 const GRANULE_SHIFT = 5
 export const MESSAGE_BYTES_MIN = 1 << GRANULE_SHIFT
 
 export class Page {
   readonly buffer: Buffer
   readonly view: DataView
-  /** Given out once and never again; 0 while the chunk is free. */
+  /** Never reused. 0 while the page is free. */
   number = 0
-  /** Where the next entry goes. */
+  /** The offset for the next entry. */
   used = 0
-  /** Messages with references, and the bytes of their entries. */
   liveMessages = 0
   liveBytes = 0
-  /** Extents of this chunk that are waiting for, or in, a write. */
+  /** The number of this page's extents that are waiting to be written or being written. */
   unsyncedExtents = 0
-  /** Nothing more is appended. */
+  /** No more entries are appended to a sealed page. */
   sealed = false
-  /** Where all of its entries are on disk; undefined for messages in memory only. */
+  /** The segment that stores all entries of this page. Undefined for messages that are in memory only. */
   segment: Segment | undefined = undefined
-  /** Where its entries lie there, or in `passing`: of all of them once they are written. */
+  /** The location of the written entries in the segment or spill file. */
   place = new PageLocation()
-  /** A file that nobody recovers, once it was written there for want of memory. */
+  /** Set once the page has been written to a spill file. */
   passing: PassingFile | undefined = undefined
-  /** The summary of its segment has what was live in it. */
+  /** The live messages of this page have been added to the segment's summary. */
   isSummarized = false
-  /** Somebody has looked at it since the last round for chunks that may leave memory. */
+  /** The page was accessed since the clock hand of `MemoryBudget` last passed it. */
   isTouched = true
-  /** It was read back for somebody who has yet to look at it: so many calls of `MemoryBudget.rest` wait for that. */
+  /** Pins a page that was read back until its reader accesses it, for at most this many periodic calls (P2). */
   awaited = 0
-  /** Where it goes back to when it is free; undefined for one that has its memory to itself. */
+  /** Undefined for an unpooled page. */
   readonly slab: Slab | undefined
-  /** For one record, which begins at 0. */
+  /** The page holds one record, at offset 0. */
   readonly isSingle: boolean
   readonly #liveBits: Uint32Array
-  /** Messages that had more than one reference at some time; most chunks have none. */
+  /** Marks messages that have had more than one reference at some time. Most pages have none. */
   #sharedBits: Uint32Array | undefined = undefined
 
   constructor(buffer: Buffer, slab: Slab | undefined, isSingle = false) {
@@ -55,7 +55,6 @@ export class Page {
     this.#liveBits = new Uint32Array(isSingle ? 1 : (buffer.length >>> (GRANULE_SHIFT + 5)) + 1)
   }
 
-  /** For entries of `segment`, or in memory only. */
   begin(number: number, segment: Segment | undefined): void {
     this.number = number
     this.used = 0
@@ -68,7 +67,7 @@ export class Page {
     this.awaited = 0
   }
 
-  /** Nothing in it is live any more, or it is looked after elsewhere. */
+  /** Resets a page that is freed or evicted. */
   end(): void {
     this.number = 0
     this.segment = undefined

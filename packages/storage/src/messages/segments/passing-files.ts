@@ -1,7 +1,7 @@
 /**
- * Contents that leave memory and have no place in a segment: those of transient messages, and those that a segment of an old format holds
- * in another form. They go into files that a start gives back, whatever is in them. Only live entries are written, one behind the other;
- * a file goes when nothing in it is needed any more.
+ * Spill files hold paged-out contents that no segment stores in the current format: transient messages and messages
+ * recovered from format 1. Recovery discards these files. Only live entries are written, consecutively, and a full file
+ * is removed when none of its pages is needed.
  */
 import { DiskFullError } from '@warren/kernel'
 import type { BlockOwner } from '../../block.ts'
@@ -12,7 +12,7 @@ import type { PassingSegment, SegmentFile, SegmentFiles } from './segment-files.
 
 interface PassingFilesOptions {
   readonly files: SegmentFiles
-  /** The chunk may leave memory from now on, unless it has become useless. */
+  /** Called when the write of a page has ended. After a successful write, the page may be evicted. */
   written(page: Page): void
   onFailure(error: Error): void
 }
@@ -20,7 +20,7 @@ interface PassingFilesOptions {
 export class PassingFile {
   readonly file: SegmentFile
   readonly owner: BlockOwner
-  /** Chunks in it that are needed. */
+  /** The number of pages in this file that are still needed. */
   pages = 0
   isFull = false
   readonly #remove: (file: PassingFile) => void
@@ -31,7 +31,7 @@ export class PassingFile {
     this.#remove = remove
   }
 
-  /** A chunk in it is not needed any more. */
+  /** Call when a page in this file is no longer needed. */
   release(): void {
     this.pages -= 1
     this.removeIfDone()
@@ -55,12 +55,12 @@ export class PassingFiles {
     this.#options = options
   }
 
-  /** One write at a time: those of the log come first. */
+  /** Only one write runs at a time, so that spilling does not delay the log's own writes. */
   get isBusy(): boolean {
     return this.#writing !== undefined || this.#isClosed
   }
 
-  /** They may leave memory once `written` says so. They must be sealed, and not wait for a write. */
+  /** The pages must be sealed and have no pending write. */
   write(pages: readonly Page[]): void {
     for (const page of pages) page.unsyncedExtents += 1
     this.#writing = this.#write(pages).finally(() => {
@@ -73,7 +73,7 @@ export class PassingFiles {
     this.#isClosed = true
     await this.#writing
     await Promise.all(this.#removing)
-    // What a failing disk does not give back now, the next start does.
+    // If the removal fails, the next start discards the file.
     for (const { file } of this.#open) await this.#options.files.remove(file).catch(() => undefined)
   }
 
@@ -99,7 +99,7 @@ export class PassingFiles {
       })
       files.grown(target.file, offset)
       for (const [i, page] of pages.entries()) {
-        page.place = places[i] as PageLocation // There is one for each.
+        page.place = places[i] as PageLocation // There is one location per page.
         page.passing = target
         target.pages += 1
       }
@@ -138,7 +138,7 @@ export class PassingFiles {
   }
 }
 
-/** Seals the live entries, and tells of each stretch of them. */
+/** Sets the checksums of the live entries and calls `take` for each contiguous run of them. */
 function forEachLiveRun(page: Page, seed: number, take: (start: number, end: number) => void): void {
   const { view } = page
   let start = -1

@@ -1,10 +1,10 @@
 /**
- * The files that segments live in. A file outlasts its segment: emptied ones are kept as spares, so that the next
- * segment needs no new blocks of the file system and fdatasync has no metadata to write.
+ * Creates, recycles and removes segment files. Retired files are kept as spares, so that the next segment needs no new
+ * file system blocks and fdatasync has no metadata to write.
  *
- * A file's life: zero-filled -> header of a segment written and synced -> blocks -> header zeroed and synced (retired)
- * -> spare, or removed. So after any crash a header is that of a segment in use, or zero; and as segments are retired
- * from the oldest on, one after the other, the ids in use have no gap.
+ * Life cycle: zero-filled -> header written and synced -> blocks -> header zeroed and synced (retired) -> spare or
+ * removed. After any crash, a header therefore belongs to a segment in use or is zero. Segments are retired one at a
+ * time, oldest first, so the ids in use have no gap.
  */
 import { type Disk, type DiskFile, DiskFullError, type Log, UnreadableError } from '@warren/kernel'
 import type { BlockOwner, Crc32 } from '../../block.ts'
@@ -14,9 +14,9 @@ import { type ReadSummary, readSummary, SegmentSummary } from './segment-summary
 
 const FILE_NAME = /^messages-(\d{1,15})\.segment$/
 const SUMMARY_NAME = /^messages-(\d{1,15})\.summary$/
-/** Enough for a segment to fill while the one before it is being retired. */
+/** Enough for one segment to fill while the previous one is being retired. */
 const SPARES_MAX = 2
-/** Calls of `maintain` without a new segment, after which nobody needs spares. */
+/** Spares are removed after this many calls of `maintain` without a new segment. */
 const CALM_CALLS = 5
 
 export interface SegmentFile {
@@ -38,7 +38,7 @@ interface SegmentFilesOptions {
   readonly nodeId: string
   readonly salt: number
   readonly segmentBytes: number
-  /** A start may read summaries in place of segments: then contents stay on disk. */
+  /** Whether summaries are written and read. Messages recovered from a summary start paged out. */
   readonly hasSummaries: boolean
 }
 
@@ -50,7 +50,7 @@ export class SegmentFiles {
   readonly #log: Log
   readonly #hasSummaries: boolean
   readonly #spares: SegmentFile[] = []
-  /** Found at the start. */
+  /** The names of the summary files found at startup. */
   #summaries: ReadonlySet<string> = new Set()
   #calmCalls = 0
   #removing: Promise<void> | undefined = undefined
@@ -68,12 +68,12 @@ export class SegmentFiles {
     this.#hasSummaries = options.hasSummaries
   }
 
-  /** Bytes of all files, spare ones included. */
+  /** The size of all files, including spares. */
   get bytes(): number {
     return this.#bytes
   }
 
-  /** Names of the files that are segments' by their name. */
+  /** Lists the segment files. Also records the summary files and the next free file number. */
   async list(): Promise<readonly string[]> {
     const all = await this.#disk.list()
     this.#summaries = new Set(all.filter((name) => SUMMARY_NAME.test(name)))
@@ -85,7 +85,7 @@ export class SegmentFiles {
     return names
   }
 
-  /** A segment that has room for a first block of `blockBytes`; without a file as yet. */
+  /** Returns a segment large enough for a first block of `blockBytes`. It has no file yet. */
   newSegment(id: number, blockBytes: number): Segment {
     const capacity = Math.max(this.segmentBytes, FILE_HEADER_BYTES + blockBytes)
     const segment = segmentOf({ id, nodeId: this.#nodeId, salt: this.#salt }, capacity, this.#crc32)
@@ -93,12 +93,12 @@ export class SegmentFiles {
     return segment
   }
 
-  /** In place of any that the file had. */
+  /** Atomically replaces any previous summary of the file. */
   writeSummary(file: SegmentFile, parts: readonly Uint8Array[]): Promise<void> {
     return this.#disk.replaceFile(summaryName(file), ...parts)
   }
 
-  /** Undefined when there is none of this segment. `roomFor`: so many octets, to read it into. */
+  /** Returns undefined if the segment has no valid summary. `bufferFor` supplies a buffer of the given size. */
   async readSummary({ file, owner }: Segment, roomFor: (bytes: number) => Buffer): Promise<ReadSummary | undefined> {
     if (!this.#hasSummaries || file === undefined || !this.#summaries.has(summaryName(file))) return undefined
     let handle: DiskFile | undefined
@@ -116,24 +116,23 @@ export class SegmentFiles {
     }
   }
 
-  /** Durably. */
   async removeSummary(file: SegmentFile): Promise<void> {
     await this.#disk.remove(summaryName(file))
     await this.#disk.syncDirectory()
   }
 
-  /** Whether the start has found one beside the file. */
+  /** Whether the file had a summary at startup. */
   hasSummary(file: SegmentFile): boolean {
     return this.#summaries.has(summaryName(file))
   }
 
-  /** The names of all other files of which the start has found a summary. A segment that is given up loses its summary first. */
+  /** The names of the other segment files that had a summary at startup. Retirement removes the summary first. */
   summarizedBut(files: readonly SegmentFile[]): readonly string[] {
     const known = new Set(files.map(summaryName))
     return [...this.#summaries].filter((name) => !known.has(name)).map((name) => name.replace(/summary$/, 'segment'))
   }
 
-  /** Those found that belong to none of these files. */
+  /** Removes the summaries found at startup that belong to none of these files. */
   async removeOtherSummaries(files: readonly SegmentFile[]): Promise<void> {
     const needed = new Set(this.#hasSummaries ? files.map(summaryName) : [])
     for (const name of this.#summaries) if (!needed.has(name)) await this.#disk.remove(name)
@@ -144,19 +143,19 @@ export class SegmentFiles {
     return { name, bytes: await handle.size(), handle }
   }
 
-  /** A file found at recovery that holds a segment. */
+  /** Accounts for a file found during recovery. */
   adopt(file: SegmentFile): void {
     this.#bytes += file.bytes
   }
 
-  /** A file found at recovery that holds none. That it is empty may be in the page cache only, and an old segment on the disk. */
+  /** Retires an unused file again: its zeroed header may be only in the OS page cache, with an old one on disk. */
   async adoptUnused(file: SegmentFile): Promise<void> {
     this.adopt(file)
     if (file.bytes === this.segmentBytes) await this.retire(file)
     else await this.remove(file)
   }
 
-  /** A file with this id in its header and `capacity` bytes, all durable. */
+  /** Returns a file of at least `capacity` bytes with a durable header for segment `id`. */
   async create(id: number, capacity: number): Promise<SegmentFile> {
     this.#calmCalls = 0
     const file = this.#spares.pop() ?? (await this.#createFile())
@@ -169,19 +168,20 @@ export class SegmentFiles {
       await sync(handle)
       await this.#disk.syncDirectory()
     } catch (error) {
-      // Its header may be there: the next attempt takes the same file, for two must not hold one segment.
+      // The header may be on disk. The retry must use the same file, because two files must not hold one segment.
       if (error instanceof DiskFullError) this.#spares.push(file)
       throw error
     }
     return file
   }
 
-  /** A file that no start looks into; it grows as it is written to. */
+  /** Creates a spill file, which grows as it is written. */
   async createPassing(id: number): Promise<PassingSegment> {
     const file = await this.#createFile()
     const header = { id, nodeId: this.#nodeId, salt: this.#salt, isPassing: true }
     try {
-      await write(file.handle as DiskFile, [encodeFileHeader('segment', header, this.#crc32)], 0) // It has just been opened.
+      // The file has just been opened.
+      await write(file.handle as DiskFile, [encodeFileHeader('segment', header, this.#crc32)], 0)
     } catch (error) {
       if (error instanceof DiskFullError) await this.remove(file)
       throw error
@@ -190,18 +190,18 @@ export class SegmentFiles {
     return { file, owner: ownerOf('segment', header, this.#crc32) }
   }
 
-  /** So much of the file has been written, without room made for it before. */
+  /** Accounts for a write that extended the file to `bytes` without preallocation. */
   grown(file: SegmentFile, bytes: number): void {
     this.#bytes += bytes - file.bytes
     file.bytes = bytes
   }
 
-  /** For reading, beside whoever writes to it. */
+  /** Opens a separate handle for reading. */
   openAgain(file: SegmentFile): Promise<DiskFile> {
     return this.#disk.open(file.name, 'existing')
   }
 
-  /** Where there is no room for `capacity` bytes, one that has those needed now, and grows with each block. */
+  /** Like `create`, but on a full disk allocates only `neededBytes`. The file then grows with each block. */
   async createWithin(id: number, neededBytes: number, capacity: number): Promise<SegmentFile> {
     try {
       return await this.create(id, capacity)
@@ -211,7 +211,7 @@ export class SegmentFiles {
     }
   }
 
-  /** After a `DiskFullError`: until it is worth another try. */
+  /** Resolves when it is worth retrying after a `DiskFullError`. */
   roomLater(missing: DiskFullError): Promise<void> {
     return this.#disk.roomLater(missing)
   }
@@ -225,14 +225,13 @@ export class SegmentFiles {
     file.bytes = capacity
   }
 
-  /** Its segment is full and durable: it needs no handle. */
   async closeFile(file: SegmentFile): Promise<void> {
     const handle = file.handle
     file.handle = undefined
     await handle?.close()
   }
 
-  /** Nothing in the file is needed any more. */
+  /** Durably zeroes the header, then keeps the file as a spare or removes it. */
   async retire(file: SegmentFile): Promise<void> {
     const handle = file.handle ?? (await this.#disk.open(file.name, 'existing'))
     file.handle = handle
@@ -241,7 +240,7 @@ export class SegmentFiles {
     await this.#keepOrRemove(file)
   }
 
-  /** To be called each second or so: gives spare files back when nothing has been written for a while. */
+  /** Call about once a second. Removes spare files when no segment has been created for a while. */
   maintain(onFailure: (error: Error) => void): void {
     this.#calmCalls += 1
     const file = this.#calmCalls > CALM_CALLS && this.#removing === undefined ? this.#spares.pop() : undefined
@@ -282,7 +281,6 @@ export class SegmentFiles {
     await this.remove(file)
   }
 
-  /** For good, whatever is in it. */
   async remove(file: SegmentFile): Promise<void> {
     await this.closeFile(file)
     await this.#disk.remove(file.name)
@@ -295,7 +293,7 @@ function summaryName({ name }: SegmentFile): string {
   return name.replace(/segment$/, 'summary')
 }
 
-/** For the paths that are not hot: a write and a sync as promises. */
+/** Promise wrappers for `write` and `sync`, for use outside the hot path. */
 export function write(file: DiskFile, buffers: readonly Uint8Array[], offset: number): Promise<void> {
   return new Promise((resolve, reject) => {
     file.write(buffers, offset, (error) => (error === undefined ? resolve() : reject(error)))

@@ -1,12 +1,13 @@
 /**
- * What a start has to know of a segment that is full: its entries in their order, those of messages without their contents, and without those
- * that were gone when the summary was made. It lies in a file beside the segment's:
+ * A summary contains what recovery needs from a full segment: its entries in order, without message contents and
+ * without the messages that were already dead. It is stored in a file next to the segment file:
  *
- *   0  u32 magic 'WSUM' | u16 version 1 | u16 0 | u32 crc32 of all that follows, continued from the seed of the segment's blocks
- *  12  u32 end | u32 blocks | u32 offset of the last block | u64 its sequence | u64 sequence of the first one
- *  40  records: u32 offset of the entry in the segment | the entry, of a message up to the end of its head
+ *   0  u32 magic 'WSUM' | u16 version 1 | u16 0 | u32 crc32 of the rest, seeded like the segment's blocks
+ *  12  u32 end | u32 blocks | u32 offset of the last block | u64 last block sequence | u64 first block sequence
+ *  40  records: u32 offset of the entry in the segment | the entry (for a message, up to the end of its head)
  *
- * What messages that are gone told of their queues' indexes follows as settles without ranges, with the offset 0xffffffff.
+ * Dead messages may have carried a queue's last index. Those indexes follow as settles without ranges, with the offset
+ * 0xffffffff.
  */
 import { contentStartOf, MinHeap } from '@warren/kernel'
 import type { BlockOwner } from '../../block.ts'
@@ -33,11 +34,11 @@ const CHECKED = 12
 const HEADER_BYTES = 40
 const OFFSET_BYTES = 4
 const BEHIND_ALL = 0xffffffff
-/** Of the segment: a larger one would not be read much faster than the segment itself. */
+/** A summary larger than this share of its segment is not written, because it would save little time. */
 const SHARE_MAX = 0.4
 
 export interface SummarizedBlocks {
-  /** Where the next block would go. */
+  /** The offset after the last block. */
   readonly end: number
   readonly blocks: number
   readonly lastBlockAt: number
@@ -45,29 +46,29 @@ export interface SummarizedBlocks {
   readonly firstSequence: number
 }
 
-/** One that is whole, and of its segment. */
+/** A summary that has been read and verified. */
 export interface ReadSummary {
   readonly bytes: Buffer
   readonly blocks: SummarizedBlocks
 }
 
-/** One that is being gathered. */
+/** Builds the summary of one segment. */
 export class SegmentSummary {
   #buffer = Buffer.allocUnsafeSlow(4096)
   #view = viewOf(this.#buffer)
   #used = 0
-  /** Where each stretch of records begins whose offsets ascend. */
+  /** The start of each run of records with ascending offsets. */
   readonly #runs: number[] = []
   #lastOffset = Number.POSITIVE_INFINITY
-  /** Nothing more is taken. */
+  /** A closed summary ignores further entries. */
   isClosed = false
 
-  /** The entry from `at` to `end`, which is no message, lies at `offset` of the segment. */
+  /** Adds the settle or note from `at` to `end`. `offset` is its offset in the segment. */
   addEntry(view: DataView, at: number, end: number, offset: number): void {
     if (!this.isClosed) this.#add(view, at, end, offset)
   }
 
-  /** Its live messages. All of the chunk is on disk. Whether they were taken. O(live messages), some 0.1 µs each. */
+  /** Adds the live messages of a fully written page and returns whether it did. About 0.1 µs per message. */
   addPage(page: Page): boolean {
     if (this.isClosed || page.passing !== undefined) return false
     const { buffer, view, place } = page
@@ -75,7 +76,7 @@ export class SegmentSummary {
     return true
   }
 
-  /** The queue's indexes have come so far, says the segment. */
+  /** Adds a queue's last index, if this segment is the last to record it. */
   addLastIndex(uid: number, epoch: number, index: number): void {
     const entry = Buffer.alloc(QUEUE_ENTRY_BYTES)
     const view = viewOf(entry)
@@ -84,7 +85,7 @@ export class SegmentSummary {
     this.#add(view, 0, entry.length, BEHIND_ALL)
   }
 
-  /** Closes it. Undefined when it is not worth its room. */
+  /** Closes the summary. Returns undefined if it is too large to be useful. */
   encode({ end, blocks, lastBlockAt, lastSequence, firstSequence }: SummarizedBlocks, owner: BlockOwner) {
     this.isClosed = true
     if (this.#used > end * SHARE_MAX) return undefined
@@ -102,7 +103,7 @@ export class SegmentSummary {
     return parts
   }
 
-  /** Chunks were looked at in any order, and some entries twice, which does no harm. The runs are merged, a stretch at a time. */
+  /** Merges the runs by offset. Pages were added in any order, and some entries twice, which is harmless. */
   #inOrder(): Buffer {
     const [buffer, view, runs] = [this.#buffer, this.#view, this.#runs]
     if (runs.length <= 1) return buffer.subarray(0, this.#used)
@@ -113,7 +114,7 @@ export class SegmentSummary {
     for (const [run, record] of runs.entries()) order.push(placeOf(record, run))
     for (let filled = 0; order.size > 0; ) {
       const run = order.pop() % runs.length
-      const from = heads[run] as number // There is one for each run.
+      const from = heads[run] as number // There is one head per run.
       const [end, next] = [runs[run + 1] ?? this.#used, order.peek() ?? Number.POSITIVE_INFINITY]
       let to = from
       while (to < end && placeOf(to, run) < next) to = endOfRecord(buffer, view, to)
@@ -131,7 +132,7 @@ export class SegmentSummary {
     this.#lastOffset = offset
     const view = this.#view
     view.setUint32(this.#used, offset)
-    // Most have some fifty octets: a call of `copy` costs more than these loops.
+    // Most records have about 50 bytes, for which these loops are faster than `copy`.
     let at = from
     let to = this.#used + OFFSET_BYTES
     for (; at + 4 <= end; at += 4, to += 4) view.setInt32(to, source.getInt32(at, true), true)
@@ -147,7 +148,7 @@ export class SegmentSummary {
   }
 }
 
-/** Undefined when `bytes` are none of the segment whose blocks `owner` tells. */
+/** Returns undefined unless `bytes` is an intact summary of the segment that `owner` identifies. */
 export function readSummary(bytes: Buffer, owner: BlockOwner): SummarizedBlocks | undefined {
   if (bytes.length < HEADER_BYTES || bytes.readUInt32BE(0) !== MAGIC || bytes.readUInt16BE(4) !== VERSION)
     return undefined
@@ -162,7 +163,7 @@ export function readSummary(bytes: Buffer, owner: BlockOwner): SummarizedBlocks 
   }
 }
 
-/** Of a summary that was read: `offset` of the entry in its segment, `at` where it lies in `bytes`. Returns where it has stopped. */
+/** Passes each entry's `offset` in the segment and `at` in `bytes`. Returns the offset at which it stopped. */
 export function forEachRecord(
   bytes: Buffer,
   take: (offset: number, at: number) => void,
@@ -184,7 +185,7 @@ function endOfRecord(bytes: Buffer, view: DataView, record: number): number {
   return isMessage ? contentStartOf(bytes, headAt(view, at)) : at + view.getUint32(at)
 }
 
-/** Where the head of the message begins whose entry lies at `at`. */
+/** The offset of the head of the message entry at `at`. */
 export function headAt(view: DataView, at: number): number {
   return at + MESSAGE_TARGETS + view.getUint16(at + ENTRY_COUNT) * TARGET_BYTES
 }

@@ -1,4 +1,4 @@
-/** One stretch of the log on disk. Its file comes into being when the first block is due, or a little earlier. */
+/** One section of the log on disk. Its file is created before the first block is written, usually in advance. */
 import type { BlockOwner, Crc32 } from '../../block.ts'
 import { FILE_HEADER_BYTES, type FileHeader, ownerOf } from '../../file-header.ts'
 import { ENTRY_LAYOUT, type EntryLayout, LAYOUT_1 } from '../entries/entry.ts'
@@ -10,32 +10,30 @@ import type { SegmentSummary } from './segment-summary.ts'
 
 export class Segment {
   readonly id: number
-  /** File bytes that blocks may use, header included. Grows only while there is no block. */
+  /** The usable file size, including the header. Grows only while the segment has no block. */
   capacity: number
   readonly owner: BlockOwner
-  /** Where the next block goes. */
+  /** The offset for the next block. */
   end: number
-  /** Messages with references whose entries lie here, and the bytes of these entries. */
+  /** The live messages in this segment. `liveBytes` is the size of their entries. */
   liveMessages = 0
   liveBytes = 0
-  /** Those whose entries lie here. */
+  /** The pages in memory that hold entries of this segment. */
   readonly pages = new Set<Page>()
-  /** The same of those that are not in memory. */
   readonly evictedPages = new Set<EvictedPage>()
-  /** Blocks opened and not yet durable. */
+  /** Blocks that have been opened and are not yet durable. */
   pendingBlocks = 0
-  /** Blocks that are durable. */
   durableBlocks = 0
   file: SegmentFile | undefined = undefined
-  /** What a start will read in place of the segment, as far as it is known; undefined of one found at a start. */
+  /** The summary being built. Undefined for a recovered segment. */
   summary: SegmentSummary | undefined = undefined
-  /** Its summary is being written, or has been; false when there was no room for it. */
+  /** Set once the summary is being written or exists. Resolves to false if the write failed. */
   summarizing: Promise<boolean> | undefined = undefined
-  /** Of its durable blocks. */
+  /** These three fields describe the durable blocks. */
   firstSequence = 0
   lastSequence = 0
   lastBlockAt = 0
-  /** Of its entries on disk; in memory they have today's. */
+  /** The entry layout on disk. Entries in memory always have the current layout. */
   readonly layout: EntryLayout
 
   constructor(id: number, capacity: number, owner: BlockOwner, end: number, layout = ENTRY_LAYOUT) {
@@ -47,7 +45,7 @@ export class Segment {
   }
 }
 
-/** The segment of a file with this header, as if there were no block yet. */
+/** Returns an empty segment for a file with this header. */
 export function segmentOf(header: FileHeader, capacity: number, crc32: Crc32): Segment {
   const owner = ownerOf('segment', header, crc32)
   if (header.version === 1) return new Segment(header.id, capacity, owner, FILE_HEADER_BYTES, LAYOUT_1)

@@ -1,7 +1,7 @@
 /**
- * The memory that common chunks are cut from. What a process frees a megabyte at a time stays with it, for something small
- * behind it still lives; a piece beyond 32 MiB goes back to the system at once, whatever was freed before (glibc's
- * mallopt(3), M_MMAP_THRESHOLD). Of what was never cut the system gives no page.
+ * Pooled pages are cut from slabs. Memory that is freed a megabyte at a time usually stays in the process heap, but an
+ * allocation above 32 MiB always returns to the operating system at once (M_MMAP_THRESHOLD in glibc's mallopt(3)). The
+ * part of a slab that was never used takes no physical memory.
  */
 import { assert } from '@warren/kernel'
 import { Page } from './page.ts'
@@ -19,12 +19,11 @@ export class Slab {
     this.#memory = Buffer.allocUnsafeSlow(pageBytes * SLAB_PAGES).buffer
   }
 
-  /** Those that were ever taken: as much as the system has given. */
+  /** The number of pages that were ever taken, and therefore occupy physical memory. */
   get cutPages(): number {
     return this.#cutPages
   }
 
-  /** Of those. */
   get freePages(): number {
     return this.#free.length
   }
@@ -46,8 +45,8 @@ export class Slab {
     this.#free.push(page)
   }
 
-  /** At once: a quiet process would not collect it. Nobody may look at its chunks any more. */
+  /** Frees the memory now, because an idle process would not collect it. The pages must no longer be accessed. */
   release(): void {
-    this.#memory.transfer?.(0) // Node 20 leaves it to the collector.
+    this.#memory.transfer?.(0) // Node 20 has no `transfer` and leaves this to the garbage collector.
   }
 }

@@ -1,4 +1,4 @@
-/** The notes of all queues: small facts by key, of which the last value counts; and in which segment the log says so last. */
+/** The current value of every note of every queue, and the newest segment that records it. */
 import type { QueueUid } from '@warren/kernel'
 
 interface Note {
@@ -10,11 +10,11 @@ export type Notes = ReadonlyMap<string, string>
 const NO_NOTES: Notes = new Map()
 
 export class NoteTable {
-  /** Of all keys and values, in characters. */
+  /** The total length of all keys and values, in characters. */
   size = 0
   readonly #queues = new Map<number, Map<string, Note>>()
 
-  /** An entry in this segment says so; an empty value forgets the note. */
+  /** Records a note entry in the given segment. An empty value deletes the note. */
   set(uid: number, key: string, value: string, segmentId: number): void {
     const notes = this.#queues.get(uid) ?? new Map<string, Note>()
     const known = notes.get(key)
@@ -38,7 +38,7 @@ export class NoteTable {
     this.#queues.delete(uid)
   }
 
-  /** Calls `repeat` for each note that no segment after `segmentId` tells; that may `set` it. O(notes). */
+  /** Calls `repeat` for each note last recorded in `segmentId` or earlier. `repeat` may call `set`. O(notes). */
   toldBy(segmentId: number, repeat: (uid: number, key: string, value: string) => void): void {
     for (const [uid, notes] of this.#queues) {
       for (const [key, note] of notes) if (note.segmentId <= segmentId) repeat(uid, key, note.value)

@@ -1,8 +1,8 @@
 /**
- * How far each queue's indexes have come, and in which segment the log says so last. Typed arrays: one row a queue.
+ * The last index of each queue, and the newest segment that records it, in typed arrays with one row per queue.
  *
- * A mention of a higher epoch counts even if its index is lower (a mirror that lost its divergent tail); within an
- * epoch the highest index counts.
+ * A higher epoch wins even if its index is lower, as when a mirror has dropped its divergent tail. Within an epoch, the
+ * highest index wins.
  */
 import { type Epoch, type LogIndex, NumberMap, type QueueUid } from '@warren/kernel'
 
@@ -17,7 +17,7 @@ export class QueueTable {
   #segmentIds = new Float64Array(ROWS_INITIAL)
   #rowCount = 0
   readonly #freeRows: number[] = []
-  /** Consecutive entries are mostly of one queue. */
+  /** Consecutive entries usually belong to the same queue. */
   #latestUid = 0
   #latestRow = 0
 
@@ -25,7 +25,7 @@ export class QueueTable {
     return this.#rows.size
   }
 
-  /** An entry in this segment says so. `index` 0 says nothing about the index. */
+  /** Records an entry's epoch and index for a queue. An index of 0 is ignored. */
   mention(uid: number, epoch: number, index: number, segmentId: number): void {
     const row = uid === this.#latestUid ? this.#latestRow : this.#find(uid)
     const lastEpoch = this.#lastEpochs[row] as number // `row` is in bounds.
@@ -59,7 +59,7 @@ export class QueueTable {
     return this.#rows.sortedKeys()
   }
 
-  /** Queues whose last index no segment after `segmentId` tells. O(queues). */
+  /** The queues whose last index was last recorded in `segmentId` or earlier. O(queues). */
   uidsToldBy(segmentId: number): QueueUid[] {
     const uids: QueueUid[] = []
     for (let row = 0; row < this.#rowCount; row += 1) {
@@ -70,7 +70,7 @@ export class QueueTable {
     return uids
   }
 
-  /** Those whose last index that segment tells, and none after it. O(queues). */
+  /** Visits the queues whose last index was last recorded in exactly this segment. O(queues). */
   forEachToldIn(segmentId: number, take: (uid: number, epoch: number, index: number) => void): void {
     for (let row = 0; row < this.#rowCount; row += 1) {
       const [uid, index] = [this.#uids[row] as number, this.#lastIndexes[row] as number] // In bounds, as below.

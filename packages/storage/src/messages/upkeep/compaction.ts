@@ -1,22 +1,23 @@
 /**
- * Moves the few live messages out of stretches that are mostly dead: one message that nobody consumes must not keep a
- * mebibyte of memory, nor all segments that were written after it.
+ * Moves live messages out of pages and segments that are mostly dead. Otherwise one unconsumed message would retain a
+ * whole page of memory, and its segment and all later ones on disk.
  *
- * C1  On disk: when the segments in use are much more than the live bytes in them, messages of the oldest segment are
- *     appended again. The old segment is given up when the copies are durable (segment-retirement.ts); a crash in
- *     between finds both, and the later entry counts.
- * C2  In memory: live messages of sparse chunks are copied together. Nothing is written: the new chunk stands for the
- *     same bytes of the same segment.
- * C3  A copy names only targets that still hold the message: settles before the copy do not shadow it. A message
- *     that was never shared is held by its one target as long as it is live. Of a shared one the owner must say
- *     (`isSettled`); while it cannot, the message counts as held, which may bring an acknowledged message back.
- *     Without `isSettled` shared messages are not moved to other segments at all.
- * C4  Positions remain valid (MessageMemory.move).
- * C5  At rest the segments before the newest take at most twice the live bytes, in whatever order messages go. Those that have just filled
- *     may take more: most of what is in them is consumed within seconds, and then needs no copy.
+ * C1. On disk: when the segments are much larger than their live bytes, the messages of the oldest segment are appended
+ *     again. That segment is retired once the copies are durable (segment-retirement.ts). After a crash in between,
+ *     recovery finds both entries and the later one wins.
+ * C2. In memory: the live messages of sparse pages are copied into one page. Nothing is written, because the new page
+ *     refers to the same bytes of the same segment.
+ * C3. A copy names only the targets that still hold the message, because earlier settles do not apply to the copy. A
+ *     live message that was never shared is held by its only target. For a shared message, `isSettled` decides. If it
+ *     is not certain, the target is kept, so an acknowledged message may be redelivered after a restart. Without
+ *     `isSettled`, shared messages are not moved on disk.
+ * C4. Positions remain valid (`MessageMemory.move`).
+ * C5. When the log is idle, the segments before the newest take at most twice the live bytes, whatever the order of
+ *     consumption. Recently filled segments may take more, because most of their messages are consumed within seconds
+ *     and then need no copy.
  *
- * The work is done in small steps, after each sync and at each `maintain`. On disk so much is copied as is appended, and a rate more: so
- * clients hardly notice, and moving keeps up with them.
+ * The work is done in small steps, after each sync and in `maintain`. Disk compaction copies as many bytes as clients
+ * append, plus a fixed rate, so it keeps up with them without delaying them noticeably.
  */
 import type { LogIndex, QueueUid } from '@warren/kernel'
 import {
@@ -34,33 +35,33 @@ import type { Page } from '../segments/page.ts'
 import type { Segment } from '../segments/segment.ts'
 import type { BlockQueue } from '../writing/block-queue.ts'
 
-/** Segments may take this many times the live bytes: a byte appended costs at most one copied then. */
+/** The allowed ratio of segment size to live bytes. At 2, each appended byte causes at most one copied byte. */
 const DISK_RATIO_MAX = 2
-/** Copied on disk between two calls of `maintain`, beside as much as is appended: a fraction of what any disk does. */
+/** The fixed rate: bytes copied per call of `maintain`. This is a fraction of any disk's throughput. */
 const DISK_BYTES_PER_CALL = 32 * 1024 * 1024
-/** In one step: half a millisecond, and no more for the next sync than a few clients write. */
+/** Limits a step to half a millisecond, and adds no more to the next sync than a few clients would. */
 const DISK_BYTES_PER_STEP = 256 * 1024
-/** Chunks in use may take this many times the live bytes before sparse ones are looked for. */
+/** The allowed ratio of pages in use to live bytes. */
 const MEMORY_RATIO_MAX = 2
-/** A chunk is sparse when this share of it, or less, is live. */
+/** A page is sparse if at most this share of it is live. */
 const SPARSE_SHARE = 0.25
 const PAGES_PER_STEP = 128
 const MEMORY_BYTES_PER_STEP = 1024 * 1024
 
-/** True only when it is certain that the queue no longer holds this index: its messages were settled, or it is deleted. */
+/** True only if the queue certainly no longer holds this index: the message was settled or the queue deleted. */
 export type IsSettled = (uid: QueueUid, index: LogIndex) => boolean
 
 interface CompactionOptions {
   readonly memory: MessageMemory
   readonly blocks: BlockQueue
-  /** In use, oldest first. */
+  /** The segments in use, oldest first. */
   segments(): readonly Segment[]
   isSettled(): IsSettled | undefined
-  /** An entry was appended. */
+  /** Called with the size of each appended copy. */
   appended(bytes: number): void
-  /** Reads a chunk back that is to be moved; `step` is called once it has come. */
+  /** Reads a paged-out page back and calls `step` when it has arrived. */
   bringBack(away: EvictedPage): void
-  /** What may be wasted of each, whatever the ratio; on disk only while the oldest segment has just filled. */
+  /** The waste allowed on top of the ratios. The disk slack applies only if the oldest segment filled recently. */
   readonly diskSlackBytes: number
   readonly memorySlackBytes: number
 }
@@ -68,17 +69,17 @@ interface CompactionOptions {
 export class Compaction {
   readonly #options: CompactionOptions
   readonly #memory: MessageMemory
-  /** The segment that was left with messages that may not be moved. */
+  /** A segment whose remaining messages could not be moved. */
   #stuck: Segment | undefined = undefined
-  /** Goes around all chunks, a stretch at each step. */
+  /** Iterates over all pages, continuing at each step. */
   #cursor: MapIterator<Page> | undefined = undefined
-  /** Targets of the message being moved that remain: offsets in its entry. */
+  /** The entry offsets of the targets that the current copy keeps. */
   readonly #kept: number[] = []
-  /** The first of those that had not filled at the last call. */
+  /** The id of the append segment at the last call of `maintain`. */
   #freshId = 0
-  /** The same one call before. */
+  /** The id of the append segment one call earlier. Older segments get no slack. */
   #calmId = 0
-  /** What may be copied on disk now. */
+  /** The number of bytes that may still be copied on disk. */
   #allowance = 0
 
   constructor(options: CompactionOptions) {
@@ -86,7 +87,7 @@ export class Compaction {
     this.#memory = options.memory
   }
 
-  /** To be called each second or so. */
+  /** Call about once a second. */
   maintain(): boolean {
     this.#calmId = this.#freshId
     this.#freshId = this.#options.blocks.segment.id
@@ -94,10 +95,10 @@ export class Compaction {
     return this.step(0)
   }
 
-  /** `appendedBytes`: since the last step. Returns whether something was appended now. */
+  /** `appendedBytes` were appended since the last step. Returns whether this step appended any copies. */
   step(appendedBytes: number): boolean {
     this.#compactMemory()
-    // Half of it may have been copied: as much again keeps up with the other half.
+    // Up to half of the appended bytes are copies. Copying as much again keeps up with the other half.
     this.#allowance = Math.min(DISK_BYTES_PER_CALL, this.#allowance + appendedBytes / 2)
     if (this.#allowance <= 0) return false
     const moved = this.#compactDisk(Math.max(DISK_BYTES_PER_STEP, appendedBytes / 2))
@@ -105,7 +106,7 @@ export class Compaction {
     return moved > 0
   }
 
-  /** Bytes appended. */
+  /** Returns the number of bytes appended. */
   #compactDisk(budget: number): number {
     const oldest = this.#options.segments()[0]
     if (oldest === undefined || oldest === this.#options.blocks.segment) return 0
@@ -116,9 +117,9 @@ export class Compaction {
       if (moved >= budget) return moved
       moved += this.#reappend(page, budget - moved)
     }
-    if (moved > 0) return moved // Some may be left in a chunk.
+    if (moved > 0) return moved // A page may still have messages to move.
     for (const away of oldest.evictedPages) {
-      if (away.isDamaged) continue // It leaves once its queue has let go of it.
+      if (away.isDamaged) continue // A damaged page disappears when its queues release the messages.
       this.#options.bringBack(away)
       return 0
     }
@@ -126,7 +127,7 @@ export class Compaction {
     return 0
   }
 
-  /** C5 */
+  /** Implements C5. */
   #isWasteful(oldest: Segment): boolean {
     let usedBytes = 0
     let liveBytes = 0
@@ -138,7 +139,7 @@ export class Compaction {
     return usedBytes > liveBytes * DISK_RATIO_MAX + slackBytes
   }
 
-  /** Appends the live messages of a chunk again, until these are about so many bytes; bytes appended. */
+  /** Appends the live messages of a page again, up to about `budget` bytes. Returns the number of bytes appended. */
   #reappend(page: Page, budget: number): number {
     const { view, used } = page
     let moved = 0
@@ -168,7 +169,7 @@ export class Compaction {
     return bytes
   }
 
-  /** Offsets, from the entry's beginning, of the targets that hold the message. One array, overwritten by each call. */
+  /** Returns the entry offsets of the targets that still hold the message. Each call overwrites the same array. */
   #keptTargets(page: Page, at: number): readonly number[] {
     const { view } = page
     const isSettled = page.isShared(at) ? this.#options.isSettled() : undefined
@@ -182,7 +183,7 @@ export class Compaction {
     return this.#kept
   }
 
-  /** Writes the entry to `to.used` with these targets only, and moves `used` behind it. */
+  /** Copies the entry to `to.used` with only these targets, and advances `to.used`. */
   #copy(page: Page, at: number, to: Page, targets: readonly number[]): void {
     const start = to.used
     const end = at + page.view.getUint32(at)
@@ -224,7 +225,7 @@ export class Compaction {
     for (const [segment, group] of groups) this.#gather(segment, group)
   }
 
-  /** Copies the live messages of these chunks into one that has just room for them. */
+  /** Copies the live messages of these pages into one page of exactly the required size. */
   #gather(segment: Segment | undefined, group: readonly Page[]): void {
     let bytes = 0
     for (const page of group) bytes += page.liveBytes

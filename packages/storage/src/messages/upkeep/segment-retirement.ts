@@ -1,14 +1,14 @@
 /**
- * Gives up segments from the oldest on, once nothing in them is live.
+ * Retires segments that contain no live message.
  *
- * Why only from the oldest: a settle shadows messages before it, which lie in the same or an older segment. If only
- * older segments are gone whenever one goes, no settle can be lost before the messages that it shadows.
+ * Segments are retired oldest first. A settle refers to messages in the same or an older segment, so this order never
+ * removes a settle before the messages that it settles.
  *
- * Why not at once: the segment may hold the last word about how far a queue's indexes have come. That is repeated in
- * the newest segment (a settle without ranges) and synced first; so are notes. By then the settles of the segment's messages, which
- * were appended before, are durable too.
+ * A segment may hold the latest record of a queue's last index or of a note. These are appended again and synced before
+ * the segment is retired. By then the settles of the segment's messages, appended earlier, are durable too.
  *
- * Why sometimes later: where notes are many, to repeat them takes more room than the segment gives back. So it waits for others.
+ * With many notes, appending them again could take more space than one segment frees. Retirement then waits until
+ * several segments are empty.
  */
 import { DiskFullError } from '@warren/kernel'
 import type { Segment } from '../segments/segment.ts'
@@ -16,11 +16,11 @@ import type { SegmentFiles } from '../segments/segment-files.ts'
 
 interface SegmentRetirementOptions {
   readonly files: SegmentFiles
-  /** In use, oldest first. */
+  /** The segments in use, oldest first. */
   readonly segments: readonly Segment[]
-  /** Appends again what no younger segment tells: how far queues' indexes have come, and their notes. */
+  /** Appends again the last indexes and notes that no segment after `segmentId` records. */
   repeatLastWords(segmentId: number): void
-  /** About how many octets `repeatLastWords` may write. */
+  /** An estimate of the bytes that `repeatLastWords` may append. */
   repeatedBytes(): number
   appendedSequence(): number
   durableSequence(): number
@@ -31,7 +31,7 @@ export class SegmentRetirement {
   readonly #options: SegmentRetirementOptions
   readonly #segments: Segment[]
   #leaving: Segment[] = []
-  /** `#leaving` may go when this append sequence is durable. */
+  /** The chosen segments may be retired once this append sequence is durable. */
   #barrier = 0
   #running: Promise<void> | undefined = undefined
 
@@ -40,14 +40,14 @@ export class SegmentRetirement {
     this.#segments = [...options.segments]
   }
 
-  /** Appending has moved on to this segment. */
+  /** Call when appending moves on to a new segment. */
   add(segment: Segment): void {
     const before = this.#segments.at(-1)
     this.#segments.push(segment)
     if (before !== undefined) this.closeIfComplete(before)
   }
 
-  /** All its blocks are durable, and no more will come: its file need not be open. */
+  /** Closes the file of a segment that is full and durable. */
   closeIfComplete(segment: Segment): void {
     if (segment.file === undefined || segment.pendingBlocks > 0 || segment === this.#segments.at(-1)) return
     this.#options.files.closeFile(segment.file).catch((error: unknown) => {
@@ -55,7 +55,7 @@ export class SegmentRetirement {
     })
   }
 
-  /** Called at each flush and after each sync; cheap when there is nothing to do. */
+  /** Called at each flush and after each sync. Cheap if there is nothing to do. */
   step(): void {
     if (this.#leaving.length === 0) this.#choose()
     if (this.#leaving.length === 0 || this.#running !== undefined) return
@@ -68,18 +68,18 @@ export class SegmentRetirement {
     await this.#running
   }
 
-  /** Oldest first, without those that are on their way out. */
+  /** Oldest first, without the segments that are being retired. */
   get segmentsInUse(): readonly Segment[] {
     return this.#segments
   }
 
-  /** All that may have files, for closing. */
+  /** All segments that may have open files. */
   get segments(): readonly Segment[] {
     return [...this.#leaving, ...this.#segments]
   }
 
   #choose(): void {
-    // The newest one stays. When the barrier is durable it has blocks, and all older segments are complete.
+    // The newest segment always stays. Once the barrier is durable, it has blocks and all older ones are complete.
     let count = 0
     while (count < this.#segments.length - 1 && this.#segments[count]?.liveMessages === 0) count += 1
     if (count === 0 || count * this.#options.files.segmentBytes < 2 * this.#options.repeatedBytes()) return
@@ -101,7 +101,7 @@ export class SegmentRetirement {
         segment.file = undefined
       }
     } catch (error) {
-      if (error instanceof DiskFullError) return // The next step goes on with it.
+      if (error instanceof DiskFullError) return // The next step retries.
       this.#options.onFailure(new Error('retiring a log segment failed', { cause: error }))
       return
     } finally {

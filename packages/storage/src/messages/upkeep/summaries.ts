@@ -1,24 +1,24 @@
 /**
- * Makes summaries of segments that are full, and whose messages stay: a start reads those in place of the segments.
+ * Writes summaries of full segments whose messages stay live. Recovery reads a summary instead of its segment.
  *
- * S1 A summary is written when all that was appended before its last look at a message is durable: so what it leaves out is gone for good,
- *    by a settle, or by a copy in a later segment.
- * S2 It goes with its segment. One that is not whole, or of another segment, counts for nothing.
+ * S1 A summary is written only when everything appended before it was completed is durable. Every message that it omits
+ * is therefore durably settled or copied to a later segment.
+ * S2 A summary is removed with its segment. Recovery ignores one that is damaged or belongs to another segment.
  */
 import { DiskFullError } from '@warren/kernel'
 import type { Segment } from '../segments/segment.ts'
 import type { SegmentFiles } from '../segments/segment-files.ts'
 import type { QueueTable } from '../tables/queue-table.ts'
 
-/** Most messages are gone by then: a summary is for those that wait. */
+/** Calls of `maintain` before a full segment is summarised. Most messages are consumed by then. */
 const CALM_CALLS = 2
-/** Looked at in one step: about a millisecond. */
+/** Limits a step to about a millisecond. */
 const PAGES_PER_STEP = 8
 
 interface SummariesOptions {
   readonly files: SegmentFiles
   readonly queues: QueueTable
-  /** In use, oldest first; the last one is being filled. */
+  /** The segments in use, oldest first. The last one is being appended to. */
   segments(): readonly Segment[]
   appendedSequence(): number
   durableSequence(): number
@@ -28,16 +28,16 @@ interface SummariesOptions {
 export class Summaries {
   readonly #options: SummariesOptions
   #calls = 0
-  /** When segments were first seen to be full. */
+  /** The call of `maintain` in which each segment was first found full. */
   readonly #full = new Map<Segment, number>()
-  /** All is gathered, and waits until this append sequence is durable. */
+  /** A complete summary that waits until the append sequence `barrier` is durable (S1). */
   #gathered: { readonly segment: Segment; readonly barrier: number } | undefined = undefined
 
   constructor(options: SummariesOptions) {
     this.#options = options
   }
 
-  /** To be called each second or so. */
+  /** Call about once a second. */
   maintain(): void {
     this.#calls += 1
     const segments = this.#options.segments()
@@ -49,7 +49,7 @@ export class Summaries {
     this.step()
   }
 
-  /** To be called after each sync. Cheap when there is nothing to do. */
+  /** Call after each sync. Cheap if there is nothing to do. */
   step(): void {
     if (this.#gathered !== undefined) {
       const { segment, barrier } = this.#gathered

@@ -66,7 +66,7 @@ export class Upkeep {
     this.#lastBlock = new LastBlock(blocks, entries, opened.blockSequence === 0)
   }
 
-  /** To be called after each sync, with the size of the block. */
+  /** Call after each sync, with the size of the block. */
   step(blockBytes: number): void {
     this.#compaction.step(blockBytes)
     this.#options.paging.step()
@@ -74,12 +74,12 @@ export class Upkeep {
     this.#options.retirement.step()
   }
 
-  /** Whether anything was appended for the disk. */
+  /** Runs one more compaction step and returns whether it appended anything. */
   compactMore(): boolean {
     return this.#compaction.step(0)
   }
 
-  /** As `MessageLog.maintain`. */
+  /** See `MessageLog.maintain`. */
   maintain(): void {
     const { opened, commit, paging, damage } = this.#options
     if (!commit.lacksRoom) this.#compaction.maintain()
@@ -113,7 +113,7 @@ class LastBlock {
     this.#ended = isEmpty ? 0 : -1
   }
 
-  /** To be called each second or so. */
+  /** Call about once a second. */
   maintain(): void {
     const { appendedSequence } = this.#blocks
     const isCalm = appendedSequence === this.#appended && appendedSequence !== this.#ended

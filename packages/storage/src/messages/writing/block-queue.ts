@@ -1,8 +1,8 @@
 /**
- * Gathers appended entries into blocks and decides in which segment each block goes. No I/O.
+ * Collects appended entries into blocks and assigns each block to a segment. Performs no I/O.
  *
- * Entries are not copied: a block is a list of extents of chunks, in append order. A new block begins when the one
- * before it was taken for writing, is large enough, or has no room left in its segment. An entry lies in one block.
+ * Entries are not copied: a block is a list of page extents in append order. A new block begins when the previous one
+ * has been taken for writing, has reached its size limit, or has filled its segment. No entry spans two blocks.
  */
 import { assert } from '@warren/kernel'
 import { BLOCK_HEADER_BYTES } from '../../block.ts'
@@ -14,7 +14,7 @@ import type { Page } from '../segments/page.ts'
 import type { Segment } from '../segments/segment.ts'
 import type { SegmentFiles } from '../segments/segment-files.ts'
 
-/** Bounds the checksum of one write to about a millisecond of the event loop. A larger entry has a block of its own. */
+/** Limits the size of one write. A larger entry gets a block of its own. */
 const BLOCK_BYTES_MAX = 8 * 1024 * 1024
 
 class Extent {
@@ -32,12 +32,12 @@ class Extent {
 export class Block {
   readonly segment: Segment
   readonly offset: number
-  /** Header included. */
+  /** Includes the block header. */
   bytes = BLOCK_HEADER_BYTES
   readonly extents: Extent[] = []
-  /** The append sequence of its last entry. */
+  /** The append sequence of the last entry. */
   lastSequence = 0
-  /** The checksums of its entries, joined. */
+  /** The joined checksums of the entries. */
   checksum = NO_ENTRIES
 
   constructor(segment: Segment) {
@@ -52,7 +52,7 @@ export class BlockQueue {
   #gathering: Block | undefined = undefined
   #segment: Segment
   #appendedSequence = 0
-  /** Called with a segment when appending moves on to it. */
+  /** Called when appending moves on to a new segment. */
   readonly #onSegment: (segment: Segment) => void
 
   constructor(files: SegmentFiles, segment: Segment, onSegment: (segment: Segment) => void) {
@@ -65,12 +65,12 @@ export class BlockQueue {
     return this.#appendedSequence
   }
 
-  /** Where entries are appended now. */
+  /** The segment that is being appended to. */
   get segment(): Segment {
     return this.#segment
   }
 
-  /** Of the file, where the next entry goes, once `reserve` was called for it. */
+  /** The file offset of the next entry. Valid after `reserve`. */
   get nextOffset(): number {
     const block = this.#gathering
     return block === undefined ? 0 : block.offset + block.bytes
@@ -80,7 +80,7 @@ export class BlockQueue {
     return this.#full.length === 0 && this.#gathering === undefined
   }
 
-  /** The segment that an entry of this size will go to; `append` must follow at once. */
+  /** Returns the segment for an entry of this size. `append` must follow immediately. */
   reserve(entryBytes: number): Segment {
     const block = this.#gathering
     if (block !== undefined) {
@@ -90,7 +90,7 @@ export class BlockQueue {
     return this.#open(entryBytes)
   }
 
-  /** The append sequence of the entry that takes `start` to `end` of `page`, checksum and all. */
+  /** Appends the sealed entry from `start` to `end` of `page` and returns its append sequence. */
   append(page: Page, start: number, end: number): number {
     const block = this.#gathering
     assert(block !== undefined && page.segment === block.segment, 'append without reserve')
@@ -109,7 +109,7 @@ export class BlockQueue {
     return this.#appendedSequence
   }
 
-  /** The oldest block, closed for appends; undefined when there is none. */
+  /** Removes the oldest block and closes it for appends. Returns undefined if there is none. */
   take(): Block | undefined {
     if (this.#full.length === 0) this.#close()
     return this.#full.shift()
@@ -120,7 +120,7 @@ export class BlockQueue {
     const blockBytes = BLOCK_HEADER_BYTES + entryBytes
     const end = this.#segment.end + blockBytes
     if (end > this.#segment.capacity && this.#segment.end === FILE_HEADER_BYTES) {
-      // An empty segment grows instead: recovery relies on it that all segments but the newest have blocks.
+      // An empty segment grows instead, because recovery requires blocks in every segment but the newest.
       this.#segment.capacity = end
     } else if (end > this.#segment.capacity) {
       this.#segment = this.#files.newSegment(this.#segment.id + 1, blockBytes)

@@ -1,14 +1,15 @@
 /**
- * Writes blocks, one write and one sync at a time; what is appended meanwhile gathers into the next block, which is written
- * once somebody has asked for it.
+ * Writes and syncs one block at a time. Entries appended meanwhile collect in the next block, which is written once a
+ * flush has been requested for it.
  *
- * G1  At most one block is between its write and the end of its sync. So only the last block of a log can be torn, and
- *     a valid block behind an invalid one proves corruption.
- * G2  Blocks become durable in append order.
- * G3  After a write or a sync failed nothing is written and nothing is reported durable: the state of the file is
- *     unknown, and a later sync that succeeds would say nothing about it.
- * G4  Room is made before a block is written. Where there is none the block waits for it, and nothing is in doubt. On file systems
- *     that find out later it is written again, whole: whatever they have given up of it is in their cache anew.
+ * G1. At most one block is between the start of its write and the end of its sync. A crash can therefore tear only the
+ *     last block, and a valid block after an invalid one proves corruption.
+ * G2. Blocks become durable in append order.
+ * G3. After a failed write or sync, nothing more is written or reported durable. The state of the file is unknown, and
+ *     a later successful sync would prove nothing about the failed data.
+ * G4. Space is allocated before a block is written. On a full disk the block waits, and the file stays in a known
+ *     state. If the file system reports a full disk only at the write or sync, the whole block is written again, which
+ *     restores any data that the OS page cache has dropped.
  */
 import { type DiskFile, DiskFullError } from '@warren/kernel'
 import { BLOCK_HEADER_BYTES } from '../../block.ts'
@@ -22,9 +23,9 @@ interface GroupCommitOptions {
   readonly blocks: BlockQueue
   /** The sequence of the last block on disk. */
   readonly blockSequence: number
-  /** The block is synced. What is appended in this call is asked for by that, and joins what the next call appends. */
+  /** Called after a block is synced. Entries appended during this call are flushed with the next block. */
   onBlockDurable(block: Block): void
-  /** The next write begins right after this, if it was asked for: a short while. */
+  /** Called after `onBlockDurable`. It must return quickly, because the next write waits for it. */
   onDurable(): void
   onFailure(error: Error): void
 }
@@ -35,12 +36,12 @@ export class GroupCommit {
   readonly #header = Buffer.alloc(BLOCK_HEADER_BYTES)
   #blockSequence: number
   #writing: Block | undefined = undefined
-  /** The append sequence up to which writing was asked for. */
+  /** The append sequence up to which a flush has been requested. */
   #askedSequence = 0
   #failed = false
   #lacksRoom = false
   #isEnding = false
-  /** The file of the segment that will follow, made while the one before it fills. */
+  /** The file for the next segment, created while the current one fills. */
   #nextFile: { readonly id: number; readonly file: Promise<SegmentFile | undefined> } | undefined = undefined
   #idleWaiters: (() => void)[] = []
 
@@ -58,18 +59,18 @@ export class GroupCommit {
     return this.#failed
   }
 
-  /** The disk is full, and blocks wait. */
+  /** Whether blocks are waiting for disk space. */
   get lacksRoom(): boolean {
     return this.#lacksRoom
   }
 
-  /** Begins to write what has gathered; when a write is under way, once that is done. */
+  /** Starts writing the appended entries, after the current write if there is one. */
   start(): void {
     this.#askedSequence = this.#options.blocks.appendedSequence
     this.#startNext()
   }
 
-  /** The last thing that is asked for. Resolves when nothing is being written nor waiting, or cannot be written. */
+  /** The final flush before closing. Resolves when everything is written, or when writing has failed. */
   async idle(): Promise<void> {
     this.#isEnding = true
     this.start()
@@ -78,7 +79,7 @@ export class GroupCommit {
     }
   }
 
-  /** Waits for the file made ahead, so that it can be closed. */
+  /** Waits for the file that was created in advance, so that the caller can close it. */
   async nextFile(): Promise<SegmentFile | undefined> {
     return this.#nextFile?.file
   }
@@ -100,12 +101,12 @@ export class GroupCommit {
     else this.#openThenWrite(block)
   }
 
-  /** Makes the file of the segment after `segment` in the background. */
+  /** Creates the file for the next segment in the background. */
   #prepareAfter(segment: Segment): void {
     const id = segment.id + 1
     if (this.#nextFile !== undefined && this.#nextFile.id >= id) return
     const file = this.#files.create(id, this.#files.segmentBytes).catch((error: unknown) => {
-      // A full disk counts when the segment is needed, which tries again.
+      // A full disk is handled when the segment is needed and its creation is retried.
       if (!(error instanceof DiskFullError)) this.fail(new Error('preparing a log segment failed', { cause: error }))
       return undefined
     })
@@ -137,7 +138,7 @@ export class GroupCommit {
     }
   }
 
-  /** What waits for room when the log is closed was never reported durable. */
+  /** Drops the blocks that still wait for space when the log closes. They were never reported durable. */
   #giveUp(): void {
     this.#failed = true
     this.#wakeIdle()
@@ -147,7 +148,7 @@ export class GroupCommit {
     const neededBytes = offset + bytes
     if (segment.file === undefined) {
       const prepared = this.#nextFile?.id === segment.id ? await this.#nextFile.file : undefined
-      // The header of that file may be on disk, and two files must not hold one segment.
+      // After a failed preparation the header may be on disk, and two files must not hold one segment.
       if (this.#failed) return
       segment.file = prepared ?? (await this.#files.createWithin(segment.id, neededBytes, segment.capacity))
     }
@@ -204,7 +205,7 @@ export class GroupCommit {
     this.#options.onBlockDurable(block)
     if (blocks.appendedSequence > appended) this.#askedSequence = blocks.appendedSequence
     if (segment === blocks.segment) this.#prepareAfter(segment)
-    // Telling first lets what is appended in answer join the next block, which would be half as large otherwise.
+    // Report first, so that entries appended in response join the next block. It would otherwise be half as large.
     this.#options.onDurable()
     if (block.lastSequence < this.#askedSequence || this.#idleWaiters.length > 0) this.#startNext()
     if (this.#writing === undefined) this.#wakeIdle()

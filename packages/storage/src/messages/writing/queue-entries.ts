@@ -1,4 +1,4 @@
-/** Appends what the log is told of queues beside their messages: which are gone, how far the indexes have come, notes. */
+/** Appends the entries other than messages: settles, last indexes and notes. */
 import type { Epoch, LogIndex, QueueUid } from '@warren/kernel'
 import {
   KIND_NOTE,
@@ -16,7 +16,7 @@ import type { NoteTable } from '../tables/note-table.ts'
 import type { QueueTable } from '../tables/queue-table.ts'
 import type { BlockQueue } from './block-queue.ts'
 
-/** A settle of more ranges than this becomes several entries. */
+/** A settle with more ranges is split into several entries. */
 const RANGES_MAX = 4096
 const NO_RANGES = new Float64Array(0)
 
@@ -25,7 +25,7 @@ interface QueueEntriesOptions {
   readonly blocks: BlockQueue
   readonly queues: QueueTable
   readonly notes: NoteTable
-  /** An entry was appended. */
+  /** Called with the size of each appended entry. */
   appended(bytes: number): void
 }
 
@@ -36,7 +36,7 @@ export class QueueEntries {
     this.#options = options
   }
 
-  /** As `MessageLog.appendSettle`. */
+  /** See `MessageLog.appendSettle`. */
   settle(
     uid: QueueUid,
     epoch: Epoch,
@@ -47,7 +47,7 @@ export class QueueEntries {
   ): number {
     let from = 0
     while (ranges - from > RANGES_MAX) {
-      // Until its last part is on disk the operation is not there: an earlier part must not claim its index.
+      // The operation is incomplete until its last part is on disk, so earlier parts must not claim its index.
       const before = Math.max(0, operationIndex - 1) as LogIndex
       this.#settlePart(uid, epoch, before, firsts, counts, from, from + RANGES_MAX)
       from += RANGES_MAX
@@ -55,7 +55,7 @@ export class QueueEntries {
     return this.#settlePart(uid, epoch, operationIndex, firsts, counts, from, ranges)
   }
 
-  /** As `MessageLog.appendNote`. */
+  /** See `MessageLog.appendNote`. */
   note(uid: QueueUid, epoch: Epoch, operationIndex: LogIndex, key: string, value: string): number {
     const keyBytes = Buffer.byteLength(key)
     const entryBytes = QUEUE_ENTRY_BYTES + keyBytes + Buffer.byteLength(value)
@@ -67,7 +67,7 @@ export class QueueEntries {
     return this.#end(page, entryBytes)
   }
 
-  /** What no segment after that one tells. */
+  /** Appends again the last indexes and notes that no segment after `segmentId` records. */
   repeatLastWords(segmentId: number): void {
     const { queues, notes } = this.#options
     for (const uid of queues.uidsToldBy(segmentId)) {
@@ -97,13 +97,13 @@ export class QueueEntries {
     return this.#end(page, entryBytes)
   }
 
-  /** A chunk in which the entry begins at `used`. */
+  /** Writes the start of an entry at `used` of the returned page. */
   #begin(kind: number, entryBytes: number, count: number, uid: QueueUid, epoch: Epoch, operationIndex: LogIndex): Page {
     const { memory, blocks, queues } = this.#options
     const page = memory.pageFor(blocks.reserve(entryBytes), entryBytes)
     writePrefix(page.view, page.used, entryBytes, kind, 0, count)
     writeQueue(page.view, page.used, uid, epoch, operationIndex)
-    if (uid > 0) queues.mention(uid, epoch, operationIndex, blocks.segment.id) // 0: the log itself.
+    if (uid > 0) queues.mention(uid, epoch, operationIndex, blocks.segment.id) // Uid 0 is the log itself.
     return page
   }
 
