@@ -9,8 +9,8 @@ const ANSWER_MS = 1_000
 
 export interface MemberAnswer {
   readonly node: NodeId
-  /** One entry for each item of the question. Empty if the node did not answer, or is too old to know the question. */
-  readonly list: readonly unknown[]
+  /** The counts for each item of the question. Empty if the node's answer is missing or malformed. */
+  readonly list: readonly (readonly number[])[]
 }
 
 /** `done` is called once, and during this call if there is no other node to ask. */
@@ -32,7 +32,7 @@ export function askMembers(
       name,
       payload,
       (response) => {
-        answers.push({ node, list: response.ok ? parseList(response.value) : [] })
+        answers.push({ node, list: response.ok ? parseList(response.value, isCounts) : [] })
         if (answers.length === others.length) done(answers)
       },
       ANSWER_MS,
@@ -47,12 +47,17 @@ export function answerMembers(
   answerTo: (item: string, from: NodeId) => readonly number[],
 ): void {
   metadata.handle(name, (from, payload, answer) => {
-    const answers = parseList(payload).map((item) => answerTo(String(item), from))
+    const answers = parseList(payload, (item) => typeof item === 'string').map((item) => answerTo(item, from))
     answer({ ok: true, value: Buffer.from(JSON.stringify(answers)) })
   })
 }
 
-function parseList(payload: Uint8Array): readonly unknown[] {
+/** Empty unless the payload is a JSON array of valid items. */
+function parseList<Item>(payload: Uint8Array, isItem: (item: unknown) => item is Item): readonly Item[] {
   const list = parseJson(Buffer.from(payload).toString())
-  return Array.isArray(list) ? list : []
+  return Array.isArray(list) && list.every(isItem) ? list : []
+}
+
+function isCounts(item: unknown): item is readonly number[] {
+  return Array.isArray(item) && item.every((count) => Number.isFinite(count) && count >= 0)
 }

@@ -86,3 +86,26 @@ test.each(Array.from({ length: 50 }, (_, seed) => seed + 1))(
     expect([inside.size, refused]).toEqual([MAX, 0])
   },
 )
+
+test.each(['[7]', '[{}]', '[["9",0]]', '[[null,1e999]]', '[[-9,0]]'])(
+  'the malformed answer %s counts as no connections on that node',
+  (text) => {
+    const { shared, replicas, limiters } = open()
+    replicas[1]?.handle('limits.places', (_from, _payload, answer) => answer({ ok: true, value: Buffer.from(text) }))
+    const granted: boolean[] = []
+    for (let i = 0; i <= MAX; i += 1) {
+      limiters[2]?.arrive([PLACE]).enter((full) => granted.push(full === undefined))
+      while (shared.step());
+    }
+    expect(granted).toEqual([true, true, true, true, false])
+  },
+)
+
+test('a malformed question gets an empty answer', () => {
+  const answers: string[] = []
+  const handler = open().replicas[0]?.handlerOf('limits.places')
+  handler?.('b' as NodeId, Buffer.from('[{"toString":1}]'), (answer) => {
+    if (answer.ok) answers.push(Buffer.from(answer.value).toString())
+  })
+  expect(answers).toEqual(['[]'])
+})

@@ -10,7 +10,7 @@
  */
 import type { MetadataAccess } from '@warren/cluster'
 import type { NodeId, Timers } from '@warren/kernel'
-import { answerMembers, askMembers } from './ask-members.ts'
+import { answerMembers, askMembers, type MemberAnswer } from './ask-members.ts'
 import type { LimitOwner, LimitTable } from './limit-table.ts'
 
 export interface Place extends LimitOwner {
@@ -48,7 +48,7 @@ interface Taken {
 
 /** Another node's usage of a limit: granted slots and pending requests. */
 type Counts = readonly [held: number, asking: number]
-type Answer = { readonly isBefore: boolean; readonly counts: readonly Counts[] }
+type Answer = { readonly isBefore: boolean; readonly counts: MemberAnswer['list'] }
 
 export class ConnectionLimiter {
   readonly #options: ConnectionLimiterOptions
@@ -157,7 +157,7 @@ export class ConnectionLimiter {
   #askOthers(places: readonly Place[], done: (answers: readonly Answer[]) => void): void {
     const { nodeId } = this.#options
     askMembers(this.#options, REQUEST, places.map(keyOf), (answers) => {
-      done(answers.map(({ node, list }) => ({ isBefore: node < nodeId, counts: list as readonly Counts[] })))
+      done(answers.map(({ node, list }) => ({ isBefore: node < nodeId, counts: list })))
     })
   }
 

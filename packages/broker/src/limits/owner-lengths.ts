@@ -110,10 +110,7 @@ class OwnerLengths {
         const length = this.#lengths.get(name)
         if (length === undefined) return
         length.isAsked = false
-        length.elsewhere = answers.reduce(
-          (sum, { list }) => sum + Number((list[i] as readonly number[] | undefined)?.[0] ?? 0),
-          0,
-        )
+        length.elsewhere = answers.reduce((sum, { list }) => sum + (list[i]?.[0] ?? 0), 0)
       })
     })
   }

@@ -137,7 +137,7 @@ export class PublishMeters {
     let bytes = 0
     let held = 1
     for (const { list } of answers) {
-      const [theirMessages = 0, theirBytes = 0, isHeld = 0] = (list[at] ?? []) as readonly number[]
+      const [theirMessages = 0, theirBytes = 0, isHeld = 0] = list[at] ?? []
       if (isHeld === 1) held += 1
       else {
         messages += theirMessages
