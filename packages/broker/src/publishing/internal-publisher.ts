@@ -210,12 +210,14 @@ export class InternalPublisher implements ConfirmParts, GateWaiter {
    */
   #lookAgain(message: OutgoingMessage, content: Buffer): void {
     this.#unrouted.push({ message, content })
+    this.#pendingBytes += content.length
     if (this.#unrouted.length > 1) return
     this.#options.metadata.barrier((error) => {
       const unrouted = this.#unrouted
       this.#unrouted = []
       if (error === undefined) this.#freshUntilMs = this.#options.clock.nowMs() + FRESH_MS
       for (const { message: again, content: kept } of unrouted) {
+        this.#pendingBytes -= kept.length
         if (error === undefined) this.publish(again, kept, 0, kept.length)
         else again.ended(false)
       }
