@@ -204,7 +204,7 @@ export class DeliveryNotes implements ConfirmParts {
 
   /** `part` is twice the attempt for the log, and one more for the mirrors. */
   partDone(part: number): void {
-    if (part >> 1 !== this.#attempt || !this.isExtending) return
+    if (Math.floor(part / 2) !== this.#attempt || !this.isExtending) return
     if ((part & 1) === 0) this.#awaitsLog = false
     else this.#awaitsMirrors = false
     if (this.isExtending) return
