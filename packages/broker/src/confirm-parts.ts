@@ -35,3 +35,35 @@ export class RepeatedPublish implements ConfirmParts {
     this.#tracker.partFailed(seqNo)
   }
 }
+
+/** Tracks a publish that is dispatched in several pieces, numbered from 0, and reports each piece as one part. */
+export class SplitPublish implements ConfirmParts {
+  readonly #tracker: ConfirmParts
+  readonly #seqNo: number
+  readonly #left: number[] = []
+  readonly #hasFailed: boolean[] = []
+
+  constructor(tracker: ConfirmParts, seqNo: number, pieces: number) {
+    this.#tracker = tracker
+    this.#seqNo = seqNo
+    tracker.expect(seqNo, pieces)
+  }
+
+  expect(piece: number, parts: number): void {
+    this.#left[piece] = Math.max(parts, 1)
+    if (parts === 0) this.partDone(piece)
+  }
+
+  partDone(piece: number): void {
+    const left = (this.#left[piece] as number) - 1 // `expect` has set it.
+    this.#left[piece] = left
+    if (left > 0) return
+    if (this.#hasFailed[piece] === true) this.#tracker.partFailed(this.#seqNo)
+    else this.#tracker.partDone(this.#seqNo)
+  }
+
+  partFailed(piece: number): void {
+    this.#hasFailed[piece] = true
+    this.partDone(piece)
+  }
+}

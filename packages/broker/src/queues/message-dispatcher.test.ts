@@ -1,4 +1,4 @@
-import type { NodeId, PolicyName } from '@warren/kernel'
+import type { NodeId, PolicyName, QueueName, QueueUid } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { QueueCluster, TestTracker, VHOST } from '../../test-support/queue-cluster.ts'
 
@@ -56,3 +56,22 @@ test('nor does it where this node leads one that too few replicas would have', a
   expect(tracker.state).toBe('n')
   for (const uid of [plain, safe]) expect(await cluster.texts(cluster.handle('a', uid), 1)).toEqual([''])
 })
+
+test('a message reaches more queues than one log entry or peer record can name', async () => {
+  const cluster = await QueueCluster.open('a', 'b')
+  const facts = { durable: true, autoDelete: false, exclusive: false, serverNamed: false, arguments: [], mirrors: [] }
+  const uids = Array.from({ length: 65_536 }, (_, i) => {
+    const name = `q${i}` as QueueName
+    return cluster.shared.commit({ kind: 'declareQueue', vhost: VHOST, name, leader: 'a' as NodeId, ...facts })
+  }) as number[] as QueueUid[]
+  await cluster.quiet()
+  const tracker = new TestTracker()
+  for (const node of ['a', 'b']) {
+    const targets = uids.map((uid) => cluster.handle(node, uid))
+    cluster.publish(node, targets, 'wide', { tracker })
+    await cluster.quiet()
+  }
+  expect(tracker.state).toBe('aa')
+  const { directory } = cluster.node('a')
+  expect(uids.filter((uid) => directory.localQueue(uid)?.readyCount !== 2)).toEqual([])
+}, 120_000)

@@ -2,7 +2,7 @@
 import type { FieldTable } from '@warren/codec'
 import type { MessageRef } from '@warren/kernel'
 import { delayOf, QUEUE_TYPES } from '@warren/model'
-import type { ConfirmParts } from '../confirm-parts.ts'
+import { type ConfirmParts, SplitPublish } from '../confirm-parts.ts'
 import type { FlowGate } from '../flow-gate.ts'
 import { isWritten } from './local/admission.ts'
 import type { LocalPublisher } from './local/local-publisher.ts'
@@ -13,6 +13,9 @@ import type { ResendBuffer } from './resend/resend-buffer.ts'
 
 /** Every implementation of `QueueOperations`, distinguished by `kind`. */
 export type QueueHandle = LocalQueue | RemoteQueue
+
+/** A log entry and a publish record both count their target queues in 16 bits. */
+const TARGETS_MAX = 65_535
 
 export class MessageDispatcher {
   readonly #publisher: LocalPublisher
@@ -67,6 +70,7 @@ export class MessageDispatcher {
     tracker: ConfirmParts | undefined,
     seqNo: number,
   ): FlowGate | undefined {
+    if (targetCount > TARGETS_MAX) return this.#publishInPieces(targets.slice(0, targetCount), message, tracker, seqNo)
     if (!message.isPersistent && isAnyAlwaysDurable(targets, targetCount)) message.persist()
     if (this.refusesConfirms && message.isPersistent && tracker !== undefined && isAnyDurable(targets, targetCount)) {
       this.#refused += 1
@@ -128,6 +132,23 @@ export class MessageDispatcher {
       const resendBuffer = this.#resendBuffers[i] as ResendBuffer // i < resendCount.
       resendBuffer.publish(message, tracker, seqNo)
       gate = resendBuffer.shutGate ?? gate
+    }
+    return gate
+  }
+
+  /** Each piece is a publish of its own, so an unavailable target stops only the piece that contains it. */
+  #publishInPieces(
+    targets: readonly QueueHandle[],
+    message: MessageRef,
+    tracker: ConfirmParts | undefined,
+    seqNo: number,
+  ): FlowGate | undefined {
+    const pieces = Math.ceil(targets.length / TARGETS_MAX)
+    const split = tracker === undefined ? undefined : new SplitPublish(tracker, seqNo, pieces)
+    let gate: FlowGate | undefined
+    for (let piece = 0; piece < pieces; piece += 1) {
+      const some = targets.slice(piece * TARGETS_MAX, (piece + 1) * TARGETS_MAX)
+      gate = this.publish(some, some.length, message, split, piece) ?? gate
     }
     return gate
   }

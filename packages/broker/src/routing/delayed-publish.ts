@@ -4,7 +4,7 @@
  */
 import { type MessageRef, NO_TTL } from '@warren/kernel'
 import { isDelayQueue } from '@warren/model'
-import type { ConfirmParts } from '../confirm-parts.ts'
+import { type ConfirmParts, SplitPublish } from '../confirm-parts.ts'
 import type { FlowGate } from '../flow-gate.ts'
 import type { MessageDispatcher, QueueHandle } from '../queues/message-dispatcher.ts'
 
@@ -40,7 +40,7 @@ function publishTwice(
 ): FlowGate | undefined {
   const others = targets.filter((target) => !isDelaying(target))
   const isBoth = others.length > 0 && tracker !== undefined
-  const halves = isBoth ? new Halves(tracker, seqNo) : undefined
+  const halves = isBoth ? new SplitPublish(tracker, seqNo, 2) : undefined
   const gate =
     others.length === 0 ? undefined : dispatcher.publish(others, others.length, message, halves ?? tracker, 0)
   const delaying = targets.filter(isDelaying)
@@ -50,36 +50,4 @@ function publishTwice(
 
 function isDelaying({ record }: QueueHandle): boolean {
   return isDelayQueue(record.name)
-}
-
-/** Tracks the two dispatches of one publish under the numbers 0 and 1, and reports each as one part. */
-class Halves implements ConfirmParts {
-  readonly #tracker: ConfirmParts
-  readonly #seqNo: number
-  readonly #left = [0, 0]
-  readonly #hasFailed = [false, false]
-
-  constructor(tracker: ConfirmParts, seqNo: number) {
-    this.#tracker = tracker
-    this.#seqNo = seqNo
-    tracker.expect(seqNo, 2)
-  }
-
-  expect(half: number, parts: number): void {
-    this.#left[half] = Math.max(parts, 1)
-    if (parts === 0) this.partDone(half)
-  }
-
-  partDone(half: number): void {
-    const left = (this.#left[half] as number) - 1 // `half` is 0 or 1.
-    this.#left[half] = left
-    if (left > 0) return
-    if (this.#hasFailed[half] === true) this.#tracker.partFailed(this.#seqNo)
-    else this.#tracker.partDone(this.#seqNo)
-  }
-
-  partFailed(half: number): void {
-    this.#hasFailed[half] = true
-    this.partDone(half)
-  }
 }
