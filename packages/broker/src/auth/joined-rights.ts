@@ -5,7 +5,7 @@ import type { OutsideRights } from './principal.ts'
 
 export function joinedRights(all: readonly OutsideRights[]): OutsideRights {
   const [first, ...others] = all
-  if (first === undefined) throw new RangeError('there are no rights to join')
+  if (first === undefined) throw new RangeError('cannot join permissions: the list of backends is empty')
   if (others.length === 0) return first
   // No early exit: each backend must record the questions that it has to settle.
   const each = (allows: (rights: OutsideRights) => boolean): boolean => all.map(allows).every(Boolean)

@@ -127,7 +127,11 @@ export class DamageHandler {
     const { log, metadata } = this.#options
     this.#asked.set(uid, epoch)
     const { vhost, name } = record
-    log.warn('messages are damaged on disk: a mirror that has them leads from now on', { vhost, queue: name, to })
+    log.warn('messages are damaged on disk: moving the queue leader to a mirror that has them', {
+      vhost,
+      queue: name,
+      to,
+    })
     const rescue = metadata.metadata.featureFlags.has(RESCUED_MESSAGES.name) ? { isRescue: true as const } : {}
     metadata.propose({ kind: 'transferLeader', uid, to, ...rescue }, (outcome) => {
       if (!outcome.ok) this.#asked.delete(uid) // The next report of the damage retries.

@@ -278,7 +278,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     const opened = readMirrorOpen(buffer, body + 8, end)
     const { alive, session } = opened
     const have = replica.open(from, epoch, opened, this.#options.clock.wallMs())
-    this.#options.log.info('mirror of a queue is compared with its leader', {
+    this.#options.log.info('mirror replication session started', {
       vhost: record.vhost,
       queue: record.name,
       epoch,

@@ -138,7 +138,7 @@ export class QueueRoles {
     }
     if (isLedHere && !leadership.covers(record)) return
     if (local !== undefined) {
-      log.warn('queue leads elsewhere now', { vhost: record.vhost, queue: record.name, to: record.leader })
+      log.warn('queue leader changed', { vhost: record.vhost, queue: record.name, to: record.leader })
       this.#parts.local.release(local)
       if (!isRestored) handOn(local, record, resendBuffers, messageLog, publisher.time.wallMs)
       if (record.mirrors.includes(nodeId) || record.parted.includes(nodeId)) this.#demote(local, record)

@@ -108,7 +108,11 @@ async function keepQueue(
       if (isWanted) await new Promise<void>((resolve) => messageLog.fetch(position, resolve))
       if (messageLog.damage.has(position)) {
         const index = queue.indexes[i] as number
-        log.error('a message of a lost history is damaged on disk and lost', { uid, queue: found?.name ?? '', index })
+        log.error('salvage: a message from the losing side of a partition is damaged on disk and lost', {
+          uid,
+          queue: found?.name ?? '',
+          index,
+        })
         continue
       }
       messageLog.locate(position)
@@ -134,7 +138,7 @@ async function keepQueue(
     offset: 0,
   }
   await store.write({ title, facts })
-  log.warn('messages of a history that was lost are kept aside', {
+  log.warn('salvage: saved messages from the losing side of a partition for republishing', {
     vhost: facts.vhost,
     queue: facts.queue,
     messages: facts.messages,

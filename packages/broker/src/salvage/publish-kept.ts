@@ -127,7 +127,7 @@ class Attempt implements GateWaiter {
 
   async #skip({ offset, nextOffset }: KeptMessage): Promise<string | undefined> {
     const hasRoom = await this.#until(() => this.#window.size < WINDOW_MAX, ANSWER_TIMEOUT_MS)
-    if (this.#options.isStopped()) return 'the node stops'
+    if (this.#options.isStopped()) return 'the node is stopping'
     if (!hasRoom) return 'the queue does not answer'
     this.#window.skip(offset, nextOffset)
     return undefined
@@ -143,7 +143,7 @@ class Attempt implements GateWaiter {
       (this.#window.pending === 0 || this.#window.pendingBytes + bytes <= PENDING_BYTES_MAX)
     const isInTime = await this.#until(() => hasRoom() || this.#window.failed > 0, ANSWER_TIMEOUT_MS)
     while (port.isBlocked && !isStopped()) await this.#pause(BLOCKED_POLL_MS)
-    if (isStopped()) return 'the node stops'
+    if (isStopped()) return 'the node is stopping'
     if (!isInTime) return 'the queue does not answer'
     if (this.#window.failed > 0) return 'the queue refuses them'
     const queue = target()

@@ -95,7 +95,8 @@ export class Salvager implements SalvagePeers {
     const { store, log } = options
     await store.sweep()
     const found = { ...(await store.entries()), led: await store.led() }
-    for (const file of found.unreadable) log.error('what is kept aside cannot be read', { file })
+    for (const file of found.unreadable)
+      log.error('salvage: unreadable file: its messages will not be republished', { file })
     const salvager = new Salvager(options, found)
     salvager.#tick()
     return salvager
@@ -222,7 +223,7 @@ export class Salvager implements SalvagePeers {
     try {
       outcome = await this.#publish(kept)
     } catch (error) {
-      this.#options.log.error('kept messages cannot be published', { ...shown(kept), reason: textOf(error) })
+      this.#options.log.error('salvage: republishing failed: retrying later', { ...shown(kept), reason: textOf(error) })
       kept.isDamaged = error instanceof DamagedKeptFileError
       outcome = { kind: 'waiting', reason: textOf(error) }
       kept.waitMs = WAIT_MS_MAX
@@ -234,7 +235,10 @@ export class Salvager implements SalvagePeers {
     }
     kept.state = 'waiting'
     if (kept.reason !== outcome.reason && !kept.isDamaged) {
-      this.#options.log.warn('kept messages wait', { ...shown(kept), reason: outcome.reason })
+      this.#options.log.warn('salvage: messages cannot be republished yet: retrying later', {
+        ...shown(kept),
+        reason: outcome.reason,
+      })
     }
     kept.reason = outcome.reason
     kept.dueAtMs = this.#nowMs() + kept.waitMs
@@ -246,17 +250,17 @@ export class Salvager implements SalvagePeers {
     const mine = await this.#isMine(kept.entry.facts)
     if (mine === 'published') {
       await store.remove(kept.entry.title)
-      log.info('kept messages were published by who led their queue', shown(kept))
+      log.info('salvage: the former queue leader has republished the messages: deleted this copy', shown(kept))
       return { kind: 'done' }
     }
     if (mine !== 'mine') return { kind: 'waiting', reason: mine.reason }
     const queue = this.#target(kept.entry.facts)
     if (typeof queue === 'string') return { kind: 'waiting', reason: queue }
     const isCompared = await this.#compare(kept, queue)
-    if (!isCompared) return { kind: 'waiting', reason: 'the queue cannot be asked what it has' }
+    if (!isCompared) return { kind: 'waiting', reason: 'the queue leader did not report which messages it has' }
     kept.state = 'publishing'
     kept.reason = ''
-    log.info('kept messages are published again', shown(kept))
+    log.info('salvage: republishing started', shown(kept))
     const before = kept.published
     kept.isDamaged = false
     const publishing = publishKept({
@@ -275,7 +279,7 @@ export class Salvager implements SalvagePeers {
       kept.window = kept.window.beginAgain()
     })
     if (outcome.kind === 'done') {
-      log.info('kept messages have been published again', { ...shown(kept), published: kept.published - before })
+      log.info('salvage: republishing finished', { ...shown(kept), published: kept.published - before })
     }
     return outcome
   }
@@ -293,7 +297,7 @@ export class Salvager implements SalvagePeers {
 
   /** The target queue, or the reason why there is none. */
   #target({ vhost, queue: name, uid }: KeptFacts): QueueRecord | string {
-    if (vhost === '' || name === '') return 'nobody knows the name of their queue any more'
+    if (vhost === '' || name === '') return 'the name of the queue is unknown'
     const { metadata } = this.#options.metadata
     // The winning side may have renamed the queue.
     const queue = metadata.queueByUid(uid) ?? metadata.queue(vhost, name)

@@ -252,7 +252,7 @@ export class IdBudget {
     const before = this.#isSpent
     this.#isSpent = this.#count() + IDS_BETWEEN > this.#max
     if (this.#isSpent && !before)
-      this.#log.warn('ids of messages are forgotten early: there are too many', { max: this.#max })
+      this.#log.warn('too many deduplication ids on this node: forgetting the oldest early', { max: this.#max })
     return this.#isSpent
   }
 }

@@ -131,7 +131,11 @@ export class QueueDeletion {
     const ended: Done = (result) => {
       if (result.ok || queue.isClosed) return
       const { vhost, name } = queue.record
-      this.#dependencies.log.warn('auto-delete queue not deleted', { vhost, queue: name, reason: result.error.kind })
+      this.#dependencies.log.warn('cannot delete auto-delete queue: retrying', {
+        vhost,
+        queue: name,
+        reason: result.error.kind,
+      })
       this.#dependencies.timers.after(RETRY_MS, () => this.#beginAbandoned(() => {}))
     }
     this.begin('unused', () => done(), ended)

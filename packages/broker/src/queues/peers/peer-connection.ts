@@ -100,7 +100,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     const { served, publisher, changed, log } = this.#options
     this.#handler = new PeerServer({ lane: this.lane, served, publisher, mark: this.#mark })
     this.#produced = new ProducedQueues({ lane: this.lane, served, publisher, mark: this.#mark })
-    log.info('queue link to a peer is open', { peer: this.lane.peer })
+    log.info('peer session for queues opened', { peer: this.lane.peer })
     changed()
     this.#options.mirrors.opened(this.lane.peer)
     this.#options.resendBuffers.laneChanged(this.lane.peer)
@@ -111,7 +111,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     this.#handler = undefined
     this.#produced?.close()
     this.#produced = undefined
-    this.#options.log.info('queue link to a peer is closed', { peer: this.lane.peer })
+    this.#options.log.info('peer session for queues closed', { peer: this.lane.peer })
     // Handles are replaced before any callback runs, so that a retry gets a new handle.
     this.link.closed(this.#options.changed)
     handler?.close()

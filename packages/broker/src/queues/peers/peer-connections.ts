@@ -72,7 +72,8 @@ export class PeerConnections implements DataLaneListener {
     const lineage = this.#options.lineage()
     if (lineage !== this.#lineage) {
       this.#lineage = lineage
-      for (const peer of this.#peers.values()) peer.lane.reset('this node has come into another history')
+      for (const peer of this.#peers.values())
+        peer.lane.reset('this node has adopted the metadata of another partition')
     }
     for (const peer of this.#peers.values()) if (peer.lane.hasParked) peer.lane.resume()
   }

@@ -312,7 +312,10 @@ export class ResendBuffer {
   #giveUp(): void {
     this.#leaderless = undefined
     this.#hasGivenUp = true
-    this.#resendBuffers.log.warn('publishes wait in vain for a leader', { uid: this.uid, leader: this.leader })
+    this.#resendBuffers.log.warn('queue has no leader: rejecting pending publishes', {
+      uid: this.uid,
+      leader: this.leader,
+    })
     this.#settleAll(true)
   }
 

@@ -159,7 +159,11 @@ export class PeerLane {
   batch(batch: Buffer): void {
     if (!this.#isUp) return
     if (batch.length < BATCH_HEADER_BYTES || batch[0] !== PEER_PROTOCOL_VERSION) {
-      if (!this.#hasWarned) this.#log.error('batch of an unknown version', { peer: this.peer, version: batch[0] })
+      if (!this.#hasWarned)
+        this.#log.error('peer uses an unknown queue protocol version: ignoring its traffic', {
+          peer: this.peer,
+          version: batch[0],
+        })
       this.#hasWarned = true
       return
     }
@@ -193,7 +197,7 @@ export class PeerLane {
   /** Ends the session and starts another. Records in transit are lost, and both ends know that. */
   reset(reason: string): void {
     if (!this.#isUp) return
-    this.#log.warn('session with a peer is begun anew', { peer: this.peer, reason })
+    this.#log.warn('peer session reset: records in transit are lost', { peer: this.peer, reason })
     this.#close()
     this.#renew()
     this.#greet()
@@ -259,7 +263,7 @@ export class PeerLane {
       const body = at + RECORD_HEADER_BYTES
       const bodyEnd = body <= end ? body + readU32(buffer, at + 1) : body
       if (bodyEnd > end) {
-        this.reset('a record is cut')
+        this.reset('received a truncated record')
         return
       }
       const isTaken = this.#take(buffer[at] as number, buffer, body, bodyEnd) // at < end.
@@ -283,7 +287,7 @@ export class PeerLane {
     }
     const whole = this.#whole
     if (whole === undefined || whole.length !== total || offset !== this.#wholeFilled || offset + bytes > total) {
-      this.reset('a fragment does not fit')
+      this.reset('received an invalid fragment')
       return true
     }
     buffer.copy(whole, offset, start + FRAGMENT_HEADER_BYTES, end)
@@ -301,13 +305,13 @@ export class PeerLane {
   #park(buffer: Buffer, start: number, end: number): void {
     this.#parkedBytes += end - start
     if (this.#parkedBytes > PARKED_BYTES_MAX) {
-      this.reset('too much waits for the metadata')
+      this.reset('too many records wait for metadata that this node has not applied')
       return
     }
     this.#parked.push(Buffer.from(buffer.subarray(start, end)))
     this.#parkTimer ??= this.#timers.after(PARKED_MS_MAX, () => {
       this.#parkTimer = undefined
-      this.reset('the metadata lags behind')
+      this.reset('timed out waiting for metadata that this node has not applied')
     })
   }
 
