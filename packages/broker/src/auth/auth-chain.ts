@@ -6,7 +6,7 @@ import { fail, ok, type Result, type UserName } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
 import type { Authenticator, LoginError } from './authenticator.ts'
 import type { Attempt, AuthBackend, BackendAnswer, BackendStep } from './backend.ts'
-import { joinedRights, metadataRights } from './joined-rights.ts'
+import { joinedRights, metadataRights } from './join-permissions.ts'
 import type { Principal } from './principal.ts'
 
 interface LoginSource {

@@ -5,7 +5,7 @@
  */
 import type { Disk, Lineage, NodeId, QueueUid } from '@warren/kernel'
 import type { Metadata, QueueRecord } from '@warren/model'
-import { parseObject } from './kept-facts.ts'
+import { parseObject } from './salvage-file-facts.ts'
 
 const FILE = 'lost-history.json'
 const FORMAT_VERSION = 1

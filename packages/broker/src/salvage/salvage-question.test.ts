@@ -1,6 +1,6 @@
 import type { LogIndex, NodeId, QueueUid } from '@warren/kernel'
 import { expect, test } from 'vitest'
-import type { Runs } from './kept-facts.ts'
+import type { Runs } from './salvage-file-facts.ts'
 import type { SalvagePeers, SalvagePort } from './salvage-port.ts'
 import { answerHeld, askHeld, askPublished, parseQuestion } from './salvage-question.ts'
 

@@ -4,7 +4,7 @@
  */
 import type { LogIndex, NodeId, QueueUid } from '@warren/kernel'
 import { IndexRuns } from '@warren/queue'
-import { isCount, isRuns, parseObject, type Runs } from './kept-facts.ts'
+import { isCount, isRuns, parseObject, type Runs } from './salvage-file-facts.ts'
 import type { SalvagePeers, SalvagePort } from './salvage-port.ts'
 
 /** The most indexes in one question. Looking them up takes a few milliseconds. */

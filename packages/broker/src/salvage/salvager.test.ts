@@ -15,9 +15,9 @@ import type { QueueRecord } from '@warren/model'
 import { ManualTime, MemoryDisk } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import type { ConfirmParts } from '../confirm-parts.ts'
-import type { KeptFacts } from './kept-facts.ts'
-import { KeptFileWriter } from './kept-file.ts'
-import { KeptStore } from './kept-store.ts'
+import { KeptFileWriter } from './salvage-file.ts'
+import type { KeptFacts } from './salvage-file-facts.ts'
+import { KeptStore } from './salvage-store.ts'
 import { Salvager, type SalvagerOptions } from './salvager.ts'
 
 const ONE = 'one' as NodeId

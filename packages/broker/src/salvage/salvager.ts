@@ -14,12 +14,12 @@ import type { MetadataAccess, RequestDone, RequestHandler } from '@warren/cluste
 import { type Clock, fail, type Log, type NodeId, ok, type Timer, type Timers } from '@warren/kernel'
 import type { MetadataEvent, QueueRecord } from '@warren/model'
 import type { Crc32 } from '@warren/storage'
-import type { KeptFacts } from './kept-facts.ts'
-import { DamagedKeptFileError } from './kept-file.ts'
-import type { KeptEntry, KeptStore } from './kept-store.ts'
-import { type PublishOutcome, publishKept } from './publish-kept.ts'
+import { type PublishOutcome, publishKept } from './republish-file.ts'
+import { DamagedKeptFileError } from './salvage-file.ts'
+import type { KeptFacts } from './salvage-file-facts.ts'
 import type { SalvagePeers, SalvagePort } from './salvage-port.ts'
 import { answerHeld, askHeld, askPublished, type PublishedAnswer, parseQuestion } from './salvage-question.ts'
+import type { KeptEntry, KeptStore } from './salvage-store.ts'
 import { SalvageWindow } from './salvage-window.ts'
 
 export interface SalvagerOptions {

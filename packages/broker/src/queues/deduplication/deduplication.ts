@@ -9,7 +9,7 @@ import type { DeduplicationSettings, QueueRecord } from '@warren/model'
 import type { TurnTime } from '../../turn.ts'
 import type { DeduplicatingExchanges, ExchangesOnTheWay } from './deduplicating-exchanges.ts'
 import { idTtlMs, isDeadLetteredOrMoved, isForeignDeadLetter, messageId } from './message-id.ts'
-import { FOR_EVER, type IdBudget, type SeeingQueue, type SeenBefore, SeenIds, seenNotes } from './seen-ids.ts'
+import { FOR_EVER, type IdBudget, type SeeingQueue, type SeenBefore, SeenIds, seenNotes } from './remembered-ids.ts'
 
 export interface DeduplicatingQueue extends SeeingQueue {
   readonly record: QueueRecord

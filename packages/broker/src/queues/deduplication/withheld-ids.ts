@@ -1,11 +1,11 @@
 /**
  * Deduplication ids that a mirror has received from its leader before their messages. They stay out of the mirror's notes
  * until the message has arrived or was settled. Otherwise the mirror could be promoted with the id but without the
- * message, and would confirm and discard the publisher's retry (S1 in seen-ids.ts).
+ * message, and would confirm and discard the publisher's retry (S1 in remembered-ids.ts).
  */
 import type { IndexRuns } from '@warren/queue'
 import type { Note, QueueNotes } from '../notes/queue-notes.ts'
-import { seenIdOf } from './seen-ids.ts'
+import { seenIdOf } from './remembered-ids.ts'
 
 export class WithheldIds {
   /** By message index. A message can have one id note for its queue, and one for a deduplicating exchange. */

@@ -7,7 +7,7 @@ import {
   Deduplication,
   type DeduplicationDependencies,
 } from '../deduplication/deduplication.ts'
-import type { SeenBefore } from '../deduplication/seen-ids.ts'
+import type { SeenBefore } from '../deduplication/remembered-ids.ts'
 
 /**
  * `refusedAndDeadLettered`: the message is still written, to be dead-lettered. `unsafe`: too few replicas are in sync, so

@@ -25,7 +25,7 @@ import { isBelowMinimum, needsMajority } from '@warren/model'
 import { type IndexRuns, MirrorProgress, type Producer, SettleRanges } from '@warren/queue'
 import type { ConfirmParts } from '../../confirm-parts.ts'
 import { SafeIndex } from '../../pending-parts.ts'
-import { sureNote } from '../deduplication/seen-ids.ts'
+import { sureNote } from '../deduplication/remembered-ids.ts'
 import type { Note } from '../notes/queue-notes.ts'
 import {
   KIND_MIRROR_SETTLE,

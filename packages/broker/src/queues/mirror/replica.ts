@@ -32,7 +32,7 @@ import { DurableMarks, IndexRuns, MESSAGE_LOGGED, MessageTable, ProducerTable, S
 import type { MessageLog, RecoveredQueue } from '@warren/storage'
 import type { Turn, TurnMember } from '../../turn.ts'
 import { DROPPED_MAX } from '../../turn.ts'
-import { transientIdKeys } from '../deduplication/seen-ids.ts'
+import { transientIdKeys } from '../deduplication/remembered-ids.ts'
 import { WithheldIds } from '../deduplication/withheld-ids.ts'
 import { DELIVERED_NOTE, type Note, QueueNotes, takeProducer } from '../notes/queue-notes.ts'
 import { inMirrorTime } from '../notes/return-notes.ts'

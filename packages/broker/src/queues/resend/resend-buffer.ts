@@ -25,8 +25,8 @@ import type { LocalQueue } from '../local/local-queue.ts'
 import type { PeerConnection } from '../peers/peer-connection.ts'
 import { ProducerIntake } from '../peers/server/producer-intake.ts'
 import { PRODUCE_CONFIRMED, PRODUCE_HAD, writeProduce } from '../wire/resend-codec.ts'
-import { KeptPublishes } from './kept-publishes.ts'
 import type { ResendBuffers } from './resend-buffers.ts'
+import { KeptPublishes } from './unconfirmed-publishes.ts'
 
 /** Failure detection takes up to five seconds, and a promotion about one. Well beyond that, a nack is more useful. */
 const LEADERLESS_MS_MAX = 15_000

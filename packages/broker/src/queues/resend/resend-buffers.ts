@@ -7,8 +7,8 @@ import type { LocalPublisher } from '../local/local-publisher.ts'
 import type { LocalQueue } from '../local/local-queue.ts'
 import type { PeerConnection } from '../peers/peer-connection.ts'
 import { readProduced } from '../wire/resend-codec.ts'
-import { SlabPool } from './kept-publishes.ts'
 import { ResendBuffer } from './resend-buffer.ts'
+import { SlabPool } from './unconfirmed-publishes.ts'
 
 /** Publishers wait while all buffers together store more than this. */
 const KEPT_BYTES_MAX = 33_554_432

@@ -2,7 +2,7 @@
 
 import type { NodeId, QueueName, QueueUid, VhostName } from '@warren/kernel'
 import { parseJson } from '@warren/model'
-import type { KeptFileFormat } from './kept-file.ts'
+import type { KeptFileFormat } from './salvage-file.ts'
 
 /** Pairs of a first index and a count, ascending, neither touching nor overlapping. */
 export type Runs = readonly (readonly [first: number, count: number])[]

@@ -6,10 +6,10 @@ import type { Clock, Timers } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { Crc32 } from '@warren/storage'
 import type { FlowGate, GateWaiter } from '../flow-gate.ts'
-import { KeptFileReader, type KeptMessage } from './kept-file.ts'
-import type { KeptEntry, KeptStore } from './kept-store.ts'
+import { KeptFileReader, type KeptMessage } from './salvage-file.ts'
 import type { SalvagePort } from './salvage-port.ts'
 import { toIndexRuns } from './salvage-question.ts'
+import type { KeptEntry, KeptStore } from './salvage-store.ts'
 import type { SalvageWindow } from './salvage-window.ts'
 
 interface PublishKeptOptions {

@@ -13,11 +13,11 @@ import type { Disk, Epoch, Log, LogIndex, NodeId, Position, QueueUid } from '@wa
 import type { Metadata } from '@warren/model'
 import { IndexRuns, readProducerNote, SettleRanges } from '@warren/queue'
 import type { Crc32, MessageLog, Notes, RecoveredQueue, RecoveredQueues } from '@warren/storage'
-import { KEPT_FORMAT, type KeptFacts, type Runs } from './kept-facts.ts'
-import { KeptFileWriter } from './kept-file.ts'
-import { KeptStore } from './kept-store.ts'
 import { forgetHistory, type LostHistory, type LostQueue, readLostHistory, writeHistory } from './lost-history.ts'
+import { KeptFileWriter } from './salvage-file.ts'
+import { KEPT_FORMAT, type KeptFacts, type Runs } from './salvage-file-facts.ts'
 import { planSalvage, type SalvagePlan, type Sides } from './salvage-plan.ts'
+import { KeptStore } from './salvage-store.ts'
 
 interface KeepAsideOptions {
   /** The data directory. */

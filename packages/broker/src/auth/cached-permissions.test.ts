@@ -1,6 +1,6 @@
 import type { VhostName } from '@warren/kernel'
 import { expect, test } from 'vitest'
-import { AskedRights, type Question } from './asked-rights.ts'
+import { AskedRights, type Question } from './cached-permissions.ts'
 
 const VHOST = '/' as VhostName
 const HOLDS_MS = 1_000

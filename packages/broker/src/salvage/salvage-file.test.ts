@@ -4,7 +4,7 @@ import { MessageRef, NO_TTL } from '@warren/kernel'
 import { MemoryDisk } from '@warren/testkit/fakes'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { DamagedKeptFileError, type KeptFileFormat, KeptFileReader, KeptFileWriter } from './kept-file.ts'
+import { DamagedKeptFileError, type KeptFileFormat, KeptFileReader, KeptFileWriter } from './salvage-file.ts'
 
 interface Written {
   readonly index: number

@@ -6,7 +6,7 @@
  * dealt with. Former mirrors ask for that before they delete their own copies, unless they may have had more messages.
  */
 import type { Disk, NodeId } from '@warren/kernel'
-import { isCount, type KeptFacts, keptFactsText, parseKeptFacts, parseObject } from './kept-facts.ts'
+import { isCount, type KeptFacts, keptFactsText, parseKeptFacts, parseObject } from './salvage-file-facts.ts'
 
 const FACTS = '.json'
 const MESSAGES = '.messages'

@@ -2,7 +2,7 @@ import { MessageRef, NO_TTL } from '@warren/kernel'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { ConfirmParts } from '../../confirm-parts.ts'
-import { KeptPublishes, SlabPool } from './kept-publishes.ts'
+import { KeptPublishes, SlabPool } from './unconfirmed-publishes.ts'
 
 const TRACKER: ConfirmParts = { expect: () => {}, partDone: () => {}, partFailed: () => {} }
 /** From one that fits many times into a slab to those that need one for themselves. */

@@ -4,9 +4,9 @@ import type { Metadata } from '@warren/model'
 import { MessageLog } from '@warren/storage'
 import { MemoryDisk, writeMessage } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
-import { keepAside } from './keep-aside.ts'
-import { KeptStore } from './kept-store.ts'
 import { rememberHistory } from './lost-history.ts'
+import { KeptStore } from './salvage-store.ts'
+import { keepAside } from './save-for-salvage.ts'
 
 const SELF = 'self' as NodeId
 const [MADE, DELETED] = [7, 8] as [QueueUid, QueueUid]

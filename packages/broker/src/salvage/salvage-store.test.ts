@@ -1,8 +1,8 @@
 import type { NodeId, QueueName, QueueUid, VhostName } from '@warren/kernel'
 import { MemoryDisk } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
-import { isRuns, type KeptFacts, parseKeptFacts } from './kept-facts.ts'
-import { KeptStore } from './kept-store.ts'
+import { isRuns, type KeptFacts, parseKeptFacts } from './salvage-file-facts.ts'
+import { KeptStore } from './salvage-store.ts'
 
 const FACTS: KeptFacts = {
   formatVersion: 2,
