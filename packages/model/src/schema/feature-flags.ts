@@ -22,7 +22,7 @@ function stableFlag(name: string, description: string, commands: FeatureFlag['co
 export const FORCED_LINEAGE_FLAG = 'forced_lineage'
 
 /** Policies with `ha-mode` need it: where a member cannot hold mirrors, no policy promises any. */
-export const MIRRORED_QUEUES = stableFlag('mirrored_queues', 'Queues have mirrors where a policy says so', [
+export const MIRRORED_QUEUES = stableFlag('mirrored_queues', 'Classic queue mirroring by policy', [
   'growSyncSet',
   'shrinkSyncSet',
   'transferLeader',
@@ -34,20 +34,20 @@ const MAINTENANCE_MODE = stableFlag('maintenance_mode_status', 'Maintenance mode
 /** Members that decide who leads next have to decide alike: see state/parted.ts and apply/cluster.ts. */
 export const REPLICA_SUCCESSION = stableFlag(
   'replica_succession',
-  'A queue that has lost all replicas in step waits for the one that was so last',
+  'A queue that has lost all in-sync replicas waits for the last one that was in sync',
 )
 
 /** Older members say nothing of what they have applied: nobody can wait for them. */
 export const SEEN_CHANGES_FLAG = 'seen_changes'
 export const MERGED_DEFINITIONS = stableFlag(
   'merged_definitions',
-  'What only the losing side of a partition has defined is made again',
+  'Definitions created on the losing side of a partition are merged afterwards',
   ['mergeDefinition', 'settleDefinitions'],
 )
 
 const OPERATOR_POLICIES = stableFlag(
   'operator_policies',
-  'Operator policies limit queues whatever the policies of their users say',
+  'Operator policies, which limit queues regardless of other policies',
   ['setOperatorPolicy', 'clearOperatorPolicy'],
 )
 
@@ -60,49 +60,37 @@ export const QUORUM_QUEUES = stableFlag('quorum_queue', 'Support queues of type 
 /** Older members would delete the queue whatever the command says beside its name. */
 export const FENCED_DELETIONS = stableFlag(
   'fenced_deletions',
-  'A queue that was found unused is left alone if another node leads it by now',
+  'An unused queue is not deleted if its leader has changed in the meantime',
 )
 
 /** Older members do not know where such an exchange sends a message. */
-export const EXCHANGE_TYPES = stableFlag(
-  'exchange_types',
-  'Exchanges choose one of their bindings by a hash or at random',
-)
+export const EXCHANGE_TYPES = stableFlag('exchange_types', 'Hashing and random exchange types')
 
 /** Likewise, nor that it has to wait. */
-export const DELAYED_EXCHANGE = stableFlag(
-  'delayed_exchange',
-  'Exchanges of type x-delayed-message send a message when its time has come',
-)
+export const DELAYED_EXCHANGE = stableFlag('delayed_exchange', 'The x-delayed-message exchange type')
 
 /** Older members would refuse policies that have its keys, and take wrong arguments. */
-export const DELAYED_RETRY = stableFlag('delayed_retry', 'Messages that come back rest for a while, longer each time')
+export const DELAYED_RETRY = stableFlag('delayed_retry', 'Delayed retry of requeued messages, with backoff')
 
 /** Older members would refuse policies that have its keys, and would have their policies apply to the queues that it makes. */
-export const DROPPED_RETENTION = stableFlag('dropped_retention', 'What queues drop is kept for a while')
+export const DROPPED_RETENTION = stableFlag('dropped_retention', 'Retention of dropped messages')
 
 /** Older members would hand out the messages of a group to several consumers. */
-export const MESSAGE_GROUPS = stableFlag('message_groups', 'Messages of one group are at one consumer at a time')
+export const MESSAGE_GROUPS = stableFlag('message_groups', 'Message groups, each delivered to one consumer at a time')
 
 /** Older members would refuse policies that have its key. */
-export const MESSAGE_TRACES = stableFlag('message_traces', 'OpenTelemetry spans tell of the messages of queues')
+export const MESSAGE_TRACES = stableFlag('message_traces', 'Message tracing with OpenTelemetry')
 
 /** Older members would know the queue by its old name, and refuse who declares it as it is. */
-const CHANGED_QUEUES = stableFlag('changed_queues', 'Queues change their name, type and arguments in place', [
+const CHANGED_QUEUES = stableFlag('changed_queues', 'Changing the name, type and arguments of an existing queue', [
   'changeQueue',
 ])
 
 /** Likewise, nor whom it has been sent to before. */
-export const DEDUPLICATION_EXCHANGE = stableFlag(
-  'deduplication_exchange',
-  'Exchanges of type x-message-deduplication send a message once to each queue',
-)
+export const DEDUPLICATION_EXCHANGE = stableFlag('deduplication_exchange', 'The x-message-deduplication exchange type')
 
 /** Older members would not keep it. */
-const QUEUE_DECLARERS = stableFlag(
-  'queue_declarers',
-  'Queues know which user has declared them, whose limits then count',
-)
+const QUEUE_DECLARERS = stableFlag('queue_declarers', 'Queues count against the limits of the user who declared them')
 
 /** What a command that declares a queue says of its user. */
 export function declarer(enabled: ReadonlySet<string>, user: UserName): { readonly user?: UserName } {
@@ -121,24 +109,24 @@ export function exchangeDeclarer(enabled: ReadonlySet<string>, user: UserName): 
 }
 
 /** Without it a pattern that RE2 does not know is refused: older members could not compile it. */
-export const LOOK_AROUND = stableFlag('look_around', 'Patterns of permissions and policies may look ahead and behind')
+export const LOOK_AROUND = stableFlag('look_around', 'Lookahead and lookbehind in permission and policy patterns')
 
 /** Older members keep the parameters of shovels, and would never run one that is theirs. */
-export const SHOVELS = stableFlag('shovels', 'Shovels carry messages between brokers')
+export const SHOVELS = stableFlag('shovels', 'Shovels, which move messages between brokers')
 
 /** Older members take no policy that has upstreams. */
-export const FEDERATION = stableFlag('federation', 'Exchanges and queues get messages from other clusters')
+export const FEDERATION = stableFlag('federation', 'Exchange and queue federation')
 
 /** Older members would refuse that a drained node leads, while the others agree. */
 export const RESCUED_MESSAGES = stableFlag(
   'rescued_messages',
-  'A drained node leads a queue if it alone has messages that are damaged elsewhere',
+  'A drained node can lead a queue if it has the only intact copy of damaged messages',
 )
 
 /** Older members would refuse such policies, while the others take them. */
 export const NEWER_POLICIES = stableFlag(
   'newer_policies',
-  'Policies may be for one type of queue, name upstreams by a pattern, and have target-group-size',
+  'Policies for one queue type, federation-upstream-pattern and target-group-size',
 )
 
 /** Older members would refuse these policy values and the exchange type, and would not create the event exchange. */
@@ -153,29 +141,24 @@ export const MESSAGE_GROUP_POLICY = stableFlag('message_group_policy', 'Policies
 /** Older members would not remember a `changeQueue` for a later merge, and would ignore `DeclareQueue.former`. */
 export const PORTABLE_QUEUE_CHANGES = stableFlag(
   'portable_queue_changes',
-  'Changes of a queue in place survive a lost partition, and the export and import of definitions',
+  'In-place queue changes survive partitions and the export and import of definitions',
 )
 
 /** All that this software supports. A flag is never removed or renamed: clusters have it enabled. */
 export const FEATURE_FLAGS: readonly FeatureFlag[] = [
-  stableFlag('cluster_member_rename', 'Members take the name that rename_cluster_node has given them', [
-    'renameMember',
-  ]),
+  stableFlag('cluster_member_rename', 'Renaming nodes with rename_cluster_node', ['renameMember']),
   stableFlag(
     FORCED_LINEAGE_FLAG,
-    'A cluster that was forced to go on without a majority is told from the one it came from',
+    'A cluster that was forced to continue without a quorum is distinguished from the original',
     ['startLineage'],
   ),
-  stableFlag('policies', 'Policies set the arguments of queues and exchanges by their names', [
-    'setPolicy',
-    'clearPolicy',
-  ]),
+  stableFlag('policies', 'Policies for queues and exchanges', ['setPolicy', 'clearPolicy']),
   MIRRORED_QUEUES,
   MAINTENANCE_MODE,
   OPERATOR_POLICIES,
   LOOK_AROUND,
   REPLICA_SUCCESSION,
-  stableFlag(SEEN_CHANGES_FLAG, 'A change is answered once every node that serves clients shows it'),
+  stableFlag(SEEN_CHANGES_FLAG, 'A metadata change is confirmed once every node that serves clients has applied it'),
   MERGED_DEFINITIONS,
   QUORUM_QUEUES,
   EXCHANGE_TYPES,
