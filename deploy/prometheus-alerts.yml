@@ -1,5 +1,5 @@
-# Alert rules for Prometheus: rule_files: ['prometheus-alerts.yml']. Metrics have RabbitMQ's names, so the first ones work for its nodes too;
-# those of the second group are of Warren.
+# Prometheus alert rules. Load them with rule_files: ['prometheus-alerts.yml'].
+# The group "broker" also works for RabbitMQ nodes; the group "warren" is specific to Warren.
 groups:
   - name: broker
     rules:
@@ -8,49 +8,49 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.instance }} does not answer'
+          summary: '{{ $labels.instance }} is down or cannot be scraped'
       - alert: BrokerPublishersBlocked
         expr: rabbitmq_alarms_memory_used_watermark == 1 or rabbitmq_alarms_free_disk_space_watermark == 1
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.instance }} has too little memory or disk, so the cluster takes in no messages'
+          summary: '{{ $labels.instance }} has a memory or disk alarm: publishers are blocked on all nodes'
       - alert: BrokerMemoryHigh
         expr: rabbitmq_process_resident_memory_bytes / (rabbitmq_resident_memory_limit_bytes > 0) > 0.8
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} uses more than 80 % of the memory at which publishers are blocked'
+          summary: '{{ $labels.instance }} uses more than 80 % of its memory high watermark'
       - alert: BrokerDiskLow
         expr: rabbitmq_disk_space_available_bytes < 2 * rabbitmq_disk_space_available_limit_bytes
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} has {{ $value | humanize1024 }}B of disk left, less than twice the limit at which publishers are blocked'
+          summary: '{{ $labels.instance }} has {{ $value | humanize1024 }}B of free disk space, less than twice its disk_free_limit'
       - alert: BrokerFilesRunOut
         expr: rabbitmq_process_open_fds / (rabbitmq_process_max_fds > 0) > 0.9
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} has opened more than 90 % of the files and connections that it may'
+          summary: '{{ $labels.instance }} uses more than 90 % of its file descriptors'
       - alert: BrokerNobodyConsumes
         expr: rabbitmq_queue_messages_ready > 0 and rabbitmq_queue_consumers == 0
         for: 30m
         labels: { severity: warning }
         annotations:
-          summary: 'Messages wait on {{ $labels.instance }}, and none of its queues has a consumer'
+          summary: 'Messages are ready on {{ $labels.instance }}, and none of its queues has a consumer'
       - alert: BrokerMessagesDropped
         expr: rate(rabbitmq_global_messages_unroutable_dropped_total[5m]) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: 'Messages published on {{ $labels.instance }} reach no queue and are lost'
+          summary: 'Messages published on {{ $labels.instance }} are unroutable and dropped'
       - alert: BrokerLoginsRefused
         expr: sum without(protocol) (rate(rabbitmq_auth_attempts_failed_total[5m])) > 1
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} refuses more than a login a second'
+          summary: '{{ $labels.instance }} has more than one failed authentication per second'
   - name: warren
     rules:
       - alert: BrokerMessagesWait
@@ -63,21 +63,21 @@ groups:
         expr: rabbitmq_queue_messages_damaged_total > 0
         labels: { severity: critical }
         annotations:
-          summary: 'The disk of {{ $labels.instance }} has lost {{ $value }} messages: see ctl list_damaged_messages, and replace it'
+          summary: 'Disk corruption on {{ $labels.instance }} has lost {{ $value }} messages: run ctl list_damaged_messages, and replace the disk'
       - alert: BrokerNodeNotHeard
         expr: erlang_vm_dist_node_state < 3
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.instance }} does not hear {{ $labels.peer }}'
+          summary: '{{ $labels.instance }} cannot reach {{ $labels.peer }}'
       - alert: BrokerElections
         expr: max without(instance) (increase(rabbitmq_raft_term_total[15m])) > 5
         labels: { severity: warning }
         annotations:
-          summary: 'The nodes have elected a leader {{ $value | humanize }} times in 15 minutes: they lose each other'
+          summary: 'The metadata leader was elected {{ $value | humanize }} times in 15 minutes: check the network and CPU load of the nodes'
       - alert: BrokerEventLoopHeldUp
         expr: rabbitmq_event_loop_delay_seconds > 1
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} is held up for more than a second: its machine is too busy'
+          summary: '{{ $labels.instance }} has event loop stalls of over a second: check its CPU load'

@@ -1,4 +1,4 @@
-# Three nodes, and HAProxy in front of them: AMQP on port 5672, the HTTP API on 15672 of this machine. In the clone:
+# Three nodes behind HAProxy, with AMQP on local port 5672 and the HTTP API on 15672. Run in the clone:
 #   docker compose -f deploy/compose/compose.yaml up
 name: warren
 
@@ -8,12 +8,12 @@ x-node: &node
     context: ../..
     dockerfile: deploy/container/Dockerfile
   environment:
-    # The secret that the nodes share; whoever has it may do everything.
+    # The shared secret of the nodes. It grants full access to the cluster.
     RABBITMQ_ERLANG_COOKIE: ${WARREN_COOKIE:-only-for-trying-it-out}
     RABBITMQ_DEFAULT_USER: ${WARREN_USER:-guest}
     RABBITMQ_DEFAULT_PASS: ${WARREN_PASSWORD:-guest}
   restart: unless-stopped
-  # A node that is stopped passes its queues on first.
+  # A stopping node first transfers its queue leaders.
   stop_grace_period: 2m
 
 services:

@@ -1,4 +1,4 @@
-# One node, with the variables, volume, ports, folders and program names of RabbitMQ's own image. In the clone:
+# One node, with the variables, volume, ports, directories and program names of RabbitMQ's image. Run in the clone:
 #   docker build -f deploy/container/Dockerfile -t warren .
 ARG NODE_IMAGE=node:24-bookworm-slim
 
@@ -8,7 +8,7 @@ COPY . .
 RUN npm ci --no-audit --no-fund && sh deploy/container/assemble.sh /opt/warren
 
 FROM ${NODE_IMAGE}
-# User and group have the numbers of RabbitMQ's image, so that its volumes fit. Whoever runs the image as another user can write as well.
+# The uid and gid match RabbitMQ's image, so that its volumes can be reused. Mode 1777 lets the image run as any user.
 RUN groupadd --system --gid 999 rabbitmq \
   && useradd --system --uid 999 --gid rabbitmq --home-dir /var/lib/rabbitmq --shell /usr/sbin/nologin rabbitmq \
   && install -d -m 1777 -o rabbitmq -g rabbitmq /var/lib/rabbitmq
@@ -22,7 +22,7 @@ ENV PATH=/opt/warren/bin:$PATH \
   GLIBC_TUNABLES=glibc.malloc.hugetlb=1
 USER rabbitmq
 VOLUME /var/lib/rabbitmq
-# AMQP, HTTP API, metrics, other nodes.
+# AMQP, HTTP API, metrics, inter-node traffic.
 EXPOSE 5672 15672 15692 25672
 HEALTHCHECK --interval=15s --timeout=10s --start-period=60s --retries=3 CMD ["ctl", "--silent", "check_running"]
 CMD ["rabbitmq-server"]

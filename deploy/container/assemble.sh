@@ -1,13 +1,13 @@
 #!/bin/sh
-# assemble.sh FOLDER: what a machine with Node 24 needs to run Warren, with the versions of the lock file and nothing for development.
-# The clone has to be installed (`npm ci`), which builds dist/.
+# assemble.sh FOLDER: copies the files that Warren needs on Node 24, with the locked production dependencies.
+# Run `npm ci` in the clone first, which builds dist/.
 set -eu
 cd "$(dirname "$0")/../.."
 to=$1
 mkdir -p "$to/scripts" "$to/bin"
 cp -r dist package.json package-lock.json LICENSE "$to"
 cp scripts/with-node-24.js scripts/end-with-starter.js "$to/scripts"
-# npm compares the lock file with the packages of the clone; dist/ has their code.
+# npm checks the lock file against the workspace manifests. The packages' code is bundled in dist/.
 for manifest in packages/*/package.json; do
   mkdir -p "$to/$(dirname "$manifest")"
   cp "$manifest" "$to/$manifest"

@@ -1,4 +1,4 @@
-# A cluster of three nodes, each with a disk of its own: packages/docs/containers.md has the steps.
+# A three-node cluster with a volume for each node. See packages/docs/containers.md.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -6,13 +6,13 @@ metadata:
   labels: { app.kubernetes.io/name: warren }
 data:
   rabbitmq.conf: |
-    # The pod with the number 0 founds the cluster, the others join it. One that has lost its disk looks for the others
-    # for a minute before it founds a cluster.
+    # Pod 0 forms the cluster, and the others join it. If pod 0 has lost its volume, it looks for the existing cluster
+    # for a minute before it forms a new one.
     cluster_formation.peer_discovery_backend = k8s
     cluster_formation.discovery_retry_limit = 120
     cluster_partition_handling = pause_minority
 ---
-# Gives each pod its name: warren-0.warren-nodes. Nodes find each other before they are ready.
+# Gives each pod a DNS name such as warren-0.warren-nodes. Nodes must resolve each other before they are ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -38,7 +38,7 @@ spec:
     - { name: http, port: 15672, targetPort: http }
     - { name: metrics, port: 15692, targetPort: metrics }
 ---
-# Upgrades and drained machines take one node at a time.
+# Voluntary disruptions, such as draining a machine, evict one pod at a time.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -57,7 +57,7 @@ metadata:
 spec:
   replicas: 3
   serviceName: warren-nodes
-  # After an outage a majority has to be up before any of them is ready.
+  # After an outage, no pod is ready until a majority is running, so the pods must start in parallel.
   podManagementPolicy: Parallel
   selector:
     matchLabels: { app.kubernetes.io/name: warren }
@@ -81,7 +81,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: { app.kubernetes.io/name: warren }
-      # Kubernetes would set WARREN_PORT and others, after the service.
+      # Service links would set variables such as WARREN_PORT, named after the Service.
       enableServiceLinks: false
       containers:
         - name: warren
@@ -108,13 +108,13 @@ spec:
             capabilities: { drop: [ALL] }
           resources:
             requests: { cpu: 500m, memory: 1Gi }
-            # Publishers are blocked at 0.4 of it.
+            # The memory alarm blocks publishers at 0.4 of this limit.
             limits: { memory: 2Gi }
-          # Open while the node serves clients: not while it waits for the others, is drained, or has lost the majority.
+          # The port is closed while the node waits for its peers, is in maintenance mode, or is paused by a partition.
           readinessProbe:
             tcpSocket: { port: amqp }
             periodSeconds: 5
-          # Answered also by a node that waits for the others. A new process would not help that one.
+          # A node that is waiting for its peers responds too, because a restart would not help it.
           livenessProbe:
             exec: { command: [ctl, --silent, ping] }
             initialDelaySeconds: 60
