@@ -1,21 +1,22 @@
 /**
- * This node's seat in the cluster: drives Raft over the ports, keeps the local metadata replica, brings proposals to the
- * leader and their outcomes back, watches the peers. Synchronous: inputs are lane messages, store completions, timers
- * and calls; outputs are calls on the ports and the callers' callbacks. The simulator runs it as it is.
+ * This node's part in the cluster: runs Raft over the ports, maintains the local metadata replica, forwards proposals
+ * to the leader and monitors the peers. It is synchronous, so the simulator runs it unchanged: inputs are lane
+ * messages, store completions, timers and calls; outputs are calls to the ports and callbacks.
  *
- * M1 `propose`: `done` is called once, never inside the call. A success, or a domain error, was applied to the local
- *    replica before. 'unavailable' says nothing about whether the command takes effect.
- * M2 A command is applied at most once, however often it was sent: the state remembers (proposer, sequence).
- * M3 Outcomes come from the local apply only, never from the leader's answer: a node answers its client with a replica
- *    that shows the effect, and when all who serve clients show it (V1 in consensus/visibility).
- * M4 Events reach listeners in apply order, the same on every node, before the proposer's `done`.
- * M5 `barrier`: `done` without an error means that everything committed before the call is in the local replica.
- * M6 Only the Raft leader proposes nodeDown and changes of voters.
+ * M1 `propose` calls `done` once, never inside the call. A success or a domain error from the log has been applied to
+ *    the local replica by then. After 'unavailable', the command may or may not take effect.
+ * M2 A command is applied at most once, however often it was sent: the state records (proposer, sequence).
+ * M3 Outcomes come from the local apply, never from the leader's response. A client gets its response only when the
+ *    change is visible on this node and on all others that serve clients (V1 in consensus/visibility).
+ * M4 Listeners receive events in apply order, which is the same on every node, before the proposer's `done`.
+ * M5 When `barrier` succeeds, the local replica has everything that was committed before the call.
+ * M6 Only the Raft leader changes the voters or proposes nodeDown for another node.
  *
- * A crash of the leader: its uncommitted proposals may be lost; each proposer sends again when it sees a new leader. A
- * lost answer: the proposer applies the entry when it arrives by replication, the answer only stopped it from sending
- * again early. A crash of the proposer: its proposals may be applied later, for nobody. A partition: the minority's
- * proposals and barriers fail at their deadline.
+ * Failures:
+ * - The leader crashes: its uncommitted proposals may be lost, so each proposer resends them to the new leader.
+ * - A response is lost: the proposer still applies the entry when it is replicated. It may send a harmless duplicate.
+ * - The proposer crashes: its proposals may still be applied, with no caller to notify.
+ * - A partition: proposals and barriers on the minority side fail at their deadline.
  */
 import { fail, type Lineage, type NodeId, type Result } from '@warren/kernel'
 import { type Command, drawLineage, FEATURE_FLAG_NAMES, FOUNDING_LINEAGE, type Metadata } from '@warren/model'
@@ -53,7 +54,7 @@ import { Ticker } from './ticker.ts'
 const CUT_OFF_TEXT = 'no majority of the disc nodes can be reached'
 const PARTED = { kind: 'unavailable', text: 'the other side of a partition may know of it' } as const
 const NO_VITALS: OwnVitals = { connections: 0, alarms: [] }
-const TICKS_OWED_MAX = 20 // Two election times: a leader that slept this long has been replaced for certain.
+const TICKS_OWED_MAX = 20 // The longest election timeout. A leader that was suspended for this long has been replaced.
 
 export class MetadataService implements MetadataAccess {
   readonly #options: MetadataServiceOptions
@@ -107,7 +108,8 @@ export class MetadataService implements MetadataAccess {
     })
     this.#watch.onReachable((node, isReachable) => {
       if (isReachable || node !== this.leaderId) return
-      this.#replica.node.leaderGone() // Its process has ended, or it is silent for much longer than an election takes.
+      // The leader's process has ended, or it has been unreachable for longer than an election takes.
+      this.#replica.node.leaderGone()
       this.#replica.wake()
     })
     const { tickMs } = this.#settings
@@ -170,8 +172,8 @@ export class MetadataService implements MetadataAccess {
   }
 
   /**
-   * Dials the peers and takes part in Raft. `done` once the local replica has caught up with what was committed when the
-   * start began, or why that cannot be. After a refusal: `stop`.
+   * Dials the peers and starts Raft. Calls `done` when the local replica has everything that was committed before the
+   * start, or with the reason why it cannot. After a refusal, the caller must call `stop`.
    */
   start(timeoutMs: number, done: (started: Result<undefined, StartRefusal>) => void): void {
     const { random, forced } = this.#options
@@ -190,7 +192,7 @@ export class MetadataService implements MetadataAccess {
     })
   }
 
-  /** Tells the cluster that this node serves from now on, with its addresses; after `start` succeeded. */
+  /** Proposes nodeUp with this node's addresses. Must be called after `start` has succeeded. */
   announce(done: ProposeDone): void {
     const { id, incarnation, host, clusterPort, amqpPort, version } = this.#options.self
     const hears = this.#watch.heard()
@@ -202,10 +204,10 @@ export class MetadataService implements MetadataAccess {
     })
   }
 
-  /** Hands over what it can, then takes no more part in anything. `done` within ten seconds. */
+  /** Stops gracefully if possible. Calls `done` within ten seconds. */
   stop(done: () => void): void {
     this.#startUp?.stop()
-    // Nobody waits for word of a node that was taken out, and no leader would answer it.
+    // A removed node has nothing to hand over, and no leader would respond to it.
     if (this.#state !== 'started' || this.#standing.isRemoved) {
       this.#halt()
       this.#options.timers.soon(done)
@@ -241,14 +243,14 @@ export class MetadataService implements MetadataAccess {
     this.#replica.visibility.whenSeen(done)
   }
 
-  /** Whether all that any node has answered to its clients is in the local replica now. `nowMs`: by the service's clock; cheap. */
+  /** Whether the local replica has every change acknowledged to any client. Cheap; `nowMs` is the service's clock. */
   isCurrent(nowMs: number): boolean {
     return this.#replica.visibility.isCurrent(nowMs)
   }
 
   /**
-   * Whether requests of clients may be carried out now; else they wait. A node that is cut off serves as its policy says, current or
-   * not; where that sends the clients away, they may say goodbye.
+   * Whether client requests may be handled now; otherwise they wait. A node without a quorum follows its partition
+   * policy even if it is not current, and a paused node still lets its clients close their connections.
    */
   mayServe(nowMs: number): boolean {
     return this.isCurrent(nowMs) || this.#partition.isCutOff || this.#partition.isPaused
@@ -266,40 +268,39 @@ export class MetadataService implements MetadataAccess {
     return this.#replica.onRestored(listener)
   }
 
-  /** All members with their addresses, this node too, whenever they changed: kept as the next start's `contacts`. */
+  /** Reports all members, including this node, whenever they change. They are the `contacts` of the next start. */
   onMembers(listener: (members: readonly Peer[]) => void): Unsubscribe {
     return this.#watch.onMembers(listener)
   }
 
-  /** As this node sees it; undefined: none, so nothing can be committed or confirmed by a barrier from here. */
+  /** Reports the leader as this node sees it. While it is undefined, proposals and barriers cannot complete. */
   onLeader(listener: (leader: NodeId | undefined) => void): Unsubscribe {
     return subscribe(this.#leaderListeners, listener)
   }
 
   /**
-   * The cluster has taken this node for dead, or taken it out, although it runs: its queues have passed to others. This
-   * incarnation never comes back; stop the application, and start it anew unless it was taken out. Called once.
+   * Reports, once, that the cluster has declared this running node down or removed it. Its queues have new leaders and
+   * this incarnation cannot return: the application must stop, and restart unless the node was removed.
    */
   onDeclaredDown(listener: (reason: DeclaredDown) => void): Unsubscribe {
     return this.#standing.onDeclaredDown(listener)
   }
 
-  /** What a partition asks of the application; see PartitionEvent. */
   onPartition(listener: (event: PartitionEvent) => void): Unsubscribe {
     return this.#partitionNews.listen(listener)
   }
 
-  /** A disc node is heard (or this is one): where none is, nothing durable may be confirmed. */
+  /** Whether this node is a disc node or can reach one. Otherwise nothing durable may be confirmed. */
   get reachesDisc(): boolean {
     return this.#partition.reachesDisc
   }
 
-  /** What a member that is heard last said of itself. */
+  /** The last vitals of a reachable member. */
   vitals(node: NodeId): PeerVitals | undefined {
     return node === this.#options.self.id ? this.#ownVitals() : this.#watch.vitals(node)
   }
 
-  /** What this node says of itself has changed, and the others are to hear it now. */
+  /** Sends heartbeats now, so that the peers learn of changed vitals at once. */
   tellVitals(): void {
     this.#watch.beat()
   }
@@ -325,7 +326,7 @@ export class MetadataService implements MetadataAccess {
     return this.#watch.onReachable(listener)
   }
 
-  /** Takes a member out whose application is stopped (forget_cluster_node). */
+  /** Removes a member whose application is stopped (forget_cluster_node). */
   forget(node: NodeId, done: (forgotten: Result<undefined, ForgetError>) => void): void {
     forgetMember(this.#host, node, done)
   }
@@ -371,7 +372,7 @@ export class MetadataService implements MetadataAccess {
 
   #goAlone(lineage: Lineage, how: LoneStart): void {
     this.#replica.goAlone(lineage, how)
-    this.#watch.beat() // Before the first Raft message of the new history.
+    this.#watch.beat() // Peers must learn the new lineage before its first Raft message.
   }
 
   #ownVitals(): PeerVitals {
@@ -387,8 +388,8 @@ export class MetadataService implements MetadataAccess {
   }
 
   #tick(nowMs: number, owed: number): void {
-    // A leader that did not run for a while (suspended, or a long turn) must find out that it may have been replaced before
-    // it acts on anything; for a follower the same time says only that it was deaf.
+    // A leader that was suspended or blocked replays the missed ticks, so that it steps down before it acts on stale
+    // authority. A follower does not, because it could not receive heartbeats during that time.
     const ticks = this.isLeader ? Math.max(1, Math.min(owed, TICKS_OWED_MAX)) : 1
     this.#replica.tick(nowMs, ticks)
     this.#watch.tick(nowMs)

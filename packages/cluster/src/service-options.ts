@@ -1,4 +1,4 @@
-/** What a MetadataService is made of, and what it tells the application. */
+/** The dependencies and settings of a `MetadataService`. */
 
 import type { Clock, Lineage, Log, NodeId, Random, Timers } from '@warren/kernel'
 import type { Command, Metadata } from '@warren/model'
@@ -7,7 +7,7 @@ import type { ClusterSettings, LocalMember, ProposeDone } from './interfaces/met
 import type { RaftRecovery, RaftStore } from './interfaces/raft-store.ts'
 import type { PartitionHandling } from './partition/partition-handling.ts'
 
-/** Sees a command before this node proposes it. It calls `next.propose`, or else calls `done` itself, but never at once. */
+/** Intercepts a command before it is proposed. A filter calls `next.propose`, or calls `done` asynchronously. */
 export type ProposalFilter = (
   command: Command,
   done: ProposeDone,
@@ -19,7 +19,7 @@ export interface MetadataServiceOptions {
   readonly store: RaftStore
   /** From `RaftLog.open`, `foundCluster`, or BLANK_RECOVERY for a ram node and for one that has just joined. */
   readonly recovery: RaftRecovery
-  /** Whom to dial before the metadata names this node: the members as last seen. Empty for a founding node. */
+  /** The last known members, which are dialled until the replica has caught up. Empty for a founding node. */
   readonly contacts: readonly Peer[]
   readonly lanes: ControlLanes
   readonly clock: Clock
@@ -27,16 +27,16 @@ export interface MetadataServiceOptions {
   readonly random: Random
   readonly log: Log
   readonly settings?: Partial<ClusterSettings>
-  /** Which history a blank log is to follow: of the join, or as last known. Default: the founding one. */
+  /** The lineage that a blank log follows: from the join, or the last known one. Default: the founding lineage. */
   readonly lineage?: Lineage
   /** Default: auto. */
   readonly partitionHandling?: PartitionHandling
-  /** Go on alone at the start, whatever the others decided, and take these members out (force_boot, forget --offline). */
+  /** Starts a new lineage alone and removes these members (force_boot, forget_cluster_node --offline). */
   readonly forced?: { readonly forget: readonly NodeId[] }
-  /** The rules of this node's configuration, applied in this order. */
+  /** Enforce this node's configuration, in this order. */
   readonly proposalFilters?: readonly ProposalFilter[]
-  /** For the other members to know. */
+  /** Supplies the application's part of each heartbeat. */
   readonly vitals?: () => OwnVitals
-  /** The store failed, so what is durable is unknown: the node must stop. Called once. */
+  /** Called once if the store fails. The durable state is then unknown, so the node must stop. */
   readonly onFailure: (error: Error) => void
 }

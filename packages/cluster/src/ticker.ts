@@ -1,11 +1,11 @@
-/** Raft's unit of time, and everybody's here: calls back every so often, and says how often it should have. */
+/** The periodic timer that drives Raft and every deadline in this package. */
 import type { Clock, Timer, Timers } from '@warren/kernel'
 
 interface TickerOptions {
   readonly clock: Clock
   readonly timers: Timers
   readonly tickMs: number
-  /** `owed`: ticks that have passed since the last call, as a whole number; more than one where the process did not run. */
+  /** `owed` is the number of whole ticks since the last call. It exceeds 1 if the process was suspended or blocked. */
   readonly onTick: (nowMs: number, owed: number) => void
 }
 

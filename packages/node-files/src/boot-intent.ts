@@ -1,14 +1,15 @@
 /**
- * What an operator has asked of a node's next start: `boot-intent.json` in its data directory, written by the node when its process
- * is up, else by ctl. A whole file or none at any time; the start that carries it out removes it.
+ * An operator's instructions for a node's next start, stored as `boot-intent.json` in its data directory. The node
+ * writes the file if its process is running, and ctl otherwise. It is replaced atomically, and removed by the start
+ * that carries it out.
  */
 import { open, readFile, rename, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 
 export interface BootIntent {
-  /** Start without the others, whatever they decided meanwhile (force_boot). */
+  /** Whether to start without the other members, whatever they have committed meanwhile (force_boot). */
   readonly isForced: boolean
-  /** Names of members to take out at such a start (forget_cluster_node --offline). */
+  /** The names of the members to remove at a forced start (forget_cluster_node --offline). */
   readonly forget: readonly string[]
   /** Old and new names of members (rename_cluster_node). */
   readonly rename: readonly (readonly [from: string, to: string])[]
@@ -19,7 +20,7 @@ export const NO_INTENT: BootIntent = { isForced: false, forget: [], rename: [] }
 const FILE = 'boot-intent.json'
 const FORMAT_VERSION = 1
 
-/** Throws when the file cannot be read, or is of another version. */
+/** Throws if the file cannot be read or has another format version. */
 export async function readBootIntent(directory: string): Promise<BootIntent> {
   const file = join(directory, FILE)
   let text: string
@@ -34,7 +35,7 @@ export async function readBootIntent(directory: string): Promise<BootIntent> {
   return stored
 }
 
-/** Adds to what was asked before, and returns the whole. */
+/** Merges `more` into the stored intent and returns the result. */
 export async function addBootIntent(directory: string, more: Partial<BootIntent>): Promise<BootIntent> {
   const before = await readBootIntent(directory)
   const intent: BootIntent = {
@@ -46,7 +47,7 @@ export async function addBootIntent(directory: string, more: Partial<BootIntent>
   return intent
 }
 
-/** Removes the file when nothing is asked any more. On disk when it resolves. */
+/** Stores the intent durably. An empty intent removes the file. */
 export async function writeBootIntent(directory: string, intent: BootIntent): Promise<void> {
   const file = join(directory, FILE)
   if (!intent.isForced && intent.forget.length === 0 && intent.rename.length === 0) {
@@ -55,7 +56,7 @@ export async function writeBootIntent(directory: string, intent: BootIntent): Pr
     const temporary = `${file}.new`
     const handle = await open(temporary, 'w', 0o600)
     try {
-      // The node has to read and remove it, whoever typed the command: root, say.
+      // The node must be able to read and remove the file, even if root ran the command.
       const { uid, gid } = await stat(directory)
       if (uid !== process.getuid?.()) await handle.chown(uid, gid)
       await handle.writeFile(`${JSON.stringify({ formatVersion: FORMAT_VERSION, ...intent }, undefined, 2)}\n`)
@@ -80,9 +81,9 @@ function parse(text: string): BootIntent | undefined {
     if (!isTextList(forget) || !Array.isArray(pairs) || !pairs.every((pair) => isTextList(pair) && pair.length === 2)) {
       return undefined
     }
-    return { isForced, forget, rename: pairs as [string, string][] } // Checked just before.
+    return { isForced, forget, rename: pairs as [string, string][] } // Validated above.
   } catch {
-    return undefined // Not JSON, or no object.
+    return undefined // The text is not a JSON object.
   }
 }
 

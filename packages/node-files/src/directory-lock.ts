@@ -1,6 +1,6 @@
 /**
- * One process per data directory. The lock is a file that names its holder (rpc's `claimFile`); it is stale when the holder is dead, wherever
- * it ran: on this machine, before a restart of it, or in a container that is no more.
+ * Allows one process per data directory. The lock is a file that names its holder (see `claimFile`). It is stale when
+ * the holder is dead, whether it ran since the last boot, before it, or in a container that has been removed.
  */
 import { randomUUID } from 'node:crypto'
 import { rm } from 'node:fs/promises'
@@ -21,7 +21,7 @@ import { openLifeSocket, startOf } from './process-life.ts'
 
 type DirectoryLockError =
   | { readonly kind: 'held'; readonly path: string; readonly holder: LockHolder; readonly life: HolderLife }
-  /** The file is not one of ours: a person must look at it. */
+  /** The file was not written by Warren, so an operator must inspect it. */
   | { readonly kind: 'unreadable'; readonly path: string }
   | { readonly kind: 'contended'; readonly path: string }
 
@@ -30,7 +30,7 @@ export interface DirectoryLock {
   release(): Promise<void>
 }
 
-/** `name` is the node's, for the message that another process gets. The directory must exist. */
+/** `name` is the node's name, for the error that another process reports. The directory must exist. */
 export async function lockDirectory(
   directory: string,
   name: string,
@@ -62,7 +62,7 @@ export async function lockDirectory(
   })
   if (claim.kind === 'claimed') {
     const release = async (): Promise<void> => {
-      // Someone who judged it stale may have taken it; that one is not ours to remove.
+      // Another process may have judged this lock stale and replaced it.
       if (parseHolder((await textOf(path)) ?? '')?.token === token) await rm(path, { force: true })
       await socket?.close()
     }
@@ -74,7 +74,6 @@ export async function lockDirectory(
   return fail(other === undefined ? { kind: 'unreadable', path } : { kind: 'held', path, holder: other, life })
 }
 
-/** One line for the operator. */
 export function directoryLockErrorText(error: DirectoryLockError): string {
   switch (error.kind) {
     case 'held': {

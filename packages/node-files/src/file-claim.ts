@@ -1,20 +1,22 @@
 /**
- * A file that belongs to one process at a time. It is made by linking a finished file to its name, which only one process can do, and is free
- * again when whom it names has gone.
+ * A file that one process at a time can hold. It is claimed by hard-linking a complete file to its name, which is
+ * atomic, and can be claimed again once its holder has exited.
  */
 import { link, readFile, rm, writeFile } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 
-/** Held for the moment in which a stale file is removed: otherwise two could remove one another's fresh ones. */
+/**
+ * A second lock, held while a stale file is removed. Without it, two processes could remove each other's new claims.
+ */
 export const BREAKING_SUFFIX = '.breaking'
 const ATTEMPTS_MAX = 100
 const ATTEMPT_PAUSE_MS = 10
 
 type FileClaim =
   | { readonly kind: 'claimed' }
-  /** `text`: what the holder has written. */
+  /** `text` is the content of the holder's file. */
   | { readonly kind: 'held'; readonly text: string }
-  /** Others are removing a stale file all the time, or one of them died while it did. */
+  /** Other processes keep removing a stale file, or one of them died while doing so. */
   | { readonly kind: 'contended' }
 
 interface FileClaimant {
@@ -22,19 +24,19 @@ interface FileClaimant {
   /** Unique to this claim. */
   readonly token: string
   readonly text: string
-  /** Whether the process that wrote this still counts. */
+  /** Whether the process that wrote `text` still holds the claim. */
   readonly isHeld: (text: string) => Promise<boolean>
 }
 
 export async function claimFile({ path, token, text, isHeld }: FileClaimant): Promise<FileClaim> {
   const ownFile = `${path}.${token}`
-  // Else a power loss may leave the name with an empty file, which is nobody's and stays.
+  // Without the flush, a power loss could leave an empty file that names no holder and is never removed.
   await writeFile(ownFile, text, { mode: 0o600, flush: true })
   try {
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt += 1) {
       if (await linked(ownFile, path)) return { kind: 'claimed' }
       const other = await textOf(path)
-      if (other === undefined) continue // Given back just now.
+      if (other === undefined) continue // The holder has just released the file.
       if (await isHeld(other)) return { kind: 'held', text: other }
       if (!(await removeStale(ownFile, path, other))) await delay(ATTEMPT_PAUSE_MS)
     }
@@ -44,7 +46,7 @@ export async function claimFile({ path, token, text, isHeld }: FileClaimant): Pr
   }
 }
 
-/** Undefined when there is no such file. */
+/** Returns undefined if the file does not exist. */
 export async function textOf(path: string): Promise<string | undefined> {
   try {
     return await readFile(path, 'utf8')
@@ -65,8 +67,8 @@ async function linked(from: string, to: string): Promise<boolean> {
 }
 
 /**
- * Removes the file if it still is the one that was judged stale. False when another process is about to do it. Only the holder of the second
- * file removes what is not its own, so what it has read cannot change under it.
+ * Removes the file if it still has the stale content. Returns false if another process is doing so. Only the holder of
+ * the second lock removes another process's file, so the content cannot change between the read and the removal.
  */
 async function removeStale(ownFile: string, path: string, staleText: string): Promise<boolean> {
   const breaking = path + BREAKING_SUFFIX

@@ -1,4 +1,4 @@
-/** Who has a data directory, as its lock file says, and whether that process still is there. */
+/** Identifies the holder of a data directory from its lock file, and checks whether that process is still running. */
 import { readlink, statfs } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import { isAlive, isAnswered, startOf } from './process-life.ts'
@@ -9,20 +9,20 @@ export interface LockHolder {
   readonly pid: number
   readonly host: string
   readonly name: string
-  /** Boot of the machine and start of the process, see `startOf`; undefined where it cannot be told. */
+  /** The boot id and the start time of the process (see `startOf`), if the system reports them. */
   readonly started: string | undefined
-  /** Tells two locks of equal holders apart. */
+  /** Distinguishes two locks whose other fields are equal. */
   readonly token: string
-  /** Among which processes `pid` counts: each container has its own. Only with a life socket; absent in what an older node has written. */
+  /** The PID namespace of `pid`. Absent if the holder has no life socket or runs an older version. */
   readonly processes?: string | undefined
 }
 
-/** Magic numbers of file systems that one machine has at a time (statfs(2)): ext, XFS, Btrfs, F2FS, ZFS, Bcachefs, tmpfs, overlayfs. */
+/** The statfs(2) types of local file systems: ext, XFS, Btrfs, F2FS, ZFS, Bcachefs, tmpfs and overlayfs. */
 const OF_ONE_MACHINE: ReadonlySet<number> = new Set([
   ...[0xef53, 0x58465342, 0x9123683e, 0xf2f52010, 0x2fc12fc1, 0xca451a4e, 0x01021994, 0x794c7630],
 ])
 
-/** Undefined when the file is not one of ours. */
+/** Returns undefined if the text is not a lock file of Warren. */
 export function parseHolder(text: string): LockHolder | undefined {
   try {
     const value = JSON.parse(text) as Record<string, unknown> | null
@@ -37,16 +37,16 @@ export function parseHolder(text: string): LockHolder | undefined {
       processes: field('processes'),
     }
   } catch {
-    return undefined // Not JSON: the caller says that the file names no process.
+    return undefined
   }
 }
 
-/** The file of the holder's life socket, in the same directory. */
+/** The name of the holder's life socket in the data directory. */
 export function lifeSocketOf({ token }: Pick<LockHolder, 'token'>): string {
   return `${LOCK_FILE}.${token}.socket`
 }
 
-/** Which processes this one sees; undefined where the system does not say it. */
+/** The PID namespace of this process, or undefined if the system does not report it. */
 export async function processesHere(): Promise<string | undefined> {
   try {
     return await readlink('/proc/self/ns/pid')
@@ -55,14 +55,15 @@ export async function processesHere(): Promise<string | undefined> {
   }
 }
 
-/** `unknown`: a process on another machine, perhaps, that shares the file system. It has to be taken for alive. */
+/** `unknown` may be a process on another machine that shares the file system. It must be treated as alive. */
 export type HolderLife = 'alive' | 'dead' | 'unknown'
 
-/** Whether the holder still runs. The name of its machine says little: containers get a new one each time. */
+/** Whether the holder is still running. The host name is weak evidence, because each container gets a new one. */
 export async function lifeOf(holder: LockHolder, directory: string): Promise<HolderLife> {
   const isSameHost = holder.host === hostname()
   const [boot, ownBoot] = [holder.started, await startOf(process.pid)].map((started) => started?.split('/')[0])
-  // Another kernel: of this machine before it started anew, or of another machine, which can have had the directory only before.
+  // A different boot id means an earlier boot or another machine. Only a shared file system allows the holder to be
+  // alive.
   if (boot && ownBoot && boot !== ownBoot) return isSameHost || (await isOfOneMachine(directory)) ? 'dead' : 'unknown'
   const { processes } = holder
   const isVisible = processes === undefined ? isSameHost : processes === (await processesHere())
@@ -71,7 +72,7 @@ export async function lifeOf(holder: LockHolder, directory: string): Promise<Hol
   if (!isAlive(holder.pid)) return 'dead'
   const started = await startOf(holder.pid)
   const isSame = started === undefined || holder.started === undefined || started === holder.started
-  return isSame ? 'alive' : 'dead' // Its number was given to another process.
+  return isSame ? 'alive' : 'dead' // A different start time means that the pid was reused.
 }
 
 async function isOfOneMachine(directory: string): Promise<boolean> {

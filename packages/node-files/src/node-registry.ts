@@ -1,6 +1,6 @@
 /**
- * Where the nodes of this machine and user listen, for ctl: `<tmpdir>/warren-<uid>/<node name>.json`. A hint, not a
- * truth: files of processes that are gone are ignored, and whoever connects still proves the cookie.
+ * The registry in which ctl finds the nodes of this user on this machine: `<tmpdir>/warren-<uid>/<node name>.json`. It
+ * is only a hint: entries of dead processes are ignored, and every connection is still authenticated with the cookie.
  */
 import { chmod, lstat, mkdir, readdir, readFile, rm } from 'node:fs/promises'
 import { homedir, tmpdir } from 'node:os'
@@ -14,32 +14,31 @@ export interface RegisteredNode {
   readonly pid: number
   readonly host: string
   readonly clusterPort: number
-  /** See `startOf`. This and the next two are absent in what an older node has written. */
+  /** See `startOf`. Older versions omit this field and the next two. */
   readonly started?: string | undefined
   readonly dataDirectory?: string | undefined
   readonly cookieFile?: string | undefined
-  /** When it speaks TLS: its own files, for whoever may read them. Never the key's password. */
+  /** The paths of the node's inter-node TLS files, if it uses TLS. The key's password is never stored. */
   readonly tls?: RegisteredTls | undefined
 }
 
 const FILE_SUFFIX = '.json'
-/** Not `userInfo().uid`: that fails for a user without a name, as containers have them. */
+/** `userInfo().uid` would throw for a user without a name, which is common in containers. */
 const USER_ID = process.getuid?.() ?? -1
 
-/** `<tmpdir>/warren-<uid>`. */
 export function registryDirectory(): string {
   return join(tmpdir(), `warren-${USER_ID}`)
 }
 
-/** For entries; rejects when it is not to be had. */
+/** Creates the registry directory. Rejects if that fails or the directory belongs to another user. */
 export async function makeDirectory(directory: string): Promise<void> {
   await mkdir(directory, { recursive: true, mode: 0o700 })
-  // The parent is writable by all, so a directory of that name may be somebody else's, or a link to elsewhere.
+  // The parent is world-writable, so another user may have created the directory or a symbolic link of that name.
   if (!(await isOurs(directory))) throw new Error(`${directory} does not belong to this user`)
   await chmod(directory, 0o700)
 }
 
-/** Leaves the entry of a newer process alone. */
+/** Removes the entry unless another process has replaced it. */
 export async function removeEntry(
   node: { readonly name: string; readonly pid: number },
   directory: string,
@@ -58,7 +57,7 @@ export async function findRegisteredNode(
   return entry !== undefined && entry.name === name && (await isCurrent(entry)) ? entry : undefined
 }
 
-/** All running nodes of this user on this machine, by name. */
+/** All running nodes of this user on this machine, sorted by name. */
 export async function listRegisteredNodes(directory = registryDirectory()): Promise<readonly RegisteredNode[]> {
   if (!(await isOurs(directory))) return []
   const nodes: RegisteredNode[] = []
@@ -70,14 +69,14 @@ export async function listRegisteredNodes(directory = registryDirectory()): Prom
   return nodes
 }
 
-/** Whether the process that has written an entry still runs, as far as the system tells it from another one of that number. */
+/** Whether the process that wrote the entry is still running. A reused pid is detected if the start time is known. */
 export async function isCurrent({ pid, started }: RegisteredNode): Promise<boolean> {
   if (!isAlive(pid)) return false
   const start = started === undefined ? undefined : await startOf(pid)
   return start === undefined || start === started
 }
 
-/** Node names have no characters that a file name could not have; anything else stays inside the directory. */
+/** Encoding the name keeps the path inside the directory, whatever the name contains. */
 export function entryFile(name: string, directory: string): string {
   return join(directory, `${encodeURIComponent(name)}${FILE_SUFFIX}`)
 }
@@ -87,7 +86,7 @@ async function isOurs(directory: string): Promise<boolean> {
     const facts = await lstat(directory)
     return facts.isDirectory() && facts.uid === USER_ID
   } catch {
-    return false // Not there.
+    return false // The directory does not exist.
   }
 }
 
@@ -95,11 +94,11 @@ async function readEntry(file: string): Promise<RegisteredNode | undefined> {
   try {
     return parseEntry(await readFile(file, 'utf8'))
   } catch {
-    return undefined // Nobody is registered there.
+    return undefined // The entry does not exist.
   }
 }
 
-/** Undefined for what is no entry: cut short by a crash, say. */
+/** Returns undefined for an invalid entry, such as one that a crash truncated. */
 export function parseEntry(text: string): RegisteredNode | undefined {
   try {
     const entry: unknown = JSON.parse(text)
@@ -123,11 +122,11 @@ export function parseEntry(text: string): RegisteredNode | undefined {
   }
 }
 
-/** Of this user; undefined where HOME is not set and the system does not know the user: a bare number in a container, say. */
+/** Returns undefined if HOME is unset and the user has no passwd entry, as with a numeric user in a container. */
 export function homeDirectory(): string | undefined {
   try {
     return homedir() || undefined
   } catch {
-    return undefined // It fails for such a user.
+    return undefined
   }
 }

@@ -8,19 +8,19 @@ export function isAlive(pid: number): boolean {
     process.kill(pid, 0)
     return true
   } catch (error) {
-    return error instanceof Error && 'code' in error && error.code === 'EPERM' // Alive, and somebody else's.
+    return error instanceof Error && 'code' in error && error.code === 'EPERM' // EPERM: it runs as another user.
   }
 }
 
 /**
- * Boot id and start time of a process: together they name it for good (proc(5): field 22 of stat). One that has ended, and only waits for its parent
- * to take notice, is not what it was. Undefined where the system does not say it, or there is no such process.
+ * Returns the boot id and start time of a process, which identify it uniquely (proc(5), field 22 of stat). A zombie
+ * gets a different value than it had while running. Returns undefined if there is no such process or no /proc.
  */
 export async function startOf(pid: number): Promise<string | undefined> {
   const stat = await textOf(`/proc/${pid}/stat`)
   const bootId = await textOf('/proc/sys/kernel/random/boot_id')
   if (stat === undefined) return undefined
-  // The command in parentheses may hold spaces; the fields behind the last parenthesis do not.
+  // The command in parentheses may contain spaces, but the fields after the last parenthesis do not.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
   const [state] = fields
   return `${bootId?.trim() ?? ''}/${state === 'Z' ? 'ended' : (fields[19] ?? '')}`
@@ -30,12 +30,12 @@ async function textOf(path: string): Promise<string | undefined> {
   try {
     return await readFile(path, 'utf8')
   } catch {
-    return undefined // No /proc here, or the process has gone.
+    return undefined // There is no /proc, or the process has exited.
   }
 }
 
 interface LifeSocket {
-  /** Removes the file, too. */
+  /** Also removes the socket file. */
   close(): Promise<void>
 }
 
@@ -73,7 +73,7 @@ export async function isAnswered(directory: string, file: string): Promise<boole
         socket.destroy()
         answer(true)
       })
-      // Whatever else goes wrong, whoever may not connect for instance, is no proof.
+      // Other errors, such as a lack of permission, do not prove that the process is dead.
       socket.once('error', ({ code }: NodeJS.ErrnoException) => answer(code !== 'ECONNREFUSED' && code !== 'ENOENT'))
     })
   } finally {
@@ -81,7 +81,7 @@ export async function isAnswered(directory: string, file: string): Promise<boole
   }
 }
 
-/** A socket's path has 107 octets at most, which a data directory may well use up. */
+/** A socket path is limited to 107 bytes, which the path of a data directory can exceed. */
 function shortPath(directoryDescriptor: number, file: string): string {
   return join('/proc/self/fd', String(directoryDescriptor), file)
 }

@@ -1,6 +1,6 @@
 /**
- * A node's name on this machine, which one running node of a user has. The claim is the entry by which ctl finds the node, so that none leads to
- * another one. It is written again when somebody has cleared away old temporary files.
+ * Reserves a node's name among this user's nodes on this machine. The claim is the registry entry itself, so an entry
+ * never points ctl to the wrong node. The entry is rewritten if a cleanup of temporary files removes it.
  */
 import { randomUUID } from 'node:crypto'
 import { readFile, stat, utimes } from 'node:fs/promises'
@@ -17,25 +17,25 @@ import {
   removeEntry,
 } from './node-registry.ts'
 
-/** ctl misses a node for as long as this after its entry was removed. */
+/** How often the entry is checked. After its removal, ctl cannot find the node for up to this long. */
 const LOOK_MS = 5000
-/** What clears temporary files away looks at their age; days are usual. */
+/** Cleanup jobs remove temporary files by age, usually after several days. */
 const TOUCH_AFTER_MS = 24 * 3_600_000
 const PROBE_MS = 2000
 
 interface RegistrationOptions {
   readonly node: RegisteredNode
   readonly directory?: string
-  /** Without an entry ctl finds the node by its port only. Called once for each reason. */
+  /** Called once per reason if the entry cannot be written. ctl then finds the node only by its port. */
   readonly onMissing: (reason: string) => void
 }
 
 export interface Registration {
-  /** Takes the entry out. */
+  /** Removes the entry. */
   close(): Promise<void>
 }
 
-/** When the inter-node port is open. Fails with the node that has the name. */
+/** Must be called after the inter-node port is open. Fails with the node that already has the name. */
 export async function registerNode(options: RegistrationOptions): Promise<Result<Registration, RegisteredNode>> {
   const { node, directory = registryDirectory() } = options
   const entry = new Entry(options, directory)
@@ -54,7 +54,7 @@ class Entry {
   readonly #options: RegistrationOptions
   readonly #directory: string
   #isLooking = false
-  /** The last reason that was told. */
+  /** The last reason passed to `onMissing`. */
   #told = ''
 
   constructor(options: RegistrationOptions, directory: string) {
@@ -62,7 +62,7 @@ class Entry {
     this.#directory = directory
   }
 
-  /** The running node that has the name already. Where nothing can be written the name is nobody's. */
+  /** Returns the running node that already has the name, if any. An unwritable registry is not a conflict. */
   async claim(): Promise<RegisteredNode | undefined> {
     try {
       const other = await claimName(this.#options.node, this.#directory)
@@ -106,7 +106,7 @@ async function claimName(node: RegisteredNode, directory: string): Promise<Regis
   return claim.kind === 'held' ? parseEntry(claim.text) : undefined
 }
 
-/** Where the start of its process is not known, that one may be another by now: then somebody has to listen as well. */
+/** Without a recorded start time the pid may have been reused, so the node's port must also accept connections. */
 async function isRunning(other: RegisteredNode): Promise<boolean> {
   if (!(await isCurrent(other))) return false
   if (other.started !== undefined) return true
@@ -120,7 +120,9 @@ async function isRunning(other: RegisteredNode): Promise<boolean> {
   })
 }
 
-/** False when the entry is not there, or is another node's. */
+/**
+ * Updates the entry's modification time when due. Returns false if the entry is missing or belongs to another process.
+ */
 async function keepFresh({ name, pid }: RegisteredNode, directory: string): Promise<boolean> {
   const file = entryFile(name, directory)
   try {

@@ -1,4 +1,4 @@
-/** What ctl can tell of a node whose process is down, from its data directory: who it is, and whether it really is down. */
+/** Reads the identity of a stopped node from its data directory, after checking that no process uses the directory. */
 import { hostname } from 'node:os'
 import { join } from 'node:path'
 import { errorMessage, fail, ok, type Result } from '@warren/kernel'
@@ -11,16 +11,16 @@ const IDENTITY_FILE = 'node.json'
 export interface StoppedNode {
   readonly name: string
   readonly role: 'disc' | 'ram'
-  /** The other members as it last saw them, each with its port: `rabbit@b:25672`. */
+  /** The last known other members, each with its port: `rabbit@b:25672`. */
   readonly others: readonly string[]
-  /** It has joined a cluster, and never been in step with it. */
+  /** Whether the node has joined a cluster but never caught up with it. */
   readonly lacksMetadata: boolean
 }
 
 export type StoppedNodeError =
   | { readonly kind: 'notThere' }
   | { readonly kind: 'unreadable'; readonly text: string }
-  /** A process has the directory, although it does not answer. */
+  /** A process holds the directory, although it does not respond. */
   | { readonly kind: 'inUse'; readonly holder: string }
 
 export async function readStoppedNode(directory: string): Promise<Result<StoppedNode, StoppedNodeError>> {

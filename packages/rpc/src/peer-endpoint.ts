@@ -17,13 +17,13 @@ import { GrpcDataLanes } from './lanes/grpc-data-lanes.ts'
 import type { TlsIdentity } from './tls/tls-identity.ts'
 
 interface PeerEndpointOptions {
-  /** Absent: every interface, of IPv4 alone where the system has no IPv6. */
+  /** Undefined listens on every interface, with IPv6 if the system supports it. */
   readonly host: string | undefined
-  /** 0: the system chooses, see `port`. */
+  /** With 0, the system chooses a port; see `PeerEndpoint.port`. */
   readonly port: number
   /** A Cookie, whose secret may change later, or the bytes of the cookie file. */
   readonly cookie: Cookie | Uint8Array
-  /** Absent: plain connections only. Present: TLS only, both sides with certificates. */
+  /** If set, only TLS connections with certificates on both sides are accepted; otherwise only plain ones. */
   readonly tls?: TlsIdentity | undefined
   readonly identity: PeerIdentity
   readonly controlHandler: ControlHandler
@@ -46,7 +46,7 @@ export class PeerEndpoint {
     const cookie = options.cookie instanceof Cookie ? options.cookie : new Cookie(options.cookie)
     const { host, port, tls, keepaliveMs } = options
     const service = new ControlService({ handler: options.controlHandler, log })
-    // The lanes and the listener need each other's facts only once something is connected.
+    // The lanes and the listener read `endpoint` only when a connection is made.
     let endpoint: PeerEndpoint | undefined
     const { patterns } = options
     const identity = () => ({ ...(endpoint?.identity ?? options.identity), ...(patterns && { patterns }) })
@@ -98,14 +98,14 @@ export class PeerEndpoint {
     return this.#identity
   }
 
-  /** Before each start of the application (a new incarnation) and after a reset (a new id). Ends all streams to peers. */
+  /** Called before each start of the application and after a reset. Closes all streams to peers. */
   setIdentity(identity: PeerIdentity): void {
     this.#identity = identity
     this.#controlLanes.reset()
     this.#dataLanes.reset()
   }
 
-  /** Ends everything; open control commands lose their connection. */
+  /** Closes the port and all connections, including those of running ctl commands. */
   async close(): Promise<void> {
     this.#controlLanes.listener = undefined
     this.#controlLanes.setPeers([])
@@ -136,7 +136,7 @@ function routeStream(
   }
 }
 
-/** ctl reaches the process also while no application runs; peers do not. */
+/** While the application is stopped, ctl is accepted and peers are refused. */
 function refusalOf(purpose: Purpose, controlLanes: ControlLanes, dataLanes: DataLanes): string | undefined {
   if (purpose === 'ctl') return undefined
   if (controlLanes.listener === undefined) return NOT_RUNNING_TEXT

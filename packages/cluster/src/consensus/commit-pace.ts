@@ -1,8 +1,8 @@
-/** How long an entry takes from this node's log until a majority has it: one at a time is watched. */
+/** Measures commit latency, from the local append to the commit, by sampling one entry at a time. */
 import type { Ready } from '@warren/raft'
 
 export class CommitPace {
-  /** Of the last one that was watched; 0 before that. */
+  /** The latency of the last sampled entry, or 0 before the first sample. */
   latencyMs = 0
   #index = 0
   #sinceMs = 0

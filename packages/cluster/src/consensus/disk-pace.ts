@@ -1,14 +1,14 @@
 /**
- * What this node's disk can do. While many changes come, a leader whose disk takes no longer than a peer lets its entries wait for it
- * (`RaftNode.setDiskFirst`): that spares each follower a message, and itself the sending. Whoever waits for a single change would only wait
- * longer: a write takes more than those messages as soon as others use the disk.
+ * Estimates the write latency of the local disk. Under load, a leader whose disk is as fast as a round trip to a peer
+ * syncs entries before it sends them (`RaftNode.setDiskFirst`), which saves one message per follower. For a single
+ * change that would only add latency, because a write to a shared disk takes longer than those messages.
  */
 
-/** A round trip to a peer near by, with the work at both ends. */
+/** A round trip to a nearby peer, including the work at both ends. */
 const QUICK_MS = 1
-/** Where the machine is busy, most writes take longer than the disk does; the quick ones tell. They count for so many others. */
+/** On a busy machine only the fastest writes show the speed of the disk. Their effect fades over this many writes. */
 const REMEMBERED = 32
-/** The cluster does not wait for a disk that hangs: two followers decide without it. */
+/** After this long the leader stops waiting for its own disk: two followers can commit without it. */
 const HANGING_MS = 50
 
 export class DiskPace {

@@ -1,6 +1,6 @@
 /**
- * The first log of a cluster, made by its founding node: itself as the only voter and member, then the bootstrap state.
- * Written in one sync, so that a node is either blank or a whole cluster of one.
+ * Writes the first log of a new cluster: the founding node as the only voter and member, then the bootstrap state. One
+ * sync covers all entries, so after a crash the node is either blank or a complete cluster of one.
  */
 import type { DiskDone, Incarnation } from '@warren/kernel'
 import { type Command, encodeProposal, FEATURE_FLAG_NAMES, proposerName } from '@warren/model'
@@ -11,14 +11,14 @@ import type { RaftRecovery, RaftStore } from '../interfaces/raft-store.ts'
 /** Incarnations of running nodes begin at 1, so no later proposal has this proposer. */
 const FOUNDING = 0 as Incarnation
 
-/** What to start MetadataService with, once `done` was called without an error. */
+/** Returns the recovery state for `MetadataService`. It is valid once `done` has been called without an error. */
 export function foundCluster(
   options: {
     readonly self: LocalMember
     readonly store: RaftStore
     readonly clusterName: string
     readonly guestPasswordHash: string
-    /** What else the new cluster begins with. */
+    /** Further commands that make up the initial state. */
     readonly commands?: readonly Command[]
   },
   done: DiskDone,

@@ -1,6 +1,5 @@
 /**
- * The metadata as far as this node has applied the log, and the history that it belongs to. Who looks at it hears of each change: M4 of
- * metadata-service.ts is kept here.
+ * The applied metadata and its lineage. Notifies listeners of each change in apply order (M4 in metadata-service.ts).
  */
 import { assert, type Lineage, type Log } from '@warren/kernel'
 import { type Applied, decodeProposal, FOUNDING_LINEAGE, Metadata, type Proposal } from '@warren/model'
@@ -14,7 +13,7 @@ import { isBlank, lineagesOf } from './recovered-node.ts'
 interface MetadataCopyOptions {
   readonly node: RaftNode
   readonly recovery: RaftRecovery
-  /** Which history a blank node is to follow. */
+  /** The lineage that a blank node follows. */
   readonly lineage: Lineage
   /** Feature flags of this node's software; undefined: all. */
   readonly supported: readonly string[] | undefined
@@ -34,9 +33,8 @@ export class MetadataCopy {
   readonly #restoredListeners = new Set<(metadata: Metadata) => void>()
   #metadata: Metadata
   #lineage: Lineage
-  /** At the start. */
+  /** The lineage that the node followed at startup. */
   readonly #followed: Lineage
-  /** The log has the beginning of the lineage. */
   #isWhole: boolean
   #appliedIndex: number
 
@@ -49,7 +47,7 @@ export class MetadataCopy {
     this.#appliedIndex = snapshot?.index ?? 0
     const begun = lineagesOf(recovery, this.#metadata)
     this.#isWhole = begun.includes(lineage)
-    // A crash may have come when no more than the beginning of the history that it follows was there.
+    // After a crash, the log may end before the entry that starts the lineage to follow.
     this.#lineage = this.#isWhole && !isBlank(recovery) ? (begun.at(-1) ?? lineage) : lineage
     this.#followed = this.#lineage
     node.setPassive(!this.#isWhole)
@@ -59,17 +57,21 @@ export class MetadataCopy {
     return this.#metadata
   }
 
-  /** The history that this node's log belongs to: of its newest entry, applied or not. */
+  /** The lineage of the newest log entry, applied or not. */
   get lineage(): Lineage {
     return this.#lineage
   }
 
-  /** Of what is applied; as long as that is an ancestor of the history that this node follows, that history. */
+  /**
+   * The lineage of the applied state, or the followed lineage while the applied state is still one of its ancestors.
+   */
   get appliedLineage(): Lineage {
     return this.#hasApplied(this.#followed) ? this.#metadata.lineage : this.#followed
   }
 
-  /** What is here reaches to where this history began: before, the log speaks of a cluster that decides nothing any more. */
+  /**
+   * Whether the log reaches the entry that started this lineage. Earlier entries describe an obsolete set of voters.
+   */
   get isWhole(): boolean {
     return this.#isWhole
   }
@@ -86,7 +88,7 @@ export class MetadataCopy {
     return subscribe(this.#restoredListeners, listener)
   }
 
-  /** This node has begun a history of its own, with the next entry of its log. */
+  /** Records that this node starts a new lineage with its next log entry. */
   begins(lineage: Lineage): void {
     this.#lineage = lineage
   }
@@ -113,7 +115,7 @@ export class MetadataCopy {
     return { proposal: proposal.value, applied }
   }
 
-  /** `done` is called in the last step, when all who look at it know. */
+  /** Restores a snapshot in steps. The last step notifies the listeners and then calls `done`. */
   beginRestore({ state, index }: Snapshot, done: () => void): RestoreSteps {
     const restoring = Metadata.beginRestore(state)
     return {

@@ -1,6 +1,6 @@
 /**
- * The local replica and its way through Raft: proposals in, applied entries out. Knows the peers only as somebody to
- * send Raft messages to. The invariants M1 to M5 of metadata-service.ts are kept here.
+ * The local replica of the metadata: takes proposals, passes them through Raft and applies the committed entries.
+ * Upholds M1 to M5 of metadata-service.ts. It only sends messages to peers and does not track their state.
  */
 import { assert, type Clock, fail, type Lineage, type Log, type NodeId, type Random, type Timers } from '@warren/kernel'
 import {
@@ -46,27 +46,30 @@ interface MetadataReplicaOptions {
   readonly random: Random
   readonly log: Log
   readonly settings: ClusterSettings
-  /** Which history a blank node is to follow. */
+  /** The lineage that a blank node follows. */
   readonly lineage: Lineage
   readonly isOfOurs: (node: NodeId) => boolean
-  /** A disc node that has no room for more metadata. */
+  /** Returns the name of a disc node whose disk is full, if any. */
   readonly fullDisk: () => string | undefined
   readonly send: (message: Message) => void
   readonly tell: (node: NodeId, message: AppliedMessage | SeenMessage) => void
-  /** Members, their addresses or who of them runs may have changed. */
+  /** Called when the members, their addresses or their running state may have changed. */
   readonly membersChanged: () => void
   readonly leaderChanged: (leader: NodeId | undefined) => void
   readonly onFailure: (error: Error) => void
 }
 
-/** By an operator, without those `forgotten`; or because of a partition, while those `apart` may go on elsewhere. */
+/**
+ * Why a node starts a lineage alone: an operator forced it and removes the `forgotten` members, or a partition
+ * separated it from the `apart` members, which may continue in another lineage.
+ */
 export type LoneStart = Pick<StartLineage, 'forgotten' | 'takesOver' | 'apart'>
 
 const STOPPING_TEXT = 'this node is stopping'
 const RETRY_MS = 100
-const READ_RETRY_MS = 500 // An answer takes one round trip; a lost one is asked for again after this.
+const READ_RETRY_MS = 500 // A read takes one round trip, so no response by then means that a message was lost.
 const BARRIER_WAITERS_MAX = 100_000
-/** Half of the time after which a silent member counts as down: who may still serve then is known soon after an election. */
+/** Half the failure detection time, so that the previous leader's leases end soon after an election. */
 const LEASE_HEARTBEATS = 2
 
 export class MetadataReplica {
@@ -130,7 +133,6 @@ export class MetadataReplica {
     return this.#copy.metadata
   }
 
-  /** As MetadataCopy has it; so the next three. */
   get lineage(): Lineage {
     return this.#copy.lineage
   }
@@ -147,12 +149,12 @@ export class MetadataReplica {
     return this.#copy.appliedIndex
   }
 
-  /** How long the last change took from this node's log until a majority had it. */
+  /** The time from the local append to the commit, for the last sampled change. */
   get commitLatencyMs(): number {
     return this.#driver.commits.latencyMs
   }
 
-  /** A group of one need not wait for its election timeout. */
+  /** A sole voter campaigns at once instead of waiting for the election timeout. */
   start(): void {
     const { voters } = this.node.configuration
     if (voters.length === 1 && voters[0] === this.node.id) this.node.campaign()
@@ -194,10 +196,13 @@ export class MetadataReplica {
     this.#flushSoon()
   }
 
-  /** Leader only: a configuration change with its command. False, and `done` is not called, when Raft does not take it now. */
+  /**
+   * Proposes a configuration change with its command, on the leader only. Returns false, and never calls `done`, if
+   * Raft cannot accept the change now.
+   */
   proposeConfiguration(change: ConfigurationChange, command: Command, done: ProposeDone): boolean {
     const { clock, settings } = this.#options
-    // What was decided about the members as they are must not be appended behind a change that is committed, not applied.
+    // The caller decided on the applied members, which are outdated until the previous change is applied.
     if (this.#isStopped || this.appliedIndex < this.node.configurationIndex) return false
     const pending = this.#book.add(command, clock.nowMs() + settings.deadlineMs, done, true)
     if (pending === undefined) return false
@@ -214,7 +219,7 @@ export class MetadataReplica {
     return appended.ok
   }
 
-  /** UNSAFE: this node alone decides from now on, in a history of its own; the other members learn. */
+  /** Unsafe: starts a new lineage in which this node is the only voter and the other members are learners. */
   goAlone(lineage: Lineage, how: LoneStart): void {
     const { self, clock, settings } = this.#options
     this.#copy.begins(lineage)
@@ -229,7 +234,7 @@ export class MetadataReplica {
     this.#driver.wake()
   }
 
-  /** What waits has no hope now. */
+  /** Fails all pending proposals, barriers and responses. */
   failPending(text: string): void {
     this.#book.failAll(text)
     this.#barrier.failAll()
@@ -326,7 +331,7 @@ export class MetadataReplica {
     return events.length
   }
 
-  /** The outcome is as of now, whenever it is told. */
+  /** Computes the outcome now, although the response may be sent later. */
   #answerTo(pending: PendingProposal, applied: Applied['outcome']): Answer {
     this.#forwarder.settled(pending)
     const isKnown = applied.ok || applied.error.kind !== 'outcomeUnknown'
@@ -336,8 +341,8 @@ export class MetadataReplica {
   }
 
   /**
-   * Applied before, inside a snapshot that we were given. Where the command asks for a state that is there, that is its
-   * outcome; a refusal now says nothing, for it may be our own success that is in the way.
+   * Derives the outcome of a command that was applied inside a received snapshot. If the requested state exists, the
+   * command succeeded. A refusal proves nothing, because the command's own effect may be the cause.
    */
   #outcomeNow(pending: PendingProposal): ProposeOutcome {
     const now = this.metadata.evaluate(pending.command)
@@ -347,7 +352,7 @@ export class MetadataReplica {
 
   #restored(): void {
     this.#options.membersChanged()
-    this.#book.resendAll() // Some may have been applied within the snapshot; only a second try tells.
+    this.#book.resendAll() // The snapshot may include pending proposals. Only sending them again reveals which.
     this.#barrier.applied(this.appliedIndex)
     this.visibility.restored()
   }

@@ -1,16 +1,15 @@
 /**
- * Carries out what a RaftNode asks for: persist, then send, then apply. It decides nothing.
+ * Performs the effects that a RaftNode requests: persist, then send, then apply. It makes no decisions.
  *
- * D1 One Ready is being persisted at a time. Inputs that arrive meanwhile gather in the node, so that all proposals of
- *    that time share the next append and its one sync.
- * D2 `messages` go out only after everything in their Ready is durable; `messagesNow` never waits.
- * D3 Entries are applied in order, once each, and only after they are durable here. A Ready's are, for it has them from one
- *    before; what is new in it goes to the disk meanwhile.
- * D4 A store that fails is not asked again: the host is told once and nothing more is sent.
- * D5 A snapshot is restored a step per turn, so that a large one does not stall the node. Its Ready is in flight until
- *    then: nothing is applied in between, and only `messagesNow` (heartbeats, votes refused) go out.
- * D6 So it is with entries that change much (a node comes or goes that leads thousands of queues): each ends its turn, and
- *    what has arrived meanwhile comes before the next.
+ * D1 One Ready is persisted at a time. Meanwhile inputs accumulate in the node, so that they share the next sync.
+ * D2 `messages` are sent only after everything in their Ready is durable; `messagesNow` never waits.
+ * D3 Entries are applied in order, once each, and only after they are durable locally. The committed entries of a
+ *    Ready were persisted by an earlier one, so they are applied while its new entries are being written.
+ * D4 A failed store is not retried: the host is notified once and nothing more is sent.
+ * D5 A snapshot is restored one step per turn, so that a large one does not stall the node. Its Ready stays in flight
+ *    until then: nothing is applied, and only `messagesNow` (heartbeats, refused votes) are sent.
+ * D6 An entry with many changes, such as nodeDown for the leader of thousands of queues, ends the turn. Inputs that
+ *    arrived meanwhile are handled before the next entry.
  */
 import type { Clock, Timers } from '@warren/kernel'
 import type { Entry, HardState, Message, RaftNode, Ready, Snapshot } from '@warren/raft'
@@ -21,19 +20,19 @@ import { SnapshotMaker, type SnapshotParts } from './snapshot-maker.ts'
 
 export interface RaftDriverHost {
   send(message: Message): void
-  /** How many changes it made. */
+  /** Returns the number of changes that the entry made. */
   apply(entry: Entry): number
-  /** A snapshot from the leader is to take the state machine's place. The steps of it; the last one makes the change. */
+  /** Starts replacing the state with a snapshot from the leader. The replacement takes effect in the last step. */
   beginRestore(snapshot: Snapshot): RestoreSteps
-  /** The state as of the last applied entry, in pieces. */
+  /** Starts encoding the state as of the last applied entry. */
   beginSnapshot(): SnapshotParts
-  /** Role, leader, configuration, reads: everything in a Ready that waits for nothing. After its entries were applied. */
+  /** Reports the role, leader, configuration and read states of a Ready, after its entries were applied. */
   turned(ready: Ready): void
   failed(error: Error): void
 }
 
 export interface RestoreSteps {
-  /** A few milliseconds' work. True when all is done. */
+  /** Does a few milliseconds of work. Returns true when the restore is complete. */
   step(): boolean
 }
 
@@ -45,11 +44,11 @@ interface RaftDriverOptions {
   readonly timers: Timers
   readonly snapshotLogBytes: number
   readonly turnChangesMax: number
-  /** How large the snapshot on disk is; 0 for none. */
+  /** The size of the stored snapshot, or 0 if there is none. */
   readonly snapshotBytes: number
 }
 
-/** In a Ready that has any. */
+/** The load counts as low while non-empty Readys have fewer entries than this on average. */
 const CALM_ENTRIES = 2
 
 export class RaftDriver {
@@ -62,13 +61,13 @@ export class RaftDriver {
   readonly commits = new CommitPace()
   readonly #snapshots: SnapshotMaker
   readonly #turnChangesMax: number
-  /** The newest one, while only its commit index is not on disk. */
+  /** The newest hard state, if its commit index has not been persisted yet. */
   #unsavedHardState: HardState | undefined = undefined
   #averageEntries = 1
   #isScheduled = false
-  /** This round of the event loop has seen `turnChangesMax` changes. */
+  /** Whether `turnChangesMax` changes were applied in this event loop iteration. */
   #isRoundFull = false
-  /** Of the Ready under way: to be applied, and to be persisted (and restored); 0 without one. */
+  /** How many parts of the current Ready are unfinished: applying, and persisting with any restore. */
   #partsUnderWay = 0
   #isStopped = false
 
@@ -91,7 +90,7 @@ export class RaftDriver {
     })
   }
 
-  /** The node was given an input: look at what it wants once this turn's inputs are all in. */
+  /** Schedules a turn for when all inputs of this event loop iteration have been received. */
   wake(): void {
     if (this.#isScheduled || this.#isStopped) return
     this.#isScheduled = true
@@ -101,24 +100,24 @@ export class RaftDriver {
     })
   }
 
-  /** As `wake`, but now: this turn's inputs are in already. */
+  /** Runs a turn now. The caller has already collected this iteration's inputs. */
   run(): void {
     this.#turn()
   }
 
-  /** As `wake`; while little is to be done at a time, now, once in a round of the loop: what it sends leaves a round earlier. */
+  /** Like `wake`, but under low load also runs a turn at once, so that messages leave one iteration earlier. */
   hurry(): void {
     if (this.#isScheduled || this.#isStopped) return
     this.wake()
     if (this.isCalm) this.#turn()
   }
 
-  /** An input that is to be sent on comes alone, on average: to wait for others is of no use. */
+  /** Whether entries usually arrive one at a time, so that waiting to batch them gains nothing. */
   get isCalm(): boolean {
     return this.#averageEntries < CALM_ENTRIES
   }
 
-  /** What waits for nothing goes to the peers and to the disk now. Calls nobody back: what is to be applied is so a little later. */
+  /** Starts sending and persisting now, but applies entries later, so that no callback runs inside this call. */
   begin(): void {
     if (this.#isStopped) return
     const ready = this.#next()
@@ -137,7 +136,7 @@ export class RaftDriver {
     if (ready !== undefined) this.#apply(ready, 0)
   }
 
-  /** The next Ready, on its way to the disk and to the peers, and yet to be applied. */
+  /** Takes the next Ready and starts to send and persist it. The caller applies it. */
   #next(): Ready | undefined {
     this.#node.setDiskFirst(!this.isCalm && this.#pace.isQuick(this.#clock.nowMs()))
     if (this.#partsUnderWay > 0) {
@@ -165,11 +164,11 @@ export class RaftDriver {
     for (const message of messages) this.#host.send(message)
   }
 
-  /** The entries from the one at `at` on, then the rest. */
+  /** Applies the committed entries from position `at` on, then completes the Ready. */
   #apply(ready: Ready, at: number): void {
     let changes = 0
     for (let i = at; i < ready.committed.length; i += 1) {
-      if (this.#isStopped) return // By a listener, or since the last turn.
+      if (this.#isStopped) return // A listener may have stopped the driver.
       if (this.#isRoundFull) {
         this.#whenFree(() => this.#apply(ready, i))
         return
@@ -182,7 +181,7 @@ export class RaftDriver {
     if (!this.#isStopped) this.#applied(ready)
   }
 
-  /** What is called for `soon` by an input comes before the next input; what that calls for comes after it. */
+  /** Pauses applying (D6). One `soon` would run before the next I/O input; the nested one runs after it. */
   #fillRound(): void {
     this.#isRoundFull = true
     this.#timers.soon(() =>
@@ -199,7 +198,7 @@ export class RaftDriver {
   #applied(ready: Ready): void {
     this.#host.turned(ready)
     if (this.#isStopped) return
-    // A commit index alone is a hint that the next sync takes along.
+    // A changed commit index alone is only a hint, and is persisted with the next sync.
     if (!isToBeWritten(ready)) this.#send(ready.messages)
     this.#finishPart(ready)
   }
@@ -219,7 +218,7 @@ export class RaftDriver {
         if (this.isCalm) this.#turn()
         return
       }
-      this.#snapshots.abandon() // What was being made is older than what just came.
+      this.#snapshots.abandon() // A local snapshot in progress is older than the received one.
       this.#restore(ready, this.#host.beginRestore(ready.snapshot))
     })
   }

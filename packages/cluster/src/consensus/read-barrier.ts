@@ -1,7 +1,7 @@
 /**
- * Read barriers by ReadIndex (Raft §8): "what is committed now" is asked of the leader, and the caller goes on once that
- * much is applied here. One round is under way at a time; whoever comes meanwhile shares the next, for an index learned
- * before a caller came tells nothing of what was committed since.
+ * Read barriers using ReadIndex (Raft §8): the leader reports its commit index, and the caller continues once that
+ * index is applied locally. One round runs at a time. Callers that arrive during a round share the next one, because an
+ * index requested before their call may miss later commits.
  */
 import type { ReadState } from '@warren/raft'
 import type { BarrierDone } from '../interfaces/metadata-access.ts'
@@ -9,7 +9,7 @@ import type { BarrierDone } from '../interfaces/metadata-access.ts'
 type Waiter = { readonly deadlineMs: number; readonly done: BarrierDone }
 
 interface ReadBarrierOptions {
-  /** Begins a round; false when there is no leader to ask at the moment. */
+  /** Starts a round. Returns false if no leader is known. */
   readonly ask: (context: number) => boolean
   readonly retryMs: number
   readonly waitersMax: number
@@ -17,27 +17,27 @@ interface ReadBarrierOptions {
 
 export class ReadBarrier {
   readonly #options: ReadBarrierOptions
-  /** For the next round. */
+  /** Waiters for the next round. */
   #next: Waiter[] = []
-  /** Of the round under way. */
+  /** Waiters of the current round. */
   #asked: Waiter[] = []
   #context = 0
   #askedAtMs = 0
-  /** Rounds whose index is known but not applied yet, in the order of their index. */
+  /** Rounds whose index is known but not yet applied, in index order. */
   #confirmed: { readonly index: number; readonly waiters: readonly Waiter[] }[] = []
 
   constructor(options: ReadBarrierOptions) {
     this.#options = options
   }
 
-  /** False when too many wait. */
+  /** Returns false if too many callers are waiting. */
   add(deadlineMs: number, done: BarrierDone): boolean {
     if (this.#next.length >= this.#options.waitersMax) return false
     this.#next.push({ deadlineMs, done })
     return true
   }
 
-  /** Begins a round if one is wanted and none is under way; repeats one that got no answer. */
+  /** Starts a round if callers wait and none is running, or repeats a round that got no response. */
   advance(nowMs: number): void {
     const isUnderWay = this.#asked.length > 0
     if (isUnderWay && nowMs - this.#askedAtMs < this.#options.retryMs) return
@@ -50,12 +50,12 @@ export class ReadBarrier {
   }
 
   confirmed(state: ReadState): void {
-    if (state.context !== this.#context || this.#asked.length === 0) return // An answer to a round we gave up.
+    if (state.context !== this.#context || this.#asked.length === 0) return // The round was abandoned.
     this.#confirmed.push({ index: state.index, waiters: this.#asked })
     this.#asked = []
   }
 
-  /** Leadership changed under the round: ask again at once. */
+  /** Called when the leader changed during a round. The round is repeated at once. */
   lost(context: number): void {
     if (context === this.#context) this.#askedAtMs = Number.NEGATIVE_INFINITY
   }
@@ -70,7 +70,7 @@ export class ReadBarrier {
   }
 
   tick(nowMs: number): void {
-    // Called only after all lists are in order again: a waiter may come right back with another barrier.
+    // Callbacks run only after all lists are updated, because a callback may add another barrier.
     const expired: Waiter[] = []
     this.#next = unexpired(this.#next, nowMs, expired)
     this.#asked = unexpired(this.#asked, nowMs, expired)

@@ -1,13 +1,12 @@
 /**
- * Makes snapshots of the state machine: when the log has grown enough to be worth it (then stores it and forgets the
- * log behind it), and when a peer lags behind what the log still has (then hands it to the node). A piece per turn, so
- * that a large state does not stall heartbeats; one snapshot at a time.
+ * Creates snapshots of the state machine, one at a time: to compact a long log, or for a peer that needs entries which
+ * the log no longer has. The work is spread over turns, so that a large state does not delay heartbeats.
  */
 import type { Timers } from '@warren/kernel'
 import type { RaftNode } from '@warren/raft'
 import type { RaftStore } from '../interfaces/raft-store.ts'
 
-/** The pieces joined are the state as of when it was begun. */
+/** The concatenated parts are the state at the time when the snapshot was started. */
 export interface SnapshotParts {
   next(): Uint8Array | undefined
 }
@@ -17,10 +16,10 @@ interface SnapshotMakerOptions {
   readonly store: RaftStore
   readonly timers: Timers
   readonly logBytesMax: number
-  /** Of the snapshot on disk, if there is one. */
+  /** The size of the stored snapshot, or 0 if there is none. */
   readonly stateBytes: number
   readonly begin: () => SnapshotParts
-  /** The node was given a snapshot to send. */
+  /** Called when the Raft node has been given a snapshot to send. */
   readonly made: () => void
   readonly failed: (error: Error) => void
 }
@@ -29,17 +28,17 @@ type Making = {
   readonly index: number
   readonly parts: SnapshotParts
   readonly pieces: Uint8Array[]
-  /** To be stored, so that the log behind it can go; else only to be sent. */
+  /** Whether the snapshot is stored to compact the log. Otherwise it is only sent. */
   readonly isForLog: boolean
 }
 
-// Entries kept behind a snapshot: a peer that was away for a moment catches up from the log instead of by a snapshot.
+// Entries retained before a snapshot, so that a briefly disconnected peer can catch up from the log.
 const ENTRIES_KEPT = 500
-// What is to be applied again after a start, at most: about a second. One small entry changes thousands of mirrored queues.
+// Limits the replay after a restart to about a second. One small entry can change thousands of mirrored queues.
 const CHANGES_MAX = 250_000
-// A log that is read back after a start is committed far beyond what is applied: a snapshot now would soon be of little use.
+// While the log is being replayed after a restart, a snapshot would soon be outdated.
 const UNAPPLIED_MAX = 500
-// A turn's share of the work of joining the pieces.
+// How much is copied per turn when the parts are concatenated.
 const JOINED_BYTES = 1024 * 1024
 
 export class SnapshotMaker {
@@ -57,12 +56,12 @@ export class SnapshotMaker {
     this.#stateBytes = options.stateBytes
   }
 
-  /** An entry was applied, and made so many changes. */
+  /** Counts the changes of an applied entry. */
   applied(changes: number): void {
     this.#changesSinceLast += changes
   }
 
-  /** After each turn. `isNeeded`: a peer waits for a snapshot. */
+  /** Called after each turn. `isNeeded` is true if a peer is waiting for a snapshot. */
   consider(isNeeded: boolean): void {
     const { node, begin } = this.#options
     if (isNeeded) this.#isNeeded = true
@@ -86,8 +85,8 @@ export class SnapshotMaker {
   }
 
   /**
-   * The log has grown by the threshold, and by as much as the state it would be replaced with: at most half the writing is snapshots. Or
-   * it takes long to apply.
+   * Whether the log would take too long to replay, or has grown by both the threshold and the size of the state. The
+   * second condition keeps snapshots below half of the bytes written.
    */
   #logIsLong(): boolean {
     const { node, logBytesMax } = this.#options
@@ -97,7 +96,7 @@ export class SnapshotMaker {
   }
 
   #step(making: Making): void {
-    if (this.#making !== making) return // Abandoned, and perhaps another one begun.
+    if (this.#making !== making) return // The snapshot was abandoned.
     const piece = making.parts.next()
     if (piece === undefined) {
       const { pieces } = making
@@ -110,9 +109,9 @@ export class SnapshotMaker {
     this.#options.timers.soon(() => this.#step(making))
   }
 
-  /** Joins the pieces, a part of them at a time: memory that was never touched takes as long as encoding what goes there. */
+  /** Concatenates the parts over several turns, because touching fresh memory costs as much as the encoding. */
   #join(making: Making, joined: { readonly state: Uint8Array; at: number }): void {
-    if (this.#making !== making) return // Abandoned.
+    if (this.#making !== making) return
     const end = joined.at + JOINED_BYTES
     while (joined.at < end) {
       const piece = making.pieces.shift()
@@ -131,7 +130,7 @@ export class SnapshotMaker {
     this.#making = undefined
     this.#stateBytes = state.length
     const snapshot = node.snapshotAt(making.index, state)
-    if (snapshot === undefined) return // The leader's snapshot is about to replace all this.
+    if (snapshot === undefined) return // A snapshot from the leader is about to replace the state.
     if (this.#isNeeded) {
       this.#isNeeded = false
       node.supplySnapshot(snapshot)

@@ -1,11 +1,11 @@
 /**
- * Control lanes as a port: small messages between nodes, fire and forget, in order while a session lasts, dropped when the
- * peer is not connected. Implemented over gRPC in `rpc` and by the simulator's network.
+ * The port for small messages between nodes. Messages are not acknowledged, keep their order within a connection, and
+ * are dropped if the peer is not connected. `rpc` implements the port over gRPC, and `sim` over a simulated network.
  */
 import type { Lineage, NodeId, NodeName, Result } from '@warren/kernel'
 import type { Message } from '@warren/raft'
 
-/** Where a node listens for its peers. */
+/** The address of a node's inter-node listener. */
 export interface PeerAddress {
   readonly host: string
   readonly clusterPort: number
@@ -16,39 +16,39 @@ export interface Peer extends PeerAddress {
   readonly name: NodeName
 }
 
-/** Who is at the other end of an authenticated stream. */
+/** The node at the other end of an authenticated stream. */
 export interface PeerIdentity {
   readonly id: NodeId
   readonly name: NodeName
   readonly incarnation: number
-  /** Library and version that say what a pattern of a policy or a permission matches; absent: not told. */
+  /** The library and version that evaluate policy and permission patterns, if the peer reported them. */
   readonly patterns?: string
 }
 
 export type ControlResponse = Result<Uint8Array, string>
 
-/** diskFull: there is no room but for what the cluster cannot do without. */
+/** `diskFull` means that the remaining space is reserved for changes that the cluster needs to keep running. */
 export type Alarm = 'memory' | 'disk' | 'diskFull'
 
-/** What a node says of itself in each heartbeat. */
+/** The state that a node reports in each heartbeat. */
 export interface PeerVitals {
-  /** The history that it follows: Raft messages of another one are not for it. */
+  /** The lineage that the node follows. It drops Raft messages of any other. */
   readonly lineage: Lineage
-  /** How many histories lead to it: where two have the one before in common, the later one has more. */
+  /** The number of lineages that precede this one. A descendant has a higher generation than its ancestor. */
   readonly generation: number
-  /** Has announced itself, and was not declared down since. */
+  /** Whether the node has announced itself and has not been declared down since. */
   readonly isRunning: boolean
-  /** The members that it hears, of its own history. */
+  /** The members of the same lineage that the node can reach. */
   readonly hears: readonly NodeId[]
-  /** Of clients. */
+  /** The number of client connections. */
   readonly connections: number
   readonly alarms: readonly Alarm[]
 }
 
-/** What the application adds to it. */
+/** The vitals that the application supplies. */
 export type OwnVitals = Pick<PeerVitals, 'connections' | 'alarms'>
 
-/** Says also where its sender listens: a receiver whose replica lags may never have heard of it, and has to answer. */
+/** A heartbeat includes the sender's address, because a receiver whose replica lags may not know the sender yet. */
 export interface Heartbeat extends PeerAddress, PeerVitals {
   readonly kind: 'heartbeat'
   readonly incarnation: number
@@ -56,19 +56,19 @@ export interface Heartbeat extends PeerAddress, PeerVitals {
   readonly name: NodeName
 }
 
-/** To the leader: so far the sender has applied the log (see consensus/visibility). */
+/** A member's report to the leader of how far it has applied the log (see consensus/visibility). */
 export interface AppliedMessage extends AppliedReport {
   readonly kind: 'applied'
   readonly lineage: Lineage
   readonly incarnation: number
 }
 
-/** From the leader: every node that serves clients has applied the log up to `index`. */
+/** The leader's notice that every node that serves clients has applied the log up to `index`. */
 export interface SeenMessage {
   readonly kind: 'seen'
   readonly lineage: Lineage
   readonly index: number
-  /** Of the receiver's report that its lease begins with; undefined when it is given none by this. */
+  /** The timestamp of the receiver's report, at which its lease starts. Undefined if no lease is granted. */
   readonly stampMs?: number | undefined
 }
 
@@ -81,9 +81,11 @@ export type ControlMessage =
   | { readonly kind: 'response'; readonly id: number; readonly result: ControlResponse }
 
 /**
- * refused: nobody listens there. unreachable: no answer in time, no route, unknown host. closed: an open stream ended.
- * otherVersion: the node is there, and no release that can be in one cluster with this one. rejected: the cookie does not fit, or somebody
- * else answers there.
+ * - `refused`: nothing listens at the address.
+ * - `unreachable`: a timeout, no route or an unknown host.
+ * - `closed`: an open stream ended.
+ * - `otherVersion`: the peer runs an incompatible release.
+ * - `rejected`: the cookie does not match, or a different node has the address.
  */
 export type DisconnectReason = 'refused' | 'unreachable' | 'closed' | 'otherVersion' | 'rejected'
 
@@ -91,17 +93,17 @@ export type AskError =
   | { readonly kind: 'unreachable'; readonly text: string }
   | { readonly kind: 'cookieMismatch'; readonly text: string }
   | { readonly kind: 'versionMismatch'; readonly text: string }
-  /** The process is there, its application is stopped. */
+  /** The process is running, but its application is stopped. */
   | { readonly kind: 'notRunning'; readonly text: string }
   | { readonly kind: 'timeout' }
-  /** The other side understood and said no. */
+  /** The peer received the request and refused it. */
   | { readonly kind: 'refused'; readonly text: string }
 
 export interface Question {
   readonly name: string
   readonly payload: Uint8Array
   readonly timeoutMs: number
-  /** Another node that answers there counts as unreachable. Absent: whoever answers. */
+  /** If set, a response from any other node counts as `unreachable`. */
   readonly expectedId?: NodeId | undefined
 }
 
@@ -112,30 +114,29 @@ export interface Answer {
 
 export interface ControlListener {
   onMessage(peer: NodeId, message: ControlMessage): void
-  /** Our stream to the peer is open and both sides have proven the cookie. */
+  /** Called when the outgoing stream to the peer is open and both sides have proven that they know the cookie. */
   onConnected(peer: NodeId): void
-  /** Also called for each failed attempt to dial again, with its reason. */
+  /** Also called for each failed reconnection attempt. */
   onDisconnected(peer: NodeId, reason: DisconnectReason): void
-  /** A question from a node that may be no member (yet); `answer` is called at most once, at any later time. */
+  /** Handles a request from a node that need not be a member. `answer` may be called later, at most once. */
   onAsk(from: PeerIdentity, name: string, payload: Uint8Array, answer: (response: ControlResponse) => void): void
 }
 
 export interface ControlLanes {
-  /** Set by the owner; undefined while no application runs: messages are then dropped and asks refused. */
+  /** Undefined while the application is stopped. Messages are then dropped and requests are refused. */
   listener: ControlListener | undefined
   send(peer: NodeId, message: ControlMessage): void
-  /** The peers to be connected to (never ourselves), control and data alike. Those no longer named are disconnected. */
+  /** Sets the peers of the control and data lanes, excluding this node. Peers that are not listed are disconnected. */
   setPeers(peers: readonly Peer[]): void
-  /** One question to a node of which only the address is known (joining). Its own connection, closed after the answer. */
+  /** Sends one request to an address over a connection of its own, for example to join a cluster. */
   ask(address: PeerAddress, question: Question, done: (answer: Result<Answer, AskError>) => void): void
 }
 
-/** What a member says of itself. */
 export interface AppliedReport {
   readonly index: number
-  /** Clients there wait for changes from the one index to the other to be seen; 0 and 0: for none. */
+  /** The range of indexes whose visibility the member's clients wait for. Both are 0 if no client waits. */
   readonly awaitedFrom: number
   readonly awaitedTo: number
-  /** When it said so, by its own clock. */
+  /** The time of the report, on the member's clock. */
   readonly stampMs: number
 }

@@ -1,41 +1,41 @@
-/** What the broker needs of the cluster. `MetadataService` is its one implementation; tests may have a simpler one. */
+/** The cluster as the broker sees it. `MetadataService` implements it, and tests may use a simpler implementation. */
 import type { Incarnation, Lineage, NodeId, NodeName, Result } from '@warren/kernel'
 import type { Command, CommandOk, DomainError, MemberRecord, MemberRole, Metadata, MetadataEvent } from '@warren/model'
 import type { Unsubscribe } from './subscription.ts'
 
-/** What this node says of itself when it joins and at each boot. */
+/** The description of this node that it sends when it joins and at each start. */
 export interface LocalMember {
   readonly id: NodeId
   readonly name: NodeName
   readonly role: MemberRole
-  /** +1 at each start of the application. */
+  /** Incremented at each start of the application. */
   readonly incarnation: Incarnation
   readonly host: string
   readonly clusterPort: number
   readonly amqpPort: number
   readonly version: string
-  /** That its software supports: all that there are, unless it plays an older one. */
+  /** The feature flags that the software supports. Default: all. Tests restrict them to imitate an older release. */
   readonly featureFlags?: readonly string[]
 }
 
 export interface ClusterSettings {
-  /** Raft's unit of time: an election takes 10 to 20 silent ticks. */
+  /** Raft's unit of time. An election starts after 10 to 20 ticks without a message from the leader. */
   readonly tickMs: number
-  /** Between heartbeats to each peer; one that is silent for more than four is suspected. */
+  /** The heartbeat interval. A peer is suspected after four missed heartbeats. */
   readonly heartbeatMs: number
-  /** How long `propose` and `barrier` try. */
+  /** The timeout of `propose` and `barrier`. */
   readonly deadlineMs: number
-  /** Proposals of this node without an outcome; more are refused. */
+  /** The maximum number of pending proposals of this node. Further ones are refused. */
   readonly proposalsMax: number
   /** A snapshot is made when the Raft log has grown by this much, and by the size of the last snapshot. */
   readonly snapshotLogBytes: number
-  /** So many changes of the metadata are applied in one turn, or those of one command. */
+  /** A turn stops applying commands once they have made this many changes. A command is never split. */
   readonly turnChangesMax: number
 }
 
 export interface MemberStatus {
   readonly record: MemberRecord
-  /** This node hears it (or is it). */
+  /** Always true for the local node. */
   readonly reachable: boolean
 }
 
@@ -46,64 +46,67 @@ export interface ClusterStatus {
   readonly term: number
   readonly commitIndex: number
   readonly appliedIndex: number
-  /** The newest entry of this node's log, and the newest that a snapshot has taken the place of. */
+  /** The index of the last entry in the local log. */
   readonly lastIndex: number
   readonly snapshotIndex: number
-  /** How long the last change took from this node's log until a majority had it. */
+  /** The time from the local append to the commit, for the last sampled change. */
   readonly commitLatencyMs: number
-  /** Who decides, by this node's log. */
+  /** The voters according to the local log. */
   readonly voters: readonly NodeId[]
   readonly clusterName: string
   readonly lineage: Lineage
-  /** Clients are turned away until the cluster can be reached again. */
+  /** Whether clients are refused until the cluster is reachable again. */
   readonly isPaused: boolean
-  /** There is no majority to ask, nor another side that could have one, and clients are served all the same (`ignore`). */
+  /** Whether the node serves clients although neither a majority nor another lineage is reachable (`ignore`). */
   readonly servesAlone: boolean
-  /** Heard, but of another history: the two sides have not been reunited yet. */
+  /** Reachable members that follow another lineage, because a partition has not healed yet. */
   readonly partitioned: readonly NodeId[]
-  /** The commands that help where no majority of the disc nodes can be reached, and none will by itself. */
+  /** Advice for the operator, with commands, if the metadata quorum is lost and will not return by itself. */
   readonly wayOut: string | undefined
   readonly members: readonly MemberStatus[]
 }
 
 /**
- * `events` has one at least, and thousands when a node comes or goes that mirrors as many queues: step through them by index, as an
- * iterator makes an object for each until V8 has compiled the loop. `index` is the command's in the Raft log.
+ * Receives the events of the command at Raft index `index`. There is at least one, and thousands when a node with many
+ * mirrors starts or stops. Loop by index: an iterator allocates for each event until V8 has optimised the loop.
  */
 export type EventsListener = (events: readonly MetadataEvent[], index: number) => void
 
 export interface MetadataAccess {
-  /** The local replica; the same object until a snapshot replaces it, so read it anew each time. */
+  /** The local replica. Do not cache it, because a snapshot replaces the object. */
   readonly metadata: Metadata
   readonly isLeader: boolean
   readonly leaderId: NodeId | undefined
   /**
-   * `done` is called once, never inside this call; after a success the local replica shows the effect, and so does every other node
-   * that serves clients.
+   * Calls `done` once, never inside this call. After a success, the change is visible in the local replica and on every
+   * other node that serves clients.
    */
   propose(command: Command, done: (outcome: ProposeOutcome) => void): void
-  /** `done` without an error: the local replica now holds all that was committed when `barrier` was called. */
+  /** Succeeds once the local replica has everything that was committed before the call. */
   barrier(done: (error?: Unavailable) => void): void
   /**
-   * As `barrier`, for an answer that something is not there. An error too while the other side of a partition may know of it: then that is
-   * no answer, and nothing may be confirmed that rests on it.
+   * Like `barrier`, before reporting that an object does not exist. Also fails while the other side of a partition may
+   * have the object; nothing that depends on its absence may then be confirmed.
    */
   confirmAbsence(done: (error?: Unavailable) => void): void
   /**
-   * `done` without an error: every node that serves clients shows what the local replica showed when `whenSeen` was called. For answers
-   * that rest on it: `propose` waits for as much by itself.
+   * Succeeds once the current state of the local replica is visible on every node that serves clients. Use it before a
+   * response that depends on existing state. `propose` already includes this wait.
    */
   whenSeen(done: (error?: Unavailable) => void): void
-  /** Listeners are called in apply order, inside apply, after the replica changed: once with all that one command did. */
+  /** Listeners are called once per command, in apply order, right after the replica has changed. */
   onEvents(listener: EventsListener): Unsubscribe
-  /** The replica was replaced by a snapshot: everything derived from it must be rebuilt. */
+  /** Listeners are called when a snapshot has replaced the replica. They must rebuild all derived state. */
   onRestored(listener: (metadata: Metadata) => void): Unsubscribe
-  /** A question to a member (or to this node) over the control lane; `done` is called once, never inside this call. Default: 5 s. */
+  /**
+   * Sends a request to a member, which may be this node. Calls `done` once, never inside this call. The default timeout
+   * is 5 seconds.
+   */
   request(node: NodeId, name: string, payload: Uint8Array, done: RequestDone, timeoutMs?: number): void
   handle(name: string, handler: RequestHandler): void
-  /** This node hears it (or is it). */
+  /** Always true for the local node. */
   reachable(node: NodeId): boolean
-  /** This node heard of, or lost, a peer. Local view; the replicated one is the nodeUp/nodeDown events. */
+  /** Reports the local view of peers. The replicated view changes with the nodeUp and nodeDown events. */
   onReachable(listener: (node: NodeId, reachable: boolean) => void): Unsubscribe
   status(): ClusterStatus
 }
@@ -114,7 +117,7 @@ export const DEFAULT_CLUSTER_SETTINGS: ClusterSettings = {
   deadlineMs: 10_000,
   proposalsMax: 10_000,
   snapshotLogBytes: 1024 * 1024,
-  turnChangesMax: 50, // A few milliseconds in a process that has just begun.
+  turnChangesMax: 50, // A few milliseconds of work in a process that has just started.
 }
 
 /** No majority, no leader or no answer before the deadline: the command may or may not take effect later. */
@@ -130,7 +133,7 @@ export type RequestError = { readonly kind: 'unavailable' | 'timeout' | 'refused
 
 export type RequestDone = (response: Result<Uint8Array, RequestError>) => void
 
-/** Answers once, now or later; later answers are dropped. */
+/** The handler may respond now or later. Only its first response is sent. */
 export type RequestHandler = (
   from: NodeId,
   payload: Uint8Array,

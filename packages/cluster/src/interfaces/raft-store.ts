@@ -1,12 +1,12 @@
-/** Where Raft's state is kept: `storage`'s RaftLog on disc nodes, MemoryRaftStore on ram nodes. */
+/** The port that stores Raft's state: `storage`'s RaftLog on disc nodes, `MemoryRaftStore` on ram nodes. */
 import type { DiskDone, Timers } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
 import type { Entry, HardState, Snapshot } from '@warren/raft'
 
-/** What was found at boot. `RaftLog.open` resolves to more than this; a blank node has term 0 and nothing else. */
+/** The stored state at startup. A blank node has term 0 and nothing else. */
 export interface RaftRecovery {
   readonly hardState: HardState
-  /** Without a gap; those up to `snapshot.index` are ignored. */
+  /** Consecutive entries. Those up to `snapshot.index` are ignored. */
   readonly entries: readonly Entry[]
   readonly snapshot: Snapshot | undefined
   /**
@@ -17,7 +17,10 @@ export interface RaftRecovery {
 }
 
 export interface RaftStore {
-  /** One write and one sync for all of it; durable when `done` has no error. Entries replace those stored from the first one's index on. */
+  /**
+   * Stores all parts with one write and one sync. They are durable when `done` is called without an error. The entries
+   * replace any stored entries from the first one's index on.
+   */
   persist(
     parts: {
       readonly hardState?: HardState | undefined

@@ -1,7 +1,7 @@
 /** Ends a subscription; idempotent. */
 export type Unsubscribe = () => void
 
-/** Each call is a subscription of its own, also of a listener that is subscribed already. In the order of subscribing. */
+/** Adds a listener. Listeners are called in subscription order, and one that subscribes twice is called twice. */
 export function subscribe<Arguments extends readonly unknown[]>(
   listeners: Set<(...args: Arguments) => void>,
   listener: (...args: Arguments) => void,

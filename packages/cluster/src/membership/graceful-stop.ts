@@ -1,7 +1,7 @@
 /**
- * A planned stop, so that the others need not notice it: hand over Raft leadership, have the voters reduced where the
- * rest would be no majority, and have ourselves declared down. Each step has a deadline; a step that fails costs the
- * others a failure detection, nothing else.
+ * Performs a planned stop without disrupting the cluster: transfers the Raft leadership, has voters demoted if the rest
+ * would be no majority, and proposes nodeDown for this node. Each step has a deadline. If a step fails, the other nodes
+ * fall back on failure detection.
  */
 import type { NodeId } from '@warren/kernel'
 import type { ClusterHost } from '../host/cluster-host.ts'
@@ -10,8 +10,8 @@ import { encodeJson, STOPPING, type StoppingQuestion } from '../protocol/members
 const STEP_TIMEOUT_MS = 3000
 const POLL_MS = 20
 /**
- * Three heartbeats: the last disc node leads to its end, and nobody tells the ram nodes afterwards that it is down. They would wait
- * for it to come back instead of leading the queues that they mirror.
+ * Three Raft heartbeats. The last disc node leads until it stops, so only it can tell the ram nodes that its nodeDown
+ * is committed. Otherwise they would wait for it instead of taking over the queues that they mirror.
  */
 const TOLD_MS = 300
 
@@ -20,7 +20,7 @@ export function stopGracefully(host: ClusterHost, done: () => void): void {
   const heir = mostAdvancedVoter(host)
   const isAlone = ![...host.metadata.members()].some(({ id, running }) => id !== self.id && running && host.runs(id))
   if (isAlone) {
-    done() // The last to stop keeps its vote, and its record of having run last.
+    done() // The last node to stop keeps its vote and stays recorded as running.
     return
   }
   if (node.role !== 'leader' || heir === undefined) {

@@ -1,27 +1,27 @@
 /**
- * What the Raft leader alone proposes, looked at each tick: that a member is down, because it is silent or because a
- * newer incarnation of it was heard, and that a disc node which has caught up becomes a voter. One decision in the log
- * instead of one opinion per node.
+ * The changes that only the Raft leader proposes, checked at each tick: nodeDown for a member that is unreachable, has
+ * restarted or follows another lineage, and the promotion of a disc node that has caught up. This puts one decision in
+ * the log instead of leaving an opinion to each node.
  */
 import type { NodeId } from '@warren/kernel'
 import type { MemberRecord } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import { voterToRestore } from './membership-rules.ts'
 
-/** After a plain cut those on this side notice the silence one after another: a claim to hear the silent one must outlast that. */
+/** Nodes notice a partition at slightly different times, so a report that a node is reachable must last this long. */
 const CLAIM_MS = 500
 
 const HANDING_MS = 3000
 
-/** Changed definitions are settled so often, or when there are so many. */
+/** Changed definitions are settled at this interval, or as soon as there are `SETTLE_COUNT` of them. */
 const SETTLE_MS = 10_000
 const SETTLE_COUNT = 1000
 
 export class LeaderDuties {
   readonly #host: ClusterHost
-  /** Members with a nodeDown under way. */
+  /** Members with a pending nodeDown proposal. */
   readonly #proposed = new Set<NodeId>()
-  /** Members that are silent here, by when another was first seen to hear them. */
+  /** Members that the leader cannot reach but another voter can, and since when. */
   readonly #heardElsewhere = new Map<NodeId, { readonly sinceMs: number; isHanding: boolean }>()
 
   #settledAtMs = 0
@@ -46,7 +46,7 @@ export class LeaderDuties {
     this.#settleDefinitions()
   }
 
-  /** What every member has, nobody can part from the others without: it need not be remembered for that case. */
+  /** Forgets the recent changes that every member has, because no merge after a partition can need them. */
   #settleDefinitions(): void {
     const { node, metadata, clock } = this.#host
     const { count, since } = metadata.recentChanges
@@ -92,8 +92,9 @@ export class LeaderDuties {
   }
 
   /**
-   * Silent here, and heard by another voter that hears more than this node: the link between the two is cut, and who stands in the
-   * middle ought to lead. Tried for a while only; strictly more, so that leadership does not come back.
+   * Handles a partial partition: the leader cannot reach `id`, but another voter can, and that voter reaches more
+   * members. Transfers the leadership to it and returns true while nodeDown should wait, which is for a limited time.
+   * The voter must reach strictly more members, so that the leadership does not move back.
    */
   #handOver(id: NodeId): boolean {
     const { node, metadata, clock, log } = this.#host
@@ -123,7 +124,7 @@ export class LeaderDuties {
 
   #promote(member: MemberRecord): void {
     const { node, log } = this.#host
-    // Only once it has announced itself: what has joined and never started is no help to a majority.
+    // A node that has joined but never started would not help a majority, so it must have announced itself.
     if (member.role !== 'disc' || !member.running || !node.configuration.learners.includes(member.id)) return
     if (this.#host.isStopping(member.id, member.incarnation)) return
     const progress = node.progress(member.id)

@@ -1,6 +1,6 @@
 /**
- * Answers who may join, leave and stop. The leader decides and commits, one configuration change at a time; any other
- * member passes the question on to it. Changes that Raft refuses for the moment are tried again each tick.
+ * Handles requests to join, leave, rejoin and stop. The leader decides and commits one configuration change at a time;
+ * other members forward the request to it. A change that Raft cannot accept yet is retried at each tick.
  */
 import { type Lineage, type NodeId, ok, type Result } from '@warren/kernel'
 import { type Command, missingFeatureFlags } from '@warren/model'
@@ -29,10 +29,10 @@ import { decodeRejoinQuestion, REJOIN, type RejoinAnswer, type RejoinQuestion } 
 import { canGoOnWithout, checkJoin, checkLeave, demotionsBeforeStop } from './membership-rules.ts'
 
 type Answer = (response: Result<Uint8Array, string>) => void
-/** One try: 'again' keeps it for the next tick. */
+/** A job whose attempt returns 'again' is retried at the next tick. */
 type Job = { readonly deadlineMs: number; readonly attempt: () => 'again' | 'done'; readonly expire: () => void }
 
-const JOB_TIMEOUT_MS = 8000 // Less than what the asker waits.
+const JOB_TIMEOUT_MS = 8000 // Shorter than the requester's timeout.
 const FORWARD_TIMEOUT_MS = 9000
 const JOBS_MAX = 100
 const GIVEN_UP_TEXT = 'this side of a partition is about to join the other'
@@ -41,7 +41,7 @@ const PARTED_TEXT = 'two sides of a partition have yet to decide who belongs to 
 export class MembershipCoordinator {
   readonly #host: ClusterHost
   #jobs: Job[] = []
-  /** Members that asked to be let go, as which incarnation. */
+  /** The incarnation in which each member last announced a planned stop. */
   readonly #leavers = new Map<NodeId, number>()
 
   constructor(host: ClusterHost) {
@@ -123,7 +123,7 @@ export class MembershipCoordinator {
       if (refusal !== undefined) return this.#reply<LeaveAnswer>(answer, { kind: 'refused', refusal })
       const runs = (other: NodeId) => this.#host.runs(other)
       if (!canGoOnWithout(node.configuration, id, runs)) {
-        // Whoever is away may vote again later.
+        // Demote a stopped voter first. It can be promoted again later.
         const away = demotionsBeforeStop(node.configuration, id, runs).find((voter) => voter !== id)
         if (away !== undefined) this.#host.changeVoters({ kind: 'demoteVoter', peer: away })
         return 'again'
@@ -144,7 +144,7 @@ export class MembershipCoordinator {
     })
   }
 
-  /** The leaver waits for the answer before it stops, so that it still counts in the commits that let it go. */
+  /** The stopping node waits for the response, so that its vote still counts for the demotions. */
   #stopping({ id: leaver, incarnation }: StoppingQuestion, answer: Answer): void {
     this.#leavers.set(leaver, incarnation)
     this.#enqueue(answer, () => {
@@ -159,7 +159,7 @@ export class MembershipCoordinator {
     })
   }
 
-  /** A member of another history comes back. What it promised to this one goes with its log, so it may not count as a voter. */
+  /** Readmits a member from another lineage. It will discard its log and its votes, so it must be demoted first. */
   #rejoin({ id }: RejoinQuestion, answer: Answer): void {
     this.#enqueue(answer, () => {
       const { node, metadata, log } = this.#host
@@ -188,7 +188,7 @@ export class MembershipCoordinator {
     })
   }
 
-  /** Once all is applied: an old replica may still list a member that is gone, or not list a new one yet. */
+  /** Requires a current replica: an outdated one may list a removed member or miss a new one. */
   #kindOf(id: NodeId): MembershipAnswer['kind'] {
     if (this.#host.metadata.member(id) !== undefined) return 'member'
     return this.#host.isParted() ? 'unknown' : 'stranger'

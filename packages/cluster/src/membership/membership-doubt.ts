@@ -1,7 +1,7 @@
 /**
- * A node that could not hear its leader may have been taken out meanwhile (forget_cluster_node): nobody sends it the entry
- * that says so. So once it has lost the leader it asks the members that it knows, until one of them says that it still is
- * one, or that it is not.
+ * Detects that this node was removed (forget_cluster_node) while it could not reach the leader. A removed node never
+ * receives the entry that removes it. After losing the leader, the node therefore asks its peers until one of them
+ * confirms or denies its membership.
  */
 
 import type { ClusterHost } from '../host/cluster-host.ts'
@@ -14,7 +14,7 @@ const ASK_TIMEOUT_MS = 5000
 export class MembershipDoubt {
   readonly #host: ClusterHost
   readonly #onStranger: () => void
-  /** Kept when a leader is heard again: a learner goes on believing in one that sends it nothing any more. */
+  /** Stays set when the leader is reachable again, because a removed learner still regards it as its leader. */
   #isInDoubt = false
   #askAtMs = 0
 
@@ -38,7 +38,7 @@ export class MembershipDoubt {
     const { self, lanes } = this.#host
     const payload = encodeJson({ id: self.id })
     lanes.ask(peer, { name: MEMBERSHIP, payload, timeoutMs: ASK_TIMEOUT_MS }, (response) => {
-      // Not there, or another node at that address: only the member itself can speak for our cluster.
+      // A different node at the member's address cannot speak for this cluster.
       if (!this.#isInDoubt || !response.ok || response.value.from.id !== peer.id) return
       const answer = decodeMembershipAnswer(response.value.payload)
       if (!answer.ok || answer.value.kind === 'unknown') return

@@ -1,10 +1,10 @@
-/** Who may join, leave and be forgotten, and what a planned stop asks of the quorum. Pure. */
+/** Pure rules for joining, leaving and removing members, and for keeping a quorum through a planned stop. */
 import type { NodeId, NodeName } from '@warren/kernel'
 import type { MemberRecord } from '@warren/model'
 import type { Configuration } from '@warren/raft'
 import type { JoinRefusal, LeaveRefusal } from '../protocol/membership-messages.ts'
 
-/** 'member': it is one already. Undefined: it may join. */
+/** Returns undefined if the node may join, and 'member' if it already is one. */
 export function checkJoin(
   members: Iterable<MemberRecord>,
   joiner: { readonly id: NodeId; readonly formerId: NodeId; readonly name: NodeName },
@@ -19,7 +19,7 @@ export function checkJoin(
   return undefined
 }
 
-/** `isForget`: asked for by somebody else, so the node must not be running. */
+/** `isForget` is true if another node asks for the removal. The leaving node must then be stopped. */
 export function checkLeave(
   members: Iterable<MemberRecord>,
   leaver: NodeId,
@@ -38,8 +38,8 @@ export function checkLeave(
 }
 
 /**
- * Whether those who would vote without `leaver` could decide anything, this its leaving too: else the entry that lets it go would stand
- * in the log for ever, and keep those who have it from voting for those who have not.
+ * Whether the remaining voters have a running majority to commit the removal of `leaver`. Otherwise the entry would
+ * stay uncommitted, and the nodes that have it would refuse to vote for those that do not.
  */
 export function canGoOnWithout(configuration: Configuration, leaver: NodeId, runs: (node: NodeId) => boolean): boolean {
   const left = configuration.voters.filter((voter) => voter !== leaver)
@@ -48,8 +48,9 @@ export function canGoOnWithout(configuration: Configuration, leaver: NodeId, run
 }
 
 /**
- * A disc node that was demoted for its stop, and may vote again although it is away: where the voters are even in number one more costs
- * nothing, and once it is back the cluster bears the loss of another one. Nobody while a running member is about to stop.
+ * Returns a stopped disc node that was demoted for its stop and can be a voter again. With an even number of voters,
+ * one more does not raise the quorum, and once it is back the cluster tolerates one more failure. Returns undefined
+ * while a running member is about to stop.
  */
 export function voterToRestore(
   configuration: Configuration,
@@ -60,16 +61,16 @@ export function voterToRestore(
   let away: NodeId | undefined
   for (const { id, role, running, incarnation } of members) {
     if (running && isStopping(id, incarnation)) return undefined
-    // One that has joined and never started may never do.
+    // A node that has joined but never started (incarnation 0) may never start.
     if (!running && role === 'disc' && incarnation > 0 && configuration.learners.includes(id)) away ??= id
   }
   return away
 }
 
 /**
- * Which voters to demote, in this order, so that those who run on after a planned stop of `leaver` are a majority of the
- * voters: then the last disc node to stop can work alone, and is the one that must start first. Nobody when they are a
- * majority anyway: a voter more is a crash more that can be borne.
+ * Returns the voters to demote, in order, so that the nodes still running after a planned stop of `leaver` are a
+ * majority. The last disc node to stop can then work alone, and must start first. Demotes no more than necessary,
+ * because more voters tolerate more failures.
  */
 export function demotionsBeforeStop(
   configuration: Configuration,
@@ -77,7 +78,7 @@ export function demotionsBeforeStop(
   runs: (node: NodeId) => boolean,
 ): readonly NodeId[] {
   const staying = configuration.voters.filter((voter) => voter !== leaver && runs(voter as NodeId))
-  // A learner's leaving changes no majority; and where nobody stays, this is the last to stop.
+  // Stopping a learner does not affect the majority, and the last running voter keeps its vote.
   if (staying.length === 0 || !configuration.voters.includes(leaver)) return []
   const gone = configuration.voters.filter((voter) => voter !== leaver && !runs(voter as NodeId))
   const demotions: NodeId[] = []

@@ -1,4 +1,4 @@
-/** How this node stands with the cluster: caught up, announced, or taken for dead or out by the others although it runs. */
+/** Tracks this node's status in the cluster: caught up, announced, or declared down or removed while it still runs. */
 import type { Log } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
 import type { LocalMember } from '../interfaces/metadata-access.ts'
@@ -22,17 +22,17 @@ export class OwnStanding {
     this.#options = options
   }
 
-  /** Caught up, and not declared down since. */
+  /** Whether the node has caught up and has not been declared down since. */
   get isStarted(): boolean {
     return this.#isStarted
   }
 
-  /** As running, and not declared down since. */
+  /** Whether the node has announced itself and has not been declared down since. */
   get isAnnounced(): boolean {
     return this.#isAnnounced
   }
 
-  /** Nobody waits for word of it any more. */
+  /** Whether the node is no longer a member of its lineage, so that it need not announce its stop. */
   get isRemoved(): boolean {
     return this.#isRemoved
   }
@@ -45,12 +45,12 @@ export class OwnStanding {
     this.#isAnnounced = true
   }
 
-  /** It leaves the history in which it was a member. */
+  /** Called when the node abandons its lineage. */
   leaves(): void {
     this.#isRemoved = true
   }
 
-  /** Whatever the others think of it from now on is no news. */
+  /** Suppresses further notifications, because a stopping node expects to be declared down. */
   stop(): void {
     this.#isStopping = true
   }
@@ -77,5 +77,5 @@ export class OwnStanding {
   }
 }
 
-/** down: others heard nothing of us for too long. removed: we are no member any more. */
+/** `down`: the node was unreachable for too long. `removed`: it is no longer a member. */
 export type DeclaredDown = 'down' | 'removed'

@@ -1,6 +1,6 @@
 /**
- * From started to usable: the local replica holds all that was committed when the start began, and the cluster still
- * knows this node. A node that was forgotten while it was away never gets there: the others say so when asked.
+ * Waits until the local replica has everything that was committed before the start, and checks that this node is still
+ * a member. A node that was removed while stopped would never catch up, so it also asks its peers.
  */
 import { fail, type NodeId, type NodeName, ok, type Result, type Timer } from '@warren/kernel'
 import type { ClusterHost } from '../host/cluster-host.ts'
@@ -9,15 +9,15 @@ import { decodeMembershipAnswer, encodeJson, MEMBERSHIP } from '../protocol/memb
 import type { Superseded } from '../protocol/partition-messages.ts'
 
 export type StartRefusal =
-  /** `remote` says that this node is not (or no longer) a member of its cluster: reset it, then join again. */
+  /** `remote` reports that this node is not a member of its cluster. The node must be reset and join again. */
   | { readonly kind: 'inconsistentCluster'; readonly remote: NodeName }
-  /** No majority of the disc nodes in time; `tried` are the members that were dialled. */
+  /** No majority of the disc nodes responded in time. `tried` lists the members that were dialled. */
   | { readonly kind: 'timeout'; readonly tried: readonly NodeName[] }
   | { readonly kind: 'stopped' }
-  /** The cluster went on without this node, in another history: forget the Raft state, start as a member of that one. */
+  /** The cluster continued in another lineage. The node must discard its Raft state and start in that lineage. */
   | ({ readonly kind: 'superseded' } & Superseded)
 
-/** So that these streams are not opened in the same turn as those to be kept: the first ones cost milliseconds each. */
+/** Delays the requests until the lanes have been dialled, because the first streams take milliseconds each to open. */
 const ASK_MS = 10
 const ASK_AGAIN_MS = 2000
 const ASK_TIMEOUT_MS = 5000
@@ -27,9 +27,12 @@ export class StartUp {
   readonly #done: (started: Result<undefined, StartRefusal>) => void
   readonly #deadline: Timer
   #askAgain: Timer | undefined = undefined
-  /** Peers at whose address another node answers now, one that does not know us: reset since, and on its own. */
+  /** Peers whose address now belongs to a node that does not know this one, usually because the peer was reset. */
   readonly #replaced = new Set<NodeId>()
-  /** Who may yet say that we are forgotten, until one says that we are not: the last one to run is caught up at once by itself. */
+  /**
+   * Peers that may still deny the membership. The start waits for them, because a sole voter catches up at once. The
+   * first confirmation clears the set.
+   */
   readonly #unheard = new Set<NodeId>()
   #isCaughtUp = false
   #isOver = false
@@ -60,7 +63,7 @@ export class StartUp {
         this.#isCaughtUp = true
         return this.#finishWhenHeard()
       }
-      // A barrier waits for its own deadline, so this is no busy loop; a barrier that passed too early is rare.
+      // This is not a busy loop: a barrier fails only at its deadline, and rarely passes before the node is a member.
       this.#host.timers.soon(() => {
         if (!this.#isOver) this.#awaitBarrier()
       })
@@ -73,7 +76,7 @@ export class StartUp {
     for (const peer of peers()) {
       lanes.ask(peer, { name: MEMBERSHIP, payload, timeoutMs: ASK_TIMEOUT_MS }, (response) => {
         if (this.#isOver) return
-        if (response.ok) this.#heard(peer, response.value) // Else not there (yet); the barrier tells when enough of them are.
+        if (response.ok) this.#heard(peer, response.value)
         this.#unheard.delete(peer.id)
         this.#finishWhenHeard()
       })
@@ -93,7 +96,7 @@ export class StartUp {
       this.#host.learned(answer.value.members)
     }
     if (answer.value.kind !== 'stranger') return
-    // Only the member itself can speak for our cluster, unless there is none left that could.
+    // Only the member itself can speak for this cluster, unless all peers have been replaced.
     if (from.id !== peer.id) this.#replaced.add(peer.id)
     const isLast = this.#host.peers().every(({ id }) => this.#replaced.has(id))
     if (from.id === peer.id || isLast) this.#finish(fail({ kind: 'inconsistentCluster', remote: from.name }))

@@ -1,6 +1,7 @@
 /**
- * What a node that leaves its history takes along of its definitions, for the history that it will follow. They are proposed there before
- * the node is up: the queues among them wait for their nodes, and nobody has used meanwhile what was deleted.
+ * Carries a node's recent definition changes from the losing side of a partition into the winning lineage. They are
+ * proposed before the node announces itself, so that merged queues wait for their nodes and deleted objects are not
+ * used in between.
  */
 import { type Log, ok, type Result, type Timers } from '@warren/kernel'
 import {
@@ -13,11 +14,11 @@ import {
 } from '@warren/model'
 import type { MetadataAccess, ProposeOutcome } from '../interfaces/metadata-access.ts'
 
-/** Under way at once. */
+/** The maximum number of concurrent proposals. */
 const PENDING_MAX = 256
 const LENGTH_BYTES = 4
 
-/** Empty where there is nothing to take along. */
+/** Returns no bytes if there are no recent changes. */
 export function encodeLostDefinitions(metadata: Metadata): Uint8Array {
   const parts: Uint8Array[] = []
   for (const command of metadata.recentDefinitions()) {
@@ -49,14 +50,14 @@ interface MergeOptions {
   readonly bytes: Uint8Array
   readonly timers: Timers
   readonly log: Log
-  /** The start has been given up. */
+  /** Whether the start has been aborted. */
   readonly isOver: () => boolean
 }
 
-/** merged: all are as they can be; how many of them had yet to be made. unavailable: some could not be proposed. */
+/** `merged`: every change has an outcome, and `changed` of them had an effect. `unavailable`: some have no outcome. */
 type MergeResult = { readonly kind: 'merged'; readonly changed: number } | { readonly kind: 'unavailable' }
 
-/** What others rest on comes first; of each kind many at a time. `done` once. */
+/** Proposes the changes in dependency order, concurrently within each wave. Calls `done` once. */
 export function mergeLostDefinitions(options: MergeOptions, done: (result: MergeResult) => void): void {
   const { bytes, log, timers } = options
   const decoded = decodeLostDefinitions(bytes)
@@ -89,7 +90,7 @@ export function mergeLostDefinitions(options: MergeOptions, done: (result: Merge
   next()
 }
 
-/** Calls back with how many changed something; undefined: one has no outcome. */
+/** Calls `done` with the number of proposals that had an effect, or with undefined if any has no outcome. */
 function proposeAll(
   { access, log, isOver }: MergeOptions,
   definitions: readonly MergeDefinition[],
@@ -143,7 +144,7 @@ function waveOf(command: Command): (typeof WAVES)[number] {
   if (kind === 'changeQueue') return command.result === undefined ? 'removals' : 'queue changes'
   if (kind.startsWith('delete') || kind.startsWith('clear')) return 'removals'
   if (kind === 'addVhost') return 'vhosts'
-  if (kind === 'unbind') return 'unbinds' // They name queues by their new names.
+  if (kind === 'unbind') return 'unbinds' // Unbinds refer to queues by their new names.
   if (kind === 'declareQueue' || kind === 'setPermissions' || kind === 'setTopicPermissions') return 'queues'
   return kind === 'bind' ? 'bindings' : 'rules'
 }

@@ -1,11 +1,14 @@
-/** What a node does when it cannot reach a majority of the disc nodes (`cluster_partition_handling`): it pauses, goes on alone, or changes nothing. */
+/**
+ * What a node does when it cannot reach a majority of the disc nodes (`cluster_partition_handling`): pause, continue in
+ * a new lineage, or keep serving without metadata changes.
+ */
 import type { NodeName } from '@warren/kernel'
 
 export type PartitionHandling =
   | { readonly kind: 'auto' | 'pauseMinority' | 'ignore' | 'autoheal' }
   /**
-   * Pauses when none of those of `nodes` that are members can be heard; else does as `recover` says. A node that is listed
-   * hears itself.
+   * Pauses if none of the listed members is reachable, and otherwise follows `recover`. A listed node can always reach
+   * itself.
    */
   | {
       readonly kind: 'pauseIfAllDown'
@@ -13,10 +16,10 @@ export type PartitionHandling =
       readonly recover: 'ignore' | 'autoheal'
     }
 
-/** From this many disc nodes on, a majority is the safe choice, and the loss of one leaves one. */
+/** The smallest number of disc nodes whose majority survives the loss of one. */
 const DISC_NODES_FOR_MAJORITY = 3
 
-/** `auto` decided: with fewer than three disc nodes no majority survives the loss of one, so availability comes first. */
+/** Resolves `auto`. With fewer than three disc nodes any loss ends the majority, so availability comes first. */
 export function effectiveHandling(
   handling: PartitionHandling,
   discNodes: number,

@@ -1,9 +1,13 @@
 /**
- * Two histories become one again. Sides with a leader each: the leader of the one with the higher lineage number compares
- * the two and tells the loser, whose members then join the winner's history one by one. A node without a leader, and without
- * a hope of one, joins any side that has one. Joining means: the winner's leader takes away the joiner's vote (what it had
- * promised there counts no more), then the joiner forgets its Raft state and starts anew; queue contents stay. A node that the
- * other side has taken out stops for good.
+ * Merges two lineages after a partition.
+ *
+ * If both sides have a leader, the leader with the higher lineage number compares the sides and notifies the loser,
+ * whose members then join the winner one by one. A node that has no leader and cannot elect one joins any side that has
+ * a leader.
+ *
+ * To join, a node has the winner's leader demote it, because it is about to lose its log and its votes. It then
+ * discards its Raft state and restarts; queue contents are kept. A node that the other side has removed stops
+ * permanently.
  */
 import type { Lineage, NodeId } from '@warren/kernel'
 import { FEATURE_FLAG_NAMES } from '@warren/model'
@@ -33,20 +37,20 @@ import {
 } from '../protocol/partition-messages.ts'
 
 export interface PartitionMergeEvents {
-  /** The cluster goes on in another history: stop, forget the Raft state, start as a member of that one. Called once. */
+  /** Called once when the node must stop, discard its Raft state and start in another lineage. */
   superseded(by: Superseded): void
-  /** The other side knows this node no more. */
+  /** Called when the other side has removed this node or refuses to admit it. */
   expelled(): void
 }
 
 const ROUND_MS = 500
-/** A side that was told to yield is left alone for so long, */
+/** How long a losing side tries to join the winner. */
 const YIELD_MS = 10_000
-/** or for so long after the last was heard of those to whom it should go: that side has yielded too. */
+/** A losing side gives up sooner if no node of the winning lineage is reachable: that side may have yielded too. */
 const NOBODY_THERE_MS = 700
-/** Without a majority nobody can be elected here; a voter that was missed for a moment only is back by then. */
+/** How long a node must be in a minority before it joins another side. A briefly unreachable voter is back by then. */
 const MINORITY_MS = 500
-/** A comparison, and one that was lost on the way, take less. */
+/** How long a leader waits for the other leader to compare the sides. It allows for one lost attempt. */
 const PASSED_OVER_MS = 10_000
 const ASK_TIMEOUT_MS = 3000
 const REJOIN_TIMEOUT_MS = 9000
@@ -56,9 +60,9 @@ export class PartitionMerge {
   readonly #events: PartitionMergeEvents
   #roundAtMs = Number.NEGATIVE_INFINITY
   #minoritySinceMs: number | undefined = undefined
-  /** Decided for us by the leaders: whom to join although there is a leader here. */
+  /** Set when this side has lost the comparison: the lineage to join, although this side has a leader. */
   #yield: { readonly to: Lineage; untilMs: number } | undefined = undefined
-  /** Another side is heard whose leader should have compared the two. */
+  /** Since when this leader has been waiting for the other side's leader to compare the sides. */
   #passedOverSinceMs: number | undefined = undefined
   #isAsking = false
   #isOver = false
@@ -75,7 +79,7 @@ export class PartitionMerge {
     })
   }
 
-  /** A side's leader speaks for it: who has just joined knows little of it. */
+  /** Describes this side. The request is forwarded to the leader, because a new member knows little about its side. */
   #tellSide(answer: (response: ControlResponse) => void): void {
     const { node, requests, hasLeader } = this.#host
     if (node.role === 'leader' || !hasLeader()) {
@@ -83,7 +87,7 @@ export class PartitionMerge {
       return
     }
     requests.request(
-      node.leader as NodeId, // There is one.
+      node.leader as NodeId, // Defined, because `hasLeader` is true.
       SIDE,
       new Uint8Array(0),
       (response) => answer(response.ok ? response : { ok: false, error: response.error.text }),
@@ -91,18 +95,18 @@ export class PartitionMerge {
     )
   }
 
-  /** This side has lost: nobody may join it any more. */
+  /** Whether this side has lost, so that no node may join it. */
   get isYielding(): boolean {
     return this.#yield !== undefined
   }
 
-  /** Members that are heard, and follow another history: with whom this node is partitioned. */
+  /** The reachable members that follow another lineage. */
   others(): readonly Peer[] {
     const host = this.#host
     return heardElsewhere(host).filter(({ id }) => isMember(host, id))
   }
 
-  /** `isRunning`: this node has announced itself. */
+  /** `isRunning` is true once this node has announced itself. */
   tick(nowMs: number, isRunning: boolean): void {
     const host = this.#host
     this.#minoritySinceMs = hearsMajority(host) ? undefined : (this.#minoritySinceMs ?? nowMs)
@@ -111,7 +115,7 @@ export class PartitionMerge {
     this.#roundAtMs = nowMs + ROUND_MS
     if (this.#yield !== undefined) {
       const { to, untilMs } = this.#yield
-      // Whoever lives in that history, be they known here as members or not.
+      // Any node of the winning lineage can be asked, even if it is not a member of this one.
       const winners = host.peers().filter(({ id }) => host.vitals(id)?.lineage === to)
       if (winners.length === 0) this.#yield.untilMs = Math.min(untilMs, nowMs + NOBODY_THERE_MS)
       this.#askToJoin(winners)
@@ -122,11 +126,11 @@ export class PartitionMerge {
     if (!isRunning && this.#isLeftBehind(others)) {
       this.#askToJoin(others.filter(({ id }) => isAhead(host, id)))
     } else if (!host.hasLeader()) {
-      // Those too who are new there: this node may have missed everybody's coming.
+      // Non-members are asked too, because all running nodes of the other side may have joined since the partition.
       if (this.#minoritySinceMs !== undefined && nowMs - this.#minoritySinceMs >= MINORITY_MS)
         this.#askToJoin(heardElsewhere(host))
     } else if (others.length > 0 && host.node.role === 'leader') {
-      // Of two leaders exactly one compares, so that they cannot decide contrary things.
+      // Only one of two leaders compares, so that they cannot reach opposite decisions.
       const lower = others.filter(({ id }) => (host.vitals(id)?.lineage ?? 0) < host.lineage)
       if (lower.length > 0) this.#compare(lower)
       else this.#doubt(others, nowMs)
@@ -134,8 +138,8 @@ export class PartitionMerge {
   }
 
   /**
-   * A node that starts, and whose history nobody runs in, while another runs on from it: those who start together must not become
-   * a majority of the old one again.
+   * Whether no reachable node runs in this starting node's lineage, while one runs in a later lineage. Nodes that start
+   * together must then not form a majority of the old lineage again.
    */
   #isLeftBehind(others: readonly Peer[]): boolean {
     const host = this.#host
@@ -143,7 +147,7 @@ export class PartitionMerge {
     return !isOldOneRun && others.some(({ id }) => isAhead(host, id))
   }
 
-  /** Whoever should compare has not done so for long: it may know nobody of this side any more. */
+  /** Checks the membership if the other leader has not compared for too long: it may have removed this whole side. */
   #doubt(others: readonly Peer[], nowMs: number): void {
     const host = this.#host
     this.#passedOverSinceMs ??= nowMs
@@ -154,7 +158,7 @@ export class PartitionMerge {
     const query = { name: MEMBERSHIP, payload: encodeJson(question), decode: decodeMembershipAnswer }
     host.query(other.id, query, (answer) => {
       if (answer?.kind !== 'stranger' || this.#isOver || this.#yield !== undefined) return
-      if (host.vitals(other.id)?.lineage === host.lineage) return // Joined us meanwhile.
+      if (host.vitals(other.id)?.lineage === host.lineage) return // The peer has joined this side meanwhile.
       this.#isStranger(other.id)
     })
   }
@@ -175,7 +179,7 @@ export class PartitionMerge {
   #decide(theirs: SideAnswer, asked: NodeId): void {
     const host = this.#host
     const ours = this.#ownSide()
-    // Of our own history after all; or without a leader: its members come by themselves.
+    // There is nothing to decide within one lineage, and the members of a leaderless side join by themselves.
     if (theirs.lineage === ours.lineage || theirs.leader === null) return
     const weWin = winsOver(ours, theirs)
     host.log.warn('two sides of a partition meet', { ours, theirs, winner: weWin ? ours.lineage : theirs.lineage })
@@ -184,11 +188,11 @@ export class PartitionMerge {
       return
     }
     const question: YieldQuestion = { to: ours.lineage }
-    // Who was asked passes it on: its leader may have joined since the sides parted, and be unknown to this one.
+    // The asked node forwards the decision, because its leader may have joined after the partition and be unknown here.
     for (const id of new Set([asked, theirs.leader])) this.#tellToYield(id, question)
   }
 
-  /** This node, and all that follow its leader. */
+  /** Makes this node yield and spreads the decision to the rest of its side through the leader. */
   #mustYield(to: Lineage): void {
     const host = this.#host
     if (this.#isOver || this.#yield !== undefined || to === host.lineage) return
@@ -222,7 +226,7 @@ export class PartitionMerge {
       this.#isAsking = false
       if (answer === undefined || this.#isOver || answer.kind === 'unavailable') return
       if (answer.kind === 'come' && answer.lineage === host.lineage) return
-      // Somebody who has nothing to do with this cluster (any more) would say so too.
+      // A node that does not belong to this cluster would also answer 'stranger'.
       if (answer.kind === 'stranger' && this.#yield === undefined && !isMember(host, other.id)) return
       if (answer.kind === 'stranger') this.#isStranger(other.id)
       else this.#follow(answer)
@@ -236,7 +240,10 @@ export class PartitionMerge {
     this.#events.superseded({ lineage, members: members.filter(({ id }) => id !== host.self.id) })
   }
 
-  /** The other side does not have this node: it has taken it out, or never heard of it, and then takes it in. */
+  /**
+   * Handles a side that does not list this node. If the node joined recently, that side may never have known it, so it
+   * asks to join. Otherwise it has been removed.
+   */
   #isStranger(asked: NodeId): void {
     const host = this.#host
     const joined = host.metadata.joinedLately(host.self.id)
@@ -264,7 +271,7 @@ export class PartitionMerge {
     })
   }
 
-  /** As far as this node knows: asked of the leader, or of a member, which then speaks for it. */
+  /** Describes this side from the local view. */
   #ownSide(): SideAnswer {
     const host = this.#host
     const { self, node, lineage } = host
@@ -282,20 +289,20 @@ export class PartitionMerge {
   }
 }
 
-/** An election is all that its own history needs. */
+/** Whether this lineage can elect a leader from the reachable voters. */
 function hearsMajority(host: ClusterHost): boolean {
   const { voters } = host.node.configuration
   const heard = voters.filter((id) => id === host.self.id || host.hears(id as NodeId))
   return heard.length * 2 > voters.length
 }
 
-/** It runs in a history with more behind it than ours. */
+/** Whether the peer is running in a lineage of a later generation. */
 function isAhead(host: ClusterHost, id: NodeId): boolean {
   const vitals = host.vitals(id)
   return vitals?.isRunning === true && vitals.generation > host.ownVitals().generation
 }
 
-/** Members or not. */
+/** The reachable peers of other lineages, including non-members. */
 function heardElsewhere(host: ClusterHost): readonly Peer[] {
   return host.peers().filter(({ id }) => {
     const vitals = host.vitals(id)
@@ -304,6 +311,6 @@ function heardElsewhere(host: ClusterHost): readonly Peer[] {
 }
 
 function isMember(host: ClusterHost, id: NodeId): boolean {
-  // A node that boots with a blank log knows no members yet; whom it was told to dial is one.
+  // A node that starts with a blank log knows no members yet, so all of its contacts count.
   return host.metadata.member(host.self.id) === undefined || host.metadata.member(id) !== undefined
 }

@@ -1,6 +1,6 @@
 /**
- * What becomes of this node when it cannot hear enough of the others, and when the sides meet again. Watches each tick, tells
- * its listener what to do with the clients, and does the rest itself.
+ * Applies the partition policy at each tick: notifies the listener when to pause, resume or refuse changes, and runs
+ * the election of a side and the merge of lineages.
  */
 import type { NodeId, NodeName } from '@warren/kernel'
 import { drawLineage, FORCED_LINEAGE_FLAG, type HeardNode } from '@warren/model'
@@ -13,15 +13,17 @@ import { QuorumLossAdvice } from './quorum-loss-advice.ts'
 import { SideElection } from './side-election.ts'
 
 export interface PartitionEvents extends PartitionMergeEvents {
-  /** Close the listeners and the clients' connections; the application stays. */
+  /** The application must close its client listeners and connections, but keeps running. */
   paused(): void
-  /** The cluster is there again, and has not missed this node: serve clients. */
+  /** The cluster is reachable again, so clients may be served. */
   resumed(): void
-  /** Nothing can be committed from here, and waiting is no use; or it is again. Told anew when `reachesDisc` changes meanwhile. */
+  /**
+   * Reports whether changes should fail at once for lack of a quorum. Called again if `reachesDisc` changes meanwhile.
+   */
   refusing(isRefusing: boolean): void
 }
 
-/** A side that goes on by itself needs less than this. */
+/** How long a node is without a quorum before it refuses changes. Starting a new lineage takes less. */
 const REFUSE_MS = 2000
 
 export class PartitionMonitor {
@@ -33,7 +35,7 @@ export class PartitionMonitor {
   readonly #wayOut: QuorumLossAdvice
   #cutOffSinceMs: number | undefined = undefined
   #isRefusing = false
-  /** When that was told last. */
+  /** The value of `reachesDisc` at the last `refusing` event. */
   #reachedDisc = true
 
   constructor(host: ClusterHost, handling: PartitionHandling, events: PartitionEvents) {
@@ -58,17 +60,17 @@ export class PartitionMonitor {
     return this.isCutOff && !this.isPaused && this.others().length === 0
   }
 
-  /** Nobody may be taken into this history: it is about to be given up. */
+  /** Whether this lineage is about to be abandoned, so that no node may join it. */
   get isYielding(): boolean {
     return this.#partitionMerge.isYielding
   }
 
-  /** Heard, but of another history. */
+  /** The reachable members that follow another lineage. */
   others(): readonly Peer[] {
     return this.#partitionMerge.others()
   }
 
-  /** A disc node, this one included, is heard: what it confirms to clients will not be forgotten with the ram nodes. */
+  /** Whether this node is a disc node or can reach one, so that its confirms do not depend on ram nodes alone. */
   get reachesDisc(): boolean {
     const host = this.#host
     if (host.self.role === 'disc') return true
@@ -76,12 +78,12 @@ export class PartitionMonitor {
     return false
   }
 
-  /** What an operator can do where nothing can be decided any more; undefined elsewhere. */
+  /** Advice for the operator if the quorum is lost. */
   get wayOut(): string | undefined {
     return this.#wayOut.text
   }
 
-  /** `isRunning`: it has announced itself; before, it only looks for a history to join. */
+  /** `isRunning` is true once the node has announced itself. Until then it only looks for a lineage to join. */
   tick(nowMs: number, isRunning: boolean): void {
     this.#partitionMerge.tick(nowMs, isRunning)
     this.#wayOut.tick(nowMs, () => this.#election.position())
@@ -112,14 +114,14 @@ export class PartitionMonitor {
 
   #goAlone(): void {
     const host = this.#host
-    // Older members could not read that there are two histories now.
+    // Members that lack the feature flag could not decode the start of a lineage.
     if (!this.#policy.isCutOff || !host.metadata.featureFlags.has(FORCED_LINEAGE_FLAG)) return
     const lineage = drawLineage(host.random)
     host.log.warn('this side of a partition goes on by itself', { from: host.lineage, to: lineage })
     host.goAlone(lineage, this.#apart())
   }
 
-  /** Who may go on too, elsewhere: disc members that fell silent, and whose process has not ended as far as anybody can tell. */
+  /** The unreachable disc members that are not known to have exited. They may continue in another lineage. */
   #apart(): readonly HeardNode[] {
     const { self, metadata, detector } = this.#host
     const apart: HeardNode[] = []
@@ -153,7 +155,9 @@ export class PartitionMonitor {
     }
   }
 
-  /** A leader who hears no majority leads nobody: its own quorum check would only say so later. */
+  /**
+   * Whether the leader is reachable and reaches a majority. This notices a lost quorum before Raft's own check does.
+   */
   #isLed(): boolean {
     const { self, node } = this.#host
     const leader = node.leader as NodeId | undefined

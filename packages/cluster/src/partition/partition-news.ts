@@ -1,4 +1,6 @@
-/** What partitions ask of the application: whoever listens is told, but for a start under way, which is refused. */
+/**
+ * Passes partition events to the application's listeners. An event that rules out a pending start refuses it instead.
+ */
 
 import type { LocalMember } from '../interfaces/metadata-access.ts'
 import { subscribe, type Unsubscribe } from '../interfaces/subscription.ts'
@@ -11,7 +13,7 @@ interface PartitionNewsOptions {
   readonly self: LocalMember
   readonly standing: OwnStanding
   readonly startUp: () => StartUp | undefined
-  /** Nothing can be committed: what waits has no hope. */
+  /** Called when nothing can be committed, to fail the pending requests. */
   readonly refusing: () => void
 }
 
@@ -48,7 +50,7 @@ export class PartitionNews implements PartitionEvents {
 
   superseded(by: Superseded): void {
     const { standing, startUp } = this.#options
-    standing.leaves() // Nobody there waits for its farewell.
+    standing.leaves() // The abandoned lineage needs no graceful stop.
     const starting = startUp()
     if (starting !== undefined) starting.refuse({ kind: 'superseded', ...by })
     else this.#tell({ kind: 'superseded', ...by })
@@ -67,8 +69,10 @@ export class PartitionNews implements PartitionEvents {
 }
 
 /**
- * paused: turn clients away, keep everything else; resumed: serve them again. refusing: nothing can be committed. superseded:
- * the cluster goes on in another history; stop, forget the Raft state and start as a member of that one.
+ * - `paused`: refuse clients, but keep everything else running.
+ * - `resumed`: serve clients again.
+ * - `refusing`: nothing can be committed.
+ * - `superseded`: stop, discard the Raft state and start as a member of the given lineage.
  */
 export type PartitionEvent =
   | { readonly kind: 'paused' }

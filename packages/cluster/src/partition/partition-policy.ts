@@ -1,6 +1,6 @@
 /**
- * Looks each tick at whom this node hears, and says when to pause, to serve again, or to go on without the majority. Pure: what
- * it says is carried out by others. A node that boots is not asked: it waits, for it cannot know who went on meanwhile.
+ * Decides from the reachable members when to pause, resume or continue without the majority. Pure: the caller performs
+ * the action. It does not apply to a starting node, which must wait because it cannot know which nodes continued.
  */
 import type { NodeName } from '@warren/kernel'
 import { effectiveHandling, type PartitionHandling } from './partition-handling.ts'
@@ -9,25 +9,24 @@ export interface PartitionView {
   readonly isDisc: boolean
   readonly discNodes: number
   readonly voters: number
-  /** Of this node's own history, itself included. */
+  /** The reachable voters of this lineage, including this node. */
   readonly votersHeard: number
-  /** There is a leader, and it is heard. */
+  /** Whether a leader is known and reachable. */
   readonly hasLeader: boolean
-  /** By name, as far as this node knows. */
   readonly members: ReadonlySet<NodeName>
-  /** Members by name that are heard, this node too. */
+  /** The reachable members, including this node. */
   readonly heard: ReadonlySet<NodeName>
-  /** Members of another history are heard: joining them comes before going on alone. */
+  /** Whether members of another lineage are reachable. Joining them is preferred to continuing alone. */
   readonly hearsOthers: boolean
 }
 
 type PartitionAction = 'pause' | 'resume' | 'goAlone'
 
-/** The last to be missed are missed a moment after the first. */
+/** Peers that are cut off together are suspected at slightly different times. */
 const SETTLE_MS = 300
-/** Enough voters are heard, and yet they elect nobody: some can be heard and do not hear. */
+/** After this long without a leader, a node is cut off even if it receives from a majority: links may be one-way. */
 const LEADERLESS_MS = 15_000
-/** That long it is tried to join those of another history before this node goes on without them. */
+/** How long a node tries to join another lineage before it starts its own. */
 const OTHERS_FIRST_MS = 6_000
 
 export class PartitionPolicy {
@@ -42,7 +41,7 @@ export class PartitionPolicy {
     this.#handling = handling
   }
 
-  /** Nothing can be committed from here, and that will not change by itself soon. */
+  /** Whether nothing can be committed from this node, and that is unlikely to change soon. */
   get isCutOff(): boolean {
     return this.#isCutOff
   }
@@ -60,7 +59,7 @@ export class PartitionPolicy {
         : handling.kind === 'pauseMinority' && this.#isCutOff
     if (mustPause) return this.#turnTo(true)
     if (this.#isPaused) {
-      // A leader's word is needed: the others may have gone on without this node.
+      // Resuming needs a leader, because the other nodes may have continued without this one.
       const mayResume = handling.kind === 'pauseIfAllDown' ? this.#unlistedSinceMs === undefined : view.hasLeader
       return mayResume ? this.#turnTo(false) : undefined
     }
@@ -80,7 +79,7 @@ export class PartitionPolicy {
       isOver(this.#minoritySinceMs, SETTLE_MS, nowMs) || isOver(this.#leaderlessSinceMs, LEADERLESS_MS, nowMs)
   }
 
-  /** Who is listed and no member (any more) does not count, as in RabbitMQ: nobody could ever hear them again. */
+  /** Listed nodes that are not members are ignored, as in RabbitMQ, because they could never be reached. */
   #hearsListed({ members, heard }: PartitionView): boolean {
     const handling = this.#handling
     if (handling.kind !== 'pauseIfAllDown') return true

@@ -1,13 +1,14 @@
 /**
- * What an operator can do for a cluster that decides nothing: start those whose votes are missing or, if they are gone for good, have the
- * disc node that knows most go on without them. Looked up while there is no leader, by asking those that are heard how far their logs go.
+ * Builds advice for the operator of a cluster without a quorum: start the missing voters or, if they are lost
+ * permanently, force the disc node with the most recent log to continue without them. While there is no leader, it
+ * polls the reachable disc nodes for their log positions.
  */
 import type { NodeId, NodeName } from '@warren/kernel'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import { encodeJson } from '../protocol/membership-messages.ts'
 import { decodePositionAnswer, POSITION, type PositionAnswer } from '../protocol/partition-messages.ts'
 
-/** Elections, and sides that go on by themselves, are over by then. */
+/** Elections and the start of a new lineage take less than this. */
 const STUCK_MS = 5_000
 const ASK_AGAIN_MS = 5_000
 const ASK_TIMEOUT_MS = 2_000
@@ -24,12 +25,12 @@ export class QuorumLossAdvice {
     this.#host = host
   }
 
-  /** In words, with the commands; undefined while the cluster decides, or may yet by itself. */
+  /** Undefined while the cluster has a quorum or may regain it by itself. */
   get text(): string | undefined {
     return this.#text
   }
 
-  /** `own`: how far this node's log goes. */
+  /** `own` returns the position of the local log. */
   tick(nowMs: number, own: () => PositionAnswer): void {
     if (this.#host.hasLeader()) {
       this.#leaderlessSinceMs = undefined
@@ -62,7 +63,7 @@ export class QuorumLossAdvice {
     answered()
   }
 
-  /** Whoever knows most knows best whose votes it takes. */
+  /** Uses the voters of the most recent log, because the local configuration may be outdated. */
   #tell(survivor: Candidate | undefined): void {
     const { self, node, metadata, log } = this.#host
     const voters = survivor?.voters ?? (node.configuration.voters as readonly NodeId[])
@@ -77,13 +78,13 @@ export class QuorumLossAdvice {
   }
 }
 
-/** They run: to force a start beside them would be to make two clusters of one. */
+/** The missing nodes are running, so a forced start would split the cluster in two. */
 function sameVersionText(names: readonly string[]): string {
   const runs = names.length === 1 ? 'runs' : 'run'
   return `${names.join(' and ')} ${runs} with another version of Warren: stop all nodes, then start all of them with the same one`
 }
 
-/** `needed` of `missing` have to start. */
+/** `needed` is how many of the `missing` nodes must start. */
 export function quorumLossAdviceText(
   missing: readonly string[],
   needed: number,
@@ -96,7 +97,7 @@ export function quorumLossAdviceText(
   return `${start}, or, ${gone}, run 'ctl -n ${survivor} force_boot'`
 }
 
-/** The first by name of equal ones, so that all name the same. */
+/** The candidate with the most recent log. Ties are broken by name, so that all nodes give the same advice. */
 function furthest(candidates: readonly Candidate[]): Candidate | undefined {
   const [best] = candidates.toSorted((a, b) => {
     return b.term - a.term || b.index - a.index || (a.name < b.name ? -1 : 1)

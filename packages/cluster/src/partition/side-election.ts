@@ -1,6 +1,7 @@
 /**
- * Which disc node of a side goes on for it: the one with the longest log (then the first name), once all the disc nodes that it
- * hears say that they are cut off too. Where their views differ two may go on; then the sides meet again and are reunited.
+ * Chooses the disc node that starts a new lineage for a minority side: the one with the most recent log, then the
+ * lowest name. All reachable disc nodes must report that they are cut off too. If their views differ, two nodes may
+ * each start a lineage; those are merged later.
  */
 import type { Lineage, NodeId, NodeName } from '@warren/kernel'
 import type { ClusterHost } from '../host/cluster-host.ts'
@@ -27,7 +28,6 @@ export class SideElection {
     })
   }
 
-  /** How far this node's log goes. */
   position(): PositionAnswer {
     const { node, lineage } = this.#host
     const index = node.lastIndex
@@ -35,7 +35,7 @@ export class SideElection {
     return { lineage, isCutOff: this.#isCutOff(), term: node.termAt(index) ?? 0, index, voters }
   }
 
-  /** Each tick, while this node might go on. */
+  /** Called at each tick while the policy allows this node to continue alone. */
   tick(nowMs: number): void {
     if (nowMs < this.#askAtMs) return
     this.#askAtMs = nowMs + ASK_AGAIN_MS
@@ -67,7 +67,7 @@ export class SideElection {
   }
 }
 
-/** It is cut off as well, and `own` is the better one to go on. */
+/** Whether `other` is cut off too and `own` is the better candidate. */
 function isBehind(other: Candidate, own: Candidate, lineage: Lineage): boolean {
   if (!other.isCutOff || other.lineage !== lineage) return false
   if (other.term !== own.term) return other.term < own.term

@@ -1,16 +1,16 @@
-/** Decides which peers are suspected, from inputs and a given time; someone else sends heartbeats and sets timers. */
+/** Decides which peers are suspected, from inputs and a given time. The caller sends heartbeats and sets timers. */
 import { assertNever, type NodeId } from '@warren/kernel'
 
 export type PeerInput =
   | { readonly kind: 'heartbeat'; readonly from: NodeId; readonly incarnation: number }
-  /** From now on this peer ought to be heard. */
+  /** Heartbeats are expected from this peer from now on. */
   | { readonly kind: 'watch'; readonly node: NodeId }
   | { readonly kind: 'forget'; readonly node: NodeId }
-  /** Our stream to the peer is open. */
+  /** The outgoing stream to the peer has opened. */
   | { readonly kind: 'connected'; readonly node: NodeId }
-  /** Our open stream to the peer ended. */
+  /** The outgoing stream to the peer has ended. */
   | { readonly kind: 'closed'; readonly node: NodeId }
-  /** Dialling it again was answered by "nobody listens here". */
+  /** A connection to the peer was refused. */
   | { readonly kind: 'refused'; readonly node: NodeId }
   | { readonly kind: 'tick' }
 
@@ -68,17 +68,19 @@ export class FailureDetector {
     }
   }
 
-  /** Heard lately. */
   isUp(node: NodeId): boolean {
     return this.#peers.get(node)?.state === 'up'
   }
 
-  /** Silent for too long, or gone for certain. A peer that is still within its first grace time is neither up nor suspected. */
+  /** Whether the peer has missed its heartbeats or exited. A new peer is neither up nor suspected at first. */
   isSuspected(node: NodeId): boolean {
     return this.#peers.get(node)?.state === 'suspected'
   }
 
-  /** Gone for certain, as that start of it: nobody listened there any more. One that is back since may not have reached this node yet. */
+  /**
+   * Whether incarnation `as` of the peer is known to have exited, because its port refused a connection. A later
+   * incarnation may be running without having reached this node yet.
+   */
   isGone(node: NodeId, as: number): boolean {
     const peer = this.#peers.get(node)
     return peer?.state === 'suspected' && peer.isGone && peer.incarnation >= as
@@ -88,14 +90,14 @@ export class FailureDetector {
     return (this.#peers.get(node)?.heardAtMs ?? Number.NEGATIVE_INFINITY) >= sinceMs
   }
 
-  /** The newest incarnation heard; 0 when none was. */
+  /** The newest incarnation from which a heartbeat was received, or 0. */
   incarnation(node: NodeId): number {
     return this.#peers.get(node)?.incarnation ?? 0
   }
 
   #heard(node: NodeId, incarnation: number, nowMs: number): readonly PeerEffect[] {
     const peer = this.#peers.get(node)
-    if (peer === undefined) return [] // Not a member (any more).
+    if (peer === undefined) return [] // The sender is not a known peer.
     // A message delayed from before the peer's restart must not vouch for the new process.
     if (incarnation < peer.incarnation) return []
     const isNews = peer.state !== 'up' || incarnation > peer.incarnation
@@ -106,7 +108,7 @@ export class FailureDetector {
     return isNews ? [{ kind: 'peerUp', node, incarnation }] : []
   }
 
-  /** The stream broke and nobody listens there any more: the process is gone, there is no need to wait for silence. */
+  /** A closed stream followed by a refused connection means that the process has exited, so no timeout is needed. */
   #refused(node: NodeId, nowMs: number): readonly PeerEffect[] {
     const peer = this.#peers.get(node)
     if (peer === undefined || !peer.closed || peer.state === 'suspected') return []
@@ -116,8 +118,8 @@ export class FailureDetector {
   }
 
   #suspectSilent(nowMs: number): readonly PeerEffect[] {
-    // Time in which we did not run ourselves (a suspended process, a long turn) says nothing about the peers: their
-    // heartbeats wait in our sockets.
+    // Time during which this process was suspended or blocked does not count against the peers: their heartbeats are
+    // waiting in the sockets.
     const sleptMs = this.#tickAtMs === undefined ? 0 : nowMs - this.#tickAtMs
     this.#tickAtMs = nowMs
     if (sleptMs > this.#silentMsMax / 2) {

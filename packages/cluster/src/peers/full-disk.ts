@@ -1,9 +1,11 @@
-/** Whether the metadata may grow: it is on the disk of every disc node. */
 import type { NodeId, NodeName } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
 import type { Alarm } from '../interfaces/control.ts'
 
-/** A disc node whose disk is full. `alarmsOf`: undefined for one that is not heard, whose disk is nobody's matter for now. */
+/**
+ * Returns a disc node whose disk is full. The metadata may then not grow, because every disc node stores it. `alarmsOf`
+ * returns undefined for an unreachable node, which is ignored.
+ */
 export function fullDisk(
   metadata: Metadata,
   alarmsOf: (node: NodeId) => readonly Alarm[] | undefined,

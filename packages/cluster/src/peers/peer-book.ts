@@ -1,8 +1,7 @@
 /**
- * Who our peers are: the members of the metadata, and for a time those whom we only heard of. A replica that lags does not
- * name everybody: a node that was away while others joined is addressed by a leader that it has never heard of, and must be
- * able to answer it. So whoever sends us heartbeats is a peer as long as it does, and what other members told us at start
- * counts until the replica has caught up.
+ * Computes the set of peers: the members in the metadata, plus temporary contacts. A lagging replica does not list
+ * every member, yet the node must respond to a leader that joined while it was stopped. Any sender of heartbeats is
+ * therefore a peer while it sends them, and the members reported at startup count until the replica has caught up.
  */
 import type { NodeId } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
@@ -11,7 +10,10 @@ import type { Peer, PeerAddress } from '../interfaces/control.ts'
 type Contact = {
   readonly peer: Peer
   readonly untilMs: number
-  /** It told its address itself, when the metadata had this one: a member that has moved is dialled where it is, until that changes. */
+  /**
+   * The member's address in the metadata when its heartbeat arrived. Until the metadata has another one, the address in
+   * the heartbeat is dialled, so that a member that has moved stays reachable.
+   */
   readonly movedFrom?: PeerAddress | undefined
 }
 
@@ -20,7 +22,7 @@ interface PeerChanges {
   readonly removed: readonly NodeId[]
 }
 
-const CONTACT_MS = 60_000 // Longer than any redial, short enough for a node that was forgotten to be left alone soon.
+const CONTACT_MS = 60_000 // Longer than any reconnection delay, but short enough to stop dialling a removed node soon.
 
 export class PeerBook {
   readonly #self: NodeId
@@ -28,7 +30,7 @@ export class PeerBook {
   readonly #connected = new Set<NodeId>()
   #peers = new Map<NodeId, Peer>()
   #members: ReadonlySet<NodeId> = new Set()
-  /** As the metadata has them. */
+  /** The members' addresses in the metadata. */
   #addresses: ReadonlyMap<NodeId, PeerAddress> = new Map()
   #isSettled = false
 
@@ -37,7 +39,7 @@ export class PeerBook {
     this.learned(contacts, 0)
   }
 
-  /** Without ourselves. */
+  /** Excludes this node. */
   get peers(): ReadonlyMap<NodeId, Peer> {
     return this.#peers
   }
@@ -50,18 +52,18 @@ export class PeerBook {
     if (this.#peers.has(node)) this.#connected.add(node)
   }
 
-  /** True when it was connected. */
+  /** Returns true if the peer was connected. */
   disconnected(node: NodeId): boolean {
     return this.#connected.delete(node)
   }
 
-  /** A member told us of these, or we were started with them. */
+  /** Adds contacts from the stored member list or from another member's response. */
   learned(peers: readonly Peer[], nowMs: number): void {
     const untilMs = this.#isSettled ? nowMs + CONTACT_MS : Number.POSITIVE_INFINITY
     for (const peer of peers) this.#contacts.set(peer.id, { peer, untilMs })
   }
 
-  /** It has sent us a heartbeat. True: it is new to us, or somewhere else, so `update`. */
+  /** Records a heartbeat. Returns true if the sender is new or has moved; the caller must then call `update`. */
   heard(peer: Peer, nowMs: number): boolean {
     const untilMs = Math.max(nowMs + CONTACT_MS, this.#contacts.get(peer.id)?.untilMs ?? 0)
     this.#contacts.set(peer.id, { peer, untilMs, movedFrom: this.#addresses.get(peer.id) })
@@ -69,7 +71,7 @@ export class PeerBook {
     return (known === undefined || !isSameAddress(known, peer)) && peer.id !== this.#self
   }
 
-  /** The replica has caught up: from now on it is the one to say who is a member. */
+  /** Called when the replica has caught up. From then on, contacts expire. */
   settled(nowMs: number): void {
     this.#isSettled = true
     for (const contact of this.#contacts.values()) {
@@ -77,7 +79,7 @@ export class PeerBook {
     }
   }
 
-  /** Computes the peers anew; what changed, or undefined when nothing did. */
+  /** Recomputes the peers. Returns undefined if nothing changed. */
   update(metadata: Metadata, nowMs: number): PeerChanges | undefined {
     const next = this.#wanted(metadata, nowMs)
     const added = [...next.keys()].filter((id) => !this.#peers.has(id))
@@ -98,11 +100,11 @@ export class PeerBook {
     const members = new Map<NodeId, Peer>()
     for (const { id, name, host, clusterPort } of metadata.members()) members.set(id, { id, name, host, clusterPort })
     for (const id of this.#members) {
-      if (!members.has(id)) this.#contacts.delete(id) // Taken out of the cluster.
+      if (!members.has(id)) this.#contacts.delete(id) // The member was removed.
     }
     this.#members = new Set([...members.keys(), ...(wasMember ? [this.#self] : [])])
     const wanted = new Map<NodeId, Peer>()
-    if (wasMember && !members.has(this.#self)) return wanted // We were taken out.
+    if (wasMember && !members.has(this.#self)) return wanted // This node was removed.
     for (const { peer, untilMs } of this.#contacts.values()) {
       if (nowMs < untilMs) wanted.set(peer.id, peer)
       else this.#contacts.delete(peer.id)

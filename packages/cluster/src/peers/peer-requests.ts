@@ -1,4 +1,4 @@
-/** Questions and answers between members over the control lanes: numbered, with a deadline each, answered at most once. */
+/** Requests between members over the control lanes. Each has an id and a deadline, and gets at most one response. */
 import { type Clock, fail, type NodeId, ok, type Result, type Timers } from '@warren/kernel'
 import type { ControlLanes, ControlMessage } from '../interfaces/control.ts'
 import type { RequestDone, RequestError, RequestHandler } from '../interfaces/metadata-access.ts'
@@ -16,7 +16,7 @@ type Waiting = { readonly node: NodeId; readonly deadlineMs: number; readonly do
 
 const REQUEST_TIMEOUT_MS = 5000
 const NO_REQUEST: RequestId = 0
-const WAITING_MAX = 10_000 // A member that answers nothing for 5 s costs no more memory than this.
+const WAITING_MAX = 10_000 // Limits the memory that an unresponsive member can cost.
 
 export class PeerRequests {
   readonly #options: PeerRequestsOptions
@@ -58,7 +58,7 @@ export class PeerRequests {
     return id
   }
 
-  /** No answer is of interest any more; `done` is not called. */
+  /** Cancels a request without calling its `done`. */
   forget(request: RequestId): void {
     this.#waiting.delete(request)
   }
@@ -66,7 +66,7 @@ export class PeerRequests {
   receive(from: NodeId, message: ControlMessage & { readonly kind: 'request' | 'response' }): void {
     if (message.kind === 'response') {
       const waiting = this.#waiting.get(message.id)
-      if (waiting === undefined || waiting.node !== from) return // Too late, or not the one we asked.
+      if (waiting === undefined || waiting.node !== from) return // The response is late or from the wrong node.
       this.#settle(message.id, waiting, message.result)
       return
     }
@@ -75,7 +75,7 @@ export class PeerRequests {
     })
   }
 
-  /** Calls the handler of `name`; `answer` gets what it answers first. */
+  /** Calls the handler of `name` and passes its first response to `answer`. */
   dispatch(
     from: NodeId,
     name: string,
@@ -95,7 +95,7 @@ export class PeerRequests {
     })
   }
 
-  /** Our stream to the peer broke: what we asked may not have arrived. */
+  /** Fails the requests to a peer whose stream broke, because they may not have arrived. */
   disconnected(node: NodeId): void {
     for (const [id, waiting] of this.#waiting) {
       if (waiting.node !== node) continue

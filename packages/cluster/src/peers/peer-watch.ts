@@ -1,4 +1,6 @@
-/** Keeps the lanes pointed at the members, heartbeats going, and an opinion of who can be heard. Takes all lane messages in. */
+/**
+ * Keeps the lanes connected to the peers, sends heartbeats, tracks reachability and dispatches all control messages.
+ */
 import {
   assertNever,
   type Clock,
@@ -33,7 +35,6 @@ import { PeerRequests } from './peer-requests.ts'
 interface PeerWatchOptions {
   readonly self: LocalMember
   readonly contacts: readonly Peer[]
-  /** The replica as it is now. */
   readonly metadata: () => Metadata
   readonly lanes: ControlLanes
   readonly clock: Clock
@@ -42,7 +43,6 @@ interface PeerWatchOptions {
   readonly heartbeatMs: number
   readonly onRaftMessage: (message: Message) => void
   readonly onVisibilityMessage: (from: NodeId, message: AppliedMessage | SeenMessage) => void
-  /** The history that this node follows. */
   readonly lineage: () => Lineage
   readonly ownVitals: () => PeerVitals
 }
@@ -90,13 +90,13 @@ export class PeerWatch {
     return [...this.#book.peers.values()]
   }
 
-  /** A member told us who else is one. */
+  /** Adds the members that another member has reported. */
   learned(members: readonly Peer[]): void {
     this.#book.learned(members, this.#options.clock.nowMs())
     this.#updatePeers()
   }
 
-  /** The replica has caught up with the cluster. */
+  /** Called when the replica has caught up with the cluster. */
   settled(): void {
     this.#book.settled(this.#options.clock.nowMs())
   }
@@ -110,18 +110,21 @@ export class PeerWatch {
     this.#updatePeers()
   }
 
-  /** Heard lately (or ourselves), as that start of it, and of our history: one of another is on the other side of a partition. */
+  /**
+   * Whether the node is this one, or is up in incarnation `as` and follows the same lineage. A node of another lineage
+   * is on the other side of a partition.
+   */
   isReachable(node: NodeId, as = this.detector.incarnation(node)): boolean {
     if (node === this.#options.self.id) return true
     return this.vitals(node)?.lineage === this.#options.lineage() && this.detector.incarnation(node) === as
   }
 
-  /** What a peer that is heard lately says of itself. */
+  /** The last vitals of a peer that is up, in any lineage. */
   vitals(node: NodeId): PeerVitals | undefined {
     return this.detector.isUp(node) ? this.#vitals.get(node) : undefined
   }
 
-  /** Our own vitals changed in a way that the others must know before what we send next. */
+  /** Sends heartbeats now, so that changed vitals arrive before the next message. */
   beat(): void {
     for (const node of this.#book.peers.keys()) this.#beat(node)
   }
@@ -134,7 +137,7 @@ export class PeerWatch {
     return subscribe(this.#memberListeners, listener)
   }
 
-  /** The peers heard lately, as which incarnation. */
+  /** The reachable peers with their incarnations. */
   heard(): readonly { readonly node: NodeId; readonly incarnation: Incarnation }[] {
     const heard: { node: NodeId; incarnation: Incarnation }[] = []
     for (const node of this.#book.peers.keys()) {
@@ -145,11 +148,11 @@ export class PeerWatch {
 
   tick(nowMs: number): void {
     this.requests.tick(nowMs)
-    // Whom a node no longer hears the others learn at once: they may be about to decide who is down.
+    // A new suspicion is reported at once, because the leader may be about to decide which node is down.
     const isNews = this.#judge({ kind: 'tick' })
     if (!isNews && nowMs - this.#heartbeatAtMs < this.#options.heartbeatMs) return
     this.#heartbeatAtMs = nowMs
-    this.#updatePeers() // Some that we only heard of may be heard no more.
+    this.#updatePeers() // Temporary contacts may have expired.
     this.#heartbeatSequence += 1
     for (const node of this.#book.peers.keys()) this.#beat(node)
   }
@@ -176,7 +179,7 @@ export class PeerWatch {
   #onMessage(peer: NodeId, message: ControlMessage): void {
     switch (message.kind) {
       case 'raft':
-        // Who speaks is settled by the stream, not by what the message says of itself.
+        // The sender is identified by the authenticated stream, not by the message's own claim.
         if (message.message.from !== peer || message.lineage !== this.#options.lineage()) return
         this.#options.onRaftMessage(message.message)
         return
@@ -208,7 +211,7 @@ export class PeerWatch {
     this.#judge({ kind: 'heartbeat', from: id, incarnation })
   }
 
-  /** It follows another history now: ours, and can be reached, or one of its own. */
+  /** Called when a peer changes its lineage, which can make it reachable or unreachable. */
   #sideChanged(node: NodeId): void {
     if (!this.detector.isUp(node)) return
     const isReachable = this.isReachable(node)
@@ -223,7 +226,7 @@ export class PeerWatch {
     answer(fail(`${name} is answered to members only`))
   }
 
-  /** It runs, but cannot be in one cluster with this release. */
+  /** Whether the node is running an incompatible release. */
   isOfOtherVersion(node: NodeId): boolean {
     return this.#ofOtherVersion.has(node)
   }
@@ -232,7 +235,7 @@ export class PeerWatch {
     this.#ofOtherVersion.delete(peer)
     this.#book.connected(peer)
     this.#judge({ kind: 'connected', node: peer })
-    this.#beat(peer) // So that it hears us before the next round.
+    this.#beat(peer) // The peer need not wait for the next interval.
   }
 
   #onDisconnected(peer: NodeId, reason: DisconnectReason): void {
@@ -246,7 +249,7 @@ export class PeerWatch {
     else this.#ofOtherVersion.delete(peer)
   }
 
-  /** Whether somebody is heard now who was not, or the other way round. */
+  /** Steps the failure detector and notifies the listeners. Returns true if any peer's state changed. */
   #judge(input: PeerInput): boolean {
     const { clock, log } = this.#options
     const effects = this.detector.step(input, clock.nowMs())

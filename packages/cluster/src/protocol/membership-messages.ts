@@ -1,4 +1,4 @@
-/** Questions about membership and their answers: rare and small, so JSON in a control message's payload. */
+/** Membership requests and responses. They are rare and small, so they are JSON in a control message's payload. */
 import { fail, type Lineage, type NodeId, type NodeName, ok, type Result } from '@warren/kernel'
 import type { MemberRole, PlaceInHistory } from '@warren/model'
 import type { Peer } from '../interfaces/control.ts'
@@ -8,27 +8,27 @@ export const LEAVE = 'cluster.leave'
 export const MEMBERSHIP = 'cluster.membership'
 export const STOPPING = 'cluster.stopping'
 
-/** These may be asked by a node that is no member (yet, or any more). */
+/** The requests that a non-member may send. */
 export const ASKED_BY_STRANGERS: readonly string[] = [JOIN, LEAVE, MEMBERSHIP]
 
 export interface JoinQuestion {
   readonly id: NodeId
-  /** The joiner's identity before the reset that joining implies: tells whether it is a member already. */
+  /** The joining node's id before the reset that joining implies. It shows whether the node already is a member. */
   readonly formerId: NodeId
   readonly name: NodeName
   readonly role: MemberRole
   readonly host: string
   readonly clusterPort: number
-  /** That the joiner's software supports. Absent: none. */
+  /** The feature flags that the joining node supports. Default: none. */
   readonly featureFlags?: readonly string[]
-  /** It is a member of another side of a partition since then: if this side has that too, it has taken the node out. */
+  /** Where the node joined the other side of a partition. If this side includes that entry, it has removed the node. */
   readonly joined?: PlaceInHistory
 }
 export type JoinAnswer =
-  /** `lineage`: the history to follow. */
+  /** `lineage` is the lineage to follow. */
   | { readonly kind: 'joined' | 'alreadyMember'; readonly members: readonly Peer[]; readonly lineage: Lineage }
   | { readonly kind: 'refused'; readonly refusal: JoinRefusal }
-  /** No leader, or not in time: ask again, or ask another member. */
+  /** There is no leader, or the request timed out. It may be retried on any member. */
   | { readonly kind: 'unavailable'; readonly text: string }
 
 export interface LeaveQuestion {
@@ -43,13 +43,13 @@ export type LeaveAnswer =
 export interface MembershipQuestion {
   readonly id: NodeId
 }
-/** `members` are as the answering node sees them: a node that was away for long learns whom to dial. */
+/** `members` is the responder's list, from which a node that was stopped for long learns which peers to dial. */
 export interface MembershipAnswer {
   readonly kind: 'member' | 'stranger' | 'unknown'
   readonly members: readonly Peer[]
 }
 
-/** A planned stop: see to it that the others can decide without this node. */
+/** Announces a planned stop and asks the leader to ensure a quorum without this node. */
 export interface StoppingQuestion {
   readonly id: NodeId
   readonly incarnation: number
@@ -60,7 +60,7 @@ export function encodeJson(value: object): Uint8Array {
   return Buffer.from(JSON.stringify(value))
 }
 
-/** The sender is an authenticated node, but perhaps of another version: what does not fit is refused, not acted upon. */
+/** Decodes and validates a message. The sender is authenticated, but may run another version. */
 export function decodeJson<Value extends object>(
   payload: Uint8Array,
   fits: (value: Partial<Record<keyof Value, unknown>>) => boolean,
@@ -163,13 +163,13 @@ function isOneOf(answer: { readonly kind?: unknown }, kinds: readonly string[]):
 }
 
 export type JoinRefusal =
-  /** A member of that name exists with another identity (force_reset there, or a name used twice). */
+  /** A member has the same name but another id: the node was force-reset, or the name is used twice. */
   | { readonly kind: 'inconsistentCluster'; readonly thinks: NodeName; readonly clusteredWith: NodeName }
-  /** Enabled in the cluster, and unknown to the joiner's software. */
+  /** The cluster has enabled feature flags that the joining node does not support. */
   | { readonly kind: 'featureFlagsMissing'; readonly missing: readonly string[] }
 
 export type LeaveRefusal =
   | { readonly kind: 'onlyDiscNode' }
   | { readonly kind: 'notMember' }
-  /** forget_cluster_node on a node whose application runs. */
+  /** forget_cluster_node named a node whose application is running. */
   | { readonly kind: 'running'; readonly node: NodeName }

@@ -1,16 +1,18 @@
-/** What sides of a partition ask one another: rare and small, JSON in a control message's payload. */
+/**
+ * Requests between the sides of a partition. They are rare and small, so they are JSON in a control message's payload.
+ */
 
 import type { Lineage, NodeId, NodeName, Result } from '@warren/kernel'
 import type { Peer } from '../interfaces/control.ts'
 import { decodeJson, hasMembersAndLineage, isUnavailable } from './membership-messages.ts'
 
-/** Of a disc node of the same history that is cut off too: how far is its log? */
+/** Asks a disc node of the same lineage for its log position. */
 export const POSITION = 'cluster.position'
-/** Of a member of another history: who is its side? */
+/** Asks a member of another lineage to describe its side. */
 export const SIDE = 'cluster.side'
-/** To the leader of the side that lost, and on to its members: join the other history. */
+/** Tells the losing side to join the other lineage. Its leader forwards the request to its members. */
 export const YIELD = 'cluster.yield'
-/** To a member of the history to join: take me in again; I shall forget what I promised to mine. */
+/** Asks a member of another lineage to readmit the sender, which will discard its Raft state. */
 export const REJOIN = 'cluster.rejoin'
 
 export interface PositionAnswer {
@@ -18,11 +20,11 @@ export interface PositionAnswer {
   readonly isCutOff: boolean
   readonly term: number
   readonly index: number
-  /** Who decides, by its log. Older versions do not say. */
+  /** The voters according to the responder's log. Older versions omit them. */
   readonly voters?: readonly NodeId[]
 }
 
-/** What decides between two sides. `leader` is absent on a side without one. */
+/** The figures by which two sides are compared. `leader` is null if the side has none or is yielding. */
 export interface SideAnswer {
   readonly lineage: Lineage
   readonly leader: NodeId | null
@@ -38,7 +40,7 @@ export interface YieldQuestion {
 export interface RejoinQuestion {
   readonly id: NodeId
 }
-/** come: the asker votes no more in this history, and may come with a blank log. */
+/** `come` means that the requester is not a voter in this lineage and may start in it with a blank log. */
 export type RejoinAnswer =
   | { readonly kind: 'come'; readonly lineage: Lineage; readonly members: readonly Peer[] }
   | { readonly kind: 'stranger' }
@@ -70,7 +72,7 @@ export function decodeRejoinAnswer(payload: Uint8Array): Result<RejoinAnswer, st
   )
 }
 
-/** RabbitMQ's autoheal: most client connections, then most nodes, then an order that both see. Whether `a` wins. */
+/** Whether `a` wins, by RabbitMQ's autoheal rule: most client connections, then most nodes, then a fixed order. */
 export function winsOver(a: SideAnswer, b: SideAnswer): boolean {
   if (a.connections !== b.connections) return a.connections > b.connections
   if (a.nodes !== b.nodes) return a.nodes > b.nodes
@@ -79,6 +81,6 @@ export function winsOver(a: SideAnswer, b: SideAnswer): boolean {
 
 export interface Superseded {
   readonly lineage: Lineage
-  /** Whom to dial in the history to join. */
+  /** The members to dial in the new lineage. */
   readonly members: readonly Peer[]
 }

@@ -1,6 +1,6 @@
 /**
- * The secret that all nodes and ctl users of a cluster share. It proves who belongs; it is never logged, and sent only to be replaced: then
- * sealed with the one before. While that happens, both are taken.
+ * The secret that all nodes and ctl users of a cluster share. It is never logged or sent, except that during a rotation
+ * the new cookie is sent encrypted with the old one. Both are accepted while the rotation lasts.
  */
 import {
   createCipheriv,
@@ -23,7 +23,7 @@ export class Cookie {
   #secret: Uint8Array
   #other: Uint8Array | undefined = undefined
 
-  /** The bytes of the cookie file, without surrounding white space. */
+  /** `secret` is the content of the cookie file. Surrounding white space is ignored. */
   constructor(secret: Uint8Array) {
     this.#secret = trim(secret)
   }
@@ -32,45 +32,46 @@ export class Cookie {
     return this.#secret.length === 0
   }
 
-  /** For those who dial by themselves. */
   get secret(): Uint8Array {
     return this.#secret
   }
 
-  /** For operators to compare, as `erlang_cookie_hash` prints it. */
+  /** The hash that `erlang_cookie_hash` prints. */
   get hash(): string {
     return createHash('md5').update(this.#secret).digest('base64')
   }
 
-  /** Takes proofs by this one besides, from now on; undefined: by its own alone. */
+  /** Also accepts proofs made with `secret`. Undefined accepts only the current secret again. */
   alsoTake(secret: Uint8Array | undefined): void {
     this.#other = secret
   }
 
-  /** Proves with this one from now on, and still takes the one before. */
+  /** Makes `secret` the current secret, and still accepts the previous one. */
   turnTo(secret: Uint8Array): void {
     if (Buffer.from(secret).equals(this.#secret)) return
     this.#other = this.#secret
     this.#secret = secret
   }
 
-  /** Over what both sides said so far; the role keeps one side's proof from being sent back as the other's. */
+  /** Signs the hello and the challenge. The role prevents one side's proof from being reflected as the other's. */
   prove(role: ProofRole, hello: Uint8Array, challenge: Uint8Array): Uint8Array {
     return proofBy(this.#secret, role, hello, challenge)
   }
 
-  /** In constant time. */
+  /** Compares in constant time. */
   isProof(proof: Uint8Array, role: ProofRole, hello: Uint8Array, challenge: Uint8Array): boolean {
     return this.#provenBy(proof, role, hello, challenge) !== undefined
   }
 
-  /** The listener's own proof for a dialer that has given a right one, by the secret that the dialer knows. */
+  /**
+   * Verifies a dialer's proof and returns the listener's proof, made with the same secret. Undefined if it is wrong.
+   */
   answer(proof: Uint8Array, hello: Uint8Array, challenge: Uint8Array): Uint8Array | undefined {
     const secret = this.#provenBy(proof, 'dialer', hello, challenge)
     return secret && proofBy(secret, 'listener', hello, challenge)
   }
 
-  /** For whoever has the same cookie. */
+  /** Encrypts `text` for a holder of the same cookie. */
   seal(text: Uint8Array): string {
     const nonce = randomBytes(NONCE_BYTES)
     const cipher = createCipheriv(CIPHER, sealingKey(this.#secret), nonce)
@@ -78,7 +79,7 @@ export class Cookie {
     return Buffer.concat([nonce, cipher.getAuthTag(), sealed]).toString('base64')
   }
 
-  /** Undefined when it was sealed by somebody with another one. */
+  /** Returns undefined if the text was sealed with a different cookie. */
   unseal(sealed: string): Uint8Array | undefined {
     const bytes = Buffer.from(sealed, 'base64')
     const [nonce, tag] = [bytes.subarray(0, NONCE_BYTES), bytes.subarray(NONCE_BYTES, NONCE_BYTES + TAG_BYTES)]
@@ -88,7 +89,7 @@ export class Cookie {
       try {
         return Buffer.concat([decipher.update(bytes.subarray(NONCE_BYTES + TAG_BYTES)), decipher.final()])
       } catch {
-        // Sealed with another secret than this: the next may fit.
+        // The other accepted secret may match.
       }
     }
     return undefined

@@ -1,11 +1,11 @@
 /**
- * The first four messages of every stream: hello, challenge, the dialer's proof, the listener's proof (welcome). The dialer
- * proves first, so a stranger gets nothing from a listener that it could try cookies against. Two machines, one a side;
- * bytes in, bytes out. What follows the handshake on the stream is trusted as far as the cookie is.
+ * The first four messages of every stream: hello, challenge, the dialer's proof and the listener's proof (welcome). The
+ * dialer proves first, so an unauthenticated client gets nothing to guess cookies against. Each side is a state machine
+ * without I/O. Everything after the handshake is trusted as far as the cookie is.
  *
- * H1 The listener does nothing for a dialer, and the dialer takes nothing from a listener, before the other's proof.
- * H2 Names, identities, incarnations, purpose, versions and both nonces are in both proofs: none can be replaced on the way,
- *    nor a proof used on another stream.
+ * H1 Neither side acts on anything from the other before it has verified the other's proof.
+ * H2 Both proofs cover the names, ids, incarnations, purpose, versions and both nonces, so that none can be altered in
+ *    transit and no proof can be replayed on another stream.
  */
 
 import type { PeerIdentity } from '@warren/cluster'
@@ -14,9 +14,9 @@ import { warren } from '../generated/peer.js'
 import type { Cookie } from './cookie.ts'
 
 /**
- * What has to be understood by both ends. It does not count what the other end may skip: unknown fields and kinds of messages. A release
- * that raises it goes on speaking the one before, so that the nodes of a cluster can be upgraded one by one. But for 3: messages come with
- * heads, in the log and between nodes, and who does not know them can neither send nor take any. ctl has nothing to do with that.
+ * The version is raised only for changes that the other end cannot skip, unlike unknown fields and message kinds. A
+ * release that raises it normally keeps supporting the previous one, for rolling upgrades. Version 3 is an exception:
+ * it added message heads, which nodes of version 2 cannot exchange. That does not affect ctl.
  */
 const PROTOCOL_VERSION = 3
 const OLDEST_VERSION = 3
@@ -27,7 +27,7 @@ const PURPOSES: readonly Purpose[] = ['control', 'data', 'ask', 'ctl']
 export type HandshakeError =
   | { readonly kind: 'cookieMismatch'; readonly text: string }
   | { readonly kind: 'versionMismatch'; readonly text: string }
-  /** Somebody else answers at that address: the node was reset, or another one took its place. */
+  /** A different node has the address: the peer was reset or replaced. */
   | { readonly kind: 'wrongNode'; readonly text: string }
   | { readonly kind: 'malformed'; readonly text: string }
 
@@ -36,7 +36,7 @@ export const SAME_VERSION_TEXT =
   'they cannot be in one cluster. Stop all nodes, then start all of them with the same version of Warren; their data stays'
 const NONCE_BYTES = 32
 export const STREAM_ID_BYTES = 16
-/** Names are at most 384 bytes; what is longer is not from one of us. */
+/** Names have at most 384 bytes, so a genuine hello is far smaller than this. */
 export const HELLO_BYTES_MAX = 4096
 
 const { Envelope } = warren.peer
@@ -45,7 +45,7 @@ interface DialerOptions {
   readonly cookie: Cookie
   readonly purpose: Purpose
   readonly self: PeerIdentity
-  /** Refuse anybody else. */
+  /** If set, any other node is refused. */
   readonly expectedId?: NodeId
   readonly nonce: Uint8Array
 }
@@ -97,7 +97,7 @@ export class DialerHandshake {
 
 export type ListenerStep =
   | { readonly kind: 'send'; readonly message: Buffer }
-  /** Send `message`, then the stream is open. */
+  /** The stream is open once `message` has been sent. */
   | {
       readonly kind: 'open'
       readonly message: Buffer
@@ -124,7 +124,7 @@ export class ListenerHandshake {
     this.#options = options
   }
 
-  /** Who the dialer says it is; for the log when it could not prove it. */
+  /** The dialer's unverified name, for logging a failed handshake. */
   get claimedName(): string | undefined {
     return this.#claimedName
   }
@@ -157,7 +157,7 @@ export class ListenerHandshake {
   }
 }
 
-/** Names a stream to both ends, by its dialer's nonce. */
+/** Derives a stream id that both ends know from the dialer's nonce. */
 export function streamId(nonce: Uint8Array): string {
   return Buffer.from(nonce.subarray(0, STREAM_ID_BYTES)).toString('hex')
 }
@@ -169,13 +169,13 @@ function versionsFor(purpose: Purpose | undefined): Required<Versions> {
   return { protocolVersion: PROTOCOL_VERSION, oldestVersion }
 }
 
-/** Some version is spoken by both; the newest of these counts. */
+/** Whether the version ranges of the two sides overlap. */
 function isSpoken({ protocolVersion, oldestVersion }: Versions, purpose: Purpose | undefined): boolean {
   const newest = protocolVersion ?? 0
   return newest >= (versionsFor(purpose).oldestVersion ?? 0) && (oldestVersion || newest) <= PROTOCOL_VERSION
 }
 
-/** Read on both sides: the other one logs it, or shows it to who called ctl. */
+/** The text must make sense on both sides, because the dialer logs it or shows it to the user of ctl. */
 function versionText({ protocolVersion }: Versions): string {
   const versions = `protocol version ${protocolVersion ?? 0}, the other one ${PROTOCOL_VERSION}`
   return `one node speaks ${versions}: ${SAME_VERSION_TEXT}`
@@ -196,6 +196,6 @@ function decode(message: Uint8Array): warren.peer.Handshake.$Shape | undefined {
     const envelope = Envelope.decode(message)
     return envelope.content === 'handshake' ? envelope.handshake : undefined
   } catch {
-    return undefined // Bytes of a stranger; the caller says what it refuses.
+    return undefined // The caller refuses the stream.
   }
 }

@@ -1,4 +1,4 @@
-/** ctl's way to a node: one stream a command. Every failure is typed, with the facts that its text needs. */
+/** The client with which ctl runs commands on a node, one stream per command. Every failure is a typed value. */
 import { status } from '@grpc/grpc-js'
 import { fail, type NodeId, type NodeName, ok, type Result } from '@warren/kernel'
 import { Cookie } from '../auth/cookie.ts'
@@ -8,7 +8,7 @@ import { decodeFrame, encodeFrame } from '../control/execute-wire.ts'
 import { type ByteStream, EXECUTE_PATH } from '../streams/byte-stream.ts'
 import type { TlsIdentity } from '../tls/tls-identity.ts'
 
-/** The command ran and failed there: what to print and the exit code, decided by the server. */
+/** The command failed on the node, which chose the text and the exit code. */
 interface CommandFailed {
   readonly kind: 'commandFailed'
   readonly exitCode: number
@@ -28,19 +28,19 @@ export type ControlFailure =
   | { readonly kind: 'versionMismatch'; readonly host: string; readonly port: number; readonly text: string }
   | { readonly kind: 'tlsMismatch'; readonly host: string; readonly port: number; readonly text: string }
   | { readonly kind: 'timeout'; readonly timeoutMs: number }
-  /** The connection broke after the request was sent: it may or may not have been carried out. */
+  /** The connection broke after the request was sent, so the command may or may not have run. */
   | { readonly kind: 'connectionLost'; readonly text: string }
 
 export interface ExecuteOptions {
   readonly address: { readonly host: string; readonly port: number }
   readonly cookie: Uint8Array
-  /** Absent: a plain connection. */
+  /** Omitted for a plain connection. */
   readonly tls?: TlsIdentity | undefined
-  /** Whom the node's certificate has to be for, when that is not the address's host. */
+  /** The host name that the node's certificate must match. Default: the host of `address`. */
   readonly tlsHost?: string | undefined
-  /** Fails when another node answers at that address. `rabbit@` stands for all of that name, whatever their host is called. */
+  /** If set, any other node is refused. `rabbit@` matches that name on any host. */
   readonly nodeName?: string | undefined
-  /** How we call ourselves in the node's log, such as `ctl-4711@host`. */
+  /** The client's name in the node's log, such as `ctl-4711@host`. */
   readonly clientName: string
   readonly request: ControlRequest
   readonly timeoutMs: number
@@ -48,8 +48,8 @@ export interface ExecuteOptions {
 }
 
 const CONNECT_MS = 10_000
-const TIMER_MS_MAX = 2 ** 31 - 1 // 24 days; with more Node calls back at once.
-const ROW_BYTES_MAX = 256 * 1024 * 1024 // Exported definitions come as one value.
+const TIMER_MS_MAX = 2 ** 31 - 1 // About 24 days. Node fires a longer timer at once.
+const ROW_BYTES_MAX = 256 * 1024 * 1024 // Exported definitions are a single value.
 
 /** Runs one command on a node. Never rejects. */
 export function executeControl(options: ExecuteOptions): Promise<Result<Json | undefined, ControlFailure>> {

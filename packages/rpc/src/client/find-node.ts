@@ -1,31 +1,28 @@
-/** From a node's name to the address of its control service. */
+/** Resolves a node name to the address of its control service. */
 import { fail, ok, type Result } from '@warren/kernel'
 import { findRegisteredNode, type RegisteredNode, registryDirectory } from '@warren/node-files'
 
 export interface NodeLocation extends OwnFiles {
-  /** Without the port. */
+  /** The node name without a port. */
   readonly name: string
   readonly host: string
   readonly port: number
-  /** What the node's certificate is for: the part of the name after the @. `host` may be this machine's loopback. */
+  /** The host part of the name, which the certificate must match even if `host` is the loopback address. */
   readonly tlsHost: string
-  /** registry: a live node of this machine said so. default: 25672 is assumed. explicit: the name ended in :port. */
+  /** Where the port came from: the entry of a local node, the default 25672, or a `:port` suffix of the name. */
   readonly source: 'registry' | 'default' | 'explicit'
 }
 
-/** The node's, when it runs on this machine as this user. */
+/** The node's cookie and TLS files, if it runs on this machine as this user. */
 type OwnFiles = Pick<RegisteredNode, 'cookieFile' | 'tls'>
 
 export type FindNodeError = { readonly kind: 'badName'; readonly text: string }
 
-/** RabbitMQ's port between nodes: AMQP's plus 20000. */
+/** RabbitMQ's inter-node port: the AMQP port plus 20000. */
 export const DEFAULT_CLUSTER_PORT = 25_672
 const PORT_MAX = 65_535
 
-/**
- * Where the node `name` takes control connections: `name@host:port` says it itself; else this machine's registry; else
- * port 25672 of the host.
- */
+/** Uses the port in `name@host:port` if there is one, then the local registry, then port 25672 of the host. */
 export async function findNode(
   name: string,
   directory = registryDirectory(),
@@ -50,7 +47,7 @@ export async function findNode(
   return ok({ name, host: tlsHost, port: DEFAULT_CLUSTER_PORT, tlsHost, source: 'default' })
 }
 
-/** Of the node of this machine that was named with its port; on another machine a node of that name may well have it too. */
+/** Returns the files of the local node with this name, but only if it also has this port. */
 async function filesOf(name: string, port: number, directory: string): Promise<OwnFiles> {
   const entry = await findRegisteredNode(name, directory)
   return entry?.clusterPort === port ? { cookieFile: entry.cookieFile, tls: entry.tls } : {}

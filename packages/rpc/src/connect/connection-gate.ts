@@ -1,6 +1,6 @@
 /**
- * Bounds what strangers can cost: a connection has little time to prove the cookie on one of its streams, and few may be
- * unproven at a time. Random bytes, connections that say nothing and port scans end here.
+ * Limits the number and lifetime of unauthenticated connections. A connection must prove the cookie on one of its
+ * streams soon, so that port scans, idle connections and random bytes cost little.
  */
 import type { Socket } from 'node:net'
 
@@ -20,10 +20,10 @@ export class ConnectionGate {
     this.#options = options
   }
 
-  /** False: too many strangers at a time, the socket was closed. */
+  /** Closes the socket and returns false if there are too many unauthenticated connections. */
   admit(socket: Socket): boolean {
     socket.on('error', () => {
-      // 'close' follows, and nobody but the streams on it is concerned.
+      // 'close' follows, and affects only the streams of this connection.
     })
     if (this.#unproven >= this.#options.unprovenMax) {
       socket.destroy()
@@ -45,7 +45,7 @@ export class ConnectionGate {
     return true
   }
 
-  /** A stream of that connection has proven the cookie. `address` as `getPeer` of a gRPC call tells it. */
+  /** Marks a connection as authenticated. `address` is its remote `host:port`. */
   proven(address: string): void {
     const admitted = this.#admitted.get(address)
     if (admitted === undefined || admitted.isProven) return

@@ -1,6 +1,6 @@
 /**
- * Begins connections one in a round of the event loop: each takes milliseconds in a process that has just begun, and a node that starts
- * dials all others, several times each.
+ * Starts one connection per event loop iteration. A starting node dials every peer several times, and each attempt
+ * blocks a cold process for milliseconds.
  */
 export class DialQueue {
   readonly #waiting: (() => void)[] = []

@@ -1,4 +1,4 @@
-/** Opens one stream to a node: connection, gRPC stream, handshake. One attempt; who wants more tries again. */
+/** Makes one attempt to open a stream to a node: connection, gRPC stream and handshake. The caller retries. */
 import { randomBytes } from 'node:crypto'
 import { status } from '@grpc/grpc-js'
 import type { PeerAddress, PeerIdentity } from '@warren/cluster'
@@ -17,18 +17,18 @@ export type DialError =
   | HandshakeError
   | { readonly kind: 'unknownHost'; readonly text: string }
   | { readonly kind: 'refused'; readonly text: string }
-  /** The process listens, its application does not run. */
+  /** The process is listening, but its application is stopped. */
   | { readonly kind: 'notRunning'; readonly text: string }
-  /** Something listens there and speaks no gRPC, or not ours. */
+  /** The port belongs to a server that does not implement Warren's gRPC service. */
   | { readonly kind: 'notWarren'; readonly text: string }
   | { readonly kind: 'noAnswer'; readonly text: string }
   /** One side uses TLS and the other does not, or a certificate was not accepted. */
   | { readonly kind: 'tlsMismatch'; readonly text: string }
 
 interface DialedListener {
-  /** Handshake done. From here on messages go to `stream.listener`, which the callee sets now. `id` is known to both ends. */
+  /** Called after the handshake. The callee must set `stream.listener` before it returns. Both ends know `id`. */
   onOpen(stream: ByteStream, peer: PeerIdentity, id: string): void
-  /** The attempt came to nothing; not called after `onOpen`. */
+  /** Never called after `onOpen`. */
   onFailed(error: DialError): void
 }
 
@@ -37,35 +37,35 @@ export interface DialOptions {
   readonly path: string
   readonly purpose: Purpose
   readonly cookie: Cookie
-  /** Absent: a plain connection. */
+  /** Omitted for a plain connection. */
   readonly tls?: TlsIdentity | undefined
-  /** Whom the certificate has to be for, when that is not the address's host. */
+  /** The host name that the certificate must match. Default: the host of `address`. */
   readonly tlsHost?: string | undefined
   readonly self: PeerIdentity
   readonly expectedId?: NodeId
   readonly timeoutMs: number
-  /** Of peers; see `keepaliveOf`. */
+  /** Applies to peers only; see `keepaliveOf`. */
   readonly keepaliveMs?: number
   /** A larger message from the other side ends the stream. */
   readonly messageBytesMax: number
-  /** Where it waits for its turn among other attempts; absent: it begins at once. */
+  /** Spaces this attempt out with others. Without a queue it starts at once. */
   readonly queue?: DialQueue
   readonly listener: DialedListener
 }
 
-/** Stops an attempt; no effect once it is over. */
+/** `cancel` has no effect once the attempt has succeeded or failed. */
 export interface Dialing {
   cancel(): void
 }
 
-/** Long texts over the wire, and the only ones that are compared. */
+/** Nodes of all versions compare this text, so it must not change. */
 export const NOT_RUNNING_TEXT = 'the application is not running on this node'
 
 const KEEPALIVE_MS = 1000
-/** ctl stands still while its terminal takes nothing: a slow line, or Ctrl-S. */
+/** ctl blocks while its terminal accepts no output, for example on a slow link or after Ctrl-S. */
 const CTL_KEEPALIVE_MS = 60_000
 
-/** An end that answers nothing is noticed within twice this time. */
+/** An unresponsive end is detected within twice the returned time. */
 export function keepaliveOf(purpose: Purpose, peersMs = KEEPALIVE_MS): number {
   return purpose === 'ctl' ? CTL_KEEPALIVE_MS : peersMs
 }
@@ -129,7 +129,7 @@ function open(options: DialOptions): ByteStream {
     case 'control':
     case 'data':
     case 'ask': {
-      const isPassing = purpose === 'data' // Nobody keeps a batch (`DataLaneListener`).
+      const isPassing = purpose === 'data' // Listeners never retain a batch (`DataLaneListener`).
       return new LaneStream(connectSession(connection), { host: address.host, path, messageBytesMax, isPassing })
     }
     case 'ctl':
@@ -163,12 +163,12 @@ function dialErrorOf(end: StreamEnd, tls: TlsIdentity | undefined): DialError {
   }
 }
 
-/** Older versions say only which one they speak. */
+/** Older versions report only their protocol version, without the advice. */
 function withAdvice(text: string): string {
   return text.includes(SAME_VERSION_TEXT) ? text : `${text}: ${SAME_VERSION_TEXT}`
 }
 
-/** The status that tells a dialer why its handshake failed; the other way round of the above. */
+/** The gRPC status for a failed handshake. `dialErrorOf` is the inverse. */
 export function statusOf(error: HandshakeError): number {
   switch (error.kind) {
     case 'cookieMismatch':

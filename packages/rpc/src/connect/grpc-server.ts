@@ -1,6 +1,6 @@
 /**
- * gRPC's server side for methods that are bidirectional streams of bytes: takes connections that others have accepted, and
- * gives out the streams on them by their path.
+ * A gRPC server for bidirectional byte streams. It takes over accepted connections and dispatches their streams by
+ * path.
  */
 import { createServer, type Http2Server, type IncomingHttpHeaders, type ServerHttp2Stream } from 'node:http2'
 import type { Socket } from 'node:net'
@@ -11,7 +11,7 @@ import { SESSION_MEGABYTES_MAX, WINDOW_BYTES } from './http2-connect.ts'
 interface GrpcServerOptions {
   readonly messageBytesMax: number
   readonly streamsPerConnectionMax: number
-  /** By path; each sets `stream.listener` before it returns. */
+  /** The handlers by path. Each must set `stream.listener` before it returns. */
   readonly methods: Readonly<Record<string, (stream: ServerStream) => void>>
 }
 
@@ -31,21 +31,21 @@ export class GrpcServer {
       if (!session.destroyed) session.setLocalWindowSize(WINDOW_BYTES)
     })
     this.#http2.on('sessionError', () => {
-      // The streams on it hear of its end.
+      // The session's streams are closed, which notifies their listeners.
     })
     this.#http2.on('stream', (stream, headers) => this.#opened(stream, headers))
   }
 
-  /** Takes over a connection that was not read from, or whose bytes were put back. */
+  /** Takes over a connection that has not been read from, or whose bytes were put back. */
   take(socket: Socket): void {
     this.#http2.emit('connection', socket)
   }
 
   #opened(stream: ServerHttp2Stream, headers: IncomingHttpHeaders): void {
     stream.on('error', () => {
-      // 'close' follows, and whoever has the stream hears of that.
+      // 'close' follows and notifies the stream's listener.
     })
-    if (stream.destroyed || stream.closed) return // Given up before we heard of it, while this process stood still.
+    if (stream.destroyed || stream.closed) return // The dialer gave up while this process was blocked.
     const method = Object.hasOwn(this.#options.methods, headers[':path'] ?? '')
       ? this.#options.methods[headers[':path'] ?? '']
       : undefined

@@ -1,4 +1,4 @@
-/** The connection under a lane: HTTP/2 with Node's own client, over TCP or TLS. */
+/** Opens the HTTP/2 connection of a lane with Node's own client, over TCP or TLS. */
 import { type ClientHttp2Session, connect as connectHttp2 } from 'node:http2'
 import { connect as connectTcp } from 'node:net'
 import { connect as connectTls } from 'node:tls'
@@ -8,7 +8,7 @@ import type { TlsIdentity } from '../tls/tls-identity.ts'
 
 /** Measured: 1.6 to 2 times the throughput of the default 64 KiB. */
 export const WINDOW_BYTES = 4 * 1024 * 1024
-/** Node counts what waits to be written, too; that has its own bounds. */
+/** Node's limit also counts unsent data, which the lanes limit themselves. */
 export const SESSION_MEGABYTES_MAX = 2048
 
 interface ConnectOptions {
@@ -18,7 +18,7 @@ interface ConnectOptions {
   readonly keepaliveMs: number
 }
 
-/** A connection to one node, being made; who holds it hears of failures by its 'error'. */
+/** Returns a session that is still connecting. Failures are reported by its 'error' event. */
 export function connectSession({ address, tls, tlsHost, keepaliveMs }: ConnectOptions): ClientHttp2Session {
   const { host, clusterPort: port } = address
   const socket =
@@ -26,7 +26,7 @@ export function connectSession({ address, tls, tlsHost, keepaliveMs }: ConnectOp
       ? connectTcp({ host, port, noDelay: true })
       : connectTls({ ...tls.dialOptions(tlsHost ?? host), host, port, ALPNProtocols: ['h2'] })
   if (tls !== undefined) socket.setNoDelay(true)
-  // Not every host fits into a URL (`node.1`, `fe80::1%eth0`); the socket knows it, and requests name it.
+  // Some hosts are invalid in a URL (`node.1`, `fe80::1%eth0`), so only the socket and the requests name the host.
   const session = connectHttp2(`${tls === undefined ? 'http' : 'https'}://warren`, {
     createConnection: () => socket,
     settings: { enablePush: false, initialWindowSize: WINDOW_BYTES },

@@ -32,25 +32,25 @@ export interface OpenedStream {
 }
 
 interface PeerListenerOptions {
-  /** Absent: every interface. */
+  /** Undefined listens on every interface. */
   readonly host: string | undefined
-  /** 0: the system chooses. */
+  /** With 0, the system chooses a port. */
   readonly port: number
   readonly cookie: Cookie
-  /** Absent: only plain connections are accepted. */
+  /** If omitted, only plain connections are accepted. */
   readonly tls?: TlsIdentity | undefined
   readonly identity: () => PeerIdentity
   readonly log: Log
   /** Why an authenticated stream is refused (the application is stopped), or undefined to accept it. */
   readonly refusal: (purpose: Purpose) => string | undefined
-  /** Of peers; see `keepaliveOf`. */
+  /** Applies to peers only; see `keepaliveOf`. */
   readonly keepaliveMs?: number | undefined
   /** Sets `stream.listener` before it returns. */
   readonly onOpen: (opened: OpenedStream) => void
 }
 
 const HANDSHAKE_MS = 5000
-const UNPROVEN_MAX = 64 // Connections, and streams, that have not proven the cookie yet.
+const UNPROVEN_MAX = 64 // Applies separately to unauthenticated connections and streams.
 const STREAMS_PER_CONNECTION_MAX = 16
 const REJECTED_NAMES_MAX = 100
 const TEXT_LENGTH_MAX = 300
@@ -172,7 +172,7 @@ export class PeerListener {
     this.#rejected.delete(peer.name)
     const refusal = this.#options.refusal(purpose)
     if (refusal !== undefined) {
-      stream.abort(status.UNAVAILABLE, refusal) // Instead of the welcome: the dialer never sees it open.
+      stream.abort(status.UNAVAILABLE, refusal) // Sent instead of the welcome, so the stream never opens.
       return
     }
     stream.send(message)

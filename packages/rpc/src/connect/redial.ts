@@ -1,4 +1,4 @@
-/** Keeps one stream to one peer: dials, and dials again after a failure or an end, with a growing delay. */
+/** Maintains one stream to one peer, and reconnects with exponential backoff after it fails or ends. */
 
 import type { DisconnectReason, PeerAddress, PeerIdentity } from '@warren/cluster'
 import type { Log } from '@warren/kernel'
@@ -6,30 +6,32 @@ import type { ByteStream, StreamEnd } from '../streams/byte-stream.ts'
 import { type DialError, type Dialing, type DialOptions, dial } from './dial.ts'
 
 interface RedialListener {
-  /** The callee sets `onMessage` by returning it. */
+  /** Returns the handler for the stream's messages. */
   onOpen(stream: ByteStream, peer: PeerIdentity, id: string): (message: Buffer) => void
-  /** The open stream ended. */
+  /** Called when an open stream has ended. */
   onClosed(end: StreamEnd): void
   onFailed(reason: DisconnectReason): void
 }
 
 interface RedialOptions {
   readonly dialOptions: () => Omit<DialOptions, 'listener' | 'timeoutMs'>
-  /** For the log: whom we dial. */
+  /** Used in log lines. */
   readonly peerName: string
-  /** Undefined: failures are told elsewhere. */
+  /** Undefined if another stream to the same peer already logs the failures. */
   readonly log: Log | undefined
   readonly listener: RedialListener
-  /** Another place to look for it, after several failures in a row. */
+  /** Returns another address to try after several consecutive failures. */
   readonly elsewhere?: () => Promise<PeerAddress | undefined>
 }
 
 const BACKOFF_MS_MIN = 100
-const BACKOFF_MS_MAX = 1000 // A node that comes back is connected within a second.
+const BACKOFF_MS_MAX = 1000 // A restarted node is connected within a second.
 const DIAL_TIMEOUT_MS = 5000
-/** A node that joins or was reset answers under its former identity for a moment, or until it starts; some seconds of this are news. */
+/**
+ * A node that is joining or was reset briefly responds with its former id, so this is logged only after some seconds.
+ */
 const WRONG_NODE_ATTEMPTS = 8
-/** A node that starts anew is back by then, most of the time. */
+/** A restarting node is usually back after this many attempts. */
 const FAILURES_BEFORE_SEARCH = 3
 const SEARCH_TIMEOUT_MS = 2000
 
@@ -39,14 +41,14 @@ export class Redial {
   #stream: ByteStream | undefined = undefined
   #timer: NodeJS.Timeout | undefined = undefined
   #backoffMs = BACKOFF_MS_MIN
-  /** The last failure that was logged: one line a change, not one a retry. */
+  /** The last logged failure. A line is logged per change, not per retry. */
   #logged: DialError['kind'] | undefined = undefined
-  /** Attempts in a row at which another identity answered. */
+  /** Consecutive attempts at which a node with another id responded. */
   #wrongNodes = 0
   #isStopped = false
-  /** Since the stream was open last. */
+  /** Failed attempts since the stream was last open. */
   #failures = 0
-  /** The attempt at another place, beside those at the usual one. */
+  /** The attempt at another address, which runs alongside those at the usual one. */
   #search: { dialing: Dialing | undefined } | undefined = undefined
 
   constructor(options: RedialOptions) {
@@ -54,12 +56,12 @@ export class Redial {
     this.#dial()
   }
 
-  /** Ends the open stream, if any; it is dialled again. */
+  /** Aborts the open stream, if any, which causes a reconnection. */
   reset(): void {
     this.#stream?.abort(1, 'reset')
   }
 
-  /** The peer has just reached us, so it is there: no delay that has grown while it was not. */
+  /** Skips the backoff, because the peer has just connected to this node and is therefore running. */
   hurry(): void {
     this.#backoffMs = BACKOFF_MS_MIN
     if (this.#timer === undefined || this.#isStopped) return
@@ -88,14 +90,14 @@ export class Redial {
     })
   }
 
-  /** Whoever answers as that node at another place is it. */
+  /** Tries another address. The handshake verifies that the node there is the expected peer. */
   async #lookElsewhere(): Promise<void> {
     const { elsewhere, dialOptions } = this.#options
     if (elsewhere === undefined || this.#search !== undefined) return
     const search: { dialing: Dialing | undefined } = { dialing: undefined }
     this.#search = search
     const address = await elsewhere()
-    if (this.#search !== search) return // Stopped or found meanwhile.
+    if (this.#search !== search) return // Dialling has stopped or succeeded meanwhile.
     if (address === undefined) return this.#endSearch()
     const options = dialOptions()
     search.dialing = dial({
@@ -155,7 +157,7 @@ export class Redial {
 
   #again(): void {
     if (this.#isStopped) return
-    // Half of it at random, so that nodes that lost each other do not dial in step.
+    // Jitter keeps nodes that lost each other from dialling at the same moments.
     const delayMs = this.#backoffMs * (0.5 + Math.random() / 2)
     this.#backoffMs = Math.min(this.#backoffMs * 2, BACKOFF_MS_MAX)
     this.#timer = setTimeout(() => this.#dial(), delayMs)
@@ -172,7 +174,7 @@ export class Redial {
   }
 }
 
-/** By somebody who is there. */
+/** Whether a server responded at the address, but the handshake failed. */
 function isRejected(reason: DisconnectReason): boolean {
   return reason === 'rejected' || reason === 'otherVersion'
 }

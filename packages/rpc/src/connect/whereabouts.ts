@@ -1,20 +1,20 @@
 /**
- * Where else a member may be that is not where the cluster has it: its inter-node port was changed while it was down. One that moves alone tells the
- * others its new port; where all have moved nobody can, so each looks for the others.
+ * Guesses the address of a member whose inter-node port was changed while it was stopped. A single moved node reports
+ * its new port in its heartbeats, but if all ports have changed, no heartbeat arrives until the nodes search.
  */
 import type { Peer, PeerAddress } from '@warren/cluster'
 import { findRegisteredNode } from '@warren/node-files'
 
-/** This very machine, as members of a cluster on one machine call it. */
+/** The hosts by which the members of a single-machine cluster refer to each other. */
 const LOOPBACK = /^(?:localhost|127\.[\d.]+|::1)$/
 
 interface OwnPlace {
-  /** As the others call it: the part of our name behind the @. */
+  /** The host part of this node's name. */
   readonly host: string
   readonly clusterPort: number
 }
 
-/** Places that a registry of this machine's nodes, or one port for all, suggests; the one after the other. */
+/** Alternates between the address in the local registry and this node's own port on the peer's host. */
 export class Whereabouts {
   readonly #peer: Peer
   readonly #own: () => OwnPlace
@@ -38,7 +38,7 @@ export class Whereabouts {
       const local = await this.#findLocal(name)
       if (local !== undefined && local.clusterPort !== clusterPort) return local
     }
-    // Who changes the port of all machines gives them the same one.
+    // An operator who changes the port on every machine usually chooses the same one.
     const own = this.#own()
     const isHere = host === own.host || LOOPBACK.test(host)
     return isHere || own.clusterPort === clusterPort ? undefined : { host, clusterPort: own.clusterPort }

@@ -5,7 +5,7 @@ export type ControlReply =
   | { readonly kind: 'error'; readonly exitCode: number; readonly text: string }
 
 export interface ControlHandler {
-  /** Rows are sent as they are emitted; resolving ends the command. A rejection is answered as an internal error. */
+  /** Rows are sent as they are emitted, and the reply ends the command. A rejection becomes an internal error. */
   execute(request: ControlRequest, emitRow: (row: Json) => void, clientName: string): Promise<ControlReply>
 }
 

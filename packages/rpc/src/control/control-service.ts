@@ -1,4 +1,4 @@
-/** ctl's commands on this node: one stream a command; request, rows, reply. */
+/** Serves ctl's commands. Each has its own stream, which carries the request, any rows, and the reply. */
 import { status } from '@grpc/grpc-js'
 import { errorMessage, type Log } from '@warren/kernel'
 import type { ByteStream } from '../streams/byte-stream.ts'
@@ -7,7 +7,7 @@ import { decodeFrame, type ExecuteFrame, encodeFrame } from './execute-wire.ts'
 
 const REQUEST_MS = 5000
 const COMMANDS_MAX = 64
-const ROWS_PER_FRAME = 500 // Some 100 KiB; a list may have a hundred thousand rows, a stream takes fewer messages ahead.
+const ROWS_PER_FRAME = 500 // About 100 KiB. A list can have 100,000 rows, which is too many to send singly.
 const EXIT_SOFTWARE = 70 // sysexits EX_SOFTWARE, as RabbitMQ's tools exit on internal errors.
 
 export class ControlService {
@@ -82,7 +82,7 @@ export class ControlService {
   }
 }
 
-/** Rows of one turn go out together. */
+/** Batches the rows of one turn into frames. */
 class RowBundle {
   readonly #sendRows: (rows: readonly Json[]) => void
   #rows: Json[] = []

@@ -1,4 +1,4 @@
-/** ctl's frames to and from the bytes of one gRPC message; values are JSON inside. */
+/** Encodes and decodes ctl's frames, one per gRPC message. Rows and results are JSON inside protobuf. */
 
 import { assertNever } from '@warren/kernel'
 import { warren } from '../generated/control.js'
@@ -6,7 +6,7 @@ import type { ControlReply, ControlRequest, Json } from './control-handler.ts'
 
 export type ExecuteFrame =
   | { readonly kind: 'request'; readonly request: ControlRequest }
-  /** At least one. */
+  /** `values` is never empty. */
   | { readonly kind: 'rows'; readonly values: readonly Json[] }
   | { readonly kind: 'reply'; readonly reply: ControlReply }
 
@@ -16,7 +16,7 @@ export function encodeFrame(frame: ExecuteFrame): Buffer {
   return Frame.encode(toWire(frame)).finish() as Buffer // protobufjs allocates Buffers on Node.
 }
 
-/** Undefined when malformed. */
+/** Returns undefined for a malformed frame. */
 export function decodeFrame(bytes: Uint8Array): ExecuteFrame | undefined {
   try {
     return fromWire(Frame.decode(bytes))

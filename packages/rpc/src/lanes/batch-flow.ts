@@ -45,8 +45,8 @@ export class BatchSender {
   }
 
   /**
-   * The receiver has taken `bytes` in total. Returns true if the window has space again after a `send` that returned
-   * false.
+   * Records that the receiver has consumed `bytes` in total. Returns true if the window has space again after a `send`
+   * that returned false.
    */
   acknowledged(bytes: number): boolean {
     if (bytes > this.#writtenBytes || bytes < this.#acknowledgedBytes) return false // Not a valid acknowledgement for this session.
@@ -70,7 +70,7 @@ export class BatchSender {
   }
 
   #shift(): void {
-    this.#queue[this.#queueHead] = EMPTY // Lets go of the bytes.
+    this.#queue[this.#queueHead] = EMPTY // Releases the memory.
     this.#queueHead += 1
     if (this.#queueHead === this.#queue.length) {
       this.#queue = []
@@ -100,7 +100,7 @@ export class BatchReceiver {
     this.#acknowledgeBytes = options.acknowledgeBytes ?? ACKNOWLEDGE_BYTES
   }
 
-  /** Fails when the sender broke the protocol: the session must end. */
+  /** Fails if the message is malformed. The session must then end. */
   receive(message: Buffer): Result<undefined, string> {
     const batch = decodeBatch(message)
     if (!batch.ok) return batch

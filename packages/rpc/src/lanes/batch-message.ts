@@ -1,6 +1,6 @@
 /**
- * A batch on the wire: the protobuf message `Batch` (proto/peer.proto), whose one field is written in place. The lane's
- * room in front of the records (lane.ts) takes the tag and the length, so neither end copies the records for protobuf's sake.
+ * Encodes and decodes the protobuf message `Batch` (proto/peer.proto) without copying the records. The tag and length
+ * of its only field are written into the space that each batch reserves at its front (`LANE_ROOM_BYTES`).
  */
 import { LANE_BATCH_BYTES_MAX, LANE_ROOM_BYTES } from '@warren/cluster'
 import { assert, errorMessage, fail, ok, type Result } from '@warren/kernel'
@@ -8,11 +8,11 @@ import { warren } from '../generated/peer.js'
 
 const RECORDS_TAG = 0x0a // Field 1, length-delimited.
 
-/** What a batch becomes on the wire: a view of `batch`, which begins with the room. */
+/** Returns the message as a view of `batch`, whose reserved space it overwrites. */
 export function encodeBatch(batch: Uint8Array): Uint8Array {
   const bytes = batch.length - LANE_ROOM_BYTES
   assert(bytes > 0, 'an empty batch')
-  assert(bytes <= LANE_BATCH_BYTES_MAX, 'a batch beyond what a lane takes') // So the length is three octets at most.
+  assert(bytes <= LANE_BATCH_BYTES_MAX, 'a batch beyond what a lane takes') // The length then fits in three bytes.
   const lengthBytes = bytes < 0x80 ? 1 : bytes < 0x4000 ? 2 : 3
   const start = LANE_ROOM_BYTES - 1 - lengthBytes
   batch[start] = RECORDS_TAG
@@ -25,7 +25,7 @@ export function encodeBatch(batch: Uint8Array): Uint8Array {
   return batch.subarray(start)
 }
 
-/** The records of a message, as a view of it. Fields of a later version are skipped. */
+/** Returns the records as a view of `message`. Unknown fields are skipped. */
 export function decodeBatch(message: Buffer): Result<Buffer, string> {
   let records: Uint8Array | null | undefined
   try {

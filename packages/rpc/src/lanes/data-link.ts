@@ -1,16 +1,16 @@
 /**
- * The data lane to one peer. Bulk flows towards whoever dialled (only a dialler can set a large HTTP/2 window), so a lane is
- * two streams: `inward`, dialled by us, brings the peer's batches and carries our acknowledgements; `outward`, dialled by the
- * peer, takes ours. A session is one pair of them, agreed on by both sides:
+ * The data lane to one peer. Batches flow towards the dialer, which sets a large HTTP/2 window, so a lane has two
+ * streams. This node dials `inward`, which carries the peer's batches and this node's acknowledgements. The peer dials
+ * `outward`, which carries this node's batches. A session is a pair of streams that both sides have agreed on.
  *
- * K1 Each side names on its inward stream which outward stream it pairs it with. The lane is up when the peer has named
- *    exactly our two. A batch proves the same: the peer sends none before.
- * K2 Every open stream ends with its session: when one breaks, both are closed, and a stream is never part of two sessions.
- *    So bytes of an old session cannot reach a new one (lane.ts L3).
- * K3 A new outward stream means that the peer has given up the old session, whether or not we noticed.
+ * K1 Each side names, on its inward stream, the outward stream that it pairs with it. The lane is up when the peer has
+ *    named the same two streams. A batch also proves that, because the peer sends none earlier.
+ * K2 When one stream breaks, both are closed, and a stream never belongs to two sessions. Bytes of an old session
+ *    therefore cannot reach a new one (L3 in cluster's lane.ts).
+ * K3 A new outward stream means that the peer has abandoned the old session, even if this node has not noticed.
  *
- * On the inward stream we send `BatchAnswer`s (proto/peer.proto): the pairing, then bytes taken. What is malformed, from
- * either side, ends the session with its reason.
+ * On the inward stream this node sends `BatchAnswer`s (proto/peer.proto): first the pairing, then the bytes consumed. A
+ * malformed message from either side ends the session.
  */
 import type { DataLaneListener } from '@warren/cluster'
 import type { Log, NodeId } from '@warren/kernel'
@@ -35,9 +35,9 @@ export class DataLink {
   readonly #options: DataLinkOptions
   #inward: Stream | undefined = undefined
   #outward: Stream | undefined = undefined
-  /** The inward stream of ours that the peer named, on `#outward`. */
+  /** The id of the inward stream that the peer named on `#outward`. */
   #pairedByPeer: string | undefined = undefined
-  /** The outward stream that we named, on `#inward`. */
+  /** The id of the outward stream that this node named on `#inward`. */
   #pairedByUs: string | undefined = undefined
   #session: Session | undefined = undefined
 
@@ -49,12 +49,12 @@ export class DataLink {
     return this.#session !== undefined
   }
 
-  /** Whether there is anything to keep the link for. */
+  /** Whether neither stream is open. */
   get isIdle(): boolean {
     return this.#inward === undefined && this.#outward === undefined
   }
 
-  /** Our dialled stream is open; the result takes its messages. */
+  /** Attaches the stream that this node dialled, and returns the handler for its messages. */
   openInward(stream: ByteStream, id: string): (message: Buffer) => void {
     const inward: Stream = { stream, id }
     this.#inward = inward
@@ -62,7 +62,7 @@ export class DataLink {
     return (message) => this.#receivedInward(inward, message)
   }
 
-  /** The peer's dialled stream is open. */
+  /** Attaches the stream that the peer dialled. */
   openOutward(stream: ByteStream, id: string): void {
     if (this.#outward !== undefined) this.close('the peer dialled again')
     const outward: Stream = { stream, id }
@@ -76,23 +76,24 @@ export class DataLink {
     this.#pair()
   }
 
-  /** The stream that `openInward` was given has ended. */
+  /** Called when the stream given to `openInward` has ended. */
   inwardClosed(reason: string): void {
-    if (this.#inward !== undefined) this.close(reason) // Else we ended it ourselves; a new outward stream may be here already.
+    // If this node closed the stream itself, a new outward stream may already be attached and must stay open.
+    if (this.#inward !== undefined) this.close(reason)
   }
 
   send(batch: Uint8Array): boolean {
     const { sender } = this.#session ?? {}
     if (sender === undefined) return true
     if (sender.outstandingBytes > UNSENT_BYTES_MAX) {
-      // The sender ignores the window and the peer does not read: memory is worth more than this session.
+      // The caller ignores the window and the peer is not reading, so the session is closed to protect memory.
       setImmediate(() => this.close('too much is waiting for the peer'))
       return false
     }
     return sender.send(batch)
   }
 
-  /** Ends the session and both streams. The inward one is dialled again by its owner. */
+  /** Ends the session and both streams. `Redial` then opens a new inward stream. */
   close(reason: string): void {
     const { peer, listener, log } = this.#options
     const wasUp = this.#session !== undefined
@@ -137,7 +138,7 @@ export class DataLink {
   }
 
   #receivedInward(inward: Stream, message: Buffer): void {
-    if (this.#inward !== inward) return // Of a session that is over.
+    if (this.#inward !== inward) return // The message belongs to an ended session.
     if (this.#session === undefined && this.#outward !== undefined && this.#pairedByUs === this.#outward.id) this.#up()
     const session = this.#session
     if (session === undefined) {
@@ -171,6 +172,6 @@ function decodeAnswer(message: Uint8Array): warren.peer.BatchAnswer.$Shape | und
   try {
     return BatchAnswer.decode(message)
   } catch {
-    return undefined // Not one of ours; the caller ends the session.
+    return undefined // The caller ends the session.
   }
 }

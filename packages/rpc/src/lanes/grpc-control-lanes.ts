@@ -1,4 +1,6 @@
-/** ControlLanes over gRPC: one stream dialled to each peer for what we send; what peers send comes on the streams they dial. */
+/**
+ * `ControlLanes` over gRPC. Each node sends on the stream that it dialled and receives on those that its peers dialled.
+ */
 
 import { status } from '@grpc/grpc-js'
 import type {
@@ -21,10 +23,10 @@ import { decodeControl, encodeControl } from '../wire/control-wire.ts'
 
 interface GrpcControlLanesOptions {
   readonly dialOptions: () => Pick<DialOptions, 'cookie' | 'tls' | 'self' | 'keepaliveMs' | 'queue'>
-  /** Our own inter-node port. */
+  /** This node's inter-node port. */
   readonly port: () => number
   readonly log: Log
-  /** The data lanes follow the same peers. */
+  /** Lets the data lanes follow the same peers. */
   readonly peersChanged: (peers: readonly Peer[]) => void
 }
 
@@ -48,14 +50,14 @@ export class GrpcControlLanes implements ControlLanes {
     return this.#listener
   }
 
-  /** Without a listener the application does not run: peers that dial are told so, and those connected are cut off. */
+  /** Without a listener the application is stopped, so incoming streams are closed and new ones are refused. */
   set listener(listener: ControlListener | undefined) {
     this.#listener = listener
     if (listener === undefined) this.#dropIncoming(NOT_RUNNING_TEXT)
   }
 
   send(peer: NodeId, message: ControlMessage): void {
-    // After a cut one direction is there first: an answer then goes back the way its question came.
+    // After a partition one direction reconnects first, so a response may have to use the stream of its request.
     const wayBack = message.kind === 'response' ? this.#incoming.get(peer)?.stream : undefined
     const stream = this.#outgoing.get(peer)?.stream ?? wayBack
     if (stream === undefined) return
@@ -65,7 +67,7 @@ export class GrpcControlLanes implements ControlLanes {
       return
     }
     this.#options.log.error('control message is too large', { peer, kind: message.kind, bytes: bytes.length })
-    // Whoever waits for an answer is told at once; whatever else was said counts as lost.
+    // An oversized response is replaced by an error. Any other message counts as lost.
     if (message.kind === 'response') {
       stream.send(encodeControl({ kind: 'response', id: message.id, result: fail('the answer is too large') }))
     }
@@ -125,7 +127,7 @@ export class GrpcControlLanes implements ControlLanes {
     })
   }
 
-  /** A peer has dialled us to send its control messages. */
+  /** Accepts the stream on which a peer sends its control messages. */
   acceptControl(stream: ByteStream, from: PeerIdentity): void {
     const before = this.#incoming.get(from.id)
     if (before !== undefined && from.incarnation < before.incarnation) {
@@ -140,7 +142,7 @@ export class GrpcControlLanes implements ControlLanes {
       onMessage: (bytes) => {
         if (this.#incoming.get(from.id) !== incoming) return
         const message = decodeControl(bytes)
-        // A kind of message that only newer nodes know is no reason to part.
+        // Unknown messages are skipped, because a newer version may have sent them.
         if (message === undefined || message.kind === 'ask' || message.kind === 'answer') return
         this.#listener?.onMessage(from.id, message)
       },
@@ -150,7 +152,7 @@ export class GrpcControlLanes implements ControlLanes {
     }
   }
 
-  /** Somebody has a question. */
+  /** Accepts a stream for a single request. */
   acceptAsk(stream: ByteStream, from: PeerIdentity): void {
     if (this.#askStreams >= ASK_STREAMS_MAX) {
       stream.abort(status.RESOURCE_EXHAUSTED, 'too many questions at a time')
@@ -174,7 +176,7 @@ export class GrpcControlLanes implements ControlLanes {
     }
   }
 
-  /** Ends all streams; those to current peers come back under our present identity. */
+  /** Closes all streams. Those to current peers are reopened with this node's present identity. */
   reset(): void {
     this.#dropIncoming('this node has a new identity')
     for (const { redial } of this.#outgoing.values()) redial.reset()

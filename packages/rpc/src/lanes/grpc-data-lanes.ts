@@ -1,4 +1,4 @@
-/** DataLanes over gRPC: a DataLink a peer, and the dialling of its inward stream. */
+/** `DataLanes` over gRPC: maintains a `DataLink` for each peer and dials its inward stream. */
 import type { DataLaneListener, DataLanes, Peer, PeerIdentity } from '@warren/cluster'
 import type { Log, NodeId } from '@warren/kernel'
 import type { DialOptions } from '../connect/dial.ts'
@@ -30,8 +30,8 @@ export class GrpcDataLanes implements DataLanes {
   }
 
   /**
-   * A new listener hears of the lanes that are up already. Without one there are none: nobody would take what comes, and
-   * the peers had better know.
+   * A new listener gets `onUp` for the lanes that are already up. Removing the listener closes all lanes, so that the
+   * peers stop sending batches that would be dropped.
    */
   set listener(listener: DataLaneListener | undefined) {
     if (listener === undefined) for (const link of this.#links.values()) link.close('nobody listens here')
@@ -64,16 +64,16 @@ export class GrpcDataLanes implements DataLanes {
     }
   }
 
-  /** A peer has dialled us for our batches. */
+  /** Accepts the stream on which a peer receives this node's batches. */
   accept(stream: ByteStream, from: PeerIdentity, id: string): void {
     this.#linkOf(from.id).openOutward(stream, id)
-    this.#dialers.get(from.id)?.redial.hurry() // A lane is up once both directions are.
+    this.#dialers.get(from.id)?.redial.hurry() // A lane needs both directions.
     for (const [peer, link] of this.#links) {
-      if (link.isIdle && !this.#dialers.has(peer)) this.#links.delete(peer) // Peers that are no more.
+      if (link.isIdle && !this.#dialers.has(peer)) this.#links.delete(peer) // The node is no longer a peer.
     }
   }
 
-  /** Ends all sessions; those to current peers come back under our present identity. */
+  /** Ends all sessions. Those to current peers are reopened with this node's present identity. */
   reset(): void {
     for (const link of this.#links.values()) link.close('this node has a new identity')
   }
@@ -82,7 +82,7 @@ export class GrpcDataLanes implements DataLanes {
     const link = this.#linkOf(peer.id)
     return new Redial({
       peerName: peer.name,
-      log: undefined, // The control lane to the same node tells.
+      log: undefined, // The control lane to the same node logs the failures.
       dialOptions: () => ({
         ...this.#options.dialOptions(),
         address: peer,
@@ -94,7 +94,7 @@ export class GrpcDataLanes implements DataLanes {
       listener: {
         onOpen: (stream, _identity, id) => link.openInward(stream, id),
         onClosed: (end) => link.inwardClosed(end.text),
-        onFailed: () => {}, // And tried again.
+        onFailed: () => {}, // Redial retries.
       },
     })
   }

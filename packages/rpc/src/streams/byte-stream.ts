@@ -1,8 +1,8 @@
 /**
- * One bidirectional gRPC stream of byte messages, the same from both ends. What the bytes mean is the business of whoever
- * holds the stream.
+ * A bidirectional gRPC stream of opaque messages, with the same interface at both ends.
  *
- * B1 `onEnd` is called once, after the last `onMessage`, also when this side ended the stream; never inside a call of ours.
+ * B1 `onEnd` is called once, after the last `onMessage`, even if this side ended the stream. It is never called inside
+ *    a method of the stream.
  */
 
 /** How a stream ended: a gRPC status code and its text. */
@@ -12,18 +12,18 @@ export interface StreamEnd {
 }
 
 export interface ByteStreamListener {
-  /** The bytes are the receiver's to keep. */
+  /** The listener may retain `message`, unless the stream was opened with `isPassing`. */
   onMessage(message: Buffer): void
   onEnd(end: StreamEnd): void
 }
 
 export interface ByteStream {
   listener: ByteStreamListener | undefined
-  /** `sent`, if ever: the memory of the message is not needed any more. */
+  /** `sent` is called when the memory of `message` may be reused. It is not called if the stream breaks. */
   send(message: Uint8Array, sent?: () => void): void
-  /** After everything that was sent. */
+  /** Ends the stream after all sent messages. */
   end(): void
-  /** At once; the other side sees the code and the text where gRPC can still tell it. */
+  /** Ends the stream at once. The other side receives the code and text if gRPC can still deliver them. */
   abort(code: number, text: string): void
 }
 
@@ -31,5 +31,8 @@ export const CONTROL_PATH = '/warren.peer.Peer/Control'
 export const DATA_PATH = '/warren.peer.Peer/Data'
 export const EXECUTE_PATH = '/warren.control.Control/Execute'
 
-/** What a listener takes in one message. Snapshot pieces and batches of proposals are far smaller; statistics need not be. */
+/**
+ * The largest message that a listener accepts. Snapshot chunks and proposal batches are far smaller, but statistics may
+ * not be.
+ */
 export const MESSAGE_BYTES_MAX = 16 * 1024 * 1024

@@ -1,11 +1,11 @@
-/** A ByteStream that is a call of gRPC's library, for one command of ctl. What nodes say to each other goes by lane-stream.ts. */
+/** A `ByteStream` on a grpc-js call, for one command of ctl. Streams between nodes use lane-stream.ts. */
 import { type ChannelOptions, Client, type ClientDuplexStream, credentials, type StatusObject } from '@grpc/grpc-js'
 import type { PeerAddress } from '@warren/cluster'
 import type { TlsIdentity } from '../tls/tls-identity.ts'
 import type { ByteStream, ByteStreamListener } from './byte-stream.ts'
 
 const CHANNEL_OPTIONS: ChannelOptions = {
-  'grpc.use_local_subchannel_pool': 1, // Else streams to one address would share a connection.
+  'grpc.use_local_subchannel_pool': 1, // Otherwise streams to one address would share a connection.
   'grpc.keepalive_permit_without_calls': 1,
   'grpc.enable_http_proxy': 0,
   'grpc.service_config_disable_resolution': 1,
@@ -22,7 +22,7 @@ interface CallOptions {
   readonly keepaliveMs: number
 }
 
-/** The end that dialled, alone on its connection, which ends with it. */
+/** The dialer's end of a stream. It has a connection of its own, which closes with it. */
 export class CallStream implements ByteStream {
   listener: ByteStreamListener | undefined
   readonly #call: ClientDuplexStream<Buffer, Buffer>
@@ -44,7 +44,7 @@ export class CallStream implements ByteStream {
       if (!this.#isOver) this.listener?.onMessage(message)
     })
     call.on('error', () => {
-      // The same facts come with 'status', which every call ends with.
+      // Every call ends with 'status', which carries the same information.
     })
     call.on('status', (end: StatusObject) => {
       this.#isOver = true
@@ -66,7 +66,6 @@ export class CallStream implements ByteStream {
   }
 }
 
-/** What the bytes mean is not gRPC's business. */
 function passThrough(bytes: Buffer): Buffer {
   return bytes
 }

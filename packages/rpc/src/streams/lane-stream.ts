@@ -1,6 +1,6 @@
 /**
- * The end of a lane that dialled, alone on its connection, which ends with it. gRPC on an HTTP/2 stream of Node's own, as the
- * server's end; the commands of ctl are calls of gRPC's library (call-stream.ts).
+ * The dialer's end of a lane: gRPC directly on a Node HTTP/2 stream. It has a connection of its own, which closes with
+ * it. The commands of ctl use grpc-js instead (call-stream.ts).
  */
 import { type ClientHttp2Session, type ClientHttp2Stream, constants, type IncomingHttpHeaders } from 'node:http2'
 import { status } from '@grpc/grpc-js'
@@ -25,7 +25,7 @@ export class LaneStream implements ByteStream {
       readonly host: string
       readonly path: string
       readonly messageBytesMax: number
-      /** As `MessageReaderOptions` has it. */
+      /** See `MessageReaderOptions`. */
       readonly isPassing: boolean
     },
   ) {
@@ -60,7 +60,7 @@ export class LaneStream implements ByteStream {
         this.abort()
       },
     })
-    stream.on('end', () => session.destroy()) // What the server had to say has been said.
+    stream.on('end', () => session.destroy()) // The server has sent everything.
     stream.on('error', (error) => this.#broke(textOf(error)))
     stream.on('close', () => {
       this.#isOver = true
@@ -69,7 +69,7 @@ export class LaneStream implements ByteStream {
     })
   }
 
-  /** Leaves with all that this turn sends, in one piece: the other side wakes up once for it. */
+  /** The messages of one turn are written together, so that the receiver wakes up only once. */
   send(message: Uint8Array, sent?: () => void): void {
     if (this.#isOver || this.#stream.writableEnded) return
     this.#gather()
@@ -82,7 +82,7 @@ export class LaneStream implements ByteStream {
 
   abort(): void {
     this.#ended({ code: status.CANCELLED, text: 'cancelled' })
-    this.#session.destroy() // 'close' of the stream follows.
+    this.#session.destroy() // The stream's 'close' event follows.
   }
 
   #gather(): void {
@@ -108,14 +108,14 @@ export class LaneStream implements ByteStream {
     return this.#ended({ code: status.UNAVAILABLE, text: isUnanswered ? `${UNANSWERED_TEXT}: ${text}` : text })
   }
 
-  /** The first reason that was heard of is the reason. */
+  /** Records why the stream ended. The first reason wins. */
   #ended(end: StreamEnd): StreamEnd {
     this.#end ??= end
     return this.#end
   }
 }
 
-/** A stream says that it ended with its connection; why that did is the cause. Of several addresses each has its error, and the whole no text. */
+/** Returns the text of the root cause. The error for a host with several addresses has a code but no message. */
 function textOf(error: Error & { readonly code?: string }): string {
   if (error.cause instanceof Error) return textOf(error.cause)
   return error.message || error.code || error.name
@@ -126,6 +126,6 @@ function decodeText(encoded: string | string[] | undefined): string {
   try {
     return decodeURIComponent(text)
   } catch {
-    return text // As it came, which says more than nothing.
+    return text // Invalid percent-encoding is reported as received.
   }
 }

@@ -1,11 +1,14 @@
 /**
- * gRPC's framing of messages in a stream of bytes: one octet that tells of compression, which nobody here uses, four octets
- * of length, the message ("gRPC over HTTP2", Length-Prefixed-Message).
+ * gRPC's message framing: a one-byte compression flag, which Warren never sets, a four-byte length, and the message
+ * ("gRPC over HTTP2", Length-Prefixed-Message).
  */
 import { fail, ok, type Result } from '@warren/kernel'
 
 export const PREFIX_BYTES = 5
-/** Messages of these sizes share one buffer where nobody keeps them: V8 collects everything whenever 64 MiB of buffers have been made. */
+/**
+ * With `isPassing`, messages in this size range reuse one buffer, because V8 runs a full garbage collection after every
+ * 64 MiB of allocated buffers.
+ */
 const SHARED_BYTES_MIN = 4 * 1024
 const SHARED_BYTES_MAX = 256 * 1024
 
@@ -13,7 +16,6 @@ export type FramingError =
   | { readonly kind: 'tooLarge'; readonly text: string }
   | { readonly kind: 'compressed'; readonly text: string }
 
-/** What goes in front of a message of so many bytes. */
 export function writePrefix(into: Buffer, messageBytes: number): void {
   into[0] = 0
   into.writeUInt32BE(messageBytes, 1)
@@ -21,15 +23,15 @@ export function writePrefix(into: Buffer, messageBytes: number): void {
 
 export interface MessageReaderOptions {
   readonly messageBytesMax: number
-  /** Called from `read`; the bytes are the receiver's to keep, and pin nothing else. */
+  /** Called inside `read`. The callee may retain `message`, which is not a view of the chunk. */
   readonly onMessage: (message: Buffer) => void
-  /** The bytes are the receiver's during the call only. */
+  /** If true, a message is valid only during the `onMessage` call. */
   readonly isPassing?: boolean | undefined
 }
 
-/** Puts messages together from chunks that begin and end anywhere. */
+/** Reassembles messages from arbitrarily split chunks. */
 export class MessageReader {
-  /** A larger message is refused by its prefix. */
+  /** A larger message is refused as soon as its prefix has been read. */
   messageBytesMax: number
   readonly #onMessage: (message: Buffer) => void
   readonly #prefix = Buffer.alloc(PREFIX_BYTES)
@@ -45,7 +47,7 @@ export class MessageReader {
     this.#isPassing = isPassing
   }
 
-  /** After a failure the stream has to end: where the next message begins is not known. */
+  /** After a failure the stream must end, because the start of the next message is unknown. */
   read(chunk: Buffer): Result<undefined, FramingError> {
     let at = 0
     while (at < chunk.length) {
@@ -80,7 +82,7 @@ export class MessageReader {
     return this.#shared.subarray(0, bytes)
   }
 
-  /** How many bytes of the chunk were the message's. */
+  /** Returns the number of bytes consumed from the chunk. */
   #fill(chunk: Buffer, at: number): number {
     const message = this.#message
     if (message === undefined) return 0

@@ -1,4 +1,4 @@
-/** Messages in and out of an HTTP/2 stream of Node's own, as gRPC frames them. */
+/** Reads and writes gRPC-framed messages on a Node HTTP/2 stream. */
 import type { Http2Stream } from 'node:http2'
 import { status } from '@grpc/grpc-js'
 import type { StreamEnd } from './byte-stream.ts'
@@ -10,12 +10,12 @@ import {
   writePrefix,
 } from './message-reader.ts'
 
-/** What one peer may leave unread before its stream is given up. */
+/** How much a peer may leave unread before its stream is closed. */
 const QUEUED_BYTES_MAX = 1024 * 1024 * 1024
-/** Up to here a copy behind the prefix costs less than a second piece to write. */
+/** Up to this size, copying a message after its prefix is cheaper than a second write. */
 const JOINED_BYTES_MAX = 16 * 1024
 
-/** Calls `onMessage` for each; `onBroken` once, after which nothing comes any more. */
+/** Calls `onMessage` for each message. After a framing error it calls `onBroken` once and ignores the rest. */
 export function readMessages(
   stream: Http2Stream,
   options: MessageReaderOptions & { readonly onBroken: (end: StreamEnd) => void },
@@ -32,13 +32,13 @@ export function readMessages(
   return reader
 }
 
-/** False: the other side has left too much unread, and this was not written. `message` is the stream's from here on, until `sent`. */
+/** Returns false, without writing, if the peer has left too much unread. The stream owns `message` until `sent`. */
 export function writeMessage(stream: Http2Stream, message: Uint8Array, sent?: () => void): boolean {
   if (stream.writableLength > QUEUED_BYTES_MAX) return false
   const isJoined = message.length <= JOINED_BYTES_MAX
   const first = Buffer.allocUnsafe(isJoined ? PREFIX_BYTES + message.length : PREFIX_BYTES)
   writePrefix(first, message.length)
-  // After an error it is not known who has the octets still.
+  // After an error, the memory may still be in use.
   const written = sent && ((error: Error | null | undefined): void => (error ? undefined : sent()))
   if (isJoined) {
     first.set(message, PREFIX_BYTES)

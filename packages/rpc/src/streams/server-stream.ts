@@ -1,6 +1,6 @@
 /**
- * The end of a stream that was dialled, in gRPC's words on an HTTP/2 stream of Node's own ("gRPC over HTTP2"): how it went is
- * said in trailers. gRPC's library around each message costs a lane more than the message does (decision 14).
+ * The listener's end of a stream: gRPC directly on a Node HTTP/2 stream, with the status in trailers ("gRPC over
+ * HTTP2"). The overhead of grpc-js per message would exceed the cost of the message itself (decision 14).
  */
 import { constants, type ServerHttp2Stream } from 'node:http2'
 import { status } from '@grpc/grpc-js'
@@ -11,22 +11,22 @@ import { keepSessionAlive } from './session-keepalive.ts'
 
 export const GRPC_CONTENT_TYPE = 'application/grpc'
 
-/** What a server says at the end; also at once, instead of anything else. */
+/** The trailers that end a stream. A trailers-only response sends them as its headers. */
 export function endHeaders({ code, text }: StreamEnd): Record<string, string | number> {
   return { 'grpc-status': code, ...(text !== '' && { 'grpc-message': encodeText(text) }) }
 }
 
 export class ServerStream implements ByteStream {
   listener: ByteStreamListener | undefined
-  /** Address and port of the other end. */
+  /** The dialer's `host:port`. */
   readonly remoteAddress: string
   readonly #stream: ServerHttp2Stream
   readonly #reader: MessageReader
   #isOver = false
-  /** How we ended it. */
+  /** The status to send in the trailers. */
   #said: StreamEnd = { code: status.OK, text: '' }
 
-  /** Whoever opens it listens to its 'error'. */
+  /** The caller must handle the stream's 'error' event. */
   constructor(
     stream: ServerHttp2Stream,
     options: { readonly remoteAddress: string; readonly messageBytesMax: number },
@@ -50,12 +50,12 @@ export class ServerStream implements ByteStream {
     stream.on('close', () => this.#over({ code: status.CANCELLED, text: 'the other side is gone' }))
   }
 
-  /** From here on larger messages are taken: the dialer is no stranger any more. */
+  /** Raises the message size limit after the dialer has authenticated. */
   takeUpTo(messageBytesMax: number): void {
     this.#reader.messageBytesMax = messageBytesMax
   }
 
-  /** From here on the connection ends when the other side answers nothing for up to twice this time. */
+  /** Starts pings, which close the connection to an unresponsive dialer within twice `intervalMs`. */
   keepAlive(intervalMs: number): void {
     const { session } = this.#stream
     if (session !== undefined) keepSessionAlive(session, intervalMs)
@@ -65,7 +65,7 @@ export class ServerStream implements ByteStream {
     if (this.#isOver || this.#stream.writableEnded) return
     if (!writeMessage(this.#stream, message, sent)) {
       this.#over({ code: status.RESOURCE_EXHAUSTED, text: 'the other side does not read' })
-      this.#stream.close(constants.NGHTTP2_ENHANCE_YOUR_CALM) // Trailers would wait behind what is not read.
+      this.#stream.close(constants.NGHTTP2_ENHANCE_YOUR_CALM) // Trailers would wait behind the unread data.
     }
   }
 
@@ -87,7 +87,7 @@ export class ServerStream implements ByteStream {
   }
 }
 
-/** Percent-encoded as "gRPC over HTTP2" has it: printable ASCII stands for itself. */
+/** Percent-encodes all but printable ASCII, as "gRPC over HTTP2" requires. */
 function encodeText(text: string): string {
   return text.toWellFormed().replace(/[^\x20-\x24\x26-\x7e]+/gu, encodeURIComponent)
 }

@@ -1,7 +1,9 @@
-/** Ends a connection whose other end answers nothing: a PING (RFC 9113 §6.7) is due every `intervalMs`, its answer before the next. */
 import type { Http2Session } from 'node:http2'
 
-/** A peer that answers nothing is noticed within twice `intervalMs`. */
+/**
+ * Sends a PING (RFC 9113 §6.7) every `intervalMs` and closes the session if the previous one was not acknowledged. An
+ * unresponsive peer is therefore detected within twice `intervalMs`.
+ */
 export function keepSessionAlive(session: Http2Session, intervalMs: number): void {
   let isAnswered = true
   const giveUp = () => {
@@ -10,7 +12,7 @@ export function keepSessionAlive(session: Http2Session, intervalMs: number): voi
   const timer = setInterval(() => {
     if (session.destroyed || session.connecting) return
     if (!isAnswered) {
-      // It may have come while this process did not run: what has arrived is read first.
+      // The acknowledgement may have arrived while this process was blocked, so pending input is read first.
       setImmediate(giveUp)
       return
     }

@@ -1,4 +1,4 @@
-/** What the other side would object to in our certificate, found out at home. */
+/** Checks the local certificate for problems that would make a peer reject it. */
 import type { KeyObject, X509Certificate } from 'node:crypto'
 import { checkServerIdentity } from 'node:tls'
 import type { TlsFiles } from './tls-files.ts'
@@ -16,7 +16,7 @@ interface CheckedParts {
 const SERVER_USE = '1.3.6.1.5.5.7.3.1' // RFC 5280 §4.2.1.12: serverAuth.
 const CLIENT_USE = '1.3.6.1.5.5.7.3.2' // clientAuth.
 
-/** One sentence for each. */
+/** Returns one message per problem. */
 export function certificateProblems(parts: CheckedParts): readonly string[] {
   const { files, chain, authorities, key, ownHost, nowMs } = parts
   const [own] = chain
@@ -54,7 +54,7 @@ function dateProblems(file: string, certificate: X509Certificate, nowMs: number)
 }
 
 function useProblems(file: string, own: X509Certificate, isDialled: boolean): readonly string[] {
-  const uses: readonly string[] | undefined = own.keyUsage // Absent: for everything.
+  const uses: readonly string[] | undefined = own.keyUsage // Without the extension, every use is allowed.
   if (uses === undefined) return []
   const missing = [
     ...(isDialled && !uses.includes(SERVER_USE) ? ['serverAuth'] : []),
@@ -66,7 +66,7 @@ function useProblems(file: string, own: X509Certificate, isDialled: boolean): re
   ]
 }
 
-/** The authority at the end of the chain; undefined when it does not lead to one. */
+/** The trusted CA that the chain leads to, or undefined if there is none. */
 function issuerOf(
   chain: readonly X509Certificate[],
   authorities: readonly X509Certificate[],

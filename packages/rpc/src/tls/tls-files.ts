@@ -1,29 +1,28 @@
-/** The files of TLS between nodes, read once and checked, so that what does not fit is told before anybody connects. */
+/** Reads and validates the inter-node TLS files once, so that problems are reported before the first connection. */
 import { fail, ok, type Result } from '@warren/kernel'
 import { certificateProblems } from './certificate-check.ts'
 import { readCertificates, readPrivateKey } from './pem-files.ts'
 import { TlsIdentity } from './tls-identity.ts'
 
 export interface TlsFiles {
-  /** PEM: the authorities whose certificates are accepted, and nobody else's. */
+  /** A PEM file with the trusted CAs. The system's CAs are not trusted. */
   readonly caCertFile: string
-  /** PEM: our certificate first, then those between it and the authority, if any. */
+  /** A PEM file with this side's certificate, followed by any intermediate certificates. */
   readonly certFile: string
-  /** PEM. */
   readonly keyFile: string
-  /** Of the key file, when that is encrypted. */
+  /** The password of an encrypted key file. */
   readonly password?: string | undefined
-  /** Whether the certificate of a node that we dial has to be for the host in its name. */
+  /** Whether the certificate of a dialled node must match the host in its name. */
   readonly checksHost: boolean
 }
 
 interface TlsFilesUse {
-  /** Our own host, when others dial us: our certificate has to be for it. */
+  /** The host that the local certificate must match. Omitted by ctl, which is never dialled. */
   readonly ownHost?: string
   readonly nowMs: number
 }
 
-/** Fails with every problem, each a sentence that names the file, what is wrong and what would be right. */
+/** Fails with one message per problem. Each names the file, the problem and the fix. */
 export function readTlsFiles(files: TlsFiles, use: TlsFilesUse): Result<TlsIdentity, readonly string[]> {
   const authorities = readCertificates(files.caCertFile, 'certificates of authorities')
   const chain = readCertificates(files.certFile, "this side's certificate")

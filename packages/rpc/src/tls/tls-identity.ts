@@ -1,6 +1,6 @@
 /**
- * What this side shows to others and whom it trusts. Both sides of every connection show a certificate of a trusted
- * authority; the dialer also looks whether it is for the host that it dialled. The cookie is proven inside all the same.
+ * The local certificate and the trusted CAs. Both sides of a connection present a certificate from a trusted CA, and
+ * the dialer also checks the host name. The cookie handshake still runs inside TLS.
  */
 import { constants } from 'node:crypto'
 import { isIP, type Socket } from 'node:net'
@@ -16,22 +16,22 @@ import {
 import { type ChannelCredentials, type ChannelOptions, credentials, type VerifyOptions } from '@grpc/grpc-js'
 import { ENDED_HANDSHAKE_TEXT, hostMismatchText, refusedDialerText } from './tls-texts.ts'
 
-const HANDSHAKE_MS = 5000 // As long as a listener has patience.
+const HANDSHAKE_MS = 5000 // The same as the listener's handshake timeout.
 const LOOPBACK = /^(?:127\.|::1$)/
 
 interface TlsIdentityParts {
-  /** PEM, as all of them. */
+  /** The certificates and the key are PEM text. */
   readonly authorities: readonly string[]
   readonly chain: string
   readonly key: string
   readonly expiresAtMs: number
   readonly checksHost: boolean
-  /** On the loopback a node of this machine answers, so a certificate for this is as good as one for the address. */
+  /** A node on the loopback address is on this machine, so its certificate may match this host instead. */
   readonly ownHost: string | undefined
 }
 
 interface TlsAcceptor {
-  /** Takes over a connection that was accepted and not read from, or whose bytes were put back. */
+  /** Takes over an accepted connection that has not been read from, or whose bytes were put back. */
   accept(socket: Socket): void
 }
 
@@ -47,30 +47,30 @@ export class TlsIdentity {
     this.#dialContext = createSecureContext({ ca: [...authorities], cert: chain, key })
   }
 
-  /** For one connection to the node of `host`: a name, or an address without brackets. */
+  /** Options for a connection to `host`, which is a name or an address without brackets. */
   dialOptions(host: string): ConnectionOptions {
     return {
       secureContext: this.#dialContext,
       checkServerIdentity: this.#checkerOf(host),
-      ...(isIP(host) === 0 && { servername: host }), // RFC 6066 §3: an address cannot be announced.
+      ...(isIP(host) === 0 && { servername: host }), // RFC 6066 §3 forbids an address in SNI.
     }
   }
 
-  /** The same for gRPC's library. */
+  /** Like `dialOptions`, for grpc-js. */
   dialing(host: string): { readonly credentials: ChannelCredentials; readonly channelOptions: ChannelOptions } {
     return {
       credentials: withDeadline(this.#dialContext, { checkServerIdentity: this.#checkerOf(host) }),
-      // What is announced does not matter to us, only to proxies; it has to be a name.
+      // Only proxies look at the SNI name, but it must not be an address.
       channelOptions: { 'grpc.ssl_target_name_override': isIP(host) === 0 ? host : 'warren' },
     }
   }
 
-  /** `onSecure`: the dialer's certificate is good. `onRefused`: it is not, or there was none; with the reason, and once. */
+  /** Calls `onSecure` if the dialer has a valid certificate, and otherwise `onRefused`, once, with the reason. */
   acceptor(onSecure: (socket: TLSSocket) => void, onRefused: (address: string, reason: string) => void): TlsAcceptor {
     const { authorities, chain, key } = this.#parts
-    /** Why each connection whose handshake goes on will have failed. */
+    /** For each unfinished handshake, the reason to report if its connection closes. */
     const shaking = new Map<string, string>()
-    // Without `rejectUnauthorized` Node hands us the socket with the reason; nobody else ever gets one that is not authorized.
+    // `rejectUnauthorized` is off so that the reason can be logged. Unauthorised sockets are destroyed below.
     const server = createServer({
       ca: [...authorities],
       cert: chain,
@@ -84,7 +84,7 @@ export class TlsIdentity {
       const address = addressOf(socket)
       shaking.delete(address)
       socket.on('error', () => {
-        // 'close' follows, and the streams on it hear of that.
+        // 'close' follows and notifies the connection's streams.
       })
       if (isAuthorized(socket) && socket.alpnProtocol === 'h2') return onSecure(socket)
       onRefused(address, refusedDialerText(socket))
@@ -118,12 +118,14 @@ export class TlsIdentity {
   }
 }
 
-/** A session taken up again would count as authorized without a certificate (Node: VerifyPeerCertificate), so none is. */
+/**
+ * Resumed sessions are refused, because Node treats one as authorised without a certificate (VerifyPeerCertificate).
+ */
 function isAuthorized(socket: TLSSocket): boolean {
   return socket.authorized && socket.getPeerX509Certificate() !== undefined && !socket.isSessionReused()
 }
 
-/** gRPC waits for a handshake without end, also when its channel is closed: a frozen node would collect our sockets. */
+/** grpc-js waits for a TLS handshake forever, even after its channel is closed, so a frozen node would leak sockets. */
 function withDeadline(context: SecureContext, verify: VerifyOptions): ChannelCredentials {
   const secure = credentials.createFromSecureContext(context, verify)
   const createConnector = secure._createSecureConnector.bind(secure)

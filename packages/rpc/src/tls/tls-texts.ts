@@ -1,4 +1,4 @@
-/** What went wrong between two sides of which at least one uses TLS, from the words of OpenSSL and gRPC. */
+/** Translates the TLS errors of OpenSSL and gRPC into messages for operators. */
 import type { TLSSocket } from 'node:tls'
 import { status } from '@grpc/grpc-js'
 import { errorMessage } from '@warren/kernel'
@@ -15,12 +15,12 @@ const CERTIFICATE_ERRORS: Readonly<Record<string, string>> = {
   CERT_UNTRUSTED: 'its certificate is not trusted',
 }
 
-/** Why a dialer whose handshake is done is refused. */
+/** Explains why a dialer is refused after its TLS handshake. */
 export function refusedDialerText(socket: TLSSocket): string {
   if (socket.alpnProtocol !== 'h2') return 'the other side does not ask for HTTP/2'
   const certificate = socket.getPeerX509Certificate()
   if (certificate === undefined) return 'the other side shows no certificate'
-  const error: unknown = socket.authorizationError // A code, whatever the type says.
+  const error: unknown = socket.authorizationError // Despite its type, this is an error code.
   const code = errorMessage(error)
   const subject = nameLine(certificate.subject)
   return `${CERTIFICATE_ERRORS[code] ?? 'its certificate is not from an authority trusted here'} (${subject}; ${code})`
@@ -30,7 +30,7 @@ export function hostMismatchText(host: string, names: string): string {
   return `the certificate is for ${names}, not for ${host}`
 }
 
-/** What OpenSSL and Node say on the dialling side, the first that fits counts, and what it means. */
+/** Maps the dialer's errors from OpenSSL and Node to messages. The first match wins. */
 const DIAL_TEXTS: readonly (readonly [RegExp, (said: string) => string])[] = [
   [/wrong version number|alert protocol version/, () => 'the node does not use TLS, and this side requires it'],
   [/certificate has expired/, () => "the node's certificate has expired"],
@@ -44,14 +44,16 @@ const DIAL_TEXTS: readonly (readonly [RegExp, (said: string) => string])[] = [
   [/(?:ssl\/tls|sslv3|tlsv1|tlsv13) alert [a-z ]+/, (said) => `the node refused the TLS handshake (${said})`],
 ]
 
-/** Why dialling ended, when TLS is the reason; else undefined. `own`: absent when this side does not use TLS. */
+/**
+ * Explains a dial that failed because of TLS, or returns undefined. `own` is undefined if this side does not use TLS.
+ */
 export function tlsDialText(
   end: { readonly code: number; readonly text: string },
   own: { readonly expiresAtMs: number } | undefined,
 ): string | undefined {
   const { code, text } = end
   if (own === undefined) {
-    // gRPC's words for INADEQUATE_SECURITY, or those of Node's HTTP/2 when a write comes first.
+    // INADEQUATE_SECURITY is reported in gRPC's wording, or in that of Node's HTTP/2 if a write fails first.
     const isRefusal = code === status.PERMISSION_DENIED && text.includes('not secure enough')
     return isRefusal || /closed with error code 12\b/.test(text)
       ? 'the node requires TLS, and this side does not use it'
@@ -63,7 +65,7 @@ export function tlsDialText(
     if (said !== undefined) return meaning(said)
   }
   if (!text.includes('Failed to connect') && !text.includes(UNANSWERED_TEXT)) return undefined
-  // TLS was done on our side; a node that refuses our certificate ends the connection then, without a word to us.
+  // In TLS 1.3 the dialer finishes its handshake first, so a rejected certificate appears only as a closed connection.
   if (own.expiresAtMs < Date.now())
     return `this side's certificate expired on ${new Date(own.expiresAtMs).toISOString()}`
   return "the node ended the connection after the TLS handshake; it may not accept this side's certificate, which its log would say"
@@ -74,5 +76,5 @@ export function nameLine(name: string | undefined): string {
   return (name ?? '').trim().replaceAll('\n', ', ')
 }
 
-/** The connection was made, and ended without a word. */
+/** Marks a connection that was established but closed before any response. */
 export const UNANSWERED_TEXT = 'the connection ended without an answer'

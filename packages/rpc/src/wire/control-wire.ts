@@ -1,10 +1,10 @@
-/** Control messages to and from the bytes of one gRPC message. */
+/** Encodes and decodes control messages, one per gRPC message. */
 import type { Alarm, ControlMessage, ControlResponse } from '@warren/cluster'
 import { assertNever, fail, type Lineage, type NodeId, type NodeName, ok } from '@warren/kernel'
 import { warren } from '../generated/peer.js'
 import { raftFromWire, raftToWire, withDefaults } from './raft-wire.ts'
 
-/** A question on its own stream, and the answer to it. */
+/** The request and response on an `ask` stream. */
 type AskMessage =
   | { readonly kind: 'ask'; readonly name: string; readonly payload: Uint8Array }
   | { readonly kind: 'answer'; readonly result: ControlResponse }
@@ -30,7 +30,7 @@ export function decodeControl(bytes: Uint8Array): ControlMessage | AskMessage | 
   try {
     return fromWire(Envelope.decode(bytes))
   } catch {
-    return undefined // The caller ends the stream: a peer that sends garbage cannot be followed any more.
+    return undefined
   }
 }
 

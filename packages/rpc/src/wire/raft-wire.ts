@@ -1,4 +1,4 @@
-/** Raft messages to and from their protobuf form. Numbers stay numbers; `bytes` come back as views of the message. */
+/** Converts Raft messages to and from their protobuf form. Decoded `bytes` fields are views of the received message. */
 import type { RaftConfiguration, RaftEntry, RaftMessage } from '@warren/cluster'
 import { assertNever } from '@warren/kernel'
 import { warren } from '../generated/peer.js'
@@ -44,7 +44,7 @@ export function raftToWire(message: RaftMessage): warren.peer.Raft.$Properties {
   }
 }
 
-/** Undefined for a kind that this version does not know: dropped like a lost message. */
+/** Returns undefined for an unknown kind, which is then dropped like a lost message. */
 export function raftFromWire(raft: RaftShape): RaftMessage | undefined {
   const header = withDefaults(raft, { from: '', to: '', term: 0 })
   switch (raft.kind) {

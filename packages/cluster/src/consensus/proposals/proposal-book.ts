@@ -1,6 +1,6 @@
 /**
- * The proposals of this node that wait for their outcome. A proposal is numbered once and may be sent many times; the
- * replicated state applies each (proposer, sequence) once. The floor tells it which numbers can never come again.
+ * The pending proposals of this node. A proposal is numbered once and may be sent many times; the state machine applies
+ * each (proposer, sequence) once. Each proposal carries a floor, which lets the state machine forget older numbers.
  */
 import { fail } from '@warren/kernel'
 import type { Command, Proposal } from '@warren/model'
@@ -12,17 +12,17 @@ export interface PendingProposal {
   readonly command: Command
   readonly deadlineMs: number
   readonly done: ProposeDone
-  /** Appended by a leader together with a configuration change: never sent again by itself. */
+  /** The leader appended the proposal with a configuration change. Such a proposal is never resent. */
   readonly isConfiguration: boolean
-  /** The term whose leader has it, as far as we know; 0: nobody. A later term's leader may have lost it. */
+  /** The term in which the proposal was sent to the leader, or 0 if unsent. A later leader may not have it. */
   sentInTerm: number
-  /** Not to be sent (again) before this time. */
+  /** The earliest time of the next send. */
   retryAtMs: number
-  /** With which it was last sent to a leader elsewhere. */
+  /** The batch in which the proposal was last forwarded to the leader. */
   batch: SentBatch | undefined
 }
 
-/** Proposals that went to the leader in one request. */
+/** Proposals that were forwarded to the leader in one request. */
 interface SentBatch {
   readonly request: RequestId
   unsettled: number
@@ -31,7 +31,7 @@ interface SentBatch {
 export class ProposalBook {
   readonly #proposer: string
   readonly #pendingMax: number
-  readonly #pending = new Map<number, PendingProposal>() // In the order of sequence.
+  readonly #pending = new Map<number, PendingProposal>() // In sequence order.
   #lastSequence = 0
 
   constructor(options: { readonly proposer: string; readonly pendingMax: number }) {
@@ -43,7 +43,7 @@ export class ProposalBook {
     return this.#pending.size
   }
 
-  /** Undefined when too many are pending. The changes of clients never keep out a configuration change. */
+  /** Returns undefined if too many proposals are pending. The limit does not apply to configuration changes. */
   add(command: Command, deadlineMs: number, done: ProposeDone, isConfiguration = false): PendingProposal | undefined {
     if (!isConfiguration && this.#pending.size >= this.#pendingMax) return undefined
     this.#lastSequence += 1
@@ -61,13 +61,13 @@ export class ProposalBook {
     return pending
   }
 
-  /** What is sent: the floor is as of now. */
+  /** Builds the proposal to send, with the current floor. */
   proposalOf(pending: PendingProposal): Proposal {
     const { sequence, command } = pending
     return { proposer: this.#proposer, sequence, floor: this.#floor(), command }
   }
 
-  /** Those that the leader of `term` has not been sent and that are due, oldest first. */
+  /** The proposals that are due and have not been sent in `term`, oldest first. */
   *due(term: number, nowMs: number): Iterable<PendingProposal> {
     for (const pending of this.#pending.values()) {
       if (pending.isConfiguration || pending.sentInTerm >= term || pending.retryAtMs > nowMs) continue
@@ -75,7 +75,7 @@ export class ProposalBook {
     }
   }
 
-  /** The proposal behind an applied (proposer, sequence), taken out of the book; undefined when it is not ours or too late. */
+  /** Removes and returns an applied proposal. Returns undefined if it has another proposer or has expired. */
   take(proposer: string, sequence: number): PendingProposal | undefined {
     if (proposer !== this.#proposer) return undefined
     const pending = this.#pending.get(sequence)
@@ -83,17 +83,17 @@ export class ProposalBook {
     return pending
   }
 
-  /** Was not sent after all, and never will be. */
+  /** Drops a proposal that was never sent, without calling `done`. */
   forget(pending: PendingProposal): void {
     this.#pending.delete(pending.sequence)
   }
 
-  /** What the leaders so far were sent may have gone unnoticed: send it all again. */
+  /** Marks all proposals as unsent. */
   resendAll(): void {
     for (const pending of this.#pending.values()) pending.sentInTerm = 0
   }
 
-  /** A leader that lost its office does not learn soon what became of its changes; whoever asked for them asks again. */
+  /** Fails the configuration changes of a deposed leader, which may not learn their outcome soon. Callers retry. */
   failConfigurations(text: string): void {
     for (const pending of this.#pending.values()) {
       if (pending.isConfiguration) this.fail(pending, text)
@@ -116,7 +116,7 @@ export class ProposalBook {
     for (const pending of this.#pending.values()) this.fail(pending, text)
   }
 
-  /** The outcome of everything up to here is known here, or no longer of interest. */
+  /** The highest sequence number up to which every proposal is settled or expired. */
   #floor(): number {
     for (const sequence of this.#pending.keys()) return sequence - 1
     return this.#lastSequence

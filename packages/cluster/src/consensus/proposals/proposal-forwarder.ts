@@ -21,7 +21,7 @@ interface ProposalForwarderOptions {
   readonly isOfOurs: (node: NodeId) => boolean
   /** Feature flags of this node's software; undefined: all. */
   readonly supported: readonly string[] | undefined
-  /** The node has new entries. */
+  /** Called when entries have been appended. */
   readonly wake: () => void
   /** Like `wake`, but urgent because a client is waiting. Must not be called from inside another call. */
   readonly hurry: () => void
@@ -29,7 +29,7 @@ interface ProposalForwarderOptions {
 }
 
 const PROPOSE_REQUEST = 'raft.propose'
-const BATCH_BYTES_MAX = 256 * 1024 // One proposal always fits; more than this would hold up heartbeats behind it.
+const BATCH_BYTES_MAX = 256 * 1024 // A larger batch would delay heartbeats. One proposal of any size is always allowed.
 const ANSWER_TIMEOUT_MS = 2000 // The leader answers long before, so this means a lost message or a stalled leader.
 const COMMITTED_SOON_MS = 500
 
@@ -139,7 +139,7 @@ export class ProposalForwarder {
     if (!batch.ok) return NOTHING_APPENDED
     let appended = 0
     for (const proposal of batch.value) {
-      // What the state machine could not decode must not get into the log: every member would stop at it.
+      // Every member would stop at a command that needs a newer version, so undecodable proposals stay out of the log.
       if (!decodeProposal(proposal, supported).ok || !node.propose(proposal).ok) break
       appended += 1
     }
@@ -178,7 +178,7 @@ export function decodeBatch(payload: Uint8Array): Result<readonly Uint8Array[], 
     const length = view.getUint32(offset)
     offset += 4
     if (offset + length > payload.length) return fail('malformed')
-    proposals.push(payload.slice(offset, offset + length)) // A copy: it goes into the Raft log and outlives the message.
+    proposals.push(payload.slice(offset, offset + length))
     offset += length
   }
   return ok(proposals)

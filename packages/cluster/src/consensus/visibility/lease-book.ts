@@ -1,6 +1,6 @@
 /**
- * The leader's book: how far each member has applied the log, and until when it may serve clients on that. A change is seen once every
- * member that may serve has applied it. Pure; the times are the leader's own.
+ * The leader's record of each member's applied index and lease. A change is visible once every member that may serve
+ * clients has applied it (see visibility.ts). All times are on the leader's clock, except the members' `stampMs`.
  */
 import type { NodeId } from '@warren/kernel'
 import type { AppliedReport } from '../../interfaces/control.ts'
@@ -12,26 +12,26 @@ export interface Stamp {
 
 type Holder = {
   appliedIndex: number
-  /** Its lease, if it has one, has ended by then. */
+  /** The latest time at which the member's lease can end. */
   untilMs: number
   awaitedFrom: number
   awaitedTo: number
 }
 
-/** A lease counts for longer here than where it is used, for clocks that do not run alike. */
+/** The leader counts a lease as longer than its holder does, to allow for clock drift. */
 const MARGIN = 1.1
 
 export class LeaseBook {
   readonly #leaseMs: number
-  /** Until then anybody may hold a lease of a leader before this one. */
+  /** Until this time, any member may hold a lease from a previous leader (V3). */
   readonly #inheritedUntilMs: number
   readonly #holders = new Map<NodeId, Holder>()
   readonly #stamps = new Map<NodeId, number>()
   #seenIndex = 0
-  /** What may have been answered before this leader; unknown until it has caught up with that. */
+  /** The highest index that previous leaders may have acknowledged. Infinite until this leader has caught up. */
   #answeredBefore = Number.POSITIVE_INFINITY
 
-  /** `hasPredecessor`: other leaders gave leases in this history. */
+  /** `hasPredecessor` is true if earlier leaders of this lineage may have granted leases. */
   constructor(options: { readonly leaseMs: number; readonly nowMs: number; readonly hasPredecessor: boolean }) {
     const { leaseMs, nowMs, hasPredecessor } = options
     this.#leaseMs = leaseMs
@@ -42,26 +42,29 @@ export class LeaseBook {
     return this.#seenIndex
   }
 
-  /** `mayServe`: it is to get a lease for it. Others, who are about to start or to learn that they are down, may wait for something too. */
+  /**
+   * Records a member's report. `mayServe` is false for a member that is starting or has been declared down: it gets no
+   * lease, but may still wait for a change to become visible.
+   */
   reported(node: NodeId, { index, awaitedFrom, awaitedTo, stampMs }: AppliedReport, mayServe: boolean): void {
     const appliedIndex = mayServe ? index : (this.#holders.get(node)?.appliedIndex ?? 0)
     this.#holders.set(node, { appliedIndex, untilMs: this.#untilMs(node), awaitedFrom, awaitedTo })
     if (mayServe) this.#stamps.set(node, stampMs)
   }
 
-  /** Whether it may still serve on what it had applied. */
+  /** Whether the member may still be serving clients from its replica. */
   isLeased(node: NodeId, nowMs: number): boolean {
     return nowMs < this.#untilMs(node)
   }
 
-  /** Reports that have come by now: for `renew`, if this node turns out to have led since. */
+  /** Takes the reports received so far. They may be passed to `renew` once the leadership has been confirmed. */
   takeStamps(): readonly Stamp[] {
     const stamps = Array.from(this.#stamps, ([node, stampMs]) => ({ node, stampMs }))
     this.#stamps.clear()
     return stamps
   }
 
-  /** This leader has applied all that was committed before its time. */
+  /** Called when this leader has applied everything that was committed before its term. */
   caughtUp(appliedIndex: number): void {
     this.#answeredBefore = Math.min(this.#answeredBefore, appliedIndex)
   }
@@ -71,9 +74,9 @@ export class LeaseBook {
   }
 
   /**
-   * Whether `node`, which has reported, may serve for another while. `lateIndex` was committed a moment ago: who has not applied that
-   * much holds nobody up for longer than its lease lasts. Who has, and lacks something that was answered without it, is waited for, but
-   * may not serve yet.
+   * Extends a member's lease and returns whether the member may serve. `lateIndex` was committed a moment ago. A member
+   * that has not applied it gets no extension, so a slow member delays responses for one lease at most. A member that
+   * has applied it but lacks an acknowledged change is waited for again, but may not serve yet (V4).
    */
   renew(node: NodeId, nowMs: number, lateIndex: number): boolean {
     const holder = this.#holders.get(node)
@@ -82,7 +85,7 @@ export class LeaseBook {
     return holder.appliedIndex >= Math.max(this.#answeredBefore, this.#seenIndex)
   }
 
-  /** What everybody shows by now: this node up to `ownIndex`, and `others`, who run. True when that is more than before. */
+  /** Advances `seenIndex` to the lowest index applied by this node and the leased `others`. Returns true if it grew. */
   advance(ownIndex: number, others: Iterable<NodeId>, nowMs: number): boolean {
     let index = ownIndex
     for (const node of others) {
@@ -93,7 +96,7 @@ export class LeaseBook {
     return true
   }
 
-  /** Members with clients that wait for what is seen by now. Each is named once for that. */
+  /** Returns the members whose clients wait for a change that is now visible, once per such change. */
   takeAwaiting(): readonly NodeId[] {
     const awaiting: NodeId[] = []
     for (const [node, holder] of this.#holders) {

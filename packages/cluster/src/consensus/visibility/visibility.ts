@@ -33,7 +33,7 @@ interface SeenReplica {
   readonly metadata: Metadata
   readonly lineage: Lineage
   readonly appliedIndex: number
-  /** The log reaches back to where its history began. */
+  /** Whether the log reaches the entry that started its lineage. */
   readonly isWhole: boolean
   barrier(done: BarrierDone): void
 }
@@ -74,14 +74,14 @@ export class Visibility {
   #leaseUntilMs = Number.NEGATIVE_INFINITY
   #seenIndex = 0
   #reportedAtMs = Number.NEGATIVE_INFINITY
-  /** Changes of clients were applied in this turn. */
+  /** Whether a client's change was applied in this turn. */
   #isReportDue = false
-  /** While this node leads, in that term. */
+  /** The leases granted in `#bookTerm`, while this node is the leader. */
   #book: LeaseBook | undefined = undefined
   #bookTerm = 0
   #provedAtMs = Number.NEGATIVE_INFINITY
   #isProving = false
-  /** Committed by the tick before the last. */
+  /** The commit index at the previous tick. */
   #lateIndex = 0
   #tickIndex = 0
   #stopText: string | undefined = undefined
@@ -189,7 +189,7 @@ export class Visibility {
     this.#held.failAll(text)
   }
 
-  /** Later callers fail too. */
+  /** Fails the waiting callers and all later ones. */
   stop(text: string): void {
     this.#stopText = text
     this.failAll(text)
@@ -251,7 +251,7 @@ export class Visibility {
     tell(node, { kind: 'seen', lineage, index: this.#seenIndex, stampMs })
   }
 
-  /** V1, at the leader. */
+  /** Releases the responses whose change is now visible (V1). Does nothing on a follower. */
   #advance(): void {
     const book = this.#leading
     if (book === undefined) return
@@ -309,7 +309,7 @@ class HeldAnswers {
     return this.#held.at(-1)?.index ?? 0
   }
 
-  /** `index` is the newest that is applied here. */
+  /** `index` must be the last applied index, which keeps the list in order. */
   add(index: number, deadlineMs: number, done: SeenDone): void {
     this.#held.push({ index, deadlineMs, done })
   }
