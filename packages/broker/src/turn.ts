@@ -36,7 +36,7 @@ export class Turn {
   /** The peer connections with deferred output. The value is true once it has waited for one timer period. */
   readonly #later = new Map<TurnMember, boolean>()
   #logLater: 'no' | 'young' | 'old' = 'no'
-  #isLookingLater = false
+  #isDeferredScheduled = false
   #isRequested = false
   #isRunning = false
   #averageBytes = 0
@@ -92,14 +92,14 @@ export class Turn {
   logLater(): void {
     if (this.#isLogDirty || this.#logLater !== 'no') return
     this.#logLater = 'young'
-    this.#lookLater()
+    this.#scheduleDeferred()
   }
 
   /** Schedules a flush of the peer connection that may wait a few milliseconds for more records. */
   linkLater(link: TurnMember): void {
     if (link.marked || this.#later.has(link)) return
     this.#later.set(link, false)
-    this.#lookLater()
+    this.#scheduleDeferred()
   }
 
   /** Schedules `run`. Marking does this too, so few callers need it. */
@@ -157,18 +157,18 @@ export class Turn {
     if (isDirty) this.request()
   }
 
-  #lookLater(): void {
-    if (this.#isLookingLater) return
-    this.#isLookingLater = true
+  #scheduleDeferred(): void {
+    if (this.#isDeferredScheduled) return
+    this.#isDeferredScheduled = true
     this.#timers.after(LATER_MS, () => {
-      this.#isLookingLater = false
+      this.#isDeferredScheduled = false
       if (this.#logLater === 'old') this.logDirty()
       else if (this.#logLater === 'young') this.#logLater = 'old'
       for (const [link, isOld] of this.#later) {
         if (isOld) this.linkDirty(link)
         else this.#later.set(link, true)
       }
-      if (this.#logLater !== 'no' || this.#later.size > 0) this.#lookLater()
+      if (this.#logLater !== 'no' || this.#later.size > 0) this.#scheduleDeferred()
     })
   }
 }
@@ -219,13 +219,13 @@ export class TurnTime {
 
   /** As `Clock.nowMs`. */
   get nowMs(): number {
-    if (this.#turn.round !== this.#round) this.#look()
+    if (this.#turn.round !== this.#round) this.#refresh()
     return this.#nowMs
   }
 
   /** As `Clock.wallMs`. */
   get wallMs(): number {
-    if (this.#turn.round !== this.#round) this.#look()
+    if (this.#turn.round !== this.#round) this.#refresh()
     return this.#wallMs
   }
 
@@ -235,7 +235,7 @@ export class TurnTime {
     return Math.max(0, this.#clock.wallMs() - wallMs)
   }
 
-  #look(): void {
+  #refresh(): void {
     this.#round = this.#turn.round
     this.#nowMs = this.#clock.nowMs()
     this.#wallMs = this.#clock.wallMs()

@@ -6,7 +6,7 @@ import { fail, ok, type Result, type UserName } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
 import type { Authenticator, LoginError } from './authenticator.ts'
 import type { Attempt, AuthBackend, BackendAnswer, BackendStep } from './backend.ts'
-import { joinedRights, metadataRights } from './join-permissions.ts'
+import { joinPermissions, metadataPermissions } from './join-permissions.ts'
 import type { Principal } from './principal.ts'
 
 interface LoginSource {
@@ -64,8 +64,8 @@ export class AuthChain {
         return
       }
       const principal = principalOf(answer)
-      const isKeptOut = this.#authenticator.keepsOut(answer.name, attempt.peerHost)
-      if (isKeptOut) done(fail({ kind: 'loopbackOnly', user: answer.name }))
+      const isRefusedByAddress = this.#authenticator.isRefusedByAddress(answer.name, attempt.peerHost)
+      if (isRefusedByAddress) done(fail({ kind: 'loopbackOnly', user: answer.name }))
       else if (authz.length > 0) this.#authorize(principal, authz, attempt, done)
       else done(ok(principal))
     })
@@ -75,13 +75,13 @@ export class AuthChain {
    * A refusal is checked again after a barrier, because the user or the password may be newer than the local metadata.
    */
   #internal({ user, password, peerHost }: Attempt, done: (outcome: Outcome) => void): void {
-    const look = (): Outcome =>
+    const check = (): Outcome =>
       password === undefined
         ? this.#authenticator.admit(this.#source.metadata, user, peerHost)
         : this.#authenticator.login(this.#source.metadata, { user, password }, peerHost)
-    const outcome = look()
+    const outcome = check()
     const isPerhapsStale = !outcome.ok && ['unknownUser', 'wrongPassword'].includes(outcome.error.kind)
-    if (isPerhapsStale) this.#source.barrier(() => done(look()))
+    if (isPerhapsStale) this.#source.barrier(() => done(check()))
     else done(outcome)
   }
 
@@ -104,23 +104,23 @@ export class AuthChain {
       if (backend === undefined) {
         const accepted = answers.filter((answer) => answer.kind === 'accepted')
         const tags = [...new Set([...principal.tags, ...accepted.flatMap((answer) => answer.tags)])]
-        done(ok({ name, tags, rights: joinedRights(accepted.map((answer) => answer.rights)) }))
+        done(ok({ name, tags, rights: joinPermissions(accepted.map((answer) => answer.rights)) }))
         return
       }
       const take = (answer: BackendAnswer): void => {
         answers.push(answer)
         next()
       }
-      if (backend === 'internal') take(this.#internalRights(name))
+      if (backend === 'internal') take(this.#internalPermissions(name))
       else backend.logIn({ user: name, password: undefined, peerHost }, take)
     }
     next()
   }
 
-  #internalRights(name: UserName): BackendAnswer {
+  #internalPermissions(name: UserName): BackendAnswer {
     const user = this.#source.metadata.user(name)
     if (user === undefined) return { kind: 'refused', reason: 'no such user in the internal database' }
-    return { kind: 'accepted', name, tags: user.tags, rights: metadataRights(this.#source, name) }
+    return { kind: 'accepted', name, tags: user.tags, rights: metadataPermissions(this.#source, name) }
   }
 }
 

@@ -43,7 +43,7 @@ export class Authenticator {
     if (record === undefined) return fail({ kind: 'unknownUser', user })
     if (password === '') return fail({ kind: 'emptyPassword', user })
     if (!this.#isVerified(record, password)) return fail({ kind: 'wrongPassword', user })
-    if (this.keepsOut(user, peerHost)) return fail({ kind: 'loopbackOnly', user })
+    if (this.isRefusedByAddress(user, peerHost)) return fail({ kind: 'loopbackOnly', user })
     return ok(record)
   }
 
@@ -51,12 +51,12 @@ export class Authenticator {
   admit(metadata: Metadata, user: string, peerHost: string): Result<UserRecord, LoginError> {
     const record = metadata.user(user as UserName) // Only used for a lookup.
     if (record === undefined) return fail({ kind: 'unknownUser', user })
-    if (this.keepsOut(user, peerHost)) return fail({ kind: 'loopbackOnly', user })
+    if (this.isRefusedByAddress(user, peerHost)) return fail({ kind: 'loopbackOnly', user })
     return ok(record)
   }
 
   /** Whether the user may connect only through loopback, and `peerHost` is another address. */
-  keepsOut(user: string, peerHost: string): boolean {
+  isRefusedByAddress(user: string, peerHost: string): boolean {
     return this.#loopbackUsers.has(user) && !isLoopback(peerHost)
   }
 

@@ -3,7 +3,7 @@ import type { UserName } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
 import type { OutsideRights } from './principal.ts'
 
-export function joinedRights(all: readonly OutsideRights[]): OutsideRights {
+export function joinPermissions(all: readonly OutsideRights[]): OutsideRights {
   const [first, ...others] = all
   if (first === undefined) throw new RangeError('cannot join permissions: the list of backends is empty')
   if (others.length === 0) return first
@@ -31,7 +31,7 @@ export function joinedRights(all: readonly OutsideRights[]): OutsideRights {
 }
 
 /** The permissions in the internal database, for a user whom another backend has authenticated. */
-export function metadataRights(source: { readonly metadata: Metadata }, user: UserName): OutsideRights {
+export function metadataPermissions(source: { readonly metadata: Metadata }, user: UserName): OutsideRights {
   return {
     isUnsettled: false,
     mayEnter: (vhost) => source.metadata.access.mayEnter(user, vhost),

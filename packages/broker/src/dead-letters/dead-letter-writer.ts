@@ -67,7 +67,7 @@ export class DeadLetterWriter {
   #isPausing = false
   #isClosed = false
   /** The warnings that have been logged, each of which is logged only once. */
-  readonly #told = new Set<string>()
+  readonly #loggedWarnings = new Set<string>()
 
   constructor(source: DeadLetterSource, endings: Endings, dependencies: PublishingDependencies) {
     this.#source = source
@@ -120,9 +120,9 @@ export class DeadLetterWriter {
     const { nextIndex: index, nextEnding: ending, nextTurn: turn } = endings
     const dead = { index, ending, turn }
     const { settings, name } = this.#source.record
-    const isKept = this.#isForDroppedStore(index)
-    const keepDropped = isKept ? this.#keepDropped.settings : undefined
-    if ((isKept && keepDropped === undefined) || !endings.table.find(index)) {
+    const isRetained = this.#isForDroppedStore(index)
+    const keepDropped = isRetained ? this.#keepDropped.settings : undefined
+    if ((isRetained && keepDropped === undefined) || !endings.table.find(index)) {
       this.#leave(dead) // The queue's settings have changed meanwhile, or the message was damaged.
       return
     }
@@ -134,30 +134,37 @@ export class DeadLetterWriter {
       queue: name,
       ending,
       timeSeconds: Math.floor(this.#dependencies.clock.wallMs() / 1000),
-      exchange: isKept ? undefined : settings.deadLetterExchange,
-      routingKey: isKept ? undefined : settings.deadLetterRoutingKey,
+      exchange: isRetained ? undefined : settings.deadLetterExchange,
+      routingKey: isRetained ? undefined : settings.deadLetterRoutingKey,
       hiddenKeys: headHiddenKeys(buffer, recordStart),
       recentDeaths: headRecentDeaths(buffer, recordStart),
     }
     const write = isDelayQueue(name) ? writeDueMessage : writeDeadLetter
     const deadLetter = write(buffer, contentStart, contentEnd, facts, content)
     const bodyBytes = contentBodyBytes(content.buffer, 0)
-    const way =
-      facts.exchange === undefined ? wayToKept(name, keepDropped?.ms) : { ...deadLetter, exchange: facts.exchange }
-    this.#publisher.publish(this.#outgoing(dead, deadLetter, way, bodyBytes, isKept), content.buffer, 0, content.length)
+    const route =
+      facts.exchange === undefined
+        ? routeToRetention(name, keepDropped?.ms)
+        : { ...deadLetter, exchange: facts.exchange }
+    this.#publisher.publish(
+      this.#outgoing(dead, deadLetter, route, bodyBytes, isRetained),
+      content.buffer,
+      0,
+      content.length,
+    )
   }
 
   #outgoing(
     dead: DeadMessage,
     deadLetter: DeadLetter,
-    way: DeadLetterRoute,
+    route: DeadLetterRoute,
     bodyBytes: number,
-    isKept: boolean,
+    isRetained: boolean,
   ): OutgoingMessage {
     const reached: QueueUid[] = [...(this.#reached.get(dead.index) ?? [])]
     return {
       ...deadLetter,
-      ...way,
+      ...route,
       vhost: this.#source.record.vhost,
       isDeadLetter: true,
       goesTo: (queue) => !reached.includes(queue.uid) && !this.#isSkipped(deadLetter, bodyBytes, queue),
@@ -165,7 +172,7 @@ export class DeadLetterWriter {
       refused: () => this.#failing.add(dead.index),
       ended: (isSafe) => {
         if (!isSafe) this.#repeat(dead, reached)
-        else if (reached.length === 0 && !isKept && this.#keepDropped.settings !== undefined) this.#retain(dead)
+        else if (reached.length === 0 && !isRetained && this.#keepDropped.settings !== undefined) this.#retain(dead)
         else this.#leave(dead)
       },
     }
@@ -203,25 +210,25 @@ export class DeadLetterWriter {
   /** Whether to skip a target with which the message would cycle, or wait in this queue, for ever. */
   #isSkipped(deadLetter: DeadLetter, bodyBytes: number, { name, settings }: QueueRecord): boolean {
     if (!isDelayQueue(this.#source.record.name) && isCycle(deadLetter, name)) {
-      this.#tell('dead-letter cycle detected: messages are not sent to this target', name)
+      this.#warnOnce('dead-letter cycle detected: messages are not sent to this target', name)
     } else if (neverTakes(settings, bodyBytes)) {
-      this.#tell('dead-lettered messages exceed the length limit of the target queue and are not sent to it', name)
+      this.#warnOnce('dead-lettered messages exceed the length limit of the target queue and are not sent to it', name)
     } else return false
     return true
   }
 
-  #tell(what: string, to: QueueName): void {
-    if (this.#told.has(what)) return
-    this.#told.add(what)
+  #warnOnce(what: string, to: QueueName): void {
+    if (this.#loggedWarnings.has(what)) return
+    this.#loggedWarnings.add(what)
     const { vhost, name: queue } = this.#source.record
     this.#dependencies.log.warn(what, { vhost, queue, to })
   }
 }
 
 /** The route to the retention queue of `source`. */
-function wayToKept(source: QueueName, ttlMs: number | undefined): DeadLetterRoute {
-  const way = { exchange: DEFAULT_EXCHANGE, routingKey: droppedQueueName(source), extraKeys: [] }
-  return ttlMs === undefined ? way : { ...way, ttlMs }
+function routeToRetention(source: QueueName, ttlMs: number | undefined): DeadLetterRoute {
+  const route = { exchange: DEFAULT_EXCHANGE, routingKey: droppedQueueName(source), extraKeys: [] }
+  return ttlMs === undefined ? route : { ...route, ttlMs }
 }
 
 /** Whether the target would refuse the message even when empty. A target that dead-letters its overflow accepts it. */

@@ -56,7 +56,7 @@ export class ConnectionLimiter {
 
   constructor(options: ConnectionLimiterOptions) {
     this.#options = options
-    answerMembers(options.metadata, REQUEST, (key, from) => this.#tell(key, from < options.nodeId))
+    answerMembers(options.metadata, REQUEST, (key, from) => this.#answer(key, from < options.nodeId))
   }
 
   /** Creates a slot that counts against each of `places` from its grant until `LimitSlot.leave`. */
@@ -99,7 +99,7 @@ export class ConnectionLimiter {
       if (slot.hasEnded) return
       const full = slot.isOvertaken ? undefined : this.#firstFull(slot, limited, answers)
       if (!slot.isOvertaken && full === undefined) {
-        this.#letIn(slot)
+        this.#grant(slot)
         done(undefined)
       } else if (full !== undefined && (full.isForGood || attempt >= ATTEMPTS_MAX)) {
         slot.leave()
@@ -137,7 +137,7 @@ export class ConnectionLimiter {
     return first
   }
 
-  #letIn(slot: LimitSlot): void {
+  #grant(slot: LimitSlot): void {
     for (const place of slot.places) {
       const taken = this.#at(place)
       withdraw(taken, slot)
@@ -147,7 +147,7 @@ export class ConnectionLimiter {
   }
 
   /** L1 */
-  #tell(key: string, isBefore: boolean): Counts {
+  #answer(key: string, isBefore: boolean): Counts {
     const taken = this.#taken.get(key)
     if (taken === undefined) return [0, 0]
     if (isBefore) for (const slot of taken.asking) slot.isOvertaken = true

@@ -32,7 +32,7 @@ interface OwnerLengthsOptions {
 const REQUESTS = { vhost: 'limits.lengths', user: 'limits.user-lengths' } as const
 const ASK_MS = 1_000
 /** At the limit, the local queues are measured at most this often. */
-const LOOK_AGAIN_MS = 20
+const RECOUNT_MS = 20
 
 interface Length {
   /** The last measured local size, plus the bytes accepted since. */
@@ -71,7 +71,7 @@ class OwnerLengths {
     if (nowMs < length.fullUntilMs) return false
     length.here = this.#count(name)
     if (length.here + length.elsewhere <= max) return true
-    length.fullUntilMs = nowMs + LOOK_AGAIN_MS
+    length.fullUntilMs = nowMs + RECOUNT_MS
     return false
   }
 

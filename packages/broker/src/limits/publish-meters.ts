@@ -121,7 +121,7 @@ export class PublishMeters {
 
   #share(): void {
     const active: string[] = []
-    for (const [key, metered] of this.#metered) if (look(metered)) active.push(key)
+    for (const [key, metered] of this.#metered) if (sample(metered)) active.push(key)
     if (this.#metered.size > 0) this.#shareLater()
     if (active.length === 0) return
     askMembers(this.#options, REQUEST, active, (answers) => {
@@ -153,7 +153,7 @@ export class PublishMeters {
 }
 
 /** Samples the usage. Returns whether the meter was active in this interval or the previous one. */
-function look(metered: Metered): boolean {
+function sample(metered: Metered): boolean {
   const { meter, used } = metered
   const wasActive = used.messagesPerSecond > 0
   metered.used = { messagesPerSecond: meter.messages - metered.messages, bytesPerSecond: meter.bytes - metered.bytes }

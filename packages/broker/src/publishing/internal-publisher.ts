@@ -122,7 +122,7 @@ export class InternalPublisher implements ConfirmParts, GateWaiter {
     const partOf: HeadersSource = (part) => (part === undefined ? headers : routingPart(source, start, part))
     const outcome = router.routeInternally(vhost, exchange, routingKey, partOf, records, extra)
     if (outcome !== 'routed' && this.#options.clock.nowMs() >= this.#freshUntilMs) {
-      this.#lookAgain(message, Buffer.from(source.subarray(start, end)))
+      this.#retryAfterBarrier(message, Buffer.from(source.subarray(start, end)))
       return
     }
     const targets = records.filter((record) => message.goesTo(record))
@@ -156,7 +156,7 @@ export class InternalPublisher implements ConfirmParts, GateWaiter {
 
   gateOpened(): void {
     this.#gate = undefined
-    this.#tellRoom()
+    this.#notifyIfWritable()
   }
 
   #send(publish: Publish, record: QueueRecord, source: Buffer, start: number, end: number): void {
@@ -197,10 +197,10 @@ export class InternalPublisher implements ConfirmParts, GateWaiter {
     else publish.message.reached(part.queue)
     publish.left -= 1
     if (publish.left === 0) publish.message.ended(!publish.hasFailed)
-    this.#tellRoom()
+    this.#notifyIfWritable()
   }
 
-  #tellRoom(): void {
+  #notifyIfWritable(): void {
     if (this.#isFull && this.hasRoom()) this.#options.onRoom()
   }
 
@@ -208,7 +208,7 @@ export class InternalPublisher implements ConfirmParts, GateWaiter {
    * Retries after a barrier, because the exchange or a queue may be newer than the local metadata. Messages that arrive
    * meanwhile share the barrier.
    */
-  #lookAgain(message: OutgoingMessage, content: Buffer): void {
+  #retryAfterBarrier(message: OutgoingMessage, content: Buffer): void {
     this.#unrouted.push({ message, content })
     this.#pendingBytes += content.length
     if (this.#unrouted.length > 1) return
@@ -221,7 +221,7 @@ export class InternalPublisher implements ConfirmParts, GateWaiter {
         if (error === undefined) this.publish(again, kept, 0, kept.length)
         else again.ended(false)
       }
-      this.#tellRoom()
+      this.#notifyIfWritable()
     })
   }
 }

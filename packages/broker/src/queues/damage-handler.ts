@@ -66,16 +66,16 @@ export class DamageHandler {
         else if (mirror !== undefined) replicas.add(mirror)
       }
     }
-    if (occasion === 'found') this.#tellStrays(unknown.values())
+    if (occasion === 'found') this.#logStrays(unknown.values())
     if (occasion === 'wanted') this.#search(unknown, queues)
     for (const [queue, found] of queues) this.#lose(queue, found)
-    for (const mirror of replicas) mirror.tellDamaged()
+    for (const mirror of replicas) mirror.reportDamaged()
   }
 
   /**
    * Logs the messages whose queues do not exist. No queue will ever ask for them, and the uid itself may be damaged.
    */
-  #tellStrays(messages: Iterable<DamagedMessage>): void {
+  #logStrays(messages: Iterable<DamagedMessage>): void {
     const { log, metadata } = this.#options
     for (const { file, offset, targets } of messages) {
       const isStray = targets.length > 0 && !targets.some(({ uid }) => metadata.metadata.queueByUid(uid) !== undefined)
@@ -95,7 +95,7 @@ export class DamageHandler {
   }
 
   #lose(queue: LocalQueue, found: readonly Found[]): void {
-    const lost = found.filter(({ index }) => !this.#mayCome(queue, index) && queue.lose(index))
+    const lost = found.filter(({ index }) => !this.#mayRecoverFromMirror(queue, index) && queue.lose(index))
     lost.sort((a, b) => a.index - b.index)
     const { clock, log, metadata, nodeId } = this.#options
     const { vhost, name } = queue.record
@@ -112,7 +112,7 @@ export class DamageHandler {
   }
 
   /** Whether a mirror may have the message. If one does, this proposes it as the leader. */
-  #mayCome(queue: LocalQueue, index: LogIndex): boolean {
+  #mayRecoverFromMirror(queue: LocalQueue, index: LogIndex): boolean {
     const { uid, epoch, mirrors } = queue
     if (mirrors === undefined || queue.machine.held.peek(index)?.state === 'unacked') return false
     const holders = mirrors.holdersOf(index)

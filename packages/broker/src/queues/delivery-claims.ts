@@ -68,10 +68,10 @@ export class DeliveryClaims {
       waitingFor -= 1
       if (waitingFor > 0) return
       consumerRegistry.resumeHolders()
-      pump.sliced.goOn()
+      pump.sliced.unblock()
       pump.mark()
     }
-    pump.sliced.holdUp()
+    pump.sliced.block()
     machine.awaitHolders()
     // The caller has yet to finish opening the queue.
     timers.soon(() => {
@@ -138,7 +138,7 @@ export class DeliveryClaims {
       state = 'done'
       for (const claim of claims) {
         const indexes = claim.indexes.filter((index) => accept(index))
-        for (const index of indexes) openLane(node)?.handler?.hold(queue, index)
+        for (const index of indexes) openLane(node)?.server?.hold(queue, index)
         queue.consumerRegistry.noteClaim({ ...claim, indexes })
       }
       done()

@@ -306,10 +306,8 @@ test.each(Object.keys(BREAKS))(
       const where = `broken at step ${at} of ${steps}`
       expect(tracker.state, where).toMatch(/^[an]{6}$/)
       // The sink either never came so far as to be subscribed, or was cancelled by its leader or by itself.
-      const handler = cluster.node('b').directory.links.get(A).handler
-      expect([handler?.consumerCount, cluster.node('a').directory.links.get(B).link.requestCount], where).toEqual([
-        0, 0,
-      ])
+      const server = cluster.node('b').directory.links.get(A).server
+      expect([server?.consumerCount, cluster.node('a').directory.links.get(B).link.requestCount], where).toEqual([0, 0])
       expect(told.filter((each) => each === 'ok' || each === 'leaderDown').length, where).toBeGreaterThanOrEqual(6)
       // Whatever was confirmed has been seen or is still there.
       const left = new Set<string>(sink.seen.map((text) => text.replace('*', '')))
@@ -321,7 +319,7 @@ test.each(Object.keys(BREAKS))(
       for (let i = 0; i < 6; i += 1) expect(left, where).toContain(`b${i}`)
       const [statistics, done] = answer<QueueStatistics>()
       owned.statistics(done)
-      const heldByClient = handler?.heldCount ?? 0
+      const heldByClient = server?.heldCount ?? 0
       expect(statistics.value?.messagesUnacknowledged, where).toBe(heldByClient)
       expect(cluster.node('b').messageLog.liveMessages, where).toBe(heldByClient)
     }

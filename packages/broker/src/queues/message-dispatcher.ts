@@ -24,7 +24,7 @@ export class MessageDispatcher {
   readonly #links: PeerClient[] = []
   readonly #resendBuffers: ResendBuffer[] = []
   /** The targets for which the current publish is a duplicate. */
-  readonly #had: LocalQueue[] = []
+  readonly #duplicates: LocalQueue[] = []
   /**
    * Persistent publishes to durable queues are nacked, because no disc node is reachable to store those queues'
    * metadata.
@@ -79,14 +79,14 @@ export class MessageDispatcher {
     let localCount = 0
     let linkCount = 0
     let resendCount = 0
-    let hadCount = 0
+    let duplicateCount = 0
     let isAnyRefused = false
     let isAnyUnavailable = false
     for (let i = 0; i < targetCount; i += 1) {
       const target = targets[i] as QueueHandle // i < targetCount.
       if (target.kind === 'local') {
         const admittance = target.admit(message, tracker !== undefined)
-        if (admittance === 'duplicate') this.#had[hadCount++] = target
+        if (admittance === 'duplicate') this.#duplicates[duplicateCount++] = target
         else if (admittance !== 'taken') isAnyRefused = true
         if (admittance === 'unsafe') isAnyUnavailable = true
         if (!isWritten(admittance)) continue
@@ -116,7 +116,7 @@ export class MessageDispatcher {
     }
     const publisher = this.#publisher
     let parts = publisher.publish(this.#localQueues, localCount, message)
-    if (hadCount > 0) parts = publisher.join(this.#had, hadCount, message.isPersistent)
+    if (duplicateCount > 0) parts = publisher.join(this.#duplicates, duplicateCount, message.isPersistent)
     if (tracker !== undefined) {
       tracker.expect(seqNo, parts + linkCount + resendCount + (isAnyRefused ? 1 : 0))
       if (parts > 0) publisher.awaitParts(tracker, seqNo)

@@ -197,13 +197,13 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
 
   closed(node: NodeId): void {
     for (const queue of this.#options.localQueues()) queue.mirrors?.closed(node)
-    this.#options.publisher.mirrorHasRoom(node)
+    this.#options.publisher.mirrorWritable(node)
   }
 
   /** The lane to the node is writable again, so synchronisation and publishers continue. */
   writable(node: NodeId): void {
     for (const queue of this.#options.localQueues()) queue.mirrors?.writable(node)
-    this.#options.publisher.mirrorHasRoom(node)
+    this.#options.publisher.mirrorWritable(node)
   }
 
   fetchIfPagedOut(uid: QueueUid, index: LogIndex, arrived: () => void): boolean {
@@ -252,7 +252,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     this.#answer(replica, KIND_MIRROR_FILL_ACK, undefined)
   }
 
-  tellHeld(replica: Replica, held: IndexRuns): void {
+  reportHeld(replica: Replica, held: IndexRuns): void {
     const lane = replica.leader === undefined ? undefined : this.#lane(replica.leader)
     if (lane === undefined) return
     writeMirrorRuns(lane.writer, KIND_MIRROR_HAVE, replica, held, replica.session)

@@ -24,8 +24,8 @@ export class OwnLeadership {
     return leader === this.#nodeId && state !== 'down' && this.isAnnounced
   }
 
-  /** As `LedQueues.turnOf`. */
-  turnOf(uid: QueueUid, epoch: number): 'toCome' | 'over' | 'deleted' {
+  /** As `LedQueues.epochState`. */
+  epochState(uid: QueueUid, epoch: number): 'toCome' | 'over' | 'deleted' {
     const { metadata } = this.#metadata
     if (metadata.mayComeYet(uid)) return 'toCome'
     const record = metadata.queueByUid(uid)

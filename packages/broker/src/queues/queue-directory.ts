@@ -226,15 +226,15 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     return this.#metadata.metadata.queueByUid(uid) !== undefined
   }
 
-  turnOf(uid: QueueUid, epoch: number): 'toCome' | 'over' | 'deleted' {
-    return this.#leadership.turnOf(uid, epoch)
+  epochState(uid: QueueUid, epoch: number): 'toCome' | 'over' | 'deleted' {
+    return this.#leadership.epochState(uid, epoch)
   }
 
   isOver(node: NodeId, incarnation: number): boolean {
     return incarnation < (this.#metadata.metadata.member(node)?.incarnation ?? 0)
   }
 
-  isYetToCome(uid: QueueUid): boolean {
+  isNotAppliedYet(uid: QueueUid): boolean {
     return this.#metadata.metadata.mayComeYet(uid)
   }
 
@@ -260,7 +260,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     if (queue !== undefined) return !queue.holds(index)
     const replica = this.#mirrors.replica(uid)
     if (replica !== undefined) return !replica.holds(index)
-    return this.#unclaimed.find(uid) === undefined && !this.isYetToCome(uid)
+    return this.#unclaimed.find(uid) === undefined && !this.isNotAppliedYet(uid)
   }
 
   #maintainLater(): void {

@@ -147,7 +147,7 @@ export class QueueRoles {
       if (record.mirrors.includes(nodeId)) mirrors.replica(record.uid)?.follow(record)
       else mirrors.leave(record)
     } else {
-      remote.cameHere(record.uid)
+      remote.promoted(record.uid)
       this.openLocal(record)
     }
     remote.update(record)

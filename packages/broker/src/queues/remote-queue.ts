@@ -85,7 +85,7 @@ export class RemoteQueue implements QueueOperations {
   }
 
   consume(options: ConsumeOptions, done: (result: Result<ConsumerHandle, QueueError>) => void): void {
-    this.#behindPublishes(() => {
+    this.#afterPublishes(() => {
       if (this.isDown || this.isOutdated) done(fail({ kind: 'leaderDown' }))
       else this.link.consume(this.uid, options, done)
     })
@@ -94,7 +94,7 @@ export class RemoteQueue implements QueueOperations {
   get(noAck: boolean, done: (result: Result<GotMessage | undefined, QueueError>) => void): void {
     // Even a no_ack message stays unacknowledged until the client has it: see remote-consumer.ts.
     const taken = noAck ? (index: LogIndex) => this.settle(index, 'ack') : undefined
-    this.#behindPublishes(() => {
+    this.#afterPublishes(() => {
       if (this.isOutdated) done(fail({ kind: 'leaderDown' }))
       else this.#askNow(KIND_GET, new GetRequest(done, taken))
     })
@@ -150,13 +150,13 @@ export class RemoteQueue implements QueueOperations {
   }
 
   #ask(kind: number, request: PendingRequest, timeoutMs = REQUEST_TIMEOUT_MS, flags?: number): void {
-    this.#behindPublishes(() => this.#askNow(kind, request, timeoutMs, flags))
+    this.#afterPublishes(() => this.#askNow(kind, request, timeoutMs, flags))
   }
 
   /** A request must not overtake earlier publishes. */
-  #behindPublishes(action: () => void): void {
+  #afterPublishes(action: () => void): void {
     if (this.resendBuffer === undefined) action()
-    else this.resendBuffer.behindPublishes(action)
+    else this.resendBuffer.afterPublishes(action)
   }
 
   #askNow(kind: number, request: PendingRequest, timeoutMs = REQUEST_TIMEOUT_MS, flags?: number): void {
@@ -223,7 +223,7 @@ export class RemoteQueues {
   }
 
   /** This node now leads the queue. Its consumers move here, whether or not the previous leader has cancelled them. */
-  cameHere(uid: QueueUid): void {
+  promoted(uid: QueueUid): void {
     this.#queues.get(uid)?.handle.link.abandonQueue(uid)
     this.#queues.delete(uid)
   }

@@ -46,7 +46,7 @@ export class UnclaimedMessages {
     if (recovered === undefined) return undefined
     const notes = new Map(recovered.notes)
     for (const [key, text] of recovered.notes) {
-      if (!this.#isOfThePast(key, text)) continue
+      if (!this.#isOfEndedProducer(key, text)) continue
       notes.delete(key)
       this.#forget(uid, key)
     }
@@ -86,7 +86,7 @@ export class UnclaimedMessages {
   }
 
   /** Whether the note belongs to a producer that will never resend a publish. */
-  #isOfThePast(key: string, text: string): boolean {
+  #isOfEndedProducer(key: string, text: string): boolean {
     const producer = readProducerNote(key, text)
     if (producer === undefined) return false
     const member = this.#metadata.metadata.member(producer.node as NodeId) // The note was written from a node id.

@@ -6,14 +6,14 @@ import type { Clock, Timers } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { Crc32 } from '@warren/storage'
 import type { FlowGate, GateWaiter } from '../flow-gate.ts'
-import { KeptFileReader, type KeptMessage } from './salvage-file.ts'
+import { type SalvagedMessage, SalvageFileReader } from './salvage-file.ts'
 import type { SalvagePort } from './salvage-port.ts'
 import { toIndexRuns } from './salvage-question.ts'
-import type { KeptEntry, KeptStore } from './salvage-store.ts'
+import type { KeptStore, SalvageEntry } from './salvage-store.ts'
 import type { SalvageWindow } from './salvage-window.ts'
 
-interface PublishKeptOptions {
-  readonly entry: KeptEntry
+interface RepublishOptions {
+  readonly entry: SalvageEntry
   /** Carried over from the previous attempt, so that messages confirmed after a refused one are not published again. */
   readonly window: SalvageWindow
   readonly store: KeptStore
@@ -25,7 +25,7 @@ interface PublishKeptOptions {
   readonly target: () => QueueRecord | string
   readonly isStopped: () => boolean
   /** Called when `published` more messages are confirmed or skipped, before that progress is saved. */
-  readonly advanced: (entry: KeptEntry, published: number) => void
+  readonly advanced: (entry: SalvageEntry, published: number) => void
 }
 
 /** `done`: every message is republished, and the file is removed. */
@@ -46,12 +46,12 @@ const PROGRESS_MS = 1_000
 const ANSWER_TIMEOUT_MS = 60_000
 const BLOCKED_POLL_MS = 500
 
-export async function publishKept(options: PublishKeptOptions): Promise<PublishOutcome> {
+export async function republishFile(options: RepublishOptions): Promise<PublishOutcome> {
   const { store, entry, crc32 } = options
   const file = await store.open(entry.title)
   try {
     const { offset, formatVersion } = entry.facts
-    const reader = new KeptFileReader(file, crc32, offset, await file.size(), formatVersion)
+    const reader = new SalvageFileReader(file, crc32, offset, await file.size(), formatVersion)
     const attempt = new Attempt(options, reader)
     const outcome = await attempt.run().finally(() => attempt.end())
     if (options.isStopped() || outcome.kind === 'waiting') return outcome
@@ -63,16 +63,16 @@ export async function publishKept(options: PublishKeptOptions): Promise<PublishO
 }
 
 class Attempt implements GateWaiter {
-  readonly #options: PublishKeptOptions
-  readonly #reader: KeptFileReader
+  readonly #options: RepublishOptions
+  readonly #reader: SalvageFileReader
   readonly #window: SalvageWindow
-  #entry: KeptEntry
+  #entry: SalvageEntry
   #wake: () => void = () => {}
   #gate: FlowGate | undefined = undefined
   #savedAtMs: number
   #savedPassed = 0
 
-  constructor(options: PublishKeptOptions, reader: KeptFileReader) {
+  constructor(options: RepublishOptions, reader: SalvageFileReader) {
     this.#options = options
     this.#reader = reader
     this.#entry = options.entry
@@ -125,7 +125,7 @@ class Attempt implements GateWaiter {
     }
   }
 
-  async #skip({ offset, nextOffset }: KeptMessage): Promise<string | undefined> {
+  async #skip({ offset, nextOffset }: SalvagedMessage): Promise<string | undefined> {
     const hasRoom = await this.#until(() => this.#window.size < WINDOW_MAX, ANSWER_TIMEOUT_MS)
     if (this.#options.isStopped()) return 'the node is stopping'
     if (!hasRoom) return 'the queue does not answer'
@@ -133,7 +133,7 @@ class Attempt implements GateWaiter {
     return undefined
   }
 
-  async #send(message: KeptMessage): Promise<string | undefined> {
+  async #send(message: SalvagedMessage): Promise<string | undefined> {
     const { port, isStopped, target } = this.#options
     const bytes = message.nextOffset - message.offset
     const hasRoom = (): boolean =>

@@ -2,14 +2,14 @@
 
 import type { NodeId, QueueName, QueueUid, VhostName } from '@warren/kernel'
 import { parseJson } from '@warren/model'
-import type { KeptFileFormat } from './salvage-file.ts'
+import type { SalvageFileFormat } from './salvage-file.ts'
 
 /** Pairs of a first index and a count, ascending, neither touching nor overlapping. */
 export type Runs = readonly (readonly [first: number, count: number])[]
 
-export interface KeptFacts {
+export interface SalvageFileFacts {
   /** The format of both files. */
-  readonly formatVersion: KeptFileFormat
+  readonly formatVersion: SalvageFileFormat
   readonly vhost: VhostName | ''
   /** Empty if the name was no longer known. */
   readonly queue: QueueName | ''
@@ -32,24 +32,24 @@ export interface KeptFacts {
   readonly offset: number
 }
 
-export function keptFactsText(facts: KeptFacts): string {
+export function salvageFileFactsText(facts: SalvageFileFacts): string {
   return `${JSON.stringify(facts)}\n`
 }
 
 /** The format that this version writes. */
-export const KEPT_FORMAT = 2
+export const SALVAGE_FORMAT = 2
 
 /** Undefined if the file is damaged, or was written by a later version. */
-export function parseKeptFacts(bytes: Uint8Array): KeptFacts | undefined {
+export function parseKeptFacts(bytes: Uint8Array): SalvageFileFacts | undefined {
   const json = parseObject(bytes) ?? {}
-  if (json['formatVersion'] !== 1 && json['formatVersion'] !== KEPT_FORMAT) return undefined
+  if (json['formatVersion'] !== 1 && json['formatVersion'] !== SALVAGE_FORMAT) return undefined
   const areTexts = [json['vhost'], json['queue'], json['file'], json['leader']].every(
     (text) => typeof text === 'string',
   )
   const areNumbers = [json['messages'], json['lineage'], json['uid'], json['offset'], json['comparedIn']].every(isCount)
   const areRuns = isRuns(json['compared']) && (json['held'] === undefined || isRuns(json['held']))
   // Every field has been checked. The names were parsed when they were declared.
-  return areTexts && areNumbers && areRuns ? (json as unknown as KeptFacts) : undefined
+  return areTexts && areNumbers && areRuns ? (json as unknown as SalvageFileFacts) : undefined
 }
 
 /** Undefined unless the bytes are a JSON object or array. */

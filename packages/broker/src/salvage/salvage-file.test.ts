@@ -4,7 +4,12 @@ import { MessageRef, NO_TTL } from '@warren/kernel'
 import { MemoryDisk } from '@warren/testkit/fakes'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { DamagedKeptFileError, type KeptFileFormat, KeptFileReader, KeptFileWriter } from './salvage-file.ts'
+import {
+  DamagedSalvageFileError,
+  type SalvageFileFormat,
+  SalvageFileReader,
+  SalvageFileWriter,
+} from './salvage-file.ts'
 
 interface Written {
   readonly index: number
@@ -17,7 +22,7 @@ const HEAD_BYTES = 16 + 14
 
 async function written(messages: readonly Written[]): Promise<MemoryDisk> {
   const disk = new MemoryDisk()
-  const writer = new KeptFileWriter(await disk.open(FILE, 'create'), crc32)
+  const writer = new SalvageFileWriter(await disk.open(FILE, 'create'), crc32)
   const message = new MessageRef()
   for (const { index, isPersistent, content } of messages) {
     message.begin(Buffer.from(content), 0, content.length, isPersistent, content.length, 0, NO_TTL)
@@ -30,9 +35,9 @@ async function written(messages: readonly Written[]): Promise<MemoryDisk> {
   return disk
 }
 
-async function readAll(disk: MemoryDisk, from = 0, format: KeptFileFormat = 2): Promise<Written[]> {
+async function readAll(disk: MemoryDisk, from = 0, format: SalvageFileFormat = 2): Promise<Written[]> {
   const file = await disk.open(FILE, 'existing')
-  const reader = new KeptFileReader(file, crc32, from, await file.size(), format)
+  const reader = new SalvageFileReader(file, crc32, from, await file.size(), format)
   const messages: Written[] = []
   for (let offset = from; ; ) {
     const kept = await reader.read(offset)
@@ -84,7 +89,7 @@ test('what format 1 has kept without heads gets them from the properties', async
   const disk = new MemoryDisk()
   disk.files.set(FILE, entry)
   expect(await readAll(disk, 0, 1)).toEqual([{ index: 77, isPersistent: true, content: Uint8Array.from(content) }])
-  const reader = new KeptFileReader(await disk.open(FILE, 'existing'), crc32, 0, entry.length, 1)
+  const reader = new SalvageFileReader(await disk.open(FILE, 'existing'), crc32, 0, entry.length, 1)
   expect((await reader.read(0))?.message).toMatchObject({ priority: 3, ttlMs: 60_000, bodyBytes: 4 })
 })
 
@@ -101,7 +106,7 @@ test('a file that was cut off is refused where it ends, at whichever byte', asyn
     const disk = new MemoryDisk()
     disk.files.set(FILE, Buffer.from(whole.subarray(0, length)))
     if (length === ONE_BYTES) expect(await readAll(disk)).toEqual([ONE])
-    else await expect(readAll(disk)).rejects.toThrow(DamagedKeptFileError)
+    else await expect(readAll(disk)).rejects.toThrow(DamagedSalvageFileError)
   }
 })
 
@@ -112,14 +117,14 @@ test('a bit that is wrong anywhere is found', async () => {
     const bytes = Buffer.from(whole)
     bytes[at] = (bytes[at] ?? 0) ^ 0x10
     disk.files.set(FILE, bytes)
-    await expect(readAll(disk)).rejects.toThrow(DamagedKeptFileError)
+    await expect(readAll(disk)).rejects.toThrow(DamagedSalvageFileError)
   }
 })
 
 test('a disk that fails is an error of the writer', async () => {
   for (const kind of ['write', 'sync'] as const) {
     const disk = new MemoryDisk()
-    const writer = new KeptFileWriter(await disk.open(FILE, 'create'), crc32)
+    const writer = new SalvageFileWriter(await disk.open(FILE, 'create'), crc32)
     await writer.add(1, Buffer.alloc(10), 0, 10)
     disk.failNext = { kind, error: new Error('no space') }
     await expect(writer.end()).rejects.toThrow('no space')

@@ -11,7 +11,7 @@ import { type DiskFile, isRecord, MessageRef } from '@warren/kernel'
 import type { Crc32 } from '@warren/storage'
 import { takeContent } from '../take-content.ts'
 
-export type KeptFileFormat = 1 | 2
+export type SalvageFileFormat = 1 | 2
 const HEADER_BYTES = 16
 const FORMAT_1_FLAGS_BYTES = 1
 const CRC_OFFSET = 4
@@ -20,7 +20,7 @@ const INDEX_OFFSET = 8
 /** The size of one write or read. A larger entry is written and read by itself. */
 const PIECE_BYTES = 262_144
 
-export class KeptFileWriter {
+export class SalvageFileWriter {
   readonly #file: DiskFile
   readonly #crc32: Crc32
   readonly #piece = Buffer.allocUnsafe(PIECE_BYTES)
@@ -69,7 +69,7 @@ export class KeptFileWriter {
 }
 
 /** One entry; valid until the next read. */
-export interface KeptMessage {
+export interface SalvagedMessage {
   readonly index: number
   /** The file offsets of this entry and of the next one. */
   readonly offset: number
@@ -78,22 +78,22 @@ export interface KeptMessage {
 }
 
 /** The file differs from what was written. */
-export class DamagedKeptFileError extends Error {
-  override readonly name = 'DamagedKeptFileError'
+export class DamagedSalvageFileError extends Error {
+  override readonly name = 'DamagedSalvageFileError'
 }
 
-export class KeptFileReader {
+export class SalvageFileReader {
   readonly #file: DiskFile
   readonly #crc32: Crc32
   readonly #endOffset: number
-  readonly #format: KeptFileFormat
+  readonly #format: SalvageFileFormat
   readonly #message = new MessageRef()
   #piece = Buffer.alloc(0)
   /** The file offset of `#piece`. */
   #base: number
 
   /** Reads from the entry at `offset` onwards. `endOffset` is the size of the file. */
-  constructor(file: DiskFile, crc32: Crc32, offset: number, endOffset: number, format: KeptFileFormat) {
+  constructor(file: DiskFile, crc32: Crc32, offset: number, endOffset: number, format: SalvageFileFormat) {
     this.#file = file
     this.#format = format
     this.#crc32 = crc32
@@ -102,22 +102,22 @@ export class KeptFileReader {
   }
 
   /**
-   * The entry at `offset`, or undefined at the end of the file. Rejects with `DamagedKeptFileError` if it is invalid.
+   * The entry at `offset`, or undefined at the end of the file. Rejects with `DamagedSalvageFileError` if it is invalid.
    */
-  async read(offset: number): Promise<KeptMessage | undefined> {
+  async read(offset: number): Promise<SalvagedMessage | undefined> {
     if (offset >= this.#endOffset) return undefined
     if (!this.#has(offset, HEADER_BYTES)) await this.#load(offset, PIECE_BYTES)
     if (!this.#has(offset, HEADER_BYTES))
-      throw new DamagedKeptFileError(`${this.#file.name} ends within a record at ${offset}`)
+      throw new DamagedSalvageFileError(`${this.#file.name} ends within a record at ${offset}`)
     const bytes = this.#piece.readUInt32BE(offset - this.#base)
     if (bytes < HEADER_BYTES || offset + bytes > this.#endOffset) {
-      throw new DamagedKeptFileError(`${this.#file.name} has no record at ${offset}`)
+      throw new DamagedSalvageFileError(`${this.#file.name} has no record at ${offset}`)
     }
     if (!this.#has(offset, bytes)) await this.#load(offset, Math.max(bytes, PIECE_BYTES))
     const at = offset - this.#base
     const crc = this.#piece.readUInt32BE(at + CRC_OFFSET)
     if (!this.#has(offset, bytes) || crc !== this.#crc32(this.#piece.subarray(at + CHECKED_OFFSET, at + bytes))) {
-      throw new DamagedKeptFileError(`${this.#file.name} has a damaged record at ${offset}`)
+      throw new DamagedSalvageFileError(`${this.#file.name} has a damaged record at ${offset}`)
     }
     const index = readU64(this.#piece, at + INDEX_OFFSET)
     this.#take(at + HEADER_BYTES, at + bytes)
@@ -127,7 +127,7 @@ export class KeptFileReader {
   #take(start: number, end: number): void {
     if (this.#format === 1) takeContent(this.#message, this.#piece, start + FORMAT_1_FLAGS_BYTES, end)
     else if (isRecord(this.#piece, start, end)) this.#message.read(this.#piece, start, end)
-    else throw new DamagedKeptFileError(`${this.#file.name} has a message without a head`)
+    else throw new DamagedSalvageFileError(`${this.#file.name} has a message without a head`)
   }
 
   #has(offset: number, bytes: number): boolean {

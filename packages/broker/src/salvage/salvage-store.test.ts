@@ -1,10 +1,10 @@
 import type { NodeId, QueueName, QueueUid, VhostName } from '@warren/kernel'
 import { MemoryDisk } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
-import { isRuns, type KeptFacts, parseKeptFacts } from './salvage-file-facts.ts'
+import { isRuns, parseKeptFacts, type SalvageFileFacts } from './salvage-file-facts.ts'
 import { KeptStore } from './salvage-store.ts'
 
-const FACTS: KeptFacts = {
+const FACTS: SalvageFileFacts = {
   formatVersion: 2,
   vhost: '/' as VhostName,
   queue: 'q' as QueueName,

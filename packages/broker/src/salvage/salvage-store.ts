@@ -6,7 +6,13 @@
  * dealt with. Former mirrors ask for that before they delete their own copies, unless they may have had more messages.
  */
 import type { Disk, NodeId } from '@warren/kernel'
-import { isCount, type KeptFacts, keptFactsText, parseKeptFacts, parseObject } from './salvage-file-facts.ts'
+import {
+  isCount,
+  parseKeptFacts,
+  parseObject,
+  type SalvageFileFacts,
+  salvageFileFactsText,
+} from './salvage-file-facts.ts'
 
 const FACTS = '.json'
 const MESSAGES = '.messages'
@@ -15,9 +21,9 @@ const FOLDER = 'kept-aside'
 /** The most lost histories that a node remembers. */
 const HISTORIES_MAX = 64
 
-export interface KeptEntry {
+export interface SalvageEntry {
   readonly title: string
-  readonly facts: KeptFacts
+  readonly facts: SalvageFileFacts
 }
 
 interface LedHistory {
@@ -41,8 +47,8 @@ export class KeptStore {
   /**
    * Lists the entries by title, which is the order in which they were saved. Unreadable facts files are left in place.
    */
-  async entries(): Promise<{ readonly entries: readonly KeptEntry[]; readonly unreadable: readonly string[] }> {
-    const entries: KeptEntry[] = []
+  async entries(): Promise<{ readonly entries: readonly SalvageEntry[]; readonly unreadable: readonly string[] }> {
+    const entries: SalvageEntry[] = []
     const unreadable: string[] = []
     for (const name of await this.#disk.list()) {
       if (!name.endsWith(FACTS)) continue
@@ -66,8 +72,8 @@ export class KeptStore {
     return this.#disk.open(`${title}${MESSAGES}`, 'existing')
   }
 
-  async write({ title, facts }: KeptEntry): Promise<void> {
-    await this.#disk.replaceFile(`${title}${FACTS}`, Buffer.from(keptFactsText(facts)))
+  async write({ title, facts }: SalvageEntry): Promise<void> {
+    await this.#disk.replaceFile(`${title}${FACTS}`, Buffer.from(salvageFileFactsText(facts)))
   }
 
   /** Removes the facts first, because `sweep` removes a message file without facts. Missing files are ignored. */

@@ -15,8 +15,8 @@ import type { QueueRecord } from '@warren/model'
 import { ManualTime, MemoryDisk } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import type { ConfirmParts } from '../confirm-parts.ts'
-import { KeptFileWriter } from './salvage-file.ts'
-import type { KeptFacts } from './salvage-file-facts.ts'
+import { SalvageFileWriter } from './salvage-file.ts'
+import type { SalvageFileFacts } from './salvage-file-facts.ts'
 import { KeptStore } from './salvage-store.ts'
 import { Salvager, type SalvagerOptions } from './salvager.ts'
 
@@ -70,10 +70,10 @@ class Dependencies {
     for (const listener of this.#listeners) listener([{ kind: 'queueDeclared', queue: record }], 1)
   }
 
-  async keep(title: string, bodies: readonly string[], facts: Partial<KeptFacts> = {}): Promise<void> {
+  async keep(title: string, bodies: readonly string[], facts: Partial<SalvageFileFacts> = {}): Promise<void> {
     const store = await KeptStore.open(this.disk)
     const file = await store.create(title)
-    const writer = new KeptFileWriter(file, crc32)
+    const writer = new SalvageFileWriter(file, crc32)
     for (const [i, body] of bodies.entries()) await writer.add(i + 1, recordOf(body), 0, recordOf(body).length)
     await writer.end()
     await file.close()

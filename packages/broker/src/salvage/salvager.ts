@@ -14,12 +14,12 @@ import type { MetadataAccess, RequestDone, RequestHandler } from '@warren/cluste
 import { type Clock, fail, type Log, type NodeId, ok, type Timer, type Timers } from '@warren/kernel'
 import type { MetadataEvent, QueueRecord } from '@warren/model'
 import type { Crc32 } from '@warren/storage'
-import { type PublishOutcome, publishKept } from './republish-file.ts'
-import { DamagedKeptFileError } from './salvage-file.ts'
-import type { KeptFacts } from './salvage-file-facts.ts'
+import { type PublishOutcome, republishFile } from './republish-file.ts'
+import { DamagedSalvageFileError } from './salvage-file.ts'
+import type { SalvageFileFacts } from './salvage-file-facts.ts'
 import type { SalvagePeers, SalvagePort } from './salvage-port.ts'
 import { answerHeld, askHeld, askPublished, type PublishedAnswer, parseQuestion } from './salvage-question.ts'
-import type { KeptEntry, KeptStore } from './salvage-store.ts'
+import type { KeptStore, SalvageEntry } from './salvage-store.ts'
 import { SalvageWindow } from './salvage-window.ts'
 
 export interface SalvagerOptions {
@@ -36,7 +36,7 @@ export interface SalvagerOptions {
 }
 
 /** The state of one file, as operators see it. */
-export interface SalvageFacts extends Pick<KeptFacts, 'vhost' | 'queue' | 'messages' | 'file'> {
+export interface SalvageFacts extends Pick<SalvageFileFacts, 'vhost' | 'queue' | 'messages' | 'file'> {
   readonly state: 'publishing' | 'waiting' | 'kept'
   /** Why the file is waiting. */
   readonly reason: string
@@ -44,8 +44,8 @@ export interface SalvageFacts extends Pick<KeptFacts, 'vhost' | 'queue' | 'messa
   readonly published: number
 }
 
-interface Kept {
-  entry: KeptEntry
+interface TrackedFile {
+  entry: SalvageEntry
   window: SalvageWindow
   state: SalvageFacts['state']
   reason: string
@@ -56,7 +56,7 @@ interface Kept {
   isDamaged: boolean
 }
 
-/** The contents of `kept-aside/` at startup. */
+/** The contents of `tracked-aside/` at startup. */
 type Found = Awaited<ReturnType<KeptStore['entries']>> & { readonly led: Awaited<ReturnType<KeptStore['led']>> }
 
 const REQUEST = 'salvage'
@@ -67,9 +67,9 @@ const ASK_TIMEOUT_MS = 5_000
 
 export class Salvager implements SalvagePeers {
   readonly #options: SalvagerOptions
-  readonly #kept = new Set<Kept>()
+  readonly #tracked = new Set<TrackedFile>()
   /** The files by vhost and queue name. */
-  readonly #byQueue = new Map<string, Kept[]>()
+  readonly #byQueue = new Map<string, TrackedFile[]>()
   /** The queues that this node led, by the lineage of the lost history. */
   readonly #led: ReadonlyMap<number, Found['led'][number]>
   readonly #hasUnreadable: boolean
@@ -115,7 +115,7 @@ export class Salvager implements SalvagePeers {
   }
 
   facts(): readonly SalvageFacts[] {
-    return Array.from(this.#kept, ({ entry: { facts }, state, reason, published }) => ({
+    return Array.from(this.#tracked, ({ entry: { facts }, state, reason, published }) => ({
       vhost: facts.vhost,
       queue: facts.queue,
       messages: facts.messages,
@@ -140,13 +140,13 @@ export class Salvager implements SalvagePeers {
     if (event.kind === 'queueDeclared' || event.kind === 'queueChanged') {
       const { vhost, name } = event.queue
       this.#tryEarlier(this.#byQueue.get(keyOf(vhost, name)) ?? [])
-    } else if (event.kind === 'nodeUp') this.#tryEarlier(this.#kept)
+    } else if (event.kind === 'nodeUp') this.#tryEarlier(this.#tracked)
   }
 
   /** Retries these files soon, because their queue may accept messages now. */
-  #tryEarlier(those: Iterable<Kept>): void {
-    for (const kept of those) {
-      if (kept.state === 'waiting') kept.dueAtMs = Math.min(kept.dueAtMs, this.#nowMs() + WAIT_MS_MIN)
+  #tryEarlier(those: Iterable<TrackedFile>): void {
+    for (const tracked of those) {
+      if (tracked.state === 'waiting') tracked.dueAtMs = Math.min(tracked.dueAtMs, this.#nowMs() + WAIT_MS_MIN)
     }
   }
 
@@ -160,7 +160,7 @@ export class Salvager implements SalvagePeers {
   }
 
   #published(of: number, uid: number, to: NodeId): PublishedAnswer['published'] {
-    for (const { entry, isDamaged } of this.#kept) {
+    for (const { entry, isDamaged } of this.#tracked) {
       const { lineage, uid: its, leader } = entry.facts
       if (its === uid && lineage === of && leader === this.#options.self) return isDamaged ? 'unknown' : 'no'
     }
@@ -169,9 +169,9 @@ export class Salvager implements SalvagePeers {
     return hadAll && !this.#hasUnreadable ? 'yes' : 'unknown'
   }
 
-  #add(entry: KeptEntry): void {
+  #add(entry: SalvageEntry): void {
     const isKept = this.#options.mode === 'keep'
-    const kept: Kept = {
+    const tracked: TrackedFile = {
       entry,
       window: new SalvageWindow(entry.facts.offset),
       published: 0,
@@ -181,15 +181,15 @@ export class Salvager implements SalvagePeers {
       reason: isKept ? 'as configured' : '',
       dueAtMs: isKept ? Number.POSITIVE_INFINITY : Number.NEGATIVE_INFINITY,
     }
-    this.#kept.add(kept)
+    this.#tracked.add(tracked)
     const key = keyOf(entry.facts.vhost, entry.facts.queue)
-    this.#byQueue.set(key, [...(this.#byQueue.get(key) ?? []), kept])
+    this.#byQueue.set(key, [...(this.#byQueue.get(key) ?? []), tracked])
   }
 
-  #remove(kept: Kept): void {
-    const { vhost, queue } = kept.entry.facts
-    this.#kept.delete(kept)
-    const left = (this.#byQueue.get(keyOf(vhost, queue)) ?? []).filter((other) => other !== kept)
+  #remove(tracked: TrackedFile): void {
+    const { vhost, queue } = tracked.entry.facts
+    this.#tracked.delete(tracked)
+    const left = (this.#byQueue.get(keyOf(vhost, queue)) ?? []).filter((other) => other !== tracked)
     if (left.length > 0) this.#byQueue.set(keyOf(vhost, queue), left)
     else this.#byQueue.delete(keyOf(vhost, queue))
   }
@@ -198,7 +198,7 @@ export class Salvager implements SalvagePeers {
     if (this.#isStopped) return
     const due = this.#due()
     if (due === undefined || this.#attempt !== undefined) {
-      if (this.#kept.size > 0) this.#timer = this.#options.timers.after(TICK_MS, () => this.#tick())
+      if (this.#tracked.size > 0) this.#timer = this.#options.timers.after(TICK_MS, () => this.#tick())
       return
     }
     this.#attempt = this.#try(due).then(() => {
@@ -208,84 +208,91 @@ export class Salvager implements SalvagePeers {
   }
 
   /** The file that has been due for longest, so that none starves. */
-  #due(): Kept | undefined {
+  #due(): TrackedFile | undefined {
     const nowMs = this.#nowMs()
-    let first: Kept | undefined
-    for (const kept of this.#kept) {
-      if (kept.dueAtMs <= nowMs && (first === undefined || kept.dueAtMs < first.dueAtMs)) first = kept
+    let first: TrackedFile | undefined
+    for (const tracked of this.#tracked) {
+      if (tracked.dueAtMs <= nowMs && (first === undefined || tracked.dueAtMs < first.dueAtMs)) first = tracked
     }
     return first
   }
 
   /** Never rejects. */
-  async #try(kept: Kept): Promise<void> {
+  async #try(tracked: TrackedFile): Promise<void> {
     let outcome: PublishOutcome
     try {
-      outcome = await this.#publish(kept)
+      outcome = await this.#publish(tracked)
     } catch (error) {
-      this.#options.log.error('salvage: republishing failed: retrying later', { ...shown(kept), reason: textOf(error) })
-      kept.isDamaged = error instanceof DamagedKeptFileError
+      this.#options.log.error('salvage: republishing failed: retrying later', {
+        ...shown(tracked),
+        reason: textOf(error),
+      })
+      tracked.isDamaged = error instanceof DamagedSalvageFileError
       outcome = { kind: 'waiting', reason: textOf(error) }
-      kept.waitMs = WAIT_MS_MAX
+      tracked.waitMs = WAIT_MS_MAX
     }
     if (this.#isStopped) return
     if (outcome.kind === 'done') {
-      this.#remove(kept)
+      this.#remove(tracked)
       return
     }
-    kept.state = 'waiting'
-    if (kept.reason !== outcome.reason && !kept.isDamaged) {
+    tracked.state = 'waiting'
+    if (tracked.reason !== outcome.reason && !tracked.isDamaged) {
       this.#options.log.warn('salvage: messages cannot be republished yet: retrying later', {
-        ...shown(kept),
+        ...shown(tracked),
         reason: outcome.reason,
       })
     }
-    kept.reason = outcome.reason
-    kept.dueAtMs = this.#nowMs() + kept.waitMs
-    kept.waitMs = Math.min(WAIT_MS_MAX, kept.waitMs * 2)
+    tracked.reason = outcome.reason
+    tracked.dueAtMs = this.#nowMs() + tracked.waitMs
+    tracked.waitMs = Math.min(WAIT_MS_MAX, tracked.waitMs * 2)
   }
 
-  async #publish(kept: Kept): Promise<PublishOutcome> {
+  async #publish(tracked: TrackedFile): Promise<PublishOutcome> {
     const { store, log } = this.#options
-    const mine = await this.#isMine(kept.entry.facts)
+    const mine = await this.#isMine(tracked.entry.facts)
     if (mine === 'published') {
-      await store.remove(kept.entry.title)
-      log.info('salvage: the former queue leader has republished the messages: deleted this copy', shown(kept))
+      await store.remove(tracked.entry.title)
+      log.info('salvage: the former queue leader has republished the messages: deleted this copy', shown(tracked))
       return { kind: 'done' }
     }
     if (mine !== 'mine') return { kind: 'waiting', reason: mine.reason }
-    const queue = this.#target(kept.entry.facts)
+    const queue = this.#target(tracked.entry.facts)
     if (typeof queue === 'string') return { kind: 'waiting', reason: queue }
-    const isCompared = await this.#compare(kept, queue)
+    const isCompared = await this.#compare(tracked, queue)
     if (!isCompared) return { kind: 'waiting', reason: 'the queue leader did not report which messages it has' }
-    kept.state = 'publishing'
-    kept.reason = ''
-    log.info('salvage: republishing started', shown(kept))
-    const before = kept.published
-    kept.isDamaged = false
-    const publishing = publishKept({
+    tracked.state = 'publishing'
+    tracked.reason = ''
+    log.info('salvage: republishing started', shown(tracked))
+    const before = tracked.published
+    tracked.isDamaged = false
+    const publishing = republishFile({
       ...this.#options,
-      entry: kept.entry,
-      window: kept.window,
-      target: () => this.#target(kept.entry.facts),
+      entry: tracked.entry,
+      window: tracked.window,
+      target: () => this.#target(tracked.entry.facts),
       isStopped: () => this.#isStopped,
       advanced: (entry, published) => {
-        if (published > 0) kept.waitMs = WAIT_MS_MIN
-        kept.entry = entry
-        kept.published += published
+        if (published > 0) tracked.waitMs = WAIT_MS_MIN
+        tracked.entry = entry
+        tracked.published += published
       },
     })
     const outcome = await publishing.finally(() => {
-      kept.window = kept.window.beginAgain()
+      tracked.window = tracked.window.beginAgain()
     })
     if (outcome.kind === 'done') {
-      log.info('salvage: republishing finished', { ...shown(kept), published: kept.published - before })
+      log.info('salvage: republishing finished', { ...shown(tracked), published: tracked.published - before })
     }
     return outcome
   }
 
   /** Decides whether this node must republish the file (V3). */
-  async #isMine({ leader, lineage, uid }: KeptFacts): Promise<'mine' | 'published' | { readonly reason: string }> {
+  async #isMine({
+    leader,
+    lineage,
+    uid,
+  }: SalvageFileFacts): Promise<'mine' | 'published' | { readonly reason: string }> {
     const { self, metadata } = this.#options
     const member = metadata.metadata.member(leader)
     if (leader === self || member === undefined) return 'mine'
@@ -296,7 +303,7 @@ export class Salvager implements SalvagePeers {
   }
 
   /** The target queue, or the reason why there is none. */
-  #target({ vhost, queue: name, uid }: KeptFacts): QueueRecord | string {
+  #target({ vhost, queue: name, uid }: SalvageFileFacts): QueueRecord | string {
     if (vhost === '' || name === '') return 'the name of the queue is unknown'
     const { metadata } = this.#options.metadata
     // The winning side may have renamed the queue.
@@ -310,14 +317,14 @@ export class Salvager implements SalvagePeers {
    * Asks the queue once which messages it has. Those are skipped; any that it has already delivered and removed are
    * duplicated.
    */
-  async #compare(kept: Kept, queue: QueueRecord): Promise<boolean> {
-    const { entry } = kept
+  async #compare(tracked: TrackedFile, queue: QueueRecord): Promise<boolean> {
+    const { entry } = tracked
     const { compared, comparedIn, uid, held } = entry.facts
     if (held !== undefined || compared.length === 0 || queue.uid !== uid || comparedIn !== this.#lineage) return true
     const found = await askHeld(this, queue.leader, { lineage: this.#lineage, uid, runs: compared })
     if (found === undefined || this.#isStopped) return false
-    kept.entry = { ...entry, facts: { ...entry.facts, held: found } }
-    await this.#options.store.write(kept.entry)
+    tracked.entry = { ...entry, facts: { ...entry.facts, held: found } }
+    await this.#options.store.write(tracked.entry)
     return true
   }
 
@@ -331,7 +338,7 @@ export class Salvager implements SalvagePeers {
   }
 }
 
-function shown({ entry: { facts } }: Kept): Record<string, unknown> {
+function shown({ entry: { facts } }: TrackedFile): Record<string, unknown> {
   return { vhost: facts.vhost, queue: facts.queue, messages: facts.messages, file: facts.file }
 }
 

@@ -14,12 +14,12 @@ import type { Metadata } from '@warren/model'
 import { IndexRuns, readProducerNote, SettleRanges } from '@warren/queue'
 import type { Crc32, MessageLog, Notes, RecoveredQueue, RecoveredQueues } from '@warren/storage'
 import { forgetHistory, type LostHistory, type LostQueue, readLostHistory, writeHistory } from './lost-history.ts'
-import { KeptFileWriter } from './salvage-file.ts'
-import { KEPT_FORMAT, type KeptFacts, type Runs } from './salvage-file-facts.ts'
+import { SalvageFileWriter } from './salvage-file.ts'
+import { type Runs, SALVAGE_FORMAT, type SalvageFileFacts } from './salvage-file-facts.ts'
 import { planSalvage, type SalvagePlan, type Sides } from './salvage-plan.ts'
 import { KeptStore } from './salvage-store.ts'
 
-interface KeepAsideOptions {
+interface SaveForSalvageOptions {
   /** The data directory. */
   readonly disk: Disk
   readonly crc32: Crc32
@@ -37,7 +37,7 @@ const RANGES_MAX = 4096
 const COMPARED_RUNS_MAX = 10_000
 
 /** Returns `recovered` without the messages that left the log. Does nothing unless a history was lost. */
-export async function keepAside(options: KeepAsideOptions): Promise<RecoveredQueues> {
+export async function keepAside(options: SaveForSalvageOptions): Promise<RecoveredQueues> {
   const { disk, recovered } = options
   let history = await readLostHistory(disk)
   if (history?.dropped !== undefined && history.isLeftAgain === true) {
@@ -47,15 +47,15 @@ export async function keepAside(options: KeepAsideOptions): Promise<RecoveredQue
     await writeHistory(disk, history)
   }
   if (history === undefined) return recovered
-  const dropped = history.dropped ?? (await keepQueues(options, history))
+  const dropped = history.dropped ?? (await saveQueues(options, history))
   if (history.dropped === undefined) await writeHistory(disk, { ...history, dropped })
   await dropFromLog(options, dropped)
   await forgetHistory(disk)
   return recovered
 }
 
-async function keepQueues(
-  options: KeepAsideOptions,
+async function saveQueues(
+  options: SaveForSalvageOptions,
   history: LostHistory,
 ): Promise<NonNullable<LostHistory['dropped']>> {
   const { disk, metadata, self, recovered, isThere } = options
@@ -75,14 +75,14 @@ async function keepQueues(
     }
     const plan = planSalvage({ ...history, isThere }, lost, found, self)
     const first = placeOf(plan.keepFrom, queue.indexes)
-    if (first < queue.indexes.length) await keepQueue(options, store, { history, uid, lost, found, queue, plan, first })
+    if (first < queue.indexes.length) await saveQueue(options, store, { history, uid, lost, found, queue, plan, first })
     if (Number.isFinite(plan.dropFrom)) dropped.push({ uid, from: plan.dropFrom })
   }
   await store.addLed(history.lineage, led)
   return dropped
 }
 
-interface KeptQueue {
+interface SalvagedQueue {
   readonly history: LostHistory
   readonly uid: QueueUid
   readonly lost: LostQueue | undefined
@@ -93,15 +93,15 @@ interface KeptQueue {
   readonly first: number
 }
 
-async function keepQueue(
-  { crc32, messageLog, metadata, self, log }: KeepAsideOptions,
+async function saveQueue(
+  { crc32, messageLog, metadata, self, log }: SaveForSalvageOptions,
   store: KeptStore,
-  { history, uid, lost, found, queue, plan, first }: KeptQueue,
+  { history, uid, lost, found, queue, plan, first }: SalvagedQueue,
 ): Promise<void> {
   const title = `${prefixOf(history)}${uid}`
   const file = await store.create(title)
   try {
-    const writer = new KeptFileWriter(file, crc32)
+    const writer = new SalvageFileWriter(file, crc32)
     for (let i = first; i < queue.positions.length; i += 1) {
       const position = queue.positions[i] as Position // i < length, as below.
       const isWanted = !messageLog.isHere(position) && !messageLog.damage.has(position)
@@ -123,8 +123,8 @@ async function keepQueue(
   } finally {
     await file.close()
   }
-  const facts: KeptFacts = {
-    formatVersion: KEPT_FORMAT,
+  const facts: SalvageFileFacts = {
+    formatVersion: SALVAGE_FORMAT,
     vhost: (lost ?? found)?.vhost ?? '',
     queue: (lost ?? found)?.name ?? '',
     messages: queue.positions.length - first,
@@ -157,7 +157,10 @@ function prefixOf({ incarnation, lineage, part }: LostHistory): string {
   return `${String(incarnation).padStart(10, '0')}-${lineage}-${part}-`
 }
 
-async function dropFromLog(options: KeepAsideOptions, dropped: NonNullable<LostHistory['dropped']>): Promise<void> {
+async function dropFromLog(
+  options: SaveForSalvageOptions,
+  dropped: NonNullable<LostHistory['dropped']>,
+): Promise<void> {
   const { messageLog, recovered, metadata } = options
   for (const { uid, from } of dropped) {
     const queue = recovered.get(uid)

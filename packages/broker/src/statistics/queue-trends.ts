@@ -80,7 +80,7 @@ export class QueueTrends {
   sample(queues: Iterable<TrendingQueue>, nowMs: number): void {
     this.#round = (this.#round + 1) % ROUNDS
     this.#nowMs = nowMs
-    for (const queue of queues) if (queue.uid % ROUNDS === this.#round) this.#lookAt(queue, nowMs)
+    for (const queue of queues) if (queue.uid % ROUNDS === this.#round) this.#sampleQueue(queue, nowMs)
   }
 
   /** The queue's trend at the time of the last `sample` call. */
@@ -116,7 +116,7 @@ export class QueueTrends {
     this.#entries.delete(uid)
   }
 
-  #lookAt(queue: TrendingQueue, nowMs: number): void {
+  #sampleQueue(queue: TrendingQueue, nowMs: number): void {
     const numbers = queue.numbers()
     const entry = this.#entries.get(queue.uid)
     if (entry === undefined) {

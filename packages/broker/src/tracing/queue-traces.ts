@@ -66,7 +66,7 @@ export class QueueTraces {
     const message = known ?? this.#read(position, redelivered)
     if (message === undefined) return
     const nowMs = this.#tracer.nowMs()
-    if (message.sinceMs > 0) this.#tell('wait', message, nowMs, {})
+    if (message.sinceMs > 0) this.#finishSpan('wait', message, nowMs, {})
     if (known === undefined && !this.#tracer.remember()) return
     message.to = { ...to, 'warren.redelivered': redelivered }
     message.isOut = true
@@ -79,7 +79,7 @@ export class QueueTraces {
     const known = this.#remembered.get(index)
     if (known?.isOut !== true) return
     const nowMs = this.#tracer.nowMs()
-    this.#tell('deliver', known, nowMs, { 'warren.outcome': OUTCOMES[outcome] })
+    this.#finishSpan('deliver', known, nowMs, { 'warren.outcome': OUTCOMES[outcome] })
     if (outcome === 'discard') this.#forget(index)
     else {
       known.isOut = false
@@ -98,7 +98,7 @@ export class QueueTraces {
     const message = known ?? this.#read(position, false)
     if (message === undefined) return
     if (message.isOut || hasWaited) {
-      this.#tell(message.isOut ? 'deliver' : 'wait', message, this.#tracer.nowMs(), { 'warren.outcome': ending })
+      this.#finishSpan(message.isOut ? 'deliver' : 'wait', message, this.#tracer.nowMs(), { 'warren.outcome': ending })
     }
     if (known !== undefined) this.#forget(index)
   }
@@ -107,7 +107,7 @@ export class QueueTraces {
   close(outcome: string): void {
     const nowMs = this.#tracer.nowMs()
     for (const [index, known] of this.#remembered) {
-      if (known.isOut) this.#tell('deliver', known, nowMs, { 'warren.outcome': outcome })
+      if (known.isOut) this.#finishSpan('deliver', known, nowMs, { 'warren.outcome': outcome })
       this.#forget(index)
     }
   }
@@ -131,9 +131,9 @@ export class QueueTraces {
     return { context, attributes, to: {}, isOut: false, sinceMs }
   }
 
-  #tell(operation: 'wait' | 'deliver', message: Remembered, endMs: number, more: Attributes): void {
+  #finishSpan(operation: 'wait' | 'deliver', message: Remembered, endMs: number, more: Attributes): void {
     const { traceId, spanId: parentId, state: traceState } = message.context
-    this.#tracer.tell({
+    this.#tracer.finishSpan({
       traceId,
       spanId: this.#tracer.spanId(),
       parentId,

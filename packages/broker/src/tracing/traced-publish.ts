@@ -11,7 +11,7 @@ import type { Attributes } from './span.ts'
 import type { SampledMessage, Tracer } from './tracer.ts'
 
 /** A span lists only this many queues, because a message may go to thousands. */
-const QUEUES_TOLD_MAX = 16
+const QUEUES_LISTED_MAX = 16
 
 interface PublishFacts {
   /** The content in wire form, valid only during the call. */
@@ -41,7 +41,7 @@ export class TracedPublish implements ConfirmParts {
     this.#tracer = tracer
     this.#message = message
     this.#startMs = tracer.nowMs()
-    const records = targets.slice(0, QUEUES_TOLD_MAX).map(({ record }) => record)
+    const records = targets.slice(0, QUEUES_LISTED_MAX).map(({ record }) => record)
     this.#name = publishName(source, start, records)
     this.#attributes = {
       ...messageAttributes(source, start, 'publish', undefined),
@@ -93,7 +93,7 @@ export class TracedPublish implements ConfirmParts {
   #end(): void {
     const { context, headers } = this.#message
     const isFirst = headers !== undefined
-    this.#tracer.tell({
+    this.#tracer.finishSpan({
       traceId: context.traceId,
       spanId: isFirst ? context.spanId : this.#tracer.spanId(),
       parentId: isFirst ? undefined : context.spanId,

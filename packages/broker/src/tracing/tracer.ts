@@ -66,7 +66,7 @@ export class Tracer {
   }
 
   /** Exports a finished span, and corrects an end time that precedes its start. */
-  tell(span: Span): void {
+  finishSpan(span: Span): void {
     this.#sink.take(span.endMs < span.startMs ? { ...span, endMs: span.startMs } : span)
   }
 

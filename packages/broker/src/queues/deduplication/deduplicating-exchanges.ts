@@ -19,11 +19,11 @@ export class DeduplicatingExchanges {
     metadata.onEvents((events) => {
       for (let i = 0; i < events.length; i += 1) {
         if (!concerns(events[i] as MetadataEvent)) continue // Within bounds.
-        this.#look()
+        this.#refresh()
         return
       }
     })
-    metadata.onRestored(() => this.#look())
+    metadata.onRestored(() => this.#refresh())
   }
 
   /** Increases when the result of `onTheWayTo` may have changed. */
@@ -50,7 +50,7 @@ export class DeduplicatingExchanges {
     return found
   }
 
-  #look(): void {
+  #refresh(): void {
     this.isOn = isAny(this.#metadata.metadata)
     this.#onChange()
   }

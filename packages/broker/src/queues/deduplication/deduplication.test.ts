@@ -11,7 +11,7 @@ import {
 import { MemoryDisk } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { QueueCluster, TestTracker, VHOST } from '../../../test-support/queue-cluster.ts'
-import { IdBudget, SeenIds, seenNotes } from './remembered-ids.ts'
+import { IdBudget, idNotes, RememberedIds } from './remembered-ids.ts'
 
 const ON = { 'x-message-deduplication': true }
 
@@ -189,8 +189,8 @@ test('an id whose message the log has lost is free', () => {
     note: (key: string, text: string) => (text === '' ? texts.delete(key) : texts.set(key, text)),
     holds: () => false,
   }
-  const ids = new SeenIds(queue, '', true)
-  ids.recall(seenNotes(queue).get('') ?? [], { lastIndex: 7, isRestart: true })
+  const ids = new RememberedIds(queue, '', true)
+  ids.recall(idNotes(queue).get('') ?? [], { lastIndex: 7, isRestart: true })
   expect([ids.has('"kept', 0), ids.has('"lost', 0), texts.size]).toEqual([true, false, 1])
   ids.take({ id: '"new', index: 8 as LogIndex, untilMs: 5, isTransient: false }, undefined, 0)
   expect([...texts]).toEqual([

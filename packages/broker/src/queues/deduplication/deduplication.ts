@@ -9,9 +9,16 @@ import type { DeduplicationSettings, QueueRecord } from '@warren/model'
 import type { TurnTime } from '../../turn.ts'
 import type { DeduplicatingExchanges, ExchangesOnTheWay } from './deduplicating-exchanges.ts'
 import { idTtlMs, isDeadLetteredOrMoved, isForeignDeadLetter, messageId } from './message-id.ts'
-import { FOR_EVER, type IdBudget, type SeeingQueue, type SeenBefore, SeenIds, seenNotes } from './remembered-ids.ts'
+import {
+  FOR_EVER,
+  type IdBudget,
+  idNotes,
+  type OpenedState,
+  RememberedIds,
+  type RememberingQueue,
+} from './remembered-ids.ts'
 
-export interface DeduplicatingQueue extends SeeingQueue {
+export interface DeduplicatingQueue extends RememberingQueue {
   readonly record: QueueRecord
   readonly nextIndex: LogIndex
 }
@@ -25,7 +32,7 @@ export interface DeduplicationDependencies {
 }
 
 interface NewId {
-  readonly ids: SeenIds
+  readonly ids: RememberedIds
   readonly settings: DeduplicationSettings
 }
 
@@ -40,7 +47,7 @@ export class Deduplication {
   duplicates = 0
   readonly #queue: DeduplicatingQueue
   readonly #dependencies: DeduplicationDependencies
-  readonly #scopes = new Map<string, SeenIds>()
+  readonly #scopes = new Map<string, RememberedIds>()
   #onTheWay: ExchangesOnTheWay = new Map()
   #generation = -1
   /** The id of the last admitted message, until that message is written or refused. */
@@ -58,9 +65,9 @@ export class Deduplication {
   static recall(
     queue: DeduplicatingQueue,
     dependencies: DeduplicationDependencies,
-    before: SeenBefore,
+    before: OpenedState,
   ): Deduplication | undefined {
-    const scopes = seenNotes(queue)
+    const scopes = idNotes(queue)
     if (scopes.size === 0) return undefined
     const deduplication = new Deduplication(queue, dependencies)
     for (const [scope, notes] of scopes) deduplication.#idsOf(scope).recall(notes, before)
@@ -152,10 +159,10 @@ export class Deduplication {
     return this.#onTheWay
   }
 
-  #idsOf(scope: string): SeenIds {
+  #idsOf(scope: string): RememberedIds {
     const known = this.#scopes.get(scope)
     if (known !== undefined) return known
-    const ids = new SeenIds(this.#queue, scope, scope === OWN)
+    const ids = new RememberedIds(this.#queue, scope, scope === OWN)
     this.#scopes.set(scope, ids)
     return ids
   }

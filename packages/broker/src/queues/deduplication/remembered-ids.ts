@@ -23,12 +23,12 @@ const IDS_MAX = 1_000_000
 /** The expiry time of an id that is remembered until the limit evicts it. */
 export const FOR_EVER = Number.POSITIVE_INFINITY
 /** Each new id checks this many of the oldest for expiry. With more than one, the number of ids can shrink. */
-const LOOKED_AT = 2
+const EXPIRY_CHECKS = 2
 
 const TRANSIENT = '~'
 const SURE = '+'
 
-interface SeenId {
+interface RememberedId {
   readonly id: string
   /** The index of the id's message. */
   readonly index: LogIndex
@@ -38,20 +38,20 @@ interface SeenId {
 }
 
 /** The state of the queue when it was opened here. */
-export interface SeenBefore {
+export interface OpenedState {
   readonly lastIndex: number
   /** The queue was recovered from the log, so its transient messages are gone. */
   readonly isRestart: boolean
 }
 
-export interface SeeingQueue {
+export interface RememberingQueue {
   readonly notes: { get(key: string): string | undefined; startingWith(prefix: string): readonly Note[] }
   note(key: string, text: string): void
   holds(index: LogIndex): boolean
 }
 
-export class SeenIds {
-  readonly #queue: SeeingQueue
+export class RememberedIds {
+  readonly #queue: RememberingQueue
   readonly #scope: string
   /** An id counts for as long as its message is in the queue, even after its expiry time. */
   readonly #isWhileHeld: boolean
@@ -65,7 +65,7 @@ export class SeenIds {
   #voidCount = 0
 
   /** The ids of different scopes are independent. */
-  constructor(queue: SeeingQueue, scope: string, isWhileHeld: boolean) {
+  constructor(queue: RememberingQueue, scope: string, isWhileHeld: boolean) {
     this.#queue = queue
     this.#scope = scope
     this.#isWhileHeld = isWhileHeld
@@ -76,13 +76,13 @@ export class SeenIds {
   }
 
   /** Restores the ids from this scope's notes when the queue is opened, and deletes the void ones (S1, S2). */
-  recall(notes: readonly SeenNote[], { lastIndex, isRestart }: SeenBefore): void {
+  recall(notes: readonly IdNote[], { lastIndex, isRestart }: OpenedState): void {
     const slots = new Set<number>()
     this.#voidTo = this.#isWhileHeld ? Number(this.#queue.notes.get(VOID) ?? 0) : 0
     for (const { slot, text } of notes.toSorted(
-      (one, other) => readSeen(one.text).index - readSeen(other.text).index,
+      (one, other) => parseIdNote(one.text).index - parseIdNote(other.text).index,
     )) {
-      const { index, id, isTransient, isSure } = readSeen(text)
+      const { index, id, isTransient, isSure } = parseIdNote(text)
       this.#slotCount = Math.max(this.#slotCount, slot + 1)
       if ((index > lastIndex && !isSure) || (isRestart && isTransient)) {
         this.#queue.note(this.#key(slot), '')
@@ -102,7 +102,7 @@ export class SeenIds {
   }
 
   /** Records the id of the message that is enqueued next. If `idsMax` is undefined, only `IDS_MAX` applies. */
-  take({ id, index, untilMs, isTransient }: SeenId, idsMax: number | undefined, nowMs: number): void {
+  take({ id, index, untilMs, isTransient }: RememberedId, idsMax: number | undefined, nowMs: number): void {
     const slot = this.#vacate(idsMax, nowMs)
     this.#order.push(slot)
     this.#slots.set(id, slot)
@@ -134,7 +134,7 @@ export class SeenIds {
   #vacate(idsMax: number | undefined, nowMs: number): number {
     const order = this.#order
     let vacant: number | undefined
-    for (let looked = 0; looked < LOOKED_AT && order.size > 0; looked += 1) {
+    for (let looked = 0; looked < EXPIRY_CHECKS && order.size > 0; looked += 1) {
       const slot = order.at(0)
       if (order.size < Math.min(idsMax ?? IDS_MAX, IDS_MAX) && this.#isStanding(slot, nowMs)) {
         if (idsMax !== undefined) break
@@ -142,7 +142,7 @@ export class SeenIds {
         continue
       }
       order.shift()
-      const { id, index } = readSeen(this.#textOf(slot))
+      const { id, index } = parseIdNote(this.#textOf(slot))
       if (index <= this.#voidTo) this.#voidCount -= 1
       if (this.#slots.get(id) === slot) this.#slots.delete(id)
       if (vacant === undefined) vacant = slot
@@ -158,7 +158,7 @@ export class SeenIds {
   }
 
   #isStanding(slot: number, nowMs: number): boolean {
-    const { untilMs, index } = readSeen(this.#textOf(slot))
+    const { untilMs, index } = parseIdNote(this.#textOf(slot))
     return (untilMs > nowMs && index > this.#voidTo) || (this.#isWhileHeld && this.#queue.holds(index))
   }
 
@@ -171,14 +171,14 @@ export class SeenIds {
   }
 }
 
-interface SeenNote {
+interface IdNote {
   readonly slot: number
   readonly text: string
 }
 
 /** The notes of ids, by scope. */
-export function seenNotes(queue: SeeingQueue): ReadonlyMap<string, readonly SeenNote[]> {
-  const scopes = new Map<string, SeenNote[]>()
+export function idNotes(queue: RememberingQueue): ReadonlyMap<string, readonly IdNote[]> {
+  const scopes = new Map<string, IdNote[]>()
   for (const [key, text] of queue.notes.startingWith(PREFIX)) {
     const [, slot, scope = ''] = key.split(' ')
     const notes = scopes.get(scope)
@@ -196,16 +196,16 @@ export function sureNote(note: Note): Note {
 }
 
 /** Undefined for a note that is not an id. */
-export function seenIdOf([key, text]: Note): SeenId | undefined {
-  return key.startsWith(PREFIX) && text !== '' ? readSeen(text) : undefined
+export function idOfNote([key, text]: Note): RememberedId | undefined {
+  return key.startsWith(PREFIX) && text !== '' ? parseIdNote(text) : undefined
 }
 
 /** The keys of the ids that a restart invalidates (S2). */
-export function transientIdKeys(notes: SeeingQueue['notes']): readonly string[] {
-  return notes.startingWith(PREFIX).flatMap(([key, text]) => (readSeen(text).isTransient ? [key] : []))
+export function transientIdKeys(notes: RememberingQueue['notes']): readonly string[] {
+  return notes.startingWith(PREFIX).flatMap(([key, text]) => (parseIdNote(text).isTransient ? [key] : []))
 }
 
-function readSeen(text: string): SeenId & { readonly isSure: boolean } {
+function parseIdNote(text: string): RememberedId & { readonly isSure: boolean } {
   const isSure = text.startsWith(SURE)
   const start = isSure ? 1 : 0
   const isTransient = text.startsWith(TRANSIENT, start)

@@ -5,7 +5,7 @@
  */
 import type { IndexRuns } from '@warren/queue'
 import type { Note, QueueNotes } from '../notes/queue-notes.ts'
-import { seenIdOf } from './remembered-ids.ts'
+import { idOfNote } from './remembered-ids.ts'
 
 export class WithheldIds {
   /** By message index. A message can have one id note for its queue, and one for a deduplicating exchange. */
@@ -22,7 +22,7 @@ export class WithheldIds {
     this.#texts.clear()
     if (missing.size === 0) return notes
     for (const note of notes) {
-      const index = seenIdOf(note)?.index
+      const index = idOfNote(note)?.index
       if (index === undefined || !missing.has(index)) continue
       this.#keysByIndex.set(index, [...(this.#keysByIndex.get(index) ?? []), note[0]])
       this.#texts.set(...note)

@@ -7,7 +7,7 @@ import {
   Deduplication,
   type DeduplicationDependencies,
 } from '../deduplication/deduplication.ts'
-import type { SeenBefore } from '../deduplication/remembered-ids.ts'
+import type { OpenedState } from '../deduplication/remembered-ids.ts'
 
 /**
  * `refusedAndDeadLettered`: the message is still written, to be dead-lettered. `unsafe`: too few replicas are in sync, so
@@ -21,13 +21,13 @@ export function isWritten(admittance: Admittance): boolean {
 }
 
 /** The `max-length-bytes` limits of vhosts and users. `takes` counts the message if it fits. */
-export interface Room {
+export interface LengthLimiter {
   readonly isOn: boolean
   takes(vhost: string, declaredBy: string | undefined, bodyBytes: number): boolean
 }
 
 export interface AdmissionDependencies extends DeduplicationDependencies {
-  readonly room: Room
+  readonly lengthLimits: LengthLimiter
 }
 
 /** The duplicates discarded since the queue was opened here, and the number of ids that it remembers. */
@@ -45,7 +45,7 @@ interface AdmittingQueue extends DeduplicatingQueue {
 export class Admission {
   readonly #queue: AdmittingQueue
   readonly #dependencies: AdmissionDependencies
-  readonly #room: Room
+  readonly #lengthLimits: LengthLimiter
   #deduplication: Deduplication | undefined = undefined
   #refusedSources: RefusedSources | undefined = undefined
   #deduplicates = false
@@ -58,11 +58,11 @@ export class Admission {
   constructor(queue: AdmittingQueue, dependencies: AdmissionDependencies) {
     this.#queue = queue
     this.#dependencies = dependencies
-    this.#room = dependencies.room
+    this.#lengthLimits = dependencies.lengthLimits
   }
 
   /** Restores the deduplication ids when the queue is opened. */
-  recall(before: SeenBefore): void {
+  recall(before: OpenedState): void {
     this.#deduplication = Deduplication.recall(this.#queue, this.#dependencies, before)
   }
 
@@ -115,10 +115,10 @@ export class Admission {
 
   #ask(message: MessageRef, isConfirmed: boolean): Admittance {
     if (this.#isBelowMinimum && isConfirmed) return 'unsafe'
-    if (!this.#deduplicates && !this.#dependencies.deduplicating.isOn) return this.#findRoom(message.bodyBytes)
+    if (!this.#deduplicates && !this.#dependencies.deduplicating.isOn) return this.#checkLengths(message.bodyBytes)
     this.#deduplication ??= new Deduplication(this.#queue, this.#dependencies)
     if (this.#deduplication.isDuplicate(message)) return 'duplicate'
-    const admittance = this.#findRoom(message.bodyBytes)
+    const admittance = this.#checkLengths(message.bodyBytes)
     if (admittance !== 'taken') this.#deduplication.refused()
     return admittance
   }
@@ -128,8 +128,8 @@ export class Admission {
     this.#deduplication?.note()
   }
 
-  #findRoom(bodyBytes: number): Admittance {
-    if (this.#room.isOn && !this.#room.takes(this.#vhost, this.#declaredBy, bodyBytes)) return 'refused'
+  #checkLengths(bodyBytes: number): Admittance {
+    if (this.#lengthLimits.isOn && !this.#lengthLimits.takes(this.#vhost, this.#declaredBy, bodyBytes)) return 'refused'
     if (!this.#isLimited || !this.#queue.machine.isFullFor(bodyBytes)) return 'taken'
     this.#queue.deliverNow()
     if (!this.#queue.machine.isFullFor(bodyBytes)) return 'taken'

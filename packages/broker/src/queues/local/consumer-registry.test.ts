@@ -17,11 +17,11 @@ test('a basic.get that waited for a paged-out message is not answered while the 
   const [finishRead] = present(whenHere.mock.lastCall)
   vi.restoreAllMocks()
 
-  pump.sliced.holdUp()
+  pump.sliced.block()
   finishRead()
   await cluster.quiet()
   expect(got.text).toBeUndefined()
-  pump.sliced.goOn()
+  pump.sliced.unblock()
   pump.mark()
   await cluster.quiet()
   expect(got.text).toBe('m1*')

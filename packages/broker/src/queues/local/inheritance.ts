@@ -13,7 +13,7 @@ import type { TurnTime } from '../../turn.ts'
 import { recoveredBatches } from '../mirror/recover-messages.ts'
 import type { Replica } from '../mirror/replica.ts'
 import { DELIVERED_NOTE, type QueueNotes } from '../notes/queue-notes.ts'
-import { recallReturns, seenOf } from '../notes/return-notes.ts'
+import { deliveredIndexes, recallReturns } from '../notes/return-notes.ts'
 import { TTL_NOTE, TtlEras } from '../notes/ttl-eras.ts'
 import { ofThisOrder } from './pump/delivery-notes.ts'
 import { PRIORITIES_NOTE } from './pump/machine-settings.ts'
@@ -50,17 +50,17 @@ export class Inheritance {
     const { messageLog, time } = dependencies
     const { record, notes } = this.#queue
     const hasPriorities = record.settings.priorityMax !== undefined || notes.get(PRIORITIES_NOTE) !== undefined
-    const told = recovered === undefined ? replica?.deliveredWord : ownWord(notes.get(DELIVERED_NOTE), record)
-    const word = ofThisOrder(told, record)
-    if (word !== undefined) machine.reach.read(word)
-    const seen = word === undefined ? undefined : seenOf(notes)
-    const take = adoptWith({ machine, eras: this.#eras, hasPriorities, messageLog, time, seen })
+    const inherited = recovered === undefined ? replica?.watermark : ownWatermark(notes.get(DELIVERED_NOTE), record)
+    const watermark = ofThisOrder(inherited, record)
+    if (watermark !== undefined) machine.reach.read(watermark)
+    const delivered = watermark === undefined ? undefined : deliveredIndexes(notes)
+    const take = adoptWith({ machine, eras: this.#eras, hasPriorities, messageLog, time, delivered })
     if (recovered !== undefined) for (const batch of recoveredBatches(recovered)) take(batch)
     const last = recovered?.lastIndex ?? replica?.handOver(take)
     if (last !== undefined) machine.skipTo(last)
     recallReturns(machine, notes, time)
-    if (word === undefined) machine.reach.coverAll(machine.lastIndex)
-    return word
+    if (watermark === undefined) machine.reach.coverAll(machine.lastIndex)
+    return watermark
   }
 
   /** Records the queue's current TTL for the messages that follow, if it has changed. */
@@ -72,7 +72,7 @@ export class Inheritance {
 }
 
 /** The watermark in this node's log. It is useless if another node has led the queue since, or may have. */
-function ownWord(text: string | undefined, record: QueueRecord): string | undefined {
+function ownWatermark(text: string | undefined, record: QueueRecord): string | undefined {
   return text !== undefined && hasLedSince(Number.parseInt(text, 10), record) ? text : undefined
 }
 
@@ -89,7 +89,7 @@ interface AdoptionOptions {
   readonly messageLog: MessageLog
   readonly time: TurnTime
   /** The messages above the watermark that count as delivered. Undefined if all messages do. */
-  readonly seen: ReadonlySet<number> | undefined
+  readonly delivered: ReadonlySet<number> | undefined
 }
 
 /**
@@ -98,10 +98,11 @@ interface AdoptionOptions {
  * whose clock is behind.
  */
 function adoptWith(options: AdoptionOptions): (batch: PositionBatch) => void {
-  const { machine, eras, hasPriorities, messageLog, time, seen } = options
+  const { machine, eras, hasPriorities, messageLog, time, delivered } = options
   const { nowMs, wallMs } = time
   const marked = (index: LogIndex, meta: number, priority: number): number => {
-    const isMarked = seen === undefined || machine.reach.covers(index, priority) || (seen.size > 0 && seen.has(index))
+    const isMarked =
+      delivered === undefined || machine.reach.covers(index, priority) || (delivered.size > 0 && delivered.has(index))
     return isMarked ? (meta | MESSAGE_REDELIVERED) >>> 0 : meta
   }
   const adoptByHead = (index: LogIndex, position: Position, meta: number): void => {

@@ -180,7 +180,7 @@ export class LocalPublisher {
   }
 
   /** The lane to that node is writable again, or has closed. */
-  mirrorHasRoom(node: NodeId): void {
+  mirrorWritable(node: NodeId): void {
     this.#mirrorGates.get(node)?.open()
   }
 

@@ -44,7 +44,7 @@ import type {
   QueueOperations,
   QueueStatistics,
 } from '../../queue-operations.ts'
-import { isSyncedByItself } from '../mirror/mirror-fill.ts'
+import { isSyncedAutomatically } from '../mirror/mirror-fill.ts'
 import type { MirrorLeader } from '../mirror/mirror-leader.ts'
 import type { Replica } from '../mirror/replica.ts'
 import { noteOf, QueueNotes } from '../notes/queue-notes.ts'
@@ -173,7 +173,7 @@ export class LocalQueue implements QueueOperations {
     const isNew = record.epoch !== this.#record.epoch
     const before = this.#record.settings
     const isReordered = !areOrderedAlike(record.settings, before) || record.settings.type !== before.type
-    const isSyncedFromNow = isSyncedByItself(record) && !isSyncedByItself(this.#record)
+    const isSyncedFromNow = isSyncedAutomatically(record) && !isSyncedAutomatically(this.#record)
     if (isNew && !hasLedSince(this.epoch, record)) this.pump.notes.doubtOwn()
     if (record.settings !== this.#record.settings) this.#host.obey(record)
     this.#record = record

@@ -16,7 +16,7 @@ import { DeduplicatingExchanges } from '../deduplication/deduplicating-exchanges
 import { IdBudget } from '../deduplication/remembered-ids.ts'
 import type { MirrorLeader } from '../mirror/mirror-leader.ts'
 import type { Replica } from '../mirror/replica.ts'
-import type { Room } from './admission.ts'
+import type { LengthLimiter } from './admission.ts'
 import type { LocalPublisher } from './local-publisher.ts'
 import { LocalQueue, type LocalQueueDependencies } from './local-queue.ts'
 import type { WatchEndings } from './pump/machine-host.ts'
@@ -59,7 +59,7 @@ export class LocalQueues implements LocalQueueDependencies, TimedQueues {
   readonly time: TurnTime
   readonly watchEndings: WatchEndings | undefined
   readonly tracer: Tracer | undefined
-  readonly room: Room
+  readonly lengthLimits: LengthLimiter
   readonly deduplicating: DeduplicatingExchanges
   readonly idBudget: IdBudget
   readonly history: BindingHistory
@@ -81,7 +81,7 @@ export class LocalQueues implements LocalQueueDependencies, TimedQueues {
     this.time = options.publisher.time
     this.#options = options
     this.times = new QueueTimes(options.clock, options.timers, this)
-    this.room = new LengthLimits({ ...options, queues: () => this.all() })
+    this.lengthLimits = new LengthLimits({ ...options, queues: () => this.all() })
     this.deduplicating = new DeduplicatingExchanges(options.metadata, () => {
       for (const queue of this.all()) queue.admission.prune()
     })

@@ -119,13 +119,13 @@ export class MessageMover {
     target: MoveTarget,
     end: (outcome: MoveOutcome) => void,
   ): void {
-    const { address, headers, ...way } = target
+    const { address, headers, ...route } = target
     const content = this.#content
     content.reset()
     rewriteContent(source, contentStart, contentEnd, { ...address, headers }, content)
     let reached = 0
     const message = {
-      ...way,
+      ...route,
       headers,
       vhost: this.#queue.record.vhost,
       hiddenKeys: [],

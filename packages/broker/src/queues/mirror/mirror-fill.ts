@@ -69,6 +69,6 @@ export function fillSlice(
 }
 
 /** Whether new mirrors are synchronised without an operator's command. */
-export function isSyncedByItself({ settings }: QueueRecord): boolean {
+export function isSyncedAutomatically({ settings }: QueueRecord): boolean {
   return settings.mirroring?.syncMode === 'automatic'
 }

@@ -35,7 +35,7 @@ import {
   writeMirrorRuns,
   writeNumberedMessage,
 } from '../wire/mirror-codec.ts'
-import { fillSlice, isSyncedByItself } from './mirror-fill.ts'
+import { fillSlice, isSyncedAutomatically } from './mirror-fill.ts'
 import type { MirroredQueue, MirrorLeaderHost } from './mirrored-queue.ts'
 import { ackTimeoutMs, SyncSetChanges } from './sync-set-changes.ts'
 
@@ -233,7 +233,7 @@ export class MirrorLeader {
     if (progress?.isInSync) progress.opened(this.#queue.lastIndex)
     // An awaited mirror is always synchronised. For the others an operator's command decides. Without one, a returning
     // mirror is synchronised, and a new mirror only if the policy says so.
-    const isAutomatic = isSyncedByItself(this.#queue.record)
+    const isAutomatic = isSyncedAutomatically(this.#queue.record)
     const isFilled = this.#isAwaited(node) || (progress?.isWanted ?? (have.total > 0 || isAutomatic))
     progress?.compared(this.#queue.heldRuns().without(have), isFilled)
     this.#host.mark()

@@ -47,7 +47,7 @@ export interface ReplicaHost {
   acknowledge(replica: Replica, index: number): void
   acknowledgeFill(replica: Replica): void
   /** Reports the messages that are here, when they are fewer than the leader believes. */
-  tellHeld(replica: Replica, held: IndexRuns): void
+  reportHeld(replica: Replica, held: IndexRuns): void
   /** Has `durable` called after every log sync, for as long as the replica `isAwaitingSync`. */
   awaitSync(replica: Replica): void
 }
@@ -81,7 +81,7 @@ export class Replica implements TurnMember {
   /** The leader of the current replication session. Undefined if there is no session. */
   #leader: NodeId | undefined = undefined
   /** The delivery watermark (R4). Empty or undefined if any message may have been delivered. */
-  #deliveredWord: string | undefined = undefined
+  #watermark: string | undefined = undefined
   #isInSync = false
   #lastIndex = 0
   #streamed = 0
@@ -121,8 +121,8 @@ export class Replica implements TurnMember {
   }
 
   /** The delivery watermark, as `DeliveryReach` reads it. Undefined if it is unknown (R4). */
-  get deliveredWord(): string | undefined {
-    return this.#isInSync && this.#deliveredWord !== '' ? this.#deliveredWord : undefined
+  get watermark(): string | undefined {
+    return this.#isInSync && this.#watermark !== '' ? this.#watermark : undefined
   }
 
   /** The replica may have been out of sync, for example during metadata changes that a snapshot skipped. */
@@ -178,7 +178,7 @@ export class Replica implements TurnMember {
     this.notes.takeAll(
       storable.filter(([key]) => key !== DELIVERED_NOTE).map((note) => inMirrorTime(note, this.#aheadMs)),
     )
-    this.#deliveredWord = notes.find(([key]) => key === DELIVERED_NOTE)?.[1]
+    this.#watermark = notes.find(([key]) => key === DELIVERED_NOTE)?.[1]
     const producers = new ProducerTable(producersSince)
     for (const note of notes) takeProducer(note, producers)
     // A new leader may lack a publish that an earlier one accepted, or have it under another index. The log must forget
@@ -201,8 +201,8 @@ export class Replica implements TurnMember {
   }
 
   /** Asks the leader to resend the messages that are damaged on this node's disk. They stay until they are replaced. */
-  tellDamaged(): void {
-    if (this.#leader !== undefined) this.#host.tellHeld(this, this.#wholeRuns())
+  reportDamaged(): void {
+    if (this.#leader !== undefined) this.#host.reportHeld(this, this.#wholeRuns())
   }
 
   /** Applies a new or changed note. An `index` above 0 is acknowledged as a message's index would be. */
@@ -212,7 +212,7 @@ export class Replica implements TurnMember {
       this.#mark()
     }
     if (note[0] === DELIVERED_NOTE) {
-      this.#deliveredWord = note[1]
+      this.#watermark = note[1]
       return
     }
     this.#withheldIds.supersede(note[0])
@@ -330,7 +330,7 @@ export class Replica implements TurnMember {
    */
   discard(isDeleted: boolean): void {
     this.notes.close(isDeleted)
-    if (isDeleted) this.#letGoInSlices()
+    if (isDeleted) this.#releaseInSlices()
     else this.settle(this.#runs())
     this.#close()
     this.#host.messageLog.releaseQueue(this.uid)
@@ -346,7 +346,7 @@ export class Replica implements TurnMember {
    * Only for a deleted queue. Compaction may move a message behind the settle record before its slice releases it, and
    * recovery would then find the message again.
    */
-  #letGoInSlices(): void {
+  #releaseInSlices(): void {
     const { messageLog, turn } = this.#host
     this.#logSettled()
     if (this.#isDurable) this.#messages.forEachRun((first, count) => this.#settled.addRun(first, count))

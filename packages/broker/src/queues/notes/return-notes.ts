@@ -26,7 +26,7 @@ export function inMirrorTime(note: Note, aheadMs: number): Note {
 }
 
 /** The messages that were requeued, or that an earlier leader may have delivered. */
-export function seenOf(notes: QueueNotes): ReadonlySet<number> {
+export function deliveredIndexes(notes: QueueNotes): ReadonlySet<number> {
   return new Set(notes.startingWith(RETURNS_NOTE).map(([key]) => Number(key.slice(RETURNS_NOTE.length))))
 }
 

@@ -36,7 +36,7 @@ export interface PeerConnectionOptions {
 
 /** The part of `ResendBuffers` that a connection uses. */
 interface ResendRecords {
-  behindPublishes(uid: QueueUid, action: () => void): void
+  afterPublishes(uid: QueueUid, action: () => void): void
   /** The session with the peer has opened or closed. */
   laneChanged(peer: NodeId): void
   writable(): void
@@ -59,7 +59,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
   readonly link: PeerClient
   readonly #options: PeerConnectionOptions
   readonly #mark: () => void
-  #handler: PeerServer | undefined = undefined
+  #server: PeerServer | undefined = undefined
   #produced: ProducedQueues | undefined = undefined
 
   constructor(options: PeerConnectionOptions) {
@@ -67,13 +67,13 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     this.#mark = () => options.turn.linkDirty(this)
     const { peer, lanes, slabs, lineage, random, timers, log, clock } = options
     this.lane = new PeerLane({ peer, lanes, slabs, lineage, random, timers, log, listener: this })
-    const behindPublishes = options.resendBuffers.behindPublishes.bind(options.resendBuffers)
+    const afterPublishes = options.resendBuffers.afterPublishes.bind(options.resendBuffers)
     this.link = new PeerClient({
       lane: this.lane,
       clock,
       timers,
       replicas: options.mirrors,
-      behindPublishes,
+      afterPublishes,
       mark: this.#mark,
     })
   }
@@ -92,13 +92,13 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
   }
 
   /** The server of the open session, if there is one. */
-  get handler(): PeerServer | undefined {
-    return this.#handler
+  get server(): PeerServer | undefined {
+    return this.#server
   }
 
   opened(): void {
     const { served, publisher, changed, log } = this.#options
-    this.#handler = new PeerServer({ lane: this.lane, served, publisher, mark: this.#mark })
+    this.#server = new PeerServer({ lane: this.lane, served, publisher, mark: this.#mark })
     this.#produced = new ProducedQueues({ lane: this.lane, served, publisher, mark: this.#mark })
     log.info('peer session for queues opened', { peer: this.lane.peer })
     changed()
@@ -107,14 +107,14 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
   }
 
   closed(): void {
-    const handler = this.#handler
-    this.#handler = undefined
+    const server = this.#server
+    this.#server = undefined
     this.#produced?.close()
     this.#produced = undefined
     this.#options.log.info('peer session for queues closed', { peer: this.lane.peer })
     // Handles are replaced before any callback runs, so that a retry gets a new handle.
     this.link.closed(this.#options.changed)
-    handler?.close()
+    server?.close()
     this.#options.mirrors.closed(this.lane.peer)
     this.#options.resendBuffers.laneChanged(this.lane.peer)
   }
@@ -130,7 +130,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
       this.#options.resendBuffers.produced(buffer, start)
       return true
     }
-    if (isForLeader(kind)) return this.#handler === undefined || this.#handler.record(kind, buffer, start, end)
+    if (isForLeader(kind)) return this.#server === undefined || this.#server.record(kind, buffer, start, end)
     this.link.record(kind, buffer, start, end, isOwned)
     return true
   }
@@ -138,26 +138,26 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
   writable(): void {
     this.#options.mirrors.writable(this.lane.peer)
     this.link.writable()
-    this.#handler?.writable()
+    this.#server?.writable()
     this.#options.resendBuffers.writable()
   }
 
   queueClosed(uid: QueueUid): void {
-    this.#handler?.queueClosed(uid)
+    this.#server?.queueClosed(uid)
     this.#produced?.queueClosed(uid)
   }
 
   flush(): void {
     if (!this.lane.isOpen) return
     this.link.flush()
-    this.#handler?.flush()
+    this.#server?.flush()
     this.#produced?.flush()
     this.lane.flush()
   }
 
   #takeProduced(buffer: Buffer, start: number, end: number): boolean {
     if (this.#produced?.record(buffer, start, end) === false) return false
-    this.#handler?.considerFlow()
+    this.#server?.considerFlow()
     return true
   }
 }

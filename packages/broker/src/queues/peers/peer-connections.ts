@@ -28,18 +28,18 @@ export class PeerConnections implements DataLaneListener {
 
   /** Finds or creates the connection to a peer, whether or not its session is open. */
   get(peer: NodeId): PeerConnection {
-    let link = this.#peers.get(peer)
-    if (link === undefined) {
-      link = new PeerConnection({ ...this.#options, peer, slabs: this.#slabs })
-      this.#peers.set(peer, link)
+    let connection = this.#peers.get(peer)
+    if (connection === undefined) {
+      connection = new PeerConnection({ ...this.#options, peer, slabs: this.#slabs })
+      this.#peers.set(peer, connection)
     }
-    return link
+    return connection
   }
 
   /** The connection to a peer, if its session is open. */
   openLane(peer: NodeId): PeerConnection | undefined {
-    const link = this.#peers.get(peer)
-    return link?.lane.isOpen === true ? link : undefined
+    const connection = this.#peers.get(peer)
+    return connection?.lane.isOpen === true ? connection : undefined
   }
 
   all(): Iterable<PeerConnection> {

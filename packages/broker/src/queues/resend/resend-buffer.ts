@@ -26,7 +26,7 @@ import type { PeerConnection } from '../peers/peer-connection.ts'
 import { ProducerIntake } from '../peers/server/producer-intake.ts'
 import { PRODUCE_CONFIRMED, PRODUCE_HAD, writeProduce } from '../wire/resend-codec.ts'
 import type { ResendBuffers } from './resend-buffers.ts'
-import { KeptPublishes } from './unconfirmed-publishes.ts'
+import { UnconfirmedPublishes } from './unconfirmed-publishes.ts'
 
 /** Failure detection takes up to five seconds, and a promotion about one. Well beyond that, a nack is more useful. */
 const LEADERLESS_MS_MAX = 15_000
@@ -40,7 +40,7 @@ export class ResendBuffer {
   readonly uid: QueueUid
   readonly gate = new FlowGate()
   readonly #resendBuffers: ResendBuffers
-  readonly #kept: KeptPublishes
+  readonly #unconfirmed: UnconfirmedPublishes
   #record: QueueRecord
   #target: Target | undefined = undefined
   /** The next sequence to send to the target. */
@@ -48,26 +48,26 @@ export class ResendBuffer {
   #leaderless: Timer | undefined = undefined
   #hasGivenUp = false
   /** Actions that must wait until the publishes before `sequence` have been sent. */
-  readonly #behind: { readonly sequence: number; readonly action: () => void }[] = []
+  readonly #waitingActions: { readonly sequence: number; readonly action: () => void }[] = []
   #isPumping = false
 
   constructor(record: QueueRecord, resendBuffers: ResendBuffers) {
     this.uid = record.uid
     this.#record = record
     this.#resendBuffers = resendBuffers
-    this.#kept = new KeptPublishes(resendBuffers.slabs)
-    this.aim()
+    this.#unconfirmed = new UnconfirmedPublishes(resendBuffers.slabs)
+    this.retarget()
   }
 
   get leader(): NodeId {
     return this.#record.leader
   }
   get isUnsent(): boolean {
-    return this.#cursor < this.#kept.next
+    return this.#cursor < this.#unconfirmed.next
   }
   /** Whether a publish is sent, or buffered until it can be. */
   get takesPublishes(): boolean {
-    return this.#target !== undefined || (this.#mayGoOn && !this.#hasGivenUp)
+    return this.#target !== undefined || (this.#mayFindLeader && !this.#hasGivenUp)
   }
   /** The gate at which a publisher must wait now, if any. */
   get shutGate(): FlowGate | undefined {
@@ -83,14 +83,15 @@ export class ResendBuffer {
       return
     }
     const flags = tracker === undefined ? 0 : PRODUCE_CONFIRMED
-    this.#resendBuffers.keep(this.#kept.add(message, flags, tracker, seqNo, this.#resendBuffers.time.nowMs))
+    this.#resendBuffers.reserve(this.#unconfirmed.add(message, flags, tracker, seqNo, this.#resendBuffers.time.nowMs))
     this.pump()
     if (this.isUnsent || this.#resendBuffers.isFull) this.gate.shut()
   }
 
   /** Runs `action` once all earlier publishes have been sent, or at once if there is no leader to send to. */
-  behindPublishes(action: () => void): void {
-    if (this.isUnsent && this.#target !== undefined) this.#behind.push({ sequence: this.#kept.next, action })
+  afterPublishes(action: () => void): void {
+    if (this.isUnsent && this.#target !== undefined)
+      this.#waitingActions.push({ sequence: this.#unconfirmed.next, action })
     else action()
   }
 
@@ -111,10 +112,10 @@ export class ResendBuffer {
       return
     }
     const confirmed = tracker === undefined ? 0 : PRODUCE_CONFIRMED
-    this.#resendBuffers.keep(
-      this.#kept.add(message, flags | confirmed | PRODUCE_HAD, tracker, seqNo, this.#resendBuffers.time.nowMs),
+    this.#resendBuffers.reserve(
+      this.#unconfirmed.add(message, flags | confirmed | PRODUCE_HAD, tracker, seqNo, this.#resendBuffers.time.nowMs),
     )
-    this.#kept.hadAs(origin, epoch)
+    this.#unconfirmed.setOrigin(origin, epoch)
     if (this.#target?.kind === 'peer') this.pump()
   }
 
@@ -134,15 +135,15 @@ export class ResendBuffer {
       tracker?.partFailed(seqNo)
       return () => {}
     }
-    const kept = this.#kept
-    const sequence = kept.next
+    const unconfirmed = this.#unconfirmed
+    const sequence = unconfirmed.next
     const confirmed = tracker === undefined ? 0 : PRODUCE_CONFIRMED
     const { nowMs } = this.#resendBuffers.time
-    this.#resendBuffers.keep(kept.addToCome(bytes, flags | confirmed | PRODUCE_HAD, tracker, seqNo, nowMs))
-    kept.hadAs(origin, epoch)
+    this.#resendBuffers.reserve(unconfirmed.addPagedOut(bytes, flags | confirmed | PRODUCE_HAD, tracker, seqNo, nowMs))
+    unconfirmed.setOrigin(origin, epoch)
     return (message) => {
       if (message === undefined) this.#settle(sequence, sequence + 1, true)
-      else this.#resendBuffers.keep(kept.fill(sequence, message))
+      else this.#resendBuffers.reserve(unconfirmed.fill(sequence, message))
       if (this.#cursor === sequence) this.pump()
     }
   }
@@ -150,22 +151,22 @@ export class ResendBuffer {
   /** The metadata of the queue changed. */
   update(record: QueueRecord): void {
     this.#record = record
-    this.aim()
+    this.retarget()
   }
 
   /**
    * Checks the target. If the leader or the session has changed, resends all publishes, starting with the oldest (K2).
    */
-  aim(): void {
+  retarget(): void {
     const leader = this.#resendBuffers.localQueue(this.uid)
-    if (this.#isAimedAt(leader)) return
+    if (this.#isTargetCurrent(leader)) return
     if (this.#target?.kind === 'local') this.#target.intake.close()
     this.#target = this.#findTarget(leader)
-    this.#cursor = this.#kept.oldest
+    this.#cursor = this.#unconfirmed.oldest
     if (this.#target !== undefined) {
       this.#stopWaiting()
       this.pump()
-    } else if (!this.#mayGoOn || this.#hasGivenUp) {
+    } else if (!this.#mayFindLeader || this.#hasGivenUp) {
       this.#stopWaiting()
       this.#settleAll(true)
     } else {
@@ -206,17 +207,17 @@ export class ResendBuffer {
   }
 
   considerGate(): void {
-    if (this.#behind.length > 0) this.#goOnBehind()
+    if (this.#waitingActions.length > 0) this.#runWaitingActions()
     if (!this.isUnsent && !this.#resendBuffers.isFull) this.gate.open()
   }
 
   /** Whether a leader may still appear: the lane may reopen, the leader may restart, or a mirror may be promoted. */
-  get #mayGoOn(): boolean {
+  get #mayFindLeader(): boolean {
     const { mirrors, state } = this.#record
     return mirrors.length > 0 && state !== 'down'
   }
 
-  #isAimedAt(leader: LocalQueue | undefined): boolean {
+  #isTargetCurrent(leader: LocalQueue | undefined): boolean {
     const target = this.#target
     if (target === undefined) return false
     if (target.kind === 'local') return target.intake.queue === leader && !leader.isClosed
@@ -243,30 +244,30 @@ export class ResendBuffer {
   }
 
   #pumpLocal(intake: ProducerIntake, epoch: number): void {
-    const kept = this.#kept
+    const unconfirmed = this.#unconfirmed
     const { nowMs } = this.#resendBuffers.time
-    while (this.#cursor < kept.next && !kept.isToCome(this.#cursor)) {
+    while (this.#cursor < unconfirmed.next && !unconfirmed.isPagedOut(this.#cursor)) {
       const sequence = this.#cursor
       this.#cursor = sequence + 1
-      if (!kept.find(sequence, nowMs)) continue
-      const { found, foundFlags, foundOrigin } = kept
-      intake.take(sequence, kept.sent(sequence, epoch), foundFlags, foundOrigin, found)
+      if (!unconfirmed.find(sequence, nowMs)) continue
+      const { found, foundFlags, foundOrigin } = unconfirmed
+      intake.take(sequence, unconfirmed.sent(sequence, epoch), foundFlags, foundOrigin, found)
     }
   }
 
   #pumpPeer(peer: PeerConnection, session: number, epoch: number): void {
-    const kept = this.#kept
+    const unconfirmed = this.#unconfirmed
     const { lane, link } = peer
     const { uid } = this
     const { incarnation, time } = this.#resendBuffers
     const { nowMs } = time
-    while (this.#cursor < kept.next && lane.isOpen && link.sessionCount === session && !lane.isCongested) {
+    while (this.#cursor < unconfirmed.next && lane.isOpen && link.sessionCount === session && !lane.isCongested) {
       const sequence = this.#cursor
-      if (kept.isToCome(sequence)) return
+      if (unconfirmed.isPagedOut(sequence)) return
       this.#cursor = sequence + 1
-      if (!kept.find(sequence, nowMs)) continue
-      const { found, foundFlags, foundOrigin } = kept
-      const firstEpoch = kept.sent(sequence, epoch)
+      if (!unconfirmed.find(sequence, nowMs)) continue
+      const { found, foundFlags, foundOrigin } = unconfirmed
+      const firstEpoch = unconfirmed.sent(sequence, epoch)
       const at = writeProduce(
         lane.writer,
         uid,
@@ -285,11 +286,11 @@ export class ResendBuffer {
   }
 
   #settle(from: number, to: number, isFailed: boolean): void {
-    const kept = this.#kept
-    for (let sequence = Math.max(from, kept.oldest); sequence < Math.min(to, kept.next); sequence += 1) {
-      if (!kept.take(sequence)) continue
-      const { takenTracker, takenSeqNo } = kept
-      this.#resendBuffers.release(kept.takenBytes)
+    const unconfirmed = this.#unconfirmed
+    for (let sequence = Math.max(from, unconfirmed.oldest); sequence < Math.min(to, unconfirmed.next); sequence += 1) {
+      if (!unconfirmed.take(sequence)) continue
+      const { takenTracker, takenSeqNo } = unconfirmed
+      this.#resendBuffers.release(unconfirmed.takenBytes)
       if (isFailed) takenTracker?.partFailed(takenSeqNo)
       else takenTracker?.partDone(takenSeqNo)
     }
@@ -297,14 +298,14 @@ export class ResendBuffer {
   }
 
   #settleAll(isFailed: boolean): void {
-    this.#cursor = this.#kept.next
-    this.#settle(this.#kept.oldest, this.#kept.next, isFailed)
+    this.#cursor = this.#unconfirmed.next
+    this.#settle(this.#unconfirmed.oldest, this.#unconfirmed.next, isFailed)
   }
 
-  #goOnBehind(): void {
-    for (let next = this.#behind[0]; next !== undefined; next = this.#behind[0]) {
+  #runWaitingActions(): void {
+    for (let next = this.#waitingActions[0]; next !== undefined; next = this.#waitingActions[0]) {
       if (this.#target !== undefined && this.#cursor < next.sequence) return
-      this.#behind.shift()
+      this.#waitingActions.shift()
       next.action()
     }
   }

@@ -11,9 +11,9 @@ import { ResendBuffer } from './resend-buffer.ts'
 import { SlabPool } from './unconfirmed-publishes.ts'
 
 /** Publishers wait while all buffers together store more than this. */
-const KEPT_BYTES_MAX = 33_554_432
+const BUFFERED_BYTES_MAX = 33_554_432
 /** Publishes fail beyond this size. It is reached only if publishers ignore the gate, or if there are very many. */
-const KEPT_BYTES_LIMIT = 134_217_728
+const BUFFERED_BYTES_LIMIT = 134_217_728
 
 interface ResendBuffersOptions {
   readonly nodeId: NodeId
@@ -38,7 +38,7 @@ export class ResendBuffers {
   readonly #resendBuffers = new Map<QueueUid, ResendBuffer>()
   /** The buffers that wait for a congested lane. */
   #unsent = new Set<ResendBuffer>()
-  #keptBytes = 0
+  #bufferedBytes = 0
   #isFull = false
 
   constructor(options: ResendBuffersOptions) {
@@ -56,7 +56,7 @@ export class ResendBuffers {
     return this.#isFull
   }
   get isOverLimit(): boolean {
-    return this.#keptBytes > KEPT_BYTES_LIMIT
+    return this.#bufferedBytes > BUFFERED_BYTES_LIMIT
   }
 
   localQueue(uid: QueueUid): LocalQueue | undefined {
@@ -100,15 +100,15 @@ export class ResendBuffers {
   }
 
   /** Runs `action` once all earlier publishes to the queue have been sent to its leader. */
-  behindPublishes(uid: QueueUid, action: () => void): void {
+  afterPublishes(uid: QueueUid, action: () => void): void {
     const resendBuffer = this.#resendBuffers.get(uid)
     if (resendBuffer === undefined) action()
-    else resendBuffer.behindPublishes(action)
+    else resendBuffer.afterPublishes(action)
   }
 
   /** A session with the node has opened or closed. */
   laneChanged(node: NodeId): void {
-    for (const resendBuffer of this.#resendBuffers.values()) if (resendBuffer.leader === node) resendBuffer.aim()
+    for (const resendBuffer of this.#resendBuffers.values()) if (resendBuffer.leader === node) resendBuffer.retarget()
   }
 
   /** A lane is writable again. */
@@ -128,14 +128,14 @@ export class ResendBuffers {
   }
 
   /** Counts bytes that a buffer has stored. */
-  keep(bytes: number): void {
-    this.#keptBytes += bytes
-    if (this.#keptBytes > KEPT_BYTES_MAX) this.#isFull = true
+  reserve(bytes: number): void {
+    this.#bufferedBytes += bytes
+    if (this.#bufferedBytes > BUFFERED_BYTES_MAX) this.#isFull = true
   }
 
   release(bytes: number): void {
-    this.#keptBytes -= bytes
-    if (!this.#isFull || this.#keptBytes > KEPT_BYTES_MAX / 2) return
+    this.#bufferedBytes -= bytes
+    if (!this.#isFull || this.#bufferedBytes > BUFFERED_BYTES_MAX / 2) return
     this.#isFull = false
     for (const resendBuffer of this.#resendBuffers.values()) resendBuffer.considerGate()
   }

@@ -2,7 +2,7 @@ import { MessageRef, NO_TTL } from '@warren/kernel'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { ConfirmParts } from '../../confirm-parts.ts'
-import { KeptPublishes, SlabPool } from './unconfirmed-publishes.ts'
+import { SlabPool, UnconfirmedPublishes } from './unconfirmed-publishes.ts'
 
 const TRACKER: ConfirmParts = { expect: () => {}, partDone: () => {}, partFailed: () => {} }
 /** From one that fits many times into a slab to those that need one for themselves. */
@@ -25,7 +25,7 @@ interface Known {
 test('what is kept is what a map of objects would keep, whatever settles when', () => {
   fc.assert(
     fc.property(steps, (run) => {
-      const kept = new KeptPublishes(new SlabPool())
+      const kept = new UnconfirmedPublishes(new SlabPool())
       const known = new Map<number, Known>()
       for (const step of run) {
         if (step.kind === 'add') add(kept, known, step.bytes, step.flags)
@@ -41,7 +41,7 @@ test('what is kept is what a map of objects would keep, whatever settles when', 
 })
 
 test('a ring that held many works on when it is small again', () => {
-  const kept = new KeptPublishes(new SlabPool())
+  const kept = new UnconfirmedPublishes(new SlabPool())
   const known = new Map<number, Known>()
   for (let round = 0; round < 2; round += 1) {
     for (let i = 0; i < 3_000; i += 1) add(kept, known, 20, 1)
@@ -51,7 +51,7 @@ test('a ring that held many works on when it is small again', () => {
   check(kept, known, 6_001)
 })
 
-function add(kept: KeptPublishes, known: Map<number, Known>, bytes: number, flags: number): void {
+function add(kept: UnconfirmedPublishes, known: Map<number, Known>, bytes: number, flags: number): void {
   const sequence = kept.next
   const content = Buffer.alloc(bytes, sequence)
   const source = Buffer.concat([Buffer.from('before'), content, Buffer.from('behind')])
@@ -62,20 +62,20 @@ function add(kept: KeptPublishes, known: Map<number, Known>, bytes: number, flag
   known.set(sequence, { content, flags, firstEpoch: 0 })
 }
 
-function take(kept: KeptPublishes, known: Map<number, Known>, sequence: number): void {
+function take(kept: UnconfirmedPublishes, known: Map<number, Known>, sequence: number): void {
   expect(kept.take(sequence)).toBe(known.has(sequence))
   if (!known.delete(sequence)) return
   expect(kept).toMatchObject({ takenTracker: TRACKER, takenSeqNo: sequence * 2 })
 }
 
-function send(kept: KeptPublishes, known: Map<number, Known>, sequence: number, epoch: number): void {
+function send(kept: UnconfirmedPublishes, known: Map<number, Known>, sequence: number, epoch: number): void {
   const one = known.get(sequence)
   if (one === undefined) return
   if (one.firstEpoch === 0) one.firstEpoch = epoch
   expect(kept.sent(sequence, epoch)).toBe(one.firstEpoch)
 }
 
-function check(kept: KeptPublishes, known: Map<number, Known>, sequence: number): void {
+function check(kept: UnconfirmedPublishes, known: Map<number, Known>, sequence: number): void {
   const one = known.get(sequence)
   expect(kept.find(sequence, 10_000)).toBe(one !== undefined)
   if (one === undefined) return

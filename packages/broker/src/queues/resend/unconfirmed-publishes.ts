@@ -7,7 +7,7 @@ import { MessageRef } from '@warren/kernel'
 import type { ConfirmParts } from '../../confirm-parts.ts'
 
 const SLOTS_INITIAL = 16
-const SLOTS_AT_REST_MAX = 1024
+const IDLE_SLOTS_MAX = 1024
 /** The memory that a message takes in addition to its record. */
 const SLOT_BYTES = 72
 
@@ -24,9 +24,9 @@ export class Slab {
 }
 
 /** The placeholder slab of messages that are still being read from disk. */
-const TO_COME = new Slab(0)
+const PAGED_OUT = new Slab(0)
 
-export class KeptPublishes {
+export class UnconfirmedPublishes {
   // The length stays a power of two, so that a mask replaces the modulo.
   #slabs: (Slab | undefined)[] = new Array<Slab | undefined>(SLOTS_INITIAL).fill(undefined)
   #trackers: (ConfirmParts | undefined)[] = new Array<ConfirmParts | undefined>(SLOTS_INITIAL).fill(undefined)
@@ -36,7 +36,7 @@ export class KeptPublishes {
   #flags = new Uint8Array(SLOTS_INITIAL)
   #firstEpochs = new Uint32Array(SLOTS_INITIAL)
   #origins = new Float64Array(SLOTS_INITIAL)
-  #keptAtMs = new Float64Array(SLOTS_INITIAL)
+  #addedAtMs = new Float64Array(SLOTS_INITIAL)
   readonly #pool: SlabPool
   /** The slab that is being filled. */
   #slab: Slab | undefined = undefined
@@ -74,24 +74,24 @@ export class KeptPublishes {
   }
 
   /** As `add`, for a message of about `bytes` whose content `fill` supplies later. */
-  addToCome(bytes: number, flags: number, tracker: ConfirmParts | undefined, seqNo: number, nowMs: number): number {
+  addPagedOut(bytes: number, flags: number, tracker: ConfirmParts | undefined, seqNo: number, nowMs: number): number {
     const slot = this.#addSlot(flags, tracker, seqNo, nowMs)
-    this.#slabs[slot] = TO_COME
+    this.#slabs[slot] = PAGED_OUT
     this.#lengths[slot] = bytes
-    TO_COME.live += 1
+    PAGED_OUT.live += 1
     return bytes + SLOT_BYTES
   }
 
   /** Whether the content is still being read. No later publish may be sent until then. */
-  isToCome(sequence: number): boolean {
-    return this.#slabs[sequence & (this.#slabs.length - 1)] === TO_COME
+  isPagedOut(sequence: number): boolean {
+    return this.#slabs[sequence & (this.#slabs.length - 1)] === PAGED_OUT
   }
 
   /** Supplies the content, and returns the difference from the estimated size. Returns 0 if the publish has settled. */
   fill(sequence: number, message: MessageRef): number {
-    if (sequence < this.#oldest || !this.isToCome(sequence)) return 0
+    if (sequence < this.#oldest || !this.isPagedOut(sequence)) return 0
     const slot = sequence & (this.#slabs.length - 1)
-    TO_COME.live -= 1
+    PAGED_OUT.live -= 1
     return -(this.#lengths[slot] as number) + this.#write(slot, message)
   }
 
@@ -116,13 +116,13 @@ export class KeptPublishes {
     this.#flags[slot] = flags
     this.#firstEpochs[slot] = 0
     this.#origins[slot] = 0
-    this.#keptAtMs[slot] = nowMs
+    this.#addedAtMs[slot] = nowMs
     this.#next += 1
     return slot
   }
 
   /** Records that the last added message had the index `origin` while this node led the queue in `epoch`. */
-  hadAs(origin: number, epoch: number): void {
+  setOrigin(origin: number, epoch: number): void {
     const slot = (this.#next - 1) & (this.#slabs.length - 1)
     this.#origins[slot] = origin
     this.#firstEpochs[slot] = epoch
@@ -135,7 +135,7 @@ export class KeptPublishes {
     if (slab === undefined || sequence < this.#oldest || sequence >= this.#next) return false
     const start = this.#starts[slot] as number // Within bounds by the mask.
     this.found.read(slab.buffer, start, start + (this.#lengths[slot] as number))
-    this.found.waited(nowMs - (this.#keptAtMs[slot] as number))
+    this.found.waited(nowMs - (this.#addedAtMs[slot] as number))
     this.foundFlags = this.#flags[slot] as number
     this.foundOrigin = this.#origins[slot] as number
     return true
@@ -164,16 +164,16 @@ export class KeptPublishes {
     this.takenBytes = (this.#lengths[slot] as number) + SLOT_BYTES
     this.#slabs[slot] = undefined
     slab.live -= 1
-    if (slab.live === 0 && slab !== TO_COME) this.#release(slab)
+    if (slab.live === 0 && slab !== PAGED_OUT) this.#release(slab)
     this.#trackers[slot] = undefined
     while (this.#oldest < this.#next && this.#slabs[this.#oldest & mask] === undefined) this.#oldest += 1
-    if (this.isEmpty) this.#rest()
+    if (this.isEmpty) this.#shrink()
     return true
   }
 
   /** Shrinks an empty ring, because each of thousands of queues may have been busy once. */
-  #rest(): void {
-    if (this.#slabs.length <= SLOTS_AT_REST_MAX) return
+  #shrink(): void {
+    if (this.#slabs.length <= IDLE_SLOTS_MAX) return
     if (this.#slab !== undefined) this.#pool.give(this.#slab)
     this.#slab = undefined
     this.#resize(SLOTS_INITIAL)
@@ -196,7 +196,7 @@ export class KeptPublishes {
 
   #resize(length: number): void {
     const oldMask = this.#slabs.length - 1
-    const { slabs, trackers, seqNos, starts, lengths, flags, firstEpochs, origins, keptAtMs } = this.#slots()
+    const { slabs, trackers, seqNos, starts, lengths, flags, firstEpochs, origins, addedAtMs } = this.#slots()
     this.#slabs = new Array<Slab | undefined>(length).fill(undefined)
     this.#trackers = new Array<ConfirmParts | undefined>(length).fill(undefined)
     this.#seqNos = new Float64Array(length)
@@ -205,7 +205,7 @@ export class KeptPublishes {
     this.#flags = new Uint8Array(length)
     this.#firstEpochs = new Uint32Array(length)
     this.#origins = new Float64Array(length)
-    this.#keptAtMs = new Float64Array(length)
+    this.#addedAtMs = new Float64Array(length)
     for (let sequence = this.#oldest; sequence < this.#next; sequence += 1) {
       const [from, to] = [sequence & oldMask, sequence & (length - 1)]
       this.#slabs[to] = slabs[from]
@@ -216,7 +216,7 @@ export class KeptPublishes {
       this.#flags[to] = flags[from] as number
       this.#firstEpochs[to] = firstEpochs[from] as number
       this.#origins[to] = origins[from] as number
-      this.#keptAtMs[to] = keptAtMs[from] as number
+      this.#addedAtMs[to] = addedAtMs[from] as number
     }
   }
 
@@ -230,7 +230,7 @@ export class KeptPublishes {
       flags: this.#flags,
       firstEpochs: this.#firstEpochs,
       origins: this.#origins,
-      keptAtMs: this.#keptAtMs,
+      addedAtMs: this.#addedAtMs,
     }
   }
 }

@@ -16,7 +16,7 @@ import {
 } from '@warren/codec'
 import { contentStartOf, headBodyBytes, isRecord } from '@warren/kernel'
 import * as mirror from './mirror-codec.ts'
-import * as link from './peer-codec.ts'
+import * as peer from './peer-codec.ts'
 import * as resend from './resend-codec.ts'
 
 /** A request starts with its id (u32) and the queue's uid (u64). */
@@ -30,11 +30,11 @@ const SETTLED_INDEXES_MAX = 16_777_216
 export function isWellFormed(kind: number, buffer: Buffer, start: number, end: number): boolean {
   const body = start + mirror.MIRROR_HEADER_BYTES
   switch (kind) {
-    case link.KIND_PUBLISH:
-      return isMessage(buffer, start + link.PUBLISH_HEADER_BYTES + readU16(buffer, start + 8) * link.UID_BYTES, end)
-    case link.KIND_DELIVER: {
-      const content = start + link.DELIVER_HEADER_BYTES
-      return hasFlag(buffer, content - 1, link.DELIVER_FROM_REPLICA)
+    case peer.KIND_PUBLISH:
+      return isMessage(buffer, start + peer.PUBLISH_HEADER_BYTES + readU16(buffer, start + 8) * peer.UID_BYTES, end)
+    case peer.KIND_DELIVER: {
+      const content = start + peer.DELIVER_HEADER_BYTES
+      return hasFlag(buffer, content - 1, peer.DELIVER_FROM_REPLICA)
         ? content + 4 <= end
         : isContent(buffer, content, end)
     }
@@ -47,14 +47,14 @@ export function isWellFormed(kind: number, buffer: Buffer, start: number, end: n
       const originBytes = hasFlag(buffer, header - 1, resend.PRODUCE_HAD) ? resend.PRODUCE_ORIGIN_BYTES : 0
       return isIndex(buffer, start + 16) && isMessage(buffer, header + originBytes, end)
     }
-    case link.KIND_GOT_REPLY: {
+    case peer.KIND_GOT_REPLY: {
       const status = start + REQUEST_HEADER_BYTES
-      const hasMessage = buffer[status] === link.STATUS_OK && hasFlag(buffer, status + 1, link.GOT_MESSAGE)
-      return hasMessage ? isContent(buffer, start + link.GOT_REPLY_HEADER_BYTES, end) : status < end
+      const hasMessage = buffer[status] === peer.STATUS_OK && hasFlag(buffer, status + 1, peer.GOT_MESSAGE)
+      return hasMessage ? isContent(buffer, start + peer.GOT_REPLY_HEADER_BYTES, end) : status < end
     }
-    case link.KIND_SETTLE:
-      return countIndexes(buffer, start + link.UID_BYTES + 1, end) <= SETTLED_INDEXES_MAX
-    case link.KIND_SETTLED:
+    case peer.KIND_SETTLE:
+      return countIndexes(buffer, start + peer.UID_BYTES + 1, end) <= SETTLED_INDEXES_MAX
+    case peer.KIND_SETTLED:
       return hasRanges(buffer, start + 1, end)
     case resend.KIND_PRODUCED:
       return hasRanges(buffer, body + 1, end)
@@ -71,12 +71,12 @@ export function isWellFormed(kind: number, buffer: Buffer, start: number, end: n
 
 function fixedBytes(kind: number): number {
   switch (kind) {
-    case link.KIND_FLOW:
+    case peer.KIND_FLOW:
       return 1
-    case link.KIND_CANCELLED:
-    case link.KIND_REPLY:
+    case peer.KIND_CANCELLED:
+    case peer.KIND_REPLY:
       return 5
-    case link.KIND_CREDIT:
+    case peer.KIND_CREDIT:
       return 12
     case mirror.KIND_MIRROR_FILLED:
       return mirror.MIRROR_HEADER_BYTES + 1
@@ -86,7 +86,7 @@ function fixedBytes(kind: number): number {
     case mirror.KIND_MIRROR_NOTE:
       return mirror.MIRROR_HEADER_BYTES + 16
     default:
-      return kind >= link.KIND_CONSUME && kind <= mirror.KIND_MIRROR_MAY_LEAVE ? REQUEST_HEADER_BYTES : 0
+      return kind >= peer.KIND_CONSUME && kind <= mirror.KIND_MIRROR_MAY_LEAVE ? REQUEST_HEADER_BYTES : 0
   }
 }
 
@@ -123,11 +123,11 @@ function hasRanges(buffer: Buffer, start: number, end: number): boolean {
 
 /** Counts the indexes in `u32 count | count x (u64 first, u32 length)`. Infinity if the ranges are malformed. */
 function countIndexes(buffer: Buffer, start: number, end: number): number {
-  const first = start + link.RANGES_HEADER_BYTES
-  const last = first + readU32(buffer, start) * link.RANGE_BYTES
+  const first = start + peer.RANGES_HEADER_BYTES
+  const last = first + readU32(buffer, start) * peer.RANGE_BYTES
   if (last > end) return Number.POSITIVE_INFINITY
   let total = 0
-  for (let at = first; at < last; at += link.RANGE_BYTES) {
+  for (let at = first; at < last; at += peer.RANGE_BYTES) {
     const length = readU32(buffer, at + 8)
     if (readU64(buffer, at) + length >= Number.MAX_SAFE_INTEGER) return Number.POSITIVE_INFINITY
     total += length

@@ -27,7 +27,7 @@ import { DELIVERED_NOTE } from '../../notes/queue-notes.ts'
 import type { PumpedQueue } from './pumped-queue.ts'
 
 /** After a pause of this length in deliveries, the watermark is made exact. */
-const REST_MS = 10
+const PAUSE_MS = 10
 /** The most messages by which the watermark runs ahead of the consumers' credit. */
 const AHEAD_MAX = 8192
 /** It also runs ahead by at most an eighth of the deliveries since the last pause, so the first few are exact. */
@@ -58,7 +58,7 @@ export class DeliveryNotes implements ConfirmParts {
   readonly #pump: NotedPump
   readonly #dependencies: NotedDependencies
   /** The text of the watermark, without its epoch. Undefined if there is no watermark. */
-  #told: string | undefined = undefined
+  #watermarkText: string | undefined = undefined
   /** The delivery limit that applies once the pending watermark is safe. Undefined for no limit. */
   #extension: Extension | undefined = undefined
   #attempt = 0
@@ -107,13 +107,13 @@ export class DeliveryNotes implements ConfirmParts {
   }
 
   /**
-   * Called after the queue has loaded its messages. `word` is the inherited watermark, or undefined if it is unknown.
+   * Called after the queue has loaded its messages. `watermark` is the inherited watermark, or undefined if it is unknown.
    */
-  begin(word: string | undefined): void {
+  begin(watermark: string | undefined): void {
     const { reach } = this.#machine
-    if (word === undefined || this.#machine.readyCount === 0) return
+    if (watermark === undefined || this.#machine.readyCount === 0) return
     reach.hold()
-    this.#told = reach.exactText()
+    this.#watermarkText = reach.exactText()
   }
 
   /** Another node has led the queue meanwhile, and may have delivered any message. */
@@ -121,7 +121,7 @@ export class DeliveryNotes implements ConfirmParts {
     const { reach, lastIndex } = this.#machine
     reach.coverAll(lastIndex)
     reach.free()
-    this.#told = undefined
+    this.#watermarkText = undefined
   }
 
   /** Writes the watermark again for a new epoch. */
@@ -143,7 +143,7 @@ export class DeliveryNotes implements ConfirmParts {
       this.#handedOut = delivered + got
       this.#handedOutAtMs = nowMs
     }
-    if (this.#hasExtended) this.#tellWaiting()
+    if (this.#hasExtended) this.#callWaiters()
     if (this.isExtending) return false
     const { reach } = machine
     if (machine.withheldCount > 0) {
@@ -152,10 +152,10 @@ export class DeliveryNotes implements ConfirmParts {
     }
     if (!machine.mayLeaveUnseen(this.#isForMirrors)) this.endNote()
     else if (this.#isForGets) this.#watch()
-    else if (machine.consumerCount === 0) this.#tellExactly()
+    else if (machine.consumerCount === 0) this.#makeExact()
     else if (reach.isLimited && this.#ahead > 0 && reach.left(machine.firstPriority) < this.#ahead / 2) {
       this.#extend(0, nowMs) // Before a consumer has to wait for it.
-    } else if (!reach.isLimited || this.#told !== reach.exactText()) this.#watch()
+    } else if (!reach.isLimited || this.#watermarkText !== reach.exactText()) this.#watch()
     return false
   }
 
@@ -179,7 +179,7 @@ export class DeliveryNotes implements ConfirmParts {
     this.#isClosed = true
     this.#awaitsLog = false
     this.#awaitsMirrors = false
-    this.#tellWaiting()
+    this.#callWaiters()
   }
 
   /** Abandons a pending extension and makes the watermark exact. Further first deliveries need a new watermark. */
@@ -188,12 +188,12 @@ export class DeliveryNotes implements ConfirmParts {
     this.#attempt += 1
     this.#awaitsLog = false
     this.#awaitsMirrors = false
-    if (this.#machine.mayLeaveUnseen(this.#isForMirrors)) this.#tellExactly()
+    if (this.#machine.mayLeaveUnseen(this.#isForMirrors)) this.#makeExact()
   }
 
   /** The delivery order has changed, so the watermark no longer applies. Waiters for a pending extension try again. */
   reordered(): void {
-    this.#told = undefined
+    this.#watermarkText = undefined
     if (!this.#machine.reach.isLimited && !this.isExtending) return
     this.rest()
     if (!this.#machine.mayLeaveUnseen(this.#isForMirrors)) this.endNote()
@@ -220,7 +220,7 @@ export class DeliveryNotes implements ConfirmParts {
   partFailed(): void {}
 
   /** Calls the waiters, after the deliveries that the new watermark allows. */
-  #tellWaiting(): void {
+  #callWaiters(): void {
     this.#hasExtended = false
     const waiting = this.#waiting
     this.#waiting = []
@@ -234,7 +234,7 @@ export class DeliveryNotes implements ConfirmParts {
     const isAll = machine.freshCount <= count
     const extension = { index: this.#indexAfter(count), priority: machine.firstPriority }
     this.#extension = isAll ? undefined : extension
-    this.#told = isAll ? undefined : machine.reach.textWith(extension.index, extension.priority)
+    this.#watermarkText = isAll ? undefined : machine.reach.textWith(extension.index, extension.priority)
     this.#await()
   }
 
@@ -242,9 +242,9 @@ export class DeliveryNotes implements ConfirmParts {
   #setAhead(nowMs: number): void {
     const sinceMs = nowMs - this.#extendedAtMs
     this.#extendedAtMs = nowMs
-    if (nowMs - this.#handedOutAtMs > REST_MS) this.#streakStart = this.#handedOut
+    if (nowMs - this.#handedOutAtMs > PAUSE_MS) this.#streakStart = this.#handedOut
     const most = Math.min(AHEAD_MAX, (this.#handedOut - this.#streakStart) >> AHEAD_SHIFT)
-    const pace = sinceMs < REST_MS ? 2 : sinceMs > REST_MS * 4 ? 0.5 : 1
+    const pace = sinceMs < PAUSE_MS ? 2 : sinceMs > PAUSE_MS * 4 ? 0.5 : 1
     this.#ahead = Math.min(most, Math.max(1, Math.floor(this.#ahead * pace)))
   }
 
@@ -272,24 +272,24 @@ export class DeliveryNotes implements ConfirmParts {
     if (!this.#machine.reach.isLimited) return
     this.#machine.reach.free()
     this.#isDoubtful = false
-    this.#told = undefined
+    this.#watermarkText = undefined
     this.#write(undefined)
   }
 
   /** D3 */
-  #tellExactly(): void {
+  #makeExact(): void {
     const { reach } = this.#machine
     const text = reach.exactText()
-    const isNews = !reach.isLimited || text !== this.#told
+    const isNews = !reach.isLimited || text !== this.#watermarkText
     if (!this.#isDoubtful) reach.hold()
-    this.#told = text
+    this.#watermarkText = text
     if (isNews) this.#write(undefined)
   }
 
   /** With an `index`, the caller can wait until the mirrors have the watermark. */
   #write(index: LogIndex | undefined): void {
     const { epoch, record } = this.#queue
-    const text = this.#told === undefined ? '' : `${epoch} ${this.#told}${orderWord(record)}`
+    const text = this.#watermarkText === undefined ? '' : `${epoch} ${this.#watermarkText}${orderSuffix(record)}`
     this.#queue.note(DELIVERED_NOTE, text, index)
   }
 
@@ -297,14 +297,14 @@ export class DeliveryNotes implements ConfirmParts {
     if (this.#isWatching) return
     this.#isWatching = true
     const before = this.#handedOut
-    this.#dependencies.timers.after(REST_MS, () => {
+    this.#dependencies.timers.after(PAUSE_MS, () => {
       this.#isWatching = false
-      if (!this.#isClosed) this.#look(this.#handedOut - before)
+      if (!this.#isClosed) this.#check(this.#handedOut - before)
     })
   }
 
   /** `count` is the number of deliveries since the previous check. */
-  #look(count: number): void {
+  #check(count: number): void {
     const machine = this.#machine
     if (this.isExtending) {
       if (this.#awaitsLog && this.#dependencies.messageLog.lacksRoom)
@@ -318,7 +318,7 @@ export class DeliveryNotes implements ConfirmParts {
       return
     }
     if (count === 0) {
-      this.#tellExactly()
+      this.#makeExact()
       return
     }
     if (!machine.reach.isLimited && machine.freshCount > count * 8) this.#limitTo(Math.min(AHEAD_MAX, count * 2))
@@ -331,7 +331,7 @@ export class DeliveryNotes implements ConfirmParts {
     const { firstPriority } = machine
     const index = this.#indexAfter(ahead)
     this.#ahead = ahead
-    this.#told = machine.reach.textWith(index, firstPriority)
+    this.#watermarkText = machine.reach.textWith(index, firstPriority)
     machine.reach.limitTo(index, firstPriority)
     this.#write(undefined)
   }
@@ -346,12 +346,12 @@ export class DeliveryNotes implements ConfirmParts {
 }
 
 /** Names the delivery order that a note refers to, because progress in one order says nothing about another. */
-function orderWord({ former }: QueueRecord): string {
+function orderSuffix({ former }: QueueRecord): string {
   const { reorderedAt = 0 } = former ?? {}
   return reorderedAt === 0 ? '' : ` @${reorderedAt}`
 }
 
 /** Returns the watermark's `text` if it refers to the queue's current delivery order. */
 export function ofThisOrder(text: string | undefined, record: QueueRecord): string | undefined {
-  return text?.endsWith(orderWord(record)) === true ? text : undefined
+  return text?.endsWith(orderSuffix(record)) === true ? text : undefined
 }

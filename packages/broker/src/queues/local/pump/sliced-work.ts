@@ -32,7 +32,7 @@ export class SlicedWork {
   readonly #machine: SlicedMachine
   readonly #clock: Clock
   #jobs: Job[] = []
-  #isHeldUp = false
+  #isBlocked = false
   #waiting: (() => void)[] = []
 
   constructor(machine: SlicedMachine, clock: Clock) {
@@ -41,7 +41,7 @@ export class SlicedWork {
   }
 
   get isUnderWay(): boolean {
-    return this.#isHeldUp || this.hasMore
+    return this.#isBlocked || this.hasMore
   }
 
   /** Whether `step` has work to do. */
@@ -49,14 +49,14 @@ export class SlicedWork {
     return this.#jobs.length > 0
   }
 
-  /** Blocks the queue until `goOn`, while the other nodes report the messages that their clients hold. */
-  holdUp(): void {
-    this.#isHeldUp = true
+  /** Blocks the queue until `unblock`, while the other nodes report the messages that their clients hold. */
+  block(): void {
+    this.#isBlocked = true
   }
 
-  goOn(): void {
-    this.#isHeldUp = false
-    this.#tell()
+  unblock(): void {
+    this.#isBlocked = false
+    this.#callWaiters()
   }
 
   beginReturn(indexes: Float64Array, giveBack: (index: LogIndex) => void): void {
@@ -102,7 +102,7 @@ export class SlicedWork {
       budget -= messages * job.cost
       if (messages < max) this.#jobs.shift()
     }
-    this.#tell()
+    this.#callWaiters()
   }
 
   /** Calls `act` once all work is complete or the queue is closed, which may be at once. */
@@ -114,15 +114,15 @@ export class SlicedWork {
   /** Abandons the jobs. The caller releases the queue's messages. */
   close(): void {
     this.#jobs = []
-    this.#isHeldUp = false
-    this.#tell()
+    this.#isBlocked = false
+    this.#callWaiters()
   }
 
   /** As `Job.work`. The job ends when only deliveries remain, because fast consumers could keep it running for long. */
   #dropMore(max: number): number {
     const nowMs = this.#clock.nowMs()
     const hasDrops = this.#machine.isOverfull || this.#machine.nextDeadlineMs <= nowMs
-    return hasDrops && !this.#isHeldUp ? this.#pump(max, nowMs) : 0
+    return hasDrops && !this.#isBlocked ? this.#pump(max, nowMs) : 0
   }
 
   /** As `Job.work`, but it may exceed `max` slightly. */
@@ -133,7 +133,7 @@ export class SlicedWork {
   }
 
   /** Calls the waiters. If one of them starts new work, the remaining ones wait for that too. */
-  #tell(): void {
+  #callWaiters(): void {
     if (!this.isUnderWay) for (const act of this.#waiting.splice(0)) this.whenDone(act)
   }
 }

@@ -74,7 +74,7 @@ interface PeerClientOptions {
   readonly timers: Timers
   readonly replicas: LocatesReplicated
   /** Runs `action` once this node's earlier publishes to the queue have been sent (`ResendBuffer`). */
-  readonly behindPublishes: (uid: QueueUid, action: () => void) => void
+  readonly afterPublishes: (uid: QueueUid, action: () => void) => void
   /** Schedules `flush` for the end of the turn. */
   readonly mark: () => void
 }
@@ -85,7 +85,7 @@ export class PeerClient implements ConsumerPeer {
   readonly #lane: PeerLane
   readonly #mark: () => void
   readonly replicas: LocatesReplicated
-  readonly #behindPublishes: PeerClientOptions['behindPublishes']
+  readonly #afterPublishes: PeerClientOptions['afterPublishes']
   readonly #requests: PeerRequests
   readonly #publishes = new RemotePublishes()
   readonly #consumers = new Map<number, RemoteConsumer>()
@@ -103,7 +103,7 @@ export class PeerClient implements ConsumerPeer {
     this.#lane = options.lane
     this.#mark = options.mark
     this.replicas = options.replicas
-    this.#behindPublishes = options.behindPublishes
+    this.#afterPublishes = options.afterPublishes
     this.#requests = new PeerRequests(options.clock, options.timers)
   }
 
@@ -245,7 +245,7 @@ export class PeerClient implements ConsumerPeer {
   }
 
   cancelConsumer(consumer: RemoteConsumer, done: () => void, delaysHandOver: boolean): void {
-    this.#behindPublishes(consumer.settles.uid, () => {
+    this.#afterPublishes(consumer.settles.uid, () => {
       if (this.#lane.isOpen && this.#consumers.has(consumer.id)) this.#sendCancel(consumer, done, delaysHandOver)
       else done()
     })
@@ -253,7 +253,7 @@ export class PeerClient implements ConsumerPeer {
 
   /** Sends a second cancel, after the settlements (I4). Consumer ids are not reused, so another session ignores it. */
   handOver(consumer: RemoteConsumer): void {
-    this.#behindPublishes(consumer.settles.uid, () => {
+    this.#afterPublishes(consumer.settles.uid, () => {
       if (this.#lane.isOpen) this.#sendCancel(consumer, () => {})
     })
   }

@@ -38,7 +38,7 @@ export class PeerConsumer implements ConsumerSink {
   #messages: number
   #bytes = WINDOW_BYTES
   /** A delivery was refused because the lane was congested, so `resume` must wake the queue. */
-  isHeldUp = false
+  isBlocked = false
 
   constructor(options: PeerConsumerOptions) {
     const { record } = options
@@ -54,7 +54,7 @@ export class PeerConsumer implements ConsumerSink {
   hasCredit(): boolean {
     if (this.#messages <= 0 || this.#bytes <= 0) return false
     if (!this.#lane.isCongested) return true
-    this.isHeldUp = true
+    this.isBlocked = true
     return false
   }
 
@@ -102,8 +102,8 @@ export class PeerConsumer implements ConsumerSink {
 
   /** The lane is writable again. */
   resume(): void {
-    if (!this.isHeldUp) return
-    this.isHeldUp = false
+    if (!this.isBlocked) return
+    this.isBlocked = false
     this.handle?.creditAvailable()
   }
 }

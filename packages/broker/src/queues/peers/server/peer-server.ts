@@ -72,7 +72,7 @@ export interface ServedQueues {
   localQueue(uid: QueueUid): LocalQueue | undefined
   isKnown(uid: QueueUid): boolean
   /** Whether the queue may have been declared by a command that this node has not applied yet. */
-  isYetToCome(uid: QueueUid): boolean
+  isNotAppliedYet(uid: QueueUid): boolean
 }
 
 interface PeerServerOptions {
@@ -99,7 +99,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
   /** The target queues of the current publish. Reused, because this is the hot path. */
   readonly #targets: LocalQueue[] = []
   /** The targets for which the current publish is a duplicate. */
-  readonly #had: LocalQueue[] = []
+  readonly #duplicates: LocalQueue[] = []
   readonly #message = new MessageRef()
   #hasStoppedPeer = false
   #isClosed = false
@@ -200,23 +200,23 @@ export class PeerServer implements ConfirmParts, GateWaiter {
     let count = 0
     let isRefused = false
     let isUnavailable = false
-    let hadCount = 0
+    let duplicateCount = 0
     for (let at = start + PUBLISH_HEADER_BYTES; at < record; at += UID_BYTES) {
       const uid = readU64(buffer, at) as QueueUid
       const queue = this.#served.localQueue(uid)
       if (queue !== undefined) {
         const admittance = queue.takesUnfenced ? queue.admit(message, isAnswered) : 'unsafe' // I6
-        if (admittance === 'duplicate') this.#had[hadCount++] = queue
+        if (admittance === 'duplicate') this.#duplicates[duplicateCount++] = queue
         else if (admittance !== 'taken') isRefused = true
         if (admittance === 'unsafe') isUnavailable = true
         if (isWritten(admittance)) this.#targets[count++] = queue
-      } else if (this.#served.isYetToCome(uid)) return false
+      } else if (this.#served.isNotAppliedYet(uid)) return false
       else if (this.#served.isKnown(uid)) isUnavailable = true // The queue has another leader.
     }
     if (isUnavailable && isAnswered) count = 0 // The publisher will retry: see `MessageDispatcher.publish`.
     const publisher = this.#publisher
     let parts = publisher.publish(this.#targets, count, message)
-    if (hadCount > 0) parts = publisher.join(this.#had, hadCount, message.isPersistent)
+    if (duplicateCount > 0) parts = publisher.join(this.#duplicates, duplicateCount, message.isPersistent)
     message.letGo()
     if (isAnswered && (isRefused || isUnavailable)) this.partFailed(sequence)
     else if (isAnswered) this.#parts.await(this, sequence, publisher, parts)
@@ -258,7 +258,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
     }
     const queue = this.#served.localQueue(uid)
     if (queue === undefined) {
-      if (this.#served.isYetToCome(uid)) return false
+      if (this.#served.isNotAppliedYet(uid)) return false
       const error: QueueError = { kind: this.#served.isKnown(uid) ? 'leaderDown' : 'notFound' }
       if (kind === KIND_GET) this.#answers.got(id, uid, error, undefined)
       else this.#answers.status(id, error)

@@ -20,7 +20,7 @@ import { ProducerIntake } from './producer-intake.ts'
 export interface LedQueues {
   localQueue(uid: QueueUid): LocalQueue | undefined
   /** For a queue that is not open here in that epoch: whether it may still open. */
-  turnOf(uid: QueueUid, epoch: number): 'toCome' | 'over' | 'deleted'
+  epochState(uid: QueueUid, epoch: number): 'toCome' | 'over' | 'deleted'
   /** Whether the node has restarted since that incarnation. */
   isOver(node: NodeId, incarnation: number): boolean
 }
@@ -101,7 +101,7 @@ export class ProducedQueues {
   }
 
   #stray(uid: QueueUid, epoch: number, sequence: number): boolean {
-    const turn = this.#options.served.turnOf(uid, epoch)
+    const turn = this.#options.served.epochState(uid, epoch)
     if (turn !== 'deleted') return turn === 'over'
     const gone = new ProducedAnswers(uid, epoch) // A publish to a deleted queue is confirmed, as in RabbitMQ.
     gone.done.add(sequence)
