@@ -1,5 +1,5 @@
 /** Authenticates and authorizes users with an HTTP service, like RabbitMQ's rabbitmq_auth_backend_http. */
-import { AskedRights, type Attempt, type AuthBackend, type BackendAnswer, type Question } from '@warren/broker'
+import { type Attempt, type AuthBackend, type BackendAnswer, CachedPermissions, type Question } from '@warren/broker'
 import type { HttpBackendConfig } from '@warren/config'
 import { errorMessage } from '@warren/kernel'
 import { HttpClient, loggableUrl } from '@warren/platform'
@@ -37,8 +37,8 @@ export class HttpBackend implements AuthBackend {
     this.#client.close()
   }
 
-  #rights(who: Who): AskedRights {
-    return new AskedRights({
+  #rights(who: Who): CachedPermissions {
+    return new CachedPermissions({
       ...this.#dependencies,
       ask: (question, answer) => {
         void this.#ask(question.kind, parametersOf(question, who)).then((text) =>

@@ -2,7 +2,7 @@
 import { createServer, type RequestListener } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { onTestFinished } from 'vitest'
-import type { AuthBackend, BackendAnswer, OutsideRights } from '../../broker/src/index.ts'
+import type { AuthBackend, BackendAnswer, BackendPermissions } from '../../broker/src/index.ts'
 import { type Config, loadConfig } from '../../config/src/load-config.ts'
 import { fail, type Log, ok, SILENT_LOG } from '../../kernel/src/index.ts'
 import { openBackends } from '../src/backend-chain.ts'
@@ -57,7 +57,7 @@ export class BackendHarness {
     return answer.kind === 'accepted' ? answer.name : `refused: ${answer.reason}`
   }
 
-  async rights(user: string, password: string | undefined): Promise<OutsideRights> {
+  async rights(user: string, password: string | undefined): Promise<BackendPermissions> {
     const answer = await this.logIn(user, password)
     if (answer.kind === 'refused') throw new Error(`${answer.reason} ${this.logged.join('\n')}`)
     return answer.rights
@@ -65,7 +65,7 @@ export class BackendHarness {
 }
 
 /** Checks a permission as the broker does: once, and again after the backend has answered. */
-export async function settled<Value>(rights: OutsideRights, check: () => Value): Promise<Value> {
+export async function settled<Value>(rights: BackendPermissions, check: () => Value): Promise<Value> {
   check()
   await new Promise<void>((done) => rights.settle(done))
   return check()

@@ -2,16 +2,16 @@ export { AuthChain } from './auth/auth-chain.ts'
 export { Authenticator, type LoginError, loginErrorText, type PasswordHash } from './auth/authenticator.ts'
 export * from './auth/authorize.ts'
 export type { Attempt, AuthBackend, BackendAnswer, BackendStep } from './auth/backend.ts'
-export { type Ask, AskedRights, type Question } from './auth/cached-permissions.ts'
+export { type Ask, CachedPermissions, type Question } from './auth/cached-permissions.ts'
 export { AUTH_MECHANISMS, type AuthMechanism, type Credentials, readCredentials } from './auth/credentials.ts'
 export { FailedLogins } from './auth/failed-logins.ts'
 export type { LoginFact, NoteLogin } from './auth/login-fact.ts'
 export {
+  type BackendPermissions,
   isReadRevoked,
   mayAccess,
   mayAccessTopic,
   mayEnter,
-  type OutsideRights,
   type Principal,
   type ResourceKind,
 } from './auth/principal.ts'
@@ -36,7 +36,7 @@ export type {
   SettleOutcome,
 } from './queue-operations.ts'
 export { contentMessageId } from './queues/deduplication/message-id.ts'
-export type { SeenFacts } from './queues/local/admission.ts'
+export type { DeduplicationFacts } from './queues/local/admission.ts'
 export type { LocalQueue } from './queues/local/local-queue.ts'
 export type { MessageMover, MoveOutcome, MoveTarget } from './queues/local/message-mover.ts'
 export type { MessagePeek, PeekedMessage } from './queues/local/message-peek.ts'
@@ -51,11 +51,11 @@ export { isAnyDelaying, publishDelayed } from './routing/delayed-publish.ts'
 export { isReplyName, REPLY_NAME_PREFIX, REPLY_QUEUE } from './routing/reply-names.ts'
 export { isHistoryOnly, isNoneUp, type Route, RouteCache } from './routing/route-cache.ts'
 export { type PartedMirror, rememberHistory } from './salvage/lost-history.ts'
-export { parseKeptFacts } from './salvage/salvage-file-facts.ts'
+export { parseSalvageFileFacts } from './salvage/salvage-file-facts.ts'
 export { DirectorySalvagePort } from './salvage/salvage-port.ts'
-export { KeptStore } from './salvage/salvage-store.ts'
+export { SalvageStore } from './salvage/salvage-store.ts'
 export { type SalvageFacts, Salvager } from './salvage/salvager.ts'
-export { keepAside } from './salvage/save-for-salvage.ts'
+export { saveForSalvage } from './salvage/save-for-salvage.ts'
 export { Histogram } from './statistics/histogram.ts'
 export type { DeadByType } from './statistics/node-counts.ts'
 export { BURST_FACTOR, type QueueTrend, type RecentRates } from './statistics/queue-trends.ts'

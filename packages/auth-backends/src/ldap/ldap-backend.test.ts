@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { createServer as createTlsServer, type TLSSocket } from 'node:tls'
-import type { OutsideRights } from '@warren/broker'
+import type { BackendPermissions } from '@warren/broker'
 import type { VhostName } from '@warren/kernel'
 import { Authority } from '@warren/testkit/certificates'
 import { hasSlapd, type Slapd, startSlapd } from '@warren/testkit/services'
@@ -24,7 +24,7 @@ const ENTRIES = [
   group('cn=inner,ou=deep', 'cn=ann'),
   group('cn=outer', 'cn=inner,ou=deep'),
 ].join('\n')
-const mayRead = (rights: OutsideRights, name = 'q'): Promise<boolean> =>
+const mayRead = (rights: BackendPermissions, name = 'q'): Promise<boolean> =>
   settled(rights, () => rights.mayAccess('/' as VhostName, 'read', 'queue', name))
 
 describe.runIf(hasSlapd)('the LDAP backend', () => {

@@ -1,5 +1,5 @@
 /** Authenticates and authorizes users against an LDAP server, like RabbitMQ's rabbitmq_auth_backend_ldap. */
-import { AskedRights, type Attempt, type AuthBackend, type BackendAnswer, type Question } from '@warren/broker'
+import { type Attempt, type AuthBackend, type BackendAnswer, CachedPermissions, type Question } from '@warren/broker'
 import type { ErlangTerm, LdapBind, LdapConfig } from '@warren/config'
 import { errorMessage } from '@warren/kernel'
 import { InvalidCredentialsError, InvalidDNSyntaxError } from 'ldapts'
@@ -127,8 +127,8 @@ export class LdapBackend implements AuthBackend {
     }
   }
 
-  #rights(allows: Allows): AskedRights {
-    return new AskedRights({
+  #rights(allows: Allows): CachedPermissions {
+    return new CachedPermissions({
       ...this.#dependencies,
       ask: (question, answer) => {
         allows(question.kind, this.#config.queries[question.kind], variablesOf(question)).then(

@@ -1,5 +1,5 @@
 /** The permissions of one connection's token. They end when it expires, unless the client renews it. */
-import type { OutsideRights, ResourceKind } from '@warren/broker'
+import type { BackendPermissions, ResourceKind } from '@warren/broker'
 import { errorMessage } from '@warren/kernel'
 import type { Access } from '@warren/model'
 import type { Grant, Granted } from './scopes.ts'
@@ -19,7 +19,7 @@ export interface TokenSource {
   changesAt(wallMs: number): void
 }
 
-export class TokenRights implements OutsideRights {
+export class TokenRights implements BackendPermissions {
   readonly isUnsettled = false
   readonly #source: TokenSource
   #facts: TokenFacts

@@ -1,5 +1,5 @@
 /** The interface of an external authentication backend, such as an HTTP service, an LDAP server or a token issuer. */
-import type { OutsideRights } from './principal.ts'
+import type { BackendPermissions } from './principal.ts'
 
 export interface Attempt {
   readonly user: string
@@ -14,7 +14,7 @@ export type BackendAnswer =
       readonly kind: 'accepted'
       readonly name: string
       readonly tags: readonly string[]
-      readonly rights: OutsideRights
+      readonly rights: BackendPermissions
     }
   /** Also the answer if the backend is unreachable. */
   | { readonly kind: 'refused'; readonly reason: string }

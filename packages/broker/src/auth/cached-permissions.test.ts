@@ -1,6 +1,6 @@
 import type { VhostName } from '@warren/kernel'
 import { expect, test } from 'vitest'
-import { AskedRights, type Question } from './cached-permissions.ts'
+import { CachedPermissions, type Question } from './cached-permissions.ts'
 
 const VHOST = '/' as VhostName
 const HOLDS_MS = 1_000
@@ -10,7 +10,7 @@ function asked() {
   let nowMs = 0
   let changes = 0
   const open: { question: Question; answer: (allowed: boolean | undefined) => void }[] = []
-  const rights = new AskedRights({
+  const rights = new CachedPermissions({
     ask: (question, answer) => void open.push({ question, answer }),
     clock: { nowMs: () => nowMs, wallMs: () => nowMs },
     holdsMs: HOLDS_MS,

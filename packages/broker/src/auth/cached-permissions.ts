@@ -6,7 +6,7 @@
 import type { Clock, ExchangeName, VhostName } from '@warren/kernel'
 import type { Access } from '@warren/model'
 import { LRUCache } from 'lru-cache'
-import type { OutsideRights, ResourceKind } from './principal.ts'
+import type { BackendPermissions, ResourceKind } from './principal.ts'
 
 export type Question =
   | { readonly kind: 'vhost'; readonly vhost: string }
@@ -30,7 +30,7 @@ const FAILED_MS = 1_000
 
 type Answer = { allowed: boolean; atMs: number; isRefreshing: boolean }
 
-export class AskedRights implements OutsideRights {
+export class CachedPermissions implements BackendPermissions {
   readonly #ask: Ask
   readonly #clock: Clock
   readonly #holdsMs: number

@@ -1,14 +1,14 @@
 /** Combines the permissions of several backends. An operation is allowed only if all of them allow it. */
 import type { UserName } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
-import type { OutsideRights } from './principal.ts'
+import type { BackendPermissions } from './principal.ts'
 
-export function joinPermissions(all: readonly OutsideRights[]): OutsideRights {
+export function joinPermissions(all: readonly BackendPermissions[]): BackendPermissions {
   const [first, ...others] = all
   if (first === undefined) throw new RangeError('cannot join permissions: the list of backends is empty')
   if (others.length === 0) return first
   // No early exit: each backend must record the questions that it has to settle.
-  const each = (allows: (rights: OutsideRights) => boolean): boolean => all.map(allows).every(Boolean)
+  const each = (allows: (rights: BackendPermissions) => boolean): boolean => all.map(allows).every(Boolean)
   return {
     get isUnsettled() {
       return all.some((rights) => rights.isUnsettled)
@@ -20,7 +20,7 @@ export function joinPermissions(all: readonly OutsideRights[]): OutsideRights {
     settle: (done) => whenAll(all, (rights, settled) => rights.settle(settled), done),
     renew(secret, done) {
       let problem: string | undefined
-      const renew = (rights: OutsideRights, renewed: () => void): void =>
+      const renew = (rights: BackendPermissions, renewed: () => void): void =>
         rights.renew(secret, (found) => {
           problem ??= found
           renewed()
@@ -31,7 +31,7 @@ export function joinPermissions(all: readonly OutsideRights[]): OutsideRights {
 }
 
 /** The permissions in the internal database, for a user whom another backend has authenticated. */
-export function metadataPermissions(source: { readonly metadata: Metadata }, user: UserName): OutsideRights {
+export function metadataPermissions(source: { readonly metadata: Metadata }, user: UserName): BackendPermissions {
   return {
     isUnsettled: false,
     mayEnter: (vhost) => source.metadata.access.mayEnter(user, vhost),

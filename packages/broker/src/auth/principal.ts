@@ -12,10 +12,10 @@ export interface Principal {
   readonly name: UserName
   readonly tags: readonly string[]
   /** Undefined if the permissions in the metadata apply. */
-  readonly rights?: OutsideRights
+  readonly rights?: BackendPermissions
 }
 
-export interface OutsideRights {
+export interface BackendPermissions {
   mayEnter(vhost: VhostName): boolean
   /** The default exchange is passed as `amq.default`. */
   mayAccess(vhost: VhostName, access: Access, kind: ResourceKind, name: string): boolean

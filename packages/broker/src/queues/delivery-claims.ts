@@ -165,7 +165,7 @@ export class DeliveryClaims {
       }
       const lane = state === 'idle' ? openLane(node) : undefined
       if (lane !== undefined) state = 'asking'
-      lane?.link.askClaims(queue.uid, queue.epoch, request)
+      lane?.client.askClaims(queue.uid, queue.epoch, request)
       timers.after(POLL_MS, poll)
     }
     poll()

@@ -307,7 +307,9 @@ test.each(Object.keys(BREAKS))(
       expect(tracker.state, where).toMatch(/^[an]{6}$/)
       // The sink either never came so far as to be subscribed, or was cancelled by its leader or by itself.
       const server = cluster.node('b').directory.links.get(A).server
-      expect([server?.consumerCount, cluster.node('a').directory.links.get(B).link.requestCount], where).toEqual([0, 0])
+      expect([server?.consumerCount, cluster.node('a').directory.links.get(B).client.requestCount], where).toEqual([
+        0, 0,
+      ])
       expect(told.filter((each) => each === 'ok' || each === 'leaderDown').length, where).toBeGreaterThanOrEqual(6)
       // Whatever was confirmed has been seen or is still there.
       const left = new Set<string>(sink.seen.map((text) => text.replace('*', '')))

@@ -21,7 +21,7 @@ export class MessageDispatcher {
   readonly #publisher: LocalPublisher
   /** The targets of the current publish. Reused, because this is the hot path. */
   readonly #localQueues: LocalQueue[] = []
-  readonly #links: PeerClient[] = []
+  readonly #clients: PeerClient[] = []
   readonly #resendBuffers: ResendBuffer[] = []
   /** The targets for which the current publish is a duplicate. */
   readonly #duplicates: LocalQueue[] = []
@@ -77,7 +77,7 @@ export class MessageDispatcher {
       return refuse(tracker, seqNo)
     }
     let localCount = 0
-    let linkCount = 0
+    let clientCount = 0
     let resendCount = 0
     let duplicateCount = 0
     let isAnyRefused = false
@@ -102,31 +102,31 @@ export class MessageDispatcher {
         isAnyUnavailable = true
         this.#refused += 1
       } else {
-        const { link, uid } = target
-        if (link.targetCount === 0) {
-          this.#links[linkCount] = link
-          linkCount += 1
+        const { client, uid } = target
+        if (client.targetCount === 0) {
+          this.#clients[clientCount] = client
+          clientCount += 1
         }
-        link.addTarget(uid)
+        client.addTarget(uid)
       }
     }
     if (isAnyUnavailable && tracker !== undefined) {
-      for (let i = 0; i < linkCount; i += 1) this.#links[i]?.dropTargets()
+      for (let i = 0; i < clientCount; i += 1) this.#clients[i]?.dropTargets()
       return refuse(tracker, seqNo)
     }
     const publisher = this.#publisher
     let parts = publisher.publish(this.#localQueues, localCount, message)
     if (duplicateCount > 0) parts = publisher.join(this.#duplicates, duplicateCount, message.isPersistent)
     if (tracker !== undefined) {
-      tracker.expect(seqNo, parts + linkCount + resendCount + (isAnyRefused ? 1 : 0))
+      tracker.expect(seqNo, parts + clientCount + resendCount + (isAnyRefused ? 1 : 0))
       if (parts > 0) publisher.awaitParts(tracker, seqNo)
       if (isAnyRefused) tracker.partFailed(seqNo)
     }
     let gate = parts > 0 ? publisher.shutGate : undefined
-    for (let i = 0; i < linkCount; i += 1) {
-      const link = this.#links[i] as PeerClient // i < linkCount.
-      link.publish(message, tracker, seqNo)
-      if (link.gate.isShut) gate = link.gate
+    for (let i = 0; i < clientCount; i += 1) {
+      const client = this.#clients[i] as PeerClient // i < linkCount.
+      client.publish(message, tracker, seqNo)
+      if (client.gate.isShut) gate = client.gate
     }
     for (let i = 0; i < resendCount; i += 1) {
       const resendBuffer = this.#resendBuffers[i] as ResendBuffer // i < resendCount.

@@ -151,8 +151,8 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
   /** The queue was deleted. The replica stays for a while if deliveries that refer to it may be in transit. */
   deleted(uid: QueueUid): void {
     const leader = this.#replicas.get(uid)?.leader
-    const link = leader === undefined ? undefined : this.#options.openLane(leader)?.link
-    if (link === undefined || link.consumerCount === 0) this.drop(uid)
+    const client = leader === undefined ? undefined : this.#options.openLane(leader)?.client
+    if (client === undefined || client.consumerCount === 0) this.drop(uid)
     else this.#dropLater(uid)
   }
 

@@ -52,24 +52,24 @@ interface RemoteQueueFacts {
 export class RemoteQueue implements QueueOperations {
   readonly kind = 'remote'
   readonly uid: QueueUid
-  readonly link: PeerClient
+  readonly client: PeerClient
   readonly #facts: RemoteQueueFacts
   readonly #sessionCount: number
   readonly #settles: OutgoingSettles
 
-  constructor(facts: RemoteQueueFacts, link: PeerClient) {
+  constructor(facts: RemoteQueueFacts, client: PeerClient) {
     this.uid = facts.record.uid
-    this.link = link
+    this.client = client
     this.#facts = facts
-    this.#sessionCount = link.sessionCount
-    this.#settles = link.settlesOf(this.uid)
+    this.#sessionCount = client.sessionCount
+    this.#settles = client.settlesOf(this.uid)
   }
 
   get record(): QueueRecord {
     return this.#facts.record
   }
   get isDown(): boolean {
-    return this.#facts.record.state === 'down' || !this.link.isOpen
+    return this.#facts.record.state === 'down' || !this.client.isOpen
   }
   get takesPublishes(): boolean {
     const { resendBuffer } = this
@@ -81,13 +81,13 @@ export class RemoteQueue implements QueueOperations {
   }
   /** Whether the handle's session has ended. */
   get isOutdated(): boolean {
-    return this.#sessionCount !== this.link.sessionCount
+    return this.#sessionCount !== this.client.sessionCount
   }
 
   consume(options: ConsumeOptions, done: (result: Result<ConsumerHandle, QueueError>) => void): void {
     this.#afterPublishes(() => {
       if (this.isDown || this.isOutdated) done(fail({ kind: 'leaderDown' }))
-      else this.link.consume(this.uid, options, done)
+      else this.client.consume(this.uid, options, done)
     })
   }
 
@@ -104,7 +104,7 @@ export class RemoteQueue implements QueueOperations {
   countGotNoAck(): void {}
 
   settle(index: LogIndex, outcome: SettleOutcome): void {
-    if (this.#sessionCount === this.link.sessionCount) this.link.settle(this.#settles, index, outcome)
+    if (this.#sessionCount === this.client.sessionCount) this.client.settle(this.#settles, index, outcome)
   }
 
   takeBack(indexes: Float64Array): void {
@@ -113,11 +113,11 @@ export class RemoteQueue implements QueueOperations {
   }
 
   deliverNow(): void {
-    this.link.writeSettles()
+    this.client.writeSettles()
   }
 
   isSameAs(other: QueueOperations): boolean {
-    return other instanceof RemoteQueue && other.link === this.link && other.#sessionCount === this.#sessionCount
+    return other instanceof RemoteQueue && other.client === this.client && other.#sessionCount === this.#sessionCount
   }
 
   purge(done: (result: Result<number, QueueError>) => void): void {
@@ -161,7 +161,7 @@ export class RemoteQueue implements QueueOperations {
 
   #askNow(kind: number, request: PendingRequest, timeoutMs = REQUEST_TIMEOUT_MS, flags?: number): void {
     if (this.isDown) request.failed({ kind: 'leaderDown' })
-    else this.link.ask(kind, this.uid, request, timeoutMs, flags)
+    else this.client.ask(kind, this.uid, request, timeoutMs, flags)
   }
 }
 
@@ -197,13 +197,13 @@ export class RemoteQueues {
   /** The queue's current handle, if the queue is in use here. */
   find(uid: QueueUid): RemoteQueue | undefined {
     const known = this.#queues.get(uid)
-    if (known?.handle.isOutdated === true) known.handle = new RemoteQueue(known.facts, known.handle.link)
+    if (known?.handle.isOutdated === true) known.handle = new RemoteQueue(known.facts, known.handle.client)
     return known?.handle
   }
 
   open(record: QueueRecord): RemoteQueue {
     const facts = { record, resendBuffer: this.#resendBufferOf(record) }
-    const handle = new RemoteQueue(facts, this.#links.get(record.leader).link)
+    const handle = new RemoteQueue(facts, this.#links.get(record.leader).client)
     this.#queues.set(record.uid, { facts, handle })
     return handle
   }
@@ -214,22 +214,22 @@ export class RemoteQueues {
     const before = known.facts.record
     known.facts.record = record
     known.facts.resendBuffer ??= this.#resendBufferOf(record)
-    const { link } = known.handle
+    const { client } = known.handle
     // One command can take a restarted leader down and up again, and then only the epoch changes.
     const hasFailed = before.state !== 'down' && (record.state === 'down' || record.epoch !== before.epoch)
     const isUnavailable = record.leader !== before.leader || hasFailed
-    if (isUnavailable) link.abandonQueue(record.uid)
+    if (isUnavailable) client.abandonQueue(record.uid)
     if (record.leader !== before.leader) this.#queues.delete(record.uid)
   }
 
   /** This node now leads the queue. Its consumers move here, whether or not the previous leader has cancelled them. */
   promoted(uid: QueueUid): void {
-    this.#queues.get(uid)?.handle.link.abandonQueue(uid)
+    this.#queues.get(uid)?.handle.client.abandonQueue(uid)
     this.#queues.delete(uid)
   }
 
   forget(uid: QueueUid): void {
-    this.#queues.get(uid)?.handle.link.forgetQueue(uid)
+    this.#queues.get(uid)?.handle.client.forgetQueue(uid)
     this.#queues.delete(uid)
   }
 

@@ -1,7 +1,7 @@
 /**
  * The facts that a node on the losing side of a partition must remember about its metadata history: the queues that it
  * led, mirrored or once had in sync. The file is written before the Raft state is discarded, and removed once
- * `keepAside` has saved the messages.
+ * `saveForSalvage` has saved the messages.
  */
 import type { Disk, Lineage, NodeId, QueueUid } from '@warren/kernel'
 import type { Metadata, QueueRecord } from '@warren/model'

@@ -9,14 +9,14 @@ import type { FlowGate, GateWaiter } from '../flow-gate.ts'
 import { type SalvagedMessage, SalvageFileReader } from './salvage-file.ts'
 import type { SalvagePort } from './salvage-port.ts'
 import { toIndexRuns } from './salvage-question.ts'
-import type { KeptStore, SalvageEntry } from './salvage-store.ts'
+import type { SalvageEntry, SalvageStore } from './salvage-store.ts'
 import type { SalvageWindow } from './salvage-window.ts'
 
 interface RepublishOptions {
   readonly entry: SalvageEntry
   /** Carried over from the previous attempt, so that messages confirmed after a refused one are not published again. */
   readonly window: SalvageWindow
-  readonly store: KeptStore
+  readonly store: SalvageStore
   readonly crc32: Crc32
   readonly port: SalvagePort
   readonly clock: Clock

@@ -40,7 +40,7 @@ export function salvageFileFactsText(facts: SalvageFileFacts): string {
 export const SALVAGE_FORMAT = 2
 
 /** Undefined if the file is damaged, or was written by a later version. */
-export function parseKeptFacts(bytes: Uint8Array): SalvageFileFacts | undefined {
+export function parseSalvageFileFacts(bytes: Uint8Array): SalvageFileFacts | undefined {
   const json = parseObject(bytes) ?? {}
   if (json['formatVersion'] !== 1 && json['formatVersion'] !== SALVAGE_FORMAT) return undefined
   const areTexts = [json['vhost'], json['queue'], json['file'], json['leader']].every(

@@ -1,8 +1,8 @@
 import type { NodeId, QueueName, QueueUid, VhostName } from '@warren/kernel'
 import { MemoryDisk } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
-import { isRuns, parseKeptFacts, type SalvageFileFacts } from './salvage-file-facts.ts'
-import { KeptStore } from './salvage-store.ts'
+import { isRuns, parseSalvageFileFacts, type SalvageFileFacts } from './salvage-file-facts.ts'
+import { SalvageStore } from './salvage-store.ts'
 
 const FACTS: SalvageFileFacts = {
   formatVersion: 2,
@@ -19,14 +19,14 @@ const FACTS: SalvageFileFacts = {
   compared: [[1, 2]],
 }
 
-async function opened(): Promise<{ disk: MemoryDisk; store: KeptStore; names: () => Promise<readonly string[]> }> {
+async function opened(): Promise<{ disk: MemoryDisk; store: SalvageStore; names: () => Promise<readonly string[]> }> {
   const disk = new MemoryDisk()
-  const store = await KeptStore.open(disk)
+  const store = await SalvageStore.open(disk)
   const folder = await disk.subdirectory('kept-aside')
   return { disk, store, names: () => folder.list() }
 }
 
-async function keep(store: KeptStore, title: string): Promise<void> {
+async function keep(store: SalvageStore, title: string): Promise<void> {
   await (await store.create(title)).close()
   await store.write({ title, facts: FACTS })
 }
@@ -92,7 +92,7 @@ test('queues that were led are remembered by history, once, and only of the last
 })
 
 test('facts with anything else in a field are no facts', () => {
-  const parse = (facts: object) => parseKeptFacts(Buffer.from(JSON.stringify(facts)))
+  const parse = (facts: object) => parseSalvageFileFacts(Buffer.from(JSON.stringify(facts)))
   for (const formatVersion of [1, 2] as const) {
     expect(parse({ ...FACTS, formatVersion })).toEqual({ ...FACTS, formatVersion })
   }
@@ -109,7 +109,7 @@ test('facts with anything else in a field are no facts', () => {
   ] as const) {
     expect(parse({ ...FACTS, [field]: wrong })).toBeUndefined()
   }
-  expect(parseKeptFacts(Buffer.from('null'))).toBeUndefined()
+  expect(parseSalvageFileFacts(Buffer.from('null'))).toBeUndefined()
 })
 
 test('runs ascend and do not touch', () => {

@@ -8,8 +8,8 @@
 import type { Disk, NodeId } from '@warren/kernel'
 import {
   isCount,
-  parseKeptFacts,
   parseObject,
+  parseSalvageFileFacts,
   type SalvageFileFacts,
   salvageFileFactsText,
 } from './salvage-file-facts.ts'
@@ -33,15 +33,15 @@ interface LedHistory {
   readonly mayHaveMore?: { readonly [uid: string]: readonly NodeId[] }
 }
 
-export class KeptStore {
+export class SalvageStore {
   readonly #disk: Disk
 
   private constructor(disk: Disk) {
     this.#disk = disk
   }
 
-  static async open(dataDirectory: Disk): Promise<KeptStore> {
-    return new KeptStore(await dataDirectory.subdirectory(FOLDER))
+  static async open(dataDirectory: Disk): Promise<SalvageStore> {
+    return new SalvageStore(await dataDirectory.subdirectory(FOLDER))
   }
 
   /**
@@ -53,7 +53,7 @@ export class KeptStore {
     for (const name of await this.#disk.list()) {
       if (!name.endsWith(FACTS)) continue
       const bytes = await this.#disk.readFile(name)
-      const facts = bytes === undefined ? undefined : parseKeptFacts(bytes)
+      const facts = bytes === undefined ? undefined : parseSalvageFileFacts(bytes)
       if (facts === undefined) unreadable.push(`${FOLDER}/${name}`)
       else entries.push({ title: name.slice(0, -FACTS.length), facts })
     }

@@ -17,7 +17,7 @@ import { expect, test } from 'vitest'
 import type { ConfirmParts } from '../confirm-parts.ts'
 import { SalvageFileWriter } from './salvage-file.ts'
 import type { SalvageFileFacts } from './salvage-file-facts.ts'
-import { KeptStore } from './salvage-store.ts'
+import { SalvageStore } from './salvage-store.ts'
 import { Salvager, type SalvagerOptions } from './salvager.ts'
 
 const ONE = 'one' as NodeId
@@ -71,7 +71,7 @@ class Dependencies {
   }
 
   async keep(title: string, bodies: readonly string[], facts: Partial<SalvageFileFacts> = {}): Promise<void> {
-    const store = await KeptStore.open(this.disk)
+    const store = await SalvageStore.open(this.disk)
     const file = await store.create(title)
     const writer = new SalvageFileWriter(file, crc32)
     for (const [i, body] of bodies.entries()) await writer.add(i + 1, recordOf(body), 0, recordOf(body).length)
@@ -98,7 +98,7 @@ class Dependencies {
 
   async start(mode: SalvagerOptions['mode'] = 'republish'): Promise<Salvager> {
     const salvager = await Salvager.start({
-      store: await KeptStore.open(this.disk),
+      store: await SalvageStore.open(this.disk),
       crc32,
       self: ONE,
       mode,
@@ -328,7 +328,7 @@ test('a file that is damaged stays, and its mirrors hear that nothing is known o
   const dependencies = new Dependencies()
   dependencies.declare('q')
   await dependencies.keep('1', ['a', 'b'])
-  const store = await KeptStore.open(dependencies.disk)
+  const store = await SalvageStore.open(dependencies.disk)
   await store.addLed(
     LOST,
     new Map([
@@ -374,7 +374,7 @@ test('facts that cannot be read keep the node from nothing, and from saying that
   const dependencies = new Dependencies()
   dependencies.declare('q')
   await dependencies.keep('1', ['a'])
-  await (await KeptStore.open(dependencies.disk)).addLed(
+  await (await SalvageStore.open(dependencies.disk)).addLed(
     LOST,
     new Map([
       [9, []],

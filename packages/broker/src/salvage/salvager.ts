@@ -1,5 +1,5 @@
 /**
- * Republishes the messages that `keepAside` has saved into their queues: one file at a time, in order, and with few
+ * Republishes the messages that `saveForSalvage` has saved into their queues: one file at a time, in order, and with few
  * unconfirmed messages, alongside the clients' traffic.
  *
  * V1 A message leaves its file only once the queue has confirmed it, or was found to have it.
@@ -19,11 +19,11 @@ import { DamagedSalvageFileError } from './salvage-file.ts'
 import type { SalvageFileFacts } from './salvage-file-facts.ts'
 import type { SalvagePeers, SalvagePort } from './salvage-port.ts'
 import { answerHeld, askHeld, askPublished, type PublishedAnswer, parseQuestion } from './salvage-question.ts'
-import type { KeptStore, SalvageEntry } from './salvage-store.ts'
+import type { SalvageEntry, SalvageStore } from './salvage-store.ts'
 import { SalvageWindow } from './salvage-window.ts'
 
 export interface SalvagerOptions {
-  readonly store: KeptStore
+  readonly store: SalvageStore
   readonly crc32: Crc32
   readonly self: NodeId
   /** With `keep`, the files are only listed and never republished. */
@@ -57,7 +57,7 @@ interface TrackedFile {
 }
 
 /** The contents of `tracked-aside/` at startup. */
-type Found = Awaited<ReturnType<KeptStore['entries']>> & { readonly led: Awaited<ReturnType<KeptStore['led']>> }
+type Found = Awaited<ReturnType<SalvageStore['entries']>> & { readonly led: Awaited<ReturnType<SalvageStore['led']>> }
 
 const REQUEST = 'salvage'
 const TICK_MS = 500

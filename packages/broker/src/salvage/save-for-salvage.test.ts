@@ -5,8 +5,8 @@ import { MessageLog } from '@warren/storage'
 import { MemoryDisk, writeMessage } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { rememberHistory } from './lost-history.ts'
-import { KeptStore } from './salvage-store.ts'
-import { keepAside } from './save-for-salvage.ts'
+import { SalvageStore } from './salvage-store.ts'
+import { saveForSalvage } from './save-for-salvage.ts'
 
 const SELF = 'self' as NodeId
 const [MADE, DELETED] = [7, 8] as [QueueUid, QueueUid]
@@ -54,8 +54,8 @@ test.each([
     isThere: () => true,
     log: SILENT_LOG,
   }
-  expect((await keepAside(options)).size).toBe(0)
-  const { entries } = await (await KeptStore.open(disk)).entries()
+  expect((await saveForSalvage(options)).size).toBe(0)
+  const { entries } = await (await SalvageStore.open(disk)).entries()
   expect(entries.map(({ facts }) => facts.queue)).toEqual(names)
   await log.close()
 })

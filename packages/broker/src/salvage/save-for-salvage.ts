@@ -17,7 +17,7 @@ import { forgetHistory, type LostHistory, type LostQueue, readLostHistory, write
 import { SalvageFileWriter } from './salvage-file.ts'
 import { type Runs, SALVAGE_FORMAT, type SalvageFileFacts } from './salvage-file-facts.ts'
 import { planSalvage, type SalvagePlan, type Sides } from './salvage-plan.ts'
-import { KeptStore } from './salvage-store.ts'
+import { SalvageStore } from './salvage-store.ts'
 
 interface SaveForSalvageOptions {
   /** The data directory. */
@@ -37,7 +37,7 @@ const RANGES_MAX = 4096
 const COMPARED_RUNS_MAX = 10_000
 
 /** Returns `recovered` without the messages that left the log. Does nothing unless a history was lost. */
-export async function keepAside(options: SaveForSalvageOptions): Promise<RecoveredQueues> {
+export async function saveForSalvage(options: SaveForSalvageOptions): Promise<RecoveredQueues> {
   const { disk, recovered } = options
   let history = await readLostHistory(disk)
   if (history?.dropped !== undefined && history.isLeftAgain === true) {
@@ -59,7 +59,7 @@ async function saveQueues(
   history: LostHistory,
 ): Promise<NonNullable<LostHistory['dropped']>> {
   const { disk, metadata, self, recovered, isThere } = options
-  const store = await KeptStore.open(disk)
+  const store = await SalvageStore.open(disk)
   await store.clear(prefixOf(history))
   const known = new Map(history.queues.map((queue) => [queue.uid, queue]))
   const dropped: { readonly uid: QueueUid; readonly from: number }[] = []
@@ -95,7 +95,7 @@ interface SalvagedQueue {
 
 async function saveQueue(
   { crc32, messageLog, metadata, self, log }: SaveForSalvageOptions,
-  store: KeptStore,
+  store: SalvageStore,
   { history, uid, lost, found, queue, plan, first }: SalvagedQueue,
 ): Promise<void> {
   const title = `${prefixOf(history)}${uid}`

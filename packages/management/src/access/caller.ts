@@ -1,6 +1,6 @@
 /** Authenticates the caller, and checks user tags and permissions as RabbitMQ's management plugin does. */
 import type { IncomingMessage } from 'node:http'
-import { mayEnter, type OutsideRights, type Principal } from '@warren/broker'
+import { type BackendPermissions, mayEnter, type Principal } from '@warren/broker'
 import type { VhostName } from '@warren/kernel'
 import type { AppControl } from '@warren/operations'
 import { HttpError, notAuthorised } from '../http/http-error.ts'
@@ -47,7 +47,7 @@ export async function authenticate(
 }
 
 /** An authentication backend refuses a vhost that it has not looked up, so all vhosts are looked up in advance. */
-async function lookUpVhosts(app: AppControl, user: Principal, rights: OutsideRights): Promise<void> {
+async function lookUpVhosts(app: AppControl, user: Principal, rights: BackendPermissions): Promise<void> {
   for (const { name } of app.metadata.vhosts()) mayEnter(app.metadata, user, name)
   await new Promise<void>((settled) => rights.settle(settled))
 }

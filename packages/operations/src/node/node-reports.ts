@@ -1,13 +1,13 @@
 /** What a node reports about the cluster, and about the queues that it leads. */
 
 import type {
+  DeduplicationFacts,
   LostMessages,
   QueueContents,
   QueueStatistics,
   QueueTrend,
   QueueWaits,
   RecentRates,
-  SeenFacts,
 } from '@warren/broker'
 import type { QueueRecord } from '@warren/model'
 
@@ -53,7 +53,7 @@ export type ReplicationFacts = {
 export type LeaderStatistics = QueueStatistics &
   Partial<QueueContents> &
   Partial<QueueWaits> &
-  SeenFacts & {
+  DeduplicationFacts & {
     readonly syncing?: number
     readonly replication?: ReplicationFacts
     /** Absent for a queue that is not in use, and from older nodes. */

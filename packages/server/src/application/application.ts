@@ -7,7 +7,7 @@ import { randomInt } from 'node:crypto'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { crc32 } from 'node:zlib'
 import { openBackends } from '@warren/auth-backends'
-import { DirectorySalvagePort, KeptStore, keepAside, Salvager, takeContent } from '@warren/broker'
+import { DirectorySalvagePort, Salvager, SalvageStore, saveForSalvage, takeContent } from '@warren/broker'
 import {
   type StartRefusal as ClusterRefusal,
   type ControlLanes,
@@ -245,7 +245,7 @@ async function openMessageLog(
     onFailure,
   })
   undo.push({ name: 'message log', run: () => opened.log.close() })
-  const recovered = await keepAside({
+  const recovered = await saveForSalvage({
     disk,
     crc32,
     self: self.id,
@@ -388,7 +388,7 @@ async function startSalvage(
   broker: Broker,
 ): Promise<Salvager> {
   return Salvager.start({
-    store: await KeptStore.open(disk),
+    store: await SalvageStore.open(disk),
     crc32,
     self: self.id,
     mode: config.salvage,
@@ -418,7 +418,7 @@ async function announce(service: MetadataService): Promise<void> {
 async function settled(service: MetadataService, broker: Broker, { id: self, role }: LocalMember): Promise<void> {
   const deadlineMs = NODE_CLOCK.nowMs() + SETTLE_WAIT_MS
   const isUnlinked = ({ id, running }: MemberRecord): boolean =>
-    id !== self && running && service.reachable(id) && !broker.directory.links.get(id).link.isOpen
+    id !== self && running && service.reachable(id) && !broker.directory.links.get(id).client.isOpen
   const isPending = (): boolean =>
     (role === 'disc' && !service.status().voters.includes(self)) || [...service.metadata.members()].some(isUnlinked)
   while (isPending() && NODE_CLOCK.nowMs() < deadlineMs) {

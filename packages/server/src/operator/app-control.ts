@@ -218,7 +218,7 @@ export class RunningApp implements AppControl {
     const recent = directory.counts.trends.recent(uid)
     // Of ten thousand queues for one list: a spread costs several times as much.
     return Object.assign(
-      Object.assign({}, statistics.value, queue?.waits.facts(), queue?.admission.seen),
+      Object.assign({}, statistics.value, queue?.waits.facts(), queue?.admission.deduplicationFacts),
       contents ? queue?.contents() : undefined,
       syncing === undefined ? undefined : { syncing },
       recent === undefined ? undefined : { recent },

@@ -1,7 +1,7 @@
 /** What is kept aside of lost histories, as `cluster_status` names it. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { parseKeptFacts, type SalvageFacts } from '@warren/broker'
+import { parseSalvageFileFacts, type SalvageFacts } from '@warren/broker'
 import type { KeptAside } from '@warren/operations'
 
 const FOLDER = 'kept-aside'
@@ -39,9 +39,9 @@ function factsFiles(folder: string): string[] {
   }
 }
 
-function readFacts(file: string): ReturnType<typeof parseKeptFacts> {
+function readFacts(file: string): ReturnType<typeof parseSalvageFileFacts> {
   try {
-    return parseKeptFacts(readFileSync(file))
+    return parseSalvageFileFacts(readFileSync(file))
   } catch {
     return undefined // Somebody is clearing it away.
   }

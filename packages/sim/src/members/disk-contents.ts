@@ -1,5 +1,5 @@
 /** Lists the messages in a disk's log and salvage files. It reads a copy of the disk on a separate clock. */
-import { KeptStore } from '@warren/broker'
+import { SalvageStore } from '@warren/broker'
 import { copyBody } from '@warren/codec'
 import { contentStartOf, type NodeId, type Position, SILENT_LOG } from '@warren/kernel'
 import { MessageLog } from '@warren/storage'
@@ -53,7 +53,7 @@ async function read(nodeId: NodeId, disk: SimDisk): Promise<ReadonlyMap<string, 
     }
   }
   const folder = await disk.subdirectory('kept-aside')
-  const { entries } = await (await KeptStore.open(disk)).entries()
+  const { entries } = await (await SalvageStore.open(disk)).entries()
   for (const { title, facts } of entries) {
     const bytes = Buffer.from((await folder.readFile(`${title}.messages`)) ?? [])
     for (let at = facts.offset; at < bytes.length; at += bytes.readUInt32BE(at)) {

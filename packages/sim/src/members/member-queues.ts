@@ -2,7 +2,7 @@
  * The queues of a node with real metadata and a disk that outlives its processes. They are opened, served and closed in
  * the server's order, with a few clients and the republishing of salvaged messages.
  */
-import { KeptStore, keepAside, QueueDirectory, rememberHistory, Salvager, Turn } from '@warren/broker'
+import { QueueDirectory, rememberHistory, Salvager, SalvageStore, saveForSalvage, Turn } from '@warren/broker'
 import type { MetadataService } from '@warren/cluster'
 import { type Incarnation, type Log, type NodeId, SILENT_LOG } from '@warren/kernel'
 import type { Metadata, QueueRecord } from '@warren/model'
@@ -174,7 +174,7 @@ export class MemberQueues implements BesideMetadata, ClientHome {
       onFailure: (error) => world.abort(error),
     })
     if (start !== this.#starts) return
-    const kept = await keepAside({
+    const kept = await saveForSalvage({
       disk,
       crc32: checksum,
       self: id,
@@ -213,7 +213,7 @@ export class MemberQueues implements BesideMetadata, ClientHome {
     const { service, directory } = application
     const { process } = this
     const salvager = await Salvager.start({
-      store: await KeptStore.open(this.disk),
+      store: await SalvageStore.open(this.disk),
       crc32: checksum,
       self: this.id,
       mode: 'republish',

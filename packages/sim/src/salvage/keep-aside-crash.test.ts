@@ -1,6 +1,6 @@
 /** Keeping aside on a disk that loses power, or whose process ends: after whichever step, each message is in the log or in a file, and in one of them at the end. */
 import { crc32 } from 'node:zlib'
-import { KeptStore, keepAside, rememberHistory } from '@warren/broker'
+import { rememberHistory, SalvageStore, saveForSalvage } from '@warren/broker'
 import { type Disk, type Lineage, type NodeId, type QueueUid, SeededRandom, SILENT_LOG } from '@warren/kernel'
 import type { Metadata, QueueRecord } from '@warren/model'
 import { MessageLog, type RecoveredQueues } from '@warren/storage'
@@ -79,7 +79,7 @@ async function fill(disk: Disk): Promise<void> {
 async function keep(disk: Disk, metadata: Metadata): Promise<void> {
   const isThere = () => true
   const { log, recovered } = await open(disk)
-  await keepAside({ disk, crc32, metadata, self: SELF, messageLog: log, recovered, isThere, log: SILENT_LOG })
+  await saveForSalvage({ disk, crc32, metadata, self: SELF, messageLog: log, recovered, isThere, log: SILENT_LOG })
   await log.close()
 }
 
@@ -89,7 +89,7 @@ function inLog(recovered: RecoveredQueues): string[] {
 
 async function inFiles(disk: Disk): Promise<string[]> {
   const folder = await disk.subdirectory('kept-aside')
-  const { entries, unreadable } = await (await KeptStore.open(disk)).entries()
+  const { entries, unreadable } = await (await SalvageStore.open(disk)).entries()
   expect(unreadable).toEqual([])
   const kept: string[] = []
   for (const { title, facts } of entries) {

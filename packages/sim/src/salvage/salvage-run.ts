@@ -3,7 +3,7 @@
  * serve clients, and one wins. The losing nodes follow it one by one and republish the messages that only they hold,
  * under crashes, refusals and alarms. At the end no salvaged message may be left, and the queues are drained.
  */
-import { KeptStore, keepAside, Salvager } from '@warren/broker'
+import { Salvager, SalvageStore, saveForSalvage } from '@warren/broker'
 import {
   type Log,
   type NodeId,
@@ -123,7 +123,7 @@ export class SalvageRun {
         isAttached: (which) => this.#sides.isAttached(which),
         requests: (which) => this.#requests.port(which),
         recovered: (which, found) =>
-          keepAside({
+          saveForSalvage({
             ...found,
             disk: which.disk,
             crc32: checksum,
@@ -172,7 +172,7 @@ export class SalvageRun {
     const { application, process, id } = node
     if (application === undefined) return
     const salvager = await Salvager.start({
-      store: await KeptStore.open(node.disk),
+      store: await SalvageStore.open(node.disk),
       crc32: checksum,
       self: id,
       mode: 'republish',

@@ -1,4 +1,4 @@
-import { AskedRights, type AuthBackend, type Question, REPLY_QUEUE } from '@warren/broker'
+import { type AuthBackend, CachedPermissions, type Question, REPLY_QUEUE } from '@warren/broker'
 import { expect, test } from 'vitest'
 import { BrokerCluster } from '../../../test-support/broker-cluster.ts'
 import { closeText, consumeOf, type TestClient } from '../../../test-support/test-client.ts'
@@ -19,7 +19,7 @@ async function subscribed(queue: string): Promise<Subscribed> {
   const service: Subscribed['service'] = { answer: () => true }
   const backend: AuthBackend = {
     logIn({ user }, done) {
-      const rights = new AskedRights({
+      const rights = new CachedPermissions({
         ask: (question, answer) => queueMicrotask(() => answer(service.answer(question))),
         clock: cluster.time,
         holdsMs: HOLDS_MS,

@@ -31,7 +31,7 @@ export interface AdmissionDependencies extends DeduplicationDependencies {
 }
 
 /** The duplicates discarded since the queue was opened here, and the number of ids that it remembers. */
-export interface SeenFacts {
+export interface DeduplicationFacts {
   readonly duplicates?: number
   readonly idsRemembered?: number
 }
@@ -81,7 +81,7 @@ export class Admission {
   }
 
   /** Empty if the queue does not deduplicate. */
-  get seen(): SeenFacts {
+  get deduplicationFacts(): DeduplicationFacts {
     const { duplicates = 0 } = this.#deduplication ?? {}
     return this.#deduplicates || this.idCount > 0 ? { duplicates, idsRemembered: this.idCount } : {}
   }

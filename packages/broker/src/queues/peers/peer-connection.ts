@@ -56,7 +56,7 @@ export interface MirrorRecords extends LocatesReplicated {
 export class PeerConnection implements PeerLaneListener, TurnMember {
   marked = false
   readonly lane: PeerLane
-  readonly link: PeerClient
+  readonly client: PeerClient
   readonly #options: PeerConnectionOptions
   readonly #mark: () => void
   #server: PeerServer | undefined = undefined
@@ -68,7 +68,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     const { peer, lanes, slabs, lineage, random, timers, log, clock } = options
     this.lane = new PeerLane({ peer, lanes, slabs, lineage, random, timers, log, listener: this })
     const afterPublishes = options.resendBuffers.afterPublishes.bind(options.resendBuffers)
-    this.link = new PeerClient({
+    this.client = new PeerClient({
       lane: this.lane,
       clock,
       timers,
@@ -113,7 +113,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     this.#produced = undefined
     this.#options.log.info('peer session for queues closed', { peer: this.lane.peer })
     // Handles are replaced before any callback runs, so that a retry gets a new handle.
-    this.link.closed(this.#options.changed)
+    this.client.closed(this.#options.changed)
     server?.close()
     this.#options.mirrors.closed(this.lane.peer)
     this.#options.resendBuffers.laneChanged(this.lane.peer)
@@ -131,13 +131,13 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
       return true
     }
     if (isForLeader(kind)) return this.#server === undefined || this.#server.record(kind, buffer, start, end)
-    this.link.record(kind, buffer, start, end, isOwned)
+    this.client.record(kind, buffer, start, end, isOwned)
     return true
   }
 
   writable(): void {
     this.#options.mirrors.writable(this.lane.peer)
-    this.link.writable()
+    this.client.writable()
     this.#server?.writable()
     this.#options.resendBuffers.writable()
   }
@@ -149,7 +149,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
 
   flush(): void {
     if (!this.lane.isOpen) return
-    this.link.flush()
+    this.client.flush()
     this.#server?.flush()
     this.#produced?.flush()
     this.lane.flush()

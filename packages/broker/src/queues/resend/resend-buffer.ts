@@ -73,7 +73,7 @@ export class ResendBuffer {
   get shutGate(): FlowGate | undefined {
     if (this.gate.isShut) return this.gate
     const target = this.#target
-    return target?.kind === 'peer' && target.peer.link.gate.isShut ? target.peer.link.gate : undefined
+    return target?.kind === 'peer' && target.peer.client.gate.isShut ? target.peer.client.gate : undefined
   }
 
   /** Hot. Buffers and sends one part of a publish. `tracker` is called once for it. */
@@ -224,7 +224,7 @@ export class ResendBuffer {
     const { peer, session, epoch } = target
     const record = this.#record
     const isSame = peer.lane.peer === record.leader && epoch === record.epoch && record.state !== 'down'
-    return leader === undefined && isSame && peer.lane.isOpen && peer.link.sessionCount === session
+    return leader === undefined && isSame && peer.lane.isOpen && peer.client.sessionCount === session
   }
 
   #findTarget(queue: LocalQueue | undefined): Target | undefined {
@@ -233,7 +233,7 @@ export class ResendBuffer {
     if (state === 'down') return undefined
     const peer = this.#resendBuffers.peer(leader)
     if (peer === undefined) return undefined
-    return { kind: 'peer', peer, session: peer.link.sessionCount, epoch }
+    return { kind: 'peer', peer, session: peer.client.sessionCount, epoch }
   }
 
   #intakeOf(queue: LocalQueue): ProducerIntake {
@@ -257,11 +257,11 @@ export class ResendBuffer {
 
   #pumpPeer(peer: PeerConnection, session: number, epoch: number): void {
     const unconfirmed = this.#unconfirmed
-    const { lane, link } = peer
+    const { lane, client } = peer
     const { uid } = this
     const { incarnation, time } = this.#resendBuffers
     const { nowMs } = time
-    while (this.#cursor < unconfirmed.next && lane.isOpen && link.sessionCount === session && !lane.isCongested) {
+    while (this.#cursor < unconfirmed.next && lane.isOpen && client.sessionCount === session && !lane.isCongested) {
       const sequence = this.#cursor
       if (unconfirmed.isPagedOut(sequence)) return
       this.#cursor = sequence + 1

@@ -10,7 +10,7 @@ import { type ConsumerPeer, RemoteConsumer } from './remote-consumer.ts'
 
 /** What the consumer does is noted in `seen`. */
 function consumer(located: LocatedMessage | undefined, seen: string[]): RemoteConsumer {
-  const link: ConsumerPeer = {
+  const client: ConsumerPeer = {
     replicas: { fetchIfPagedOut: () => false, locate: () => located },
     settle: (_settles, index, outcome) => seen.push(`${outcome} ${index}`),
     wakeLater: () => {},
@@ -36,7 +36,7 @@ function consumer(located: LocatedMessage | undefined, seen: string[]): RemoteCo
     user: '',
     arguments: [],
   }
-  return new RemoteConsumer(1, options, new OutgoingSettles(1 as QueueUid), link)
+  return new RemoteConsumer(1, options, new OutgoingSettles(1 as QueueUid), client)
 }
 
 /** The record of a delivery whose content, of 5 octets, is in the replica. */

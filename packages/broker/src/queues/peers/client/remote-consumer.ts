@@ -61,7 +61,7 @@ export class RemoteConsumer implements ConsumerHandle {
   readonly settles: OutgoingSettles
   /** Whether `PeerClient` has listed this consumer to be woken. */
   isListed = false
-  readonly #link: ConsumerPeer
+  readonly #client: ConsumerPeer
   readonly #sink: ConsumerSink
   readonly #noAck: boolean
   /** If true, message credit returns when the sink takes a message. Otherwise it returns with the settlement. */
@@ -83,13 +83,13 @@ export class RemoteConsumer implements ConsumerHandle {
     id: number,
     options: ConsumeOptions,
     settles: OutgoingSettles,
-    link: ConsumerPeer,
+    client: ConsumerPeer,
     done: ConsumeDone | undefined = undefined,
   ) {
     this.id = id
     this.#done = done
     this.settles = settles
-    this.#link = link
+    this.#client = client
     this.#sink = options.sink
     this.#noAck = options.noAck
     this.#isCreditedWhenTaken = isCreditedWhenTaken(options.noAck, options.prefetch)
@@ -107,10 +107,10 @@ export class RemoteConsumer implements ConsumerHandle {
       return
     }
     if (this.#isGone) {
-      this.#link.settle(this.settles, index, 'return')
+      this.#client.settle(this.settles, index, 'return')
       return
     }
-    const { replicas } = this.#link
+    const { replicas } = this.#client
     const bytes = readU32(record, contentStart)
     if (replicas.fetchIfPagedOut(this.settles.uid, index, this.#arrived)) {
       this.#stash.push({ index, redelivered: isRedelivered, content: bytes })
@@ -125,7 +125,7 @@ export class RemoteConsumer implements ConsumerHandle {
   /** Hot. Passes a delivery to the sink, stashes it, or returns it. */
   deliver(index: LogIndex, redelivered: boolean, source: Buffer, start: number, end: number, isOwned: boolean): void {
     if (this.#isGone) {
-      this.#link.settle(this.settles, index, 'return')
+      this.#client.settle(this.settles, index, 'return')
       return
     }
     if (this.#stash.length === 0 && this.#sink.hasCredit()) {
@@ -134,7 +134,7 @@ export class RemoteConsumer implements ConsumerHandle {
     }
     if (this.#isLeaving) {
       this.leave() // Later deliveries are returned too, or they would overtake this one.
-      this.#link.settle(this.settles, index, 'return')
+      this.#client.settle(this.settles, index, 'return')
       return
     }
     const view = source.subarray(start, end)
@@ -144,13 +144,13 @@ export class RemoteConsumer implements ConsumerHandle {
   deliverNow(): void {}
 
   creditAvailable(): void {
-    if (this.#stash.length > 0) this.#link.wakeLater(this)
+    if (this.#stash.length > 0) this.#client.wakeLater(this)
   }
 
   widen(prefetch: number): void {
     const messagesMax = prefetch === 0 ? UNLIMITED_MESSAGES : prefetch
     if (this.#isGone || messagesMax <= this.#messagesMax) return
-    this.#link.sendCredit(this.id, messagesMax - this.#messagesMax, 0)
+    this.#client.sendCredit(this.id, messagesMax - this.#messagesMax, 0)
     this.#messagesMax = messagesMax
   }
 
@@ -159,7 +159,7 @@ export class RemoteConsumer implements ConsumerHandle {
     while (this.#stashHead < this.#stash.length && this.#sink.hasCredit()) {
       const { index, redelivered, content } = this.#stash[this.#stashHead] as StashedMessage // Checked above.
       const isStored = typeof content === 'number'
-      if (isStored && this.#link.replicas.fetchIfPagedOut(this.settles.uid, index, this.#arrived)) break
+      if (isStored && this.#client.replicas.fetchIfPagedOut(this.settles.uid, index, this.#arrived)) break
       this.#stashHead += 1
       if (isStored) this.#handStored(index, redelivered, content)
       else this.#hand(index, redelivered, content, 0, content.length)
@@ -179,11 +179,11 @@ export class RemoteConsumer implements ConsumerHandle {
       this.leave()
       done()
     }
-    this.#link.cancelConsumer(this, cancelled, delaysHandOver)
+    this.#client.cancelConsumer(this, cancelled, delaysHandOver)
   }
 
   handOver(): void {
-    this.#link.handOver(this)
+    this.#client.handOver(this)
   }
 
   /** Stops all deliveries to the sink. Stashed messages and later deliveries return to the leader. */
@@ -192,7 +192,7 @@ export class RemoteConsumer implements ConsumerHandle {
     const left = this.#stash.slice(this.#stashHead)
     this.#stash = []
     this.#stashHead = 0
-    for (const { index } of left) this.#link.settle(this.settles, index, 'return')
+    for (const { index } of left) this.#client.settle(this.settles, index, 'return')
   }
 
   /** The leader has accepted or refused the consumer. */
@@ -213,28 +213,28 @@ export class RemoteConsumer implements ConsumerHandle {
 
   /** A paged-out message of the replica has been read. */
   readonly #arrived = (): void => {
-    if (this.#stash.length > 0) this.#link.wakeLater(this)
+    if (this.#stash.length > 0) this.#client.wakeLater(this)
   }
 
   #handStored(index: LogIndex, redelivered: boolean, bytes: number): void {
-    const located = this.#link.replicas.locate(this.settles.uid, index)
+    const located = this.#client.replicas.locate(this.settles.uid, index)
     if (located === undefined) this.#giveBack(index, bytes)
     else this.#hand(index, redelivered, located.buffer, located.contentStart, located.contentEnd)
   }
 
   /** Returns a message, and its credit, that the leader wrongly expected in this node's replica. */
   #giveBack(index: LogIndex, bytes: number): void {
-    this.#link.settle(this.settles, index, 'return')
-    this.#link.sendCredit(this.id, this.#isCreditedWhenTaken ? 1 : 0, bytes)
+    this.#client.settle(this.settles, index, 'return')
+    this.#client.sendCredit(this.id, this.#isCreditedWhenTaken ? 1 : 0, bytes)
   }
 
   #hand(index: LogIndex, redelivered: boolean, source: Buffer, start: number, end: number): void {
     this.#sink.deliver(index, redelivered, source, start, end)
-    if (this.#noAck) this.#link.settle(this.settles, index, 'ack')
+    if (this.#noAck) this.#client.settle(this.settles, index, 'ack')
     if (this.#isCreditedWhenTaken) this.#takenMessages += 1
     this.#takenBytes += end - start
     if (this.#takenMessages < CREDIT_MESSAGES && this.#takenBytes < CREDIT_BYTES) return
-    this.#link.sendCredit(this.id, this.#takenMessages, this.#takenBytes)
+    this.#client.sendCredit(this.id, this.#takenMessages, this.#takenBytes)
     this.#takenMessages = 0
     this.#takenBytes = 0
   }
