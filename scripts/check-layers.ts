@@ -5,7 +5,7 @@ import { dirname, join, relative, resolve } from 'node:path'
 import { cyclicEdges, type FileImport } from './layers/folder-cycles.ts'
 import { crossedBoundary } from './layers/test-boundaries.ts'
 
-/** The packages in layers, each above those that it knows; a package imports only what its row names. ARCHITECTURE.md shows the same table. */
+/** The packages that each package may import. ARCHITECTURE.md has a diagram of the layers. */
 const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   kernel: [],
   codec: ['kernel'],
@@ -122,9 +122,7 @@ for (const name of readdirSync(join(root, 'packages'))) {
 for (const folder of ['packages', 'scripts', 'test']) filesBelow(join(root, folder)).forEach(checkBoundaries)
 for (const problem of problems) console.error(problem)
 if (problems.length > 0) {
-  console.error(
-    `check-layers: ${problems.length} problem(s); the table is in scripts/check-layers.ts and ARCHITECTURE.md`,
-  )
+  console.error(`check-layers: ${problems.length} problem(s); the table is in scripts/check-layers.ts`)
   process.exit(1)
 }
 console.log(`check-layers: ${importCount} imports follow the table`)
