@@ -38,3 +38,44 @@ test('a broken link between two nodes isolates neither', () => {
   cluster.run(10_000)
   expect(isolated).toHaveLength(0)
 })
+
+test.each([0, 1].flatMap((at) => ['stop', 'crash', 'cut'].map((fault) => ({ at, fault }))))(
+  'one of two nodes is not isolated, because no majority exists without it ($fault of node $at)',
+  ({ at, fault }) => {
+    const cluster = new TestCluster()
+    const nodes = cluster.running('a', 'b')
+    const [lost, survivor] = [nodes[at], nodes[1 - at]] as [TestNode, TestNode] // Both exist.
+    let isIsolated = false
+    survivor.service.onIsolated(() => {
+      isIsolated = true
+    })
+    if (fault === 'stop') lost.stop()
+    else if (fault === 'crash') lost.crash()
+    else cluster.network.isolate(lost.id)
+    cluster.run(10_000)
+    expect(isIsolated).toBe(false)
+  },
+)
+
+test.each(PHASES_MS)(
+  'a survivor that stalls for 1 s after the leader crashed isolates no node (phase %d)',
+  (phaseMs) => {
+    const { cluster, isolated, inRole } = start(phaseMs)
+    const [leader, slow] = [inRole(true), inRole(false)]
+    leader.crash()
+    cluster.network.isolate(slow.id)
+    cluster.run(1_000)
+    cluster.network.heal()
+    cluster.run(10_000)
+    expect(isolated.filter((node) => node !== leader).map(({ name }) => name)).toEqual([])
+  },
+)
+
+test('a node that is cut off from the only other survivor is isolated, because the crashed node may return', () => {
+  const { cluster, isolated, inRole } = start(0)
+  const [leader, cutOff] = [inRole(true), inRole(false)]
+  leader.crash()
+  cluster.network.isolate(cutOff.id)
+  cluster.run(3_000)
+  expect(isolated.includes(cutOff)).toBe(true)
+})

@@ -2,6 +2,7 @@
  * Notices that this node is cut off before the others can declare it down, so that it can give up what must not have two
  * holders. The others wait for four missed heartbeats, which is at least three heartbeat intervals after the cut; this
  * waits for two. An ended lease alone is not enough, because every node loses its lease during an election.
+ * The unreachable voters must form a majority by themselves, so one of two nodes is never isolated.
  */
 import type { NodeId } from '@warren/kernel'
 import { subscribe, type Unsubscribe } from '../interfaces/subscription.ts'
@@ -29,9 +30,15 @@ export class IsolationDetector {
   }
 
   tick(nowMs: number, voters: readonly NodeId[], hasLease: boolean): void {
-    const isHeard = (node: NodeId): boolean =>
-      node === this.#self || this.#detector.heardSince(node, nowMs - this.#silentMs)
-    const isIsolated = !hasLease && voters.filter(isHeard).length * 2 <= voters.length
+    const detector = this.#detector
+    const others = voters.filter((node) => node !== this.#self)
+    const isMajority = (nodes: readonly NodeId[]): boolean => nodes.length * 2 > voters.length
+    // A node whose process has ended has to restart before it votes, so the full failure detection time applies.
+    const late = others.filter(
+      (node) => !detector.heardSince(node, nowMs - this.#silentMs) && !detector.isGone(node, 0),
+    )
+    const suspected = others.filter((node) => detector.isSuspected(node))
+    const isIsolated = !hasLease && (isMajority(late) || isMajority(suspected))
     this.#isolatedTicks = isIsolated ? this.#isolatedTicks + 1 : 0
     if (this.#isolatedTicks === CONFIRMING_TICKS) for (const listener of this.#listeners) listener()
   }
