@@ -26,6 +26,8 @@ const HTTP = { name: 'http', metricsLabel: 'http' }
 const SHORT_BYTES_MAX = 255
 /** The broker has its own deadlines for other nodes, but an alarm can block a publish indefinitely. */
 const RESPONSE_MS = 30_000
+/** A local queue responds synchronously, so a loop of requests has to yield or it would delay the node's heartbeats. */
+const REQUESTS_PER_TURN = 100
 const NO_TRAFFIC = { receivedBytes: 0, receivedCount: 0, sentBytes: 0, sentCount: 0, sendPending: 0 }
 const CLIENT_PROPERTIES = [{ name: 'product', value: longstr('Warren HTTP API') }]
 
@@ -62,6 +64,7 @@ export class HttpSession {
   #channel: SessionChannel | undefined
   #failure: BrokerRefusal | undefined
   #isPaused = false
+  #requestCount = 0
   /** Re-evaluates the condition of the current `until`. */
   #check: (() => void) | undefined
 
@@ -192,6 +195,8 @@ export class HttpSession {
   }
 
   async #call<Value>(start: (done: (value: Value) => void) => void): Promise<Value> {
+    this.#requestCount += 1
+    if (this.#requestCount % REQUESTS_PER_TURN === 0) await new Promise<void>((resume) => this.#timers.soon(resume))
     const results: Value[] = []
     await this.#whenReady(() =>
       start((value) => {

@@ -1,0 +1,32 @@
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import type { UserName } from '@warren/kernel'
+import type { AppControl } from '@warren/operations'
+import { expect, test } from 'vitest'
+import { BrokerCluster } from '../../../amqp/test-support/broker-cluster.ts'
+import { HttpSession } from './http-session.ts'
+import { takeMessages } from './take-messages.ts'
+
+const COUNT = 1_000
+
+test('getting many messages from a local queue does not block the event loop', async () => {
+  const cluster = await BrokerCluster.open()
+  const client = await cluster.open()
+  await client.channel(1)
+  await client.declareQueue(1, 'q')
+  for (let i = 0; i < COUNT; i += 1) client.publish(1, 'q', `${i}`)
+  await cluster.quiet()
+  const { broker } = cluster.node()
+  const login = { user: { name: 'guest' as UserName, tags: [] }, vhost: '/', peerHost: '127.0.0.1' }
+  const session = await HttpSession.open({ servingBroker: broker } as unknown as AppControl, login)
+  const gone = new AbortController().signal
+
+  const taken = takeMessages(session, { queue: 'q', count: COUNT, waitMs: 0, isAutoDelete: () => false, gone })
+  await nextTurn()
+  expect(broker.channelSums().got).toBeLessThan(COUNT / 2)
+
+  while (broker.channelSums().got < COUNT) {
+    await cluster.quiet()
+    await nextTurn()
+  }
+  expect((await taken).map(({ body }) => Number(body.toString()))).toEqual(Array.from({ length: COUNT }, (_, i) => i))
+})
