@@ -1,4 +1,4 @@
-/** `warren` for programs: a broker in their own process. */
+/** The library entry point: runs a broker in the caller's process. */
 import type { StartBroker } from './embedded/api.ts'
 import { startBroker as start } from './embedded/start-broker.ts'
 

@@ -1,4 +1,4 @@
-/** `warren`: one broker in the foreground. Configuration, data directory, inter-node port, application, signals. */
+/** The `warren` command: loads the configuration and runs one node. */
 import { hostname } from 'node:os'
 import { FILES, loadConfig, VERSION } from '@warren/config'
 import { redact } from '@warren/kernel'
@@ -9,10 +9,10 @@ import { runNode } from './process/run-node.ts'
 
 const EXIT_SOFTWARE = 70
 
-// As in RabbitMQ: neither a closed terminal, nor Ctrl-Z, nor a script that rotates logs ends or holds up a broker.
+// As in RabbitMQ, a closed terminal, Ctrl-Z or a log rotation script neither stops nor suspends the broker.
 for (const signal of ['SIGHUP', 'SIGTSTP'] as const) process.on(signal, () => undefined)
 
-// --help and --version; the log has its own way.
+// For the output of --help and --version. The log handles its own errors.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (error.code === 'EPIPE') return
   console.error(`warren: the output could not be written: ${error.message}`)

@@ -64,7 +64,7 @@ export interface Protocol extends ProtocolNames {
   accept(transport: Transport, broker: Broker): ProtocolConnection
 }
 
-/** What the owner of a transport calls. */
+/** The callbacks from a transport to its protocol. */
 export interface ProtocolConnection {
   /** `chunk` from 0 to `length` is valid only during the call. Never throws because of a client's input. */
   receive(chunk: Buffer, length: number): void
@@ -75,7 +75,7 @@ export interface BrokerOptions {
   readonly metadata: MetadataAccess
   readonly lanes: DataLanes
   readonly messageLog: MessageLog
-  /** What `MessageLog.open` found. */
+  /** The queues that `MessageLog.open` recovered. */
   readonly recovered: RecoveredQueues
   readonly clock: Clock
   readonly timers: Timers
@@ -99,7 +99,7 @@ export class Broker {
   readonly counters = new BrokerCounters()
   readonly turn: Turn
   readonly directory: QueueDirectory
-  /** What a protocol needs besides its sessions. */
+  /** The node's services that a protocol needs besides its sessions. */
   readonly services: Pick<BrokerContext, 'config' | 'clock' | 'timers' | 'log' | 'channelLog' | 'writer'>
   readonly #context: BrokerContext
   readonly #outboxPool = new OutboxPool()
@@ -331,12 +331,12 @@ export class Broker {
     return closed
   }
 
-  /** This node is about to be declared down, and then its clients' message groups are reassigned at once. */
+  /** Called when this node is about to be declared down, which reassigns its clients' message groups immediately. */
   abortGroupHolders(): void {
     for (const channel of this.#channels()) channel.abortIfHoldingGroup()
   }
 
-  /** A resource alarm somewhere in the cluster: publishers are blocked until all are over. */
+  /** Raises or clears a cluster-wide resource alarm. Publishers are blocked until all alarms are cleared. */
   setAlarm(kind: AlarmKind, isRaised: boolean): void {
     const { alarms, log } = this.#context
     const before = alarms.reason
@@ -348,12 +348,12 @@ export class Broker {
     for (const connection of this.#connections.values()) connection.session?.alarmsEnded()
   }
 
-  /** A resource alarm lasts. */
+  /** True during a resource alarm. */
   get isBlocked(): boolean {
     return this.#context.alarms.reason !== undefined
   }
 
-  /** Publishes that ask for a durable confirm are nacked, and not taken, as long as this holds. */
+  /** While set, publishes that need a durable confirm are nacked and not enqueued. */
   refuseConfirms(isRefusing: boolean): void {
     this.directory.dispatcher.refusesConfirms = isRefusing
   }

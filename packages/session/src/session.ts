@@ -26,7 +26,6 @@ export type Session = Pick<
 /** Creates the admitted channel; the protocol calls it once, immediately. `number` appears in the channel's name. */
 export type CreateChannel = (number: number, sink: ChannelSink) => SessionChannel
 
-/** What a session needs of its connection. */
 export interface SessionHost {
   readonly serial: number
   readonly name: string

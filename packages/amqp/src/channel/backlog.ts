@@ -1,6 +1,6 @@
 /**
- * Whole frames that wait until their channel (or a connection in its handshake) is free again, copied one behind the other.
- * What goes in comes out through a scanner of its own, so that a publish has its fast path here as well.
+ * Buffers complete frames while their channel, or a connection in its handshake, is busy. The frames are read back
+ * through a separate scanner, so that buffered publishes also take the fast path.
  */
 import { FRAME_HEAD_BYTES, FrameScanner } from '@warren/codec'
 
@@ -11,14 +11,14 @@ export class Backlog {
   readonly #scanner: FrameScanner
   #filling: Buffer = NO_BYTES
   #filled = 0
-  /** Of the buffer that the scanner has. */
+  /** The size of the buffer that the scanner is reading. */
   #scanned = 0
 
   constructor(frameBytesMax: number) {
     this.#scanner = new FrameScanner(frameBytesMax)
   }
 
-  /** Bytes held, those of frames partly drained included. */
+  /** The buffered bytes, including those of a partly drained buffer. */
   get bytes(): number {
     return this.#filled + this.#scanned
   }
@@ -41,7 +41,7 @@ export class Backlog {
     this.#filled = needed
   }
 
-  /** The scanner at the next frame, or undefined when all have been drained. */
+  /** Returns the scanner positioned at the next frame, or undefined if the backlog is empty. */
   next(): FrameScanner | undefined {
     for (;;) {
       if (this.#scanned > 0 && this.#scanner.next() !== 0) return this.#scanner
@@ -56,7 +56,7 @@ export class Backlog {
   clear(): void {
     this.#filling = NO_BYTES
     this.#filled = 0
-    while (this.#scanned > 0 && this.#scanner.next() !== 0) {} // The scanner lets go of its buffer at the end.
+    while (this.#scanned > 0 && this.#scanner.next() !== 0) {} // At its end the scanner releases the buffer.
     this.#scanned = 0
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Bodies off the fast path: large ones are sent as views of the stored frames, all are cut so that every frame but the last is as
- * large as the client takes. A view is safe to send later because storage never reuses the memory of contents of that size.
+ * Writes bodies that are off the fast path, split into frames of the client's maximum size. Large bodies are sent as
+ * views of the stored frames, which is safe because storage never reuses the memory of contents of that size.
  */
 import {
   contentBodyBytes,
@@ -16,12 +16,12 @@ import {
 } from '@warren/codec'
 import { type Outbox, STABLE_CONTENT_BYTES_MIN } from '@warren/session'
 
-/** Whether a content goes out in one copy; otherwise `writeBody` follows its method and header. */
+/** Whether the content can be sent with a single copy. Otherwise `writeBody` follows its method and header. */
 export function isOneCopy(source: Buffer, start: number, end: number, frameBytesMax: number): boolean {
   return end - start < STABLE_CONTENT_BYTES_MIN && contentHasFullFrames(source, start, end, frameBytesMax)
 }
 
-/** Where the body frames of a content begin. */
+/** The offset of the first body frame. */
 export function bodyOffset(source: Buffer, start: number): number {
   return contentBodyOffset(source, contentHeaderOffset(source, start))
 }

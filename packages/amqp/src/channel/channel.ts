@@ -1,8 +1,8 @@
 /**
- * One channel of a connection: frames in, methods carried out in order, one at a time.
+ * One channel of a connection. Its methods are executed in order, one at a time.
  *
  * C1 While the session channel is busy, or the client does not read its responses, later frames are copied to the
- *    backlog. Above its limit the connection stops reading; nothing is dropped.
+ * backlog. Above its limit the connection stops reading; nothing is dropped.
  * C2 After channel.close was sent, only channel.open, close and close-ok are processed, including those in the backlog.
  */
 
@@ -46,14 +46,13 @@ import { PublishReader } from './publish-reader.ts'
 
 type ChannelState = 'open' | 'closing' | 'awaitingCloseOk' | 'closed'
 
-/** What a channel needs of its connection. */
 export interface ChannelHost extends FrameOutput {
   readonly services: Broker['services']
   readonly client: ClientConnection
   readonly session: Session
   /** Ends the channel or the connection, depending on the error. */
   raise(error: unknown, channelNumber: number): void
-  /** Takes a frame that followed the channel's end. */
+  /** Receives a frame that arrived after the channel closed. */
   receive(scanner: FrameScanner): void
   /** Frees the channel's number. */
   remove(channelNumber: number): void
@@ -84,7 +83,7 @@ export class Channel implements ChannelSink {
     this.#backlog = new Backlog(host.frameBytesMax)
   }
 
-  /** Takes the current frame of `scanner`. Throws the error that ends the channel or the connection. */
+  /** Processes the current frame of `scanner`. Throws the error that closes the channel or the connection. */
   receive(scanner: FrameScanner): void {
     if (this.#channel.isBusy || !this.#backlog.isEmpty || this.#host.outbox.isFull()) this.#hold(scanner)
     else this.#frame(scanner)
@@ -107,7 +106,7 @@ export class Channel implements ChannelSink {
     this.#writer.returned(source, start, end)
   }
 
-  /** Calls `done` once all that was received before is carried out; never, if the connection ends first. */
+  /** Calls `done` once all received frames have been processed, or never if the connection closes first. */
   whenIdle(done: () => void): void {
     this.#whenIdle.push(done)
     this.#drain()
@@ -129,7 +128,7 @@ export class Channel implements ChannelSink {
     this.#drain()
   }
 
-  /** The connection has ended. */
+  /** Called when the connection has closed. */
   terminate(): void {
     this.#whenIdle.length = 0
     this.#leave('closed')
@@ -169,7 +168,7 @@ export class Channel implements ChannelSink {
     const { buffer, payloadStart, payloadEnd } = scanner
     const decoded = decodeMethod(buffer, payloadStart, payloadEnd)
     if (!decoded.ok) {
-      if (decoded.error.kind === 'invalidText') this.#methodId = 0 // RabbitMQ finds it before it knows the method.
+      if (decoded.error.kind === 'invalidText') this.#methodId = 0 // RabbitMQ reports this error without a method.
       throw undecodableMethod(decoded.error, buffer, payloadStart, payloadEnd)
     }
     if (decoded.value.kind === 'channel.close') this.#closeForClient()
@@ -203,7 +202,8 @@ export class Channel implements ChannelSink {
   #leave(state: ChannelState): void {
     this.#publishes.abandon()
     this.#state = state
-    if (state !== 'awaitingCloseOk') this.#backlog.clear() // Otherwise it may hold a channel.close that needs a response.
+    // A failed channel's backlog may contain a channel.close that needs a response.
+    if (state !== 'awaitingCloseOk') this.#backlog.clear()
     this.#updateLimit()
   }
 

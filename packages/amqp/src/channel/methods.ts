@@ -35,7 +35,7 @@ export class Methods {
     this.#writer = writer
   }
 
-  /** Publishes and settlements never come here. Throws protocol errors; the session reports its own to the sink. */
+  /** Executes any method except a publish or a settlement. Throws protocol errors; session errors go to the sink. */
   carryOut(method: Method): void {
     const channel = this.#channel
     const reply = (response: Method): void => {

@@ -1,6 +1,6 @@
 /**
- * Reads the frames of basic.publish on one channel. A publish that lies whole in one chunk goes to the session in place;
- * any other is assembled first.
+ * Reads the frames of basic.publish on one channel. A publish that is complete within one chunk is passed to the
+ * session in place; any other is assembled first.
  */
 import {
   AmqpError,
@@ -37,7 +37,7 @@ export class PublishReader {
     this.#publisher = publisher
   }
 
-  /** A publish has begun whose header or body frames are still to come. */
+  /** True while the header or body frames of a publish are outstanding. */
   get awaitsContent(): boolean {
     return this.#assembler.awaits !== 'method'
   }
@@ -59,7 +59,7 @@ export class PublishReader {
     this.#assembler.begin(buffer, start, bits)
   }
 
-  /** The current frame has to be the header or a body frame of the publish that has begun. */
+  /** The current frame must be the header or a body frame of the incomplete publish. */
   content(scanner: FrameScanner): void {
     const assembler = this.#assembler
     this.#session.holdsPublishes()

@@ -36,7 +36,7 @@ export class Channels {
     return channel
   }
 
-  /** Takes a frame for a channel other than 0. Throws the error that ends the channel or the connection. */
+  /** Processes a frame for a channel other than 0. Throws the error that closes the channel or the connection. */
   receive(scanner: FrameScanner): void {
     const channel = this.get(scanner.channel)
     if (channel === undefined) this.#open(scanner)
@@ -47,7 +47,7 @@ export class Channels {
     for (const channel of this.#byNumber.values()) channel.outputDrained()
   }
 
-  /** Lets the channels carry out what they have received, within the close timeout. No `done` follows `terminate`. */
+  /** Waits, up to the close timeout, until the channels have processed their frames. `terminate` cancels `done`. */
   finish(done: () => void): void {
     const { timers, config } = this.host.services
     const finished = (): void => {
@@ -60,7 +60,7 @@ export class Channels {
     whenAll(Array.from(this.#byNumber.values()), (channel, idle) => channel.whenIdle(idle), finished)
   }
 
-  /** The connection ends. The caller closes the session, which aborts its channels together. */
+  /** Called when the connection closes. The caller closes the session, which aborts its channels together. */
   terminate(): void {
     this.#finishing?.cancel()
     this.#finishing = undefined

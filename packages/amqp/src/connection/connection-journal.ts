@@ -49,7 +49,7 @@ export class ConnectionJournal {
     this.#log.error('connection error', { ...this.#names(), reason })
   }
 
-  /** An unexpected exception. */
+  /** Logs an unexpected exception. */
   crashed(error: unknown): void {
     this.#log.error('connection crashed', { connection: this.#connection, error })
   }

@@ -1,11 +1,12 @@
 /**
- * One client's connection: protocol header, handshake, session, close. Bytes come in by `receive`, which never throws for
- * anything a client may send; what is to be sent is gathered in the outbox.
+ * One client's connection: protocol header, handshake, session and close. `receive` never throws because of a client's
+ * input. Output is collected in the outbox.
  *
- * N1 An error of a channel ends that channel, any other protocol error this connection; no other connection notices.
+ * N1 A channel error closes that channel, and any other protocol error this connection. Other connections are
+ * unaffected.
  * N2 After connection.close was sent, only close and close-ok are processed, and the wait for them is bounded.
- * N3 Frames that preceded connection.close or the end of the transport are carried out within the close timeout,
- *    unless an alarm blocks them.
+ * N3 Frames that preceded connection.close or the end of the transport are processed within the close timeout, unless
+ * an alarm blocks them.
  * N4 While the broker does not read, missed heartbeats do not close the connection.
  * N5 After close-ok the client closes the socket, so that its data in flight causes no reset. That wait is bounded.
  */
@@ -58,7 +59,7 @@ export const AMQP_0_9_1 = {
   accept: (transport: Transport, broker: Broker): Connection => new Connection(broker, transport),
 } satisfies Protocol
 
-/** `finishing`: the client has closed, and the channels still carry out what they received before. */
+/** `finishing`: the client has closed, and the channels are still processing earlier frames. */
 type ConnectionState = 'header' | 'handshake' | 'running' | 'finishing' | 'closing' | 'closed'
 
 export class Connection implements ProtocolConnection, ConnectionSink, HandshakeHost {
@@ -72,7 +73,7 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
   readonly #journal: ConnectionJournal
   #state: ConnectionState = 'header'
   #isTransportClosed = false
-  /** From connection.open-ok on. */
+  /** Undefined before connection.open-ok. */
   #channels: Channels | undefined = undefined
 
   constructor(broker: Broker, transport: Transport) {
@@ -238,7 +239,7 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
       this.#handshake.begin()
     } else {
       this.#journal.foreignProtocol(bytes)
-      // The version this server speaks, as the protocol asks for (AMQP 0-9-1 §2.2.4).
+      // The response is the header of the supported version (AMQP 0-9-1 §2.2.4).
       this.output.append(PROTOCOL_HEADER)
       this.#end()
     }
@@ -296,7 +297,7 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
     this.#finish()
   }
 
-  /** N5 */
+  /** Sends close-ok and waits for the client to close the socket (N5). */
   #confirmClose(): void {
     this.write(0, { kind: 'connection.close-ok' })
     this.#state = 'closed'
@@ -320,7 +321,7 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
     this.#confirmClose()
   }
 
-  /** The transport has closed, and nothing is left to do. */
+  /** Removes the connection, once the transport has closed and no work is pending. */
   #leave(): void {
     this.#state = 'closed'
     this.#channels?.terminate()
@@ -333,7 +334,7 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
   }
 
   #raise(error: unknown, channelNumber: number): void {
-    if (error instanceof InvariantError) throw error // A bug: the node must not go on.
+    if (error instanceof InvariantError) throw error // A failed assertion stops the node.
     if (this.#state === 'closing' || this.#state === 'closed') return
     if (!(error instanceof AmqpError)) {
       this.#journal.crashed(error)
@@ -380,7 +381,7 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
     this.#client.reading.releaseAll()
   }
 
-  /** Sends what is written, then closes; the deadline bounds the wait. */
+  /** Flushes the output and closes the transport, within the close timeout. */
   #end(): void {
     this.#state = 'closed'
     this.#liveness.setHeartbeat(0)

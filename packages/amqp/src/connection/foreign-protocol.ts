@@ -5,13 +5,14 @@ const TLS_MAJOR = 3
 const HTTP_METHOD = /^(?:GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS|CONNECT|TRACE|PRI) /
 const AMQP = 'AMQP'
 
-/** Names what `bytes`, the first eight, are the beginning of, where a protocol header of AMQP 0-9-1 was due. */
+/** Names the protocol from the first eight bytes of a connection. */
 export function foreignProtocol(bytes: Buffer): string {
   if (bytes[0] === TLS_HANDSHAKE && bytes[1] === TLS_MAJOR) return 'TLS'
   const text = bytes.toString('latin1')
   if (HTTP_METHOD.test(text)) return 'HTTP'
   if (!text.startsWith(AMQP)) return `unknown, begins with ${bytes.toString('hex')}`
-  // AMQP, an identifier, then major, minor and revision; before 0-9-1 identifier and class came first (AMQP 1.0 part 2 §2.2, AMQP 0-8 §4.2.2).
+  // "AMQP" is followed by a protocol id, then major, minor and revision. Before 0-9-1, id and class came first (AMQP
+  // 1.0 part 2 §2.2, AMQP 0-8 §4.2.2).
   const [id, major, minor, revision] = bytes.subarray(AMQP.length)
   return major === 1 && minor === 0 ? 'AMQP 1.0' : `AMQP with version octets ${id} ${major} ${minor} ${revision}`
 }

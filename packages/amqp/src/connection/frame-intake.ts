@@ -1,6 +1,6 @@
 /**
- * Octets in, frames out: the protocol header first, then frames, one by one to `dispatch`. While the handshake waits for an
- * answer, frames are kept.
+ * Splits a connection's input into the protocol header and frames, and passes each frame to `dispatch`. Frames are
+ * buffered while the input is held, for example during authentication or a resource alarm.
  */
 import { type FrameError, FrameScanner, type ProtocolHeaderOutcome, ProtocolHeaderReader } from '@warren/codec'
 import { Backlog } from '../channel/backlog.ts'
@@ -8,9 +8,9 @@ import { Backlog } from '../channel/backlog.ts'
 export interface FrameIntakeOptions {
   /** Largest frame before tune-ok. */
   readonly loginFrameBytesMax: number
-  /** Largest frame there may ever be. */
+  /** The largest frame that the server offers to accept. */
   readonly frameBytesMax: number
-  /** The header has come, whole: `bytes`. */
+  /** Called once the protocol header is complete. */
   readonly greeted: (outcome: ProtocolHeaderOutcome, bytes: Buffer) => void
   readonly dispatch: (scanner: FrameScanner) => void
 }
@@ -18,7 +18,7 @@ export interface FrameIntakeOptions {
 export class FrameIntake {
   receivedBytes = 0
   receivedChunks = 0
-  /** Whether anything came since it was last set false. */
+  /** Set on every chunk. The heartbeat check resets it. */
   hasReceived = false
   readonly #header = new ProtocolHeaderReader()
   readonly #scanner: FrameScanner
@@ -42,12 +42,12 @@ export class FrameIntake {
     this.#scanner.frameBytesMax = bytes
   }
 
-  /** Set after a framing error; nothing is read from then on. */
+  /** Set after a framing error. All further input is ignored. */
   get error(): FrameError | undefined {
     return this.#scanner.error
   }
 
-  /** Frames that come from now on are kept until each hold has been followed by `resume`. */
+  /** Buffers further frames until each hold has been followed by `resume`. */
   hold(): void {
     this.#holds += 1
   }
@@ -68,7 +68,6 @@ export class FrameIntake {
     this.resume()
   }
 
-  /** The octets of `chunk` from 0 to `length`. */
   receive(chunk: Buffer, length: number): void {
     const scanner = this.#scanner
     if (scanner.error !== undefined || this.#header.outcome === 'refused') return

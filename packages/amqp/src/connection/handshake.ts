@@ -12,7 +12,6 @@ import type { Broker, ClientConnection, Session } from '@warren/session'
 import { serverProperties } from './server-properties.ts'
 import { negotiate, type Tuning } from './tuning.ts'
 
-/** What the handshake needs of its connection. */
 export interface HandshakeHost {
   write(channelNumber: number, method: Method): void
   tuned(tuning: Tuning): void

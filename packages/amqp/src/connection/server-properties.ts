@@ -1,4 +1,4 @@
-/** What connection.start tells a client about the server. Clients gate their features on the capabilities. */
+/** The server properties of connection.start. Clients enable features according to the capabilities. */
 import { bool, type FieldTable, longstr } from '@warren/codec'
 import type { BrokerConfig } from '@warren/session'
 

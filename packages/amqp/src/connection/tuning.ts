@@ -1,16 +1,16 @@
-/** What connection.tune offers and what of a client's tune-ok is accepted (RabbitMQ: its negotiation, with its texts). Pure. */
+/** Negotiates connection.tune and tune-ok, with RabbitMQ's rules and error texts. */
 import { AmqpError, CONNECTION_TUNE, FRAME_BYTES_MIN, ReplyCode } from '@warren/codec'
 import { fail, ok, type Result } from '@warren/kernel'
 
 export interface Tuning {
-  /** 0 is no limit, as for the next. */
+  /** For `channelMax` and `frameMax`, 0 means no limit. */
   readonly channelMax: number
   readonly frameMax: number
-  /** 0 is off. */
+  /** 0 disables heartbeats. */
   readonly heartbeatSeconds: number
 }
 
-/** The client's values win where they are no weaker than what was offered; its heartbeat always does. */
+/** Accepts the client's limits unless they exceed the offered ones. Any heartbeat value is accepted. */
 export function negotiate(offered: Tuning, answered: Tuning): Result<Tuning, AmqpError> {
   const error =
     refusal('frame_max', FRAME_BYTES_MIN, offered.frameMax, answered.frameMax) ??

@@ -9,7 +9,7 @@ import {
 import type { TakenAnswer, TakenBatch, TakenTags } from '@warren/operations'
 import type { HttpSession } from './http-session.ts'
 
-/** Bodies in one batch: it ends with the message that goes beyond. */
+/** A batch ends with the message whose body exceeds this total. */
 const BATCH_BYTES_MAX = 16 * 1024 ** 2
 const CONSUMER = 'http'
 const POLL_MS = 200

@@ -1,6 +1,7 @@
 /**
- * One start of the application: Raft, message log, broker, AMQP listeners; `stop` undoes the steps in reverse. The runtime
- * (process, lanes, control service) outlives it. Steps that wait say so in the log, and the whole start can be stopped.
+ * One run of the application: Raft, the message log, the broker and the client listeners. `stop` undoes the steps in
+ * reverse order. The runtime (process, lanes, control service) outlives it. A start can be interrupted, and logs why it
+ * is waiting.
  */
 
 import { randomInt } from 'node:crypto'
@@ -49,41 +50,43 @@ import { makeListeners } from './open-listeners.ts'
 import { openRaftSource, type RaftSource } from './raft-source.ts'
 import { otherNodes, type ResourceLimits, ResourceMonitor, type Stores, Vitals } from './resource-monitor.ts'
 
-/** A start waits for a majority of the disc nodes for as long as it takes; this is how often the log says what for. */
+/** A start waits for a majority of the disc nodes for up to a day, and logs that at this interval. */
 const WAITING_LOG_MS = 15_000
 const WAITING_TEXT = 'waiting for a majority of the disc nodes'
 const START_TIMEOUT_MS = 24 * 3600 * 1000
 const ANNOUNCE_ATTEMPTS = 6
 const SETTLE_WAIT_MS = 3_000
 const SETTLE_POLL_MS = 20
-/** Seeds the checksums of a run, so that no client can forge a block inside a message. */
+/** The range of the random salt for checksums, which keeps a client from forging a log block inside a message. */
 const SALTS = 2 ** 32
 
 export interface ApplicationOptions {
   readonly config: Config
-  /** As they are now. */
+  /** The current limits, including changes made by an operator. */
   readonly limits: ResourceLimits
   readonly self: LocalMember
   readonly contacts: readonly Peer[]
-  /** Undefined: no port for clients has TLS. */
+  /** Undefined if no client listener uses TLS. */
   readonly clientTls: CertificateKeeper | undefined
   readonly noteLogin: BrokerOptions['noteLogin']
   readonly lineage: Lineage | undefined
-  /** Go on without the others, and take these out. */
+  /** Set for a forced start, which continues without the other members and removes those in `forget`. */
   readonly forced: { readonly forget: readonly NodeId[] } | undefined
-  /** Below it: `raft` and `messages`. */
+  /** The data directory, with the subfolders `raft` and `messages`. */
   readonly disk: Disk
   readonly control: ControlLanes
   readonly data: DataLanes
   readonly log: Log
-  /** A disk failed: what is durable is unknown, so the process must end. */
+  /** Called when a disk operation fails. The durable state is then unknown, so the process must exit. */
   readonly onFailure: (error: Error) => void
 }
 
-/** superseded: the cluster went on in another history; its Raft state has to go before the next start. */
+/**
+ * `superseded`: the cluster has continued in another lineage, so the Raft state must be removed before the next start.
+ */
 type ApplicationRefusal =
   | StartRefusal
-  /** `metadata`: as the history that is to be left had it at its end. */
+  /** `metadata` is the final state of the losing lineage. */
   | ({ readonly kind: 'superseded'; readonly metadata: Metadata } & Superseded)
 
 type Undo = { readonly name: string; readonly run: () => Promise<void> }
@@ -132,28 +135,28 @@ export class Application {
     return this.#clientListeners.listeners
   }
 
-  /** A partition keeps clients away. */
+  /** True while partition handling refuses clients. */
   get isPaused(): boolean {
     return this.metadata.status().isPaused
   }
 
-  /** Before maintenance. Returns how many clients were sent away. */
+  /** Enters maintenance mode. Returns the number of closed connections. */
   closeToClients(): number {
     this.#clientListeners.close('drained')
     return this.broker.closeConnections('Node was put into maintenance mode')
   }
 
-  /** After maintenance; idempotent. Rejects with a text for the operator when a port cannot be opened. */
+  /** Leaves maintenance mode. Idempotent. Rejects with a text for the operator if a port cannot be opened. */
   openToClients(): Promise<void> {
     return this.#clientListeners.open('drained')
   }
 
-  /** Nobody new is let in. */
+  /** Refuses new connections and keeps the existing ones. */
   suspendListeners(): void {
     this.#clientListeners.close('suspended')
   }
 
-  /** As `openToClients`. */
+  /** Rejects like `openToClients`. */
   resumeListeners(): Promise<void> {
     return this.#clientListeners.open('suspended')
   }
@@ -179,7 +182,7 @@ async function startSteps(
   const { config, self, log, disk } = options
   const vitals = new Vitals()
   const source = await openRaft(options, undo)
-  await nextTurn() // Of a large cluster each of these steps takes some milliseconds.
+  await nextTurn() // In a large cluster each of these steps takes several milliseconds.
   const started = await startMetadata(options, source, vitals, undo, onMetadata)
   if (!started.ok) return started
   const metadata = started.value
@@ -304,7 +307,7 @@ async function startMetadata(
   })
   undo.push({ name: 'metadata', run: () => new Promise<void>((resolve) => service.stop(resolve)) })
   await nextTurn()
-  onMetadata(service) // Whoever stops it from here on finds it started.
+  onMetadata(service) // The service starts in this same turn, so any later stop finds it started.
   const waiting = setInterval(() => {
     log.warn(WAITING_TEXT, { members: membersHeard(service, contacts) })
   }, WAITING_LOG_MS)
@@ -340,7 +343,7 @@ function storesOf(messages: MessageLog, raft: RaftSource): Stores {
   }
 }
 
-/** What a start waits for, as the log says it; undefined when it does not wait for the others. */
+/** Describes why a start is waiting. Undefined if it is not waiting for other nodes. */
 export function awaited(service: MetadataService | undefined, contacts: readonly Peer[]): string | undefined {
   if (service === undefined || service.status().leader !== undefined) return undefined
   const { wayOut } = service.status()
@@ -353,7 +356,7 @@ function membersHeard(service: MetadataService, contacts: readonly Peer[]): read
   return known.map(({ record, reachable }) => `${record.name} ${reachable ? 'heard' : 'silent'}`)
 }
 
-/** Heard as the start of it that the metadata says runs. */
+/** Whether the node is reachable in the incarnation that the metadata lists as running. */
 function isThere(service: MetadataService, node: NodeId): boolean {
   const member = service.metadata.member(node)
   return member?.running === true && service.reachable(node, member.incarnation)
@@ -381,7 +384,7 @@ function openBroker(
   })
 }
 
-/** What this node has kept aside of histories that it left goes back into the queues, beside the clients. */
+/** Republishes the messages saved from the losing side of a partition, while clients are being served. */
 async function startSalvage(
   { disk, self, config, log }: ApplicationOptions,
   metadata: MetadataService,
@@ -400,7 +403,7 @@ async function startSalvage(
   })
 }
 
-/** The cluster has to know before clients come: others forward to this node from then on. */
+/** Marks this node as running before it accepts clients. From then on, other nodes forward requests to it. */
 async function announce(service: MetadataService): Promise<void> {
   let text = ''
   for (let attempt = 0; attempt < ANNOUNCE_ATTEMPTS; attempt += 1) {
@@ -412,8 +415,8 @@ async function announce(service: MetadataService): Promise<void> {
 }
 
 /**
- * Clients who come before the links to the other nodes are open would have their publishes to them nacked. And whoever sees a disc
- * node started may stop or lose the next one: it counts for the majority from then on. Bounded.
+ * Waits briefly until the links to the other nodes are open, because publishes to their queues would be nacked. A disc
+ * node also waits until it is a voter, because an operator may stop the next node as soon as this one has started.
  */
 async function settled(service: MetadataService, broker: Broker, { id: self, role }: LocalMember): Promise<void> {
   const deadlineMs = NODE_CLOCK.nowMs() + SETTLE_WAIT_MS
@@ -431,7 +434,7 @@ async function unwind(undo: Undo[], log: Log): Promise<void> {
     try {
       await step.run()
     } catch (error) {
-      // The other steps must run all the same: they release the port, the files, the peers.
+      // The remaining steps must still release their ports, files and peers.
       log.error('a step of the stop failed', { step: step.name, reason: errorMessage(error) })
     }
   }

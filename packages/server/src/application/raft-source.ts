@@ -1,4 +1,4 @@
-/** Where a start gets its Raft state from: the disk, the founding of a cluster of one, or nothing yet (the leader sends it). */
+/** Provides the initial Raft state: from disk, by forming a new cluster, or empty until the leader sends it. */
 
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { crc32 } from 'node:zlib'
@@ -17,7 +17,7 @@ import { RaftLog } from '@warren/storage'
 export interface RaftSource {
   readonly store: RaftStore
   readonly recovery: RaftRecovery
-  /** The disk is full. */
+  /** True while a write is waiting for disk space. */
   lacksRoom(): boolean
   close(): Promise<void>
 }
@@ -25,7 +25,7 @@ export interface RaftSource {
 interface RaftSourceOptions {
   readonly disk: Disk
   readonly self: LocalMember
-  /** It has joined a cluster: whatever it needs to know comes from there. */
+  /** True if the node has joined a cluster, and so receives its state from the leader. */
   readonly hasContacts: boolean
   readonly timers: Timers
   readonly salt: number
@@ -73,7 +73,7 @@ export async function openRaftSource(options: RaftSourceOptions): Promise<RaftSo
   return { store: recovered.log, recovery, ...owned }
 }
 
-/** The process answers ctl, and others' questions, in between. */
+/** Yields between steps, so that ctl and other nodes are still served. */
 async function restoreInSteps(state: Uint8Array): Promise<Metadata> {
   const restoring = Metadata.beginRestore(state)
   for (;;) {

@@ -64,7 +64,7 @@ export class ResourceMonitor {
   readonly #blocking = new Set<Alarm>()
   #diskFreeBytes: number | undefined = undefined
   #asking: Promise<void> | undefined = undefined
-  /** The most that was in use since the process has been above the watermark. */
+  /** The peak usage since the process exceeded the watermark. */
   #usedBytesMax = 0
   #collectedAtMs = Number.NEGATIVE_INFINITY
   #isStopped = false
@@ -204,7 +204,7 @@ export function memoryBytes(): number {
   return Math.min(totalmem(), ownLimitBytes, ANCESTOR_LIMIT_BYTES)
 }
 
-/** Undefined while the directory is being wiped by a reset, and where the file system does not tell. */
+/** Undefined while a reset wipes the directory, or if the file system does not report its free space. */
 async function diskFreeBytes(directory: string): Promise<number | undefined> {
   try {
     return (await freeDiskSpace(directory))?.availableBytes

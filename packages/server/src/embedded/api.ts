@@ -1,19 +1,19 @@
-/** What programs see that run a broker in their own process. This file is published as it is: it imports nothing. */
+/** The API for running a broker inside another program. This file is published as it is, so it imports nothing. */
 
 export interface BrokerOptions {
-  /** Of AMQP. Default: a free one. Of a cluster's nodes the first has it, the others take free ones. */
+  /** The AMQP port. Default: a free port. In a cluster it applies to the first node; the others use free ports. */
   readonly port?: number
-  /** The address that ports are opened on. Default: 127.0.0.1. */
+  /** The address to listen on. Default: 127.0.0.1. */
   readonly host?: string
-  /** A folder that keeps what is durable for the next start, with a folder for each node. Default: everything is in memory. */
+  /** The directory for durable data, with one subfolder per node. Default: all data is in memory. */
   readonly directory?: string
-  /** How many nodes form a cluster. Default: 1. */
+  /** The number of nodes in the cluster. Default: 1. */
   readonly nodes?: number
-  /** Whether the HTTP API is served as well, at a free port or at this one. Default: no. */
+  /** Enables the HTTP API, on a free port (`true`) or on the given one. Default: disabled. */
   readonly http?: boolean | number
   /** Keys of `rabbitmq.conf` with their values. */
   readonly settings?: { readonly [key: string]: string | number | boolean }
-  /** What goes to standard output. Default: silent. */
+  /** The level of the log on standard output. Default: silent. */
   readonly log?: 'debug' | 'info' | 'warn' | 'error' | 'silent'
 }
 
@@ -21,14 +21,14 @@ export interface BrokerNode {
   /** As in `amqp://guest:guest@127.0.0.1:40123`. */
   readonly url: string
   readonly port: number
-  /** Of the HTTP API, where it was asked for. */
+  /** The URL of the HTTP API, if it is enabled. */
   readonly httpUrl: string | undefined
 }
 
-/** A running broker; of a cluster, `url` and `port` are those of its first node. */
+/** A running broker. In a cluster, `url` and `port` are those of the first node. */
 export interface Broker extends BrokerNode {
   readonly nodes: readonly BrokerNode[]
-  /** Closes clients, ports and files; nothing of it keeps the process alive then. May be called again. */
+  /** Closes connections, ports and files, so that the process can exit. Idempotent. */
   stop(): Promise<void>
 }
 

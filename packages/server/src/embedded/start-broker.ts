@@ -39,7 +39,7 @@ interface Place {
   readonly clusterPort: number
 }
 
-/** Resolves when clients may connect. Rejects with what is wrong: an option, a port in use, a folder that cannot be written. */
+/** Resolves when clients can connect. Rejects for an invalid option, a port in use or an unwritable directory. */
 export async function startBroker(options: BrokerOptions = {}): Promise<Broker> {
   const places = await placesOf(options)
   const cookie = randomBytes(32)
@@ -108,7 +108,7 @@ async function allOf(starts: readonly Promise<void>[]): Promise<void> {
   }
 }
 
-/** `seed`: the member through which a new one joins. */
+/** A new node joins the cluster through `seed`. */
 async function startNode(
   options: BrokerOptions,
   place: Place,
@@ -151,7 +151,7 @@ async function startNode(
 
 async function start(node: OpenNode, { nodeName }: Config, seed: string | undefined): Promise<void> {
   if (seed !== undefined && node.runtime.isBlank) {
-    const joined = await node.runtime.joinCluster(seed as Config['nodeName'], 'disc') // Our own name, made above.
+    const joined = await node.runtime.joinCluster(seed as Config['nodeName'], 'disc') // `startNode` built this name.
     if (!joined.ok) throw new Error(`${nodeName} could not join ${seed}: ${joined.error.kind}`)
   }
   const started = await node.start()

@@ -1,4 +1,4 @@
-/** The first start of a blank node: asks the nodes of its list, founds the cluster or joins it, or waits until one of the two may be. */
+/** The first start of a blank node: probes the configured peers until it can form a cluster or join one. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { JoinError, Joined, Peer, PeerAddress } from '@warren/cluster'
 import type { FormationConfig } from '@warren/config'
@@ -10,33 +10,33 @@ export interface FormationHost {
   readonly self: NodeName
   readonly config: FormationConfig
   readonly log: Log
-  /** What for, in words, at each attempt that decides nothing. */
+  /** Called with the reason after each attempt that ends in waiting. */
   readonly onWait?: (waitsFor: string) => void
   discover(): Promise<Result<readonly NodeName[], string>>
-  /** `peer` may end in a port. */
+  /** `peer` may include a port. */
   probe(peer: NodeName): Promise<PeerState>
-  /** Always with the same identity: a join whose answer was lost may be asked for again. */
+  /** Always uses the same identity, so that a join whose response was lost can be repeated. */
   join(member: PeerAddress): Promise<Result<Joined, JoinError>>
 }
 
-/** `joined`: with these members, this node among them. */
+/** `members` includes this node. */
 type Formed =
   | { readonly kind: 'founder' }
   | { readonly kind: 'joined'; readonly members: readonly Peer[]; readonly lineage: Lineage }
 
-/** The same wait is said again after this time. */
+/** An unchanged reason for waiting is logged again after this time. */
 const WAITING_LOG_MS = 15_000
 
-/** Resolves as soon as it is decided, or `signal` says stop. */
+/** Resolves once the node has formed or joined a cluster, was refused, or `signal` is aborted. */
 export async function formCluster(host: FormationHost, signal: AbortSignal): Promise<Result<Formed, StartRefusal>> {
   const stopped = new Promise<undefined>((resolve) => signal.addEventListener('abort', () => resolve(undefined)))
   const waiting = new WaitingLog(host)
   for (let attempt = 1; !signal.aborted; attempt += 1) {
-    // What is asked at a stop may be answered later, for nobody: an identity that was let in stays ours for the next start.
+    // A stop abandons the attempt. If its join still succeeds, the next start uses the same identity.
     const outcome = await Promise.race([attemptOnce(host, attempt, waiting), stopped])
     if (outcome !== undefined && (!outcome.ok || outcome.value !== 'wait'))
       return outcome as Result<Formed, StartRefusal>
-    await sleep(host.config.retryIntervalMs, undefined, { signal }).catch(() => undefined) // Stopped: the loop ends.
+    await sleep(host.config.retryIntervalMs, undefined, { signal }).catch(() => undefined) // An abort ends the loop.
   }
   return fail({ kind: 'bootFailed', text: 'the start was stopped' })
 }
@@ -51,7 +51,7 @@ async function attemptOnce(
   if (!list.ok) return waiting.say(list.error, [])
   const others = list.value.filter((name) => withoutPort(name) !== self)
   const states = await Promise.all(others.map((name) => host.probe(name)))
-  const peers = new Map(others.map((name, at) => [withoutPort(name), states[at] as PeerState])) // One for each.
+  const peers = new Map(others.map((name, at) => [withoutPort(name), states[at] as PeerState])) // Equal lengths.
   const step = nextStep({
     self,
     peers,
@@ -93,7 +93,7 @@ async function joinThrough(
   return waiting.say(`the cluster to let this node in: ${reason}`, [])
 }
 
-/** Says what is waited for when that changes, and again from time to time. */
+/** Logs the reason for waiting when it changes, and periodically. */
 class WaitingLog {
   readonly #host: Pick<FormationHost, 'log' | 'onWait'>
   #said = ''

@@ -1,29 +1,29 @@
 /**
- * What a blank node does next, from what the nodes of its list say of themselves. Pure.
+ * Decides the next step of a blank node from the states of its configured peers. Pure.
  *
- * F1 Only the first name of the sorted list founds a cluster: of nodes with one list, one at most.
- * F2 It does not found one while a node of the list is a member of a cluster, or answers and cannot be understood (another
- *    cookie or protocol).
- * F3 Nodes that do not answer hold it up for so many attempts, or for ever when that is what the configuration says.
- * F4 Whoever hears of a cluster joins it, the first name too.
+ * F1 Only the first name in sorted order forms a cluster, so nodes with the same list form at most one.
+ * F2 That node does not form a cluster while a peer is a member of one, or responds but is incompatible (another cookie
+ * or protocol).
+ * F3 Unreachable peers delay it for the configured number of attempts, which may be unlimited.
+ * F4 Any node that finds a cluster joins it, including the first name.
  */
 import type { PeerAddress } from '@warren/cluster'
 import type { NodeName } from '@warren/kernel'
 
 export type PeerState =
-  /** It has been in a cluster, perhaps of its own only. */
+  /** The peer belongs to a cluster, possibly as its only member. */
   | { readonly kind: 'member'; readonly address: PeerAddress; readonly isRunning: boolean }
   | { readonly kind: 'blank' }
-  /** `isThere`: something answers, and does not tell us. */
+  /** `isThere`: the peer responds, but its state cannot be read. */
   | { readonly kind: 'silent'; readonly reason: string; readonly isThere: boolean }
 
 export interface FormationFacts {
   readonly self: NodeName
-  /** Names without ports, this node's perhaps among them. */
+  /** By name without a port. */
   readonly peers: ReadonlyMap<NodeName, PeerState>
-  /** This node is in the list. */
+  /** Whether this node is in the list of peers. */
   readonly isListed: boolean
-  /** The list may still grow: names come into DNS one by one. */
+  /** Whether the list may still grow, as DNS records are added one by one. */
   readonly mayGrow: boolean
   /** 1-based. */
   readonly attempt: number
@@ -32,7 +32,7 @@ export interface FormationFacts {
 
 type FormationStep =
   | { readonly kind: 'found'; readonly without: readonly NodeName[] }
-  /** Through the first of them that lets us. */
+  /** The node joins through the first of these members that accepts it. */
   | { readonly kind: 'join'; readonly through: readonly PeerAddress[] }
   | { readonly kind: 'wait'; readonly text: string }
 

@@ -1,4 +1,4 @@
-/** Which nodes belong to the cluster, by the configuration: the list itself, or what DNS says of a host name. */
+/** Lists the cluster's peers from the configuration or from DNS. */
 import { promises as dns, type LookupAddress } from 'node:dns'
 import type { FormationConfig } from '@warren/config'
 import { errorMessage, fail, type NodeName, ok, parseNodeName, type Result } from '@warren/kernel'
@@ -15,7 +15,7 @@ const SYSTEM_NAMES: NameService = {
   hostNames: (address) => dns.reverse(address),
 }
 
-/** Node names, perhaps with ports, each once. Fails with a sentence for the log: ask again later. */
+/** Returns distinct node names, possibly with ports. A failure is a text for the log, and the caller retries. */
 export async function discoverPeers(
   config: FormationConfig,
   self: NodeName,

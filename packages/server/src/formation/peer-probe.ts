@@ -1,4 +1,4 @@
-/** Asks a node of the list, by the way that ctl takes, whether it is in a cluster: answered in every state of the application. */
+/** Asks a peer whether it is in a cluster. It uses ctl's protocol, which works in every state of the application. */
 
 import { FORMATION_STATE } from '@warren/control'
 import type { NodeName } from '@warren/kernel'
@@ -13,7 +13,7 @@ interface ProbeOptions {
   readonly self: NodeName
 }
 
-/** Never rejects. `peer` may end in a port. */
+/** Never rejects. `peer` may include a port. */
 export async function probePeer({ cookie, tls, self }: ProbeOptions, peer: NodeName): Promise<PeerState> {
   const location = await findNode(peer)
   if (!location.ok) return { kind: 'silent', reason: location.error.text, isThere: false }
@@ -29,7 +29,7 @@ export async function probePeer({ cookie, tls, self }: ProbeOptions, peer: NodeN
     onRow: () => undefined,
   })
   if (!answer.ok) return silent(answer.error)
-  const facts = (answer.value ?? {}) as { readonly [name: string]: Json } // A node's answer to this is an object.
+  const facts = (answer.value ?? {}) as { readonly [name: string]: Json } // This command returns an object.
   if (facts['name'] !== name) {
     return { kind: 'silent', reason: `${String(facts['name'])} answers there`, isThere: false }
   }

@@ -1,16 +1,16 @@
-/** The way from a shovel to a broker elsewhere: TCP, or TLS. */
+/** The TCP or TLS connection from a shovel or federation link to a remote broker. */
 import { connect, isIP, type Socket } from 'node:net'
 import { type ConnectionOptions, connect as connectTls } from 'node:tls'
 import { clientContext, NETWORK_ERRORS } from '@warren/platform'
 import type { BrokerAddress, ByteStream, StreamOwner, TlsWishes } from '@warren/shovel'
 
-/** Several times what the kernel hands over at once. */
+/** Several times the size of a typical socket read. */
 const READ_BYTES = 262_144
 
 export class SocketStream implements ByteStream {
   readonly #socket: Socket
 
-  /** Throws with a text for operators when a file of the address does not fit. */
+  /** Throws with a text for the operator if a TLS file named in the address is unusable. */
   constructor(address: BrokerAddress, owner: StreamOwner) {
     const buffer = Buffer.allocUnsafeSlow(READ_BYTES)
     const onread = {
@@ -22,7 +22,7 @@ export class SocketStream implements ByteStream {
     }
     const { host = '', port, tls } = address
     const place = { host, port, noDelay: true, keepAlive: true, onread }
-    // The declared options of TLS do not know `onread`, the documented ones do.
+    // Node.js documents `onread` for TLS, although its type declarations omit it.
     this.#socket = tls === undefined ? connect(place) : connectTls({ ...place, ...tlsOptions(host, tls) })
     this.#socket.on('drain', () => owner.drained())
     this.#socket.on('error', (error: NodeJS.ErrnoException) => owner.closed(reasonOf(error, address)))
@@ -47,8 +47,8 @@ export class SocketStream implements ByteStream {
 
   destroy(): void {
     this.#socket.removeAllListeners()
-    this.#socket.on('error', () => undefined) // Nobody waits for it any more.
-    // What was written last, a goodbye perhaps, still goes out.
+    this.#socket.on('error', () => undefined) // Errors no longer matter.
+    // Pending output, such as connection.close, is still sent.
     this.#socket.destroySoon()
   }
 }

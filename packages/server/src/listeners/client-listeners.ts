@@ -9,10 +9,10 @@ export class ClientListeners {
   readonly #table: readonly ListenerSpec[]
   readonly #reception: Reception
   #listeners: readonly TcpListener[] = []
-  /** Open already, while the next port is being opened. */
+  /** The listeners opened so far by an opening that is in progress. */
   #underWay: TcpListener[] | undefined = undefined
   readonly #closures = new Set<Closure>()
-  /** The newest of the openings, which come one after the other. */
+  /** The last opening. Openings run one at a time. */
   #opening: Promise<void> = Promise.resolve()
 
   constructor(table: readonly ListenerSpec[], reception: Reception) {
@@ -29,17 +29,17 @@ export class ClientListeners {
   }
 
   /**
-   * `closure` holds no longer; the ports are opened if no other one does. Rejects with a text for the operator when one cannot be
-   * opened; those that were opened are closed again.
+   * Clears `closure`, and opens the ports if no other closure remains. If a port cannot be opened, closes the others
+   * and rejects with a text for the operator.
    */
   open(closure?: Closure): Promise<void> {
     if (closure !== undefined) this.#closures.delete(closure)
     const opening = this.#opening.then(() => this.#listen())
-    this.#opening = opening.catch(() => undefined) // Whoever asked for it hears of its failure.
+    this.#opening = opening.catch(() => undefined) // The caller receives the error.
     return opening
   }
 
-  /** Connections that are open go on. */
+  /** Existing connections stay open. */
   close(closure: Closure): void {
     this.#closures.add(closure)
     for (const listener of [...this.#listeners, ...(this.#underWay ?? [])]) listener.close()
@@ -55,7 +55,7 @@ export class ClientListeners {
       for (const spec of this.#table) {
         const options = { ...spec, ...this.#reception }
         const listener = await listen(options, () => this.#underWay === opened)
-        // Closed meanwhile: whoever opens it again waits for this to end.
+        // `close` was called meanwhile. The next opening waits until this one returns.
         if (this.#underWay !== opened) return listener.close()
         opened.push(listener)
       }

@@ -1,6 +1,6 @@
 /**
- * Bounds what connections without a login can cost: so many in all, and so many from one address, so that one who floods the port keeps
- * nobody out but itself. Who comes beyond is closed before anything is made for it. Pure.
+ * Limits unauthenticated connections, in total and per address, so that a client that floods the port locks out only
+ * itself. Excess connections are closed before any state is created for them. Pure.
  */
 
 export interface PreLoginLimits {
@@ -21,7 +21,10 @@ export class PreLoginLimiter {
     return this.#count
   }
 
-  /** `address`: undefined while it is not known. Undefined when there are too many; else to be called once the client has logged in or gone, and again without harm. */
+  /**
+   * Returns undefined at a limit. Otherwise returns an idempotent function to call once the client has logged in or
+   * disconnected. `address` is undefined until the PROXY header has been read.
+   */
   admit(address: string | undefined): (() => void) | undefined {
     const fromThere = address === undefined ? 0 : (this.#byAddress.get(address) ?? 0)
     if (this.#count >= this.#limits.inAll || fromThere >= this.#limits.perAddress) return undefined

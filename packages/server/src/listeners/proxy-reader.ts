@@ -1,8 +1,8 @@
-/** Waits for the PROXY protocol's header on a connection, and gives it back as if it had never been read. */
+/** Reads the PROXY protocol header from a socket, and leaves the socket paused. */
 import type { Socket } from 'node:net'
 import { type Endpoints, readProxyHeader } from './proxy-header.ts'
 
-/** `taken`: with the octets of the client that came along. `refused`: with the reason; the socket is closed. */
+/** `taken` also receives the client's bytes that followed the header. `refused` is called after closing the socket. */
 export function takeProxyHeader(
   socket: Socket,
   timeoutMs: number,

@@ -6,7 +6,7 @@ import type { Transport } from '@warren/session'
 
 /**
  * libuv reads one socket up to 32 times in a row. A fast publisher would put megabytes into queues before anything is
- * delivered, so a socket rests until the next turn of the loop once it has read this much.
+ * delivered, so a socket is paused until the next turn once it has read this much.
  */
 const READ_BYTES_PER_TURN = 524_288
 
@@ -15,13 +15,13 @@ export class SocketTransport implements Transport {
   readonly loggedIn: () => void
   readonly #socket: Socket
   readonly #fence: Fence
-  /** The broker's wish; a rest ends only when it wants to read. */
+  /** Paused by the broker. The per-turn limit and the fence pause the socket independently. */
   #isPaused = false
   #readBytes = 0
   #isResting = false
   #isHeld = false
 
-  /** `loggedIn` is called once the client has, if ever. */
+  /** `loggedIn` is called when the client has opened a session. */
   constructor(socket: Socket, fence: Fence, facts: TransportFacts, loggedIn: () => void) {
     this.#socket = socket
     this.#fence = fence
@@ -48,7 +48,7 @@ export class SocketTransport implements Transport {
     this.#readAgain()
   }
 
-  /** No read follows until the fence is open again, but for chunks already under way. */
+  /** Stops reading until the fence opens. Chunks that are already in flight still arrive. */
   holdReading(): void {
     this.#isHeld = true
     this.#socket.pause()
@@ -59,7 +59,7 @@ export class SocketTransport implements Transport {
     this.#readAgain()
   }
 
-  /** After each read; has the socket rest when that was enough for one turn. */
+  /** Called after each read. Pauses the socket when it has reached its limit for this turn. */
   countRead(bytes: number): void {
     if (this.#readBytes === 0) setImmediate(() => this.#nextTurn())
     this.#readBytes += bytes

@@ -1,8 +1,10 @@
 /**
- * Accepts TCP connections and passes them to a protocol. All sockets read into one shared buffer: libuv fills it and calls
- * back within one step, and a connection keeps nothing of a chunk beyond the call. That saves a 64 KiB buffer and its
- * garbage a read (1.5-1.8x less CPU at 1 KiB a message). net.Server offers no `onread`, so an accepted handle is wrapped
- * again; where a runtime no longer shows the handle, ordinary 'data' events serve. They do for TLS: what it decrypts has buffers of its own.
+ * Accepts TCP connections and passes them to a protocol.
+ *
+ * All sockets read into one shared buffer: libuv fills it and calls back in one step, and a connection keeps no
+ * reference to a chunk. This avoids a 64 KiB allocation per read (1.5-1.8x less CPU with 1 KiB messages). net.Server
+ * has no `onread` option, so the accepted handle is wrapped in a new socket. TLS connections, and runtimes that hide
+ * the handle, use ordinary 'data' events.
  */
 import { createServer, type Server, Socket } from 'node:net'
 import type { TlsFacts } from '@warren/broker'
@@ -19,11 +21,11 @@ import { SocketTransport } from './socket-transport.ts'
 import { type ListenerTls, TlsAcceptor } from './tls-acceptor.ts'
 
 const READ_BYTES = 262_144
-/** Clients that wait to be accepted: as many as the system allows (`net.core.somaxconn`). */
+/** The system caps the accept backlog at `net.core.somaxconn`. */
 const BACKLOG = 65_535
 const NO_BYTES = Buffer.alloc(0)
 
-/** What the listeners of all protocols share. */
+/** The dependencies that the listeners of all protocols share. */
 export interface Reception {
   readonly broker: Broker
   readonly log: Log
@@ -48,7 +50,7 @@ export type ListenerOptions = Reception & ListenerSpec
 /** An accepted client before the protocol takes it. */
 export interface Newcomer {
   readonly endpoints: Endpoints
-  /** It has logged in, or gone. */
+  /** Called when the client has logged in or disconnected. */
   readonly settled: () => void
 }
 
@@ -82,7 +84,7 @@ export class TcpListener {
       const { host, port } = options.address
       listener.#server.listen({ port, backlog: BACKLOG, ...(host === undefined ? {} : { host }) }, () => {
         listener.#server.off('error', reject)
-        // After this an error is one accept that failed (for instance no file descriptor left): the listener goes on.
+        // A later error is one failed accept, for example without a free file descriptor. The listener continues.
         listener.#server.on('error', (error) => options.log.error('accept failed', { reason: error.message }))
         resolve()
       })
@@ -104,7 +106,7 @@ export class TcpListener {
     return { ...place, protocol: `${protocol.name}/ssl`, purpose: `${protocol.title} over TLS`, expiresAtMs }
   }
 
-  /** Stops accepting; open connections go on. */
+  /** Stops accepting. Existing connections stay open. */
   close(): void {
     this.#server.close()
     this.#tls?.close()
@@ -114,7 +116,7 @@ export class TcpListener {
     const { proxyTimeoutMs, preLoginLimiter } = this.#reception
     const own = endpointsOf(accepted)
     if (own === undefined) {
-      accepted.destroy() // The client was gone before it could be looked at.
+      accepted.destroy() // The client has already disconnected.
       return
     }
     if (proxyTimeoutMs === undefined) {
@@ -136,7 +138,7 @@ export class TcpListener {
     })
   }
 
-  /** `rest`: what the client has said already. */
+  /** `rest` is the input that was read together with the PROXY header. */
   #enter(accepted: Socket, endpoints: Endpoints, rest: Buffer): void {
     const settled = this.#reception.preLoginLimiter.admit(endpoints.peerHost)
     if (settled === undefined) {
@@ -157,7 +159,7 @@ export class TcpListener {
   #accept(accepted: Socket, newcomer: Newcomer, rest: Buffer): void {
     const client: Client = { connection: undefined, transport: undefined }
     const socket = this.#withSharedBuffer(accepted, client)
-    // Its server counts it until it closes.
+    // The server counts `accepted` until it is closed.
     if (socket !== accepted) socket.once('close', () => accepted.destroy())
     this.#connect(socket, client, newcomer, undefined)
     if (rest.length > 0 && !socket.destroyed) this.#received(client, rest, rest.length)
@@ -165,7 +167,7 @@ export class TcpListener {
     socket.resume()
   }
 
-  /** With TLS. */
+  /** Starts a connection after its TLS handshake. */
   #begin(socket: Socket, newcomer: Newcomer, tls: TlsFacts): void {
     const client: Client = { connection: undefined, transport: undefined }
     this.#connect(socket, client, newcomer, tls)
@@ -205,7 +207,9 @@ export class TcpListener {
     }, goOn)
   }
 
-  /** The same connection as a socket that reads into the shared buffer, or `accepted` itself. */
+  /**
+   * Returns a socket for the same connection that reads into the shared buffer, or `accepted` if that is impossible.
+   */
   #withSharedBuffer(accepted: Socket, client: Client): Socket {
     const handle: unknown = Reflect.get(accepted, '_handle')
     if (typeof handle !== 'object' || handle === null) return accepted
@@ -221,7 +225,7 @@ export class TcpListener {
           },
         },
       }
-      // The declared options know `handle` only as a class that does not exist at run time.
+      // The type declarations describe `handle` as a class that does not exist at run time.
       const socket = new Socket(options as unknown as ConstructorParameters<typeof Socket>[0])
       Reflect.set(accepted, '_handle', null) // The new socket owns the handle now.
       return socket
@@ -232,7 +236,7 @@ export class TcpListener {
   }
 }
 
-/** Undefined when the client has gone already. */
+/** Undefined if the client has already disconnected. */
 function endpointsOf({ remoteAddress, remotePort, localAddress, localPort }: Socket): Endpoints | undefined {
   if (remoteAddress === undefined) return undefined
   return {
@@ -243,7 +247,7 @@ function endpointsOf({ remoteAddress, remotePort, localAddress, localPort }: Soc
   }
 }
 
-/** `::ffff:127.0.0.1` is an IPv4 client on a socket of both families. */
+/** `::ffff:127.0.0.1` is an IPv4 client on a dual-stack socket. */
 function plainAddress(address: string): string {
   return address.startsWith('::ffff:') ? address.slice('::ffff:'.length) : address
 }

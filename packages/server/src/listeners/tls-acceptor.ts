@@ -1,4 +1,4 @@
-/** The TLS side of a port for AMQP clients: between a connection that was accepted and one that the broker may hear of. */
+/** Performs the TLS handshake of accepted client connections before the protocol receives them. */
 import type { Socket } from 'node:net'
 import { createServer, type Server, type TLSSocket } from 'node:tls'
 import type { TlsFacts } from '@warren/broker'
@@ -11,7 +11,7 @@ import type { Newcomer } from './tcp-listener.ts'
 export interface ListenerTls {
   readonly keeper: CertificateKeeper
   readonly handshakeMs: number
-  /** Whose name a client's certificate has. */
+  /** The certificate field that holds the user name. */
   readonly userName: CertificateName
 }
 
@@ -25,7 +25,7 @@ export class TlsAcceptor {
     if (!accepted.destroyed) this.#server.emit('connection', accepted)
   })
 
-  /** `secured` is called when the handshake is done and the client's certificate, if one is asked for, is good. */
+  /** `secured` is called after the handshake, once any required client certificate has been verified. */
   constructor(
     { keeper, handshakeMs, userName }: ListenerTls,
     log: Log,
@@ -47,10 +47,10 @@ export class TlsAcceptor {
     })
   }
 
-  /** `rest`: what has been read of it. */
+  /** `rest` is the input that was read together with the PROXY header. */
   accept(accepted: Socket, newcomer: Newcomer, rest: Buffer): void {
     this.#newcomers.set(accepted, newcomer)
-    // Nobody else listens until its handshake begins, and an error without a listener would end the process. 'close' follows.
+    // The socket has no other error listener until its handshake begins, and an unhandled error would end the process.
     accepted.on('error', () => undefined)
     if (rest.length > 0) {
       accepted.unshift(rest)
@@ -64,7 +64,7 @@ export class TlsAcceptor {
     awaitHello(accepted, this.#handshakeMs, { spoken: () => this.#handshakes.add(accepted), silent })
   }
 
-  /** Handshakes under way are finished. */
+  /** Handshakes in progress still complete. */
   close(): void {
     this.#unguard()
   }

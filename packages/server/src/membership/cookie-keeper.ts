@@ -1,4 +1,4 @@
-/** The cookie of a node that runs, and how it gets another one together with the rest of the cluster. */
+/** Holds the cookie of a running node, and performs this node's steps of a cluster-wide cookie rotation. */
 import { accessSync, constants, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { newCookie } from '@warren/config'
@@ -13,7 +13,7 @@ export class CookieKeeper implements CookieControl {
   readonly #file: string
   readonly #isGiven: boolean
 
-  /** `isGiven`: by a variable, which no file can change. */
+  /** `isGiven`: the cookie is set by an environment variable, so replacing the file would have no effect. */
   constructor(cookie: Cookie, { file, isGiven }: { readonly file: string; readonly isGiven: boolean }) {
     this.#cookie = cookie
     this.#file = file
@@ -56,7 +56,7 @@ export class CookieKeeper implements CookieControl {
     }
   }
 
-  /** In one step: ctl may read it at any time. */
+  /** Replaces the file atomically, because ctl may read it at any time. */
   #write(secret: Uint8Array): void {
     const next = `${this.#file}.${process.pid}`
     rmSync(next, { force: true })

@@ -1,6 +1,7 @@
 /**
- * force_boot and forget_cluster_node --offline: what has to hold when they are asked for, and at the start that carries them out.
- * A forced start makes this node's history the cluster's, whatever others may hold: never while one of them runs.
+ * Checks the preconditions of force_boot and forget_cluster_node --offline, both when they are requested and at the
+ * start that applies them. A forced start overrides the other members' history, so it is never done while one is
+ * running.
  */
 import { fail, type Log, type NodeId, type NodeName, ok, type Result } from '@warren/kernel'
 import { addBootIntent, readBootIntent, writeBootIntent } from '@warren/node-files'
@@ -16,7 +17,7 @@ export interface ForcedStartFiles {
   readonly log: Log
 }
 
-/** Leaves word for the next start. `forget`: the member to take out with it, for forget_cluster_node --offline. */
+/** Records the request for the next start. `forget` is the member to remove, for forget_cluster_node --offline. */
 export async function askForcedStart(
   identity: Identity,
   forget: NodeName | undefined,
@@ -35,8 +36,8 @@ export async function askForcedStart(
 }
 
 /**
- * How this start is forced, if it is. The word that was left is gone before it is acted on: a start that is cut short here is for the
- * operator to ask for again, one that was forced twice would leave those behind who have followed the first.
+ * Returns the members to remove if this start is forced. The request is cleared first, so the operator must repeat it
+ * after an interrupted start. Forcing twice would strand the members that had followed the first forced start.
  */
 export async function takeForcedStart(
   identity: Identity,
@@ -57,7 +58,8 @@ export async function takeForcedStart(
 
 async function runningContacts({ contacts }: Identity, probe: Probe): Promise<readonly NodeName[]> {
   const states = await Promise.all(
-    contacts.map(({ name, clusterPort }) => probe(`${name}:${clusterPort}` as NodeName)), // A name with its port is one still.
+    // A node name may include a port.
+    contacts.map(({ name, clusterPort }) => probe(`${name}:${clusterPort}` as NodeName)),
   )
   return contacts.flatMap(({ name }, at) => {
     const state = states[at]

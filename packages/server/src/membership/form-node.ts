@@ -1,4 +1,4 @@
-/** What the formation of a cluster makes of this node. */
+/** Runs cluster formation for this node and stores the resulting identity. */
 import type { ControlLanes, LocalMember } from '@warren/cluster'
 import type { Config } from '@warren/config'
 import { type Log, type NodeName, ok, type Result } from '@warren/kernel'
@@ -21,7 +21,7 @@ interface FormingNode {
   readonly log: Log
 }
 
-/** A blank node that is told of a cluster becomes its founder or a member of it before it starts. */
+/** A blank node with peer discovery configured forms or joins a cluster before it starts. */
 export async function formNode(node: FormingNode, stopAsked: AbortSignal): Promise<Result<void, StartRefusal>> {
   const { config, interNode, log, probePeer, onWait } = node
   const { formation, nodeName: self } = config

@@ -1,4 +1,4 @@
-/** Who this node is, on disk: `node.json` in the data directory. Written before anything that relies on it. */
+/** The node's identity, stored as `node.json` in the data directory. It is written before anything relies on it. */
 import { randomUUID } from 'node:crypto'
 import type { Peer } from '@warren/cluster'
 import type { Disk, Incarnation, Lineage, NodeId, NodeName } from '@warren/kernel'
@@ -11,19 +11,21 @@ export interface Identity {
   readonly id: NodeId
   readonly name: NodeName
   readonly role: MemberRole
-  /** That of the last start; the next one takes one more. */
+  /** The incarnation of the last start. Each start increments it. */
   readonly incarnation: Incarnation
-  /** The other members as last seen: whom to dial before the metadata tells. */
+  /** The other members as last known. They are dialled before the metadata is available. */
   readonly contacts: readonly Peer[]
   /** No other member is a disc node. */
   readonly isOnlyDisc: boolean
-  /** The history of the cluster that it follows, as last known: what a blank Raft log may be filled with. Absent: the founding one. */
+  /**
+   * The last known lineage of the cluster; an empty Raft log accepts only this one. Absent for the founding lineage.
+   */
   readonly lineage?: Lineage
-  /** The metadata of the cluster that it has joined, or come back to, has not reached it yet. */
+  /** The node has joined or rejoined a cluster, but has not received its metadata yet. */
   readonly lacksMetadata?: boolean
-  /** Its Raft state belongs to a history that it has left, and may be used no more: to be removed before anything else. */
+  /** The Raft state belongs to a lineage that the node has left, and must be removed before the next start. */
   readonly mustForgetRaft?: boolean
-  /** What else is in the data directory belongs to who this node was before: to be removed before anything else. */
+  /** The other files in the data directory belong to a previous identity, and must be removed before the next start. */
   readonly mustWipe?: boolean
 }
 
@@ -31,7 +33,6 @@ class IdentityError extends Error {
   override readonly name = 'IdentityError'
 }
 
-/** A node that has never been: a new id, a disc node, no members but itself. */
 export function newIdentity(name: NodeName, role: MemberRole = 'disc', contacts: readonly Peer[] = []): Identity {
   return {
     id: randomUUID() as NodeId,
@@ -43,12 +44,12 @@ export function newIdentity(name: NodeName, role: MemberRole = 'disc', contacts:
   }
 }
 
-/** It has never been in a cluster, not even in one of its own: the first start of a founder counts its incarnation. */
+/** Whether the node has never been in a cluster. Forming a cluster of one increments the incarnation. */
 export function isBlank({ incarnation, contacts }: Identity): boolean {
   return incarnation === 0 && contacts.length === 0
 }
 
-/** Undefined when the directory holds none. Throws IdentityError when it is another node's or cannot be read. */
+/** Undefined if the directory has no identity. Throws IdentityError if it is another node's or cannot be read. */
 export async function readIdentity(disk: Disk, name: NodeName): Promise<Identity | undefined> {
   const stored = await readAnyIdentity(disk)
   if (stored !== undefined && stored.name !== name) {
@@ -59,7 +60,7 @@ export async function readIdentity(disk: Disk, name: NodeName): Promise<Identity
   return stored
 }
 
-/** Whichever node's it is. Throws IdentityError when it cannot be read. */
+/** Like `readIdentity`, but accepts any node name. */
 export async function readAnyIdentity(disk: Disk): Promise<Identity | undefined> {
   const bytes = await disk.readFile(IDENTITY_FILE)
   if (bytes === undefined) return undefined

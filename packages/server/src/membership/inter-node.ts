@@ -1,4 +1,4 @@
-/** The inter-node port as the runtime sees it: lanes to the peers, and who this node says it is. */
+/** The inter-node port as the runtime uses it: the lanes to the peers, and the identity that this node presents. */
 import type { ControlLanes, DataLanes, LocalMember, PeerIdentity } from '@warren/cluster'
 import type { Config } from '@warren/config'
 import { VERSION } from '@warren/config'
@@ -7,15 +7,14 @@ import type { Identity } from './identity.ts'
 export interface InterNode {
   readonly control: ControlLanes
   readonly data: DataLanes
-  /** Where it listens. */
   readonly port: number
-  /** How the other nodes reach this machine. */
+  /** The host name under which the other nodes reach this machine. */
   readonly advertisedHost: string
-  /** From now on; streams of an older identity end. */
+  /** Changes the identity and closes the streams of the previous one. */
   identify(self: PeerIdentity): void
 }
 
-/** What the cluster is told of this node. */
+/** This node's description for the cluster. */
 export function localMember(
   { id, role, incarnation }: Identity,
   { config, interNode }: { readonly config: Config; readonly interNode: InterNode },

@@ -1,4 +1,4 @@
-/** What a stopped node asks its cluster: to let it go, and to take it in. Callbacks become promises here. */
+/** The requests of a stopped node to leave or join a cluster, as promises. */
 import {
   type AskMembersError,
   askMembers,
@@ -20,7 +20,7 @@ import type { IdentityKeeper } from './identity-keeper.ts'
 
 type Lanes = Pick<ControlLanes, 'ask'>
 
-/** Has the others take this node out of the cluster. A node that is alone has nobody to ask. */
+/** Asks the other members to remove this node. Succeeds at once if there are none. */
 export async function leave(lanes: Lanes, identity: Identity): Promise<Result<void, ResetRefusal>> {
   const { id, contacts, isOnlyDisc } = identity
   if (contacts.length === 0) return ok(undefined)
@@ -33,7 +33,7 @@ export async function leave(lanes: Lanes, identity: Identity): Promise<Result<vo
   return left.error.refusal.kind === 'onlyDiscNode' ? fail({ kind: 'onlyDiscNode' }) : ok(undefined)
 }
 
-/** Keeps the other members as `seed` lists them. */
+/** Replaces the stored contacts with the members that `seed` lists. */
 export async function updateContacts(
   lanes: Lanes,
   identity: IdentityKeeper,
@@ -55,7 +55,7 @@ export async function updateContacts(
   return ok(undefined)
 }
 
-/** The cluster's own answer. */
+/** Returns the cluster's response unchanged. */
 export function askToJoin(
   lanes: Lanes,
   self: LocalMember,
@@ -65,7 +65,7 @@ export function askToJoin(
   return new Promise((resolve) => joinCluster({ lanes, self, formerId, seed }, resolve))
 }
 
-/** The identity to take on when the cluster has taken this node in as `self`; undefined: it was a member all along. */
+/** Returns the identity to adopt after joining as `self`, or undefined if the node was already a member. */
 export async function join(
   lanes: Lanes,
   self: LocalMember,
@@ -74,7 +74,7 @@ export async function join(
 ): Promise<Result<Identity | undefined, JoinRefusal>> {
   const joined = await askToJoin(lanes, self, formerId, seed)
   if (!joined.ok) return fail(joinRefusal(joined.error, seed))
-  // A member as `self`: an earlier question was heard, and its answer lost.
+  // If `self` is already a member, an earlier request succeeded and its response was lost.
   const isSelf = joined.value.members.some(({ id }) => id === self.id)
   if (joined.value.kind === 'alreadyMember' && !isSelf) return ok(undefined)
   const contacts = joined.value.members.filter(({ id }) => id !== self.id)
@@ -82,7 +82,7 @@ export async function join(
   return ok({ ...newIdentity(self.name, self.role, contacts), id: self.id, lineage, lacksMetadata: true })
 }
 
-/** As `join`, by way of the first of the contacts that answers. */
+/** Like `join`, through the first contact that accepts the node. */
 export async function joinAny(
   lanes: Lanes,
   self: LocalMember,

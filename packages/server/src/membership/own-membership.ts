@@ -1,6 +1,6 @@
 /**
- * Which cluster a stopped node belongs to, and as what: it leaves one, joins one, or is blank again. Whoever calls this
- * sees to it that the application does not run meanwhile.
+ * Changes the cluster membership and type of this node: join, leave and reset. The caller ensures that the application
+ * is stopped meanwhile.
  */
 import type { PeerAddress } from '@warren/cluster'
 import type { Config } from '@warren/config'
@@ -24,7 +24,7 @@ export class OwnMembership {
   readonly #options: OwnMembershipOptions
   readonly #name: NodeName
   readonly #identity: IdentityKeeper
-  /** As whom this node last asked to join, and through whom: the cluster may have taken it in, and the answer been lost. */
+  /** The identity and seeds of the last join attempt, which may have succeeded although its response was lost. */
   #joining: { readonly seeds: readonly string[]; readonly identity: Identity } | undefined = undefined
 
   constructor(options: OwnMembershipOptions, identity: IdentityKeeper) {

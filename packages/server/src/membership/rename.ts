@@ -1,6 +1,6 @@
 /**
- * rename_cluster_node: the boot that follows takes the new name. The other members' names change with it, for those that were named in
- * the command; the cluster's own records change when each node that was renamed has started (`renameMember`).
+ * Applies rename_cluster_node at the next boot, to this node and to the contacts named in the command. The cluster's
+ * own record of a node changes once that node has started under its new name (`renameMember`).
  */
 import type { MetadataService, Peer } from '@warren/cluster'
 import { type Disk, type Log, type NodeName, nodeHost } from '@warren/kernel'
@@ -9,7 +9,7 @@ import { type Identity, readAnyIdentity, writeIdentity } from './identity.ts'
 
 type Renames = BootIntent['rename']
 
-/** `self` is the name that this process was started with. May be broken off anywhere: the next boot goes on. */
+/** `self` is the name that this process was started with. After a crash at any point, the next boot continues. */
 export async function applyRename(directory: string, disk: Disk, self: NodeName, log: Log): Promise<void> {
   const intent = await readBootIntent(directory)
   if (intent.rename.length === 0) return
@@ -24,8 +24,8 @@ export async function applyRename(directory: string, disk: Disk, self: NodeName,
 }
 
 /**
- * A node that is called after its machine, and is a cluster of its own, takes the machine's new name: a container has another one whenever
- * it is made anew. Others know a member of a larger cluster by its name; that one has to be renamed by a command.
+ * A standalone node that is named after its host follows a change of the host name, as happens whenever a container is
+ * recreated. A member of a larger cluster must be renamed by a command, because its peers know it by name.
  */
 export async function renameWithMachine(disk: Disk, self: NodeName, log: Log): Promise<void> {
   const identity = await readAnyIdentity(disk)
@@ -34,14 +34,14 @@ export async function renameWithMachine(disk: Disk, self: NodeName, log: Log): P
   log.info('node was renamed', { from: identity.name, to: self })
 }
 
-/** After a rename the cluster still has the old name in its record of this node. */
+/** Updates the cluster's record of this node after a rename. */
 export function takeOwnName(service: MetadataService, name: NodeName, log: Log): void {
   const { self: id } = service.status()
   const record = service.metadata.member(id)
   if (record === undefined || record.name === name) return
   service.propose({ kind: 'renameMember', id, name }, (outcome) => {
     if (outcome.ok) log.info('the cluster knows this node by its new name', { from: record.name, to: name })
-    // Tried again at the next start.
+    // The next start retries.
     else log.error('the cluster goes on with the old name of this node', { old: record.name, reason: outcome.error })
   })
 }
@@ -54,7 +54,7 @@ function renamedIdentity(identity: Identity, renames: Renames): Identity {
   }
 }
 
-/** A contact whose host was that of its name moves with it. */
+/** If the contact's host is the host part of its name, the host changes too. */
 function renamedContact(contact: Peer, renames: Renames): Peer {
   const name = renamed(contact.name, renames)
   return { ...contact, name, host: contact.host === nodeHost(contact.name) ? nodeHost(name) : contact.host }

@@ -1,4 +1,4 @@
-/** What a node that is reset, or follows another history, removes of its data directory. */
+/** Removes files from the data directory after a reset, or when the node follows another lineage. */
 import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { LOCK_FILE } from '@warren/node-files'
@@ -10,7 +10,7 @@ import type { IdentityFiles } from '../membership/identity-keeper.ts'
 export const DETACHED_LOG_FILE = 'warren.log'
 const KEPT_FILES: readonly string[] = [IDENTITY_FILE, DETACHED_LOG_FILE]
 
-/** Durable when they are done: the identity says so next. */
+/** Each removal is synced before it resolves, because the identity file then records it as done. */
 export function removals(
   directory: string,
   disk: NodeDisk,

@@ -1,4 +1,4 @@
-/** The ports for HTTP. They outlive the application, as the process does: while it is stopped they answer 503. */
+/** Opens the HTTP listeners. They outlive the application, and respond with 503 while it is stopped. */
 
 import { Oauth2Provider } from '@warren/auth-backends'
 import type { Config, TlsPort } from '@warren/config'
@@ -8,7 +8,7 @@ import type { ListenerSnapshot, NodeControl } from '@warren/operations'
 import { CertificateKeeper, guardedOptions, guardTls, httpSocketsMax, NODE_CLOCK, openWhenFree } from '@warren/platform'
 import { LineFiles } from '../auditing/line-files.ts'
 
-/** RabbitMQ begins a new file each hour, by UTC. */
+/** As in RabbitMQ, there is one file per hour, named by UTC. */
 function accessLog(directory: string, log: Log): (line: string) => void {
   const nameOf = (now: Date): string => `access.log.${now.toISOString().slice(0, 13).replace(/[-T]/g, '_')}`
   return new LineFiles({ directory, log, what: 'HTTP log', nameOf }).write
@@ -22,12 +22,12 @@ interface HttpPorts {
 }
 
 interface Wish {
-  /** What it is for, in words. */
+  /** The description in listener lists and errors. */
   readonly purpose: string
   readonly protocol: string
-  /** What chooses another port. */
+  /** The flag or configuration key that sets the port. */
   readonly flag: string
-  /** Undefined: RabbitMQ's, if it is free. */
+  /** The configured port. If undefined, RabbitMQ's default port is used, provided that it is free. */
   readonly asked: number | 'none' | undefined
   readonly preset: number
   readonly host: string | undefined
@@ -39,7 +39,7 @@ interface HttpDependencies {
   readonly node: NodeControl
   readonly log: Log
   readonly listeners: ListenerSnapshot[]
-  /** All nodes of the cluster have the same. */
+  /** A secret that all nodes of the cluster share. */
   readonly secret: () => Uint8Array
   readonly audited: ((fact: RequestFact) => void) | undefined
   readonly setupLink: () => SetupLink | undefined
@@ -52,7 +52,9 @@ interface Place {
   readonly tls?: HttpsOptions
 }
 
-/** Adds what it opens to `listeners`. Rejects with a text for the operator when a port that was asked for cannot be opened. */
+/**
+ * Appends the opened ports to `listeners`. Rejects with a text for the operator if a configured port cannot be opened.
+ */
 export async function openHttpPorts(
   config: Config,
   { node, log, listeners, secret, audited, setupLink }: HttpDependencies,
@@ -92,7 +94,7 @@ export async function openHttpPorts(
         requiresLogin: config.metricsRequireLogin,
       }),
   }
-  // Who asks for TLS alone does not want passwords on a plain port (RabbitMQ).
+  // As in RabbitMQ, configuring only a TLS port disables the plain one, so that passwords are not sent in clear.
   const plain = (port: Wish['asked'], secured: TlsPort | undefined) => (secured === undefined ? port : (port ?? 'none'))
   const wishes: Wish[] = [
     {
@@ -128,7 +130,7 @@ export async function openHttpPorts(
   }
 }
 
-/** The same port with TLS, if there is to be one. Throws with a text for the operator when its files do not fit. */
+/** The TLS variant of a listener, if configured. Throws with a text for the operator if its files are unusable. */
 function secured(
   plain: Pick<Wish, 'purpose' | 'protocol' | 'listen'>,
   port: TlsPort | undefined,
@@ -147,7 +149,7 @@ interface Opened {
   readonly close: () => void
 }
 
-/** Undefined where there is to be none, or the usual port is in use. */
+/** Undefined if the listener is disabled, or if its default port is in use. */
 async function open(
   wish: Wish,
   log: Log,
@@ -188,7 +190,7 @@ function httpsOptions(certificates: CertificateKeeper, handshakeMs: number, log:
   }
 }
 
-/** Read anew each time: certificates are renewed while the port is open. */
+/** The expiry is a getter, because certificates are renewed while the port is open. */
 function withExpiry(listener: ListenerSnapshot, certificates: CertificateKeeper): ListenerSnapshot {
   return Object.defineProperty({ ...listener }, 'expiresAtMs', {
     enumerable: true,

@@ -1,6 +1,6 @@
 /**
- * The process: what outlives the application. It holds the data directory, the inter-node port and the identity, and
- * implements what ctl commands ask of a node. One change of state at a time: start, stop, reset and join queue up.
+ * The part of a node that outlives the application. It holds the data directory, the inter-node port and the identity,
+ * and implements the node-level ctl commands. State changes (start, stop, reset, join) run one at a time.
  *
  *   stopped -> booting -> running -> stopping -> stopped
  */
@@ -61,9 +61,9 @@ interface NodeRuntimeOptions extends IdentityFiles, Pick<ApplicationOptions, 'cl
   readonly probePeer: (peer: NodeName) => Promise<PeerState>
   readonly interNode: InterNode
   readonly log: Log
-  /** Other members' questions about this node, answered by the control commands. */
+  /** Answers another member's query about this node, using the control commands. */
   readonly answerPeer: (query: Json) => Promise<Json>
-  /** Whenever more is known of them. */
+  /** Called when the list of members changes. */
   readonly onMembers: (members: readonly Peer[]) => void
   /** The process should end now, with this exit code. */
   readonly onEnd: (exitCode: number) => void
@@ -82,12 +82,12 @@ export class NodeRuntime implements NodeControl {
   readonly #identity: IdentityKeeper
   readonly #membership: OwnMembership
   #state: AppLife = { kind: 'stopped' }
-  /** The newest of the changes of state that queue up. */
+  /** The last queued state change. */
   #last: Promise<unknown> = Promise.resolve()
   readonly #told = new EventEmitter().setMaxListeners(0)
   #hasFailed = false
   #hasRun = false
-  /** How often a stop was asked for. */
+  /** The number of stop requests so far. */
   #stops = 0
 
   constructor(options: NodeRuntimeOptions) {
@@ -142,7 +142,7 @@ export class NodeRuntime implements NodeControl {
     const stops = this.#stops
     return this.#inTurn(async () => {
       if (this.#state.kind === 'running') return ok(undefined)
-      // It would hold up the stop that was asked for since, which could not tell it to give up.
+      // A stop was requested after this start was queued. It could not interrupt the start, and would wait behind it.
       if (this.#stops !== stops) return fail({ kind: 'stopped' })
       try {
         return await this.#start()
@@ -157,10 +157,10 @@ export class NodeRuntime implements NodeControl {
     return this.#stop()
   }
 
-  /** `then`: before anything else that waits for its turn. */
+  /** `then` runs before any other queued state change. */
   #stop(then?: () => Promise<void>): Promise<void> {
     this.#stops += 1
-    // A start that waits for other nodes would hold up the queue for ever: it is told to give up first.
+    // A start that waits for other nodes would block the queue indefinitely, so it is interrupted first.
     if (this.#state.kind === 'booting') {
       this.#state.stopAsked.abort()
       this.#state.service?.stop(() => undefined)
@@ -200,7 +200,7 @@ export class NodeRuntime implements NodeControl {
 
   async forceBoot(forget?: NodeName): Promise<Result<void, ForceRefusal>> {
     const asked = await askForcedStart(this.#identity.now, forget, this.#forcedStartFiles())
-    // One that waits for the others would wait for ever.
+    // A node that is waiting for the other members restarts, so that the forced start takes effect.
     const isWaiting = this.appState === 'booting' || this.appState === 'paused'
     if (asked.ok && isWaiting) void this.stopApp().then(() => this.startApp())
     return asked
@@ -283,7 +283,7 @@ export class NodeRuntime implements NodeControl {
         service.onMembers(this.#options.onMembers)
         service.onDeclaredDown((reason) => this.#restart(reason))
         service.onPartition((event) => this.#onPartition(event, service))
-        // Its start follows within this call; only then is there something to stop.
+        // The service starts after this callback returns, and can be stopped only then.
         if (signal.aborted) queueMicrotask(() => service.stop(() => undefined))
       },
     )
@@ -314,7 +314,7 @@ export class NodeRuntime implements NodeControl {
     return { directory: config.dataDirectory, probe, log }
   }
 
-  /** The others took this node for dead: what it led has passed on, so it begins again as a new incarnation. */
+  /** After being declared down, the node has lost its queue leaderships, so it restarts as a new incarnation. */
   #restart(reason: 'down' | 'removed'): void {
     const { log } = this.#options
     if (reason === 'removed') {
@@ -326,10 +326,10 @@ export class NodeRuntime implements NodeControl {
     void this.#startAgain().catch((error: unknown) => this.#failed(error))
   }
 
-  /** Nobody has asked for the stop, so the node does not stay stopped: it tries until it runs, is refused for good, or is told to stop. */
+  /** Restarts the application, retrying until it runs, is refused permanently, or an operator stops it. */
   async #startAgain(between?: () => Promise<void>): Promise<void> {
     const stopped = this.#stop(between)
-    const stops = this.#stops // Whoever asks for a stop while this one is under way means it.
+    const stops = this.#stops // Any later stop request cancels the restart.
     await stopped
     while (this.#stops === stops && !this.#hasFailed) {
       const started = await this.startApp()
@@ -338,20 +338,20 @@ export class NodeRuntime implements NodeControl {
     }
   }
 
-  /** What else a partition asks for is the application's own. */
+  /** `PartitionHandler` handles the other partition events. */
   #onPartition(event: PartitionEvent, service: MetadataService): void {
     if (event.kind === 'resumed') this.#told.emit(RUNNING)
     if (event.kind !== 'superseded') return
     this.#options.log.warn('the cluster goes on without this side of the partition; the application starts anew', {
       node: this.name,
     })
-    const { metadata } = service // As this side had it.
+    const { metadata } = service // The final state of the losing side.
     const partedOf = this.#partedMirrors()
     const follow = () => whenRoom(this.#options.disk, () => this.#identity.follow(event, { metadata, partedOf }))
     void this.#startAgain(follow).catch((error: unknown) => this.#failed(error))
   }
 
-  /** Of the queues that lead here, as of now. */
+  /** A snapshot of the parted mirrors of the queues that this node leads. */
   #partedMirrors(): LeftHistory['partedOf'] {
     const state = this.#state
     const queues = state.kind === 'running' ? [...state.application.broker.directory.localQueues()] : []
@@ -359,7 +359,7 @@ export class NodeRuntime implements NodeControl {
     return (uid) => parted.get(uid) ?? []
   }
 
-  /** The state of something on disk is unknown: nothing may be confirmed any more, so the process ends at once. */
+  /** After a disk error the durable state is unknown and nothing may be confirmed, so the process exits at once. */
   #failed(error: unknown): void {
     if (this.#hasFailed) return
     this.#hasFailed = true
@@ -367,7 +367,7 @@ export class NodeRuntime implements NodeControl {
     this.#options.onEnd(1)
   }
 
-  /** Whoever asks for such a change found the application stopped: it may have been started before its turn came. */
+  /** Checks the state again, because the application may have started while the change was queued. */
   #whileStopped<T>(change: () => Promise<T>): Promise<T> {
     return this.#inTurn(() => {
       if (this.#state.kind !== 'stopped') throw new CommandRefusal(wrongState('stopped'))
@@ -377,7 +377,7 @@ export class NodeRuntime implements NodeControl {
 
   #inTurn<T>(change: () => Promise<T>): Promise<T> {
     const turn = this.#last.then(change)
-    this.#last = turn.catch(() => undefined) // Whoever asked for that change hears of its failure.
+    this.#last = turn.catch(() => undefined) // The caller receives the error.
     return turn
   }
 }

@@ -41,7 +41,7 @@ export interface OpenNode {
   readonly clusterPort: number
   /** Also loads the definitions that the configuration names. */
   start(): Promise<Result<void, StartRefusal>>
-  /** Closes the ports; the application has stopped before, unless its disk failed. */
+  /** Closes the ports. The application must have stopped, unless its disk failed. */
   close(): Promise<void>
 }
 
@@ -52,7 +52,7 @@ export async function openNode(dependencies: NodeDependencies): Promise<OpenNode
   const keeper = { file: config.cookieFile, isGiven: config.cookie !== undefined }
   const identity = await ownIdentity(disk, config)
   names.learn([identity, ...identity.contacts])
-  // The endpoint needs the commands, they need the runtime, and it needs the endpoint.
+  // The endpoint, the commands and the runtime depend on each other, so these parts are set later.
   const parts: { commands?: ControlCommands; setupLink?: SetupLink | undefined } = {}
   const endpoint = await openEndpoint({ ...dependencies, cookie }, identity, () => parts.commands)
   const otherListeners: ListenerSnapshot[] = []

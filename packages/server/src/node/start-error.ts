@@ -1,4 +1,4 @@
-/** Why a node does not start: a text for whoever starts it, and what the program ends with. */
+/** The errors of a failed start: a text for the operator, and an exit code. */
 import type { StartRefusal } from '@warren/operations'
 
 export const EXIT_CONFIG = 78

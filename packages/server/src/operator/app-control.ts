@@ -1,4 +1,4 @@
-/** What ctl commands ask of the running application, over Raft's service and the broker; callbacks become promises here. */
+/** Implements operators' requests to the running application on the metadata service and the broker, as promises. */
 import {
   type Credentials,
   IDLE_STATISTICS,
@@ -35,7 +35,7 @@ import { PeerSilences } from './peer-silences.ts'
 import { sightOf } from './queue-sight.ts'
 import { scrapedFacts } from './scraped-facts.ts'
 
-/** The name of ctl's questions between members. */
+/** The request type of ctl queries between members. */
 const CTL_REQUEST = 'ctl'
 const BARRIER_MS = 2_000
 
@@ -94,7 +94,8 @@ export class RunningApp implements AppControl {
   partitions(): readonly { readonly node: NodeName; readonly cannotReach: readonly NodeName[] }[] {
     const { members, partitioned, isPaused } = this.#application.metadata.status()
     const self = members.find(({ record }) => record.id === this.#self)
-    // Who was declared down is gone, or on another side: heard of there, or unknown to a node that hears too few to tell.
+    // A member that was declared down counts only if it is known to be on another side, or if this node is paused and
+    // so cannot tell.
     const cannotReach = members
       .filter(({ record, reachable }) => !reachable && (record.running || isPaused || partitioned.includes(record.id)))
       .map(({ record }) => record.name)
@@ -216,7 +217,7 @@ export class RunningApp implements AppControl {
     const queue = directory.localQueue(uid)
     const syncing = queue?.mirrors?.syncedCount
     const recent = directory.counts.trends.recent(uid)
-    // Of ten thousand queues for one list: a spread costs several times as much.
+    // A list may cover ten thousand queues, and a spread costs several times as much as `Object.assign`.
     return Object.assign(
       Object.assign({}, statistics.value, queue?.waits.facts(), queue?.admission.deduplicationFacts),
       contents ? queue?.contents() : undefined,
@@ -261,7 +262,7 @@ export class RunningApp implements AppControl {
     return new Promise((resolve) => this.#application.broker.directory.get(record).purge(resolve))
   }
 
-  /** While the application stops it leads nothing: jobs end by that. */
+  /** Undefined for every queue while the application stops, which ends the running jobs. */
   #ledHere(uid: QueueUid): QueueRecord | undefined {
     if (this.#application.isStopping) return undefined
     const record = this.metadata.queueByUid(uid)
@@ -278,21 +279,21 @@ async function opened(opening: Promise<void>): Promise<Result<void, Unavailable>
   }
 }
 
-/** What the application goes through: stopped -> booting -> running -> stopping -> stopped. */
+/** The application's states: stopped -> booting -> running -> stopping -> stopped. */
 export type AppLife =
   | { readonly kind: 'stopped' }
-  /** The service comes a moment after the start; who wants to stop before that leaves word. */
+  /** `service` is set shortly after the start begins. An earlier stop only aborts `stopAsked`. */
   | {
       readonly kind: 'booting'
       service: MetadataService | undefined
       readonly stopAsked: AbortController
-      /** What the formation of the cluster waits for. */
+      /** The reason why cluster formation is waiting. */
       waitsFor: string | undefined
     }
   | { readonly kind: 'running'; readonly application: Application; readonly control: AppControl }
   | { readonly kind: 'stopping' }
 
-/** What a start waits for, in words; undefined when that is no other node. `contacts`: the other members, as last seen. */
+/** Describes why a start is waiting. Undefined if it is not waiting for other nodes. */
 export function awaitedBy(
   { service, waitsFor }: Extract<AppLife, { kind: 'booting' }>,
   contacts: readonly Peer[],

@@ -1,4 +1,4 @@
-/** The sums that operators see of this node. */
+/** This node's totals for operators. */
 
 import type { NodeTotals } from '@warren/operations'
 import type { Broker } from '@warren/session'
@@ -37,7 +37,7 @@ function queueSums(broker: Broker) {
     enqueued,
     diskWrites,
   }
-  // Of ten thousand queues: no object for each.
+  // The loop allocates nothing, because there may be ten thousand queues.
   for (const { machine, blockedDeadLetterCount } of broker.directory.localQueues()) {
     sums.messagesReady += machine.readyCount
     sums.messagesUnacknowledged += machine.unackedCount

@@ -1,4 +1,4 @@
-/** Since when this node has not heard another, for people: by the wall clock, and of no decision's concern. */
+/** Records since when each peer has been unreachable. The wall-clock times are for display only. */
 import type { MetadataAccess } from '@warren/cluster'
 import type { NodeId } from '@warren/kernel'
 
@@ -13,7 +13,9 @@ export class PeerSilences {
     })
   }
 
-  /** When it was missed, in milliseconds since 1970; undefined while it is heard, and if it was missed before this node listened. */
+  /**
+   * In milliseconds since 1970. Undefined if the peer is reachable, or became unreachable before this object existed.
+   */
   sinceMs(node: NodeId): number | undefined {
     return this.#sinceMs.get(node)
   }

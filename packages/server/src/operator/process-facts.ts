@@ -1,4 +1,4 @@
-/** What `status` shows of this process and its machine. Read on demand; what a system does not tell is 0. */
+/** The process and machine data that `status` shows, read on demand. Values that the system does not report are 0. */
 
 import { availableParallelism, release, type } from 'node:os'
 import type { Config } from '@warren/config'
@@ -14,10 +14,10 @@ import { shownKeptAside } from '../partitions/kept-aside.ts'
 interface SnapshotSources {
   readonly config: Config
   readonly disk: Disk
-  /** Undefined while it is stopped. */
+  /** Undefined while the application is stopped. */
   readonly application: Application | undefined
   readonly interNode: { readonly port: number }
-  /** Besides those for AMQP clients and for the other nodes. */
+  /** The listeners other than those for clients and for other nodes. */
   readonly otherListeners: readonly ListenerSnapshot[]
   readonly loopMonitor: LoopMonitor
   readonly settings: ResourceLimits

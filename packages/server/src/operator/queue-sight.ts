@@ -1,4 +1,4 @@
-/** What this node knows of a queue that it leads, for whoever asks why it grows. */
+/** The state of a queue that this node leads, for diagnosing why it grows. */
 
 import { type LocalQueue, lostMessages } from '@warren/broker'
 import type { QueueSight } from '@warren/operations'

@@ -1,4 +1,4 @@
-/** What an operator has changed since the process started, over what its configuration says. */
+/** The configured settings, with the changes that operators have made since the process started. */
 
 import type { Config } from '@warren/config'
 import { passwordProblem } from '@warren/config'

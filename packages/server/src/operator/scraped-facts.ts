@@ -1,10 +1,10 @@
-/** What only the metrics of this node show: gathered in several turns, so that clients come in between. */
+/** Collects the data that only the metrics show, over several turns so that clients are served in between. */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { ClusterStatus } from '@warren/cluster'
 import type { ChannelSums, ConnectionSums, ScrapedFacts } from '@warren/operations'
 import type { Broker } from '@warren/session'
 
-/** Whose oldest messages are looked at in one turn: a few milliseconds. */
+/** Checking the oldest message of this many queues takes a few milliseconds. */
 const QUEUES_AT_ONCE = 2_000
 
 export async function scrapedFacts(

@@ -1,4 +1,4 @@
-/** What is kept aside of lost histories, as `cluster_status` names it. */
+/** Lists, for `cluster_status`, the messages saved from the losing side of a partition. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseSalvageFileFacts, type SalvageFacts } from '@warren/broker'
@@ -7,7 +7,7 @@ import type { KeptAside } from '@warren/operations'
 const FOLDER = 'kept-aside'
 const FACTS = '.json'
 
-/** While the application runs it tells. */
+/** Uses `facts` from the running application, or else reads the files. */
 export function shownKeptAside(dataDirectory: string, facts: readonly SalvageFacts[] | undefined): KeptAside[] {
   return (facts ?? listKeptAside(dataDirectory)).map(
     ({ vhost, queue, messages, file, state, reason, published }): KeptAside => ({
@@ -26,7 +26,7 @@ function listKeptAside(dataDirectory: string): SalvageFacts[] {
   const folder = join(dataDirectory, FOLDER)
   return factsFiles(folder).flatMap((name): SalvageFacts[] => {
     const facts = readFacts(join(folder, name))
-    if (facts === undefined) return [] // The next start of the application says so in the log.
+    if (facts === undefined) return [] // The next start of the application logs the unreadable file.
     return [{ ...facts, state: 'waiting', reason: 'the application does not run', published: 0 }]
   })
 }
@@ -35,7 +35,7 @@ function factsFiles(folder: string): string[] {
   try {
     return readdirSync(folder).filter((name) => name.endsWith(FACTS))
   } catch {
-    return [] // Nothing was ever kept aside, or the node is being reset.
+    return [] // No messages were ever saved, or the node is being reset.
   }
 }
 
@@ -43,6 +43,6 @@ function readFacts(file: string): ReturnType<typeof parseSalvageFileFacts> {
   try {
     return parseSalvageFileFacts(readFileSync(file))
   } catch {
-    return undefined // Somebody is clearing it away.
+    return undefined // The file is being deleted.
   }
 }

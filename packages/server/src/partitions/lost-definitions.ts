@@ -1,6 +1,6 @@
 /**
- * What a node takes along of the definitions of a history that it leaves: in a file of the data directory from before its Raft state goes
- * until the history that it follows has them.
+ * Preserves the definitions of the losing side of a partition. They are written to a file before the Raft state is
+ * removed, and the file is deleted once the winning lineage has them.
  */
 import { encodeLostDefinitions, type MetadataService, mergeLostDefinitions } from '@warren/cluster'
 import type { Disk, Log } from '@warren/kernel'
@@ -10,14 +10,14 @@ import { NODE_TIMERS } from '@warren/platform'
 const FILE = 'lost-definitions'
 const ATTEMPTS = 6
 
-/** What an earlier history left, and nobody has made again yet, stays: the node has not been up since. */
+/** An existing file is not replaced: its definitions are not merged yet, so the node has not served clients since. */
 export async function rememberDefinitions(disk: Disk, metadata: Metadata): Promise<void> {
   if ((await disk.readFile(FILE)) !== undefined) return
   const bytes = encodeLostDefinitions(metadata)
   if (bytes.length > 0) await disk.replaceFile(FILE, bytes)
 }
 
-/** Before the node is up. Rejects with a text for the operator when the cluster cannot be told. */
+/** Runs before the node is announced. Rejects with a text for the operator if the cluster is unavailable. */
 export async function makeDefinitionsAgain(disk: Disk, access: MetadataService, log: Log): Promise<void> {
   const bytes = await disk.readFile(FILE)
   if (bytes === undefined) return

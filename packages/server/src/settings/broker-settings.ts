@@ -1,4 +1,4 @@
-/** The node's configuration as the broker wants it. */
+/** Derives the broker's configuration from the node's. */
 
 import type { Config } from '@warren/config'
 import { VERSION } from '@warren/config'

@@ -31,21 +31,21 @@ export class Consumer implements ConsumerSink {
   readonly options: ConsumerOptions
   readonly sink: DeliverySink
   source: DeliverySource
-  /** Since it subscribed, whichever leaders its queue has had. */
+  /** Counted since the subscription began, across leader changes. */
   delivered = 0
   acknowledged = 0
-  /** What its prefetch limit counts: including deliveries from earlier leaders. */
+  /** The count for the prefetch limit, including deliveries from earlier leaders. */
   unacked = 0
   readonly #deliveries: Deliveries
   readonly #onCancelled: (consumer: Consumer, reason: CancelReason) => void
   #handle: ConsumerHandle | undefined = undefined
   #isStopped = false
-  /** The client has cancelled it; the queue is yet to answer. */
+  /** The client has cancelled the consumer, and the queue has not responded yet. */
   #isLeaving = false
   #delaysHandOver = false
   /** Credit was refused since it was last announced. */
   #isStarved = false
-  /** How often its queue has been followed to another leader. */
+  /** The number of the current attempt to follow the queue to a new leader. */
   #moves = 0
 
   constructor(
@@ -62,7 +62,7 @@ export class Consumer implements ConsumerSink {
     this.source = deliveries.addSource(queue, this)
   }
 
-  /** The queue has accepted the consumer. */
+  /** Called when the queue has accepted the consumer. */
   subscribed(handle: ConsumerHandle): void {
     this.#handle = handle
     handle.widen(effectivePrefetch(this.options, this.#deliveries.globalPrefetch)) // The limit may have changed meanwhile.
@@ -126,7 +126,7 @@ export class Consumer implements ConsumerSink {
     this.#isStarved = false
   }
 
-  /** The channel's limit for all its consumers has changed; 0 is none. */
+  /** Called when the channel's global prefetch limit has changed; 0 is no limit. */
   globalPrefetchChanged(globalPrefetch: number): void {
     this.#handle?.widen(effectivePrefetch(this.options, globalPrefetch))
   }
@@ -164,13 +164,13 @@ export class Consumer implements ConsumerSink {
     this.#handle?.deliverNow()
   }
 
-  /** Takes no delivery from now on. `cancel` follows. */
+  /** Refuses further deliveries. The caller then calls `cancel`. */
   stop(): void {
     this.#isStopped = true
   }
 }
 
-/** The lower of the limits that hold for a consumer; 0 is none. */
+/** The lower of the consumer's and the channel's prefetch limits; 0 is no limit. */
 export function effectivePrefetch({ noAck, prefetch }: ConsumerOptions, globalPrefetch: number): number {
   const own = noAck ? 0 : prefetch
   return own > 0 && globalPrefetch > 0 ? Math.min(own, globalPrefetch) : own + globalPrefetch

@@ -13,7 +13,7 @@ import type { Consumer } from './consumer.ts'
 import { Unacked } from './unacked.ts'
 import { unackedByQueue } from './unacked-by-queue.ts'
 
-/** Where deliveries come from: a consumer's queue, or one asked by basic.get. */
+/** The origin of deliveries: a consumer's queue, or a queue polled with basic.get. */
 export interface DeliverySource {
   queue: QueueHandle
   readonly consumer: Consumer | undefined
@@ -21,7 +21,7 @@ export interface DeliverySource {
   /** The node's counters for the queue's type; undefined for classic queues, which are the remainder. */
   readonly typeCounts: DeliveryCounts | undefined
   unacked: number
-  /** No further delivery comes; the slot is free once nothing is unacknowledged. */
+  /** No further delivery follows. The slot is freed once nothing is unacknowledged. */
   isRetired: boolean
   /** The queue's new leader redelivers these messages, so only an ack or a discard is still passed on. */
   isMoved: boolean
@@ -35,15 +35,15 @@ export interface DeliveredId {
 
 export class Deliveries {
   readonly tap: ChannelTap
-  /** To consumers and by basic.get. */
+  /** Includes basic.get. */
   delivered = 0
   acknowledged = 0
-  /** By basic.get, with and without an acknowledgement to come. */
+  /** Deliveries by basic.get, with manual and with automatic acknowledgement. */
   got = 0
   gotNoAck = 0
   getsEmpty = 0
   redelivered = 0
-  /** Settled otherwise than by an acknowledgement. */
+  /** Deliveries that were rejected or requeued. */
   #givenBack = 0
   readonly #output: Backpressure
   readonly #ofQuorum: DeliveryCounts
@@ -53,11 +53,11 @@ export class Deliveries {
   readonly #ids = new Map<number, DeliveredId>()
   #lastTag = 0
   #globalPrefetch = 0
-  /** Unacknowledged deliveries of consumers: what the global prefetch counts. */
+  /** The consumers' unacknowledged deliveries, which the global prefetch limits. */
   #consumed = 0
   /** A consumer was refused because of the global prefetch; the next settlement wakes all, whatever their queue. */
   #isHeldBack = false
-  /** The source that is woken first: it moves on, so that no queue always comes last. */
+  /** The source that is woken first. It rotates, so that no queue is always last. */
   #firstWoken = 0
 
   constructor(output: Backpressure, tap: ChannelTap, ofQuorum: DeliveryCounts) {
@@ -66,12 +66,12 @@ export class Deliveries {
     this.#ofQuorum = ofQuorum
   }
 
-  /** Prefetch limit over all consumers of the channel; 0 is none. */
+  /** The prefetch limit for all consumers of the channel together; 0 is no limit. */
   get globalPrefetch(): number {
     return this.#globalPrefetch
   }
 
-  /** Applies at once. */
+  /** Sets the global prefetch limit, with immediate effect. */
   limit(globalPrefetch: number): void {
     this.#globalPrefetch = globalPrefetch
     this.#wakeAll()
@@ -81,7 +81,7 @@ export class Deliveries {
     return this.#unacked.count
   }
 
-  /** Those of `delivered` that needed no acknowledgement. */
+  /** The deliveries that needed no acknowledgement. */
   get deliveredNoAck(): number {
     return this.delivered - this.#unacked.count - this.acknowledged - this.#givenBack
   }
@@ -102,9 +102,9 @@ export class Deliveries {
   ): Found | undefined {
     const unacked = this.#unacked
     for (let place = 0; place < unacked.span; place += 1) {
-      const source = this.#sources[unacked.sourceAt(place)] // None has the place of a hole.
+      const source = this.#sources[unacked.sourceAt(place)] // Undefined for a hole.
       if (source === undefined) continue
-      const index = unacked.indexAt(place) as LogIndex // As it was given.
+      const index = unacked.indexAt(place) as LogIndex // `nextTag` was given a LogIndex.
       const found = look(unacked.tagAt(place), source.queue, index, source.consumer)
       if (found !== undefined) return found
     }
@@ -163,7 +163,7 @@ export class Deliveries {
     return this.#output.hasRoom()
   }
 
-  /** How many deliveries the limits allow now; the client may be slower. */
+  /** The number of deliveries that the prefetch limits allow now, regardless of output backpressure. */
   roomFor({ options, unacked }: Consumer): number {
     const own = options.prefetch > 0 && !options.noAck ? options.prefetch - unacked : Number.POSITIVE_INFINITY
     return this.#globalPrefetch > 0 ? Math.min(own, this.#globalPrefetch - this.#consumed) : own
@@ -215,7 +215,7 @@ export class Deliveries {
     return tag
   }
 
-  /** Tag 0 with `isMultiple` is everything outstanding. */
+  /** Tag 0 with `isMultiple` settles all outstanding deliveries. */
   settle(tag: number, isMultiple: boolean, outcome: SettleOutcome): void {
     const unacked = this.#unacked
     if (outcome === 'requeue' || outcome === 'release') {
@@ -339,7 +339,7 @@ export class Deliveries {
       if (source !== undefined && source.queue === queue && source.consumer === undefined) return source
     }
     const source = this.addSource(queue, undefined)
-    source.isRetired = true // So that the slot is free when the last message is settled.
+    source.isRetired = true // The slot is freed when the last message is settled.
     return source
   }
 }

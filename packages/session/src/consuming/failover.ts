@@ -70,8 +70,8 @@ export function followQueue(
 }
 
 /**
- * The consumer has lost its leader. If it holds messages of a group and the next leader does not learn that in time, the
- * channel is closed, before the group can go to another consumer.
+ * Called when a consumer has lost its leader. If it holds messages of a group and the next leader does not learn that
+ * in time, the channel is closed before the group can be reassigned.
  */
 export function abortIfUnclaimed(
   broker: BrokerContext,

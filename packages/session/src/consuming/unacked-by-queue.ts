@@ -21,7 +21,7 @@ export function unackedByQueue(
   const lists = new Map([...counts].map(([queue, count]) => [queue, { indexes: new Float64Array(count), size: 0 }]))
   const bySlot = holding.map((source) => (source === undefined ? undefined : lists.get(source.queue)))
   for (let place = 0; place < unacked.span; place += 1) {
-    const list = bySlot[unacked.sourceAt(place)] // None has the place of a hole.
+    const list = bySlot[unacked.sourceAt(place)] // Undefined for a hole.
     if (list === undefined) continue
     list.indexes[list.size] = unacked.indexAt(place)
     list.size += 1

@@ -1,14 +1,16 @@
 /**
- * What a channel has delivered and the client has not settled yet, in delivery tag order: tag, index in the queue's log,
- * and the slot of its source. Three typed arrays as one ring; settling leaves a hole, holes at the head go at once, the
- * rest when they are more than half. `push` and settling are amortised O(1), finding a tag is O(1) while tags are dense and
- * O(log n) otherwise (deliveries that need no acknowledgement leave gaps).
+ * A channel's unacknowledged deliveries in tag order: the tag, the index in the queue's log, and the source slot, in a
+ * ring of three typed arrays.
+ *
+ * Settling leaves a hole. Holes at the head are dropped at once, and the others when the ring is full. `push` and
+ * settling are amortised O(1). Finding a tag is O(1) while tags are dense, and O(log n) when no-ack deliveries leave
+ * gaps.
  */
 import { assert } from '@warren/kernel'
 
 const SLOTS_INITIAL = 16
 const COMPACT_SIZE_MIN = 64
-/** Not a source slot. */
+/** The source slot of a settled entry. */
 const HOLE = -1
 
 export class Unacked {
@@ -16,21 +18,19 @@ export class Unacked {
   #indexes = new Float64Array(SLOTS_INITIAL)
   #sources = new Int32Array(SLOTS_INITIAL)
   #head = 0
-  /** Entries from the head on, holes included. */
   #span = 0
   #count = 0
 
-  /** Deliveries outstanding. */
   get count(): number {
     return this.#count
   }
 
-  /** Places in use, holes included; `place` runs from 0 to here. */
+  /** The number of entries, including holes. A `place` is an offset from the head below this number. */
   get span(): number {
     return this.#span
   }
 
-  /** `tag` is larger than all before. */
+  /** `tag` must be larger than all earlier tags. */
   push(tag: number, index: number, source: number): void {
     if (this.#span === this.#tags.length) this.#makeRoom()
     const slot = (this.#head + this.#span) & (this.#tags.length - 1)
@@ -41,7 +41,7 @@ export class Unacked {
     this.#count += 1
   }
 
-  /** Of the newest delivery outstanding; 0 when there is none. */
+  /** The newest outstanding tag, or 0. */
   get lastTag(): number {
     let place = this.#span - 1
     while (place >= 0 && this.sourceAt(place) === HOLE) place -= 1
@@ -69,12 +69,12 @@ export class Unacked {
     return this.#tags[(this.#head + place) & (this.#tags.length - 1)] as number // Within bounds by the mask.
   }
 
-  /** The source slot given to `push`, or -1 when the place holds nothing any more. */
+  /** The source slot given to `push`, or -1 for a hole. */
   sourceAt(place: number): number {
     return this.#sources[(this.#head + place) & (this.#tags.length - 1)] as number // Within bounds by the mask.
   }
 
-  /** Leaves a hole: the other places stay as they are. */
+  /** Leaves a hole, so that other places remain valid. */
   remove(place: number): void {
     const slot = (this.#head + place) & (this.#tags.length - 1)
     assert(this.#sources[slot] !== HOLE, 'a delivery is settled once')
@@ -121,7 +121,7 @@ export class Unacked {
     this.#resize(isSparse ? this.#tags.length : this.#tags.length * 2)
   }
 
-  /** Copies what is outstanding, without holes, to arrays of `length`. */
+  /** Copies the outstanding entries, without holes, to arrays of `length`. */
   #resize(length: number): void {
     const tags = new Float64Array(length)
     const indexes = new Float64Array(length)

@@ -16,7 +16,7 @@ export class ChannelTap {
     this.#by = { vhost, connection: name, channel, user }
   }
 
-  /** Hot. */
+  /** Hot path. */
   get isOn(): boolean {
     return this.#firehose.isOn
   }

@@ -14,7 +14,7 @@ export interface FirehoseOptions extends DeferredPublisherOptions {
 }
 
 export class Firehose {
-  /** Some vhost is traced. */
+  /** True if any vhost is traced. */
   isOn = false
   readonly #options: FirehoseOptions
   readonly #vhosts = new Set<string>()
@@ -31,7 +31,7 @@ export class Firehose {
     metadata.onRestored(() => this.#read())
   }
 
-  /** The content (wire form) lies from `start` to `end` of `source`, during this call. */
+  /** The content from `start` to `end` is needed only during the call. */
   published(
     by: Omit<Traced, 'node'>,
     targets: readonly QueueHandle[],
@@ -60,7 +60,7 @@ export class Firehose {
     const writer = new ByteWriter(end - start + 1_024)
     const routingKey = writeTrace(source, [start, end], { ...by, node: this.#options.nodeName }, step, writer)
     const content = writer.buffer.subarray(0, writer.length)
-    this.#publisher.publish({ vhost: by.vhost as VhostName, routingKey, content }) // One of the metadata's.
+    this.#publisher.publish({ vhost: by.vhost as VhostName, routingKey, content }) // The vhost exists.
   }
 
   #read(): void {

@@ -1,4 +1,4 @@
-/** A trace: the copy of a message, with what is known of it in the headers, as RabbitMQ writes them. */
+/** Encodes a firehose trace: a copy of a message with RabbitMQ's trace headers. */
 import {
   type BasicProperties,
   type ByteWriter,
@@ -29,7 +29,7 @@ export type TracedStep =
   | { readonly kind: 'publish'; readonly queues: readonly string[] }
   | { readonly kind: 'deliver'; readonly queue: string; readonly redelivered: boolean }
 
-/** The routing key of the trace, which is appended to `into`. The content (wire form) lies from `start` to `end` of `source`. */
+/** Appends the trace of the content from `start` to `end` to `into`, and returns its routing key. */
 export function writeTrace(
   source: Buffer,
   [start, end]: readonly [number, number],
@@ -59,7 +59,7 @@ export function writeTrace(
   return short(routingKey)
 }
 
-/** The last property first, each under its name in the protocol. */
+/** The properties under their protocol names, in reverse order as in RabbitMQ. */
 function propertiesTable(properties: BasicProperties): FieldTable {
   const values: readonly (readonly [string, FieldTable | string | number | bigint | undefined])[] = [
     ['cluster_id', properties.clusterId],
@@ -97,7 +97,7 @@ function texts(values: readonly string[]): FieldValue {
   return { type: 'array', value: values.map(longstr) }
 }
 
-/** Additional routing keys that consumers see. */
+/** The routing keys in the CC header. */
 function copies(headers: FieldTable | undefined): readonly string[] {
   const cc = headers === undefined ? undefined : tableLookup(headers, 'CC')
   return cc?.type === 'array' ? cc.value.flatMap((key) => (key.type === 'longstr' ? key.value : [])) : []

@@ -6,7 +6,7 @@ export class Alarms {
   readonly #raised = new Set<AlarmKind>()
   #reason: string | undefined = undefined
 
-  /** What connection.blocked says; undefined while there is no alarm. */
+  /** The reason in connection.blocked; undefined while there is no alarm. */
   get reason(): string | undefined {
     return this.#reason
   }

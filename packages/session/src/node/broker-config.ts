@@ -1,4 +1,4 @@
-/** What the broker needs of the configuration: frozen, typed, passed down. */
+/** The broker's part of the node's configuration. */
 import type { AuthMechanism } from '@warren/broker'
 import type { QueueType } from '@warren/model'
 
@@ -17,9 +17,9 @@ export interface BrokerConfig {
   readonly channelMax: number
   readonly frameMax: number
   readonly heartbeatSeconds: number
-  /** Offered in connection.start, in this order; EXTERNAL over TLS alone. */
+  /** Offered in connection.start, in this order. EXTERNAL is offered only over TLS. */
   readonly authMechanisms: readonly AuthMechanism[]
-  /** From accept to connection.open-ok. */
+  /** The time limit from accept to connection.open-ok. */
   readonly handshakeTimeoutMs: number
   /** The largest frame before connection.tune-ok. It limits the size of a token that is sent as the password. */
   readonly initialFrameMax: number
@@ -38,19 +38,19 @@ export interface BrokerConfig {
   readonly isDefaultPrefetchGlobal: boolean
   /** The maximum number of consumers on one channel; undefined is no limit. */
   readonly consumersPerChannelMax: number | undefined
-  /** Where a new queue goes unless its arguments say: `client-local`, `min-masters` or `random`. */
+  /** The default queue leader locator: `client-local`, `min-masters` or `random`. */
   readonly queueMasterLocator: string
-  /** Of a queue that is declared without a type in a vhost that names none. */
+  /** The type of a queue for which neither the declaration nor the vhost sets one. */
   readonly defaultQueueType: QueueType
   /** Longest time a delivery may stay unacknowledged; undefined is no limit. */
   readonly consumerTimeoutMs: number | undefined
-  /** Connections at most on this node; undefined is no limit. */
+  /** The maximum number of connections on this node; undefined is no limit. */
   readonly connectionsMax: number | undefined
-  /** The same for the channels of all of them. */
+  /** The maximum number of channels on this node; undefined is no limit. */
   readonly channelsPerNodeMax: number | undefined
-  /** Bytes of frames kept for a channel that waits for an answer; beyond it the connection stops reading. */
+  /** The bytes of frames buffered for a busy channel, above which the connection stops reading. */
   readonly channelBacklogBytesMax: number
-  /** Unsynced bytes in the message log from which on publishers are no longer read. */
+  /** The unsynced bytes in the message log, above which the broker stops reading from publishers. */
   readonly unsyncedBytesMax: number
 }
 

@@ -1,4 +1,4 @@
-/** What connections and channels share on one node. Made by `Broker`. */
+/** The state that the connections and channels of one node share. `Broker` creates it. */
 
 import type {
   AuthChain,

@@ -1,4 +1,4 @@
-/** Counts what has happened on this node since it started. */
+/** The node's counters since the application started. */
 import { type ConnectionFacts, Histogram } from '@warren/broker'
 import { LRUCache } from 'lru-cache'
 import { DeliveryCounts } from './delivery-counts.ts'
@@ -31,11 +31,11 @@ export class BrokerCounters {
   connectionsClosed = 0
   channelsOpened = 0
   channelsClosed = 0
-  /** By clients; those that were new are counted as created too. */
+  /** Declarations by clients. Those of new queues also count as created. */
   queuesDeclared = 0
   queuesCreated = 0
   queuesDeleted = 0
-  /** Of the bodies of all publishes. */
+  /** The body sizes of all publishes. */
   readonly messageBytes = new Histogram(MESSAGE_BYTES_BOUNDS)
   /** Open channels have their own counters. */
   readonly closedChannels = new ChannelTotals()
@@ -46,11 +46,11 @@ export class BrokerCounters {
     amqp091: { succeeded: 0, failed: 0 },
     http: { succeeded: 0, failed: 0 },
   }
-  /** By user: milliseconds since 1970. */
+  /** The time of each user's last login, in milliseconds since 1970. */
   readonly lastLogins = new LRUCache<string, number>({ maxSize: USERS_MAX, sizeCalculation: () => 1 })
-  /** Of connections that are closed. */
+  /** The traffic of closed connections. */
   readonly connections = { receivedBytes: 0, receivedCount: 0, sentBytes: 0, sentCount: 0 }
-  /** Of closed connections, by vhost. An entry is removed with its vhost. */
+  /** The traffic of closed connections, by vhost. An entry is removed with its vhost. */
   readonly vhostBytes = new Map<string, readonly [received: number, sent: number]>()
 
   loginsOf(protocol: string): LoginCounts {

@@ -1,10 +1,10 @@
-/** What the queues of one type have given to the clients of this node since it started. */
+/** Counts the deliveries from queues of one type to this node's clients. */
 export class DeliveryCounts {
-  /** To consumers and by basic.get. */
+  /** Includes basic.get. */
   delivered = 0
-  /** Of those the ones that needed no acknowledgement. */
+  /** The deliveries that needed no acknowledgement. */
   deliveredNoAck = 0
-  /** Of `delivered` those by basic.get, with and without an acknowledgement to come. */
+  /** Deliveries by basic.get, with manual and with automatic acknowledgement. */
   got = 0
   gotNoAck = 0
   getsEmpty = 0

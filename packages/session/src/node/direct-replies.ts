@@ -1,7 +1,7 @@
 /**
- * Direct reply-to (RabbitMQ): a client consumes from a pseudo-queue on the channel that it publishes requests on, the server
- * puts a name for that channel into `reply_to`, and what is published to that name goes straight to the channel: no queue,
- * nothing stored. The name contains the node's id and a secret random part.
+ * RabbitMQ's direct reply-to. A client consumes from a pseudo-queue on the channel on which it publishes requests, and
+ * the broker puts an address for that channel into `reply_to`. Replies to that address are delivered straight to the
+ * channel and never stored. The address contains the node's id and a secret random part.
  */
 
 import { REPLY_NAME_PREFIX } from '@warren/broker'
@@ -10,7 +10,7 @@ import type { Log, NodeId, Secrets } from '@warren/kernel'
 import { copyContent, STABLE_CONTENT_BYTES_MIN } from './copy-content.ts'
 import { randomName } from './random-name.ts'
 
-/** Replies to another node go over the control lane, where a large one would hold up heartbeats. */
+/** Replies to another node use the control lane, where a large one would delay heartbeats. */
 const REMOTE_BYTES_MAX = 1_048_576
 const DELIVER_REQUEST = 'directReply'
 const EXISTS_REQUEST = 'directReplyExists'
@@ -49,7 +49,7 @@ export class DirectReplies {
     })
   }
 
-  /** Makes a name under which `sink` is reached from every node. */
+  /** Creates an address under which every node can reach `sink`. */
   open(sink: ReplySink): string {
     const node = Buffer.from(this.#nodeId).toString('base64url')
     const name = randomName(`${REPLY_NAME_PREFIX}${node}.`, this.#secrets)
@@ -61,7 +61,7 @@ export class DirectReplies {
     this.#sinks.delete(name)
   }
 
-  /** Takes a reply to the channel of that name; it is dropped when there is none. */
+  /** Delivers a reply to the channel with that address, or drops it if there is none. */
   deliver(name: string, source: Buffer, contentStart: number, contentEnd: number): void {
     const sink = this.#sinks.get(name)
     if (sink !== undefined) {
@@ -76,11 +76,11 @@ export class DirectReplies {
       return
     }
     const payload = Buffer.concat([
-      Buffer.from([name.length]), // Sixty octets and the node's id, all ASCII.
+      Buffer.from([name.length]), // A valid address is ASCII and shorter than 256 bytes.
       Buffer.from(name),
       source.subarray(contentStart, contentEnd),
     ])
-    this.#metadata.request(node, DELIVER_REQUEST, payload, () => {}) // At most once: nobody is told of a lost reply.
+    this.#metadata.request(node, DELIVER_REQUEST, payload, () => {}) // At most once: a lost reply is not reported.
   }
 
   /** Whether the requester with that name is still connected. */
@@ -94,5 +94,5 @@ export class DirectReplies {
 function nodeOf(name: string): NodeId | undefined {
   const [node, secret] = name.slice(REPLY_NAME_PREFIX.length).split('.')
   if (node === undefined || secret === undefined) return undefined
-  return Buffer.from(node, 'base64url').toString() as NodeId // One that is no member is not reached.
+  return Buffer.from(node, 'base64url').toString() as NodeId // A request to an unknown node fails.
 }

@@ -1,4 +1,4 @@
-/** Names that the server makes up and others must not guess: a prefix and 22 characters of base64url, as in RabbitMQ. */
+/** Generates unguessable names: a prefix and 22 characters of base64url, as in RabbitMQ. */
 import type { Secrets } from '@warren/kernel'
 
 const SECRET_BYTES = 16

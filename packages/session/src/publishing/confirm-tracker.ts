@@ -1,12 +1,13 @@
 /**
- * Publisher confirms of one channel. A publish has one part for each of its queues.
+ * Tracks the publisher confirms of one channel. A publish has one part for each of its queues.
  *
- * I1 A publish is acked only when all its parts are done, nacked when all have settled and at least one failed.
- * I2 Each publish is announced exactly once.
- * I3 `ack(n, multiple)` is sent only when every publish up to `n` has settled, and those nacked have been announced before.
+ * I1 A publish is acked only when all its parts are done, and nacked when all have settled and at least one failed.
+ * I2 Each publish is announced (acked or nacked) exactly once.
+ * I3 `ack(n, multiple)` is sent only when every publish up to `n` has settled, and after the nacks among them.
  *
- * Once a turn everything settled in order becomes one `ack(multiple)`; what settled ahead of an older publish is acked by
- * itself, so that one slow queue does not hold back the confirms of the others.
+ * Once per turn, the publishes that settled in order become one `ack(multiple)`. A publish that settled before an older
+ * one is acked individually, so that one slow queue does not delay the confirms of the others. The state is in memory
+ * only: after a crash, the client republishes its unconfirmed messages.
  */
 
 import type { ConfirmParts, Turn, TurnMember } from '@warren/broker'
@@ -34,10 +35,10 @@ export class ConfirmTracker implements ConfirmParts, TurnMember {
   /** The oldest publish that has not settled. */
   #oldest = 1
   #next = 1
-  /** Settled in order and to be acked: how many, and the last of them. */
+  /** The publishes that settled in order and await their ack: their count, and the last sequence number. */
   #inOrderCount = 0
   #inOrderLast = 0
-  /** Settled before an older one, in the order of settling. */
+  /** The publishes that succeeded before an older one settled. */
   readonly #early: number[] = []
   readonly #failed: number[] = []
   #earlyAnnounced = 0
@@ -101,7 +102,7 @@ export class ConfirmTracker implements ConfirmParts, TurnMember {
     const mask = this.#parts.length - 1
     for (let i = 0; i < early.length; i += 1) {
       const seqNo = early[i] as number // i < length.
-      if (seqNo < this.#oldest) continue // Overtaken meanwhile: it was part of the multiple ack.
+      if (seqNo < this.#oldest) continue // The multiple ack has covered this publish.
       this.#flags[seqNo & mask] = ANNOUNCED
       this.#earlyAnnounced += 1
       this.#sink.confirmed(seqNo, false)

@@ -1,6 +1,6 @@
 /**
- * Attributes a channel's publish counters to the exchanges that the messages went to. The channel reports only when it
- * turns to another address or is asked for statistics, so a message costs nothing here.
+ * Attributes a channel's publish counters to exchanges. The channel reports only when its address changes or statistics
+ * are requested, so there is no cost per message.
  */
 import type { ExchangeName, VhostName } from '@warren/kernel'
 import type { ExchangeCounts } from '../node/exchange-counts.ts'
@@ -25,10 +25,13 @@ export class ExchangeTally {
   #dropped = 0
   #sequenced = 0
   #confirmed = 0
-  /** Runs that have unconfirmed messages, oldest first. Confirms are taken to arrive in that order. */
+  /** Runs with unconfirmed messages, oldest first. Confirms are assumed to arrive in that order. */
   readonly #unconfirmed: Run[] = []
 
-  /** Everything since the last report went to `exchange`, each message to `queues` queues and `routedBesides` more in all. */
+  /**
+   * Adds the publishes since the last report to `exchange`. Each reached `queues` queues; `routedBesides` corrects that
+   * total for messages routed by their headers.
+   */
   report(
     counts: ExchangeCounts,
     vhost: VhostName,

@@ -1,4 +1,4 @@
-/** Looks for the headers CC and BCC in place: most messages with headers have neither, and are not decoded. */
+/** Scans for the headers CC and BCC in place, so that the headers of most messages need not be decoded. */
 import { readU16, readU32 } from '@warren/codec'
 
 export const SENDER_SELECTED_NONE = 0
@@ -8,7 +8,7 @@ export const HEADERS_MALFORMED = -1
 
 const LETTER_B = 0x42
 const LETTER_C = 0x43
-/** Octets of a value by its type octet; -1 for those with a length of their own, 0 is none at all. */
+/** The size of a value by its type byte: -1 if the value has a length prefix, -2 for an unknown type. */
 const VALUE_BYTES = new Int8Array(256).fill(-2)
 for (const [tag, bytes] of Object.entries({
   t: 1,
@@ -30,17 +30,17 @@ for (const [tag, bytes] of Object.entries({
 }
 for (const tag of ['S', 'x', 'A', 'F']) VALUE_BYTES[tag.charCodeAt(0)] = -1
 
-/** Whether the table whose length word is at `start` has a field CC or BCC. The table lies within the buffer. */
+/** Whether the table whose length prefix is at `start` has a field CC or BCC. The table must be within the buffer. */
 export function findSenderSelected(buffer: Buffer, start: number): number {
   const end = start + 4 + readU32(buffer, start)
   let found = SENDER_SELECTED_NONE
   let at = start + 4
   while (at < end) {
-    const nameBytes = buffer[at] as number // at < end, which lies within the buffer.
+    const nameBytes = buffer[at] as number // at < end, which is within the buffer.
     if (isSenderSelected(buffer, at + 1, nameBytes)) found = SENDER_SELECTED_SOME
     at += 1 + nameBytes
     if (at >= end) return HEADERS_MALFORMED
-    const bytes = VALUE_BYTES[buffer[at] as number] as number // A type octet is a valid index.
+    const bytes = VALUE_BYTES[buffer[at] as number] as number // Any byte is a valid index.
     if (bytes === -2 || (bytes === -1 && at + 5 > end)) return HEADERS_MALFORMED
     at += 1 + (bytes === -1 ? 4 + readU32(buffer, at + 1) : bytes)
   }

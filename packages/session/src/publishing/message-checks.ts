@@ -26,7 +26,7 @@ export function contentError(
   }
 }
 
-/** The property user_id names who publishes, unless the user may impersonate others. */
+/** The property user_id must name the publisher, unless that user has the impersonator tag. */
 export function checkUserId(userId: string, user: UserName, tags: readonly string[] | undefined): void {
   if (userId === user || tags?.includes('impersonator') === true) return
   throw new Refusal({ kind: 'userIdMismatch', userId, user })

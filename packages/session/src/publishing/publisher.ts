@@ -38,7 +38,7 @@ import { Transaction } from './transaction.ts'
 
 /** Properties that take a message off the fast path. */
 const SPECIAL_FLAGS = FLAG_HEADERS | FLAG_REPLY_TO | FLAG_EXPIRATION | FLAG_USER_ID
-/** Exchange and routing key, each with its length octet. */
+/** The exchange and the routing key, each with its length byte. */
 const ADDRESS_BYTES_MAX = 512
 /** Longer than a read barrier takes, and shorter than a client needs to declare on one node and publish on another. */
 const FRESH_MS = 2
@@ -67,7 +67,7 @@ export class ChannelPublisher implements Publisher {
   readonly #consumers: Consumers
   readonly #properties = new PropertyScan()
   readonly #message = new MessageRef()
-  /** The address of the last publish, and where it led. */
+  /** The address of the last publish, and its route. */
   readonly #lastAddress = Buffer.allocUnsafe(ADDRESS_BYTES_MAX)
   #lastAddressBytes = 0
   #lastRoute: Route | undefined = undefined
@@ -166,7 +166,7 @@ export class ChannelPublisher implements Publisher {
     }
   }
 
-  /** Throws once the refusal rests on current metadata and permissions; until then it retries the publish. */
+  /** Retries the publish until the refusal is based on current metadata and permissions, and then throws. */
   #refuseRoute(route: RefusedRoute, source: Buffer, start: number, end: number): void {
     const { host } = this.#scope
     if (this.#isFresh && host.principal.rights?.isUnsettled !== true) throw new Refusal(routeError(route, host))

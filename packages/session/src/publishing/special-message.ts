@@ -1,6 +1,6 @@
 /**
- * Publishes whose properties matter to the broker: user_id, expiration, headers that route or that name more keys.
- * Off the fast path: what is named here is decoded.
+ * The slow path for publishes whose properties the broker has to decode: user_id, expiration, reply_to, and headers
+ * that affect routing.
  */
 
 import {
@@ -23,19 +23,19 @@ import type { ChannelScope } from '../requests/channel-scope.ts'
 import { findSenderSelected, HEADERS_MALFORMED, SENDER_SELECTED_NONE, SENDER_SELECTED_SOME } from './header-names.ts'
 import { checkExpiration, checkUserId, keysIn, senderSelectedKeys } from './message-checks.ts'
 
-/** The message as it is to be stored, and where it goes. */
+/** The message as it will be stored, and its target queues. */
 interface ExaminedMessage {
   readonly source: Buffer
   readonly start: number
   readonly end: number
   readonly targets: readonly QueueHandle[]
-  /** Addresses of direct replies among its additional keys. */
+  /** The direct reply-to addresses among the CC and BCC keys. */
   readonly replyNames: readonly string[]
-  /** Of the header BCC, which is not stored. */
+  /** The keys of the BCC header, which is not stored. */
   readonly hiddenKeys: readonly string[]
   /** How long a delayed exchange holds the message; `NO_TTL` if none does. */
   readonly delayMs: number
-  /** Of a message that is traced. */
+  /** Undefined unless the message is traced. */
   readonly trace: TracedPublish | undefined
 }
 
@@ -44,8 +44,9 @@ const NO_NAMES: readonly string[] = []
 const BACKEND_KEYS_MAX = 1_000
 
 /**
- * `scan` holds the properties of the content from `start` to `end` of `source`. Throws what RabbitMQ refuses, except for a CC or BCC
- * key that topic permissions do not allow: an authentication backend may not have been asked about that key yet.
+ * `scan` holds the properties of the content from `start` to `end`. Throws for a message that RabbitMQ refuses. A CC or
+ * BCC key that topic permissions deny is returned instead, because an authentication backend may not have been asked
+ * about it yet.
  */
 export function examineMessage(
   scope: ChannelScope,
@@ -134,7 +135,7 @@ function checkedDelay({ broker }: ChannelScope, headers: FieldTable): number {
   return broker.dispatcher.delayFor(headers)
 }
 
-/** The name that stands for this channel, when the message asks for a direct reply. */
+/** The channel's reply address, if the message asks for a direct reply. */
 function replyToOf(replyName: string | undefined, source: Buffer, at: number): string | undefined {
   if (source[at] !== REPLY_QUEUE.length || shortstrAt(source, at) !== REPLY_QUEUE) return undefined
   if (replyName === undefined) throw new Refusal({ kind: 'noReplyConsumer' })

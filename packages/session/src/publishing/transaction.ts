@@ -1,8 +1,10 @@
 /**
- * Transactions of one channel (AMQP 0-9-1 §1.9; RabbitMQ: Transactions). Publishes and settlements wait for the commit; routing
- * and all checks of a publish happened when it came, but a mandatory one is returned if no queue is left for it at the
- * commit. A commit publishes, then settles, and is answered when every queue has taken responsibility as for a confirm. It
- * is atomic only when one queue is involved.
+ * The transactions of one channel (AMQP 0-9-1 §1.9; RabbitMQ: Transactions). Publishes and settlements are buffered
+ * until the commit. A publish is routed and checked on arrival, but a mandatory one is returned if none of its queues
+ * is left at the commit.
+ *
+ * A commit publishes, then settles, and succeeds when every queue has accepted its messages as for a confirm. It is
+ * atomic only if a single queue is involved.
  */
 
 import {
@@ -22,7 +24,7 @@ interface HeldPublish {
   readonly targets: readonly QueueHandle[]
   readonly isMandatory: boolean
   readonly record: Buffer
-  /** From the commit on; `NO_TTL` where no exchange delays it. */
+  /** Counted from the commit; `NO_TTL` if no exchange delays the message. */
   readonly delayMs: number
   /** The transaction also settles the message with the same deduplication id in each of `targets`. */
   readonly isReplacement?: true
@@ -160,7 +162,7 @@ export class Transaction {
     })
   }
 
-  /** Forgets the publishes; what was acknowledged is unacknowledged again, not redelivered. */
+  /** Discards the buffered work. Deliveries that were settled in it remain unacknowledged and are not requeued. */
   rollback(): void {
     this.#publishes = []
     this.#settlements = []
@@ -198,7 +200,7 @@ class CommitParts implements ConfirmParts {
     this.#finishIfSettled()
   }
 
-  /** Calls `done` once, at once when everything has settled. */
+  /** Calls `done` once, immediately if all parts have already settled. */
   whenSettled(done: (hasFailed: boolean) => void): void {
     this.#done = done
     this.#finishIfSettled()

@@ -1,10 +1,10 @@
 /**
- * Runs the requests of one channel, one at a time. A request either completes at once, or calls `begin`, starts what it
- * waits for, and continues in `finish`. Publishes and settlements come here only when they have to wait or fail.
+ * Runs the requests of one channel, one at a time. A request either completes at once, or calls `begin`, starts an
+ * asynchronous operation, and continues in `finish`. Publishes and settlements use the scope only to wait or to fail.
  *
  * R1 "Not found" and "access refused" are never reported from the local metadata alone, and no message is dropped or
- *    returned for lack of a queue: the request runs once more after a read barrier. So what one node has declared exists
- *    on the next. If the cluster cannot confirm an absence, a request that depends on it is refused.
+ * returned for lack of a queue: the request runs once more after a read barrier. So an object declared on one node
+ * exists on all others. If the cluster cannot confirm an absence, a request that depends on it is refused.
  * R2 A queue leader that the cluster considers running but that does not respond is retried for a few seconds.
  * R3 A permission that an authentication backend has not been asked about is requested, and the request runs again.
  */
@@ -49,7 +49,6 @@ export interface ChannelSink {
   returned(seqNo: number, source: Buffer, start: number, end: number): void
 }
 
-/** What a channel needs of its session. */
 export interface ChannelHost {
   readonly serial: number
   readonly name: string
@@ -170,7 +169,7 @@ export class ChannelScope {
     })
   }
 
-  /** Runs `action` once every node that serves clients has applied what this node has. */
+  /** Runs `action` once every node that serves clients has caught up with this node's metadata. */
   whenSeen(subject: string, action: () => void, abandoned?: () => void): void {
     this.begin()
     this.broker.metadata.whenSeen((error) => {
@@ -202,7 +201,7 @@ export class ChannelScope {
     this.sink.refused(error)
   }
 
-  /** R2 */
+  /** Retries the request while the leader is unreachable (R2). */
   #awaitLeader(error: SessionError): void {
     const { clock, timers } = this.broker
     const run = this.#run

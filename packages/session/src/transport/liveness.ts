@@ -1,7 +1,7 @@
 /**
- * Decides when to send a heartbeat and when a client is dead, from flags and a given time. One timer calls it for all
- * connections, so it keeps times to the tick only. RabbitMQ's rules: a heartbeat after half the timeout of silence on our
- * side, the peer is dead after two timeouts without an octet.
+ * Decides when to send a heartbeat and when a client is dead. One timer calls it for all connections, so times are only
+ * as exact as its tick. As in RabbitMQ, a heartbeat is sent after half the timeout without output, and the client is
+ * dead after two timeouts without input.
  */
 
 export type LivenessOutcome = 'nothing' | 'heartbeatDue' | 'peerDead' | 'deadlinePassed'
@@ -10,7 +10,7 @@ export interface LivenessInput {
   readonly nowMs: number
   /** How long this process was stalled since the last tick, which does not count against the client. */
   readonly stallMs: number
-  /** Since the last tick. */
+  /** Whether bytes were received, or sent, since the last tick. */
   readonly hasReceived: boolean
   readonly hasSent: boolean
   /** The broker is not reading, so missing heartbeats mean nothing. */
@@ -23,14 +23,14 @@ export class Liveness {
   #sentAtMs: number
   #deadlineAtMs: number | undefined
 
-  /** Begins with a deadline: the handshake's. */
+  /** `deadlineMs` is the handshake timeout. */
   constructor(nowMs: number, deadlineMs: number) {
     this.#receivedAtMs = nowMs
     this.#sentAtMs = nowMs
     this.#deadlineAtMs = nowMs + deadlineMs
   }
 
-  /** 0 is off. */
+  /** 0 disables heartbeats. */
   setHeartbeat(seconds: number): void {
     this.#heartbeatMs = seconds * 1000
   }

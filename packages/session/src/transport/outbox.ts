@@ -1,20 +1,22 @@
 /**
- * What a connection has to send, gathered over a turn and given to the transport in one write.
+ * Collects a connection's output during a turn and passes it to the transport in one write.
  *
- * Hot path: a writer calls `reserve(n)`, fills `buffer` from `offset` on, and calls `advance(n)`. Bytes of one frame are
- * reserved together, or under `reserve` calls with no other writer between, so frames never interleave.
+ * Hot path: a writer calls `reserve(n)`, fills `buffer` from `offset` on, and calls `advance(n)`. It writes a whole
+ * frame before any other writer runs, so frames never interleave.
  */
 import type { Turn, TurnMember } from '@warren/broker'
 import { OUTPUT_BYTES_LARGE, OUTPUT_BYTES_SMALL, type OutboxPool } from './outbox-pool.ts'
 import type { Transport } from './transport.ts'
 
-/** While the socket holds more than this, no consumer of the connection has credit. */
+/** While more than this is unsent, no consumer of the connection has credit. */
 const OUTBOX_BYTES_MAX = 1_048_576
-/** While there is more to send than this, the requests of a client that does not read its answers wait. */
+/** While more than this is unsent, the client's requests wait too. */
 const FULL_BYTES = 67_108_864
 const NO_BUFFER = Buffer.alloc(0)
 
-/** Whether a client keeps up with what is sent to it. After a refusal the protocol calls `outputDrained` on its channels. */
+/**
+ * Whether a client keeps up with its output. When it has caught up, the protocol calls `outputDrained` on its channels.
+ */
 export interface Backpressure {
   /** Hot path. Whether one more delivery may be sent. */
   hasRoom(): boolean
@@ -26,12 +28,12 @@ export class Outbox implements Backpressure, TurnMember {
   marked = false
   buffer: Buffer = NO_BUFFER
   offset = 0
-  /** Given to the transport and not yet taken by the system. */
+  /** Bytes passed to the transport that the operating system has not accepted yet. */
   inFlightBytes = 0
   sentBytes = 0
   /** Writes handed to the transport. */
   sentPackets = 0
-  /** Whether anything was sent since it was last set false: tells when a heartbeat is due. */
+  /** Set on every write. The heartbeat check resets it. */
   hasSent = false
 
   readonly #transport: Transport
@@ -69,7 +71,7 @@ export class Outbox implements Backpressure, TurnMember {
     if (this.offset + bytes > this.buffer.length) this.#makeRoom(bytes)
   }
 
-  /** `bytes` have been written at `offset`. */
+  /** Commits `bytes` that were written at `offset`. */
   advance(bytes: number): void {
     this.offset += bytes
     if (!this.marked) this.#turn.outboxDirty(this)
@@ -81,7 +83,7 @@ export class Outbox implements Backpressure, TurnMember {
     this.advance(bytes.length)
   }
 
-  /** Sends a view of bytes that nobody changes any more, without copying them. For large bodies. */
+  /** Sends a large body without copying it. The bytes must not change afterwards. */
   appendView(view: Buffer): void {
     this.flush()
     if (!this.#isClosed) this.#send(view, undefined)
@@ -101,7 +103,7 @@ export class Outbox implements Backpressure, TurnMember {
     this.#send(bytes === buffer.length ? buffer : buffer.subarray(0, bytes), buffer)
   }
 
-  /** Nothing is sent from now on: there is no room for deliveries, while answers may still be written into the void. */
+  /** Stops sending. Deliveries get no credit any more; responses can still be written, and are discarded. */
   close(): void {
     this.#isClosed = true
     this.#roomBytes = -1

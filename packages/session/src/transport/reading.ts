@@ -8,7 +8,7 @@ export class Reading {
   readonly #transport: ClientTransport
   readonly #gates = new Map<FlowGate, { gateOpened(): void }>()
   #holds = 0
-  /** The connection is closing: it reads whatever happens, for the client's close-ok; or there is nothing to read. */
+  /** Set when the connection is closing. Holds are then ignored, so that the client's close-ok can be read. */
   #isFree = false
 
   constructor(transport: ClientTransport) {
@@ -30,7 +30,7 @@ export class Reading {
     if (this.#holds === 1) this.#transport.pauseReading()
   }
 
-  /** Ends one hold; nothing once all have been released. */
+  /** Ends one hold. Does nothing after `releaseAll`. */
   release(): void {
     if (this.#isFree) return
     this.#holds -= 1
@@ -51,7 +51,7 @@ export class Reading {
     gate.wait(waiter)
   }
 
-  /** From now on nothing holds reading. */
+  /** Ends all holds and ignores future ones. */
   releaseAll(): void {
     this.#leaveGates()
     const wasHeld = this.#holds > 0
@@ -60,7 +60,6 @@ export class Reading {
     if (wasHeld) this.#transport.resumeReading()
   }
 
-  /** No gate calls back any more. */
   #leaveGates(): void {
     for (const [gate, waiter] of this.#gates) gate.forget(waiter)
     this.#gates.clear()
