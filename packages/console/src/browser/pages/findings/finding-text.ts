@@ -133,8 +133,8 @@ const LABELS = new Map<string, string>([
   ['in_circles', 'redelivery loop'],
   ['lacks_replicas', 'replica missing'],
   ['too_slow', 'slow consumers'],
-  ['stuck', 'stuck consumers'],
-  ['dead_letters_blocked', 'dead-lettering blocked'],
+
+  ['dead_letters_blocked', 'DLX blocked'],
 ])
 
 /** A short label for the queue list. */

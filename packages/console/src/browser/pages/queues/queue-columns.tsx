@@ -61,16 +61,7 @@ export const QUEUE_COLUMNS: readonly Column<Queue>[] = [
     fields: ['state', 'findings'],
     sort: 'state',
     isMain: true,
-    cell: ({ state, findings = [] }) => (
-      <span class="tags">
-        <State state={state} />
-        {findings
-          .filter(({ code }) => code !== 'not_served')
-          .map(({ code, severity }) => (
-            <Tag key={code} text={findingLabel(code)} tone={severity === 'error' ? 'bad' : 'fair'} />
-          ))}
-      </span>
-    ),
+    cell: (queue) => <QueueHealth queue={queue} />,
     text: ({ state }) => state,
   },
   {
@@ -149,5 +140,19 @@ function Replicas({ queue }: { readonly queue: Queue }): JSX.Element {
         />
       )}
     </span>
+  )
+}
+
+/** A running queue shows its most severe finding instead of its state. The width is fixed, so that rows do not shift. */
+function QueueHealth({ queue: { state, findings = [] } }: { readonly queue: Queue }): JSX.Element {
+  const [worst] = findings
+  return (
+    <div class="health" title={findings.map(({ code }) => findingLabel(code)).join(', ') || undefined}>
+      {worst === undefined || worst.code === 'not_served' || state === 'syncing' ? (
+        <State state={state} />
+      ) : (
+        <span class={`state ${worst.severity === 'error' ? 'bad' : 'fair'}`}>{findingLabel(worst.code)}</span>
+      )}
+    </div>
   )
 }
