@@ -77,14 +77,16 @@ function waitingRename(state: MetadataState, queue: QueueRecord): DeclareQueue |
 function renamesThatFree(state: MetadataState, queue: QueueRecord, name: QueueName): readonly Rename[] | undefined {
   if (state.queue(queue.vhost, spareName(queue)) !== undefined) return undefined
   const renames = new Map<QueueUid, Rename>()
-  let holder = state.queue(queue.vhost, name)
+  let wanted = name
+  let holder = state.queue(queue.vhost, wanted)
   while (holder !== undefined && holder.uid !== queue.uid) {
     const result = waitingRename(state, holder)
-    if (result === undefined || renames.has(holder.uid)) return undefined
+    if (result === undefined || renames.has(holder.uid) || result.former?.names.includes(wanted)) return undefined
     const command = { ...result, kind: 'changeQueue', uid: holder.uid, name: holder.name, forgets: false } as const
     if (objection(state, { ...holder, state: 'running' }, command) !== undefined) return undefined
     renames.set(holder.uid, { queue: holder, result })
-    holder = state.queue(queue.vhost, result.name)
+    wanted = result.name
+    holder = state.queue(queue.vhost, wanted)
   }
   return [...renames.values()].reverse()
 }
