@@ -1,4 +1,4 @@
-/** From a command to the entity that decides it. */
+/** Dispatches a command to the function that decides it. */
 
 import { decideBind, decideUnbind } from './apply/binding.ts'
 import { decideChangeQueue } from './apply/change-queue.ts'
@@ -91,6 +91,7 @@ const DECIDERS: Deciders = {
 export function decide(state: MetadataState, command: Command): Decision {
   const refusal = state.featureFlags.has(PORTABLE_QUEUE_CHANGES.name) ? partitionRefusal(state, command) : undefined
   if (refusal !== undefined) return refuse(refusal)
-  const decideKind = DECIDERS[command.kind] as (state: MetadataState, command: Command) => Decision // Of its own kind.
+  // The entry for this kind.
+  const decideKind = DECIDERS[command.kind] as (state: MetadataState, command: Command) => Decision
   return decideKind(state, command)
 }

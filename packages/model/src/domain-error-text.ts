@@ -1,4 +1,4 @@
-/** The one table from a refusal to what goes over the wire: RabbitMQ 3.10's reply codes and words. */
+/** Maps every domain error to its AMQP reply code and text, following RabbitMQ 3.10. */
 import { type ErrorScope, erlangBinary, type FieldValue, ReplyCode, replyScope } from '@warren/codec'
 import { assertNever } from '@warren/kernel'
 import { policyProblemsText } from './policies/policy-problem.ts'
@@ -7,7 +7,7 @@ import type { ArgumentDetail, DomainError, EntityFacts } from './schema/domain-e
 interface DomainErrorText {
   readonly code: ReplyCode
   readonly scope: ErrorScope
-  /** Without the code's name in front, which AmqpError adds. */
+  /** Excludes the name of the reply code, which AmqpError prepends. */
   readonly text: string
 }
 
@@ -52,7 +52,7 @@ function textOf(error: DomainError): string {
     case 'notFound':
       return `no ${entityText(error)}`
     case 'unknownExchangeType':
-      // RabbitMQ says so of any word that its Erlang node happens to know; the empty one always is.
+      // RabbitMQ says "invalid" if the type exists as an Erlang atom, which the empty string always does.
       return `${error.type === '' ? 'invalid' : 'unknown'} exchange type '${error.type}'`
     case 'defaultExchange':
       return 'operation not permitted on the default exchange'
@@ -155,7 +155,7 @@ type OperatorError = Extract<
   }
 >
 
-/** What operators' changes are refused with, and nodes'. The tools have words of their own for most of it. */
+/** Texts for the errors of operator and node commands. The tools replace most of them with their own. */
 function operatorText(error: OperatorError): string {
   switch (error.kind) {
     case 'refusedByConfiguration':
@@ -283,7 +283,7 @@ function detailText(detail: ArgumentDetail): string {
   }
 }
 
-/** Strings as they are, anything else as Erlang prints it. */
+/** Prints strings unchanged, and other values as Erlang terms. */
 function fieldText(value: FieldValue): string {
   if (value.type === 'longstr') return value.value
   return value.type === 'binary' ? Buffer.from(value.value).toString() : erlangTerm(value)

@@ -1,6 +1,7 @@
 /**
- * What a side that has lost had defined is made again here, one definition at a time, unless it was changed on this side as well. The nodes
- * of that side tell each for itself, before they are up: whoever comes second finds it done, or deleted since.
+ * Merges the definitions of a partition's losing side, one at a time, unless the winning side has changed them too.
+ * Each node of the losing side proposes its own list before it comes up, so a definition may arrive again after it was
+ * merged or even deleted.
  */
 
 import { decideBind } from './apply/binding.ts'
@@ -30,7 +31,7 @@ export function decideMergeDefinition(state: MetadataState, merged: MergeDefinit
   const { command, seen, isAnew, side } = merged
   if (command.kind === 'changeQueue') return decideMergedChange(state, command, merged, decide)
   if (isChangedHere(state, command, seen) || isInUse(state, command, side)) return keep()
-  // To be remembered all the same: a node that left that side before may have it still, and tell of it later.
+  // The deletion is recorded anyway: a node that left that side earlier may still propose the definition.
   if (takesAway(command) && !isHere(state, command)) return changeTo(() => ({ kind: 'done', changed: false }))
   const removal = isAnew ? removalOf(command) : undefined
   if (removal === undefined) return decideMerged(state, command, decide)
@@ -72,7 +73,7 @@ function decideMergedChange(
   return lastChange === seen.at(-1) ? keep() : decideMergeQueue(state, result)
 }
 
-/** False for a queue that both sides had when they parted: that one is not a copy of the queue `uid`. */
+/** False for a queue that existed before the partition, which cannot be a copy of the queue `uid`. */
 function isDeclaredSince({ recent }: MetadataState, queue: QueueRecord, uid: QueueRecord['uid']): boolean {
   const declaredAt = placeOfQueue(queue.uid).index
   const keys = [keyOf('queue', queue.vhost, queue.name), keyOf('queue change', String(uid))]
@@ -84,7 +85,7 @@ function decideMerged(state: MetadataState, command: Command, decide: Decide): D
     case 'declareQueue':
       return decideMergeQueue(state, command)
     case 'deleteQueue': {
-      const { kind, vhost, name, uid } = command // In which epoch it was is a matter of that side.
+      const { kind, vhost, name, uid } = command // The losing side's epoch has no meaning on this side.
       return decide(state, { kind, vhost, name, force: true, ...(uid === undefined ? {} : { uid }) })
     }
     case 'bind':
@@ -104,7 +105,7 @@ function decideMerged(state: MetadataState, command: Command, decide: Decide): D
   }
 }
 
-/** Of what something else may belong to. */
+/** Returns the command that deletes the definition, for the kinds that other definitions can depend on. */
 function removalOf(command: Command): Command | undefined {
   switch (command.kind) {
     case 'declareQueue':
@@ -124,7 +125,10 @@ export function decideSettleDefinitions(state: MetadataState, { upTo }: SettleDe
   return state.recent.size === 0 ? keep() : change(({ state: { recent } }) => recent.settle(upTo))
 }
 
-/** Before `command` is performed, which changes something. Where a single disc node decides, nobody can part from it. */
+/**
+ * Records a command for a later merge, before it is performed. A cluster with one disc node cannot split into two
+ * histories.
+ */
 export function noteDefinition(state: MetadataState, { command, proposer, sequence }: Proposal, index: number): void {
   if (!state.featureFlags.has(MERGED_DEFINITIONS.name) || !hasSeveralDiscs(state)) return
   const isMerged = command.kind === 'mergeDefinition'
@@ -140,7 +144,7 @@ function hasSeveralDiscs({ members }: MetadataState): boolean {
   return discs > 1
 }
 
-/** What is not durable ends on a side that has lost, for its nodes start anew. */
+/** True if the command affects something durable. The nodes of a losing side restart, which removes everything else. */
 function isLasting(state: MetadataState, command: Command): boolean {
   switch (command.kind) {
     case 'declareQueue':
@@ -169,15 +173,15 @@ function isLasting(state: MetadataState, command: Command): boolean {
 }
 
 /**
- * The command that makes the definition as it is; undefined where it went without a command of its own, with what it belonged to. Of a user
- * several commands may have changed parts.
+ * Returns a command that recreates the definition in its current state, or undefined if it was deleted together with
+ * its parent. A user may be the result of several commands.
  */
 export function asItIs(state: MetadataState, command: Command): Command | undefined {
   switch (command.kind) {
     case 'changeQueue':
       return changeAsItIs(state, command)
     case 'declareQueue': {
-      // A change of the queue carries all of it.
+      // A recorded change of the queue contains its whole declaration.
       const queue = state.queue(command.vhost, command.name)
       return queue === undefined || state.recent.get(keyOf('queue change', String(queue.uid))) ? undefined : command
     }
@@ -187,8 +191,8 @@ export function asItIs(state: MetadataState, command: Command): Command | undefi
       const user = state.users.get(command.name)
       return user === undefined ? undefined : { kind: 'addUser', ...user }
     }
-    case 'addMember': // Whoever joined that side asks for itself,
-    case 'removeMember': // and who has returned since is a member.
+    case 'addMember': // A node that joined that side asks the winning side itself.
+    case 'removeMember': // A node that has returned since is a member.
       return undefined
     default:
       return takesAway(command) || isHere(state, command) ? command : undefined
@@ -196,7 +200,7 @@ export function asItIs(state: MetadataState, command: Command): Command | undefi
 }
 
 function changeAsItIs(state: MetadataState, { result: merged, ...command }: ChangeQueue): ChangeQueue {
-  // A queue that came from a third side has another uid here.
+  // A queue that was merged from a third side has another uid on this one.
   const queue = state.queueByUid(command.uid) ?? (merged && state.queue(merged.vhost, merged.name))
   return queue === undefined ? command : { ...command, result: declarationOf(queue) }
 }
@@ -226,7 +230,7 @@ function declarationOf(queue: QueueRecord): DeclareQueue {
   }
 }
 
-/** There is what the command makes, changes or takes away. True for what is always there. */
+/** True if the command's subject exists. Always true for a subject that cannot be absent. */
 function isHere(state: MetadataState, command: Command): boolean {
   switch (command.kind) {
     case 'declareQueue':
@@ -266,7 +270,7 @@ function isHere(state: MetadataState, command: Command): boolean {
   }
 }
 
-/** That side has not seen what was last changed here, or has changed nothing since. */
+/** True if the losing side does not know this side's last change, or has made no change after it. */
 function isChangedHere({ recent }: MetadataState, command: Command, seen: readonly string[]): boolean {
   const key = definitionKey(command)
   if (key === undefined) return true
@@ -276,8 +280,8 @@ function isChangedHere({ recent }: MetadataState, command: Command, seen: readon
 }
 
 /**
- * Who deletes a queue or a vhost on one side does not take it from those who work with it on the other: only what has waited since for a
- * node of that side goes.
+ * A queue or vhost that the losing side deleted survives if the winning side may be using it. Only queues that have
+ * been down, waiting for a node of the losing side, are deleted.
  */
 function isInUse(state: MetadataState, command: Command, side: MergeDefinition['side']): boolean {
   const isUsed = (queue: QueueRecord | undefined): boolean => queue !== undefined && !waitsFor(state, queue, side)
@@ -286,7 +290,7 @@ function isInUse(state: MetadataState, command: Command, side: MergeDefinition['
   return [...(state.vhosts.get(command.name)?.queues.values() ?? [])].some(({ record }) => isUsed(record))
 }
 
-/** Or for one that may have gone on there when this history began, and has crashed since. */
+/** True if the queue is down and its leader belonged to the losing side, or may have and has crashed since. */
 function waitsFor(state: MetadataState, queue: QueueRecord, side: MergeDefinition['side']): boolean {
   if (queue.state !== 'down') return false
   const incarnation = state.members.get(queue.leader)?.incarnation ?? 0

@@ -1,4 +1,4 @@
-/** A replica under test, and the commands that tests give it. */
+/** A metadata replica for tests, and builders for its commands. */
 
 import type { FieldTable, FieldValue } from '@warren/codec'
 import type { ExchangeName, Incarnation, NodeId, NodeName, QueueName, RoutingKey, VhostName } from '@warren/kernel'
@@ -43,11 +43,11 @@ export const queueName = (text: string) => text as QueueName
 export const toQueue = (name: string): BindingDestination => ({ kind: 'queue', name: name as QueueName })
 export const toExchange = (name: string): BindingDestination => ({ kind: 'exchange', name: name as ExchangeName })
 
-/** Applies commands at rising indexes, each as a proposal of its own. */
+/** Applies each command as a new proposal at the next index. */
 export class Replica {
   metadata = new Metadata()
   index = 0
-  /** Of who proposes to it. */
+  /** The proposer's name. */
   name = 'test'
 
   apply(command: Command): Applied {
@@ -60,14 +60,14 @@ export class Replica {
     })
   }
 
-  /** For commands that have to succeed. */
+  /** Applies a command that must succeed. */
   do(command: Command): CommandOk {
     const { outcome } = this.apply(command)
     if (!outcome.ok) throw new Error(`${command.kind}: ${JSON.stringify(outcome.error)}`)
     return outcome.value
   }
 
-  /** For commands that have to fail. */
+  /** Applies a command that must fail. */
   refuse(command: Command): DomainError {
     const { outcome } = this.apply(command)
     if (outcome.ok) throw new Error(`${command.kind} succeeded`)
@@ -104,19 +104,19 @@ export class Replica {
   }
 }
 
-/** With vhost `/`, guest, and no members: any node may lead queues. */
+/** Returns a replica with the vhost `/`, the user guest and no members, in which any node may lead queues. */
 export function bootstrapped(): Replica {
   const replica = new Replica()
   replica.do({ kind: 'bootstrap', clusterName: 'c', guestPasswordHash: 'hash' })
   return replica
 }
 
-/** With these members up, each hearing those before it. */
+/** Returns a replica with these members running. Each could reach the earlier ones when it started. */
 export function clusterOf(...nodes: readonly NodeId[]): Replica {
   return joined(bootstrapped(), nodes)
 }
 
-/** As `clusterOf`, with mirrored queues switched on. */
+/** Like `clusterOf`, with the feature flags for mirrored queues enabled. */
 export function mirroredCluster(...nodes: readonly NodeId[]): Replica {
   const replica = new Replica()
   replica.do({ kind: 'bootstrap', clusterName: 'c', guestPasswordHash: 'hash', featureFlags: MIRRORING })
@@ -135,7 +135,7 @@ export function addMember(id: NodeId, role: 'disc' | 'ram' = 'disc'): Command {
   return { kind: 'addMember', id, name: `rabbit@${id}` as NodeName, role, host: 'h', clusterPort: 25672 }
 }
 
-/** `hears` in their first incarnation, unless given. Its software has mirrored queues. */
+/** `hears` are the reachable nodes, in `heardIncarnation`. The node supports mirrored queues. */
 export function nodeUp(
   node: NodeId,
   incarnation: number,

@@ -1,10 +1,13 @@
 /**
- * The replicated metadata as a state machine: the same proposals at the same indexes make the same state, outcomes and events on
- * every node. No clock, no randomness, no I/O; what is not deterministic was put into the command by its proposer.
+ * The replicated metadata as a state machine: the same proposals at the same indexes give the same state, outcomes and
+ * events on every node. It uses no clock, randomness or I/O; the proposer puts every non-deterministic value into the
+ * command.
  *
- * Invariants: I1 equal states have equal hashes, whether they came by commands or by a snapshot. I2 iteration is in order of
- * creation, which a snapshot keeps. I3 a refused or repeated proposal changes nothing but the memory of proposals. I4 records never
- * change in place. I5 the routing tables are the state itself, so they cannot disagree with it.
+ * I1 Equal states have equal hashes, whether they were built by commands or restored from a snapshot.
+ * I2 Iteration is in order of creation, which a snapshot preserves.
+ * I3 A refused or repeated proposal changes nothing but the proposer sessions.
+ * I4 Records are immutable.
+ * I5 The routing tables are the state itself, so they cannot disagree with it.
  */
 
 import {
@@ -72,11 +75,11 @@ import { validateCommand } from './validation/validate-command.ts'
 export interface Applied {
   readonly outcome: Result<CommandOk, DomainError>
   readonly events: readonly MetadataEvent[]
-  /** The proposal had been applied before: nothing changed, `outcome` is `outcomeUnknown`. */
+  /** True if the proposal was applied before. Nothing changed, and `outcome` is `outcomeUnknown`. */
   readonly duplicate: boolean
 }
 
-/** Undefined until everything is there. */
+/** `next` returns undefined until the restore is complete. */
 interface MetadataRestoring {
   next(): Metadata | undefined
 }
@@ -90,14 +93,13 @@ export class Metadata {
   readonly #state: MetadataState
   readonly #hash = new StateHash()
 
-  /** Blank, or over a restored state. */
   constructor(state: MetadataState = new MetadataState()) {
     this.#state = state
     this.router = new Router(this.#state.vhosts)
     this.access = new AccessControl(this.#state)
   }
 
-  /** `index` is the Raft index, greater at each call. A proposal that was applied before changes nothing. */
+  /** `index` is the Raft index and must increase with each call. A proposal that was applied before changes nothing. */
   apply(index: number, proposal: Proposal): Applied {
     const state = this.#state
     assert(index > state.appliedIndex, 'indexes are applied in order')
@@ -113,7 +115,7 @@ export class Metadata {
     return { outcome: ok(value), events: change.events, duplicate: false }
   }
 
-  /** What `command` would answer now, or undefined when it would change something and so has to be proposed. */
+  /** Returns the outcome of `command`, or undefined if it would change the state and must be proposed. */
   evaluate(command: Command): Result<CommandOk, DomainError> | undefined {
     const valid = validateCommand(command)
     if (!valid.ok) return valid
@@ -122,7 +124,7 @@ export class Metadata {
     return decision.kind === 'keep' ? ok(decision.value) : undefined
   }
 
-  /** What setting the policy would do to the queues and exchanges that there are. O(those of its vhost). */
+  /** Returns the effect that the policy would have. O(queues and exchanges of its vhost). */
   previewPolicy(command: SetPolicy | SetOperatorPolicy): Result<PolicyPreview, DomainError> {
     const valid = validateCommand(command)
     return valid.ok ? previewPolicy(this.#state, command) : valid
@@ -145,12 +147,12 @@ export class Metadata {
     return Buffer.concat(parts)
   }
 
-  /** The snapshot in pieces, for states whose encoding would stall the event loop; shows the state of now. */
+  /** Starts a snapshot of the current state that is encoded in parts, so that it does not stall the event loop. */
   beginSnapshot(): SnapshotParts {
     return beginSnapshot(this.#state)
   }
 
-  /** All at once; see `beginRestore`. */
+  /** Restores in one call. See `beginRestore`. */
   static restore(bytes: Uint8Array): Metadata {
     const restoring = Metadata.beginRestore(bytes)
     for (;;) {
@@ -159,7 +161,10 @@ export class Metadata {
     }
   }
 
-  /** A snapshot back in steps of a few milliseconds. Bytes that are none are a bug, or a broken disk that no checksum caught. */
+  /**
+   * Restores a snapshot in steps of a few milliseconds. Invalid bytes mean a bug or disk corruption that no checksum
+   * caught.
+   */
   static beginRestore(bytes: Uint8Array): MetadataRestoring {
     const steps = beginRestore(bytes)
     return {
@@ -171,22 +176,24 @@ export class Metadata {
     }
   }
 
-  /** 16 hexadecimal digits; equal for equal states. O(records), some 20 ns each once they are known. */
+  /** Returns 16 hexadecimal digits that are equal for equal states. O(records), about 20 ns per unchanged record. */
   hash(): string {
     return this.#hash.of(this.#state)
   }
 
-  /** The Raft index of the last change to routing or permissions: caches that hold another one are void. */
+  /** The Raft index of the last change to routing or permissions. A cache with another generation is stale. */
   get generation(): number {
     return Math.max(this.#state.routingGeneration, this.#state.permissionGeneration)
   }
 
-  /** Of the last change to vhosts, exchanges, queues (their leaders and states too) or bindings. */
+  /**
+   * The Raft index of the last change to vhosts, exchanges, queues (including their leaders and states) or bindings.
+   */
   get routingGeneration(): number {
     return this.#state.routingGeneration
   }
 
-  /** Of the last change to vhosts, users or permissions. */
+  /** The Raft index of the last change to vhosts, users or permissions. */
   get permissionGeneration(): number {
     return this.#state.permissionGeneration
   }
@@ -205,8 +212,8 @@ export class Metadata {
   }
 
   /**
-   * Disc members that may have gone on in a history of their own since this one began: what is unknown here may be known there. Whoever
-   * has come back has begun anew.
+   * The disc members that may have continued in another lineage since this one began, and so may have definitions that
+   * this side lacks. A member leaves the list when it returns with a new incarnation.
    */
   get apart(): readonly NodeId[] {
     return this.#state.apart()
@@ -217,12 +224,12 @@ export class Metadata {
     return partitionRefusal(this.#state, command)
   }
 
-  /** Those begun after the founding one, oldest first. */
+  /** The lineages after the founding one, oldest first. */
   get lineages(): readonly LineageRecord[] {
     return this.#state.lineages
   }
 
-  /** Enabled ones; for good. */
+  /** The enabled feature flags. A flag is never disabled again. */
   get featureFlags(): ReadonlySet<string> {
     return this.#state.featureFlags
   }
@@ -235,7 +242,7 @@ export class Metadata {
     return this.#state.vhosts.get(name)?.record
   }
 
-  /** The predeclared ones among them. */
+  /** Includes the predeclared exchanges. */
   *exchanges(vhost: VhostName): Iterable<ExchangeRecord> {
     for (const exchange of this.#state.vhosts.get(vhost)?.exchanges.values() ?? []) yield exchange.record
   }
@@ -244,19 +251,18 @@ export class Metadata {
     return this.#state.exchange(vhost, name)
   }
 
-  /** Of one vhost, or of all. */
+  /** Iterates over the queues of one vhost, or of all. */
   *queues(vhost?: VhostName): Iterable<QueueRecord> {
     const { queuesByUid, vhosts } = this.#state
     const queues = vhost === undefined ? queuesByUid : vhosts.get(vhost)?.queues
     for (const queue of queues?.values() ?? []) yield queue.record
   }
 
-  /** In all vhosts. */
   get queueCount(): number {
     return this.#state.queuesByUid.size
   }
 
-  /** In all vhosts. O(vhosts). */
+  /** O(vhosts). */
   get exchangeCount(): number {
     let count = 0
     for (const { exchanges } of this.#state.vhosts.values()) count += exchanges.size
@@ -267,7 +273,7 @@ export class Metadata {
     return this.#state.vhosts.get(vhost)?.queues.size ?? 0
   }
 
-  /** All but those that live alone on a node (`livesAlone`): of thousands mostly few. */
+  /** Returns the queues for which `livesAlone` is false, usually a small minority. */
   queuesNotAlone(): readonly QueueRecord[] {
     return this.#state.queuesNotAlone()
   }
@@ -280,14 +286,14 @@ export class Metadata {
     return this.#state.queueByUid(uid)
   }
 
-  /** Explicit ones (every queue is bound to the default exchange besides); those of queues that are down are hidden, as in RabbitMQ. */
+  /** Iterates over the explicit bindings. Bindings to a queue that is down are hidden, as in RabbitMQ. */
   *bindings(vhost: VhostName): Iterable<BindingRecord> {
     for (const { record, target } of this.#state.vhosts.get(vhost)?.bindings() ?? []) {
       if (target.kind === 'exchange' || target.record.state === 'running') yield record
     }
   }
 
-  /** Of one vhost, in order of creation, or of all. */
+  /** Iterates over the policies of one vhost, or of all, in order of creation. */
   *policies(vhost?: VhostName): Iterable<PolicyRecord> {
     for (const table of this.#state.policies.values()) {
       if (vhost === undefined || table.vhost === vhost) yield* table.records()
@@ -298,7 +304,6 @@ export class Metadata {
     return this.#state.policies.get(vhost)?.get(name)?.record
   }
 
-  /** As `policies`. */
   *operatorPolicies(vhost: VhostName): Iterable<PolicyRecord> {
     yield* this.#state.operatorPolicies.get(vhost)?.records() ?? []
   }
@@ -307,7 +312,7 @@ export class Metadata {
     return this.#state.parameters.values()
   }
 
-  /** Of queues that are declared without a type, if the vhost says so. */
+  /** Returns the vhost's type for queues that are declared without one, if it has set one. */
   defaultQueueType(vhost: VhostName): QueueType | undefined {
     const place = { component: DEFAULT_QUEUE_TYPE, vhost, name: DEFAULT_QUEUE_TYPE }
     const value = this.#state.parameters.get(parameterKey(place))?.value
@@ -315,12 +320,12 @@ export class Metadata {
     return QUEUE_TYPE_NAMES.find((type) => value === JSON.stringify(type)) ?? 'classic'
   }
 
-  /** What the policies of a queue make together; undefined when it has none. */
+  /** Returns the queue's effective policy, merged with its operator policy. Undefined if it has neither. */
   policyDefinitionOf(queue: QueueRecord): PolicyDefinition | undefined {
     return this.#state.definitionFor(queue)
   }
 
-  /** The policy that something of that name would follow, were it declared now. */
+  /** Returns the policy that a new queue or exchange of this name would follow. */
   matchPolicy(vhost: VhostName, subject: PolicySubject, name: QueueName | ExchangeName): PolicyRecord | undefined {
     return this.#state.policies.get(vhost)?.match(subject, name)?.record
   }
@@ -345,7 +350,7 @@ export class Metadata {
     return this.#state.topicPermissions.values()
   }
 
-  /** Not there, but perhaps only because this replica lags. */
+  /** True if an unknown queue may be missing only because this replica lags. */
   mayComeYet(uid: QueueUid): boolean {
     return mayComeYet(this.#state, uid)
   }
@@ -358,25 +363,25 @@ export class Metadata {
     return this.#state.members.get(id)
   }
 
-  /** Definitions that have changed since all members last had the same history: how many, and the first index of a change. */
+  /** The number of definitions that are recorded for a merge, and the Raft index of the oldest. */
   get recentChanges(): { readonly count: number; readonly since: number } {
     const { recent } = this.#state
     return { count: recent.size, since: recent.since }
   }
 
-  /** Where in this history the member joined, if it did so since all members last had the same one. */
+  /** Returns the place at which the member joined, if that change is still recorded for a merge. */
   joinedLately(id: NodeId): PlaceInHistory | undefined {
     const { lineages, recent } = this.#state
     const joined = recent.get(memberKey(id))
     return joined?.command.kind === 'addMember' ? placeOf(lineages, joined.changedAt) : undefined
   }
 
-  /** What was decided there is part of this history. */
+  /** True if the entry at this place is part of this history. */
   includes(place: PlaceInHistory): boolean {
     return includes(this.#state.lineages, place)
   }
 
-  /** What only this history may have, for the one that has won. In the order in which it was defined. */
+  /** Yields the commands that merge this side's recent changes into the winning side, in their original order. */
   *recentDefinitions(): Iterable<MergeDefinition> {
     const running = [...this.members()].filter((member) => member.running)
     const side = running.map(({ id, incarnation }) => ({ node: id, incarnation }))
@@ -393,7 +398,7 @@ export class Metadata {
     }
   }
 
-  /** From an incarnation before the one recorded: nobody waits for the answer, and its memory of proposals is gone. */
+  /** True for a proposer whose incarnation has ended. Its session is gone, and no caller waits for the outcome. */
   #isOutdated(proposer: string): boolean {
     const parsed = parseProposer(proposer)
     const member = parsed === undefined ? undefined : this.#state.members.get(parsed.node)

@@ -1,4 +1,4 @@
-/** What a policy would do to the queues and exchanges that there are. Nothing changes. */
+/** A dry run of a policy against the existing queues and exchanges. */
 import { fail, ok, type Result } from '@warren/kernel'
 import { checkedPolicy } from './apply/policy.ts'
 import { queueSettings } from './arguments/queue-settings.ts'
@@ -13,17 +13,17 @@ import type { MetadataState } from './state/state.ts'
 export interface PreviewedQueue {
   readonly before: QueueRecord
   readonly after: QueueRecord
-  /** Of both policies together. */
+  /** The policy merged with the operator policy. */
   readonly definitionBefore: PolicyDefinition | undefined
   readonly definitionAfter: PolicyDefinition | undefined
 }
 
 export interface PolicyPreview {
   readonly policy: PolicyRecord
-  /** Those that follow it then, or followed it until now. */
+  /** The queues that would follow the policy, or follow it now. */
   readonly queues: readonly PreviewedQueue[]
   readonly exchanges: readonly { readonly before: ExchangeRecord; readonly policyAfter: PolicyRecord | undefined }[]
-  /** Other policies of the same priority that match some of them: which one holds is a matter of their names. */
+  /** Other policies of the same priority that match some of these objects, so that their names decide the winner. */
   readonly rivals: readonly PolicyRecord[]
 }
 

@@ -1,4 +1,4 @@
-/** Bindings of queues and of exchanges, and what their removal drags along. */
+/** Queue and exchange bindings, and the auto-delete cascade that removing one can start. */
 import { routingType } from '../arguments/exchange-arguments.ts'
 import { bindingIdentity } from '../routing/graph/binding-identity.ts'
 import type { BindingNode, ExchangeNode, QueueNode } from '../routing/graph/node.ts'
@@ -12,7 +12,7 @@ import type { Change } from '../state/change.ts'
 import { change, type Decision, homeNodeDown, isOthers, keep, locked, notFound, refuse } from '../state/decision.ts'
 import type { MetadataState } from '../state/state.ts'
 
-/** `toDown`: also to a queue whose node is yet to come. */
+/** `toDown` allows binding to a queue that is down, which a merge after a partition needs. */
 export function decideBind(state: MetadataState, command: Bind, toDown = false): Decision {
   if (concernsDefaultExchange(command)) return refuse({ kind: 'defaultExchange' })
   const { vhost, source, destination } = command
@@ -49,7 +49,7 @@ export function decideBind(state: MetadataState, command: Bind, toDown = false):
   return change((performed) => performed.addBinding(binding))
 }
 
-/** A binding, queue or exchange that is missing is no error (RabbitMQ); one whose home node is down is. */
+/** As in RabbitMQ, a missing binding, queue or exchange is not an error, but a queue that is down is. */
 export function decideUnbind(state: MetadataState, command: Unbind): Decision {
   if (concernsDefaultExchange(command)) return refuse({ kind: 'defaultExchange' })
   const topology = state.vhosts.get(command.vhost)
@@ -63,15 +63,15 @@ export function decideUnbind(state: MetadataState, command: Unbind): Decision {
   return change((performed) => removeBinding(performed, binding))
 }
 
-/** Removes a binding; an auto-delete exchange that loses its last binding as a source goes with it. */
+/** Removes a binding, and its source if that is an auto-delete exchange without further bindings. */
 export function removeBinding(target: Change, binding: BindingNode): void {
   target.removeBinding(binding)
   if (isDone(binding.source)) removeExchange(target, binding.source)
 }
 
 /**
- * Removes an exchange with its bindings on both sides, and the auto-delete exchanges that lose their last binding by that.
- * A list instead of recursion: a chain of exchanges may be longer than the stack.
+ * Removes an exchange with its bindings and internal queue, and every auto-delete exchange that thereby loses its last
+ * binding. Uses a work list, because a chain of exchanges may be deeper than the stack.
  */
 export function removeExchange(target: Change, exchange: ExchangeNode): void {
   const leaving = [exchange]
@@ -96,7 +96,7 @@ function internalQueue(state: MetadataState, exchange: ExchangeRecord): QueueNod
   return name === undefined ? undefined : state.vhosts.get(exchange.vhost)?.queues.get(name)
 }
 
-/** Removes the bindings that lead to a queue that is about to go. */
+/** Removes the bindings to a queue that is about to be deleted. */
 export function removeInbound(target: Change, queue: QueueNode): void {
   if (queue.isBound) for (const binding of queue.inbound.values()) removeBinding(target, binding)
 }
@@ -106,7 +106,7 @@ function concernsDefaultExchange(command: Bind | Unbind): boolean {
   return source === DEFAULT_EXCHANGE || (destination.kind === 'exchange' && destination.name === DEFAULT_EXCHANGE)
 }
 
-/** Asked only when a binding of it was removed: one that never had any stays. */
+/** Checked only after a binding was removed, so an auto-delete exchange that never had one stays. */
 function isDone(exchange: ExchangeNode): boolean {
   return exchange.record.autoDelete && exchange.outbound === 0
 }

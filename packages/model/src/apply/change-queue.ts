@@ -1,6 +1,6 @@
 /**
- * Changes a queue in place: its name, its arguments and with them its type. It stays the same queue, with its uid: messages, bindings and
- * consumers are not touched, and whoever leads it puts what waits into the new order.
+ * Changes a queue in place: its name, its arguments and thereby its type. The queue keeps its uid, messages, bindings
+ * and consumers. Its leader sorts the ready messages into the new delivery order.
  */
 
 import { type FieldTable, tableLookup } from '@warren/codec'
@@ -34,8 +34,9 @@ export function decideChangeQueue(state: MetadataState, command: ChangeQueue): D
 }
 
 /**
- * Makes `before` what `result` is on the losing side of a partition, also if it is down. A name that another queue has
- * here stays with that queue: the other changes still apply, because a lifted limit must not drop salvaged messages.
+ * Changes `before`, even if it is down, into `result`, its state on the losing side of a partition. If another queue
+ * has the new name, the rename waits but the other changes still apply, because a lifted limit must not drop salvaged
+ * messages.
  */
 export function decideMergeChange(state: MetadataState, before: QueueRecord, result: DeclareQueue): Decision {
   const { uid, vhost } = before
@@ -52,7 +53,7 @@ export function decideMergeChange(state: MetadataState, before: QueueRecord, res
   const isSame = name === before.name && areSameTables(before.arguments, result.arguments)
   const hasSameNames = JSON.stringify(before.former?.names ?? []) === JSON.stringify(known.names)
   if (isSame && hasSameNames && (before.former?.declarations.length ?? 0) === declarations.length) {
-    // Only a change is remembered, and a later merge needs to know that this rename is waiting.
+    // Only a change is recorded, and a later merge needs to know that this rename is waiting.
     const isNews = isBlocked && waitingRename(state, before) === undefined
     return isNews ? changeTo(() => ({ kind: 'done', changed: false })) : keep()
   }
@@ -91,7 +92,9 @@ function renamesThatFree(state: MetadataState, queue: QueueRecord, name: QueueNa
   return [...renames.values()].reverse()
 }
 
-/** Queues may have swapped their names, so `queue` has a spare name meanwhile. No policy is applied to that name. */
+/**
+ * Queues may have swapped their names, so `queue` has a temporary name meanwhile. No policy is applied to that name.
+ */
 function performRenames(target: Change, queue: QueueRecord, result: DeclareQueue, renames: readonly Rename[]): void {
   const { state, index } = target
   const name = spareName(queue)
@@ -122,13 +125,13 @@ function performChange(target: Change, before: QueueRecord, command: ChangeQueue
   }
 }
 
-/** What the queue keeps of what it has dropped follows it. */
+/** Returns the corresponding change of the internal queue that stores the dropped messages. */
 function keptAlike({ uid }: QueueRecord, { name, arguments: declared }: ChangeQueue): ChangeQueue {
   const facts = { name: droppedQueueName(name), arguments: droppedQueueArguments(name, declared) }
   return { kind: 'changeQueue', uid, ...facts, forgets: true }
 }
 
-/** It follows the policies of its new name and type, and has the replicas that these ask for. */
+/** Returns the changed record, with the policies of its new name and type and the replicas that they require. */
 export function changedQueue(
   state: MetadataState,
   before: QueueRecord,

@@ -1,4 +1,4 @@
-/** What concerns the cluster as a whole. */
+/** Commands that concern the whole cluster. */
 import type { UserName, VhostName } from '@warren/kernel'
 import type { Bootstrap, EnableFeatureFlag, SetClusterName, StartLineage } from '../schema/command.ts'
 import { REPLICA_SUCCESSION } from '../schema/feature-flags.ts'
@@ -12,7 +12,7 @@ import { addVhost } from './vhost.ts'
 const DEFAULT_VHOST = '/' as VhostName
 const DEFAULT_USER = 'guest' as UserName
 
-/** RabbitMQ's blank node. Nothing happens to a cluster that has a name. */
+/** Creates RabbitMQ's default vhost and user. Has no effect on a cluster that already has a name. */
 export function decideBootstrap(state: MetadataState, command: Bootstrap): Decision {
   if (state.clusterName !== '') return keep()
   return change((target) => {
@@ -28,7 +28,7 @@ export function decideSetClusterName(state: MetadataState, command: SetClusterNa
   return state.clusterName === command.name ? keep() : change((target) => target.setClusterName(command.name))
 }
 
-/** Every member has to support it, those that are down too: they come back with the log that they find. */
+/** Every member must support the flag, including those that are down, because they replay the log when they return. */
 export function decideEnableFeatureFlag(state: MetadataState, command: EnableFeatureFlag): Decision {
   const { name } = command
   if (state.featureFlags.has(name)) return keep()
@@ -46,7 +46,7 @@ export function decideEnableFeatureFlag(state: MetadataState, command: EnableFea
   })
 }
 
-/** A lineage begins once; a repeated command is kept. Its own node cannot be forgotten. */
+/** Repeating the command has no effect. The node that starts the lineage is never among the forgotten ones. */
 export function decideStartLineage(state: MetadataState, command: StartLineage): Decision {
   const { lineage, node, forgotten, takesOver, apart } = command
   if (state.lineage === lineage) return keep()

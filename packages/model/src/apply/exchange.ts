@@ -1,4 +1,4 @@
-/** exchange.declare and exchange.delete (AMQP 0-9-1 §1.6, class exchange; RabbitMQ's order of checks). */
+/** exchange.declare and exchange.delete (AMQP 0-9-1 §1.6), with RabbitMQ's order of checks. */
 import { bool, type FieldTable, fieldInteger, longstr, tableLookup } from '@warren/codec'
 import type { NodeId } from '@warren/kernel'
 import {
@@ -25,7 +25,7 @@ import type { MetadataState } from '../state/state.ts'
 import { removeExchange } from './binding.ts'
 import { addQueue } from './queue.ts'
 
-/** RabbitMQ's. */
+/** RabbitMQ's default for `x-recent-history-length`. */
 const HISTORY_LENGTH = 20
 
 const ALTERNATE_EXCHANGE = 'alternate-exchange'
@@ -70,7 +70,7 @@ function flagsOf(exchange: DeclareExchange): readonly FeatureFlag[] {
   return [EXCHANGE_TYPES, ...ofType, ...ofOwnQueue]
 }
 
-/** A missing exchange is no error (RabbitMQ). */
+/** As in RabbitMQ, a missing exchange is not an error. */
 export function decideDeleteExchange(state: MetadataState, command: DeleteExchange): Decision {
   const { vhost, name } = command
   if (name === DEFAULT_EXCHANGE) return refuse({ kind: 'defaultExchange' })
@@ -83,7 +83,7 @@ export function decideDeleteExchange(state: MetadataState, command: DeleteExchan
   return change((target) => removeExchange(target, exchange))
 }
 
-/** Type, the three flags, and of the arguments only the alternate exchange, in this order. */
+/** Compares the type, the three flags and `alternate-exchange`, in that order. Other arguments are ignored. */
 function inequivalence(existing: ExchangeRecord, command: DeclareExchange): DomainError | undefined {
   const difference: Difference | undefined =
     differentValue('type', longstr(command.type), longstr(existing.type)) ??
@@ -95,7 +95,7 @@ function inequivalence(existing: ExchangeRecord, command: DeclareExchange): Doma
   return { kind: 'inequivalentArgument', ...difference, entity: 'exchange', name: existing.name, vhost: existing.vhost }
 }
 
-/** Undefined where there is none to declare, or no node runs that could lead it. */
+/** Returns the declaration of the exchange's internal queue. Undefined if its type has none, or no node is running. */
 function declareOwnQueue(state: MetadataState, exchange: ExchangeRecord): DeclareQueue | undefined {
   const name = ownQueueName(exchange)
   const leader = name === undefined ? undefined : leastLoaded(state)
@@ -117,7 +117,7 @@ function declareOwnQueue(state: MetadataState, exchange: ExchangeRecord): Declar
 function argumentsOf({ type, name, arguments: declared }: ExchangeRecord): FieldTable {
   return type === 'x-recent-history'
     ? [{ name: 'x-max-length', value: { type: 'long', value: historyLength(declared) } }]
-    : [{ name: 'x-dead-letter-exchange', value: longstr(name) }] // A message whose time has come goes there again.
+    : [{ name: 'x-dead-letter-exchange', value: longstr(name) }] // An expired message returns to the exchange.
 }
 
 function historyLength(declared: FieldTable): number {
@@ -125,7 +125,7 @@ function historyLength(declared: FieldTable): number {
   return value === undefined ? HISTORY_LENGTH : Number(fieldInteger(value) ?? HISTORY_LENGTH)
 }
 
-/** One that takes no replicas, because it is drained, only where there is no other. */
+/** Returns the running member with the fewest replicas. A drained node is chosen only if no other is running. */
 function leastLoaded(state: MetadataState): NodeId | undefined {
   let found: NodeId | undefined
   for (const id of state.members.keys()) {

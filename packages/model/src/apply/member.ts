@@ -1,4 +1,7 @@
-/** Membership. These commands ride on Raft's configuration entries, whose leader evaluates them before it proposes. */
+/**
+ * Membership commands. They are carried by Raft configuration entries, which the Raft leader evaluates before proposing
+ * them.
+ */
 import type { Incarnation, NodeName } from '@warren/kernel'
 import type { AddMember, RemoveMember, RenameMember, SetMemberRole } from '../schema/command.ts'
 import type { MemberRecord } from '../schema/record.ts'
@@ -31,7 +34,7 @@ export function decideAddMember(state: MetadataState, command: AddMember): Decis
   )
 }
 
-/** Also of a member that runs: it is taken down first. */
+/** A running member is marked down first. */
 export function decideRemoveMember(state: MetadataState, command: RemoveMember): Decision {
   const member = state.members.get(command.id)
   if (member === undefined) return refuse({ kind: 'noSuchMember', node: command.id })
@@ -39,7 +42,7 @@ export function decideRemoveMember(state: MetadataState, command: RemoveMember):
   return change((target) => expelMember(target, member))
 }
 
-/** Out of the cluster, its queues and the memory of its proposals too. */
+/** Removes the member, its replicas and its proposer sessions. */
 export function expelMember(target: Change, member: MemberRecord): void {
   if (member.running) takeDown(target, member, 'stopped')
   leaveQueues(target, member.id)

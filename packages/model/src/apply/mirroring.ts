@@ -1,13 +1,15 @@
 /**
- * Who is in step with a queue's leader, as the leader reports it, and the planned passing of leadership.
+ * Changes to a queue's sync set, as its leader reports them, and planned changes of leader and replicas.
  *
- * A leader proposes to grow the sync set by a mirror that holds all it has, and waits for that mirror from then on. Before the
- * proposal is applied the mirror may have been dropped and made anew, or its node may have restarted: it would then be in the set
- * with less than it was reported to have. Hence `mirrorsChangedAt`: what was reported of other mirrors than those of now is refused.
+ * A leader proposes to add a mirror to the sync set once the mirror has all its messages, and waits for that mirror
+ * from then on. Before the proposal is applied, the mirror may be dropped and recreated, or its node may restart. It
+ * would then join the set with fewer messages than reported. A report is therefore refused if `mirrorsChangedAt` has
+ * changed.
  *
- * To shrink the set is always safe, for the leader holds everything. It is a change also when the mirror is not in the set: once it
- * is applied, no proposal to grow the set that was made before it takes effect, so that the leader need not wait for that any more.
- * Who was in the set and mirrors the queue no more says in the same way that it lets go what it has (state/parted.ts).
+ * Shrinking the set is always safe, because the leader has every message. It counts as a change even if the mirror is
+ * not in the set: it invalidates all earlier proposals to grow the set, so the leader can stop waiting for them. A
+ * former member of the set that no longer mirrors the queue uses the same command to announce that it discards its copy
+ * (state/parted.ts).
  */
 
 import type { AddReplica, GrowSyncSet, RemoveReplica, ShrinkSyncSet, TransferLeader } from '../schema/command.ts'
@@ -42,7 +44,7 @@ export function decideShrinkSyncSet(state: MetadataState, command: ShrinkSyncSet
   const error = objection(state, queue, command)
   if (error !== undefined) return refuse(error)
   const isNeeded = needsMajority(queue) && queue.syncSet.length <= replicasMin(queue)
-  if (isNeeded && queue.syncSet.includes(node)) return keep() // Without it nothing could be confirmed either.
+  if (isNeeded && queue.syncSet.includes(node)) return keep() // Nothing could be confirmed without this replica anyway.
   return change((target) => {
     if (!queue.mirrors.includes(node)) {
       target.replaceQueue({ ...queue, parted: without(queue.parted, node) })
@@ -70,7 +72,7 @@ export function decideTransferLeader(state: MetadataState, command: TransferLead
   })
 }
 
-/** What the leader of another epoch says counts no more, nor what one says that is down. */
+/** Refuses a report from the leader of another epoch, or about a queue that is down. */
 function objection(
   state: MetadataState,
   queue: QueueRecord,
@@ -100,7 +102,7 @@ export function decideAddReplica(state: MetadataState, { uid, node }: AddReplica
   })
 }
 
-/** One that has no replica is as good as taken out (RabbitMQ). */
+/** As in RabbitMQ, it is not an error if the node has no replica. */
 export function decideRemoveReplica(state: MetadataState, { uid, node }: RemoveReplica): Decision {
   const queue = quorumQueue(state, uid)
   if (queue === undefined) return refuse({ kind: 'noSuchQueue', uid })

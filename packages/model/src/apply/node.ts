@@ -1,20 +1,22 @@
 /**
- * Nodes that come and go, and what becomes of the queues they led and of transient exchanges.
+ * Nodes going up and down, and the effect on their queues and on transient exchanges.
  *
- * Queues. When a node goes down, each queue it led passes to the oldest running member of its sync set, rather one that is not
- * drained, in a new epoch; or, where its policy says `always`, without one to its oldest running mirror, with the loss of what that
- * does not hold. Without either, an exclusive or transient queue is deleted with its bindings, and a durable one is `down` until the
- * node, or a member of the sync set, returns: then in a new epoch too, for the node may have lost the unsynced tail of its log, and
- * nothing that was numbered in the old epoch may be taken for what gets the same number later. An incarnation is down for good: the
- * node comes back with a newer one, and a `nodeUp` that finds the old one `running` takes that down, too. So whatever a restarted node
- * led and kept in memory only is gone.
+ * Queues. When a node goes down, each queue that it led moves, in a new epoch, to the oldest running member of its sync
+ * set, preferably one that is not drained. If none is running and the policy says `always`, the oldest running mirror
+ * is promoted, and the messages that it lacks are lost. Otherwise an exclusive or transient queue is deleted with its
+ * bindings, and a durable queue is `down` until its leader or a member of its sync set returns. It then starts a new
+ * epoch too: the node may have lost the unsynced tail of its log, and a reused index must not be mistaken for the old
+ * message.
  *
- * Transient exchanges live in every node's memory, so they vanish when the whole cluster has been down (RabbitMQ: ram tables).
- * That moment may have no command of its own: the last nodes to crash can no longer report it. Hence a rule that needs none.
- * A running member has an index `upSince`: a node that hears a running incarnation when it announces itself takes the
- * smallest `upSince` of those it hears, any other the index of its own announcement. So an unbroken chain of overlapping nodes has
- * been up since that index. A transient exchange declared at index d lives as long as some running member has upSince <= d.
- * (Their bindings go with them: a binding is as durable as the less durable of its ends.)
+ * An incarnation that is down never returns. The node comes back with a newer one, and a `nodeUp` that finds the old
+ * one still `running` takes it down first. So a restarted node loses the transient queues that it led.
+ *
+ * Transient exchanges exist in every node's memory, so they vanish when the whole cluster has been down, like
+ * RabbitMQ's RAM tables. No command may mark that moment, because the last nodes to crash cannot report it. Instead,
+ * every running member has an index `upSince`. A starting node takes the smallest `upSince` of the running incarnations
+ * that it can reach, or else the index of its own `nodeUp`. An unbroken chain of overlapping nodes has therefore been
+ * up since that index. A transient exchange declared at index d exists as long as some running member has upSince <= d.
+ * Its bindings are deleted with it.
  */
 import type { NodeId } from '@warren/kernel'
 import type { NodeDown, NodeUp, SetDraining } from '../schema/command.ts'
@@ -67,18 +69,18 @@ export function decideSetDraining(state: MetadataState, command: SetDraining): D
   })
 }
 
-/** How it went down, as far as anybody knows. `restarted`: it failed, and is back within the same command. */
+/** How a node went down. `restarted`: it failed, and comes back within the same command. */
 type NodeEnd = 'stopped' | 'failed' | 'restarted'
 
-/** Takes a running member down: its queues go, pass to a mirror or wait. */
+/** Marks a running member as down. Each of its queues is deleted, moves to a mirror or goes down. */
 export function takeDown(target: Change, member: MemberRecord, end: Exclude<NodeEnd, 'restarted'>): void {
   stopMember(target, member, end)
   removeUnheldExchanges(target)
 }
 
 /**
- * All but `node`, which goes on alone, or it too, when it only starts. The others come back as new starts, if they do. They are down
- * before anybody inherits: to promote one of them would give its queues to a node that is not there.
+ * Marks every member except `node` as down, or all members if `node` is undefined. All are marked before any queue
+ * moves, so that no queue is promoted to a node that is also absent.
  */
 export function takeAllDown(target: Change, node: NodeId | undefined): void {
   const stopped = [...target.state.members.values()].filter(({ id, running }) => id !== node && running)
@@ -95,8 +97,9 @@ export function takeAllDown(target: Change, node: NodeId | undefined): void {
 }
 
 /**
- * It is about to start without the others, of which some may have more of a queue that it once had in step: they publish that again
- * when they come (decision 0013). What it never had in step waits for them.
+ * For a node that is forced to boot alone: makes it the leader of every down queue that it once had in sync. Other
+ * replicas may have more messages, which they republish when they return (decision 0013). The remaining queues keep
+ * waiting.
  */
 export function takeOver(target: Change, node: NodeId): void {
   const { index, state } = target
@@ -104,7 +107,7 @@ export function takeOver(target: Change, node: NodeId): void {
     const isInPart = queue.syncSet.includes(node) || queue.parted.includes(node)
     if (queue.leader === node || queue.state !== 'down' || !isInPart) continue
     const promoted = promote(state, queue, { successor: node, index })
-    target.replaceQueue({ ...promoted, syncSet: [node], state: 'down' }) // Until it is announced.
+    target.replaceQueue({ ...promoted, syncSet: [node], state: 'down' }) // The queue runs after the node's `nodeUp`.
   }
 }
 
@@ -121,8 +124,8 @@ function stopMember(target: Change, member: MemberRecord, end: NodeEnd): void {
 }
 
 /**
- * Takes a member that is down, and will not come back, out of every queue it led or mirrors. What is led by it passes to the best
- * replica left, be that one down or out of step: nothing better will ever come. Without any, the queue is deleted.
+ * Removes a member that will not return from all its queues. A queue that it led moves to the best remaining replica,
+ * even one that is down or out of sync, because no better one will appear. A queue without other replicas is deleted.
  */
 export function leaveQueues(target: Change, node: NodeId): void {
   for (const queue of remaining(target, queuesOn(target.state, node))) {
@@ -146,7 +149,7 @@ function bequeath(target: Change, queue: QueueRecord, left: QueueRecord): void {
     removeQueue(target, queue, 'memberRemoved')
     return
   }
-  // Whoever leads defines what the queue holds: those in step with the old leader are so with an heir of their set only.
+  // The leader defines the queue's contents, so the old sync set stays valid only if the successor belongs to it.
   const { syncSet, parted } = left
   const promoted = promote(state, { ...queue, syncSet, parted }, { successor: heir, index: target.index })
   const inherited = { ...promoted, mirrors: without(promoted.mirrors, queue.leader) }
@@ -158,13 +161,13 @@ function bequeath(target: Change, queue: QueueRecord, left: QueueRecord): void {
   )
 }
 
-/** Who has most of a queue whose leader is no member any more, be that one down: only where nobody was ever in step do others lead. */
+/** Returns the most complete replica, even if it is down. A replica that was never in sync is the last resort. */
 function heirOfGone(state: MetadataState, left: QueueRecord): NodeId | undefined {
   const { parted, mirrors, ...queue } = left
   const syncSet = faithfulReplicas(left)
   const running = [...syncSet, ...parted.toReversed(), ...mirrors].find((node) => state.isRunning(node))
   if (!state.featureFlags.has(REPLICA_SUCCESSION.name)) return running ?? syncSet[0] ?? mirrors[0]
-  if (!queue.durable) return running // Who is down has nothing of it any more.
+  if (!queue.durable) return running // A node that is down has lost its copy of a transient queue.
   const best = syncSet.find((node) => state.isRunning(node)) ?? syncSet[0] ?? parted.at(-1)
   const mayLose = queue.settings.mirroring?.promoteOnFailure === 'always'
   return (mayLose ? (running ?? best) : (best ?? running)) ?? mirrors[0]
@@ -180,23 +183,26 @@ function loseLeader(target: Change, queue: QueueRecord, end: NodeEnd): void {
 }
 
 function heirOf(state: MetadataState, queue: QueueRecord, end: NodeEnd): NodeId | undefined {
-  if (queue.mirrors.length === 0) return undefined // Of thousands of queues most.
+  if (queue.mirrors.length === 0) return undefined // The common case.
   const outOfStep = mayLoseMessages(queue, end) ? queue.mirrors : []
   return heirAmong(state, queue, faithfulReplicas(queue)) ?? heirAmong(state, queue, outOfStep)
 }
 
-/** The first that runs, rather one that is not drained. */
+/** Returns the first running node, preferring one that is not drained. */
 function heirAmong(state: MetadataState, { leader }: QueueRecord, nodes: readonly NodeId[]): NodeId | undefined {
   const running = nodes.filter((node) => node !== leader && state.isRunning(node))
   return running.find((node) => state.takesReplicas(node)) ?? running[0]
 }
 
-/** Whether a mirror that is not in step may lead. */
+/** True if the policy allows promoting a mirror that is not in sync. */
 function mayLoseMessages({ settings: { mirroring } }: QueueRecord, end: NodeEnd): boolean {
   return (end === 'stopped' ? mirroring?.promoteOnShutdown : mirroring?.promoteOnFailure) === 'always'
 }
 
-/** A mirror that is down holds nothing back: the queue goes on without it. A queue that is down keeps its set: whoever returns of it may lead. */
+/**
+ * Removes the mirror from the sync set, so that it does not block confirms. A down queue keeps its set, because any
+ * returning member may lead it.
+ */
 function loseMirror(target: Change, queue: QueueRecord, node: NodeId): void {
   if (queue.state === 'down') return
   const { index, state } = target
@@ -230,10 +236,7 @@ function chainStart(target: Change, command: NodeUp): number {
   return start
 }
 
-/**
- * Queues that waited for this node, as their leader or as a member of the sync set of a leader that is still down; and those that
- * want a mirror on it.
- */
+/** Restarts the down queues that this node led or may now lead, and places mirrors on it. */
 function restoreQueues(target: Change, node: NodeId): void {
   const { index, state } = target
   for (const queue of state.queuesNotAlone()) {
@@ -247,7 +250,7 @@ function restoreQueues(target: Change, node: NodeId): void {
   }
 }
 
-/** A mirror has restarted. What its leader said of the start before, when it did not know of its end yet, may only come now. */
+/** Invalidates the leader's reports about the mirror's previous incarnation, which may still be in flight. */
 function withNewMirror(queue: QueueRecord, index: number): QueueRecord {
   return { ...queue, mirrorsChangedAt: index }
 }
@@ -257,14 +260,14 @@ function placeAnew(target: Change, queue: QueueRecord): void {
   if (placed !== target.state.queueByUid(queue.uid)) target.replaceQueue(placed)
 }
 
-/** Its leader is back: in a new epoch, and without those that are still away. */
+/** Restarts a queue whose leader has returned: in a new epoch, and with only running nodes in the sync set. */
 function resume(state: MetadataState, queue: QueueRecord, index: number): QueueRecord {
   const epochs = nextEpoch(state, queue, { successor: queue.leader, index })
   const syncSet = queue.syncSet.filter((member) => state.isRunning(member))
   return revived(state, { ...queue, ...epochs, mirrorsChangedAt: index, state: 'running', syncSet }, index)
 }
 
-/** While it was down its replicas stayed, whatever became of its policy. */
+/** Applies the current policy to the replicas, which were left unchanged while the queue was down. */
 function revived(state: MetadataState, queue: QueueRecord, index: number): QueueRecord {
   return queue.settings.mirroring === undefined ? withoutMirrors(queue, index) : place(state, queue, index)
 }
@@ -281,7 +284,7 @@ function removeUnheldExchanges(target: Change): void {
   }
 }
 
-/** Those that this member leads or mirrors, or may have something of, in the order of `queuesWhere`. */
+/** Returns the queues of which this member is or was a replica, in the order of `queuesWhere`. */
 function queuesOn(state: MetadataState, node: NodeId): readonly QueueRecord[] {
   return state.queuesWhere(({ record: { leader, mirrors, parted } }) => {
     return leader === node || mirrors.includes(node) || parted.includes(node)

@@ -1,6 +1,6 @@
 /**
- * Parameters (RabbitMQ: runtime parameters): JSON that operators set, by component, vhost and name. The metadata keeps them; what a
- * component means, and whether there is one, is for those who set and read them. Limits are parameters too.
+ * Runtime parameters: JSON values that operators set, by component, vhost and name. The metadata only stores them;
+ * their readers and writers define the components. Vhost and user limits are parameters too.
  */
 
 import type { QueueName, UserName, VhostName } from '@warren/kernel'
@@ -17,26 +17,26 @@ import { removeExchange } from './binding.ts'
 export function decideSetParameter(state: MetadataState, command: SetParameter): Decision {
   const { component, vhost, name, value } = command
   if (vhost !== '' && !state.vhosts.has(vhost)) return refuse({ kind: 'noSuchVhost', vhost })
-  if (component === USER_LIMITS && !state.users.has(name as UserName)) return refuse({ kind: 'noSuchUser', user: name }) // Looked up.
+  if (component === USER_LIMITS && !state.users.has(name as UserName)) return refuse({ kind: 'noSuchUser', user: name })
   const known = state.parameters.get(parameterKey(command))
   if (known?.value === value) return keep()
   return change((target) => {
     target.putParameter({ component, vhost, name, value })
-    if (component === EVENT_EXCHANGE_PARAMETER) addEventExchange(target, vhost as VhostName) // Looked up above.
+    if (component === EVENT_EXCHANGE_PARAMETER) addEventExchange(target, vhost as VhostName) // The vhost exists.
   })
 }
 
-/** Changes nothing where there is none. */
+/** A missing parameter is not an error. */
 export function decideClearParameter(state: MetadataState, command: ClearParameter): Decision {
   const known = state.parameters.get(parameterKey(command))
   if (known === undefined) return keep()
   return change((target) => {
     target.removeParameter(known)
-    if (known.component === EVENT_EXCHANGE_PARAMETER) removeEventExchange(target, known.vhost as VhostName) // Looked up.
+    if (known.component === EVENT_EXCHANGE_PARAMETER) removeEventExchange(target, known.vhost as VhostName)
   })
 }
 
-/** A vhost that may have no more queues. */
+/** Returns an error if the vhost has reached its `max-queues` limit. */
 export function queueLimitReached(state: MetadataState, vhost: VhostName, name: QueueName): DomainError | undefined {
   const limits = state.parameters.get(parameterKey({ component: VHOST_LIMITS, vhost, name: LIMITS_NAME }))
   if (limits === undefined) return undefined

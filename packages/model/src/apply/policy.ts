@@ -1,6 +1,6 @@
 /**
- * Policies: each queue and exchange has at most one, and carries what it makes of the arguments. So whoever uses a queue never
- * looks at policies; it is here that the records follow them.
+ * Policies and operator policies. A queue or exchange follows at most one of each, and its record carries the resulting
+ * settings. This file keeps the records up to date, so that no other code needs to match policies.
  */
 
 import { fail, ok, type Result, type VhostName } from '@warren/kernel'
@@ -41,7 +41,7 @@ export function decideSetPolicy(state: MetadataState, command: SetPolicy): Decis
   return change((target) => spread(target, target.putPolicy(policy)))
 }
 
-/** It concerns queues only: an exchange has no limits. */
+/** Operator policies apply to queues only, because exchanges have no limits. */
 export function decideSetOperatorPolicy(state: MetadataState, command: SetOperatorPolicy): Decision {
   const checked = checkedPolicy(state, command, parseOperatorPolicyDefinition(command.definition))
   if (!checked.ok) return refuse(checked.error)
@@ -91,7 +91,7 @@ export function decideClearOperatorPolicy(state: MetadataState, command: ClearOp
   })
 }
 
-/** Has every queue and exchange that `changed` applied to, or applies to now, follow the policy that is its own now. */
+/** Updates every queue and exchange that `changed` applied to before or applies to now. */
 function spread(target: Change, changed: Policy): void {
   const { vhost } = changed.record
   const topology = target.state.vhosts.get(vhost)
@@ -106,7 +106,7 @@ function spread(target: Change, changed: Policy): void {
   }
 }
 
-/** The same for an operator policy. */
+/** Like `spread`, for an operator policy. */
 function spreadOperators(target: Change, changed: Policy): void {
   const { vhost } = changed.record
   const table = target.state.operatorPolicies.get(vhost)
@@ -118,8 +118,8 @@ function spreadOperators(target: Change, changed: Policy): void {
 }
 
 /**
- * The policy of `record` now, or undefined when the change does not concern it. Only what followed the changed policy is matched
- * with all of them, so that many policies do not make a change dear.
+ * Returns the new policy of `record`, or undefined if the change does not affect it. Only a record that followed the
+ * changed policy is matched against all policies, which keeps a change cheap when there are many.
  */
 function policyAfter(
   table: PolicyTable | undefined,
@@ -140,7 +140,7 @@ function updateExchange(target: Change, node: ExchangeNode, policy: Policy | und
   target.replaceExchange(node, exchangeRecord(node.record, name, definition, node.record.declaredAt))
 }
 
-/** `queue` names the policies that are its own now, and has the settings of before. */
+/** `queue` names its new policies, but still has its old settings. */
 function updateQueue(target: Change, queue: QueueRecord): void {
   const { index, state } = target
   const settings = queueSettings(queue.arguments, state.definitionFor(queue), queue.exclusiveOwner !== undefined)

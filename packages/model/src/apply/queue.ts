@@ -1,4 +1,4 @@
-/** queue.declare and queue.delete as far as the metadata goes (RabbitMQ's order of checks). */
+/** The metadata's part of queue.declare and queue.delete, with RabbitMQ's order of checks. */
 import { bool } from '@warren/codec'
 import type { Epoch, NodeId } from '@warren/kernel'
 import { type Difference, differentValue } from '../arguments/field-equality.ts'
@@ -27,7 +27,8 @@ export function decideDeclareQueue(state: MetadataState, command: DeclareQueue):
   const topology = state.vhosts.get(vhost)
   if (topology === undefined) return refuse({ kind: 'noSuchVhost', vhost })
   const source = retainedFrom(name)
-  const isWithoutSource = source !== undefined && !topology.queues.has(source) // That one has been deleted meanwhile.
+  // The source queue was deleted meanwhile.
+  const isWithoutSource = source !== undefined && !topology.queues.has(source)
   if (isWithoutSource || (!command.serverNamed && isReservedName(name))) {
     return refuse({ kind: 'reservedPrefix', entity: 'queue', name })
   }
@@ -52,7 +53,7 @@ export function decideDeclareQueue(state: MetadataState, command: DeclareQueue):
   return changeTo((target) => ({ kind: 'queueDeclared', changed: true, queue: addQueue(target, command) }))
 }
 
-/** One that may be declared. */
+/** `command` must have passed the checks of `decideDeclareQueue`. */
 export function addQueue(target: Change, command: DeclareQueue): QueueRecord {
   const { index, state } = target
   const queue = withQuorum(placeNew(state, newQueue(state, command, index)))
@@ -60,7 +61,10 @@ export function addQueue(target: Change, command: DeclareQueue): QueueRecord {
   return queue
 }
 
-/** Of a side that has lost: it waits for the node that led it there, or leads here now if that one is no member. */
+/**
+ * Declares a queue from the losing side of a partition. It waits for its leader on that side, or gets a running leader
+ * if that node is not a member.
+ */
 export function decideMergeQueue(state: MetadataState, command: DeclareQueue): Decision {
   const { vhost, name, leader } = command
   const topology = state.vhosts.get(vhost)
@@ -76,7 +80,9 @@ export function decideMergeQueue(state: MetadataState, command: DeclareQueue): D
   })
 }
 
-/** A missing queue is no error (RabbitMQ). `if-unused` and `if-empty` were for the queue's leader to judge. */
+/**
+ * As in RabbitMQ, a missing queue is not an error. The queue's leader has already checked `if-unused` and `if-empty`.
+ */
 export function decideDeleteQueue(state: MetadataState, command: DeleteQueue): Decision {
   const { vhost, name } = command
   const topology = state.vhosts.get(vhost)
@@ -87,7 +93,7 @@ export function decideDeleteQueue(state: MetadataState, command: DeleteQueue): D
   }
   if (queue.state === 'down' && !command.force) return refuse(homeNodeDown(state, queue))
   if (isOthers(queue, command.connection)) return refuse(locked(queue))
-  // What it holds is yet to be sent: it goes with its exchange.
+  // A delay queue holds undelivered messages, and is deleted only with its exchange.
   if (isDelayQueue(name)) return refuse({ kind: 'reservedPrefix', entity: 'queue', name })
   const { epoch = queue.epoch, unusedMs = Number.POSITIVE_INFINITY } = command
   if (epoch !== queue.epoch) {
@@ -103,7 +109,7 @@ export function decideDeleteQueue(state: MetadataState, command: DeleteQueue): D
   })
 }
 
-/** The exclusive queues of a connection go with it, in the order of their declaration. */
+/** Deletes the connection's exclusive queues, in the order of their declaration. */
 export function decideConnectionClosed(state: MetadataState, command: ConnectionClosed): Decision {
   const owned = state.queuesByOwner.get(command.connection)
   if (owned === undefined) return keep()
@@ -115,7 +121,7 @@ export function decideConnectionClosed(state: MetadataState, command: Connection
   })
 }
 
-/** Removes a queue and its bindings, with the auto-delete exchanges that only led to it. */
+/** Removes a queue, its bindings and the auto-delete exchanges that were bound only to it. */
 export function removeQueue(target: Change, queue: QueueRecord, reason: QueueDeletedReason): void {
   const node = target.state.vhosts.get(queue.vhost)?.queues.get(queue.name)
   if (node !== undefined) removeInbound(target, node)
@@ -123,7 +129,7 @@ export function removeQueue(target: Change, queue: QueueRecord, reason: QueueDel
   if (target.state.queuesByUid.has(queue.uid)) target.removeQueue(queue, reason)
 }
 
-/** Why a queue that exists is not the one declared: its node first, then owner, flags and arguments. */
+/** Checks a redeclare against the existing queue: availability first, then owner, flags and arguments. */
 function objection(state: MetadataState, existing: QueueRecord, command: DeclareQueue): DomainError | undefined {
   if (existing.state === 'down') return homeNodeDown(state, existing)
   if (existing.exclusiveOwner !== ownerOf(command)) return locked(existing)
@@ -161,7 +167,7 @@ function newQueue(state: MetadataState, command: DeclareQueue, index: number): Q
     epochs: [],
     mirrors,
     mirrorsChangedAt: index,
-    // It is empty, so that every replica that runs has all of it. One that is down will come back without knowing it.
+    // The queue is empty, so every running replica is in sync. A replica that is down does not know the queue yet.
     syncSet: [leader, ...mirrors.filter((node) => state.members.size === 0 || state.isRunning(node))],
     parted: NOBODY,
     quorum: NOBODY,
@@ -174,7 +180,7 @@ function newQueue(state: MetadataState, command: DeclareQueue, index: number): Q
   }
 }
 
-/** Exclusive means owned by a connection; what no connection declares can be nobody's. */
+/** A queue that is declared without a connection cannot be exclusive. */
 function ownerOf(command: DeclareQueue): string | undefined {
   return command.exclusive ? command.connection : undefined
 }

@@ -1,4 +1,4 @@
-/** Users of the internal backend. */
+/** Users of the internal authentication backend, and their permissions. */
 
 import type { UserName, VhostName } from '@warren/kernel'
 import { compilePattern } from '../patterns/pattern.ts'
@@ -24,7 +24,7 @@ export function decideAddUser(state: MetadataState, command: AddUser): Decision 
   return change((target) => target.putUser({ name, passwordHash, tags }))
 }
 
-/** The user's permissions go too. */
+/** Also deletes the user's permissions and limits. */
 export function decideDeleteUser(state: MetadataState, command: DeleteUser): Decision {
   const user = state.users.get(command.name)
   if (user === undefined) return refuse({ kind: 'noSuchUser', user: command.name })

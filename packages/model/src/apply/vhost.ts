@@ -1,4 +1,4 @@
-/** Virtual hosts: each comes with the seven predeclared exchanges, and takes everything in it along when it goes. */
+/** Virtual hosts. Each is created with the predeclared exchanges, and deleted with everything in it. */
 import type { ExchangeName, VhostName } from '@warren/kernel'
 import type { AddVhost, DeleteVhost } from '../schema/command.ts'
 import type { ExchangeType } from '../schema/record.ts'
@@ -12,7 +12,7 @@ interface Predeclared {
   readonly internal?: boolean
 }
 
-/** AMQP 0-9-1 §3.1.3 and RabbitMQ's own. */
+/** AMQP 0-9-1 §3.1.3, and RabbitMQ's additions. */
 const PREDECLARED_EXCHANGES: readonly Predeclared[] = [
   { name: '', type: 'direct' },
   { name: 'amq.direct', type: 'direct' },

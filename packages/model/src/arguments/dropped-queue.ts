@@ -1,6 +1,6 @@
 /**
- * What a queue has dropped lies in another one for a while, if it is told to keep it: that one is made when there is something to keep, is
- * replicated as its queue is, and goes with it.
+ * The internal queue that stores another queue's dropped messages (`retain-dropped`). It is declared on first use,
+ * replicated like its source queue and deleted with it.
  */
 
 import { type FieldTable, tableLookup } from '@warren/codec'
@@ -8,19 +8,22 @@ import type { DeclareQueue } from '../schema/command.ts'
 import { droppedQueueName, isOwnQueue } from '../schema/names.ts'
 import type { PolicyDefinition, QueueRecord } from '../schema/record.ts'
 
-/** Of a queue that has what another one keeps: the name of that one. Whoever reads a list of arguments learns it. */
+/** The argument that marks such a queue and names its source queue. */
 const RETAINED_FROM = 'x-retained-from'
 
-/** Of a policy, what holds for such a queue as well. */
+/** The policy keys that it inherits from its source queue. */
 const REPLICATION_KEY = /^ha-|^min-in-sync$/
 
-/** Whether the queue keeps what it drops. What has a dead-letter exchange goes there instead. */
+/** True if the queue stores its dropped messages. A dead-letter exchange takes precedence. */
 export function isRetaining({ name, durable, settings }: Pick<QueueRecord, 'name' | 'durable' | 'settings'>): boolean {
   const { keepDropped, deadLetterExchange } = settings
   return keepDropped !== undefined && deadLetterExchange === undefined && durable && !isOwnQueue(name)
 }
 
-/** On the node that leads `queue`. Its messages count against the limits of the user who declared `queue`. */
+/**
+ * Places the internal queue on the leader of `queue`. Its messages count against the limits of the user who declared
+ * `queue`.
+ */
 export function declareDroppedQueue(queue: QueueRecord): DeclareQueue {
   const { vhost, name, leader, arguments: declared, declaredBy } = queue
   return {
@@ -38,7 +41,7 @@ export function declareDroppedQueue(queue: QueueRecord): DeclareQueue {
   }
 }
 
-/** Of the queue that has what `queue` keeps, which `declared` so: of the same type, with as many replicas. */
+/** Derives the internal queue's arguments from those of its source: the same type and number of replicas. */
 export function droppedQueueArguments(queue: string, declared: FieldTable): FieldTable {
   const shared = declared.filter(({ name }) => name === 'x-queue-type' || name.startsWith('x-quorum-'))
   const size = tableLookup(declared, 'x-retain-dropped-bytes')
@@ -46,7 +49,10 @@ export function droppedQueueArguments(queue: string, declared: FieldTable): Fiel
   return [...shared, ...limit, { name: RETAINED_FROM, value: { type: 'longstr', value: queue } }]
 }
 
-/** What the policy of a queue says to the one that has what it keeps: where its replicas are, and how much it may be. */
+/**
+ * For an internal queue, reduces the source queue's policy to replication and the size limit. Other queues get `policy`
+ * unchanged.
+ */
 export function keepDroppedPolicy(declared: FieldTable, policy: PolicyDefinition): PolicyDefinition {
   if (declared.length === 0 || tableLookup(declared, RETAINED_FROM) === undefined) return policy
   const shared = Object.fromEntries(Object.entries(policy).filter(([key]) => REPLICATION_KEY.test(key)))

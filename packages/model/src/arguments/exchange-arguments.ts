@@ -1,4 +1,4 @@
-/** What an exchange.declare may carry. */
+/** Exchange types and the validation of their arguments. */
 
 import { type FieldTable, type FieldValue, fieldInteger, tableLookup } from '@warren/codec'
 import { type ExchangeName, fail, ok, type PolicyName, type Result } from '@warren/kernel'
@@ -7,11 +7,11 @@ import { DEFAULT_EXCHANGE } from '../schema/names.ts'
 import type { ExchangeRecord, ExchangeType, PolicyDefinition } from '../schema/record.ts'
 import { deduplicationSettings } from './queue-settings.ts'
 
-/** Of those that a message can be routed by. */
+/** The message properties that an exchange can route by. */
 export type MessageProperty = 'correlation_id' | 'message_id' | 'timestamp'
 
 const EXCHANGE_TYPES: ReadonlySet<string> = new Set<ExchangeType>(['direct', 'fanout', 'topic', 'headers'])
-/** Plugins in RabbitMQ. */
+/** RabbitMQ provides these types as plugins. */
 const FURTHER_TYPES: ReadonlySet<string> = new Set<ExchangeType>([
   'x-consistent-hash',
   'x-modulus-hash',
@@ -21,7 +21,7 @@ const FURTHER_TYPES: ReadonlySet<string> = new Set<ExchangeType>([
   'x-delayed-message',
   'x-message-deduplication',
 ])
-/** The type of an exchange of type `x-delayed-message` otherwise. */
+/** The argument that names the routing type of an `x-delayed-message` exchange. */
 const DELAYED_TYPE = 'x-delayed-type'
 /** The first two have an internal queue already. The others route by the original publish, which a delay hides. */
 const UNDELAYABLE_TYPES: ReadonlySet<string> = new Set<ExchangeType>([
@@ -32,7 +32,7 @@ const UNDELAYABLE_TYPES: ReadonlySet<string> = new Set<ExchangeType>([
 ])
 const HASH_PROPERTIES: readonly string[] = ['correlation_id', 'message_id', 'timestamp'] satisfies MessageProperty[]
 
-/** Those that choose bindings. */
+/** The exchange types that have a routing algorithm of their own. */
 type RoutingType = Exclude<ExchangeType, 'x-delayed-message'>
 
 type ExchangeArgumentProblem =
@@ -40,7 +40,7 @@ type ExchangeArgumentProblem =
   | { readonly kind: 'twoHashArguments' }
   | { readonly kind: 'invalidHashProperty'; readonly property: string }
   | { readonly kind: 'invalidHistoryLength'; readonly value: FieldValue }
-  /** `type`: one that cannot be delayed. Undefined: none is named. */
+  /** `type` is a type that cannot be delayed, or undefined if the argument is missing. */
   | { readonly kind: 'invalidDelayedType'; readonly type: string | undefined }
   | { readonly kind: 'unknownExchangeType'; readonly type: string }
   | CacheArgumentProblem
@@ -49,12 +49,12 @@ export function isExchangeType(type: string): type is ExchangeType {
   return EXCHANGE_TYPES.has(type) || FURTHER_TYPES.has(type)
 }
 
-/** Whether it needs the feature flag `exchange_types`. */
+/** True if the type needs the feature flag `exchange_types`. */
 export function isFurtherType(type: string): boolean {
   return FURTHER_TYPES.has(type)
 }
 
-/** What the arguments of that type's own are refused for. */
+/** Validates the arguments that are specific to the exchange type. */
 export function checkTypeArguments(type: ExchangeType, declared: FieldTable): ExchangeArgumentProblem | undefined {
   if (type === 'x-recent-history') {
     const value = tableLookup(declared, 'x-recent-history-length')
@@ -80,11 +80,14 @@ export function checkTypeArguments(type: ExchangeType, declared: FieldTable): Ex
     : { kind: 'invalidHashProperty', property: property.value }
 }
 
-/** By whose rules an exchange chooses its bindings: its own type, or the one that an exchange that delays has besides. */
+/**
+ * Returns the type whose routing algorithm the exchange uses: `x-delayed-type` for a delayed-message exchange,
+ * otherwise its own.
+ */
 export function routingType({ type, arguments: declared }: Pick<ExchangeRecord, 'type' | 'arguments'>): RoutingType {
   if (type !== 'x-delayed-message') return type
   const value = tableLookup(declared, DELAYED_TYPE)
-  return value?.type === 'longstr' ? (value.value as RoutingType) : 'direct' // The declaration was checked.
+  return value?.type === 'longstr' ? (value.value as RoutingType) : 'direct' // Validated on declare.
 }
 
 function checkDelayedType(declared: FieldTable): ExchangeArgumentProblem | undefined {
@@ -96,14 +99,14 @@ function checkDelayedType(declared: FieldTable): ExchangeArgumentProblem | undef
   return checkTypeArguments(type, declared)
 }
 
-/** The argument `alternate-exchange`; the error is the type of one that is not a string. */
+/** Reads the argument `alternate-exchange`. Fails with the field's type if it is not a string. */
 export function alternateExchangeOf(declared: FieldTable): Result<ExchangeName | undefined, string> {
   const value = tableLookup(declared, 'alternate-exchange')
   if (value === undefined) return ok(undefined)
-  return value.type === 'longstr' ? ok(value.value as ExchangeName) : fail(value.type) // Any text will do: it need not exist.
+  return value.type === 'longstr' ? ok(value.value as ExchangeName) : fail(value.type) // The exchange need not exist.
 }
 
-/** Of an exchange, which has to say how many ids it remembers. */
+/** A deduplication exchange requires `x-cache-size`. */
 function checkCacheArguments(declared: FieldTable): CacheArgumentProblem | undefined {
   const kind = 'invalidCacheArgument'
   const { idsMax, ttlMs } = deduplicationSettings(declared)
@@ -140,7 +143,8 @@ export function exchangeRecord(
     internal,
     arguments: declared,
     policy,
-    alternateExchange: name === DEFAULT_EXCHANGE ? undefined : alternate, // As in RabbitMQ.
+    // The default exchange has none, as in RabbitMQ.
+    alternateExchange: name === DEFAULT_EXCHANGE ? undefined : alternate,
     deduplication: type === 'x-message-deduplication' ? deduplicationSettings(declared, definition) : undefined,
     declaredAt,
   }

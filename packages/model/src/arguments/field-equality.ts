@@ -1,10 +1,10 @@
-/** When two field values are one and the same to a headers exchange, or to the equivalence check of a re-declare. */
+/** Equality of field values, for headers exchanges and for the equivalence check of a redeclare. */
 import type { FieldTable, FieldValue } from '@warren/codec'
 import { type FieldType, tableLookup } from '@warren/codec'
 
 /**
- * By value, not by wire type: byte 1, long 1 and double 1.0 are equal, the string "1" is not. Inside arrays and tables the
- * types count too, as they do in RabbitMQ, where nested values carry them.
+ * Compares by value, not by wire type: byte 1, long 1 and double 1.0 are equal, but the string "1" is not. Inside
+ * arrays and tables the types must match too, as in RabbitMQ.
  */
 export function equalFieldValues(left: FieldValue, right: FieldValue): boolean {
   switch (left.type) {
@@ -47,7 +47,7 @@ function isNumeric(value: FieldValue): value is NumericValue {
   }
 }
 
-/** Exact between bigint and number, which `===` is not; false for a NaN. */
+/** Unlike `===`, this compares a bigint with a number by value. False for NaN. */
 function equalNumbers(left: number | bigint, right: number | bigint): boolean {
   return left <= right && left >= right
 }
@@ -81,7 +81,7 @@ function equalTyped(left: FieldValue, right: FieldValue | undefined): boolean {
   return right !== undefined && left.type === right.type && equalFieldValues(left, right)
 }
 
-/** One argument that differs; a side without it is undefined. */
+/** An argument that differs. A side that lacks it is undefined. */
 export interface Difference {
   readonly argument: string
   readonly received: FieldValue | undefined
@@ -100,7 +100,7 @@ export function differentArgument(argument: string, received: FieldTable, curren
   return differentValue(argument, tableLookup(received, argument), tableLookup(current, argument))
 }
 
-/** All integer types are one class (byte 100 is long 100), an integer never equals a float. */
+/** All integer types are equivalent (byte 100 equals long 100), but an integer never equals a float. */
 function areEquivalent(left: FieldValue | undefined, right: FieldValue | undefined): boolean {
   if (left === undefined || right === undefined) return left === right
   return isFloat(left.type) === isFloat(right.type) && equalFieldValues(left, right)

@@ -1,16 +1,18 @@
 /**
- * What a queue was before it was changed in place. Clients know nothing of the change: they go on to declare it as they always have, and to
- * publish to its old name. So both hold until an operator ends that.
+ * The former names and declarations of a queue that was changed in place. Clients do not know about the change, so they
+ * keep declaring the queue as before and publishing to its old name. Both stay valid until an operator removes them.
  */
 import type { FieldTable } from '@warren/codec'
 import type { FormerQueue, QueueRecord, QueueSettings } from '../schema/record.ts'
 import type { Difference } from './field-equality.ts'
 import { differentQueueArgument } from './queue-arguments.ts'
 
-/** Of each sort; the oldest are forgotten. */
+/** The limit for names, and for declarations. The oldest are removed first. */
 export const FORMER_MAX = 8
 
-/** What the present declaration has that `received` has not; nothing if the queue was once declared so. */
+/**
+ * Returns the first difference from the current declaration, or undefined if `received` matches a former declaration.
+ */
 export function differenceInPlace(received: FieldTable, queue: QueueRecord): Difference | undefined {
   const difference = differentQueueArgument(received, queue.arguments)
   const { declarations = [] } = queue.former ?? {}
@@ -18,7 +20,7 @@ export function differenceInPlace(received: FieldTable, queue: QueueRecord): Dif
   return isFormer ? undefined : difference
 }
 
-/** Whether messages wait in another order, or are dealt to consumers in another way. */
+/** True if both settings give the same delivery order and the same distribution to consumers. */
 export function areOrderedAlike(left: QueueSettings, right: QueueSettings): boolean {
   return (
     left.priorityMax === right.priorityMax &&
@@ -27,7 +29,7 @@ export function areOrderedAlike(left: QueueSettings, right: QueueSettings): bool
   )
 }
 
-/** Of `queue`, which was `before` until now; `index` is the Raft index of the command. */
+/** Returns the history of `queue`, which replaces `before`. `index` is the Raft index of the command. */
 export function formerOf(before: QueueRecord, queue: QueueRecord, index: number, forgets: boolean): FormerQueue {
   const { names = [], declarations = [], original = before.arguments, reorderedAt = 0 } = before.former ?? {}
   const isRenamed = before.name !== queue.name

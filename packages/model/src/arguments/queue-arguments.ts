@@ -15,7 +15,10 @@ type QueueArgumentProblem =
 const QUEUE_TYPE = SETTINGS.queueType.argument
 const DEAD_LETTER_EXCHANGE = SETTINGS.deadLetterExchange.argument
 
-/** The first problem with a new queue's arguments. Unknown ones pass, and so do those whose flag is not `enabled`. */
+/**
+ * Returns the first problem with a new queue's arguments. Ignores unknown arguments and those whose flag is not
+ * `enabled`.
+ */
 export function checkQueueArguments(
   declared: FieldTable,
   enabled: ReadonlySet<string>,
@@ -37,7 +40,7 @@ export function checkQueueArguments(
   return foreign === undefined ? undefined : { kind: 'argumentOfOtherQueueType', argument: foreign.name, queueType }
 }
 
-/** The first argument that a re-declare gives another value, of those that the queue's type knows. An absent type is `classic`. */
+/** Returns the first argument of the queue's type that a redeclare changes. An absent type counts as `classic`. */
 export function differentQueueArgument(received: FieldTable, current: FieldTable): Difference | undefined {
   if (received.length === 0 && current.length === 0) return undefined
   const { refused, uncompared } = QUEUE_TYPES[queueTypeOf(current)].arguments
@@ -52,7 +55,9 @@ export function differentQueueArgument(received: FieldTable, current: FieldTable
   return undefined
 }
 
-/** With the type that the vhost wants, if the arguments name none, and there can be such a queue of that type (RabbitMQ). */
+/**
+ * Adds the vhost's default queue type if the arguments name none and the queue's properties allow it, as in RabbitMQ.
+ */
 export function withDefaultType(declared: FieldTable, type: QueueType | undefined, queue: QueueProperties): FieldTable {
   const isFit = type !== undefined && type !== 'classic' && refusedProperty(type, queue) === undefined
   if (!isFit || tableLookup(declared, QUEUE_TYPE) !== undefined) return declared

@@ -128,7 +128,8 @@ export const SETTINGS = {
   maxInMemoryLength: {
     argument: 'x-max-in-memory-length',
     type: COUNT,
-    policy: { key: 'max-in-memory-length', invalid: 'maximum memory in bytes', operator: {} }, // RabbitMQ's own slip.
+    // RabbitMQ's text, although it is wrong.
+    policy: { key: 'max-in-memory-length', invalid: 'maximum memory in bytes', operator: {} },
   },
   maxInMemoryBytes: {
     argument: 'x-max-in-memory-bytes',

@@ -7,7 +7,7 @@ import type { ArgumentDetail } from '../schema/domain-error.ts'
 import type { JsonValue } from '../schema/json-value.ts'
 
 export interface ValueType<Value> {
-  /** What is wrong with an argument's value, if anything. `all` are the queue's arguments. */
+  /** Returns the problem with an argument's value, if any. `all` are the queue's arguments. */
   checkArgument(value: FieldValue, all: FieldTable): ArgumentDetail | undefined
   isPolicyValue(value: JsonValue): boolean
   /** Undefined for a value that has no effect. An argument may be invalid if its feature flag was disabled. */

@@ -1,4 +1,4 @@
-/** Commands from their protobuf messages. Throws MalformedError; decodeProposal catches it. */
+/** Decodes commands from protobuf messages. Throws MalformedError, which `decodeProposal` catches. */
 import type {
   Epoch,
   ExchangeName,
@@ -260,7 +260,7 @@ function exchangeNames(message: { vhost: string; name: string }): { vhost: Vhost
   return { vhost: message.vhost as VhostName, name: message.name as ExchangeName }
 }
 
-/** Older software sent none. */
+/** Older versions sent no feature flags. */
 function optionalFlags(featureFlags: readonly string[]): { featureFlags?: readonly string[] } {
   return featureFlags.length === 0 ? {} : { featureFlags }
 }

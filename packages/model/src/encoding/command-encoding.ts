@@ -1,4 +1,4 @@
-/** Commands to their protobuf messages. The oneof's cases are called as the kinds of `Command` are. */
+/** Encodes commands as protobuf messages. The cases of the oneof are named after the kinds of `Command`. */
 import type { AddMember, Command, DeclareQueue, NodeUp } from '../schema/command.ts'
 import { writeBinding, writeFormer, writeUser, writeVhost } from './record-encoding.ts'
 import { tableToBytes, type Written } from './wire.ts'
@@ -60,7 +60,7 @@ const WRITERS: Writers = {
 }
 
 export function writeCommand(command: Command): Written<'Command'> {
-  const write = WRITERS[command.kind] as (command: Command) => Written<'Command'> // Of its own kind.
+  const write = WRITERS[command.kind] as (command: Command) => Written<'Command'> // The entry for this kind.
   return write(command)
 }
 

@@ -1,4 +1,4 @@
-/** Proposals as they lie in the Raft log and travel to the leader. */
+/** The encoding of proposals, in the Raft log and on the way to the Raft leader. */
 import { fail, ok, type Result } from '@warren/kernel'
 import { warren } from '../generated/metadata.js'
 import type { Proposal } from '../schema/command.ts'
@@ -8,7 +8,7 @@ import { writeCommand } from './command-encoding.ts'
 import { embedded, UnknownCommandError, wireInteger, wireReader } from './wire.ts'
 
 export interface EncodingError {
-  /** `malformed` for every version of the software; `unknownCommand` only for this version and older ones. */
+  /** `malformed` bytes are invalid in every version. A newer version may understand an `unknownCommand`. */
   readonly kind: 'malformed' | 'unknownCommand'
   readonly text: string
 }
@@ -19,8 +19,8 @@ export function encodeProposal(proposal: Proposal): Uint8Array {
 }
 
 /**
- * An error for anything that is no proposal, a command of a kind that this version does not know among them. `supported` are the
- * feature flags of software that is older than this (tests, the simulator): it does not know the commands of the others.
+ * Fails for malformed bytes and unknown commands. Tests and the simulator pass `supported` to imitate an older version,
+ * which does not know the commands of other feature flags.
  */
 export function decodeProposal(
   bytes: Uint8Array,
@@ -37,7 +37,7 @@ export function decodeProposal(
       command,
     })
   } catch (error) {
-    // protobufjs throws for malformed bytes, as MalformedError does for malformed values: both are the input's fault.
+    // protobufjs throws for malformed bytes, and the readers for malformed values. Both are input errors.
     const kind = error instanceof UnknownCommandError ? 'unknownCommand' : 'malformed'
     return fail({ kind, text: error instanceof Error ? error.message : String(error) })
   }

@@ -1,4 +1,4 @@
-/** Records to and from their protobuf messages. What is derived (settings, the alternate exchange) is computed anew. */
+/** Converts records to and from protobuf messages. Derived fields (settings, the alternate exchange) are recomputed. */
 
 import type {
   Epoch,
@@ -41,7 +41,8 @@ import { bytesToTable, embedded, MalformedError, type Read, tableToBytes, type W
 
 export function writeMember(member: MemberRecord): Written<'Member'> {
   const { role, featureFlags, isDraining, ...rest } = member
-  const drained = isDraining ? { isDraining } : {} // Absent as long as the flag for it may be off: the bytes are compared.
+  // Omitted when false, so that the state hash matches that of versions without the field.
+  const drained = isDraining ? { isDraining } : {}
   return { ...rest, ram: role === 'ram', featureFlags: [...featureFlags], ...drained }
 }
 
@@ -77,7 +78,7 @@ export function writeExchange(exchange: ExchangeRecord): Written<'Exchange'> {
   return { vhost, name, type, durable, autoDelete, internal, declaredAt, arguments: declared, policy }
 }
 
-/** `definition` is that of the policy it names. */
+/** `definition` belongs to the policy that the exchange names. */
 export function readExchange(message: Read<'Exchange'>, definition: PolicyDefinition | undefined): ExchangeRecord {
   const { type, durable, autoDelete, internal } = message
   const declared = bytesToTable(message.arguments)
@@ -128,7 +129,7 @@ export function readFormer(message: Read<'FormerQueue'>): FormerQueue {
   }
 }
 
-/** `state` has its vhost, the members and the policies that it names already. */
+/** `state` must already contain the queue's vhost and policies, and the members. */
 export function readQueue(message: Read<'Queue'>, state: MetadataState): QueueRecord {
   const vhost = state.sharedVhost(message.vhost as VhostName)
   const [policy, operatorPolicy] = [policyName(message.policy), policyName(message.operatorPolicy)]
@@ -179,7 +180,7 @@ export function readPolicy(message: Read<'Policy'>): PolicyRecord {
     vhost: message.vhost as VhostName,
     name: message.name as PolicyName,
     pattern: message.pattern,
-    applyTo: message.applyTo as PolicyTarget, // Checked before it was stored.
+    applyTo: message.applyTo as PolicyTarget, // Validated before it was stored.
     definition: definition.value,
     priority: wireInteger(message.priority),
   }
@@ -250,7 +251,7 @@ export function readLineage(message: Read<'Lineage'>): LineageRecord {
   }
 }
 
-/** Of a lineage; absent where there is nobody. */
+/** Omits the field if the list is empty. */
 export function readApart(apart: Read<'Lineage'>['apart']): Pick<LineageRecord, 'apart'> {
   return apart.length === 0 ? {} : { apart: apart.map((node) => readNode(embedded<'HeardNode'>(node))) }
 }
@@ -259,7 +260,6 @@ export function readParameter({ component, vhost, name, value }: Read<'Parameter
   return { component, vhost: vhost as VhostName, name, value }
 }
 
-/** One start of a node. */
 export function readNode(message: Read<'HeardNode'> | Read<'NodeUp'>): HeardNode {
   return { node: message.node as NodeId, incarnation: wireInteger(message.incarnation) as Incarnation }
 }

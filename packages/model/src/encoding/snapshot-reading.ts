@@ -1,6 +1,6 @@
 /**
- * A snapshot's bytes back to the state, in steps of a few milliseconds: the places of the records are found first, then a
- * part of them at a time is decoded and entered, in the order in which one sort needs another.
+ * Restores the state from a snapshot, in steps of a few milliseconds. It first locates the records, then decodes them
+ * in batches, in dependency order.
  */
 import { fail, ok, type PolicyName, type Result, type VhostName } from '@warren/kernel'
 import { warren } from '../generated/metadata.js'
@@ -15,18 +15,20 @@ import { SNAPSHOT_FORMAT } from './snapshot.ts'
 import { embedded, MalformedError, type Read, wireInteger, wireReader } from './wire.ts'
 
 export interface RestoreSteps {
-  /** The whole state after the last step, undefined before; not called again after either it or an error. */
+  /**
+   * Returns the state after the last step, and undefined before. Must not be called again after the state or an error.
+   */
   step(): Result<MetadataState | undefined, EncodingError>
 }
 
-/** Less than a millisecond, and three times as much in a process that has just begun. */
+/** Takes less than a millisecond, or three times as long in a process that has just started. */
 const STEP_RECORDS = 250
-/** As long. */
+/** Takes about as long as `STEP_RECORDS`. */
 const STEP_PLACES = 2_000
 const LENGTH_DELIMITED = 2
 const { Snapshot, Exchange, Queue, Binding, AddUser, Permission, TopicPermission, RecentDefinition } = warren.metadata
 
-/** Sorts that there may be many of, by their field's number in Snapshot, in the order in which they are entered. */
+/** The record kinds that can be numerous, by their field number in Snapshot, in dependency order. */
 const BULK_FIELDS = new Map<number, (state: MetadataState, record: Uint8Array) => void>([
   [7, enterExchange],
   [8, enterQueue],
@@ -46,7 +48,7 @@ export function beginRestore(bytes: Uint8Array): RestoreSteps {
         const { done, value } = work.next()
         return ok(done === true ? value : undefined)
       } catch (error) {
-        // protobufjs throws for malformed bytes, MalformedError for malformed values: both are the input's fault.
+        // protobufjs throws for malformed bytes, and the readers for malformed values. Both are input errors.
         return fail({ kind: 'malformed', text: error instanceof Error ? error.message : String(error) })
       }
     },
@@ -67,13 +69,13 @@ function* restoring(bytes: Uint8Array): Generator<undefined, MetadataState> {
 }
 
 interface Places {
-  /** Everything but the bulk, as one message. */
+  /** All other fields, as one message. */
   readonly head: Uint8Array
-  /** By field. */
+  /** The encoded records of each of the `BULK_FIELDS`. */
   readonly bulk: ReadonlyMap<number, readonly Uint8Array[]>
 }
 
-/** O(records), some 50 ns each. */
+/** O(records), about 50 ns each. */
 function* placesIn(bytes: Uint8Array): Generator<undefined, Places> {
   const bulk = new Map<number, Uint8Array[]>([...BULK_FIELDS.keys()].map((field) => [field, []]))
   const head: Uint8Array[] = []
@@ -95,7 +97,7 @@ function readHead(snapshot: Read<'Snapshot'>): MetadataState {
   if (snapshot.format !== SNAPSHOT_FORMAT) throw new MalformedError(`a snapshot of format ${snapshot.format}`)
   const state = new MetadataState()
   state.appliedIndex = wireInteger(snapshot.appliedIndex)
-  // Of when a change was last made only this is known: it was no later.
+  // The snapshot does not store the generations, so its index serves as an upper bound.
   state.routingGeneration = state.appliedIndex
   state.permissionGeneration = state.appliedIndex
   state.clusterName = snapshot.clusterName
@@ -176,7 +178,7 @@ function enterRecent(state: MetadataState, bytes: Uint8Array): void {
   state.recent.restore({ ...known, seen, isNew, isAnew })
 }
 
-/** That a record names, if it names one: it has to be there. */
+/** Returns the definition of the policy that a record names, if any. Throws if that policy does not exist. */
 function checkPolicy(
   tables: MetadataState['policies'],
   vhost: string,

@@ -1,7 +1,7 @@
 /**
- * The whole state as bytes. Written in parts, so that a large state does not stall the event loop: the records are
- * gathered at once (they never change in place, so what is gathered stays as it was), and encoded a part at a time. The parts
- * joined are one `Snapshot` message, for protobuf appends the repeated fields of messages that follow one another.
+ * Encodes the whole state in parts, so that a large state does not stall the event loop. The records are collected at
+ * once, which is safe because they are immutable, and encoded one part at a time. The concatenated parts form one
+ * `Snapshot` message, because protobuf appends the repeated fields of consecutive messages.
  */
 import { warren } from '../generated/metadata.js'
 import type { BindingNode } from '../routing/graph/node.ts'
@@ -13,13 +13,12 @@ import { writeCommand } from './command-encoding.ts'
 import * as records from './record-encoding.ts'
 import type { Written } from './wire.ts'
 
-/** A snapshot in pieces; joined they are the snapshot. */
 export interface SnapshotParts {
-  /** The next piece, or undefined after the last. Shows the state of when the snapshot was begun. */
+  /** Returns the next part, or undefined after the last. All parts show the state at the start of the snapshot. */
   next(): Uint8Array | undefined
 }
 
-/** Raised when an older release could no longer read what is written. */
+/** Increase this when an older release could no longer read the snapshot. */
 export const SNAPSHOT_FORMAT = 1
 /** About 2 ms of encoding. */
 const PART_RECORDS = 1000
@@ -85,7 +84,7 @@ function inParts<Item>(items: readonly Item[], write: (part: readonly Item[]) =>
   return parts
 }
 
-/** Also for the state's hash. */
+/** The state hash uses this too. */
 export function writeRecent({ command, seen, ...facts }: RecentDefinition): Written<'RecentDefinition'> {
   return { ...facts, command: writeCommand(command), seen: [...seen] }
 }

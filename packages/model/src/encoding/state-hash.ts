@@ -1,6 +1,6 @@
 /**
- * A fingerprint of the replicated state: 64 bits over its records in order, however it came about. A record is encoded
- * and hashed once in its life (records are never changed in place), so that asking again costs a walk over the records.
+ * A 64-bit fingerprint of the replicated state's records, in order. Records are immutable, so each is encoded and
+ * hashed only once, and later calls only walk the records.
  */
 import { warren } from '../generated/metadata.js'
 import type { MetadataState } from '../state/state.ts'
@@ -37,16 +37,16 @@ interface Encoder<Message> {
   encode(message: Message): { finish(): Uint8Array }
 }
 
-const PRIME = 0x01000193 // FNV's, for 32 bits.
+const PRIME = 0x01000193 // The 32-bit FNV prime.
 const OFFSET_LOW = 0x811c9dc5
-const OFFSET_HIGH = 0x9747b28c // Another start makes the second half differ from the first.
+const OFFSET_HIGH = 0x9747b28c // A different offset makes the two halves differ.
 
 export class StateHash {
   readonly #known = new WeakMap<object, RecordHash>()
   #low = 0
   #high = 0
 
-  /** 16 hexadecimal digits. O(records), and O(bytes) for the records that are new. */
+  /** Returns 16 hexadecimal digits. O(records), plus O(bytes) for new records. */
   of(state: MetadataState): string {
     this.#low = OFFSET_LOW
     this.#high = OFFSET_HIGH
@@ -69,7 +69,7 @@ export class StateHash {
       for (const policy of table.records()) this.#add(policy, writePolicy, Policy)
     }
     for (const table of state.operatorPolicies.values()) {
-      this.#addText('operator policies') // The same record would count as a policy otherwise.
+      this.#addText('operator policies') // Distinguishes them from equal ordinary policies.
       for (const policy of table.records()) this.#add(policy, writePolicy, Policy)
     }
     for (const parameter of state.parameters.values()) this.#add(parameter, identity, Parameter)

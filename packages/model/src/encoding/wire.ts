@@ -1,12 +1,12 @@
-/** Small conversions between protobuf's values and the model's. */
+/** Conversions between protobuf values and model values. */
 import { ByteWriter, decodeTable, EMPTY_TABLE, encodeTable, type FieldTable } from '@warren/codec'
 import protobuf from 'protobufjs/minimal.js'
 import type { warren } from '../generated/metadata.js'
 
-/** How protobufjs hands out 64-bit fields. */
+/** The type in which protobufjs returns 64-bit fields. */
 export type WireNumber = number | { toNumber(): number }
 
-/** Bytes that are not what they claim to be. Thrown while decoding and caught where decoding began, never beyond. */
+/** Invalid input. Thrown while decoding, and always caught at the decoder's entry point. */
 export class MalformedError extends Error {
   override readonly name = 'MalformedError'
 }
@@ -19,18 +19,18 @@ export class UnknownCommandError extends MalformedError {
 }
 
 type Messages = typeof warren.metadata
-/** A message as it may be written: what is left out has its default. */
+/** A message to encode. Omitted fields get their defaults. */
 export type Written<Name extends keyof Messages> = NonNullable<ConstructorParameters<Messages[Name]>[0]>
-/** A message as it was read: every field is there. */
+/** A decoded message, in which every field is present. */
 export type Read<Name extends keyof Messages> = InstanceType<Messages[Name]>
 
-/** The generated types call an embedded message's fields optional; the decoder in fact makes an instance with all of them. */
+/** The generated types mark an embedded message's fields as optional, but the decoder creates all of them. */
 export function embedded<Name extends keyof Messages>(message: Written<Name> | null | undefined): Read<Name> {
   if (message == null) throw new MalformedError('an embedded message is missing')
-  return message as Read<Name> // Made by this message's own decoder.
+  return message as Read<Name>
 }
 
-/** A number that is safe to reckon with; everything the model counts is. */
+/** Throws unless the value is a safe integer, as all counters of the model are. */
 export function wireInteger(value: WireNumber): number {
   const integer = typeof value === 'number' ? value : value.toNumber()
   if (!Number.isSafeInteger(integer)) throw new MalformedError('a number is out of range')
@@ -38,20 +38,20 @@ export function wireInteger(value: WireNumber): number {
 }
 
 /**
- * Reads each string in one piece. protobufjs joins short ones from parts of eight characters, and V8 keeps them as a chain of
- * those for as long as a record lives.
+ * Decodes each string in one piece. protobufjs builds short strings from parts of eight characters, and V8 would retain
+ * that chain of parts for the lifetime of the record.
  */
 class WireReader extends protobuf.BufferReader {
   override stringVerify(): string {
     const start = this.pos
     const text = this.string()
     if (!text.includes('\uFFFD')) return text
-    this.pos = start // Invalid UTF-8, perhaps.
+    this.pos = start // The bytes may be invalid UTF-8.
     return super.stringVerify()
   }
 }
 
-/** What the generated decoders of this package are given to read from. */
+/** Creates the reader for this package's generated decoders. */
 export function wireReader(bytes: Uint8Array): protobuf.Reader {
   return new WireReader(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength))
 }
@@ -59,7 +59,7 @@ export function wireReader(bytes: Uint8Array): protobuf.Reader {
 const NO_BYTES = new Uint8Array(0)
 const tableWriter = new ByteWriter(1024)
 
-/** The empty table, which most are, takes no bytes. */
+/** Most tables are empty, and an empty table takes no bytes. */
 export function tableToBytes(table: FieldTable): Uint8Array {
   if (table.length === 0) return NO_BYTES
   tableWriter.reset()

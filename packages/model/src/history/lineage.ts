@@ -1,36 +1,36 @@
 /**
- * Histories of the metadata. A cluster has one, until a node goes on without the majority it would need (a partition policy,
- * force_boot): from then on its history is another lineage, and the two may never be mixed.
+ * Lineages are the histories of the metadata. A cluster has one until a node continues without a majority, through a
+ * partition policy or force_boot. That node starts a new lineage, and the two must never be mixed.
  */
 import { assert, type Lineage, type QueueUid, type Random } from '@warren/kernel'
 import type { LineageRecord } from '../schema/record.ts'
 
 export const FOUNDING_LINEAGE = 0 as Lineage
-/** Lineages are numbers below this. */
+/** The exclusive upper bound for lineage numbers. */
 const LINEAGES = 2 ** 20
-/** Raft indexes below this; at a thousand declares a second, seven weeks of nothing else. */
+/** The exclusive upper bound for Raft indexes: seven weeks at a sustained thousand commands per second. */
 const INDEXES = 2 ** 32
 
-/** Sides that cannot talk draw their numbers apart: one in a million falls together with a given other. */
+/** The sides of a partition draw independently, so two lineages collide with a probability of one in a million. */
 export function drawLineage(random: Random): Lineage {
   return (1 + random.below(LINEAGES - 1)) as Lineage
 }
 
 /**
- * A queue's uid: the Raft index of its declare, in the history that it was declared in. Two lineages may declare two queues
- * at the same index; contents outlive a lost lineage on disk, and may never be taken for those of the other queue.
+ * A queue's uid combines the Raft index of its declare with the lineage. Two lineages may declare different queues at
+ * the same index, and the messages of a lost lineage remain on disk, so the index alone would be ambiguous.
  */
 export function queueUid(lineage: Lineage, index: number): QueueUid {
   return begunAt(lineage, index) as QueueUid
 }
 
-/** One number for a place in all histories. */
+/** Encodes a lineage and a Raft index as one number. */
 export function begunAt(lineage: Lineage, index: number): number {
   assert(index < INDEXES, 'a Raft index fits a queue uid')
   return lineage * INDEXES + index
 }
 
-/** A Raft index, and the history that decided it. */
+/** A Raft index, and the lineage that committed it. */
 export interface PlaceInHistory {
   readonly lineage: Lineage
   readonly index: number
@@ -40,7 +40,7 @@ export function placeOf(lineages: readonly LineageRecord[], index: number): Plac
   return { lineage: lineages.findLast(({ since }) => since <= index)?.lineage ?? FOUNDING_LINEAGE, index }
 }
 
-/** Whether the history that goes through `lineages` has what was decided there. */
+/** True if the history that passed through `lineages` contains the entry at this place. */
 export function includes(lineages: readonly LineageRecord[], { lineage, index }: PlaceInHistory): boolean {
   const at = lineages.findIndex((known) => known.lineage === lineage)
   if (at < 0 && lineage !== FOUNDING_LINEAGE) return false
@@ -48,8 +48,8 @@ export function includes(lineages: readonly LineageRecord[], { lineage, index }:
 }
 
 /**
- * Whether a queue that `state` does not hold may still be declared in what it has not applied yet. One of an older history, or of one
- * that was lost, never comes; a history that the state has not heard of may be the one that it is about to learn of.
+ * True if an entry that `state` has not applied yet may declare this queue. That is impossible for an earlier lineage
+ * of this history, but an unknown lineage may be the one that the state is about to enter.
  */
 export function mayComeYet(
   state: { readonly lineage: Lineage; readonly lineages: readonly LineageRecord[]; readonly appliedIndex: number },
@@ -60,7 +60,7 @@ export function mayComeYet(
   return lineage !== FOUNDING_LINEAGE && state.lineages.every((known) => known.lineage !== lineage)
 }
 
-/** Where the queue with this uid was declared. */
+/** Returns the place at which the queue was declared. */
 export function placeOfQueue(uid: QueueUid): PlaceInHistory {
   return { lineage: Math.floor(uid / INDEXES) as Lineage, index: uid % INDEXES }
 }

@@ -1,36 +1,35 @@
 /**
- * The comings and goings of a node, and what they make of the queues that live on it alone. There may be thousands: to give each a new
- * record at once would hold up every node of the cluster at the same moment. So a record is brought up to date when somebody looks at
- * it, and is the same on every replica whenever that is.
+ * Applies a node's starts and stops lazily to its unreplicated queues. A node may have thousands, and replacing all
+ * their records at once would stall every node of the cluster at the same moment. A record is instead updated when it
+ * is next read, with the same result on every replica.
  */
 import type { Epoch } from '@warren/kernel'
 import type { EpochRecord, QueueRecord } from '../schema/record.ts'
 
 /**
- * Whether a queue lives on one node, and is to: without replicas, kept or wanted. It is down while the node is, and runs in a new epoch
- * when the node has come back, which may have lost the unsynced tail of its log.
+ * True for a durable queue that neither has nor wants other replicas. It is down while its node is down, and starts a
+ * new epoch when the node returns, because the node may have lost the unsynced tail of its log.
  */
 export function livesAlone({ durable, mirrors, parted, settings, syncSet }: QueueRecord): boolean {
   const isAlone = mirrors.length === 0 && syncSet.length === 1 && parted.length === 0
   return durable && isAlone && settings.mirroring === undefined
 }
 
-/** When a node last came up. */
 interface NodeStart {
   /** The Raft index of its `nodeUp`. */
   readonly index: number
-  /** The same in all histories. */
+  /** The same index, combined with its lineage. */
   readonly begunAt: number
 }
 
-/** A node that is up, or down, until `next`. */
+/** One period in which a node is up or down. It lasts until `next` is set. */
 export class NodeLife {
   next: NodeLife | undefined = undefined
   readonly #state: QueueRecord['state']
   readonly #lastStart: NodeStart | undefined
-  /** Since this replica knows of the node. */
+  /** The number of starts that this replica has tracked. */
   readonly #starts: number
-  /** Most of thousands are in the same epoch, and share what is known of it. */
+  /** Most of the node's queues are in the same epoch, so they share this array. */
   #epochs: readonly [EpochRecord] | undefined = undefined
 
   constructor(state: QueueRecord['state'] = 'running', starts = 0, lastStart?: NodeStart) {
@@ -47,7 +46,7 @@ export class NodeLife {
     return this.#follow(new NodeLife('down', this.#starts, this.#lastStart))
   }
 
-  /** The record now of a queue that lives alone on the node, and whose record of `before` was up to date then. */
+  /** Returns the current record of a queue that was last updated during `before`. */
   bringUpToDate(queue: QueueRecord, before: NodeLife): QueueRecord {
     const starts = this.#starts - before.#starts
     if (starts === 0 || this.#lastStart === undefined) return { ...queue, state: this.#state }

@@ -1,16 +1,16 @@
 /**
- * Regular expressions of permissions and policies, unanchored: matching takes time proportional to text times pattern whatever the
- * pattern, and every node of a cluster decides the same (decision 0005). re2js runs them; those that RE2 cannot say, with look-around
- * above all, are run by `perl/`. What neither knows (back references, atomic groups) is refused when the pattern is set, never ignored.
+ * The unanchored regular expressions of permissions and policies. Matching takes O(text * pattern) for every pattern,
+ * and gives the same result on every node (decision 0005). re2js runs most patterns, and `perl/` those that RE2 lacks,
+ * mainly look-around. Syntax that neither supports (back references, atomic groups) is refused when the pattern is set.
  */
 import { fail, ok, type Result } from '@warren/kernel'
 import { RE2JS, RE2JSException, RE2JSSyntaxException } from 're2js'
 import { compilePerlPattern } from './perl/perl-pattern.ts'
 
 export interface Pattern {
-  /** Whether the pattern is found anywhere in `text`. O(text * pattern): at worst some 50 ms for a text of 255 bytes. */
+  /** True if the pattern occurs anywhere in `text`. Takes about 50 ms at worst for a text of 255 bytes. */
   matches(text: string): boolean
-  /** RE2 does not know it: software of before look-around was accepted refuses it. */
+  /** True if the pattern needs `perl/`, and therefore the feature flag `look_around`. */
   readonly isBeyondRe2: boolean
 }
 
@@ -20,19 +20,19 @@ interface PatternError {
   readonly reason: string
 }
 
-/** In UTF-16 units. Long enough for any list of names that a person writes. */
+/** In UTF-16 code units. Long enough for any handwritten list of names. */
 export const PATTERN_LENGTH_MAX = 2048
-/** RabbitMQ: the empty pattern matches the empty name only, which nothing has. */
+/** As in RabbitMQ, the empty pattern matches only the empty name, which no resource has. */
 const EMPTY_PATTERN = '^$'
 /** With a text of 255 bytes this bounds a match to about a million steps. */
 const PROGRAM_STEPS_MAX = 4096
 /**
- * RE2 writes counted repeats out before it can say how long the program is: up to 1.4 million steps, in seconds and half a
- * gigabyte. What could become longer than this (0.2 s) is not compiled. No pattern of 65 characters could, nor one of 257 that
- * counts to 255 once.
+ * RE2 expands counted repeats before it can report the program size, which can take seconds and half a gigabyte for 1.4
+ * million steps. A pattern that could expand beyond this length (0.2 s) is not compiled. No pattern of 65 characters
+ * can, nor one of 257 characters with a single count of 255.
  */
 const UNROLLED_LENGTH_MAX = 65_536
-/** RE2's own limit on a repeat, and on the product of repeats within each other. */
+/** RE2's limit on a repeat count, and on the product of nested counts. */
 const REPEAT_MAX = 1000
 const REPEAT_COUNT = /(\)?)\{(\d+)(?:,(\d*))?\}/g
 const LOOK_AROUND = /^\(\?<?[=!]/
@@ -45,7 +45,7 @@ export function compilePattern(pattern: string): Result<Pattern, PatternError> {
   try {
     const compiled = RE2JS.compile(pattern === '' ? EMPTY_PATTERN : pattern)
     if (compiled.programSize() > PROGRAM_STEPS_MAX) return refused('too large with its repeats written out')
-    // Not `test`: its automaton keeps up to 8 MiB of states for each pattern, which the names that are matched fill.
+    // `test` is avoided because its automaton caches up to 8 MiB of states per pattern, filled by the matched names.
     return ok({ matches: (text) => compiled.matcher(text).find(), isBeyondRe2: false })
   } catch (error) {
     if (!(error instanceof RE2JSException)) throw error
@@ -56,12 +56,12 @@ export function compilePattern(pattern: string): Result<Pattern, PatternError> {
   }
 }
 
-/** As a pattern that matches exactly this text. */
+/** Returns a pattern that matches the text literally. */
 export function escapePattern(text: string): string {
   return RE2JS.quote(text)
 }
 
-/** Never too low: only groups nest, and every other repeat lies in groups alone. Braces that are no repeats count too. */
+/** Returns an upper bound: group counts are multiplied as if all were nested. Literal braces are counted too. */
 function unrolledLengthMax(pattern: string): number {
   let ofGroups = 1
   let ofOthers = 1
@@ -73,7 +73,7 @@ function unrolledLengthMax(pattern: string): number {
   return pattern.length * Math.min(REPEAT_MAX, ofGroups * ofOthers)
 }
 
-/** RE2's words and the place, but the name of what PCRE has and RE2 has not. */
+/** Returns RE2's message and the offending text, but names back references explicitly. */
 function syntaxReason(error: RE2JSSyntaxException, pattern: string): string {
   const place = error.getPattern() ?? ''
   if (BACK_REFERENCE.test(place)) return `back references are not supported: ${place}`

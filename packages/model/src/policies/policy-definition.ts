@@ -1,4 +1,6 @@
-/** A policy's definition, from JSON to what is known to hold (RabbitMQ 3.10's validators, in its order; `min-in-sync` is our own). */
+/**
+ * Parses and validates policy definitions, with RabbitMQ 3.10's checks in its order. `min-in-sync` is Warren's own key.
+ */
 
 import { fail, ok, type Result } from '@warren/kernel'
 import { isPersistence } from '../arguments/exchange-arguments.ts'
@@ -19,7 +21,7 @@ const MAX_AGE = /^[1-9]\d*[YMDhms]$/
 const MODE = 'ha-mode'
 const PARAMS = 'ha-params'
 const MIN_IN_SYNC = 'min-in-sync'
-/** Federation (RabbitMQ's plugin): one of them. */
+/** A policy may have only one of these federation keys. */
 const UPSTREAM = 'federation-upstream'
 const UPSTREAM_SET = 'federation-upstream-set'
 const UPSTREAM_PATTERN = 'federation-upstream-pattern'
@@ -33,7 +35,7 @@ const isBetween = (min: number, max: number) => (value: JsonValue) =>
   typeof value === 'number' && Number.isInteger(value) && value >= min && value <= max
 const isPromotion = (value: JsonValue) => value === 'when-synced' || value === 'always'
 
-/** The keys that have a queue argument, and those that have none. */
+/** The keys from `SETTINGS`, followed by those without a queue argument. */
 const PLAIN_KEYS: readonly KeyRule[] = [
   ...ALL_SETTINGS.flatMap(({ policy, type }) =>
     policy === undefined ? [] : { ...policy, accepts: type.isPolicyValue },
@@ -96,7 +98,6 @@ export function flagsNeededBy(definition: PolicyDefinition, isOperatorPolicy: bo
   return flags.filter((flag) => flag !== undefined)
 }
 
-/** That of an operator policy. */
 export function parseOperatorPolicyDefinition(text: string): Result<PolicyDefinition, PolicyProblem> {
   const fields = parseFields(text)
   if (!fields.ok) return fields
@@ -108,7 +109,7 @@ export function parseOperatorPolicyDefinition(text: string): Result<PolicyDefini
   return foreign.length === 0 ? definitionOf(fields.value) : fail({ kind: 'unknownKeys', entries: foreign })
 }
 
-/** The definition with its keys in order, or the first thing that is wrong with it. */
+/** Returns the definition with sorted keys, or its first problem. */
 export function parsePolicyDefinition(text: string): Result<PolicyDefinition, PolicyProblem> {
   const fields = parseFields(text)
   if (!fields.ok) return fields
@@ -127,7 +128,7 @@ function parseFields(text: string): Result<Fields, PolicyProblem> {
   return ok(new Map(Object.entries(value).sort(([left], [right]) => (left < right ? -1 : 1))))
 }
 
-/** As the lists show it, and as it is stored. */
+/** Returns the form in which a definition is listed and stored. */
 export function policyDefinitionText(definition: PolicyDefinition): string {
   return JSON.stringify(definition)
 }
@@ -205,7 +206,10 @@ function isText(value: JsonValue): value is string {
   return typeof value === 'string'
 }
 
-/** What a policy and an operator policy make together: of numbers the smaller one holds, of everything else the operator's. */
+/**
+ * Merges a policy with an operator policy. The operator's value wins, except that numbers use the key's `merge` rule,
+ * by default the minimum.
+ */
 export function mergedDefinition(
   own: PolicyDefinition | undefined,
   operator: PolicyDefinition | undefined,

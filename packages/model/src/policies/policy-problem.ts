@@ -1,11 +1,11 @@
-/** What can be wrong with a policy, and RabbitMQ 3.10's words for it. */
+/** RabbitMQ 3.10's error texts for invalid policies. */
 
 import { assertNever } from '@warren/kernel'
 import type { PolicyProblem } from '../schema/domain-error.ts'
 import { binaryTerm, isJsonList, type JsonValue, jsonTerm } from '../schema/json-value.ts'
 import { invalidValueText } from './policy-definition.ts'
 
-/** All of them; what is no JSON is told alone. */
+/** Lists all problems, except that invalid JSON is reported alone. */
 export function policyProblemsText(problems: readonly PolicyProblem[]): string {
   if (problems.some(({ kind }) => kind === 'invalidJson')) return 'JSON decoding error. Reason: badarg'
   return `Validation failed\n\n${problems.map((problem) => `${problemText(problem)}\n`).join('')}`

@@ -1,4 +1,4 @@
-/** The policies of one vhost, in the order in which they win. */
+/** The policies of one vhost, ranked by precedence. */
 
 import { assert, type PolicyName, type VhostName } from '@warren/kernel'
 import { compilePattern, type Pattern } from '../patterns/pattern.ts'
@@ -7,7 +7,10 @@ import { QUEUE_TYPE_NAMES, QUEUE_TYPES } from '../schema/queue-types.ts'
 import type { PolicyRecord, QueueType } from '../schema/record.ts'
 import { isForQueueType } from './policy-definition.ts'
 
-/** `exchange`, or the queue's type. `new`: a queue whose place a policy may say, even if its keys keep it from applying then. */
+/**
+ * `exchange`, or a queue type. `new TYPE` is for placing a new queue, and also matches policies with keys of other
+ * types.
+ */
 export type PolicySubject = 'exchange' | QueueType | `new ${QueueType}`
 
 export class PolicyTable {
@@ -32,7 +35,7 @@ export class PolicyTable {
     return this.#policies.get(name)
   }
 
-  /** Adds it, or puts it in the place of the one of its name. */
+  /** Adds the policy, or replaces the one of the same name. */
   put(record: PolicyRecord): Policy {
     const policy = new Policy(record)
     this.#policies.set(record.name, policy)
@@ -45,7 +48,7 @@ export class PolicyTable {
     this.#rank()
   }
 
-  /** The one that applies. O(policies), each a regular expression on a short name. */
+  /** Returns the policy that applies. Costs one pattern match per policy at worst. */
   match(subject: PolicySubject, name: string): Policy | undefined {
     for (const policy of this.#ranked) if (policy.isFor(subject, name)) return policy
     return undefined
@@ -80,11 +83,11 @@ export class Policy {
 
   isFor(subject: PolicySubject, name: string): boolean {
     if (subject === 'exchange') return this.#subjects.has(subject) && this.#pattern.matches(name)
-    // What a delayed message waits for is its own affair; and a queue that keeps what another one has dropped follows that one.
+    // No policy applies to a delay queue. A queue of dropped messages is matched by the name of its source queue.
     return this.#subjects.has(subject) && !isDelayQueue(name) && this.#pattern.matches(retainedFrom(name) ?? name)
   }
 
-  /** Of equal priorities RabbitMQ takes the one that its hash table comes upon first; here it is the first by name. */
+  /** The first name wins among equal priorities. In RabbitMQ the winner depends on hash table order. */
   outranks(other: Policy): boolean {
     const { priority, name } = this.record
     const theirs = other.record
@@ -92,7 +95,7 @@ export class Policy {
   }
 }
 
-/** Unlike that of a permission, an empty pattern matches every name (RabbitMQ). */
+/** As in RabbitMQ, a policy's empty pattern matches every name, unlike a permission's. */
 export function compilePolicyPattern(pattern: string): ReturnType<typeof compilePattern> {
   return compilePattern(pattern === '' ? '^' : pattern)
 }

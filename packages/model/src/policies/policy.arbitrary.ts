@@ -1,4 +1,4 @@
-/** Policies for tests: a given one, and random changes to a few that meet often. */
+/** Policy commands for tests. The random ones use few names, so that they often collide. */
 import type { PolicyName, VhostName } from '@warren/kernel'
 import fc from 'fast-check'
 import type { Command, SetOperatorPolicy, SetPolicy } from '../schema/command.ts'
@@ -25,7 +25,6 @@ export function clearPolicy(name: string): Command {
   return { kind: 'clearPolicy', vhost: '/' as VhostName, name: name as PolicyName }
 }
 
-/** For the operator policies of tests. */
 export function ofOperator(command: SetPolicy): SetOperatorPolicy {
   return { ...command, kind: 'setOperatorPolicy' }
 }

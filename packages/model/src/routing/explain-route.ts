@@ -1,4 +1,4 @@
-/** The way of a message from exchange to exchange, with the bindings that it takes and those that it only just misses. */
+/** Traces a message from exchange to exchange, with the bindings that match and those that nearly match. */
 import { type FieldValue, tableLookup } from '@warren/codec'
 import type { ExchangeName, NodeId } from '@warren/kernel'
 import { type MessageProperty, routingType } from '../arguments/exchange-arguments.ts'
@@ -12,7 +12,10 @@ import type { VhostTopology } from './topology.ts'
 
 interface RouteStep {
   readonly exchange: ExchangeName
-  /** Undefined for the way to an alternate exchange, and for a queue that the default exchange finds by its name. */
+  /**
+   * Undefined for a step without a binding: to an alternate exchange or internal queue, or through the default
+   * exchange.
+   */
   readonly binding: BindingRecord | undefined
   readonly isTaken: boolean
   readonly why: string
@@ -20,23 +23,23 @@ interface RouteStep {
 
 export interface ExplainedRoute {
   readonly steps: readonly RouteStep[]
-  /** Each once. */
+  /** Without duplicates. */
   readonly queues: readonly QueueRecord[]
-  /** There are more steps than are told. */
+  /** True if `steps` was truncated. */
   readonly isCut: boolean
 }
 
 const STEPS_MAX = 1_000
-/** Of one exchange. */
+/** The most near misses reported per exchange. */
 const MISSES_MAX = 10
-/** Bindings of one exchange that are compared with the message. */
+/** The most bindings compared per exchange. */
 const COMPARED_MAX = 5_000
 
 export function explainRoute(vhost: VhostTopology, start: ExchangeNode, published: ExplainedMessage): ExplainedRoute {
   let message = published
   const steps: RouteStep[] = []
   const queues = new Set<QueueNode>()
-  const exchanges = new Set([start]) // Grows while it is walked through.
+  const exchanges = new Set([start]) // Grows during the iteration.
   for (const exchange of exchanges) {
     const { matcher, record } = exchange
     if (record.type === 'x-delayed-message' && isDelayed((name) => tableLookup(message.headers, name))) {
@@ -55,7 +58,7 @@ export function explainRoute(vhost: VhostTopology, start: ExchangeNode, publishe
       else exchanges.add(target)
     }
     if (steps.length < STEPS_MAX) steps.push(...stepsOf(exchange, reached, message))
-    // The default exchange is no alternate (RabbitMQ).
+    // As in RabbitMQ, the default exchange cannot be an alternate exchange.
     if (alternate === undefined || alternate.record.name === '') continue
     exchanges.add(alternate)
     const why = `no binding takes it: it goes to the alternate exchange ${alternate.record.name}`
@@ -109,7 +112,7 @@ const TAKEN: { readonly [type: string]: string } = {
   'x-recent-history': 'it takes every message',
 }
 
-/** Where one exchange sends the message. */
+/** Collects the destinations that one exchange routes the message to. */
 class Reached implements RouteVisitor {
   readonly targets = new Set<RouteTarget>()
   readonly aside = new Set<QueueNode>()
@@ -123,7 +126,7 @@ class Reached implements RouteVisitor {
     return this.#message.localNode
   }
 
-  /** As for `RouteWalk`: a queue that is down is no match. */
+  /** As in `RouteWalk`, a queue that is down does not count as a match. */
   get isMatched(): boolean {
     return [...this.targets].some((target) => target.kind === 'exchange' || target.record.state === 'running')
   }

@@ -1,4 +1,4 @@
-/** Why a binding does not take a message, and by how much it misses it. */
+/** Explains why a binding does not match a message, and how close it is. */
 import { type FieldTable, type FieldValue, fieldToPlain } from '@warren/codec'
 import type { NodeId } from '@warren/kernel'
 import { routingType } from '../arguments/exchange-arguments.ts'
@@ -10,25 +10,25 @@ export interface ExplainedMessage {
   /** The node that would receive the message. */
   readonly localNode?: NodeId | undefined
   readonly routingKey: string
-  /** Of the headers CC and BCC. */
+  /** The keys from the CC and BCC headers. */
   readonly extraKeys: readonly string[]
   readonly headers: FieldTable
-  /** As `routingProperties` makes them. */
+  /** In the form that `routingProperties` returns. */
   readonly properties: FieldTable
 }
 
-/** The first of equal names. */
+/** The first of duplicate names wins. */
 export function headersByName(headers: FieldTable): ReadonlyMap<string, FieldValue> {
   return new Map([...headers].reverse().map(({ name, value }) => [name, value]))
 }
 
 export interface Misfit {
   readonly why: string
-  /** From 0, all but right, to 1. */
+  /** From 0 (nearly matches) to 1 (unrelated). */
   readonly distance: number
 }
 
-/** Undefined when it takes the message, as far as the binding alone decides that. */
+/** Returns undefined if the binding matches, or if the exchange type does not match bindings individually. */
 export function misfitOf(binding: BindingNode, message: ExplainedMessage): Misfit | undefined {
   const keys = [message.routingKey, ...message.extraKeys]
   switch (routingType(binding.source.record)) {
@@ -65,7 +65,9 @@ function sharedLength(one: string, other: string): number {
   return length
 }
 
-/** Words before the first `#` and behind the last one have their places; what lies between is only matched. */
+/**
+ * Compares the words before the first `#` and after the last one by position. Other mismatches get a general message.
+ */
 function topicMisfit(pattern: string, key: string): Misfit | undefined {
   const [wanted, words] = [topicWords(pattern), topicWords(key)]
   if (topicMatches(wanted, words)) return undefined
@@ -90,12 +92,14 @@ function topicMisfit(pattern: string, key: string): Misfit | undefined {
   return { why: `word ${at + 1} is ${found}, ${quoted(pattern)} asks for ${quoted(asked ?? '')}`, distance }
 }
 
-/** Their places. */
+/** Returns the positions of the words that do not match. */
 function wrongWords(wanted: readonly string[], words: readonly string[]): number[] {
   return wanted.flatMap((word, at) => (words[at] === undefined || (word !== '*' && word !== words[at]) ? [at] : []))
 }
 
-/** As the trie of `TopicMatcher` does, for one pattern: which of its beginnings match the words so far. */
+/**
+ * The algorithm of `TopicMatcher` for a single pattern: tracks which prefixes of the pattern match the words so far.
+ */
 function topicMatches(wanted: readonly string[], words: readonly string[]): boolean {
   const skipHashes = (alive: boolean[]): boolean[] => {
     wanted.forEach((word, at) => {
@@ -122,7 +126,7 @@ function headersMisfit(binding: BindingNode, message: ExplainedMessage): Misfit 
   if (isMatch(criteria, headers)) return undefined
   const { names, values } = criteria
   const wrong = names.flatMap((name, at) => {
-    const wanted = values[at] as FieldValue // As long as `names`.
+    const wanted = values[at] as FieldValue
     const header = headers.get(name)
     if (agrees(wanted, header)) return []
     const asked = wanted.type === 'void' ? 'any' : shown(wanted)

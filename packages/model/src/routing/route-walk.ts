@@ -1,4 +1,4 @@
-/** One walk from an exchange to a set of queues; a single object, used again for each message. */
+/** Walks the routing graph from an exchange to a set of queues. One instance is reused for all messages. */
 import { type FieldTable, type FieldValue, tableLookup } from '@warren/codec'
 import type { NodeId } from '@warren/kernel'
 import type { MessageProperty } from '../arguments/exchange-arguments.ts'
@@ -8,8 +8,8 @@ import type { SlotList } from './graph/slot-list.ts'
 import type { VhostTopology } from './topology.ts'
 
 /**
- * The message's headers; or its properties, by the names of `MessageProperty`; or `nothing`. Whoever is asked for whatever learns that the
- * route is good for this message only.
+ * Returns the message's headers, or its properties under the names of `MessageProperty`. Any call, including one for
+ * `nothing`, tells the caller that the route is valid for this message only.
  */
 export type HeadersSource = (part?: 'properties' | 'nothing') => FieldTable | undefined
 const NO_KEYS: readonly string[] = []
@@ -25,7 +25,7 @@ export class RouteWalk implements RouteVisitor {
   #headers: Map<string, FieldValue> | undefined = undefined
   #isCacheable = true
 
-  /** Whether the last walk met nothing but bindings and the routing key. */
+  /** True if the last walk depended only on the bindings and the routing key. */
   get isCacheable(): boolean {
     return this.#isCacheable
   }
@@ -59,8 +59,8 @@ export class RouteWalk implements RouteVisitor {
   }
 
   /**
-   * A queue that is down is among the queues, for its publisher has to hear that it did not get the message, but is no match:
-   * its bindings are hidden (RabbitMQ), so that they do not keep a message from the alternate exchange.
+   * A queue that is down is included in the result, so that its publisher gets a nack. It does not count as a match,
+   * because RabbitMQ hides its bindings, so the message can still reach the alternate exchange.
    */
   reach(target: RouteTarget): void {
     if (target.kind === 'exchange' || target.record.state === 'running') this.#matched += 1
@@ -76,7 +76,7 @@ export class RouteWalk implements RouteVisitor {
     this.#records.push(queue.record)
   }
 
-  /** The message's headers by name, the first of equal names; made when the first headers exchange asks. */
+  /** Builds the map on first use. The first of duplicate names wins. */
   headers(): ReadonlyMap<string, FieldValue> {
     if (this.#headers === undefined) {
       this.#headers = new Map()
@@ -105,7 +105,7 @@ export class RouteWalk implements RouteVisitor {
       for (let i = 0; i < extraKeys.length; i += 1) matcher.match(extraKeys[i] as string, this) // Within bounds.
     }
     const name = exchange.record.alternateExchange
-    if (this.#matched > 0 || name === undefined || name === '') return // The default exchange is no alternate (RabbitMQ).
+    if (this.#matched > 0 || name === undefined || name === '') return // The default exchange cannot be an alternate.
     const alternate = vhost.exchanges.get(name)
     if (alternate !== undefined) this.reach(alternate)
   }

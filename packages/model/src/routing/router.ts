@@ -1,7 +1,8 @@
 /**
- * From an exchange and a routing key to a set of queues (AMQP 0-9-1 §3.1; RabbitMQ: exchange-to-exchange bindings, alternate
- * exchanges, sender-selected distribution). A lone direct, fanout, headers or default exchange is one look-up and is
- * not cached; a topic exchange, or one that leads to exchanges, is cached by its routing key until a binding of the vhost changes.
+ * Routes from an exchange and a routing key to a set of queues (AMQP 0-9-1 §3.1), with RabbitMQ's exchange-to-exchange
+ * bindings, alternate exchanges and sender-selected distribution. A single direct, fanout, headers or default exchange
+ * is not cached. Routes of a topic exchange, or of one bound to exchanges, are cached by key until the vhost's topology
+ * changes.
  */
 import type { ExchangeName, NodeId, QueueName, VhostName } from '@warren/kernel'
 import { LRUCache } from 'lru-cache'
@@ -14,9 +15,9 @@ import type { VhostTopology } from './topology.ts'
 
 export type RouteOutcome = 'routed' | 'unroutable' | 'noExchange' | 'internal'
 
-/** Enough for the keys that come again and again; where every message has a key of its own, more would only cost memory. */
+/** Enough for recurring keys. If every message has a unique key, a larger cache would only cost memory. */
 const CACHED_ROUTES_MAX = 16_384
-/** Queues over all cached routes, with one for each route itself: a route to ten thousand queues counts as many. 1 MB. */
+/** Limits the queues in all cached routes, plus one per route, to about 1 MB. */
 const CACHED_QUEUES_MAX = 131_072
 
 interface CachedRoute {
@@ -27,7 +28,7 @@ interface CachedRoute {
 export class Router {
   readonly #vhosts: ReadonlyMap<VhostName, VhostTopology>
   readonly #walk = new RouteWalk()
-  /** Made when there is something for it: that takes milliseconds in a process that has just begun. */
+  /** Created on first use, because that takes milliseconds in a process that has just started. */
   #cache: LRUCache<string, CachedRoute> | undefined = undefined
 
   constructor(vhosts: ReadonlyMap<VhostName, VhostTopology>) {
@@ -40,9 +41,9 @@ export class Router {
   }
 
   /**
-   * Replaces the contents of `out` by the queues that the message reaches, each once, those that are down among them: look at
-   * `state`. `routed` when there is any. A client's publish: an internal exchange takes none. `headers` is called at most once, and only when a headers exchange is met.
-   * `extraKeys` are the members of CC and BCC.
+   * Routes a client's publish, which an internal exchange refuses. Replaces the contents of `out` with the distinct
+   * target queues, including those that are down. `headers` is called only if an exchange needs more than the key.
+   * `extraKeys` are the values of CC and BCC.
    */
   route(
     vhost: VhostName,
@@ -60,7 +61,7 @@ export class Router {
     return this.#routeFrom(topology, start, routingKey, headers, out, extraKeys)
   }
 
-  /** As `route`, for the broker's own publishes (dead-lettering), which may go to an internal exchange. */
+  /** Like `route`, for the broker's own publishes (dead-lettering), which may use an internal exchange. */
   routeInternally(
     vhost: VhostName,
     exchange: ExchangeName,
@@ -76,7 +77,10 @@ export class Router {
     return this.#routeFrom(topology, start, routingKey, headers, out, extraKeys)
   }
 
-  /** The way that a message would go from the exchange, step by step; undefined without that exchange. For people: it takes milliseconds. */
+  /**
+   * Traces the route that a message would take, for diagnostics; may take milliseconds. Undefined for an unknown
+   * exchange.
+   */
   explain(vhost: VhostName, exchange: ExchangeName, message: ExplainedMessage): ExplainedRoute | undefined {
     const topology = this.#vhosts.get(vhost)
     const start = topology?.exchanges.get(exchange)
@@ -84,13 +88,13 @@ export class Router {
     return explainRoute(topology, start, { ...message, localNode: this.#walk.localNode })
   }
 
-  /** Exchanges from which some message may reach the queue, whatever its key and headers. O(those and their bindings). */
+  /** Returns the exchanges from which a message with some key and headers can reach the queue. */
   sourcesOf(vhost: VhostName, queue: QueueName): ReadonlySet<ExchangeName> {
     const topology = this.#vhosts.get(vhost)
     return this.#before(topology, topology?.queue(queue))
   }
 
-  /** Likewise for an exchange, which is not among them unless it leads to itself. */
+  /** Like `sourcesOf`, for an exchange. The result includes the exchange itself only if it is part of a cycle. */
   exchangesBefore(vhost: VhostName, exchange: ExchangeName): ReadonlySet<ExchangeName> {
     const topology = this.#vhosts.get(vhost)
     return this.#before(topology, topology?.exchanges.get(exchange))

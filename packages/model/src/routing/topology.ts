@@ -1,7 +1,7 @@
 /**
- * The exchanges, queues and bindings of one vhost as a graph: at once the state and the routing table, so that one more
- * binding costs the same at ten bindings and at fifty thousand. Iteration is in order of creation everywhere a replicated
- * decision depends on it; only the SlotLists that routing walks are unordered.
+ * The exchanges, queues and bindings of one vhost as a graph. It is both the state and the routing table, so adding a
+ * binding needs no rebuild. Iteration is in order of creation wherever a replicated decision depends on it; only the
+ * SlotLists that routing uses are unordered.
  */
 import { assertNever, type ExchangeName, type QueueName } from '@warren/kernel'
 import { routingType } from '../arguments/exchange-arguments.ts'
@@ -18,7 +18,7 @@ import { allAndHistory, ListMatcher, localRandomChoice, randomChoice } from './m
 import { ModulusHashMatcher } from './matchers/modulus-hash-matcher.ts'
 import { TopicMatcher } from './matchers/topic-matcher.ts'
 
-/** Shared by all vhosts of one state, so that no number comes twice, not even in a vhost that was deleted and made again. */
+/** Shared by all vhosts of one state, so that no number is reused, even if a vhost is deleted and recreated. */
 export interface RoutingCounter {
   value: number
 }
@@ -27,7 +27,7 @@ export class VhostTopology {
   readonly record: VhostRecord
   readonly exchanges = new Map<ExchangeName, ExchangeNode>()
   readonly queues = new Map<QueueName, QueueNode>()
-  /** Those that were renamed, by what they were called before. */
+  /** The renamed queues, by their former names. */
   readonly #renamed = new Map<QueueName, QueueNode>()
   readonly #counter: RoutingCounter
   #version: number
@@ -38,12 +38,12 @@ export class VhostTopology {
     this.#version = this.#nextNumber()
   }
 
-  /** Cached routes of another version are void. */
+  /** A cached route with another version is stale. */
   get version(): number {
     return this.#version
   }
 
-  /** Hot. By its name, or by one that it had before. */
+  /** Hot path. Finds a queue by its current or a former name. */
   queue(name: QueueName): QueueNode | undefined {
     return this.queues.get(name) ?? this.#renamed.get(name)
   }
@@ -52,7 +52,7 @@ export class VhostTopology {
     return destination.kind === 'queue' ? this.queue(destination.name) : this.exchanges.get(destination.name)
   }
 
-  /** By their destinations: exchanges, then queues, each in order of creation. */
+  /** Ordered by destination: exchanges, then queues, each in order of creation. */
   bindings(): readonly BindingNode[] {
     const found: BindingNode[] = []
     const add = (binding: BindingNode): void => {
@@ -65,23 +65,23 @@ export class VhostTopology {
 
   addExchange(record: ExchangeRecord): void {
     this.exchanges.set(record.name, new ExchangeNode(record, this.#createMatcher(record), this.#nextNumber()))
-    // It may be an alternate exchange that was missing so far.
+    // The new exchange may be an alternate exchange that was missing.
     this.#version = this.#nextNumber()
   }
 
-  /** What never changes of an exchange are name and type. */
+  /** The exchange's name and type must not change. */
   replaceExchange(node: ExchangeNode, record: ExchangeRecord): void {
     node.record = record
     this.#version = this.#nextNumber()
   }
 
-  /** Its bindings are gone already. */
+  /** The exchange's bindings must have been removed. */
   removeExchange(node: ExchangeNode): void {
     this.exchanges.delete(node.record.name)
     this.#version = this.#nextNumber()
   }
 
-  /** A new queue has no bindings, so that no cached route changes (the default exchange is never cached). */
+  /** A new queue has no bindings and the default exchange is never cached, so the version stays. */
   addQueue(record: QueueRecord): QueueNode {
     const node = new QueueNode(record)
     this.queues.set(record.name, node)
@@ -94,7 +94,7 @@ export class VhostTopology {
     this.#version = this.#nextNumber()
   }
 
-  /** As `replaceQueue`, under a name that may be new. Its bindings stay, in their order. */
+  /** Like `replaceQueue`, but the name may change. The bindings stay, in their order. */
   renameQueue(node: QueueNode, record: QueueRecord): void {
     for (const name of node.record.former?.names ?? []) this.#renamed.delete(name)
     for (const name of record.former?.names ?? []) this.#renamed.set(name, node)
@@ -112,18 +112,18 @@ export class VhostTopology {
     }
   }
 
-  /** Some, without a new record: cached routes tell which of them are down. */
+  /** Invalidates the cached routes, which contain queue records, when a node's start or stop changes those lazily. */
   queuesChanged(): void {
     this.#version = this.#nextNumber()
   }
 
-  /** Its bindings are gone already. */
+  /** The queue's bindings must have been removed. */
   removeQueue(node: QueueNode): void {
     this.queues.delete(node.record.name)
     for (const name of node.record.former?.names ?? []) this.#renamed.delete(name)
   }
 
-  /** Returns the record that is kept: it shares the names of its ends, where one that was decoded has copies of its own. */
+  /** Returns the stored record, which shares its name strings with the source and target to save memory. */
   addBinding(binding: BindingRecord, source: ExchangeNode, target: RouteTarget): BindingRecord {
     const record: BindingRecord = {
       vhost: this.record.name,
@@ -168,7 +168,7 @@ export class VhostTopology {
       case 'direct':
         return new DirectMatcher()
       case 'fanout':
-      case 'x-message-deduplication': // Queues look at the ids.
+      case 'x-message-deduplication': // The target queues do the deduplication.
         return new ListMatcher()
       case 'topic':
         return new TopicMatcher()

@@ -1,4 +1,4 @@
-/** Random commands out of a few names, so that they meet often. */
+/** Random commands that use few names, so that they often collide. */
 import type { FieldTable } from '@warren/codec'
 import type {
   Epoch,
@@ -23,7 +23,7 @@ const exchanges = fc.constantFrom('', 'x1', 'x2', 'x3', 'x4', 'amq.topic', 'amq.
 const queues = fc.constantFrom('q1', 'q2', 'q3', 'q4', 'amq.q') as fc.Arbitrary<QueueName>
 const users = fc.constantFrom('guest', 'ann', 'bob') as fc.Arbitrary<UserName>
 const nodes = fc.constantFrom(hare, mole, vole)
-/** What software supports; absent rather than empty, as it comes out of the log. */
+/** A node's supported flags. The field is absent rather than empty, as in a decoded command. */
 const flags = fc.subarray(['one', 'two']).map((featureFlags) => (featureFlags.length === 0 ? {} : { featureFlags }))
 const connections = fc.constantFrom('connection-1', 'connection-2')
 const incarnations = fc.integer({ min: 1, max: 4 }) as fc.Arbitrary<Incarnation>

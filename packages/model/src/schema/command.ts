@@ -1,4 +1,7 @@
-/** Everything that changes the metadata: imperative, and free of what a replica could decide otherwise than its neighbour. */
+/**
+ * The commands that change the metadata. A command contains every value that replicas could otherwise compute
+ * differently.
+ */
 import type { FieldTable } from '@warren/codec'
 import type {
   Epoch,
@@ -26,12 +29,15 @@ import type {
   VhostRecord,
 } from './record.ts'
 
-/** First boot of a cluster: name, vhost `/`, user guest with the tag administrator and all permissions. Changes nothing the second time. */
+/**
+ * A cluster's first boot. Creates the vhost `/` and the administrator guest with all permissions. Has no effect a
+ * second time.
+ */
 export interface Bootstrap {
   readonly kind: 'bootstrap'
   readonly clusterName: string
   readonly guestPasswordHash: string
-  /** Enabled from the start: those that the founder's software supports. Absent: none. */
+  /** The flags that the founding node supports, which are enabled from the start. */
   readonly featureFlags?: readonly string[]
 }
 
@@ -39,7 +45,7 @@ export interface DeclareExchange {
   readonly kind: 'declareExchange'
   readonly vhost: VhostName
   readonly name: ExchangeName
-  /** As the client wrote it: an unknown type is a domain error. */
+  /** Not validated yet. An unknown type is a domain error. */
   readonly type: string
   readonly durable: boolean
   readonly autoDelete: boolean
@@ -59,43 +65,46 @@ export interface DeleteExchange {
 export interface DeclareQueue {
   readonly kind: 'declareQueue'
   readonly vhost: VhostName
-  /** Never empty: the channel has made the `amq.gen-` name. */
+  /** Never empty, because the channel has already generated the `amq.gen-` name. */
   readonly name: QueueName
   readonly durable: boolean
   readonly autoDelete: boolean
-  /** The declaring connection; what tells whether an exclusive queue is its own. Absent for the operator's tools. */
+  /** The declaring connection, which owns the queue if it is exclusive. Absent for operator tools. */
   readonly connection?: string
   readonly exclusive: boolean
-  readonly user?: UserName // Who declares it. Needs `queue_declarers`: see `declarer`.
-  /** The server made up the name, so the prefix `amq.` is allowed. */
+  readonly user?: UserName // The declaring user. Needs `queue_declarers`: see `declarer`.
+  /** True if the server generated the name, which may then begin with `amq.`. */
   readonly serverNamed: boolean
   readonly arguments: FieldTable
-  /** Where a new queue goes; the proposer has placed it. A policy with a list of nodes may say otherwise. */
+  /** The node that the proposer chose. A policy with a list of nodes may override it. */
   readonly leader: NodeId
-  readonly mirrors: readonly NodeId[] // Only where no policy mirrors the queue, which then keeps them: for tests.
+  readonly mirrors: readonly NodeId[] // For tests. Used only if no policy mirrors the queue.
   /** For a queue that was changed in place in another cluster or history. Needs `portable_queue_changes`. */
   readonly former?: FormerQueue
 }
 
-/** `if-unused` and `if-empty` are for the queue's leader to decide before this is proposed. */
+/** The queue's leader checks `if-unused` and `if-empty` before this command is proposed. */
 export interface DeleteQueue {
   readonly kind: 'deleteQueue'
   readonly vhost: VhostName
   readonly name: QueueName
-  /** Only this very queue (auto-delete, expiry): a newer one of that name is left alone. */
+  /** Restricts the deletion to this queue (auto-delete, expiry), so that a newer one of the same name survives. */
   readonly uid?: QueueUid
-  /** Checked against the owner of an exclusive queue. Absent for the broker's own and the operator's deletes, which need no ownership. */
+  /** Checked against the owner of an exclusive queue. Absent for deletions by the broker or an operator. */
   readonly connection?: string
-  /** Also when the home node is down. */
+  /** Deletes the queue even if it is down. */
   readonly force: boolean
-  /** The leader of that epoch has found the queue unused, or empty: if another one leads by now, that counts no more. Needs `fenced_deletions`. */
+  /**
+   * The epoch in which the leader found the queue unused or empty. Refused in any other epoch. Needs
+   * `fenced_deletions`.
+   */
   readonly epoch?: Epoch
-  /** Only if the queue is to go when nobody has used it for so long. Needs `fenced_deletions`. */
+  /** The queue's idle time. The queue survives if its current expiry is longer. Needs `fenced_deletions`. */
   readonly unusedMs?: number
 }
 
 interface BindingFacts extends BindingRecord {
-  /** Checked against the owner of an exclusive queue. Absent for the operator's tools. */
+  /** Checked against the owner of an exclusive queue. Absent for operator tools. */
   readonly connection?: string
 }
 export interface Bind extends BindingFacts {
@@ -126,7 +135,7 @@ export interface DeleteUser {
 export interface ChangePassword {
   readonly kind: 'changePassword'
   readonly name: UserName
-  /** Empty: no password logs in any more. */
+  /** The empty hash disables password authentication. */
   readonly passwordHash: string
 }
 
@@ -154,21 +163,21 @@ export interface ClearTopicPermissions {
   readonly kind: 'clearTopicPermissions'
   readonly user: UserName
   readonly vhost: VhostName
-  /** Absent: for every exchange of the vhost. */
+  /** If absent, clears the permissions for every exchange of the vhost. */
   readonly exchange?: ExchangeName
 }
 
-/** Takes the place of the policy of that name. */
+/** Replaces any policy of the same name. */
 export interface SetPolicy {
   readonly kind: 'setPolicy'
   readonly vhost: VhostName
   readonly name: PolicyName
   readonly pattern: string
-  /** As the operator wrote it: queues, exchanges or all; anything else is a domain error. */
+  /** Not validated yet. A value that is not a `PolicyTarget` is a domain error. */
   readonly applyTo: string
-  /** As the operator wrote it, in JSON. */
+  /** JSON text, not validated yet. */
   readonly definition: string
-  /** A whole number. */
+  /** An integer. */
   readonly priority: number
 }
 
@@ -178,11 +187,11 @@ export interface ClearPolicy {
   readonly name: PolicyName
 }
 
-/** What the operator of the cluster sets besides the policies of its users: only limits, of which the smaller one holds. */
+/** An operator policy caps the values of ordinary policies and arguments. */
 export type SetOperatorPolicy = Omit<SetPolicy, 'kind'> & { readonly kind: 'setOperatorPolicy' }
 export type ClearOperatorPolicy = Omit<ClearPolicy, 'kind'> & { readonly kind: 'clearOperatorPolicy' }
 
-/** JSON that operators set; of no vhost when that is empty. Takes the place of the one of that name. */
+/** Replaces any parameter with the same component, vhost and name. */
 export interface SetParameter extends ParameterRecord {
   readonly kind: 'setParameter'
 }
@@ -194,7 +203,7 @@ export interface SetClusterName {
   readonly name: string
 }
 
-/** Goes with the Raft configuration entry that adds the peer (its context). Changes nothing when the id is a member already. */
+/** The context of the Raft configuration entry that adds the peer. Has no effect if the id is already a member. */
 export interface AddMember {
   readonly kind: 'addMember'
   readonly id: NodeId
@@ -202,11 +211,11 @@ export interface AddMember {
   readonly role: MemberRole
   readonly host: string
   readonly clusterPort: number
-  /** That its software supports. Absent: none. */
+  /** The flags that the node supports. */
   readonly featureFlags?: readonly string[]
 }
 
-/** Its durable queues go too unless a synchronised mirror can take over (forget_cluster_node, reset). */
+/** For forget_cluster_node and reset. Deletes the member's queues unless another replica can take over. */
 export interface RemoveMember {
   readonly kind: 'removeMember'
   readonly id: NodeId
@@ -218,20 +227,23 @@ export interface SetMemberRole {
   readonly role: MemberRole
 }
 
-/** For good: from now on every member may be sent what the flag stands for. */
+/** Irreversible. From then on, every member may receive the flag's commands. */
 export interface EnableFeatureFlag {
   readonly kind: 'enableFeatureFlag'
   readonly name: string
 }
 
-/** After rename_cluster_node: the node itself proposes it once it has started under its new name. */
+/** Proposed by a node when it starts under the name that rename_cluster_node gave it. */
 export interface RenameMember {
   readonly kind: 'renameMember'
   readonly id: NodeId
   readonly name: NodeName
 }
 
-/** A booted (or resumed) node announces itself. An incarnation that was declared down never comes back: it takes a new one. */
+/**
+ * Announces a node that has booted or resumed. An incarnation that was declared down never returns; the node uses a new
+ * one.
+ */
 export interface NodeUp {
   readonly kind: 'nodeUp'
   readonly node: NodeId
@@ -240,9 +252,9 @@ export interface NodeUp {
   readonly clusterPort: number
   readonly amqpPort: number
   readonly version: string
-  /** Whom the announcing node hears now, with their incarnations: what proves that the cluster was not down as a whole. */
+  /** The incarnations that the node can reach, which prove that the cluster was not completely down. */
   readonly hears: readonly HeardNode[]
-  /** That its software supports. Absent: none. */
+  /** The flags that the node supports. */
   readonly featureFlags?: readonly string[]
 }
 
@@ -251,15 +263,15 @@ export interface NodeDown {
   readonly kind: 'nodeDown'
   readonly node: NodeId
   readonly incarnation: Incarnation
-  /** Its application was stopped; it did not fail. Absent: it failed, as far as anybody knows. */
+  /** True if the node was stopped. If absent, it is assumed to have failed. */
   readonly planned?: boolean
 }
 
-/** Before its maintenance a node leads and takes over nothing; the start that follows ends that, and `isDraining` false. */
+/** Starts or ends maintenance mode, in which a node avoids leading queues. A restart also ends it. */
 export interface SetDraining {
   readonly kind: 'setDraining'
   readonly node: NodeId
-  /** The start that it is about; refused when it is not the one that runs. */
+  /** The command is refused unless this incarnation is running. */
   readonly incarnation: Incarnation
   readonly isDraining: boolean
 }
@@ -271,34 +283,39 @@ export interface ConnectionClosed {
 }
 
 /**
- * The forced configuration's context: from this index on the history is `lineage`'s, decided by `node` and those who follow it.
- * Rides on a Raft configuration entry. `lineage` was drawn by the proposer, below LINEAGES.
+ * The context of a forced Raft configuration entry. From this index on, `node` and its followers continue in `lineage`,
+ * which the proposer has drawn at random.
  */
 export interface StartLineage {
   readonly kind: 'startLineage'
   readonly lineage: Lineage
   readonly node: NodeId
-  /** Members that are taken out with it, however many disc nodes that leaves. */
+  /** The members to remove at the same time, regardless of how many disc nodes remain. */
   readonly forgotten: readonly NodeId[]
-  /** An operator has it start without the others: of the queues that wait for them it leads those that it has in part. */
+  /** Set by force_boot. The node then leads every down queue that it once had in sync. */
   readonly takesOver?: boolean
-  /** Disc members that may go on elsewhere, as which start. */
+  /** The disc members that may continue in another lineage, with their incarnations. */
   readonly apart?: readonly HeardNode[]
 }
 
-/** Of a side of a partition that has lost: to be made here as well. */
+/** Repeats a change from the losing side of a partition. */
 export interface MergeDefinition {
   readonly kind: 'mergeDefinition'
   readonly command: Command
-  /** The changes to this definition that were known there, the last one last: see state/recent-definitions.ts. */
+  /** The changes to this definition that the losing side knows, oldest first. See state/recent-definitions.ts. */
   readonly seen: readonly string[]
-  /** It was deleted there, and made again: what is here under its name goes first, with all that belongs to it. */
+  /**
+   * True if the losing side deleted and recreated the definition. The existing one is then deleted first, with its
+   * dependents.
+   */
   readonly isAnew: boolean
-  /** Who ran there at the end: what has waited for these very starts since nobody has used here. */
+  /**
+   * The incarnations that last ran on the losing side. A queue that still waits for one of them is unused on this side.
+   */
   readonly side: readonly { readonly node: NodeId; readonly incarnation: Incarnation }[]
 }
 
-/** All members hold everything up to this index: nobody can part from the others without it. */
+/** Reports that all members have the log up to `upTo`, so the changes before it never need merging. */
 export interface SettleDefinitions {
   readonly kind: 'settleDefinitions'
   readonly upTo: number
@@ -348,18 +365,18 @@ export type Command =
   | MergeDefinition
   | SettleDefinitions
 
-/** `changed` is false when the state already was as asked (a re-declare, an unbind of nothing). */
+/** `changed` is false if the state was already as requested, as after a redeclare. */
 export type CommandOk =
   | { readonly kind: 'done'; readonly changed: boolean }
   | { readonly kind: 'queueDeclared'; readonly changed: boolean; readonly queue: QueueRecord }
   | { readonly kind: 'queueDeleted'; readonly changed: boolean; readonly queue: QueueRecord | undefined }
 
 export interface Proposal {
-  /** `proposerName(node, incarnation)`; sequences start anew with each incarnation. */
+  /** See `proposerName`. Sequences restart with each incarnation. */
   readonly proposer: string
   /** 1-based. */
   readonly sequence: number
-  /** The proposer has the outcome of everything up to here, and never sends it again. */
+  /** The proposer has the outcome of every sequence up to this one, and never resends them. */
   readonly floor: number
   readonly command: Command
 }
@@ -383,7 +400,10 @@ export function needsRoom({ kind }: Command): boolean {
   return GROWING_COMMANDS.has(kind)
 }
 
-/** Of a quorum queue, by its operators. A new replica counts once it is in step; a leader passes the queue on first. */
+/**
+ * An operator's change to a quorum queue's group. A new replica counts once it is in sync. A removed leader hands over
+ * first.
+ */
 interface ReplicaCommand<Kind extends string> {
   readonly kind: Kind
   readonly uid: QueueUid
@@ -392,19 +412,19 @@ interface ReplicaCommand<Kind extends string> {
 export type AddReplica = ReplicaCommand<'addReplica'>
 export type RemoveReplica = ReplicaCommand<'removeReplica'>
 
-/** The queue's leader of `epoch`: `node` holds all that I do, and I confirm nothing any more that it does not hold. */
+/** The leader of `epoch` reports that `node` has all its messages, and that every further confirm waits for `node`. */
 export interface GrowSyncSet {
   readonly kind: 'growSyncSet'
   readonly uid: QueueUid
   readonly epoch: Epoch
   readonly node: NodeId
-  /** As it stood in the record when `node` was found to hold everything: it is about that mirror, and no later one of the node. */
+  /** The record's value when `node` was found in sync. It ties the report to that instance of the mirror. */
   readonly mirrorsChangedAt: number
 }
 
 /**
- * The queue's leader of `epoch`: I go on without `node`, whatever I have proposed of it or of another mirror before. Or `node` itself, which mirrors
- * the queue no more: I let go what I have of it.
+ * The leader of `epoch` continues without `node`, and withdraws all its pending `growSyncSet` proposals. A node that no
+ * longer mirrors the queue also proposes this for itself, before it discards its copy.
  */
 export interface ShrinkSyncSet {
   readonly kind: 'shrinkSyncSet'
@@ -413,23 +433,23 @@ export interface ShrinkSyncSet {
   readonly node: NodeId
 }
 
-/** To a member of the sync set. The leader before it becomes a mirror that is not in step. */
+/** Moves leadership to a member of the sync set. The old leader becomes a mirror that is not in sync. */
 export interface TransferLeader {
   readonly kind: 'transferLeader'
   readonly uid: QueueUid
   readonly to: NodeId
-  /** It has messages that are damaged at the leader: it leads although it is drained. Needs `rescued_messages`. */
+  /** Allows a drained target, because it has messages that are damaged on the leader. Needs `rescued_messages`. */
   readonly isRescue?: true
 }
 
 export interface ChangeQueue {
   readonly kind: 'changeQueue'
   readonly uid: QueueUid
-  /** From now on; the one that it has, if that is to stay. */
+  /** The new name, or the current one if it is unchanged. */
   readonly name: QueueName
-  /** All that it has from now on. */
+  /** Replaces all arguments. */
   readonly arguments: FieldTable
-  /** What it was called, and how it was declared, holds no more. */
+  /** True to remove the queue's former names and declarations. */
   readonly forgets: boolean
   /** Only in a `mergeDefinition`: the queue as the losing side has it. Absent if that side has deleted the queue. */
   readonly result?: DeclareQueue

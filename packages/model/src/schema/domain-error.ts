@@ -1,4 +1,7 @@
-/** Expected refusals: part of the replicated outcome, with every fact that RabbitMQ's text for it names. */
+/**
+ * The expected refusals of commands. They are part of the replicated outcome, and carry every value that their text
+ * needs.
+ */
 
 import type { FieldValue } from '@warren/codec'
 import type { NodeName, QueueUid } from '@warren/kernel'
@@ -7,7 +10,7 @@ import type { QueueType } from './record.ts'
 
 type EntityKind = 'exchange' | 'queue'
 
-/** An exchange or a queue as the texts name it: `queue 'q' in vhost '/'`. */
+/** Identifies an exchange or queue in an error text: `queue 'q' in vhost '/'`. */
 export interface EntityFacts {
   readonly entity: EntityKind
   readonly name: string
@@ -71,12 +74,12 @@ export type DomainError =
       readonly argument: string
       readonly queueType: QueueType
     } & EntityFacts)
-  /** The queue's type has no such queues: `non-durable`, say. */
+  /** The queue's type does not allow the property, for example `non-durable`. */
   | ({ readonly kind: 'invalidQueueProperty'; readonly property: string } & EntityFacts)
-  /** Queues of that type have names that clients give them. */
+  /** Queues of this type must be named by the client. */
   | { readonly kind: 'serverNamedQueue'; readonly queueType: QueueType }
   | { readonly kind: 'invalidXMatch'; readonly value: FieldValue }
-  /** `key` of a binding to an exchange that hashes. */
+  /** The binding is not valid for an `x-local-random` exchange. */
   | { readonly kind: 'invalidLocalBinding'; readonly problem: LocalBindingProblem; readonly key: string }
   | { readonly kind: 'invalidWeight'; readonly problem: 'notInteger' | 'notPositive'; readonly key: string }
   | { readonly kind: 'twoHashArguments' }
@@ -86,7 +89,7 @@ export type DomainError =
   | CacheArgumentProblem
   | { readonly kind: 'resourceLocked'; readonly queue: string; readonly vhost: string }
   | { readonly kind: 'homeNodeDown'; readonly node: NodeName; readonly queue: string; readonly vhost: string }
-  /** Under the name that another one is to have. */
+  /** Another queue already has the requested name. */
   | { readonly kind: 'queueExists'; readonly queue: string; readonly vhost: string }
   | { readonly kind: 'queueLimitReached'; readonly queue: string; readonly vhost: string; readonly max: number }
   /** A limit or switch in the configuration of the proposing node. The command was not proposed. */
@@ -111,15 +114,14 @@ export type DomainError =
       readonly received: number
     }
   | { readonly kind: 'notMirror'; readonly node: NodeName; readonly queue: string; readonly vhost: string }
-  /** Since they were reported to be in step. */
+  /** The mirrors have changed since the leader reported one as in sync. */
   | { readonly kind: 'mirrorsChanged'; readonly queue: string; readonly vhost: string }
   | { readonly kind: 'notSynchronised'; readonly node: NodeName; readonly queue: string; readonly vhost: string }
   | { readonly kind: 'nodeNotRunning'; readonly node: NodeName }
-  /** Without it there would be no queue. */
+  /** The queue's only replica cannot be removed. */
   | { readonly kind: 'lastReplica'; readonly node: NodeName; readonly queue: string; readonly vhost: string }
   | { readonly kind: 'nodeDraining'; readonly node: NodeName }
   // Policies.
-  /** Everything that is wrong with it. */
   | { readonly kind: 'invalidPolicy'; readonly problems: readonly PolicyProblem[] }
   | { readonly kind: 'noSuchPolicy'; readonly policy: string; readonly vhost: string }
   // Members.
@@ -128,18 +130,17 @@ export type DomainError =
   /** The change would be undone if this side lost against the side of `nodes`. */
   | { readonly kind: 'partitioned'; readonly nodes: readonly string[] }
   // Feature flags.
-  /** `node` is a member whose software does not have it. */
+  /** `node` is a member that does not support the flag. */
   | { readonly kind: 'featureFlagUnsupported'; readonly flag: string; readonly node: string }
-  /** Enabled in the cluster, and not known to the software that the node runs. */
+  /** The node does not support these enabled flags. */
   | { readonly kind: 'featureFlagsMissing'; readonly node: string; readonly flags: readonly string[] }
-  /** What was asked for needs a flag that is not enabled. */
   | { readonly kind: 'featureFlagDisabled'; readonly flag: string }
   | { readonly kind: 'lastDiscMember'; readonly node: string }
-  /** Of a disc node: nothing can be made or set until there is room. */
+  /** A disc node's disk is full, so commands that add or set something are refused. */
   | { readonly kind: 'diskFull'; readonly node: string }
   /** An incarnation that is older than the recorded one, or was declared down. */
   | { readonly kind: 'staleIncarnation'; readonly node: string; readonly recorded: number; readonly received: number }
-  /** A proposal that was applied before: its outcome was given then, and is not kept. */
+  /** The proposal was applied before, and its outcome is not stored. */
   | { readonly kind: 'outcomeUnknown' }
 
 export type CacheArgumentProblem = {
@@ -156,16 +157,16 @@ export type PolicyProblem =
   | { readonly kind: 'emptyDefinition' }
   | { readonly kind: 'unknownKeys'; readonly entries: readonly (readonly [key: string, value: JsonValue])[] }
   | { readonly kind: 'invalidValue'; readonly key: string; readonly value: JsonValue }
-  /** An upstream and a set of them. */
+  /** The definition has more than one of the `federation-upstream` keys. */
   | { readonly kind: 'upstreamsTwice' }
-  /** A key that belongs to mirroring, without ha-mode. */
+  /** The definition has a mirroring key, but no `ha-mode`. */
   | { readonly kind: 'modeMissing'; readonly key: string }
-  /** `value` of ha-params; undefined when there is none. */
+  /** `value` is that of `ha-params`, or undefined if the key is missing. */
   | { readonly kind: 'invalidParams'; readonly mode: string; readonly value: JsonValue | undefined }
-  /** The policy asks for more replicas in step than it makes. */
+  /** `min-in-sync` exceeds the number of replicas. */
   | { readonly kind: 'tooManyInSync'; readonly minInSync: number; readonly replicas: number }
   | { readonly kind: 'retryMinMissing'; readonly type: string }
   | { readonly kind: 'retryMaxTooSmall'; readonly min: number; readonly max: number }
-  // The rest.
+  // The other fields.
   | { readonly kind: 'unknownTarget'; readonly applyTo: string }
   | { readonly kind: 'invalidPattern'; readonly reason: string }

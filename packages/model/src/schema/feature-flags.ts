@@ -1,7 +1,7 @@
 /**
- * What changes between versions that work together in one cluster. A command that older software cannot read belongs to a flag:
- * it is proposed only once the flag is enabled, and a flag can be enabled only when every member supports it. From then on
- * software without it can neither join nor start. A newly founded cluster has all the flags that its founder knows.
+ * Feature flags let different versions run in one cluster. A command that an older version cannot read, or would decide
+ * differently, takes effect only once its flag is enabled. A flag can be enabled only if every member supports it, and
+ * from then on a version without it can neither join nor start. A new cluster enables all flags of its founding node.
  */
 import type { UserName } from '@warren/kernel'
 import type { Command } from './command.ts'
@@ -10,7 +10,7 @@ export interface FeatureFlag {
   readonly name: string
   readonly description: string
   readonly stability: 'stable' | 'experimental'
-  /** Proposed only while it is enabled. */
+  /** The commands that may be proposed only once the flag is enabled. */
   readonly commands: readonly Command['kind'][]
 }
 
@@ -18,26 +18,28 @@ function stableFlag(name: string, description: string, commands: FeatureFlag['co
   return { name, description, stability: 'stable', commands }
 }
 
-/** Without it nobody goes on by itself, not even when an operator says so: older members could not read that it did. */
+/**
+ * Older members cannot read `startLineage`, so without this flag no node continues without a majority, even if forced.
+ */
 export const FORCED_LINEAGE_FLAG = 'forced_lineage'
 
-/** Policies with `ha-mode` need it: where a member cannot hold mirrors, no policy promises any. */
+/** Required for policies with `ha-mode`, so that no policy promises mirrors that a member cannot host. */
 export const MIRRORED_QUEUES = stableFlag('mirrored_queues', 'Classic queue mirroring by policy', [
   'growSyncSet',
   'shrinkSyncSet',
   'transferLeader',
 ])
 
-/** Without it no node can be drained: older members would go on placing replicas on it. */
+/** Older members would keep placing replicas on a drained node. */
 const MAINTENANCE_MODE = stableFlag('maintenance_mode_status', 'Maintenance mode status', ['setDraining'])
 
-/** Members that decide who leads next have to decide alike: see state/parted.ts and apply/cluster.ts. */
+/** Older members would choose another successor for a queue. See state/parted.ts and apply/cluster.ts. */
 export const REPLICA_SUCCESSION = stableFlag(
   'replica_succession',
   'A queue that has lost all in-sync replicas waits for the last one that was in sync',
 )
 
-/** Older members say nothing of what they have applied: nobody can wait for them. */
+/** Older members do not report their applied index, so a proposer cannot wait for them. */
 export const SEEN_CHANGES_FLAG = 'seen_changes'
 export const MERGED_DEFINITIONS = stableFlag(
   'merged_definitions',
@@ -51,48 +53,48 @@ const OPERATOR_POLICIES = stableFlag(
   ['setOperatorPolicy', 'clearOperatorPolicy'],
 )
 
-/** Older members refuse what declares one, and would promote replicas that lack what was confirmed. */
+/** Older members refuse to declare a quorum queue, and would promote replicas that lack confirmed messages. */
 export const QUORUM_QUEUES = stableFlag('quorum_queue', 'Support queues of type quorum', [
   'addReplica',
   'removeReplica',
 ])
 
-/** Older members would delete the queue whatever the command says beside its name. */
+/** Older members would ignore `epoch` and `unusedMs`, and delete the queue. */
 export const FENCED_DELETIONS = stableFlag(
   'fenced_deletions',
   'An unused queue is not deleted if its leader has changed in the meantime',
 )
 
-/** Older members do not know where such an exchange sends a message. */
+/** Older members cannot route through these exchange types. */
 export const EXCHANGE_TYPES = stableFlag('exchange_types', 'Hashing and random exchange types')
 
-/** Likewise, nor that it has to wait. */
+/** Older members cannot route through this exchange type. */
 export const DELAYED_EXCHANGE = stableFlag('delayed_exchange', 'The x-delayed-message exchange type')
 
-/** Older members would refuse policies that have its keys, and take wrong arguments. */
+/** Older members would refuse the policy keys, and accept invalid arguments. */
 export const DELAYED_RETRY = stableFlag('delayed_retry', 'Delayed retry of requeued messages, with backoff')
 
-/** Older members would refuse policies that have its keys, and would have their policies apply to the queues that it makes. */
+/** Older members would refuse the policy keys, and apply other policies to the internal queues. */
 export const DROPPED_RETENTION = stableFlag('dropped_retention', 'Retention of dropped messages')
 
-/** Older members would hand out the messages of a group to several consumers. */
+/** Older members would deliver the messages of one group to several consumers. */
 export const MESSAGE_GROUPS = stableFlag('message_groups', 'Message groups, each delivered to one consumer at a time')
 
-/** Older members would refuse policies that have its key. */
+/** Older members would refuse the policy key. */
 export const MESSAGE_TRACES = stableFlag('message_traces', 'Message tracing with OpenTelemetry')
 
-/** Older members would know the queue by its old name, and refuse who declares it as it is. */
+/** Older members would keep the queue's old name and refuse its new declaration. */
 const CHANGED_QUEUES = stableFlag('changed_queues', 'Changing the name, type and arguments of an existing queue', [
   'changeQueue',
 ])
 
-/** Likewise, nor whom it has been sent to before. */
+/** Older members cannot route through this exchange type, and do not track message ids. */
 export const DEDUPLICATION_EXCHANGE = stableFlag('deduplication_exchange', 'The x-message-deduplication exchange type')
 
-/** Older members would not keep it. */
+/** Older members would not record the user. */
 const QUEUE_DECLARERS = stableFlag('queue_declarers', 'Queues count against the limits of the user who declared them')
 
-/** What a command that declares a queue says of its user. */
+/** The `user` field of a command that declares a queue. */
 export function declarer(enabled: ReadonlySet<string>, user: UserName): { readonly user?: UserName } {
   return enabled.has(QUEUE_DECLARERS.name) ? { user } : {}
 }
@@ -108,22 +110,22 @@ export function exchangeDeclarer(enabled: ReadonlySet<string>, user: UserName): 
   return enabled.has(EXCHANGE_DECLARERS.name) ? { user } : {}
 }
 
-/** Without it a pattern that RE2 does not know is refused: older members could not compile it. */
+/** Older members cannot compile patterns that RE2 does not support. */
 export const LOOK_AROUND = stableFlag('look_around', 'Lookahead and lookbehind in permission and policy patterns')
 
-/** Older members keep the parameters of shovels, and would never run one that is theirs. */
+/** Older members store shovel parameters, but would never run the shovels assigned to them. */
 export const SHOVELS = stableFlag('shovels', 'Shovels, which move messages between brokers')
 
-/** Older members take no policy that has upstreams. */
+/** Older members refuse policies that name upstreams. */
 export const FEDERATION = stableFlag('federation', 'Exchange and queue federation')
 
-/** Older members would refuse that a drained node leads, while the others agree. */
+/** Older members would refuse to make a drained node the leader. */
 export const RESCUED_MESSAGES = stableFlag(
   'rescued_messages',
   'A drained node can lead a queue if it has the only intact copy of damaged messages',
 )
 
-/** Older members would refuse such policies, while the others take them. */
+/** Older members would refuse these policies. */
 export const NEWER_POLICIES = stableFlag(
   'newer_policies',
   'Policies for one queue type, federation-upstream-pattern and target-group-size',
@@ -135,7 +137,7 @@ export const RABBITMQ_4_DEFINITIONS = stableFlag(
   'Policy values of RabbitMQ 4, exchanges of type x-local-random, and the event exchange',
 )
 
-/** Older members would refuse a policy that has the key, while the others accept it. */
+/** Older members would refuse the policy key. */
 export const MESSAGE_GROUP_POLICY = stableFlag('message_group_policy', 'Policies can set message-group-key')
 
 /** Older members would not remember a `changeQueue` for a later merge, and would ignore `DeclareQueue.former`. */
@@ -144,7 +146,7 @@ export const PORTABLE_QUEUE_CHANGES = stableFlag(
   'In-place queue changes survive partitions and the export and import of definitions',
 )
 
-/** All that this software supports. A flag is never removed or renamed: clusters have it enabled. */
+/** All flags that this version supports. A flag is never removed or renamed, because clusters have it enabled. */
 export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   stableFlag('cluster_member_rename', 'Renaming nodes with rename_cluster_node', ['renameMember']),
   stableFlag(
@@ -188,7 +190,7 @@ const FLAG_OF_COMMAND: ReadonlyMap<Command['kind'], string> = new Map(
   FEATURE_FLAGS.flatMap(({ name, commands }) => commands.map((command) => [command, name] as const)),
 )
 
-/** The flag that has to be enabled before `command` may be proposed, if it is not. */
+/** Returns the flag that `command` needs, if it is not enabled. */
 export function disabledFlagOf(command: Command, enabled: ReadonlySet<string>): string | undefined {
   const inner = command.kind === 'mergeDefinition' ? command.command : command
   const hasFormer = inner.kind === 'declareQueue' && inner.former !== undefined
@@ -198,13 +200,13 @@ export function disabledFlagOf(command: Command, enabled: ReadonlySet<string>): 
   return flag === undefined || enabled.has(flag) ? undefined : flag
 }
 
-/** Software with `supported` can read commands of this kind. */
+/** True if a version with the `supported` flags can read commands of this kind. */
 export function isReadableWith(kind: Command['kind'], supported: readonly string[]): boolean {
   const flag = FLAG_OF_COMMAND.get(kind)
   return flag === undefined || supported.includes(flag)
 }
 
-/** Those of the enabled flags that software with `supported` does not know. */
+/** Returns the enabled flags that are not `supported`. */
 export function missingFeatureFlags(enabled: Iterable<string>, supported: readonly string[]): readonly string[] {
   return [...enabled].filter((flag) => !supported.includes(flag))
 }

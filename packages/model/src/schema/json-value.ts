@@ -1,9 +1,9 @@
-/** JSON as policies are written in it, and as RabbitMQ's texts show it. */
+/** JSON values, and their formatting in RabbitMQ's error texts. */
 import { erlangBinary } from '@warren/codec'
 
 export type JsonValue = null | boolean | number | string | readonly JsonValue[] | { readonly [key: string]: JsonValue }
 
-/** As Erlang's `~p` prints what RabbitMQ decodes JSON to. */
+/** Formats a value as Erlang's `~p` prints RabbitMQ's decoded JSON. */
 export function jsonTerm(value: JsonValue): string {
   if (typeof value === 'string') return binaryTerm(value)
   if (typeof value === 'number') return numberTerm(value)
@@ -21,7 +21,7 @@ export function binaryTerm(text: string): string {
   return erlangBinary(Buffer.from(text))
 }
 
-/** A float has a point in Erlang, also before an exponent: `1.0e-7`. */
+/** An Erlang float always has a decimal point, even before an exponent: `1.0e-7`. */
 function numberTerm(value: number): string {
   const text = String(value).replace('e+', 'e')
   return text.includes('e') && !text.includes('.') ? text.replace('e', '.0e') : text

@@ -1,4 +1,7 @@
-/** What an applied command changed, in the same order on every node; only the bindings of a deleted exchange go in any order. */
+/**
+ * The changes that a command made. The order is the same on every node, except among the bindings of a deleted
+ * exchange.
+ */
 import type {
   BindingRecord,
   ExchangeRecord,
@@ -17,17 +20,20 @@ export type QueueDeletedReason = 'deleted' | 'nodeDown' | 'connectionClosed' | '
 
 export type MetadataEvent =
   | { readonly kind: 'queueDeclared'; readonly queue: QueueRecord }
-  /** Leader, epoch, mirrors, sync set, state, policy or settings; name and arguments by `changeQueue` only. But see `nodeUp`. */
+  /**
+   * The leader, epoch, replicas, state, policy or settings changed, or `changeQueue` changed the name or arguments. See
+   * also `nodeUp`.
+   */
   | { readonly kind: 'queueChanged'; readonly queue: QueueRecord; readonly before: QueueRecord }
   | { readonly kind: 'queueDeleted'; readonly queue: QueueRecord; readonly reason: QueueDeletedReason }
   | { readonly kind: 'exchangeDeclared'; readonly exchange: ExchangeRecord }
-  /** Its policy and with it the alternate exchange. */
+  /** The exchange's policy changed, and with it the derived settings. */
   | { readonly kind: 'exchangeChanged'; readonly exchange: ExchangeRecord; readonly before: ExchangeRecord }
   | { readonly kind: 'exchangeDeleted'; readonly exchange: ExchangeRecord }
   | { readonly kind: 'bound'; readonly binding: BindingRecord }
   | { readonly kind: 'unbound'; readonly binding: BindingRecord }
   | { readonly kind: 'vhostAdded'; readonly vhost: VhostRecord }
-  /** With its exchanges, queues and bindings, which have no events of their own. */
+  /** The vhost's exchanges, queues and bindings are deleted too, without events of their own. */
   | { readonly kind: 'vhostDeleted'; readonly vhost: VhostRecord }
   | { readonly kind: 'userAdded'; readonly user: UserRecord }
   | { readonly kind: 'userChanged'; readonly user: UserRecord; readonly before: UserRecord }
@@ -36,7 +42,7 @@ export type MetadataEvent =
   | { readonly kind: 'permissionsCleared'; readonly permission: PermissionRecord }
   | { readonly kind: 'topicPermissionsSet'; readonly permission: TopicPermissionRecord }
   | { readonly kind: 'topicPermissionsCleared'; readonly permission: TopicPermissionRecord }
-  /** What it changes comes as `queueChanged` and `exchangeChanged` after it. */
+  /** Followed by `queueChanged` and `exchangeChanged` for the affected objects. */
   | { readonly kind: 'policySet'; readonly policy: PolicyRecord }
   | { readonly kind: 'policyCleared'; readonly policy: PolicyRecord }
   | { readonly kind: 'operatorPolicySet'; readonly policy: PolicyRecord }
@@ -47,9 +53,9 @@ export type MetadataEvent =
   | { readonly kind: 'lineageStarted'; readonly lineage: LineageRecord }
   | { readonly kind: 'featureFlagEnabled'; readonly name: string }
   | { readonly kind: 'memberAdded'; readonly member: MemberRecord }
-  /** Name, role or addresses. */
+  /** The name, role or maintenance status changed. */
   | { readonly kind: 'memberChanged'; readonly member: MemberRecord; readonly before: MemberRecord }
   | { readonly kind: 'memberRemoved'; readonly member: MemberRecord }
-  /** With `nodeUp` and `nodeDown` the queues change that live on the node alone (`livesAlone`): they have no events of their own. */
+  /** `nodeUp` and `nodeDown` also change the node's unreplicated queues (`livesAlone`), without further events. */
   | { readonly kind: 'nodeUp'; readonly member: MemberRecord; readonly before: MemberRecord }
   | { readonly kind: 'nodeDown'; readonly member: MemberRecord; readonly before: MemberRecord }

@@ -2,7 +2,7 @@
 import type { ExchangeName, QueueName } from '@warren/kernel'
 import type { ExchangeRecord, ExchangeType } from './record.ts'
 
-/** A short string's length is one octet (AMQP 0-9-1 §4.2.5.3). */
+/** A short string's length is one byte (AMQP 0-9-1 §4.2.5.3). */
 export const NAME_BYTES_MAX = 255
 const RESERVED_PREFIX = 'amq.'
 export const DEFAULT_EXCHANGE = '' as ExchangeName
@@ -12,7 +12,7 @@ export function stripLineBreaks(name: string): string {
   return name.includes('\n') || name.includes('\r') ? name.replace(/[\r\n]/g, '') : name
 }
 
-/** `amq.` is for the server's own exchanges and for the names it makes up. */
+/** The prefix `amq.` is reserved for predeclared exchanges and server-generated names. */
 export function isReservedName(name: string): boolean {
   return name.startsWith(RESERVED_PREFIX)
 }
@@ -22,11 +22,11 @@ export const EVENT_EXCHANGE = 'amq.rabbitmq.event' as ExchangeName
 /** The component and the name of the parameter that enables the event exchange in a vhost. */
 export const EVENT_EXCHANGE_PARAMETER = 'event-exchange'
 
-/** What an exchange of type `x-recent-history` has kept for bindings to come. */
+/** The prefix of the queue in which an `x-recent-history` exchange keeps messages for future bindings. */
 const HISTORY = 'amq.recent-history.'
-/** What an exchange of type `x-delayed-message` has yet to send. */
+/** The prefix of the queue in which an `x-delayed-message` exchange keeps messages until they are due. */
 const DELAYED = 'amq.delayed.'
-/** What a queue has dropped (dropped-queue.ts). */
+/** The prefix of the queue that stores another queue's dropped messages (dropped-queue.ts). */
 const RETENTION = 'amq.dropped.'
 const PREFIXES: { readonly [type in ExchangeType]?: string } = {
   'x-recent-history': HISTORY,
@@ -34,11 +34,11 @@ const PREFIXES: { readonly [type in ExchangeType]?: string } = {
 }
 
 export function historyQueueName(exchange: ExchangeName): QueueName {
-  return `${HISTORY}${exchange}` as QueueName // No client declares it.
+  return `${HISTORY}${exchange}` as QueueName
 }
 
 export function delayQueueName(exchange: ExchangeName): QueueName {
-  return `${DELAYED}${exchange}` as QueueName // As above.
+  return `${DELAYED}${exchange}` as QueueName
 }
 
 export function isHistoryQueue(name: string): boolean {
@@ -49,7 +49,7 @@ export function isDelayQueue(name: string): boolean {
   return name.startsWith(DELAYED)
 }
 
-/** Of an exchange, or one that keeps what another queue has dropped: it is made when it is needed. */
+/** True for an internal queue, which the broker declares for an exchange or for dropped messages. */
 export function isOwnQueue(name: string): boolean {
   return isHistoryQueue(name) || isDelayQueue(name) || name.startsWith(RETENTION)
 }
@@ -63,17 +63,17 @@ export function servedResource(
   return isHistoryQueue(name) ? { kind: 'exchange', name: name.slice(HISTORY.length) } : undefined
 }
 
-/** Undefined for an exchange of a type that has none. */
+/** Returns the name of the exchange's internal queue, or undefined if its type has none. */
 export function ownQueueName({ type, name }: Pick<ExchangeRecord, 'type' | 'name'>): QueueName | undefined {
   const prefix = PREFIXES[type]
-  return prefix === undefined ? undefined : (`${prefix}${name}` as QueueName) // As above.
+  return prefix === undefined ? undefined : (`${prefix}${name}` as QueueName)
 }
 
 export function droppedQueueName(queue: QueueName): QueueName {
-  return `${RETENTION}${queue}` as QueueName // No client declares it.
+  return `${RETENTION}${queue}` as QueueName
 }
 
-/** The queue that it keeps messages of; undefined for any other queue. */
+/** Returns the source queue of a queue of dropped messages, and undefined for any other queue. */
 export function retainedFrom(name: string): QueueName | undefined {
   return name.startsWith(RETENTION) ? (name.slice(RETENTION.length) as QueueName) : undefined
 }

@@ -1,30 +1,30 @@
 /** The runtime parameters that the broker itself reads: their component names, and the format of limits. */
 import { parseJson } from './json-value.ts'
 
-/** Of a vhost, under the name `limits`: `max-connections`, `max-queues`. */
+/** Per vhost, under the name `limits`: `max-connections`, `max-queues`. */
 export const VHOST_LIMITS = 'vhost-limits'
 
-/** Of no vhost, under the name of the user: `max-connections`, `max-channels`. */
+/** Global, under the user's name: `max-connections`, `max-channels`. */
 export const USER_LIMITS = 'user-limits'
 
 export const LIMITS_NAME = 'limits'
 
-/** Of a vhost, under the name of the component itself: it is there while the vhost's messages are traced. */
+/** Present in a vhost, under the component's own name, while the vhost's messages are traced. */
 export const TRACING = 'tracing'
 
-/** Of a vhost, under the name of the component itself: a list of tags in place of those that it was made with. */
+/** Per vhost, under the component's own name: replaces the tags that the vhost was created with. */
 export const VHOST_TAGS = 'vhost-tags'
 
-/** Likewise: its description. */
+/** Per vhost, under the component's own name: replaces the description that the vhost was created with. */
 export const VHOST_DESCRIPTION = 'vhost-description'
 
 /** Present in a vhost, under the component's own name, while the vhost is protected from deletion. */
 export const VHOST_PROTECTION = 'vhost-protection'
 
-/** Of a vhost, under the name of the component itself: the type of queues that are declared without one. */
+/** Per vhost, under the component's own name: the type of queues that are declared without one. */
 export const DEFAULT_QUEUE_TYPE = 'default-queue-type'
 
-/** Undefined for none; a negative one is none too (RabbitMQ), and so is whatever cannot be read. */
+/** Returns undefined if the limit is missing or unreadable, or negative as in RabbitMQ. */
 export function limitIn(value: string, name: string): number | undefined {
   const limits = parseJson(value)
   const limit: unknown = typeof limits === 'object' && limits !== null ? Reflect.get(limits, name) : undefined

@@ -1,4 +1,4 @@
-/** What the replicated metadata holds. A record is replaced, never changed in place, so `===` tells whether it changed. */
+/** The records of the replicated metadata. They are immutable, so `===` shows whether one has changed. */
 import type { FieldTable } from '@warren/codec'
 import type {
   Epoch,
@@ -17,7 +17,7 @@ import type {
 
 export type ExchangeType =
   | ('direct' | 'fanout' | 'topic' | 'headers')
-  // Plugins in RabbitMQ.
+  // RabbitMQ provides these types as plugins.
   | ('x-consistent-hash' | 'x-modulus-hash' | 'x-random' | 'x-local-random' | 'x-recent-history')
   | ('x-delayed-message' | 'x-message-deduplication')
 
@@ -29,7 +29,7 @@ export interface VhostRecord {
 
 export interface ExchangeRecord {
   readonly vhost: VhostName
-  /** `` is the default exchange. */
+  /** Empty for the default exchange. */
   readonly name: ExchangeName
   readonly type: ExchangeType
   readonly durable: boolean
@@ -38,17 +38,17 @@ export interface ExchangeRecord {
   readonly arguments: FieldTable
   /** The one policy that applies. */
   readonly policy: PolicyName | undefined
-  /** From the argument `alternate-exchange`, else from the policy; need not exist. */
+  /** From the argument `alternate-exchange`, or else from the policy. The exchange need not exist. */
   readonly alternateExchange: ExchangeName | undefined
-  /** Of an exchange of type `x-message-deduplication`. */
+  /** Set only for the type `x-message-deduplication`. */
   readonly deduplication: DeduplicationSettings | undefined
-  /** The Raft index of the declare. A transient exchange lives while a running node has been up since. */
+  /** The Raft index of the declare. It determines the lifetime of a transient exchange: see apply/node.ts. */
   readonly declaredAt: number
 }
 
-/** What has the same id as another message is left out: how long ids are remembered, whatever became of their messages. */
+/** Limits how long deduplication ids are remembered, even after their messages have left the queue. */
 export interface DeduplicationSettings {
-  /** The last so many; undefined for as many as there is room for. */
+  /** The number of most recent ids to remember. If undefined, only the broker's own limit applies. */
   readonly idsMax: number | undefined
   readonly ttlMs: number | undefined
 }
@@ -58,28 +58,33 @@ export type QueueType = 'classic' | 'quorum'
 
 type QueueOverflow = 'drop-head' | 'reject-publish' | 'reject-publish-dlx'
 
-/** Where the replicas of a queue are to be, and what they promise. */
+/** The placement of a queue's replicas, and their guarantees. */
 export type MirroringSettings = MirrorPlaces & {
-  /** Whether a new mirror is filled at once, or in step only once all older messages are consumed. */
+  /**
+   * `automatic` synchronises a new mirror at once. With `manual` it is in sync once all older messages are consumed.
+   */
   readonly syncMode: 'manual' | 'automatic'
-  /** Messages. */
+  /** In messages. */
   readonly syncBatchSize: number
-  /** May a mirror lead that is not in the sync set, when the leader is stopped, or fails? */
+  /** Whether a mirror outside the sync set may be promoted when the leader is stopped, and when it fails. */
   readonly promoteOnShutdown: 'when-synced' | 'always'
   readonly promoteOnFailure: 'when-synced' | 'always'
-  /** With fewer in the sync set nothing is confirmed; 1 is always there. */
+  /** Nothing is confirmed while the sync set is smaller. The leader counts as a member. */
   readonly minInSync: number
 }
 
 export type MirrorPlaces =
   | { readonly mode: 'all' }
-  /** The leader among them. */
+  /** `count` includes the leader. */
   | { readonly mode: 'exactly'; readonly count: number }
   | { readonly mode: 'nodes'; readonly nodes: readonly NodeName[] }
-  /** Chosen when the queue is declared, `size` with the leader, and changed by operators only, unless there are to be `target`. */
+  /**
+   * `size` replicas, including the leader, are chosen on declare. Only operators change them, unless the group is below
+   * `target`.
+   */
   | { readonly mode: 'group'; readonly size: number; readonly target: number }
 
-/** What the queue machine obeys: the arguments merged with the policy when either changes, never per message. */
+/** The queue's arguments merged with its policies. Computed when either changes, never per message. */
 export interface QueueSettings {
   readonly type: QueueType
   readonly messageTtlMs: number | undefined
@@ -92,27 +97,30 @@ export interface QueueSettings {
   readonly deadLetterRoutingKey: RoutingKey | undefined
   /** Levels are 0 to this number; undefined for a queue without priorities. */
   readonly priorityMax: number | undefined
-  /** How often a message may come back from a consumer; it has ended with one time more. */
+  /** The number of times that a message may be requeued. One more requeue drops or dead-letters it. */
   readonly deliveryLimit: number | undefined
-  /** How long one that has come back rests; undefined: not at all. */
+  /** The retry delay of requeued messages, if any. */
   readonly retry: RetrySettings | undefined
-  /** Of what would be dropped; undefined: nothing is kept. */
+  /** Undefined if dropped messages are not stored. */
   readonly keepDropped: KeepDroppedSettings | undefined
-  /** How long a delivery may stay unacknowledged, in place of the node's own timeout. */
+  /** How long a delivery may stay unacknowledged. Overrides the node's own timeout. */
   readonly consumerTimeoutMs: number | undefined
   readonly singleActiveConsumer: boolean
-  /** The header that tells a message's group, which is at one consumer at a time; undefined for a queue without groups. */
+  /** The header that names a message's group, or undefined for a queue without message groups. */
   readonly groupKey: string | undefined
-  /** Undefined for a queue that takes every message. Without limits ids are those of messages that are there. */
+  /** Undefined without deduplication. If it sets no limits, an id is remembered while its message is in the queue. */
   readonly deduplication: DeduplicationSettings | undefined
-  /** The share of its messages that is traced, from 0 to 1, of those whose clients have not decided; undefined: none of any. */
+  /**
+   * The fraction of messages to trace, among those without a sampling decision by the client. Undefined disables
+   * tracing.
+   */
   readonly traceSamplingRate: number | undefined
   readonly lazy: boolean
   /** Undefined for a queue that is not mirrored. */
   readonly mirroring: MirroringSettings | undefined
 }
 
-/** How much of what a queue drops is kept: for so long, and the last ones of so many octets. At least one is there. */
+/** The maximum age and total size of the stored dropped messages. At least one is defined. */
 export interface KeepDroppedSettings {
   readonly ms: number | undefined
   readonly bytesMax: number | undefined
@@ -120,13 +128,13 @@ export interface KeepDroppedSettings {
 
 type RetryType = RetrySettings['type'] | 'disabled'
 
-/** The first pause, and how the others grow (RabbitMQ, Quorum Queues: Delayed Retry). */
+/** The first retry delay and its growth (RabbitMQ, Quorum Queues: Delayed Retry). */
 export interface RetrySettings {
   /** `failed`: rejected, or lost with its consumer; `returned`: given back by `basic.nack`. */
   readonly type: 'all' | 'failed' | 'returned'
   readonly firstMs: number
   readonly longestMs: number
-  /** From one pause to the next; undefined: it is longer by the first one. */
+  /** The factor for exponential backoff. If undefined, the delay grows linearly, by `firstMs` each time. */
   readonly multiplier: number | undefined
 }
 
@@ -138,7 +146,7 @@ export interface QueueRecord {
   readonly autoDelete: boolean
   /** The connection that declared it exclusive: opaque, unique over all nodes and incarnations. */
   readonly exclusiveOwner: string | undefined
-  /** The user who did; undefined for the operator's tools, and for queues from before that was kept. */
+  /** The declaring user. Undefined for operator tools, and for queues that predate the flag `queue_declarers`. */
   readonly declaredBy: UserName | undefined
   readonly arguments: FieldTable
   /** The one policy that applies. */
@@ -148,38 +156,44 @@ export interface QueueRecord {
   readonly settings: QueueSettings
   readonly leader: NodeId
   readonly epoch: Epoch
-  /** The newest of its epochs but the first, oldest first. */
+  /** The most recent epochs, oldest first. Never includes epoch 1. */
   readonly epochs: readonly EpochRecord[]
-  /** Replicas other than the leader, oldest first, whether their nodes run or not. */
+  /** The replicas other than the leader, oldest first, including those on nodes that are down. */
   readonly mirrors: readonly NodeId[]
-  /** The Raft index at which a mirror was last added, dropped or taken out of the sync set, or its node came or went: see GrowSyncSet. */
+  /**
+   * The Raft index at which a mirror was last added, dropped, removed from the sync set, started or stopped. See
+   * GrowSyncSet.
+   */
   readonly mirrorsChangedAt: number
-  /** Replicas that hold everything confirmed, the leader among them, oldest first. */
+  /** The replicas that have every confirmed message, including the leader, oldest first. */
   readonly syncSet: readonly NodeId[]
-  /** Members that were in the sync set before, and may still have what they had then: the last to leave it last. See state/parted.ts. */
+  /**
+   * Former members of the sync set that may still have their copy, in the order in which they left. See
+   * state/parted.ts.
+   */
   readonly parted: readonly NodeId[]
-  /** Replicas of a quorum queue that have all that was ever confirmed, whether they run or not: see schema/quorum.ts. */
+  /** The replicas of a quorum queue that have every confirmed message, running or not. See schema/quorum.ts. */
   readonly quorum: readonly NodeId[]
   /** `down`: its leader's node is not running and no synchronised mirror could take over. */
   readonly state: 'running' | 'down'
-  /** What it was before it was changed in place; undefined for one that never was. */
+  /** Undefined if the queue was never changed in place. */
   readonly former: FormerQueue | undefined
 }
 
 /**
- * A queue's epoch after its first. Two histories may both have one of that number: it is the same one if it began at the same place.
+ * An epoch of a queue after its first. Two histories share an epoch only if both the number and `begunAt` are equal.
  */
 export interface EpochRecord {
   readonly epoch: Epoch
-  /** The history, and the Raft index in it, as in a queue's uid. */
+  /** The lineage and Raft index, encoded as in a queue's uid. */
   readonly begunAt: number
   readonly leader: NodeId
 }
 
-/** Those for one type of queue are RabbitMQ's since 3.12; a policy for streams applies to nothing. */
+/** RabbitMQ has the type-specific targets since 3.12. A policy for streams applies to nothing. */
 export type PolicyTarget = 'queues' | 'exchanges' | 'all' | 'classic_queues' | 'quorum_queues' | 'streams'
 
-/** Checked, with RabbitMQ's names and keys in the order of their bytes: its JSON is what the lists show. */
+/** A validated definition with RabbitMQ's key names. The keys are sorted, because listings show its JSON. */
 export interface PolicyDefinition {
   readonly 'alternate-exchange'?: string
   readonly 'consumer-timeout'?: number
@@ -211,7 +225,7 @@ export interface PolicyDefinition {
   readonly 'x-cache-size'?: number
   readonly 'x-cache-ttl'?: number
   readonly 'x-message-deduplication'?: boolean
-  /** Keys that nothing here obeys. */
+  /** Keys that the model does not read by name. */
   readonly [key: string]: unknown
 }
 
@@ -222,26 +236,26 @@ export interface PolicyRecord {
   readonly pattern: string
   readonly applyTo: PolicyTarget
   readonly definition: PolicyDefinition
-  /** The highest wins; of equal ones the first by name. */
+  /** The highest priority wins, and among equals the first name. */
   readonly priority: number
 }
 
-/** What operators set for a component, as JSON. */
+/** A runtime parameter. `value` is JSON. */
 export interface ParameterRecord {
-  /** Empty: a global parameter. */
+  /** Empty for a global parameter. */
   readonly component: string
-  /** Empty: of the whole cluster. */
+  /** Empty for a parameter of the whole cluster. */
   readonly vhost: VhostName | ''
   readonly name: string
   readonly value: string
 }
 
-/** What a binding leads to; queues and exchanges have separate name spaces. */
+/** The destination of a binding. Queues and exchanges have separate namespaces. */
 export type BindingDestination =
   | { readonly kind: 'queue'; readonly name: QueueName }
   | { readonly kind: 'exchange'; readonly name: ExchangeName }
 
-/** Durable when both ends are; it dies with either end, so no flag of its own is needed. */
+/** A binding is deleted with either of its ends, so it needs no durability flag. */
 export interface BindingRecord {
   readonly vhost: VhostName
   readonly source: ExchangeName
@@ -252,7 +266,10 @@ export interface BindingRecord {
 
 export interface UserRecord {
   readonly name: UserName
-  /** RabbitMQ's form: base64 of 4 bytes of salt and the SHA-256 of salt and password. Empty: no password logs in. */
+  /**
+   * RabbitMQ's format: base64 of a 4-byte salt and the SHA-256 of salt and password. Empty disables password
+   * authentication.
+   */
   readonly passwordHash: string
   readonly tags: readonly string[]
 }
@@ -274,17 +291,17 @@ export interface TopicPermissionRecord {
   readonly read: string
 }
 
-/** A history of its own from `since` on (a Raft index): before it, that of the lineage in front. See decision 0010. */
+/** A history that branches from the previous lineage at the Raft index `since`. See decision 0010. */
 export interface LineageRecord {
   readonly lineage: Lineage
   readonly since: number
-  /** Who decided alone to go on. */
+  /** The node that started the lineage. */
   readonly node: NodeId
-  /** Disc members that may have gone on elsewhere, as which start. */
+  /** The disc members that may have continued in another lineage, with their incarnations. */
   readonly apart?: readonly HeardNode[]
 }
 
-/** One start of a node. */
+/** One incarnation of a node. */
 export interface HeardNode {
   readonly node: NodeId
   readonly incarnation: Incarnation
@@ -303,21 +320,24 @@ export interface MemberRecord {
   readonly running: boolean
   /** The newest one announced; 0 before the first `nodeUp`. */
   readonly incarnation: Incarnation
-  /** The Raft index since when an unbroken chain of overlapping nodes has been up; 0 when not running. See apply/node.ts. */
+  /**
+   * The Raft index since which an unbroken chain of overlapping nodes has been up, or 0 if not running. See
+   * apply/node.ts.
+   */
   readonly upSince: number
-  /** It is being prepared for maintenance: it leads and takes over nothing that another one can. Ends with this start. */
+  /** True in maintenance mode, in which the node leads only queues that no other node can. A restart resets it. */
   readonly isDraining: boolean
-  /** That its software supports, as it announced; its newest start counts. */
+  /** The flags that the node's latest incarnation supports. */
   readonly featureFlags: readonly string[]
 }
 
 export interface FormerQueue {
-  /** The queue still goes by these, the newest last. */
+  /** The former names that still refer to the queue, oldest first. */
   readonly names: readonly QueueName[]
-  /** It may still be declared with these arguments, the newest last. */
+  /** The former arguments that a redeclare may still use, oldest first. */
   readonly declarations: readonly FieldTable[]
-  /** Its first ones, which hold for messages from before the first change. */
+  /** The arguments of the first declaration, which apply to messages from before the first change. */
   readonly original: FieldTable
-  /** The Raft index at which the order in which it hands out was changed last; 0 for never. */
+  /** The Raft index of the last change to the delivery order, or 0. */
   readonly reorderedAt: number
 }

@@ -1,4 +1,4 @@
-/** The writing side of the state: each method makes one change, keeps the derived tables in step and records the event. */
+/** Writes the state. Each method makes one change, updates the derived tables and records the event. */
 
 import { assert, type NodeId, present, type VhostName } from '@warren/kernel'
 import { type DeclaredExchange, exchangeRecord } from '../arguments/exchange-arguments.ts'
@@ -56,8 +56,8 @@ export class Change {
   }
 
   /**
-   * All its bindings, queues and exchanges go. They are not taken apart one by one, nor has each an event of its own: nothing outside of the
-   * vhost refers to them, and with many of them that would take several times as long.
+   * Drops all bindings, queues and exchanges at once, without events. Nothing outside the vhost refers to them, and
+   * removing them one by one would take several times as long.
    */
   emptyVhost(topology: VhostTopology): void {
     for (const queue of topology.queues.values()) this.state.unindexQueue(queue)
@@ -88,7 +88,7 @@ export class Change {
     this.#routed({ kind: 'exchangeChanged', exchange, before })
   }
 
-  /** Its bindings are gone already. */
+  /** The exchange's bindings must have been removed. */
   removeExchange(node: ExchangeNode): void {
     assert(node.inbound.size === 0 && node.outbound === 0, 'an exchange has no bindings when it goes')
     this.#topology(node.record.vhost).removeExchange(node)
@@ -100,7 +100,7 @@ export class Change {
     this.#routed({ kind: 'queueDeclared', queue: record })
   }
 
-  /** `changed` takes the place of the record with its uid. `gone`: a member that is being taken out. */
+  /** Replaces the record that has the same uid. `gone` is a member that is being removed from the cluster. */
   replaceQueue(changed: QueueRecord, gone?: NodeId): void {
     const node = present(this.state.queuesByUid.get(changed.uid))
     const before = node.record
@@ -111,7 +111,7 @@ export class Change {
     this.#routed({ kind: 'queueChanged', queue, before })
   }
 
-  /** `changed` takes the place of `before`, perhaps under another name. */
+  /** Replaces `before`, possibly under another name. */
   changeQueue(before: QueueRecord, changed: QueueRecord): void {
     const node = present(this.state.queuesByUid.get(changed.uid))
     const queue = withQuorum(withParted(this.state, before, changed))
@@ -120,7 +120,7 @@ export class Change {
     this.#routed({ kind: 'queueChanged', queue, before })
   }
 
-  /** Its bindings are gone already. */
+  /** The queue's bindings must have been removed. */
   removeQueue(queue: QueueRecord, reason: QueueDeletedReason): void {
     const topology = this.#topology(queue.vhost)
     const node = present(topology.queues.get(queue.name))
@@ -130,7 +130,7 @@ export class Change {
     this.#routed({ kind: 'queueDeleted', queue, reason })
   }
 
-  /** Both ends exist, the binding does not. */
+  /** Both ends must exist, and the binding must not. */
   addBinding(binding: BindingRecord): void {
     const topology = this.#topology(binding.vhost)
     const source = present(topology.exchanges.get(binding.source))
@@ -143,7 +143,7 @@ export class Change {
     this.#routed({ kind: 'unbound', binding: node.record })
   }
 
-  /** Whom it applies to is for the caller to find out. */
+  /** The caller must update the affected queues and exchanges. */
   putPolicy(policy: PolicyRecord): Policy {
     this.events.push({ kind: 'policySet', policy })
     return putInto(this.state.policies, policy)
@@ -154,7 +154,7 @@ export class Change {
     removeFrom(this.state.policies, policy)
   }
 
-  /** As `putPolicy`. */
+  /** The caller must update the affected queues. */
   putOperatorPolicy(policy: PolicyRecord): Policy {
     this.events.push({ kind: 'operatorPolicySet', policy })
     return putInto(this.state.operatorPolicies, policy)
@@ -213,7 +213,7 @@ export class Change {
     this.events.push({ kind: 'memberAdded', member })
   }
 
-  /** `kind` says what the change is to the listeners. */
+  /** `kind` is the event to emit. */
   replaceMember(kind: 'memberChanged' | 'nodeUp' | 'nodeDown', member: MemberRecord): void {
     const before = present(this.state.members.get(member.id))
     this.state.members.set(member.id, member)

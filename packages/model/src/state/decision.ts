@@ -1,6 +1,6 @@
 /**
- * What a command comes to, in two steps: deciding looks and changes nothing, so that a node can also ask what a command would
- * answer (Metadata.evaluate); performing cannot fail any more.
+ * A command is applied in two steps. Deciding only reads the state, so a node can also use it to predict an outcome
+ * (`Metadata.evaluate`). Performing writes the state and cannot fail.
  */
 import { type Failure, fail } from '@warren/kernel'
 import type { CommandOk } from '../schema/command.ts'
@@ -11,7 +11,7 @@ import type { MetadataState } from './state.ts'
 
 export type Decision =
   | Failure<DomainError>
-  /** The state already is as asked. */
+  /** The state is already as requested. */
   | { readonly ok: true; readonly kind: 'keep'; readonly value: CommandOk }
   | { readonly ok: true; readonly kind: 'change'; perform(change: Change): CommandOk }
 
@@ -33,7 +33,7 @@ export function change(perform: (target: Change) => void): Decision {
   })
 }
 
-/** With an answer of its own. */
+/** Like `change`, but `perform` returns the outcome. */
 export function changeTo(perform: (target: Change) => CommandOk): Decision {
   return { ok: true, kind: 'change', perform }
 }
@@ -42,17 +42,20 @@ export function notFound(entity: EntityFacts['entity'], name: string, vhost: str
   return { kind: 'notFound', entity, name, vhost }
 }
 
-/** Another connection's exclusive queue. */
+/** The error for using another connection's exclusive queue. */
 export function locked(queue: QueueRecord): DomainError {
   return { kind: 'resourceLocked', queue: queue.name, vhost: queue.vhost }
 }
 
-/** Every operation on a queue whose leader's node is down. */
+/** The error for any operation on a queue that is down. */
 export function homeNodeDown(state: MetadataState, queue: QueueRecord): DomainError {
   return { kind: 'homeNodeDown', node: state.nodeName(queue.leader), queue: queue.name, vhost: queue.vhost }
 }
 
-/** Whether the queue belongs to another connection than the one that asks; the broker itself and the operator ask as none. */
+/**
+ * True if the queue is exclusive to another connection. The broker and operators pass no connection, and may use any
+ * queue.
+ */
 export function isOthers(queue: QueueRecord, connection: string | undefined): boolean {
   return connection !== undefined && queue.exclusiveOwner !== undefined && queue.exclusiveOwner !== connection
 }

@@ -1,19 +1,23 @@
 /**
- * Who led or mirrored a queue in step, and does so no more: a node that is down, or has to catch up. When nobody of the sync set is
- * left in the cluster, whoever left it last has all that the others before had, but for what was consumed meanwhile; so the queue waits for
- * that one, and no replica that has less may lead instead.
+ * Parted replicas are former members of a queue's sync set. If no member of the sync set remains in the cluster, the
+ * replica that left it last has every unconsumed message of those that left earlier. The queue waits for that replica
+ * instead of promoting one with fewer messages.
  *
- * A member that does not mirror the queue any more is one of them until it has said itself that it lets go what it had (`shrinkSyncSet`): the
- * leader may have crashed without anybody knowing, and that member have the last copy. So it first hears the leader (broker's parted-replicas.ts).
+ * A node that no longer mirrors the queue stays parted until it proposes `shrinkSyncSet` for itself. The leader may
+ * have crashed unnoticed, leaving that node with the last copy, so the node first contacts the leader
+ * (parted-replicas.ts in the broker).
  */
 import type { NodeId } from '@warren/kernel'
 import { REPLICA_SUCCESSION } from '../schema/feature-flags.ts'
 import type { QueueRecord } from '../schema/record.ts'
 import type { MetadataState } from './state.ts'
 
-/** `queue`, which takes the place of `before`, with its parted replicas. `gone`: a member that is being taken out of the cluster. */
+/**
+ * Returns `queue`, which replaces `before`, with `parted` updated. `gone` is a member that is being removed from the
+ * cluster.
+ */
 export function withParted(state: MetadataState, before: QueueRecord, queue: QueueRecord, gone?: NodeId): QueueRecord {
-  if (before.syncSet === queue.syncSet && queue.parted.length === 0) return queue // Of thousands most.
+  if (before.syncSet === queue.syncSet && queue.parted.length === 0) return queue // The common case.
   if (!queue.durable || !state.featureFlags.has(REPLICA_SUCCESSION.name)) return queue
   const left = before.syncSet.filter((node) => !queue.syncSet.includes(node))
   const known = queue.parted.filter((node) => !left.includes(node) && !queue.syncSet.includes(node))
@@ -22,7 +26,10 @@ export function withParted(state: MetadataState, before: QueueRecord, queue: Que
   return isSame ? queue : { ...queue, parted }
 }
 
-/** When the flag is enabled, who was in step once is not known: a mirror that is down may have been. */
+/**
+ * Initialises `parted` when the flag is enabled. The history is unknown, so any mirror that is down may have been in
+ * sync.
+ */
 export function partedBefore(state: MetadataState, queue: QueueRecord): QueueRecord {
   const { mirrors, syncSet } = queue
   const away = mirrors.filter((node) => !syncSet.includes(node) && !state.isRunning(node))

@@ -1,4 +1,4 @@
-/** What becomes of each kind of command when the side of a partition that committed it loses. */
+/** The treatment of each kind of command when the side of a partition that committed it loses. */
 
 import { bindingIdentity } from '../routing/graph/binding-identity.ts'
 import type { Command } from '../schema/command.ts'
@@ -7,11 +7,13 @@ import { PORTABLE_QUEUE_CHANGES } from '../schema/feature-flags.ts'
 import type { MetadataState } from './state.ts'
 
 type Rule<Kind extends Command['kind']> =
-  /** It is remembered under the key that the function returns, and proposed again on the winning side. */
+  /** The command is recorded under the key that the function returns, and proposed again on the winning side. */
   | ((command: Extract<Command, { kind: Kind }>) => readonly string[])
-  /** It cannot be merged, so it is not proposed while another side may exist. */
+  /** The command cannot be merged, so it is refused while another side may exist. */
   | 'refused'
-  /** It is about running nodes or one history. The nodes of the losing side restart, and report their state again. */
+  /**
+   * The command concerns running nodes or one history. The losing side's nodes restart and report their state again.
+   */
   | 'transient'
 
 /** A new kind of command does not compile until it has an entry. */

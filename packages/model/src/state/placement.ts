@@ -1,18 +1,19 @@
 /**
- * Where the mirrors of a queue are: decided here, from the settings, the members that run and what there is already, and from
- * nothing else, so that every node finds the same. Decided anew whenever one of these changes.
+ * Places the mirrors of a queue. The result depends only on the settings, the members and the current replicas, so
+ * every node computes the same. It is recomputed whenever one of them changes.
  *
- * P1  A queue that is down keeps its replicas: whichever member of its sync set returns first may lead it.
- * P2  `all`: every running member. `exactly` N: the mirrors that run first, those in step before the others, older ones before
- *     younger; then the running members that hold the fewest replicas. `nodes`: the members listed; names of none are passed over.
- * P3  A mirror whose node is down stays listed, for it may come back with most of the queue. In `exactly` a running member takes
- *     its place, if there is one.
- * P4  A new mirror holds nothing, so that it is not in the sync set; but of a new queue it holds all there is.
- * P5  A leader that is not listed stays until a listed mirror is in step, leads it from then on, and leaves.
- * P6  A leader is always in its sync set, and of a queue that runs every member of the sync set runs.
- * P7  A member that is drained gets no new mirror, and passes what it leads to a mirror in step elsewhere as soon as there is one. What
- *     it mirrors it keeps.
- * P8  The group of a quorum queue (`group`) is chosen when it is declared, of the running members first, and stays: who is down comes back.
+ * P1 A queue that is down keeps its replicas. The first member of its sync set to return may lead it.
+ * P2 `all` uses every running member. `exactly` N keeps the running mirrors, preferring synchronised and then older
+ * ones, and adds the running members with the fewest replicas. `nodes` uses the listed members and ignores unknown
+ * names.
+ * P3 A mirror whose node is down stays listed, because it may return with most of the queue. With `exactly`, a running
+ * member replaces it if one is available.
+ * P4 A new mirror is empty, so it is in the sync set only if the queue is new too.
+ * P5 A leader that `nodes` does not list stays until a listed mirror is in sync, and then hands over to it.
+ * P6 The leader is always in the sync set, and every member of a running queue's sync set is running.
+ * P7 A drained member gets no new mirrors but keeps those it has. It hands over each queue that it leads as soon as a
+ * mirror is in sync.
+ * P8 A quorum queue's group is chosen on declare, preferring running members, and does not change when a node is down.
  */
 import type { Epoch, NodeId, NodeName } from '@warren/kernel'
 import { begunAt } from '../history/lineage.ts'
@@ -22,10 +23,13 @@ import type { MetadataState } from './state.ts'
 
 type QueueGroup = Extract<MirrorPlaces, { mode: 'group' }>
 
-/** Of a mirrored queue: what a side of a partition goes through before it meets the other. */
+/** The epochs remembered for a mirrored queue: enough for those that one side passes through during a partition. */
 const EPOCHS_MAX = 8
 
-/** `queue` with the mirrors that it is to have; the same object when it has them. `index` is the Raft index of the command. */
+/**
+ * Returns `queue` with its required mirrors, or the same object if nothing changes. `index` is the Raft index of the
+ * command.
+ */
 export function place(state: MetadataState, queue: QueueRecord, index: number): QueueRecord {
   const { mirroring } = queue.settings
   if (queue.state === 'down' || mirroring === undefined) return queue // P1
@@ -33,7 +37,7 @@ export function place(state: MetadataState, queue: QueueRecord, index: number): 
   return withMirrors(led, mirrorsOf(state, led, mirroring), index)
 }
 
-/** A new queue, with its mirrors and, if its leader is not listed or is drained, with another one. */
+/** Places a new queue's mirrors. Also replaces a leader that is drained or not listed. */
 export function placeNew(state: MetadataState, queue: QueueRecord): QueueRecord {
   const { mirroring } = queue.settings
   if (mirroring === undefined) return queue
@@ -44,7 +48,7 @@ export function placeNew(state: MetadataState, queue: QueueRecord): QueueRecord 
   return { ...alone, mirrors, syncSet: [leader, ...mirrors.filter((node) => state.isRunning(node))] } // P4
 }
 
-/** A queue that becomes a quorum queue: its group is chosen now, of the mirrors that it has first (P8). */
+/** Chooses the group of a queue that becomes a quorum queue, preferring its current mirrors (P8). */
 export function placeGroup(state: MetadataState, queue: QueueRecord, index: number): QueueRecord {
   const { mirroring } = queue.settings
   if (mirroring?.mode !== 'group') return queue
@@ -57,14 +61,14 @@ export function placeGroup(state: MetadataState, queue: QueueRecord, index: numb
   return withMirrors(queue, [...kept, ...away].slice(0, count), index)
 }
 
-/** Nothing but its leader is left, unless it is down (P1). */
+/** Removes all mirrors, unless the queue is down (P1). */
 export function withoutMirrors(queue: QueueRecord, index: number): QueueRecord {
   return queue.state === 'down' ? queue : withMirrors(queue, [], index)
 }
 
 /**
- * The successor leads in a new epoch. The leader before it becomes the youngest mirror and has to be brought in step again; of
- * the others only those were in step with a successor that was so itself.
+ * Makes the successor the leader in a new epoch. The old leader becomes the newest mirror and must synchronise again.
+ * The other mirrors stay in sync only if the successor was.
  */
 export function promote(state: MetadataState, queue: QueueRecord, succession: Succession): QueueRecord {
   const { successor, index } = succession
@@ -86,13 +90,13 @@ interface Succession {
   readonly index: number
 }
 
-/** One that nobody mirrors is on one node in whatever history: of its epochs the newest will do. */
+/** A queue without mirrors is on the same node in every history, so it remembers only its newest epoch. */
 export function nextEpoch(
   state: MetadataState,
   queue: QueueRecord,
   { successor: leader, index }: Succession,
 ): Pick<QueueRecord, 'epoch' | 'epochs'> {
-  const epoch = (queue.epoch + 1) as Epoch // Starts at 1.
+  const epoch = (queue.epoch + 1) as Epoch
   const newest = { epoch, begunAt: begunAt(state.lineage, index), leader }
   return { epoch, epochs: queue.mirrors.length === 0 ? [newest] : [...queue.epochs.slice(1 - EPOCHS_MAX), newest] }
 }
@@ -156,7 +160,7 @@ function group(state: MetadataState, queue: QueueRecord, target: number): readon
   return kept.length + 1 >= target ? kept : [...kept, ...leastLoaded(state, queue, target - kept.length - 1)]
 }
 
-/** Running members without a replica of `queue`, those that hold the fewest of all queues first; of equal ones the first by name. */
+/** Returns running members without a replica of `queue`, ordered by their number of replicas and then by name. */
 function leastLoaded(state: MetadataState, queue: QueueRecord, count: number): readonly NodeId[] {
   const free = [...state.members.values()].filter(
     ({ id }) => state.takesReplicas(id) && id !== queue.leader && !queue.mirrors.includes(id),
@@ -174,7 +178,10 @@ function openLeader(state: MetadataState, queue: QueueRecord): NodeId {
   return leastLoaded(state, queue, 1)[0] ?? queue.leader
 }
 
-/** The first of the list that runs and is not drained, unless `suggested` is listed itself, or none of them runs (RabbitMQ). */
+/**
+ * As in RabbitMQ, returns the first listed node that is running and not drained, unless `suggested` is such a node or
+ * none is.
+ */
 function listedLeader(state: MetadataState, suggested: NodeId, nodes: readonly NodeName[]): NodeId {
   if (isListed(state, suggested, nodes) && state.takesReplicas(suggested)) return suggested
   const open = [...state.members.values()].filter(({ id }) => state.takesReplicas(id))

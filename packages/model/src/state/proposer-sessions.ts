@@ -1,12 +1,12 @@
 /**
- * Makes a proposal that is retried after a lost answer apply once. For each proposer: the sequences applied above its floor,
- * where the floor is what the proposer itself has settled and never sends again. Replicated state, so every node agrees.
+ * Ensures that a proposal that is retried after a lost reply is applied only once. Each proposer has a floor, up to
+ * which it never resends, and the set of applied sequences above it. This is replicated state, so every node agrees.
  */
 import type { Incarnation, NodeId } from '@warren/kernel'
 
 /**
- * A proposer with more than this many applied but unsettled proposals has the oldest forgotten: a retry of something older
- * still is then taken for a duplicate. That errs on the safe side: its outcome is reported unknown, never applied twice.
+ * Beyond this many applied but unsettled proposals, the floor is raised. A retry below it then counts as a duplicate,
+ * which is safe: its outcome is reported as unknown, and it is never applied twice.
  */
 const UNSETTLED_MAX = 65_536
 const SEPARATOR = '#'
@@ -22,7 +22,7 @@ export function proposerName(node: NodeId, incarnation: Incarnation): string {
   return `${node}${SEPARATOR}${incarnation}`
 }
 
-/** The parts of a proposer's name; undefined for one that is not a node (tests, tools). */
+/** Returns undefined for a proposer that is not a node, as in tests and tools. */
 export function parseProposer(proposer: string): { node: NodeId; incarnation: number } | undefined {
   const at = proposer.lastIndexOf(SEPARATOR)
   const incarnation = Number(proposer.slice(at + 1))
@@ -41,7 +41,7 @@ export class ProposerSessions {
     this.#sessions.set(proposer, session)
   }
 
-  /** Takes note of the proposal; false when it was applied before. */
+  /** Records the proposal. Returns false if it was applied before. */
   accept(proposer: string, sequence: number, floor: number): boolean {
     let session = this.#sessions.get(proposer)
     if (session === undefined) {
@@ -55,7 +55,7 @@ export class ProposerSessions {
     return isNew
   }
 
-  /** Drops what the node's incarnations before `incarnation` left behind; their proposals are refused from now on. */
+  /** Removes the sessions of the node's incarnations before `incarnation`. Their proposals are refused from now on. */
   forget(node: NodeId, incarnation: number): void {
     for (const proposer of this.#sessions.keys()) {
       const parsed = parseProposer(proposer)

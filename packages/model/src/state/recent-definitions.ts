@@ -1,12 +1,13 @@
 /**
- * What was defined, changed or deleted since all members last had the same history. If they part, and this side loses, it tells by this what
- * the other one is to make again; if it wins, by this what it has changed itself meanwhile.
+ * The definitions that were created, changed or deleted since all members last had the same history. After a partition,
+ * the losing side uses them to propose its changes, and the winning side to detect conflicts.
  *
- * Each change has a name, that of its proposal, which it has in every history that it is part of. A side whose last change to a definition the
- * other one has seen is behind; where neither has seen the other's, both have changed it, and what the winner did stands.
+ * A change is identified by its proposal, which is the same in every history. A side is behind if the other side knows
+ * its last change to a definition. If neither knows the other's last change, they conflict, and the winning side's
+ * change stays.
  *
- * Of each definition the last command is kept. Where a member is away for long, and names come and go that nobody uses twice, the oldest of
- * those that have gone again are forgotten.
+ * Only the last command of each definition is stored. Definitions that were created and deleted again are limited in
+ * number, because unique names would accumulate while a member is down.
  */
 import type { NodeId, QueueName, VhostName } from '@warren/kernel'
 import type { Command } from '../schema/command.ts'
@@ -16,31 +17,31 @@ export interface RecentDefinition {
   readonly command: Command
   /** The Raft index. */
   readonly changedAt: number
-  /** The last changes to it, the newest last. */
+  /** The identifiers of the most recent changes, oldest first. */
   readonly seen: readonly string[]
-  /** It was not there before. */
+  /** True if the definition did not exist before the recorded changes. */
   readonly isNew: boolean
-  /** It has been deleted and made again since: what belonged to it went then. */
+  /** True if the definition was deleted and recreated, which also deleted its dependents. */
   readonly isAnew: boolean
 }
 
-/** Made and deleted since then. */
+/** The most definitions to remember that were created and deleted again. */
 const FLEETING_MAX = 10_000
 const SEEN_MAX = 256
 
 export class RecentDefinitions {
   /** By `definitionKey`, in the order of their last changes. */
   readonly #definitions = new Map<string, RecentDefinition>()
-  /** The keys of those made and deleted since then. */
+  /** The keys of the definitions that were created and deleted again. */
   readonly #fleeting = new Set<string>()
-  /** The keys of bindings, by the keys of what they join. */
+  /** The keys of bindings, by the keys of their sources and destinations. */
   readonly #bindings = new Map<string, Set<string>>()
 
   get size(): number {
     return this.#definitions.size
   }
 
-  /** The Raft index of the oldest change; infinite without any. */
+  /** The Raft index of the oldest change, or Infinity. */
   get since(): number {
     for (const { changedAt } of this.#definitions.values()) return changedAt
     return Number.POSITIVE_INFINITY
@@ -54,7 +55,7 @@ export class RecentDefinitions {
     return this.#definitions.get(key)
   }
 
-  /** The last change to it, and to each binding of it, by name. */
+  /** Yields the identifier of the last change to the definition, and to each of its bindings. */
   *lastChanges(key: string): Iterable<string> {
     for (const each of [key, ...(this.#bindings.get(key) ?? [])]) {
       const last = this.#definitions.get(each)?.seen.at(-1)
@@ -63,15 +64,15 @@ export class RecentDefinitions {
   }
 
   /**
-   * The command has changed something. `seen`: its name, after those of the changes that came with it from another side. `isFleeting`: it was
-   * made and deleted there, and never was here.
+   * Records a change. `seen` ends with its identifier, after those of the changes that were merged with it.
+   * `isFleeting` marks a definition that another side created and deleted, and that never existed on this one.
    */
   note(command: Command, changedAt: number, seen: readonly string[], isFleeting = false): void {
     const key = definitionKey(command)
     if (key === undefined) return
     const known = this.#definitions.get(key)
-    this.#forget(key) // The last to change is the last.
-    // Its bindings are gone with it.
+    this.#forget(key) // Reinserting moves the key to the end of the map.
+    // Deleting a definition also deletes its bindings.
     const bindings = deletes(command) ? [...(this.#bindings.get(key) ?? [])] : []
     const gone = bindings.flatMap((binding) => this.#definitions.get(binding)?.seen ?? [])
     for (const binding of bindings) this.#forget(binding)
@@ -101,7 +102,7 @@ export class RecentDefinitions {
     if (key !== undefined) this.#enter(key, definition)
   }
 
-  /** All members have what was decided up to there. O(what goes). */
+  /** Removes the changes up to `upTo`, which all members have. O(removed). */
   settle(upTo: number): void {
     for (const [key, { changedAt }] of this.#definitions) {
       if (changedAt > upTo) return
@@ -144,7 +145,7 @@ function deletes({ kind }: Command): boolean {
   return kind === 'unbind' || kind.startsWith('delete')
 }
 
-/** Permissions, policies and parameters are cleared. */
+/** True for commands that delete a definition or clear a permission, policy or parameter. */
 export function takesAway(command: Command): boolean {
   return deletes(command) || command.kind.startsWith('clear')
 }

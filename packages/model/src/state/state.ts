@@ -1,4 +1,7 @@
-/** The tables of the metadata. `Change` and the restoring of a snapshot write them. Maps iterate in order of creation on every replica. */
+/**
+ * The tables of the metadata, written by `Change` and by restoring a snapshot. Maps iterate in order of creation on
+ * every replica.
+ */
 import type {
   ExchangeName,
   Lineage,
@@ -39,15 +42,15 @@ export class MetadataState {
   routingGeneration = 0
   /** The Raft index of the last change to vhosts, users or permissions. */
   permissionGeneration = 0
-  /** Those begun after the founding one, oldest first. */
+  /** The lineages after the founding one, oldest first. */
   readonly lineages: LineageRecord[] = []
-  /** Enabled ones. */
+  /** The enabled feature flags. */
   readonly featureFlags = new Set<string>()
   readonly vhosts = new Map<VhostName, VhostTopology>()
   readonly queuesByUid = new Map<QueueUid, QueueNode>()
   /** Exclusive queues by the connection that owns them; derived. */
   readonly queuesByOwner = new Map<string, Set<QueueUid>>()
-  /** Of the vhosts that have some. */
+  /** Has entries only for vhosts with policies. */
   readonly policies = new Map<VhostName, PolicyTable>()
   readonly operatorPolicies = new Map<VhostName, PolicyTable>()
   readonly users = new Map<UserName, UserRecord>()
@@ -58,17 +61,17 @@ export class MetadataState {
   /** By `parameterKey`. */
   readonly parameters = new Map<string, ParameterRecord>()
   readonly members = new Map<NodeId, MemberRecord>()
-  /** Of leaders and mirrors, by node; derived. */
+  /** The number of leaders and mirrors on each node; derived. */
   readonly #replicaCounts = new Map<NodeId, number>()
-  /** Of the nodes that queues live on alone, the newest one; derived. */
+  /** The current period of each node that has queues that live alone; derived. */
   readonly #lives = new Map<NodeId, NodeLife>()
-  /** The queues that do not; derived. */
+  /** The queues for which `livesAlone` is false; derived. */
   readonly #notAlone = new Set<QueueNode>()
   readonly proposers = new ProposerSessions()
   readonly recent = new RecentDefinitions()
   readonly routingCounter: RoutingCounter = { value: 0 }
 
-  /** The newest one. */
+  /** The current lineage. */
   get lineage(): Lineage {
     return this.lineages.at(-1)?.lineage ?? FOUNDING_LINEAGE
   }
@@ -84,7 +87,7 @@ export class MetadataState {
     return this.vhosts.get(vhost)?.exchanges.get(name)?.record
   }
 
-  /** Also by a name that it had before. */
+  /** Also finds a queue by a former name. */
   queue(vhost: VhostName, name: QueueName): QueueRecord | undefined {
     return this.vhosts.get(vhost)?.queue(name)?.record
   }
@@ -101,11 +104,12 @@ export class MetadataState {
     return this.queuesByUid.get(uid)?.record
   }
 
-  /** As they are when the call is made, by vhost and in order of declaration. */
+  /** Returns the current records, by vhost and in order of declaration. */
   queuesWhere(isWanted: (queue: QueueNode) => boolean): readonly QueueRecord[] {
     const found: QueueRecord[] = []
     for (const topology of this.vhosts.values()) {
-      // Whoever starts does this before V8 has compiled it: to step through thousands by iterators would take milliseconds.
+      // A starting node runs this before V8 has optimised it, when iterators over thousands of queues take
+      // milliseconds.
       const nodes = [...topology.queues.values()]
       for (let i = 0; i < nodes.length; i += 1) {
         const node = nodes[i] as QueueNode // Within bounds.
@@ -115,13 +119,13 @@ export class MetadataState {
     return found
   }
 
-  /** Those whose changes are made one by one (see `livesAlone`): of thousands mostly few. */
+  /** Returns the queues that must be updated eagerly when a node starts or stops (see `livesAlone`). */
   queuesNotAlone(): readonly QueueRecord[] {
-    // They were not entered in order of declaration.
+    // `#notAlone` is not in order of declaration, so it is used only as a filter.
     return this.#notAlone.size === 0 ? [] : this.queuesWhere((queue) => this.#notAlone.has(queue))
   }
 
-  /** Enters a new queue into the tables by uid and by owner. */
+  /** Adds a new queue to the derived tables. */
   indexQueue(node: QueueNode): void {
     const { uid, exclusiveOwner } = node.record
     this.queuesByUid.set(uid, node)
@@ -133,7 +137,7 @@ export class MetadataState {
     else owned.add(uid)
   }
 
-  /** A known queue has a new record; uid and owner stay. */
+  /** Updates the derived tables after a queue's record was replaced. Its uid and owner must not change. */
   queueReplaced(before: QueueRecord, node: QueueNode): void {
     const queue = node.record
     this.#followNode(node)
@@ -153,7 +157,7 @@ export class MetadataState {
     if (owned?.size === 0) this.queuesByOwner.delete(exclusiveOwner)
   }
 
-  /** A member comes or goes, and with it the queues that live there alone. Whether there are any. */
+  /** Records a member's start or stop for its queues that live alone. Returns false if it never had any. */
   nodeTurned(node: NodeId, isUp: boolean, index: number): boolean {
     const life = this.#lives.get(node)
     if (life === undefined) return false
@@ -167,12 +171,12 @@ export class MetadataState {
     return this.#replicaCounts.get(node) ?? 0
   }
 
-  /** As its own record has it: one string for all who name it takes less memory, and is compared at a glance. */
+  /** Returns the vhost's own name string. Sharing it saves memory and makes comparisons fast. */
   sharedVhost(vhost: VhostName): VhostName {
     return this.vhosts.get(vhost)?.record.name ?? vhost
   }
 
-  /** As `sharedVhost`. */
+  /** Returns the member's own id string, for the same reason as `sharedVhost`. */
   sharedId(node: NodeId): NodeId {
     return this.members.get(node)?.id ?? node
   }
@@ -185,13 +189,13 @@ export class MetadataState {
     return this.members.get(node)?.running === true
   }
 
-  /** It runs, and is not drained: it may get replicas, and lead. */
+  /** True if the node is running and not drained, so it may get replicas and lead queues. */
   takesReplicas(node: NodeId): boolean {
     const member = this.members.get(node)
     return member?.running === true && !member.isDraining
   }
 
-  /** What the policies that a queue names make together; undefined when it names none. */
+  /** Returns the queue's policy merged with its operator policy. Undefined if it has neither. */
   definitionFor({
     operatorPolicy,
     policy,
@@ -202,7 +206,7 @@ export class MetadataState {
     return mergedDefinition(named(this.policies, policy), named(this.operatorPolicies, operatorPolicy))
   }
 
-  /** For texts: the name of a member, or the bare id of one that is none any more. */
+  /** For error texts. Returns the id if the node is no longer a member. */
   nodeName(node: NodeId): NodeName {
     return this.members.get(node)?.name ?? (node as string as NodeName)
   }
@@ -229,7 +233,7 @@ export class MetadataState {
   }
 }
 
-/** Lengths keep apart what the names alone would not: every character may be in a name. */
+/** The length delimits the parts, because a name may contain any character. */
 export function permissionKey(user: UserName, vhost: VhostName): string {
   return `${user.length},${user}${vhost}`
 }

@@ -1,6 +1,6 @@
 /**
- * Who may do what (RabbitMQ, Access Control). Decisions and compiled patterns are cached; a decision is void once a user,
- * vhost or permission has changed (the permission generation).
+ * Permission checks, following RabbitMQ's Access Control guide. Decisions and compiled patterns are cached. A decision
+ * is stale once the permission generation changes.
  */
 import { assertNever, type ExchangeName, type UserName, type VhostName } from '@warren/kernel'
 import { LRUCache } from 'lru-cache'
@@ -9,7 +9,7 @@ import type { PermissionRecord, TopicPermissionRecord } from '../schema/record.t
 
 export type Access = 'configure' | 'write' | 'read'
 
-/** What it looks up; the metadata state. */
+/** The part of the metadata state that the checks read. */
 interface PermissionSource {
   readonly permissionGeneration: number
   permission(user: UserName, vhost: VhostName): PermissionRecord | undefined
@@ -37,12 +37,12 @@ export class AccessControl {
     this.#source = source
   }
 
-  /** Whether the user may enter the vhost at all: any permission row will do, even an empty one. */
+  /** True if the user may connect to the vhost. Any permission record is enough, even one with empty patterns. */
   mayEnter(user: UserName, vhost: VhostName): boolean {
     return this.#source.permission(user, vhost) !== undefined
   }
 
-  /** `resource` is the name of a queue or an exchange; `` is the default exchange. */
+  /** `resource` is the name of a queue or exchange, and empty for the default exchange. */
   mayAccess(user: UserName, vhost: VhostName, access: Access, resource: string): boolean {
     const key = `${access}${user.length},${vhost.length},${user}${vhost}${resource}`
     const generation = this.#source.permissionGeneration
@@ -55,7 +55,10 @@ export class AccessControl {
     return allowed
   }
 
-  /** For topic exchanges only. Without a row for the exchange everything is allowed. `write`: publish; `read`: bind. */
+  /**
+   * For topic exchanges only. Allows everything if the exchange has no topic permission. `write` is publish, `read` is
+   * bind.
+   */
   mayAccessTopic(
     user: UserName,
     vhost: VhostName,
@@ -73,7 +76,7 @@ export class AccessControl {
     let pattern = this.#patterns.get(text)
     if (pattern === undefined) {
       const compiled = compilePattern(text)
-      // Every pattern was compiled once before it was stored; expanded placeholders may make it too long, and then it allows nothing.
+      // A stored pattern compiles, but expanded placeholders may make it too long. It then allows nothing.
       pattern = compiled.ok ? compiled.value : NOTHING
       this.#patterns.set(text, pattern)
     }
@@ -94,7 +97,7 @@ function patternFor(permission: PermissionRecord, access: Access): string {
   }
 }
 
-/** The values are taken as plain text, so that a user's name cannot widen its own permission. */
+/** The values are escaped, so that a user's name cannot widen its own permission. */
 function expandPlaceholders(pattern: string, user: UserName, vhost: VhostName): string {
   if (!pattern.includes('{')) return pattern
   return pattern.replaceAll('{username}', () => escapePattern(user)).replaceAll('{vhost}', () => escapePattern(vhost))

@@ -1,6 +1,6 @@
-/** RabbitMQ's salted hash (its Passwords guide): base64 of 4 bytes of salt and SHA-256 of salt and password. */
+/** RabbitMQ's salted password hash: base64 of a 4-byte salt and the SHA-256 of salt and password. */
 
-/** SHA-256 as a port: 32 bytes. */
+/** Returns 32 bytes. It is injected because this package cannot import `crypto`. */
 type Sha256 = (bytes: Uint8Array) => Uint8Array
 
 export const SALT_BYTES = 4
@@ -11,7 +11,7 @@ export function hashPassword(password: string, salt: Uint8Array, sha256: Sha256)
   return Buffer.concat([salt, digest(password, salt, sha256)]).toString('base64')
 }
 
-/** Takes the same time whatever byte differs. The empty password and the empty hash never verify. */
+/** Compares in constant time. The empty password and the empty hash never verify. */
 export function verifyPassword(passwordHash: string, password: string, sha256: Sha256): boolean {
   if (password === '' || !isPasswordHash(passwordHash)) return false
   const stored = Buffer.from(passwordHash, 'base64')
@@ -22,7 +22,7 @@ export function verifyPassword(passwordHash: string, password: string, sha256: S
   return difference === 0
 }
 
-/** Whether a text can be a hash at all, such as one out of a definitions file. */
+/** True if the text has the format of a password hash. */
 export function isPasswordHash(text: string): boolean {
   const bytes = Buffer.from(text, 'base64')
   return bytes.length === SALT_BYTES + DIGEST_BYTES && bytes.toString('base64') === text

@@ -1,4 +1,4 @@
-/** Checks of single values in a command. Each function returns what is wrong, as the end of a sentence, or undefined. */
+/** Checks of single values in a command. Each function returns the problem as the end of a sentence, or undefined. */
 import { type FieldTable, type FieldValue, TABLE_DEPTH_MAX } from '@warren/codec'
 import { NAME_BYTES_MAX } from '../schema/names.ts'
 

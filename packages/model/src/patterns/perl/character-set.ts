@@ -1,20 +1,20 @@
-/** Sets of code points, as sorted and separate ranges. */
+/** Sets of code points, as sorted, disjoint ranges. */
 
-/** Pairs of first and last code point, both within. */
+/** Pairs of first and last code point, inclusive. */
 export type CharacterSet = readonly number[]
 
 const CODE_POINT_MAX = 0x10ffff
 
 export const DIGITS: CharacterSet = ranges('09')
 export const WORD: CharacterSet = ranges('09AZ__az')
-/** PCRE's: space, tab, line feed, vertical tab, form feed, carriage return. */
+/** As in PCRE: space, tab, line feed, vertical tab, form feed and carriage return. */
 export const SPACE: CharacterSet = [9, 13, 32, 32]
 export const HORIZONTAL_SPACE: CharacterSet = [9, 9, 32, 32, 0xa0, 0xa0]
 export const VERTICAL_SPACE: CharacterSet = [10, 13, 0x85, 0x85]
 export const NOT_LINE_FEED: CharacterSet = negate([10, 10])
 export const ANYTHING: CharacterSet = [0, CODE_POINT_MAX]
 
-/** In ASCII, as PCRE has them without its Unicode properties. */
+/** ASCII only, as in PCRE without Unicode properties. */
 export const POSIX_CLASSES: ReadonlyMap<string, CharacterSet> = new Map([
   ['alnum', ranges('09AZaz')],
   ['alpha', ranges('AZaz')],
@@ -65,7 +65,7 @@ export function negate(set: CharacterSet): CharacterSet {
   return outside
 }
 
-/** With the other case of every ASCII letter in it. */
+/** Adds the other case of every ASCII letter in the set. */
 export function ignoreCase(set: CharacterSet): CharacterSet {
   const others: CharacterSet[] = [set]
   for (let i = 0; i < set.length; i += 2) {
@@ -84,14 +84,14 @@ export function contains(set: CharacterSet, codePoint: number): boolean {
   return false
 }
 
-/** The part of `first` to `last` that lies within `low` to `high`, moved by `offset`. */
+/** Intersects `first`..`last` with `low`..`high`, and shifts the result by `offset`. */
 function shifted(first: number, last: number, low: number, high: number, offset: number): CharacterSet {
   const from = Math.max(first, low)
   const to = Math.min(last, high)
   return from > to ? [] : [from + offset, to + offset]
 }
 
-/** Two characters a range. */
+/** Each pair of characters in `text` is one range. */
 function ranges(text: string): CharacterSet {
   return Array.from(text, (character) => character.charCodeAt(0))
 }

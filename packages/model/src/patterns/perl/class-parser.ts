@@ -6,11 +6,11 @@ import type { PatternReader } from './pattern-reader.ts'
 const POSIX_CLASS = /^\[:(\^?)([a-z]+):\]/
 const BACKSPACE = 8
 
-/** The opening bracket is behind. */
+/** The opening bracket has been consumed. */
 export function parseClass(reader: PatternReader, isCaseIgnored: boolean): CharacterSet {
   const isNegated = reader.skip('^')
   const sets: CharacterSet[] = []
-  // A closing bracket in the first place stands for itself.
+  // A closing bracket in the first position is a literal.
   if (reader.skip(']')) sets.push(parseRange(reader, single(0x5d)))
   while (!reader.skip(']')) {
     if (reader.isDone) throw reader.error('missing closing bracket')
@@ -20,7 +20,7 @@ export function parseClass(reader: PatternReader, isCaseIgnored: boolean): Chara
   return isNegated ? negate(set) : set
 }
 
-/** What a range starts with is behind. A hyphen in the last place, or behind a set, stands for itself. */
+/** `first` has been consumed. A hyphen in the last position, or after a set, is a literal. */
 function parseRange(reader: PatternReader, first: CharacterSet): CharacterSet {
   if (!reader.isAt('-') || reader.isAt('-]') || !isSingle(first)) return first
   reader.skip('-')

@@ -1,4 +1,4 @@
-/** What a backslash begins, outside of a class and within. */
+/** Escape sequences, inside and outside character classes. */
 import {
   type CharacterSet,
   DIGITS,
@@ -44,7 +44,7 @@ const OCTAL = /^0[0-7]{0,2}/
 const CODE_POINT_MAX = 0x10ffff
 const LETTER_OR_DIGIT = /^[A-Za-z0-9]$/
 
-/** The backslash is behind. */
+/** The backslash has been consumed. */
 export function parseEscape(reader: PatternReader): Extract<PatternNode, { kind: 'characters' | 'assertion' }> {
   for (const [letter, assertion] of ASSERTIONS) {
     if (reader.skip(letter)) return { kind: 'assertion', assertion }
@@ -52,7 +52,7 @@ export function parseEscape(reader: PatternReader): Extract<PatternNode, { kind:
   return { kind: 'characters', set: parseCharacterEscape(reader) }
 }
 
-/** Also within a class. The backslash is behind. */
+/** Parses the escapes that are also valid inside a class. The backslash has been consumed. */
 export function parseCharacterEscape(reader: PatternReader): CharacterSet {
   if (reader.isDone) throw reader.error('a backslash at the end')
   if (reader.skip('x')) return single(parseHexadecimal(reader))

@@ -1,4 +1,4 @@
-/** A parsed pattern. Groups are gone: nothing is captured, and greed does not change whether a text matches. */
+/** A parsed pattern. It has no groups or greediness, because neither affects whether a text matches. */
 import type { CharacterSet } from './character-set.ts'
 
 export type Assertion =

@@ -1,4 +1,4 @@
-/** PCRE's syntax to pattern nodes: what says whether a text matches, but for what would take more than linear time. */
+/** Parses PCRE syntax into pattern nodes. Refuses the features that cannot be matched in linear time. */
 import { ANYTHING, type CharacterSet, ignoreCase, NOT_LINE_FEED, single } from './character-set.ts'
 import { parseClass } from './class-parser.ts'
 import { parseEscape } from './escape-parser.ts'
@@ -9,7 +9,7 @@ export { PatternSyntaxError } from './pattern-reader.ts'
 
 const DEPTH_MAX = 100
 const QUANTIFIER = /^\{(\d{1,5})(,)?(\d{1,5})?\}/
-/** Names, and `(?|` that only numbers groups in another way. */
+/** Non-capturing groups, named groups and `(?|`, which only renumbers groups. */
 const PLAIN_GROUP = /^(?::|\||P?<[A-Za-z_]\w*>|'[A-Za-z_]\w*')/
 const LOOK = /^(<?)([=!])/
 const OPTIONS = /^([imsxUJ]*)(?:-([imsxUJ]*))?([:)])/
@@ -19,10 +19,10 @@ const NOTHING: PatternNode = { kind: 'sequence', items: [] }
 
 interface Options {
   readonly ignoreCase: boolean
-  /** The dot takes line feeds too. */
+  /** The dot also matches line feeds. */
   readonly dotAll: boolean
   readonly multiline: boolean
-  /** Blanks and comments between the parts of a pattern count for nothing. */
+  /** Whitespace and comments in the pattern are ignored. */
   readonly extended: boolean
 }
 
@@ -76,7 +76,7 @@ class Parser {
     if (this.#options.extended) this.#reader.skipMatch(BLANKS)
   }
 
-  /** Undefined for what takes no quantifier: a comment, a change of options. */
+  /** Returns undefined for a comment or an option change, which take no quantifier. */
   #atom(): PatternNode | undefined {
     const reader = this.#reader
     const { ignoreCase: isCaseIgnored, dotAll, multiline } = this.#options
@@ -104,12 +104,15 @@ class Parser {
     if (atom.kind === 'assertion') throw this.#reader.error('nothing to repeat')
     const node: PatternNode = { kind: 'repeat', item: atom, ...bounds }
     if (this.#reader.skip('+')) return this.#possessive(node)
-    this.#reader.skip('?') // Lazy: the same texts match.
+    this.#reader.skip('?') // A lazy quantifier matches the same texts.
     if (this.#bounds() !== undefined) throw this.#reader.error('nothing to repeat')
     return node
   }
 
-  /** Of one character at a time: as many as there are, so another one of them does not follow unless the most have been taken. */
+  /**
+   * Rewrites a possessive repeat of one character: either the maximum count matches, or no further such character
+   * follows.
+   */
   #possessive({ item, min, max }: Extract<PatternNode, { kind: 'repeat' }>): PatternNode {
     if (item.kind !== 'characters') throw this.#reader.error('a possessive quantifier behind a group is not supported')
     const noMore: PatternNode = { kind: 'look', item, isBehind: false, isNegative: true }
@@ -126,7 +129,7 @@ class Parser {
     if (reader.skip('*')) return { min: 0, max: Number.POSITIVE_INFINITY }
     if (reader.skip('+')) return { min: 1, max: Number.POSITIVE_INFINITY }
     if (reader.skip('?')) return { min: 0, max: 1 }
-    const match = reader.skipMatch(QUANTIFIER) // Any other brace stands for itself.
+    const match = reader.skipMatch(QUANTIFIER) // Any other brace is a literal.
     if (match === undefined) return undefined
     const min = Number(match[1])
     const max = match[2] === undefined ? min : match[3] === undefined ? Number.POSITIVE_INFINITY : Number(match[3])
@@ -156,7 +159,7 @@ class Parser {
     if (changed === undefined) throw reader.error('this kind of group is not supported')
     const options = withOptions(withOptions(this.#options, changed[1] ?? '', true), changed[2] ?? '', false)
     if (changed[3] === ':') return this.#groupBody(options)
-    this.#options = options // To the end of the enclosing group.
+    this.#options = options // Applies until the end of the enclosing group.
     return undefined
   }
 
@@ -173,7 +176,7 @@ class Parser {
   }
 }
 
-/** U and J concern greed and names only. */
+/** U and J affect only greediness and names, and are ignored. */
 function withOptions(options: Options, letters: string, isOn: boolean): Options {
   return {
     ignoreCase: letters.includes('i') ? isOn : options.ignoreCase,

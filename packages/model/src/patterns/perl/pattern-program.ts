@@ -1,14 +1,14 @@
-/** Pattern nodes to states of a non-deterministic automaton, which is run from its end: `before` leads backwards. */
+/** Compiles pattern nodes into a non-deterministic automaton, which is run backwards from its end state. */
 import { assertNever } from '@warren/kernel'
 import type { CharacterSet } from './character-set.ts'
 import type { Assertion, PatternNode } from './pattern-node.ts'
 
-/** Holds or not at a place in the text, whatever came before. */
+/** A zero-width condition that depends only on the position in the text. */
 export type Check =
   | { readonly kind: 'assertion'; readonly assertion: Assertion }
   | { readonly kind: 'look'; readonly program: Program; readonly isNegative: boolean }
 
-/** Goes on at `to` once a character of the set has been taken. */
+/** A transition from `state` to `to` that consumes one character of the set. */
 interface Take {
   readonly state: number
   /** Index in the program's sets. */
@@ -17,31 +17,31 @@ interface Take {
 }
 
 export interface Program {
-  /** Of a look-behind: it takes the characters from a place to the left. */
+  /** True for a look-behind, which consumes characters leftwards. */
   readonly isReversed: boolean
   readonly stateCount: number
   readonly start: number
   readonly end: number
   readonly takes: readonly Take[]
   readonly sets: readonly CharacterSet[]
-  /** The states that go on at this one without a character; `check` has to hold. By state. */
+  /** For each state, the states with an empty transition to it, and the `check` that the transition requires. */
   readonly before: readonly (readonly { readonly state: number; readonly check: Check | undefined }[])[]
 }
 
-/** Of a program with those of its look-arounds. With a text of 255 bytes this bounds a match to about a million steps. */
+/** Includes the states of look-arounds. With a text of 255 bytes this bounds a match to about a million steps. */
 const STATES_MAX = 4096
 
 export class ProgramTooLargeError extends Error {
   override readonly name = 'ProgramTooLargeError'
 }
 
-/** Throws ProgramTooLargeError: repeats are written out. */
+/** Expands counted repeats, and throws ProgramTooLargeError if the result is too large. */
 export function compileProgram(node: PatternNode): Program {
   return new Compiler({ count: 0 }, false).compile(node)
 }
 
 class Compiler {
-  /** Of all programs of a pattern. */
+  /** The number of states in all programs of the pattern. */
   readonly #total: { count: number }
   readonly #isReversed: boolean
   readonly #takes: Take[] = []
@@ -60,7 +60,7 @@ class Compiler {
     return { isReversed: this.#isReversed, stateCount: before.length, start, end, takes, sets, before }
   }
 
-  /** The state in which `node` begins and behind which it goes on at `next`. */
+  /** Emits `node` followed by the state `next`, and returns its entry state. */
   #emit(node: PatternNode, next: number): number {
     switch (node.kind) {
       case 'characters': {
@@ -99,7 +99,7 @@ class Compiler {
     }
     for (let i = min; i < max && max !== Number.POSITIVE_INFINITY; i += 1) {
       const state = this.#emit(item, to)
-      if (state === to) break // Nothing, however often; and counting it a thousand times at each level would take for ever.
+      if (state === to) break // The item is empty. Nested counts would multiply without ever reaching the state limit.
       to = this.#fork([state, next])
     }
     for (let i = 0; i < min; i += 1) {

@@ -1,6 +1,6 @@
-/** A position in the text of a pattern. */
+/** A cursor over the text of a pattern. */
 
-/** Ends the parsing of a pattern; `compilePattern` makes it a value. */
+/** Aborts parsing. `compilePerlPattern` converts it to a result. */
 export class PatternSyntaxError extends Error {
   override readonly name = 'PatternSyntaxError'
 }
@@ -21,14 +21,14 @@ export class PatternReader {
     return this.#text.startsWith(text, this.#at)
   }
 
-  /** Whether `text` was next; then it is behind. */
+  /** Consumes `text` and returns true if it is next. */
   skip(text: string): boolean {
     if (!this.isAt(text)) return false
     this.#at += text.length
     return true
   }
 
-  /** `expression` begins with `^`. */
+  /** `expression` must begin with `^`. */
   skipMatch(expression: RegExp): RegExpExecArray | undefined {
     const match = expression.exec(this.#text.slice(this.#at))
     if (match === null) return undefined
@@ -42,7 +42,7 @@ export class PatternReader {
     this.#at = end + text.length
   }
 
-  /** The next code point. */
+  /** Consumes and returns the next code point. */
   take(): number {
     const codePoint = this.#text.codePointAt(this.#at)
     if (codePoint === undefined) throw this.error('it ends too early')

@@ -1,8 +1,7 @@
 /**
- * Runs a program over a text. For each place in the text, from the last to the first, it knows the states from which the end of the
- * program can be reached: those whose character is next and leads to such a state of the place behind, and what leads there without a
- * character. So each state is looked at once a place, whatever the pattern, and a look-around is known for all places before it is asked
- * for. O(text * program).
+ * Runs a program over a text, from the last position to the first. For each position it computes the states from which
+ * the end state is reachable, using the result of the following position. Each state is visited once per position, and
+ * each look-around is evaluated once for all positions. O(text * program).
  */
 import { assertNever } from '@warren/kernel'
 import { contains, WORD } from './character-set.ts'
@@ -19,14 +18,14 @@ export function isMatch(program: Program, text: string): boolean {
 
 class Run {
   readonly #text: readonly number[]
-  /** By program of a look-around: 1 for the places where it matches. */
+  /** The cached result of `places` for each program. */
   readonly #known = new Map<Program, Uint8Array>()
 
   constructor(text: readonly number[]) {
     this.#text = text
   }
 
-  /** 1 for each place from which the program matches; from which leftwards, when it is reversed. */
+  /** Returns 1 for each position at which the program matches, leftwards if it is reversed. */
   places(program: Program): Uint8Array {
     const known = this.#known.get(program)
     if (known !== undefined) return known
@@ -46,7 +45,10 @@ class Run {
     return places
   }
 
-  /** Marks in `live` the states that reach the end from place `at`; `next` has those of the place behind `character`. */
+  /**
+   * Marks in `live` the states that reach the end from position `at`. `next` has those of the position after
+   * `character`.
+   */
   #fill(program: Program, at: number, character: number | undefined, next: Uint8Array, live: Uint8Array): void {
     const pending = [program.end]
     live[program.end] = 1

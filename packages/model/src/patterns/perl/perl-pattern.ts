@@ -1,10 +1,10 @@
-/** Patterns that RE2 does not know, in linear time too: look-around, possessive quantifiers, `(?x)`, and what else PCRE has. */
+/** Linear-time matching of the PCRE features that RE2 lacks, such as look-around, possessive quantifiers and `(?x)`. */
 import { fail, ok, type Result } from '@warren/kernel'
 import { PatternSyntaxError, parsePattern } from './pattern-parser.ts'
 import { compileProgram, ProgramTooLargeError } from './pattern-program.ts'
 import { isMatch } from './pattern-run.ts'
 
-/** Whether the pattern is found anywhere in a text. Fails with what is wrong. */
+/** Returns a function that searches a text for the pattern, or the reason why the pattern is invalid. */
 export function compilePerlPattern(pattern: string): Result<(text: string) => boolean, string> {
   try {
     const program = compileProgram(parsePattern(pattern))

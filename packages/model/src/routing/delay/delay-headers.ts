@@ -1,12 +1,12 @@
-/** How long an exchange of type `x-delayed-message` keeps a message: what its headers say. */
+/** The headers that tell an `x-delayed-message` exchange how long to delay a message. */
 import { type FieldTable, type FieldValue, fieldInteger, tableLookup } from '@warren/codec'
 import { parseIsoTime } from './iso-time.ts'
 
-/** Milliseconds, as a number or as text; from 0 down there is no delay (the plugin of RabbitMQ that had this type first). */
+/** Milliseconds, as a number or as text. Zero or less means no delay, as in RabbitMQ's plugin. */
 const DELAY = 'x-delay'
 /** A timestamp, milliseconds since 1970 as a number or as text, or ISO 8601 text. `x-delay` takes precedence. */
 const DELIVER_AT = 'x-deliver-at'
-/** Half a century: what is more is meant to stay for ever. */
+/** Fifty years. Longer delays are capped. */
 const DELAY_MS_MAX = 50 * 366 * 24 * 3_600_000
 const NUMBER = /^\s*[+-]?\d+\s*$/
 
@@ -15,7 +15,7 @@ const QUOTED_LENGTH_MAX = 32
 
 type Lookup = (name: string) => FieldValue | undefined
 
-/** Whether it is kept at all, perhaps for no time. The same on every node, at any time. */
+/** True if the message passes through the delay queue, even with a delay of zero. Independent of node and time. */
 export function isDelayed(header: Lookup): boolean {
   const delay = header(DELAY)
   return delay === undefined ? isSet(header(DELIVER_AT)) : (numberOf(delay) ?? 0) > 0
@@ -38,19 +38,19 @@ function isSet(value: FieldValue | undefined): value is FieldValue {
   return value !== undefined && value.type !== 'void'
 }
 
-/** For how many milliseconds from now, `wallMs`, on. */
+/** Returns the delay in milliseconds, counted from `wallMs`. */
 export function delayOf(headers: FieldTable, wallMs: number): number {
   const delay = tableLookup(headers, DELAY)
   const ms = delay === undefined ? (timeOf(tableLookup(headers, DELIVER_AT)) ?? 0) - wallMs : (numberOf(delay) ?? 0)
   return Math.min(Math.max(0, Math.ceil(ms)), DELAY_MS_MAX)
 }
 
-/** Headers of a message that has been kept, as its readers find them: a delay is negative from then on, so that it is kept once. */
+/** Returns the headers that consumers see. `x-delay` is negated, so that the message is delayed only once. */
 export function keptHeaders(headers: FieldTable): FieldTable {
   return headers.map((entry) => (entry.name === DELAY ? { name: DELAY, value: negative(entry.value) } : entry))
 }
 
-/** By which a message that has been kept is routed. */
+/** Returns the headers by which a message is routed after its delay. */
 export function routedHeaders(kept: FieldTable): FieldTable {
   return kept.filter(({ name }) => name !== DELIVER_AT)
 }

@@ -1,10 +1,10 @@
-/** When two bindings are one: same source, destination, key and arguments, the latter as sorted tables (RabbitMQ). */
+/** As in RabbitMQ, two bindings are the same if their source, destination, key and sorted arguments are equal. */
 import { ByteWriter, encodeTable, type FieldTable, type FieldValue } from '@warren/codec'
 import type { BindingRecord } from '../../schema/record.ts'
 
 /**
- * A key unique among the bindings to one destination. The lengths keep the parts apart, for a name may hold any character. `join` makes
- * one piece of them; a template would keep them as a chain, which takes half as much memory again.
+ * Returns a key that is unique among the bindings to one destination. The lengths delimit the parts, because a name may
+ * contain any character. `join` creates a flat string; a template would create a rope, which takes 50 % more memory.
  */
 export function bindingIdentity(binding: Pick<BindingRecord, 'source' | 'routingKey' | 'arguments'>): string {
   const { source, routingKey } = binding
@@ -18,7 +18,7 @@ function argumentsIdentity(bindingArguments: FieldTable): string {
   return writer.toBuffer().toString('latin1')
 }
 
-/** By name at every level; entries of one name keep their order. Code units decide, no locale. */
+/** Sorts by name at every level, by code units rather than locale. Entries of the same name keep their order. */
 function sortTable(table: FieldTable): FieldTable {
   return table
     .map(({ name, value }) => ({ name, value: sortNested(value) }))

@@ -1,4 +1,4 @@
-/** The nodes and edges of a vhost's routing graph, and what an exchange type has to do in it. */
+/** The nodes and edges of a vhost's routing graph, and the interface of an exchange type. */
 
 import type { FieldValue } from '@warren/codec'
 import { type BasicProperties, type FieldTable, longstr } from '@warren/codec'
@@ -8,16 +8,18 @@ import type { NodeLife } from '../../history/node-life.ts'
 import type { BindingDestination, BindingRecord, ExchangeRecord, QueueRecord } from '../../schema/record.ts'
 import type { SlotList } from './slot-list.ts'
 
-/** The bindings that lead somewhere, by `bindingIdentity`, in order of creation. */
+/** The bindings to one destination, by `bindingIdentity`, in order of creation. */
 type InboundBindings = Map<string, BindingNode>
 
-/** Small without bindings: there may be thousands that only the default exchange leads to. */
+/**
+ * Allocates its binding table lazily, because thousands of queues may be reachable only through the default exchange.
+ */
 export class QueueNode {
   readonly kind = 'queue'
   /** The stamp of the last walk that reached it. */
   visit = 0
   #record: QueueRecord
-  /** Of the node that it lives on alone: as far as the record knows of it. */
+  /** For a queue that `livesAlone`: the period of its node that `#record` reflects. */
   #life: NodeLife | undefined = undefined
   #inbound: InboundBindings | undefined = undefined
   #destination: BindingDestination | undefined = undefined
@@ -30,19 +32,19 @@ export class QueueNode {
     return this.#record
   }
 
-  /** Stays as it is, unless it is said to `follow` again. */
+  /** Stops the lazy updates until `follow` is called again. */
   set record(record: QueueRecord) {
     if (record.name !== this.#record.name) this.#destination = undefined
     this.#record = record
     this.#life = undefined
   }
 
-  /** The record without the last comings and goings of its node, perhaps: enough for what those do not change. */
+  /** The record without pending lazy updates. Only its state and epoch fields may be stale. */
   get known(): QueueRecord {
     return this.#record
   }
 
-  /** The record, new as it is, changes with the node from now on. */
+  /** Updates the record lazily from now on, when its node starts or stops. */
   follow(life: NodeLife): void {
     this.#life = life
   }
@@ -56,7 +58,7 @@ export class QueueNode {
     return this.#inbound !== undefined && this.#inbound.size > 0
   }
 
-  /** As the bindings to it name it. */
+  /** Shared by all bindings to this queue. */
   get destination(): BindingDestination {
     this.#destination ??= { kind: 'queue', name: this.#record.name }
     return this.#destination
@@ -76,15 +78,15 @@ export class ExchangeNode {
   /** The stamp of the last walk that reached it. */
   visit = 0
   readonly inbound: InboundBindings = new Map()
-  /** Knows the bindings that begin here. */
+  /** Contains the bindings whose source is this exchange. */
   readonly matcher: Matcher
-  /** How many those are. */
+  /** The number of bindings in `matcher`. */
   outbound = 0
-  /** Bindings that lead to exchanges; without any, a walk ends here. */
+  /** The number of those bindings that lead to exchanges. */
   exchangeTargets = 0
-  /** Begins the keys of its cached routes; no other exchange has it, nor an older one of its name. */
+  /** The prefix of its keys in the route cache. Unique even among earlier exchanges of the same name. */
   readonly cachePrefix: string
-  /** As the bindings to it name it. */
+  /** Shared by all bindings to this exchange. */
   readonly destination: BindingDestination
   constructor(record: ExchangeRecord, matcher: Matcher, serial: number) {
     this.record = record
@@ -100,7 +102,7 @@ export class BindingNode {
   readonly record: BindingRecord
   readonly source: ExchangeNode
   readonly target: RouteTarget
-  /** Its place in the matcher's SlotList. */
+  /** The binding's position in the matcher's SlotList. */
   slot = 0
   constructor(record: BindingRecord, source: ExchangeNode, target: RouteTarget) {
     this.record = record
@@ -109,17 +111,17 @@ export class BindingNode {
   }
 }
 
-/** Which bindings of one exchange a message takes; one implementation per exchange type. */
+/** Selects the bindings of one exchange that match a message. Each exchange type has an implementation. */
 export interface Matcher {
   add(binding: BindingNode): void
   remove(binding: BindingNode): void
-  /** All there are, in no particular order. */
+  /** Returns all bindings, in no particular order. */
   bindings(): readonly BindingNode[]
-  /** Reaches the target of each binding that `key` (or the visitor's headers) matches, once or more. */
+  /** Passes the target of each matching binding to the visitor, possibly more than once. */
   match(key: string, visitor: RouteVisitor): void
-  /** Matches the same whatever the routing key, or takes one key only: not those of CC and BCC. */
+  /** True if the additional keys from CC and BCC do not apply, because the type ignores keys or uses only one. */
   readonly ignoresKey: boolean
-  /** Depends on nothing but the routing key and the vhost's bindings. */
+  /** True if the result depends only on the routing key and the vhost's bindings. */
   readonly isCacheable: boolean
 }
 
@@ -128,13 +130,12 @@ export interface RouteVisitor {
   readonly localNode: NodeId | undefined
   reach(target: RouteTarget): void
   reachAll(bindings: SlotList<BindingNode>): void
-  /** The queue gets the message too, and counts as no match. */
+  /** Routes the message to the queue without counting that as a match. */
   reachAside(queue: QueueNode): void
-  /** The message's headers by name, the first of equal names. */
+  /** Returns the message's headers by name. The first of duplicate names wins. */
   headers(): ReadonlyMap<string, FieldValue>
-  /** Undefined when the message has none. */
   property(name: MessageProperty): string | undefined
-  /** The next message may go elsewhere, though it is the same: this route is not to be kept. */
+  /** Reports that an identical message may be routed differently, so the route must not be cached. */
   decidesAnew(): void
 }
 

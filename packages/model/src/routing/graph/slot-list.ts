@@ -1,8 +1,11 @@
-/** Things in no particular order, each knowing its slot: adding and removing are O(1) whatever the length. */
+/** An unordered list whose items store their own position, so that adding and removing are O(1). */
 export class SlotList<Item extends { slot: number }> {
   readonly items: Item[]
 
-  /** Most lists of a large table never get a second item; an array that grows from none has room for seventeen. */
+  /**
+   * Passing the first item allocates exactly one slot, where a first `push` would allocate 17. Most lists never get a
+   * second.
+   */
   constructor(first?: Item) {
     this.items = first === undefined ? [] : [first]
     if (first !== undefined) first.slot = 0

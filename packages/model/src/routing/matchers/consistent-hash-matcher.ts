@@ -1,7 +1,7 @@
 /**
- * `x-consistent-hash`: each message goes to one binding, by the hash of its routing key, of a header or of a property; a binding's key says
- * how much of all it gets. Every binding draws a number for the hash, and the highest wins (rendezvous hashing): so a binding that comes takes
- * from each of the others no more than its part, and one that goes leaves the keys of the others where they are.
+ * `x-consistent-hash` routes each message to one binding, by the hash of its routing key, a header or a property. A
+ * binding's key is its weight. It uses rendezvous hashing, so a new binding takes only its share from each of the
+ * others, and removing a binding moves only that binding's keys.
  */
 import { type FieldTable, type FieldValue, tableLookup } from '@warren/codec'
 import type { MessageProperty } from '../../arguments/exchange-arguments.ts'
@@ -17,7 +17,7 @@ interface Candidate {
 }
 
 export class ConsistentHashMatcher implements Matcher {
-  readonly ignoresKey = true // Of a message's additional ones.
+  readonly ignoresKey = true // CC and BCC do not apply.
   readonly isCacheable: boolean
   readonly #header: string | undefined
   readonly #property: MessageProperty | undefined
@@ -25,7 +25,8 @@ export class ConsistentHashMatcher implements Matcher {
 
   constructor(declared: FieldTable) {
     this.#header = textOf(tableLookup(declared, 'hash-header'))
-    this.#property = textOf(tableLookup(declared, 'hash-property')) as MessageProperty | undefined // Checked when it was declared.
+    // Validated on declare.
+    this.#property = textOf(tableLookup(declared, 'hash-property')) as MessageProperty | undefined
     this.isCacheable = this.#header === undefined && this.#property === undefined
   }
 
@@ -51,7 +52,8 @@ export class ConsistentHashMatcher implements Matcher {
     let lowest = Number.POSITIVE_INFINITY
     for (let i = 0; i < candidates.length; i += 1) {
       const candidate = candidates[i] as Candidate // Within bounds.
-      // Between 0 and 1; exponentially distributed by its logarithm, so that the weights say how often each is the lowest.
+      // `drawn` is uniform in (0, 1), so `cost` is exponentially distributed, and a binding wins in proportion to its
+      // weight.
       const drawn = (mixBits(hash ^ candidate.seed) + 0.5) / 2 ** 32
       const cost = -Math.log(drawn) / candidate.weight
       if (cost < lowest) {
@@ -62,7 +64,7 @@ export class ConsistentHashMatcher implements Matcher {
     if (best !== undefined) visitor.reach(best.binding.target)
   }
 
-  /** Messages without the header or property stay together. */
+  /** Messages without the header or property all reach the same binding. */
   #hashed(key: string, visitor: RouteVisitor): string {
     if (this.#property !== undefined) return visitor.property(this.#property) ?? ''
     if (this.#header === undefined) return key
@@ -71,7 +73,7 @@ export class ConsistentHashMatcher implements Matcher {
   }
 }
 
-/** What is wrong with a binding's key, if anything is. */
+/** Returns the reason why a binding key is not a valid weight, if any. */
 export function invalidWeight(key: string): 'notInteger' | 'notPositive' | undefined {
   if (!WEIGHT.test(key)) return 'notInteger'
   return Number(key) > 0 ? undefined : 'notPositive'

@@ -1,4 +1,4 @@
-/** The default exchange: every queue is bound by its name, without a binding. */
+/** The default exchange, to which every queue is implicitly bound by its name. */
 
 import { assert, type QueueName } from '@warren/kernel'
 import { servedResource } from '../../schema/names.ts'
@@ -10,7 +10,7 @@ interface NamedQueues {
 
 export class DefaultMatcher implements Matcher {
   readonly ignoresKey = false
-  readonly isCacheable = false // Queues come and go without a new version of the bindings.
+  readonly isCacheable = false // Declaring or deleting a queue does not change the topology's version.
   readonly #queues: NamedQueues
   constructor(queues: NamedQueues) {
     this.#queues = queues
@@ -29,7 +29,7 @@ export class DefaultMatcher implements Matcher {
   }
 
   match(key: string, visitor: RouteVisitor): void {
-    const queue = this.#queues.queue(key as QueueName) // A look-up only: any text may be asked for.
+    const queue = this.#queues.queue(key as QueueName) // Only used for a lookup.
     // An exchange's internal queue forwards its messages, so publishing to it would bypass the exchange's permissions.
     if (queue !== undefined && servedResource(key)?.kind !== 'exchange') visitor.reach(queue)
   }

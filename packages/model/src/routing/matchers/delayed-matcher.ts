@@ -1,4 +1,6 @@
-/** `x-delayed-message`: a message with a delay waits in the exchange's own queue first, and takes the bindings when it comes back from there. */
+/**
+ * `x-delayed-message` routes a delayed message to its internal queue, and to its bindings when the delay has expired.
+ */
 import type { QueueName } from '@warren/kernel'
 import { isDelayed } from '../delay/delay-headers.ts'
 import type { BindingNode, Matcher, QueueNode, RouteVisitor } from '../graph/node.ts'
@@ -6,7 +8,7 @@ import type { BindingNode, Matcher, QueueNode, RouteVisitor } from '../graph/nod
 export class DelayedMatcher implements Matcher {
   readonly ignoresKey: boolean
   readonly isCacheable = false
-  /** Of the type that the exchange has besides. */
+  /** The matcher for `x-delayed-type`. */
   readonly #bindings: Matcher
   readonly #queues: ReadonlyMap<QueueName, QueueNode>
   readonly #own: QueueName

@@ -1,6 +1,6 @@
 /**
- * Headers exchange: compares a binding's arguments with a message's headers. `x-match` says whether all or any must
- * agree; unless it ends with `-with-x`, arguments that begin with `x-` are left out (RabbitMQ 3.10, Headers Exchange).
+ * The headers exchange compares a binding's arguments with a message's headers. `x-match` selects whether all or any
+ * must match. Arguments that begin with `x-` are ignored unless `x-match` ends with `-with-x` (RabbitMQ 3.10).
  */
 import { type FieldTable, type FieldValue, tableLookup } from '@warren/codec'
 import { equalFieldValues } from '../../arguments/field-equality.ts'
@@ -10,7 +10,7 @@ interface Criteria {
   readonly binding: BindingNode
   readonly all: boolean
   readonly names: readonly string[]
-  /** At the same places; a void value asks for presence only. */
+  /** Parallel to `names`. A void value only requires the header to be present. */
   readonly values: readonly FieldValue[]
 }
 
@@ -67,7 +67,7 @@ export function criteriaOf(binding: BindingNode): Criteria {
 export function isMatch(criteria: Criteria, headers: ReadonlyMap<string, FieldValue>): boolean {
   const { all, names, values } = criteria
   for (let i = 0; i < names.length; i += 1) {
-    const hasIt = agrees(values[i] as FieldValue, headers.get(names[i] as string)) // As long as `names`.
+    const hasIt = agrees(values[i] as FieldValue, headers.get(names[i] as string))
     if (hasIt !== all) return hasIt
   }
   return all

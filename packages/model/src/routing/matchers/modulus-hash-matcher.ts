@@ -1,12 +1,15 @@
-/** `x-modulus-hash`: the hash of the routing key says which of the bindings gets the message, whatever their own keys are. */
+/** `x-modulus-hash` selects one binding by the hash of the routing key. Binding keys are ignored. */
 import { bindingIdentity } from '../graph/binding-identity.ts'
 import type { BindingNode, Matcher, RouteVisitor } from '../graph/node.ts'
 import { hashText } from './text-hash.ts'
 
 export class ModulusHashMatcher implements Matcher {
-  readonly ignoresKey = true // Of a message's additional ones.
+  readonly ignoresKey = true // CC and BCC do not apply.
   readonly isCacheable = true
-  /** In an order that does not depend on who came first: nodes that have read a snapshot do not know that. */
+  /**
+   * Sorted by destination, because a snapshot does not preserve the order in which one exchange's bindings were
+   * created.
+   */
   #bindings: BindingNode[] = []
 
   add(binding: BindingNode): void {

@@ -1,9 +1,12 @@
-/** Numbers from texts: the same on every node and in every release, for what has one key goes to one queue. */
+/**
+ * A string hash that must stay the same on every node and in every release, so that a key always reaches the same
+ * queue.
+ */
 
-const PRIME = 0x01000193 // FNV's, for 32 bits.
+const PRIME = 0x01000193 // The 32-bit FNV prime.
 const OFFSET = 0x811c9dc5
 
-/** 32 bits. Hot; O(length). */
+/** Returns 32 bits. Hot path, O(length). */
 export function hashText(text: string): number {
   let hash = OFFSET
   for (let i = 0; i < text.length; i += 1) hash = Math.imul(hash ^ text.charCodeAt(i), PRIME)

@@ -1,9 +1,10 @@
 /**
- * Topic exchange: binding keys in a trie of words. A key is matched like a text by a non-deterministic automaton: the set of
- * trie nodes alive after each word, each node at most once. So the cost is words times alive nodes, also for a
- * binding key such as `#.#.#.#.a`, on which a backtracking matcher takes exponential time.
+ * The topic exchange stores its binding keys in a trie of words, and matches a routing key like a non-deterministic
+ * automaton: it tracks the set of trie nodes that are alive after each word. The cost is words times alive nodes, even
+ * for a binding key such as `#.#.#.#.a`, on which a backtracking matcher takes exponential time.
  *
- * `*` is exactly one word, `#` zero or more, both only as a whole word; the empty key has no words (RabbitMQ, Topic Exchange).
+ * As in RabbitMQ, `*` matches exactly one word and `#` zero or more, both only as a whole word. The empty key has no
+ * words.
  */
 import { present } from '@warren/kernel'
 
@@ -17,7 +18,7 @@ class TrieNode {
   star: TrieNode | undefined = undefined
   hash: TrieNode | undefined = undefined
   bindings: SlotList<BindingNode> | undefined = undefined
-  /** The step of the match that last made it alive. */
+  /** The last matching step in which this node was alive. */
   step = 0
   constructor(parent: TrieNode | undefined, word: string) {
     this.parent = parent
@@ -90,7 +91,7 @@ export class TopicMatcher implements Matcher {
     }
   }
 
-  /** One word of the key: from the nodes alive before it to those alive after it. */
+  /** Advances the set of alive nodes by one word of the key. */
   #take(word: string): void {
     const alive = this.#alive
     const next = this.#next
@@ -98,7 +99,7 @@ export class TopicMatcher implements Matcher {
     this.#step += 1
     for (let i = 0; i < alive.length; i += 1) {
       const node = alive[i] as TrieNode // Within bounds.
-      // `#` takes one more word and stays.
+      // `#` consumes the word and stays alive.
       if (node.word === '#') this.#enter(node, next)
       const child = node.children?.get(word)
       if (child !== undefined) this.#enter(child, next)
@@ -108,7 +109,7 @@ export class TopicMatcher implements Matcher {
     this.#next = alive
   }
 
-  /** Makes a node alive, and with it the chain of `#` below it, each of which may take no word at all. */
+  /** Makes a node alive, together with the chain of `#` nodes below it, each of which can match zero words. */
   #enter(node: TrieNode, alive: TrieNode[]): void {
     let entered: TrieNode | undefined = node
     while (entered !== undefined && entered.step !== this.#step) {
@@ -119,7 +120,7 @@ export class TopicMatcher implements Matcher {
   }
 }
 
-/** The empty key has no words at all; otherwise dots split, and a word may be empty. */
+/** Splits a key at its dots. A word may be empty, but the empty key has no words. */
 export function topicWords(key: string): string[] {
   return key === '' ? [] : key.split('.')
 }
