@@ -171,15 +171,15 @@ function operatorText(error: OperatorError): string {
     case 'invalidRegex':
       return `invalid regular expression '${error.pattern}': ${error.reason}`
     case 'noSuchQueue':
-      return `there is no queue with uid ${error.uid}`
+      return `queue with uid ${error.uid} does not exist`
     case 'queueExists':
-      return `there is a ${queueText(error)} already`
+      return `${queueText(error)} already exists`
     case 'staleEpoch':
       return `${queueText(error)} is in epoch ${error.recorded}, not in ${error.received}`
     case 'notMirror':
       return `node '${error.node}' has no mirror of ${queueText(error)}`
     case 'mirrorsChanged':
-      return `the mirrors of ${queueText(error)} have changed since`
+      return `the mirrors of ${queueText(error)} have changed since the report`
     case 'notSynchronised':
       return `node '${error.node}' has no synchronised mirror of ${queueText(error)}`
     case 'nodeDraining':
@@ -195,13 +195,13 @@ function operatorText(error: OperatorError): string {
     case 'noSuchMember':
       return `node '${error.node}' is not in the cluster`
     case 'memberNameTaken':
-      return `a node called '${error.node}' is in the cluster already`
+      return `a node named '${error.node}' is already in the cluster`
     case 'lastDiscMember':
       return `'${error.node}' is the only disc node in the cluster`
     case 'partitioned':
       return `this change is refused during a network partition: wait until ${error.nodes.join(', ')} is reachable, or run forget_cluster_node`
     case 'diskFull':
-      return `the disk of node '${error.node}' is full: until there is room on it things can be deleted, not made or set`
+      return `the disk of node '${error.node}' is full: only deletions are accepted until disk space is freed`
     case 'featureFlagUnsupported':
       return `feature flag '${error.flag}' is not supported by node '${error.node}'`
     case 'featureFlagsMissing':
@@ -211,7 +211,7 @@ function operatorText(error: OperatorError): string {
     case 'staleIncarnation':
       return `node '${error.node}' announced incarnation ${error.received}, but ${error.recorded} is known`
     case 'outcomeUnknown':
-      return 'the operation was carried out before, its outcome is not known'
+      return 'the operation was already applied, but its outcome is not known'
     default:
       return assertNever(error)
   }

@@ -214,7 +214,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
    * flag.
    */
   adopt(index: LogIndex, position: Position, meta: number, priority = 0, deadlineMs = NO_DEADLINE): void {
-    assert(index > this.#lastIndex, 'adopted messages come in ascending order, before new ones')
+    assert(index > this.#lastIndex, 'messages are adopted in ascending order, before new ones')
     this.skipTo(index)
     if ((meta & MESSAGE_LOGGED) !== 0) this.#lastLoggedIndex = index
     this.#ready.push(index, position, meta, priority, deadlineMs)

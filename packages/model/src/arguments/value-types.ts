@@ -137,9 +137,9 @@ export const GROUP_KEY: ValueType<string> = {
   ...TEXT,
   checkArgument(value, all) {
     if (value.type !== 'longstr') return TEXT.checkArgument(value, all)
-    if (value.value === '') return { kind: 'invalidGroupKey', reason: 'a header has a name' }
+    if (value.value === '') return { kind: 'invalidGroupKey', reason: 'the header name must not be empty' }
     if (tableLookup(all, 'x-max-priority') === undefined) return undefined
-    return { kind: 'invalidGroupKey', reason: 'a queue has priorities or groups, not both' }
+    return { kind: 'invalidGroupKey', reason: 'cannot be combined with x-max-priority' }
   },
   isPolicyValue: (value) => typeof value === 'string' && value !== '',
 }

@@ -84,7 +84,7 @@ export function readExchange(message: Read<'Exchange'>, definition: PolicyDefini
   const declared = bytesToTable(message.arguments)
   const alternate = alternateExchangeOf(declared)
   if (!isExchangeType(type)) throw new MalformedError('an exchange type is unknown')
-  if (!alternate.ok) throw new MalformedError('an alternate exchange is no string')
+  if (!alternate.ok) throw new MalformedError('an alternate exchange is not a string')
   const names = { vhost: message.vhost as VhostName, name: message.name as ExchangeName }
   const exchange = { ...names, type, durable, autoDelete, internal, arguments: declared }
   return exchangeRecord(exchange, policyName(message.policy), definition, wireInteger(message.declaredAt))

@@ -94,7 +94,7 @@ function* placesIn(bytes: Uint8Array): Generator<undefined, Places> {
 }
 
 function readHead(snapshot: Read<'Snapshot'>): MetadataState {
-  if (snapshot.format !== SNAPSHOT_FORMAT) throw new MalformedError(`a snapshot of format ${snapshot.format}`)
+  if (snapshot.format !== SNAPSHOT_FORMAT) throw new MalformedError(`unsupported snapshot format ${snapshot.format}`)
   const state = new MetadataState()
   state.appliedIndex = wireInteger(snapshot.appliedIndex)
   // The snapshot does not store the generations, so its index serves as an upper bound.
@@ -152,7 +152,7 @@ function enterBinding(state: MetadataState, bytes: Uint8Array): void {
   const topology = topologyOf(state, binding)
   const source = topology.exchanges.get(binding.source)
   const target = topology.target(binding.destination)
-  if (source === undefined || target === undefined) throw new MalformedError('a binding of nothing')
+  if (source === undefined || target === undefined) throw new MalformedError('a binding has no source or destination')
   topology.addBinding(binding, source, target)
 }
 
@@ -186,12 +186,12 @@ function checkPolicy(
 ): PolicyDefinition | undefined {
   if (policy == null) return undefined
   const found = tables.get(vhost as VhostName)?.get(policy as PolicyName)
-  if (found === undefined) throw new MalformedError('a record follows a policy that is not there')
+  if (found === undefined) throw new MalformedError('a record names an unknown policy')
   return found.record.definition
 }
 
 function topologyOf(state: MetadataState, record: { readonly vhost: VhostName }): VhostTopology {
   const topology = state.vhosts.get(record.vhost)
-  if (topology === undefined) throw new MalformedError('a record of a vhost that is not there')
+  if (topology === undefined) throw new MalformedError('a record names an unknown vhost')
   return topology
 }

@@ -80,13 +80,13 @@ describe('what is refused', () => {
     ['a\\', 'trailing backslash at end of expression'],
     ['(?>a)', 'invalid or unsupported Perl syntax: (?>'],
     ['(?!a)(?>b)', 'this kind of group is not supported at offset 7'],
-    ['(?!a)\\1', '\\1 is not supported beside look-around at offset 7'],
+    ['(?!a)\\1', '\\1 is not supported together with look-around at offset 7'],
     ['(?!a', 'missing closing parenthesis at offset 4'],
-    ['(?=a)(?:b|cd)*+', 'a possessive quantifier behind a group is not supported at offset 15'],
-    ['(?!a)(?:[ab]c){3000}', 'too large with its repeats written out'],
+    ['(?=a)(?:b|cd)*+', 'a possessive quantifier after a group is not supported at offset 15'],
+    ['(?!a)(?:[ab]c){3000}', 'too large after expanding its repeats'],
     ['(a)\\1', 'back references are not supported: \\1'],
     ['(?<n>a)\\k<n>', 'back references are not supported: \\k'],
-    ['(?:[ab]?c?d?){1000}', 'too large with its repeats written out'],
+    ['(?:[ab]?c?d?){1000}', 'too large after expanding its repeats'],
   ])('%s', (pattern, text) => {
     expect(reason(pattern)).toBe(text)
   })

@@ -44,7 +44,7 @@ export function compilePattern(pattern: string): Result<Pattern, PatternError> {
   if (unrolledLengthMax(pattern) > UNROLLED_LENGTH_MAX) return refused('too many counted repeats for its length')
   try {
     const compiled = RE2JS.compile(pattern === '' ? EMPTY_PATTERN : pattern)
-    if (compiled.programSize() > PROGRAM_STEPS_MAX) return refused('too large with its repeats written out')
+    if (compiled.programSize() > PROGRAM_STEPS_MAX) return refused('too large after expanding its repeats')
     // `test` is avoided because its automaton caches up to 8 MiB of states per pattern, filled by the matched names.
     return ok({ matches: (text) => compiled.matcher(text).find(), isBeyondRe2: false })
   } catch (error) {

@@ -13,7 +13,7 @@ describe('a definition that is refused', () => {
   test.each([
     ['nope', 'JSON decoding error. Reason: badarg'],
     ['{"a":', 'JSON decoding error. Reason: badarg'],
-    ['[]', 'the definition has to be a JSON object, [] given'],
+    ['[]', 'the definition must be a JSON object, [] given'],
     [{}, 'no policy provided'],
     [{ foo: 1 }, '[{<<"foo">>,1}] are not recognised policy settings'],
     [{ zeta: 1, alpha: 'x' }, '[{<<"alpha">>,<<"x">>},{<<"zeta">>,1}] are not recognised policy settings'],

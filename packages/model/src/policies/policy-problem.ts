@@ -14,9 +14,9 @@ export function policyProblemsText(problems: readonly PolicyProblem[]): string {
 function problemText(problem: PolicyProblem): string {
   switch (problem.kind) {
     case 'invalidJson':
-      return 'the definition is no JSON'
+      return 'the definition is not valid JSON'
     case 'noObject':
-      return `the definition has to be a JSON object, ${jsonTerm(problem.value)} given`
+      return `the definition must be a JSON object, ${jsonTerm(problem.value)} given`
     case 'emptyDefinition':
       return 'no policy provided'
     case 'unknownKeys': {

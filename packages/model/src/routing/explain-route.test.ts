@@ -25,8 +25,8 @@ test('a topic binding that is missed by a word says which one', () => {
   replica.bind('amq.topic', toQueue('long'), 'order.eu.*.*')
   expect(steps(replica, 'amq.topic', 'order.eu.paid')).toEqual([
     ['amq.topic', 'eu', true, 'the key matches'],
-    ['amq.topic', 'long', false, '"order.eu.*.*" asks for 4 words, the key has 3'],
-    ['amq.topic', 'us', false, 'word 2 is "eu", "order.us.#" asks for "us"'],
+    ['amq.topic', 'long', false, '"order.eu.*.*" requires 4 words, the key has 3'],
+    ['amq.topic', 'us', false, 'word 2 is "eu", "order.us.#" requires "us"'],
   ])
 })
 
@@ -39,7 +39,7 @@ test('a headers binding says which header it misses, a direct one its key', () =
   expect(steps(replica, 'amq.headers', '', { kind: wanted.kind })).toEqual([
     ['amq.headers', 'a', false, 'header "size" is missing'],
   ])
-  expect(steps(replica, 'amq.direct', 'orders')).toEqual([['amq.direct', 'b', false, 'its key is "Orders"']])
+  expect(steps(replica, 'amq.direct', 'orders')).toEqual([['amq.direct', 'b', false, 'the binding key is "Orders"']])
 })
 
 test('the way leads over exchanges and alternate exchanges', () => {
@@ -51,9 +51,9 @@ test('the way leads over exchanges and alternate exchanges', () => {
   replica.bind('amq.fanout', toExchange('amq.direct'), '')
   replica.bind('amq.direct', toQueue('q'), 'k')
   expect(steps(replica, 'first', 'k')).toEqual([
-    ['first', '', true, 'no binding takes it: it goes to the alternate exchange amq.fanout'],
-    ['amq.fanout', 'amq.direct', true, 'it takes every message'],
-    ['amq.direct', 'q', true, 'the key is the same'],
+    ['first', '', true, 'no binding matches: routed to the alternate exchange amq.fanout'],
+    ['amq.fanout', 'amq.direct', true, 'matches every message'],
+    ['amq.direct', 'q', true, 'the keys are equal'],
   ])
   expect(steps(replica, '', 'q')).toEqual([['', '', true, 'the key is the name of the queue']])
   expect(steps(replica, 'none', 'q')).toBeUndefined()

@@ -44,7 +44,7 @@ export function explainRoute(vhost: VhostTopology, start: ExchangeNode, publishe
     const { matcher, record } = exchange
     if (record.type === 'x-delayed-message' && isDelayed((name) => tableLookup(message.headers, name))) {
       message = { ...message, headers: routedHeaders(keptHeaders(message.headers)) }
-      const why = `it waits in ${delayQueueName(record.name)} until its time has come`
+      const why = `the message waits in ${delayQueueName(record.name)} until it is due`
       steps.push({ exchange: record.name, binding: undefined, isTaken: true, why })
     }
     const reached = new Reached(message)
@@ -61,7 +61,7 @@ export function explainRoute(vhost: VhostTopology, start: ExchangeNode, publishe
     // As in RabbitMQ, the default exchange cannot be an alternate exchange.
     if (alternate === undefined || alternate.record.name === '') continue
     exchanges.add(alternate)
-    const why = `no binding takes it: it goes to the alternate exchange ${alternate.record.name}`
+    const why = `no binding matches: routed to the alternate exchange ${alternate.record.name}`
     steps.push({ exchange: record.name, binding: undefined, isTaken: true, why })
   }
   const records = Array.from(queues, (queue) => queue.record)
@@ -87,7 +87,7 @@ function stepsOf(exchange: ExchangeNode, reached: Reached, message: ExplainedMes
       steps.push({ exchange: record.name, binding: undefined, isTaken: true, why: 'the key is the name of the queue' })
   }
   for (const queue of reached.aside)
-    steps.push({ exchange: record.name, binding: undefined, isTaken: true, why: `it is kept in ${queue.record.name}` })
+    steps.push({ exchange: record.name, binding: undefined, isTaken: true, why: `a copy is stored in ${queue.record.name}` })
   const misses = matcher
     .bindings()
     .slice(0, COMPARED_MAX)
@@ -100,16 +100,16 @@ function stepsOf(exchange: ExchangeNode, reached: Reached, message: ExplainedMes
 }
 
 const TAKEN: { readonly [type: string]: string } = {
-  direct: 'the key is the same',
-  fanout: 'it takes every message',
-  'x-message-deduplication': 'it takes every message whose id is new',
+  direct: 'the keys are equal',
+  fanout: 'matches every message',
+  'x-message-deduplication': 'matches every message with a new deduplication id',
   topic: 'the key matches',
   headers: 'the headers match',
   'x-consistent-hash': 'chosen by hash',
   'x-modulus-hash': 'chosen by hash',
-  'x-random': 'drawn now; the next message may go elsewhere',
+  'x-random': 'chosen at random for each message',
   'x-local-random': 'chosen at random among the queues on this node',
-  'x-recent-history': 'it takes every message',
+  'x-recent-history': 'matches every message',
 }
 
 /** Collects the destinations that one exchange routes the message to. */

@@ -51,7 +51,7 @@ function nearestOf(misfits: readonly (Misfit | undefined)[]): Misfit | undefined
 }
 
 function keyMisfit(wanted: string, key: string): Misfit {
-  const why = `its key is ${quoted(wanted)}`
+  const why = `the binding key is ${quoted(wanted)}`
   if (wanted.trim().toLowerCase() === key.trim().toLowerCase()) return { why, distance: 0.1 }
   const longest = Math.max(wanted.length, key.length)
   const head = sharedLength(wanted, key)
@@ -75,7 +75,7 @@ function topicMisfit(pattern: string, key: string): Misfit | undefined {
   if (first < 0 && wanted.length !== words.length) {
     const distance =
       (1 + wrongWords(wanted.slice(0, words.length), words).length) / Math.max(wanted.length, words.length, 1)
-    return { why: `${quoted(pattern)} asks for ${count(wanted.length)}, the key has ${words.length}`, distance }
+    return { why: `${quoted(pattern)} requires ${count(wanted.length)}, the key has ${words.length}`, distance }
   }
   const head = first < 0 ? wanted : wanted.slice(0, first)
   const tail = first < 0 ? [] : wanted.slice(wanted.lastIndexOf('#') + 1)
@@ -89,7 +89,7 @@ function topicMisfit(pattern: string, key: string): Misfit | undefined {
   if (at === undefined) return { why: `the key does not match ${quoted(pattern)}`, distance }
   const asked = at < head.length ? head[at] : tail[at - Math.max(0, tailAt)]
   const found = words[at] === undefined ? 'missing' : quoted(words[at])
-  return { why: `word ${at + 1} is ${found}, ${quoted(pattern)} asks for ${quoted(asked ?? '')}`, distance }
+  return { why: `word ${at + 1} is ${found}, ${quoted(pattern)} requires ${quoted(asked ?? '')}`, distance }
 }
 
 /** Returns the positions of the words that do not match. */
@@ -132,7 +132,7 @@ function headersMisfit(binding: BindingNode, message: ExplainedMessage): Misfit 
     const asked = wanted.type === 'void' ? 'any' : shown(wanted)
     return [header === undefined ? `${quoted(name)} is missing` : `${quoted(name)} is ${shown(header)}, not ${asked}`]
   })
-  const why = wrong.length === 0 ? 'it asks for no header' : `header ${wrong.join(' and ')}`
+  const why = wrong.length === 0 ? 'the binding requires any of its headers, but has none' : `header ${wrong.join(' and ')}`
   return { why, distance: criteria.all ? wrong.length / (names.length + 1) : 0.5 }
 }
 

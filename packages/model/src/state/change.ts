@@ -66,7 +66,7 @@ export class Change {
   }
 
   removeVhost(topology: VhostTopology): void {
-    assert(topology.queues.size === 0 && topology.exchanges.size === 0, 'a vhost is empty before it goes')
+    assert(topology.queues.size === 0 && topology.exchanges.size === 0, 'a deleted vhost is empty')
     this.state.vhosts.delete(topology.record.name)
     this.state.permissionGeneration = this.index
     this.#routed({ kind: 'vhostDeleted', vhost: topology.record })
@@ -90,7 +90,7 @@ export class Change {
 
   /** The exchange's bindings must have been removed. */
   removeExchange(node: ExchangeNode): void {
-    assert(node.inbound.size === 0 && node.outbound === 0, 'an exchange has no bindings when it goes')
+    assert(node.inbound.size === 0 && node.outbound === 0, 'a deleted exchange has no bindings')
     this.#topology(node.record.vhost).removeExchange(node)
     this.#routed({ kind: 'exchangeDeleted', exchange: node.record })
   }
@@ -124,7 +124,7 @@ export class Change {
   removeQueue(queue: QueueRecord, reason: QueueDeletedReason): void {
     const topology = this.#topology(queue.vhost)
     const node = present(topology.queues.get(queue.name))
-    assert(!node.isBound, 'a queue has no bindings when it goes')
+    assert(!node.isBound, 'a deleted queue has no bindings')
     topology.removeQueue(node)
     this.state.unindexQueue(node)
     this.#routed({ kind: 'queueDeleted', queue, reason })

@@ -122,7 +122,7 @@ export class ArrivalOrder implements ReadyOrder {
       this.#takeReturned(returned)
       return
     }
-    assert(this.#freshCount > 0, 'nothing is ready')
+    assert(this.#freshCount > 0, 'a message is ready')
     const first = this.#first
     first.take()
     this.#copyFacts(first.takenIndex, first, first.takenDeadlineMs)

@@ -292,7 +292,7 @@ export class GroupLines {
   }
 
   #behind(index: number): number {
-    assert(this.#links.find(index), 'whoever stands in a line has a link')
+    assert(this.#links.find(index), 'every message in a line has a link')
     return this.#links.takenPosition
   }
 

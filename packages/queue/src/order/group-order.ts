@@ -178,7 +178,7 @@ export class GroupOrder extends ArrivalOrder {
   }
 
   #handOut(group: Group, holder: Holder | undefined): void {
-    assert(super.pull(group.first), 'what waits in a line is ready')
+    assert(super.pull(group.first), 'the first message of an open line is ready')
     this.#lines.handOut(group, holder)
   }
 

@@ -37,7 +37,7 @@ export class PriorityOrder implements ReadyOrder {
   }
   get firstPosition(): number {
     const oldest = this.#oldest
-    assert(oldest !== undefined, 'nothing is ready')
+    assert(oldest !== undefined, 'a message is ready')
     return oldest.firstPosition
   }
   get nextDeadlineMs(): number {

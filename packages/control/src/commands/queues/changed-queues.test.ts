@@ -54,7 +54,7 @@ test('former names, former arguments and a spread survive export and import', as
 })
 
 test.each([
-  [['q'], "there is a queue 'q' in vhost '/' already"],
+  [['q'], "queue 'q' in vhost '/' already exists"],
   [['amq.x'], "must not begin with 'amq.'"],
   [['r'], 'must differ'],
   [[1], '"names[]" must be a string'],

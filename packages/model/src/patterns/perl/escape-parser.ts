@@ -62,7 +62,7 @@ export function parseCharacterEscape(reader: PatternReader): CharacterSet {
   for (const [letter, codePoint] of CONTROLS) if (reader.skip(letter)) return single(codePoint)
   const codePoint = reader.take()
   if (LETTER_OR_DIGIT.test(String.fromCodePoint(codePoint))) {
-    throw reader.error(`\\${String.fromCodePoint(codePoint)} is not supported beside look-around`)
+    throw reader.error(`\\${String.fromCodePoint(codePoint)} is not supported together with look-around`)
   }
   return single(codePoint)
 }

@@ -114,7 +114,7 @@ class Parser {
    * follows.
    */
   #possessive({ item, min, max }: Extract<PatternNode, { kind: 'repeat' }>): PatternNode {
-    if (item.kind !== 'characters') throw this.#reader.error('a possessive quantifier behind a group is not supported')
+    if (item.kind !== 'characters') throw this.#reader.error('a possessive quantifier after a group is not supported')
     const noMore: PatternNode = { kind: 'look', item, isBehind: false, isNegative: true }
     if (max === Number.POSITIVE_INFINITY)
       return { kind: 'sequence', items: [{ kind: 'repeat', item, min, max }, noMore] }

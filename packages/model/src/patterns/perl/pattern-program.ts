@@ -128,7 +128,7 @@ class Compiler {
 
   #state(): number {
     this.#total.count += 1
-    if (this.#total.count > STATES_MAX) throw new ProgramTooLargeError('too large with its repeats written out')
+    if (this.#total.count > STATES_MAX) throw new ProgramTooLargeError('too large after expanding its repeats')
     return this.#before.push([]) - 1
   }
 }

@@ -45,7 +45,7 @@ export class PatternReader {
   /** Consumes and returns the next code point. */
   take(): number {
     const codePoint = this.#text.codePointAt(this.#at)
-    if (codePoint === undefined) throw this.error('it ends too early')
+    if (codePoint === undefined) throw this.error('unexpected end of pattern')
     this.#at += codePoint > 0xffff ? 2 : 1
     return codePoint
   }
