@@ -7,7 +7,7 @@ import type { BindingRecord, QueueRecord } from '../schema/record.ts'
 import { isDelayed, keptHeaders, routedHeaders } from './delay/delay-headers.ts'
 import type { BindingNode, ExchangeNode, QueueNode, RouteTarget, RouteVisitor } from './graph/node.ts'
 import type { SlotList } from './graph/slot-list.ts'
-import { type ExplainedMessage, headersByName, type Misfit, misfitOf } from './misfit.ts'
+import { type ExplainedMessage, headersByName, type Misfit, misfitOf } from './mismatch.ts'
 import type { VhostTopology } from './topology.ts'
 
 interface RouteStep {

@@ -9,7 +9,7 @@ import { LRUCache } from 'lru-cache'
 import type { ExchangeRecord, QueueRecord } from '../schema/record.ts'
 import { type ExplainedRoute, explainRoute } from './explain-route.ts'
 import type { ExchangeNode, RouteTarget } from './graph/node.ts'
-import type { ExplainedMessage } from './misfit.ts'
+import type { ExplainedMessage } from './mismatch.ts'
 import { type HeadersSource, RouteWalk } from './route-walk.ts'
 import type { VhostTopology } from './topology.ts'
 

@@ -7,7 +7,7 @@ import { MessageRing } from '../order/message-ring.ts'
 import type { ReadyOrder } from '../order/ready-order.ts'
 import type { Endings } from './endings.ts'
 import type { QueueRules } from './queue-rules.ts'
-import type { RestingMessages } from './resting-messages.ts'
+import type { RestingMessages } from './delayed-messages.ts'
 
 /** Bounds the work of one call. The caller checks whether more must be dropped. */
 const DROPS_MAX = 4096

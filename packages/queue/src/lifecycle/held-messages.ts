@@ -13,7 +13,7 @@ import {
 import { NO_DEADLINE } from '../order/message-ring.ts'
 import type { ReadyOrder } from '../order/ready-order.ts'
 import type { Endings } from './endings.ts'
-import type { RestingMessages } from './resting-messages.ts'
+import type { RestingMessages } from './delayed-messages.ts'
 import type { ReturnableMessages } from './returnable-messages.ts'
 
 /** `leaving`: ended and being dead-lettered. `delayed`: requeued and waiting for its retry delay. */
