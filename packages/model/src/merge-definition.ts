@@ -22,7 +22,7 @@ import { MERGED_DEFINITIONS, PORTABLE_QUEUE_CHANGES } from './schema/feature-fla
 import type { QueueRecord } from './schema/record.ts'
 import { change, changeTo, type Decision, keep } from './state/decision.ts'
 import { definitionKey, keyOf } from './state/partition-rules.ts'
-import { takesAway } from './state/recent-definitions.ts'
+import { isRemoval } from './state/recent-definitions.ts'
 import { type MetadataState, parameterKey } from './state/state.ts'
 
 type Decide = (state: MetadataState, command: Command) => Decision
@@ -32,7 +32,7 @@ export function decideMergeDefinition(state: MetadataState, merged: MergeDefinit
   if (command.kind === 'changeQueue') return decideMergedChange(state, command, merged, decide)
   if (isChangedHere(state, command, seen) || isInUse(state, command, side)) return keep()
   // The deletion is recorded anyway: a node that left that side earlier may still propose the definition.
-  if (takesAway(command) && !isHere(state, command)) return changeTo(() => ({ kind: 'done', changed: false }))
+  if (isRemoval(command) && !exists(state, command)) return changeTo(() => ({ kind: 'done', changed: false }))
   const removal = isAnew ? removalOf(command) : undefined
   if (removal === undefined) return decideMerged(state, command, decide)
   if (isInUse(state, removal, side)) return keep()
@@ -133,8 +133,8 @@ export function noteDefinition(state: MetadataState, { command, proposer, sequen
   if (!state.featureFlags.has(MERGED_DEFINITIONS.name) || !hasSeveralDiscs(state)) return
   const isMerged = command.kind === 'mergeDefinition'
   const definition = isMerged ? command.command : command
-  if (!isLasting(state, definition)) return
-  const isFleeting = takesAway(definition) && !isHere(state, definition)
+  if (!isDurableChange(state, definition)) return
+  const isFleeting = isRemoval(definition) && !exists(state, definition)
   state.recent.note(definition, index, isMerged ? command.seen : [`${proposer} ${sequence}`], isFleeting)
 }
 
@@ -145,7 +145,7 @@ function hasSeveralDiscs({ members }: MetadataState): boolean {
 }
 
 /** True if the command affects something durable. The nodes of a losing side restart, which removes everything else. */
-function isLasting(state: MetadataState, command: Command): boolean {
+function isDurableChange(state: MetadataState, command: Command): boolean {
   switch (command.kind) {
     case 'declareQueue':
       return command.durable && !command.exclusive
@@ -164,7 +164,7 @@ function isLasting(state: MetadataState, command: Command): boolean {
     case 'unbind': {
       const { vhost, source, destination } = command
       const target = state.vhosts.get(vhost)?.target(destination)?.record
-      if (command.kind === 'unbind' && !isHere(state, command)) return true
+      if (command.kind === 'unbind' && !exists(state, command)) return true
       return target?.durable === true && state.exchange(vhost, source)?.durable === true
     }
     default:
@@ -176,10 +176,10 @@ function isLasting(state: MetadataState, command: Command): boolean {
  * Returns a command that recreates the definition in its current state, or undefined if it was deleted together with
  * its parent. A user may be the result of several commands.
  */
-export function asItIs(state: MetadataState, command: Command): Command | undefined {
+export function currentDefinition(state: MetadataState, command: Command): Command | undefined {
   switch (command.kind) {
     case 'changeQueue':
-      return changeAsItIs(state, command)
+      return currentChange(state, command)
     case 'declareQueue': {
       // A recorded change of the queue contains its whole declaration.
       const queue = state.queue(command.vhost, command.name)
@@ -195,11 +195,11 @@ export function asItIs(state: MetadataState, command: Command): Command | undefi
     case 'removeMember': // A node that has returned since is a member.
       return undefined
     default:
-      return takesAway(command) || isHere(state, command) ? command : undefined
+      return isRemoval(command) || exists(state, command) ? command : undefined
   }
 }
 
-function changeAsItIs(state: MetadataState, { result: merged, ...command }: ChangeQueue): ChangeQueue {
+function currentChange(state: MetadataState, { result: merged, ...command }: ChangeQueue): ChangeQueue {
   // A queue that was merged from a third side has another uid on this one.
   const queue = state.queueByUid(command.uid) ?? (merged && state.queue(merged.vhost, merged.name))
   return queue === undefined ? command : { ...command, result: declarationOf(queue) }
@@ -231,7 +231,7 @@ function declarationOf(queue: QueueRecord): DeclareQueue {
 }
 
 /** True if the command's subject exists. Always true for a subject that cannot be absent. */
-function isHere(state: MetadataState, command: Command): boolean {
+function exists(state: MetadataState, command: Command): boolean {
   switch (command.kind) {
     case 'declareQueue':
     case 'deleteQueue':

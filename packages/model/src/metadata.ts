@@ -31,7 +31,7 @@ import { beginSnapshot, type SnapshotParts } from './encoding/snapshot.ts'
 import { beginRestore } from './encoding/snapshot-reading.ts'
 import { StateHash } from './encoding/state-hash.ts'
 import { includes, mayComeYet, type PlaceInHistory, placeOf } from './history/lineage.ts'
-import { asItIs, changesReplacement, noteDefinition } from './merge-definition.ts'
+import { changesReplacement, currentDefinition, noteDefinition } from './merge-definition.ts'
 import type { PolicySubject } from './policies/policy-table.ts'
 import { type PolicyPreview, previewPolicy } from './policy-preview.ts'
 import { Router } from './routing/router.ts'
@@ -370,7 +370,7 @@ export class Metadata {
   }
 
   /** Returns the place at which the member joined, if that change is still recorded for a merge. */
-  joinedLately(id: NodeId): PlaceInHistory | undefined {
+  recentJoinOf(id: NodeId): PlaceInHistory | undefined {
     const { lineages, recent } = this.#state
     const joined = recent.get(memberKey(id))
     return joined?.command.kind === 'addMember' ? placeOf(lineages, joined.changedAt) : undefined
@@ -386,7 +386,7 @@ export class Metadata {
     const running = [...this.members()].filter((member) => member.running)
     const side = running.map(({ id, incarnation }) => ({ node: id, incarnation }))
     for (const { command, seen, isAnew } of this.#state.recent.values()) {
-      const now = asItIs(this.#state, command)
+      const now = currentDefinition(this.#state, command)
       if (now === undefined) continue
       yield {
         kind: 'mergeDefinition',

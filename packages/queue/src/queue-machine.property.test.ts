@@ -2,7 +2,7 @@ import { type LogIndex, NO_TTL, type Position } from '@warren/kernel'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { QueueConsumer } from './consumers/consumer-groups.ts'
-import { NO_RULES, pauseMs, type QueueRules } from './lifecycle/queue-rules.ts'
+import { NO_RULES, type QueueRules, retryDelayMs } from './lifecycle/queue-rules.ts'
 import { QueueMachine } from './queue-machine.ts'
 
 interface Sink {
@@ -31,7 +31,7 @@ class ListQueue {
   ready: Message[] = []
   unacked: Message[] = []
   leaving: (Message & { readonly ending: string })[] = []
-  resting: (Message & { readonly untilMs: number })[] = []
+  delayed: (Message & { readonly untilMs: number })[] = []
   /** Per priority, those with credit, the next one first. */
   consumers: { id: number; priority: number; noAck: boolean; credit: number; waits: boolean }[] = []
   log: string[] = []
@@ -44,7 +44,7 @@ class ListQueue {
 
   /** Those that rest have their part in the limits. */
   get waiting(): readonly Message[] {
-    return [...this.ready, ...this.resting]
+    return [...this.ready, ...this.delayed]
   }
   get isOverfull(): boolean {
     const { isRefusing, messagesMax, bytesMax } = this.rules
@@ -90,7 +90,7 @@ class ListQueue {
     const message = this.waiting.find((each) => each.index === index)
     if (message === undefined) return
     this.ready = this.ready.filter((each) => each !== message)
-    this.resting = this.resting.filter((each) => each !== message)
+    this.delayed = this.delayed.filter((each) => each !== message)
     this.unacked.push(message)
   }
   credit(id: number, credit: number): void {
@@ -111,8 +111,8 @@ class ListQueue {
     else this.#return(message, outcome === 'requeue', nowMs)
   }
   purge(): void {
-    for (const message of [...this.resting, ...this.ready]) this.log.push(`${message.index} purged`)
-    this.resting = []
+    for (const message of [...this.delayed, ...this.ready]) this.log.push(`${message.index} purged`)
+    this.delayed = []
     this.ready = []
   }
   /** The letter of the first that leaves got through, or has to be written again. */
@@ -127,11 +127,11 @@ class ListQueue {
     const returns = returnsMax === undefined ? message.returns : message.returns + 1
     const returned = { ...message, redelivered: true, returns }
     const isCounted = returnsMax !== undefined && pauses !== undefined
-    const restMs = isCounted ? pauseMs(pauses, returns, isFailed) : 0
+    const delayMs = isCounted ? retryDelayMs(pauses, returns, isFailed) : 0
     if (returnsMax !== undefined && returns > returnsMax) this.#end(message, 'deliveryLimit')
-    else if (restMs > 0) {
-      this.resting.push({ ...returned, untilMs: Math.min(nowMs + restMs, message.deadlineMs) })
-      this.resting.sort((a, b) => a.untilMs - b.untilMs || a.index - b.index)
+    else if (delayMs > 0) {
+      this.delayed.push({ ...returned, untilMs: Math.min(nowMs + delayMs, message.deadlineMs) })
+      this.delayed.sort((a, b) => a.untilMs - b.untilMs || a.index - b.index)
     } else this.#giveBack(returned)
   }
   #giveBack(message: Message): void {
@@ -141,8 +141,8 @@ class ListQueue {
   }
   #wake(nowMs: number): void {
     const isDue = ({ untilMs }: { untilMs: number }): boolean => untilMs <= nowMs || this.rules.pauses === undefined
-    const due = this.resting.filter(isDue)
-    this.resting = this.resting.filter((message) => !isDue(message))
+    const due = this.delayed.filter(isDue)
+    this.delayed = this.delayed.filter((message) => !isDue(message))
     for (const { untilMs, ...message } of due) {
       if (message.deadlineMs <= nowMs) this.#end(message, 'expired')
       else this.#add(message)
@@ -160,7 +160,7 @@ class ListQueue {
     for (const message of due) this.#end(message, 'expired')
   }
   #drop(): void {
-    while (this.isOverfull) this.#end((this.resting.shift() ?? this.ready.shift()) as Message, 'overflow')
+    while (this.isOverfull) this.#end((this.delayed.shift() ?? this.ready.shift()) as Message, 'overflow')
   }
   #end(message: Message, ending: string): void {
     if (this.rules.isDeadLettering && ending !== 'acknowledged') this.leaving.push({ ...message, ending })
@@ -309,7 +309,7 @@ class Pair {
       machine.purge()
       model.purge()
     } else if (step.kind === 'obey') {
-      machine.obey(step.rules)
+      machine.applyRules(step.rules)
       model.rules = step.rules
     } else if (step.kind === 'write') this.#write(step.isSafe)
     else if (step.kind === 'wait') this.#nowMs += step.ms
@@ -360,8 +360,8 @@ class Pair {
     expect(this.#log).toEqual(model.log)
     const counts = [machine.readyCount, machine.readyBytes, machine.unackedCount, machine.endings.table.size]
     expect(counts).toEqual([model.ready.length, bytesOf(model.ready), model.unacked.length, model.leaving.length])
-    expect([machine.resting.size, machine.resting.bytes]).toEqual([model.resting.length, bytesOf(model.resting)])
-    const times = [...model.ready.map(({ deadlineMs }) => deadlineMs), ...model.resting.map(({ untilMs }) => untilMs)]
+    expect([machine.delayed.size, machine.delayed.bytes]).toEqual([model.delayed.length, bytesOf(model.delayed)])
+    const times = [...model.ready.map(({ deadlineMs }) => deadlineMs), ...model.delayed.map(({ untilMs }) => untilMs)]
     expect(machine.nextDeadlineMs).toBeLessThanOrEqual(Math.min(...times))
     for (const { index, returns } of model.waiting) expect(machine.returns.of(index as LogIndex)).toBe(returns)
   }
@@ -373,7 +373,7 @@ class Pair {
       expect(machine.held.has(index as LogIndex)).toBe(held.has(index))
     }
     const told: number[][] = []
-    machine.held.tellAll((...facts) => told.push(facts))
+    machine.held.forEachMessage((...facts) => told.push(facts))
     expect(told.map(([index]) => index)).toEqual([...held].sort((a, b) => a - b))
     for (const [index, position, meta] of told) {
       expect(machine.held.find(index as LogIndex)).toBe(true)

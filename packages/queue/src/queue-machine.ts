@@ -23,11 +23,11 @@ import { assert, type LogIndex, NO_TTL, type Position, type Result } from '@warr
 import type { ConsumerRequest, CreditSource, QueueConsumer } from './consumers/consumer-groups.ts'
 import { ConsumerRoster } from './consumers/consumer-roster.ts'
 import { DeliveryReach } from './delivery-reach.ts'
+import { DelayedMessages } from './lifecycle/delayed-messages.ts'
 import { Drops } from './lifecycle/drops.ts'
 import { Endings } from './lifecycle/endings.ts'
 import { HeldMessages } from './lifecycle/held-messages.ts'
 import type { QueueRules } from './lifecycle/queue-rules.ts'
-import { RestingMessages } from './lifecycle/delayed-messages.ts'
 import { ReturnableMessages } from './lifecycle/returnable-messages.ts'
 import { Returns, TOO_OFTEN } from './lifecycle/returns.ts'
 import { MESSAGE_LOGGED, MESSAGE_REDELIVERED, messageMeta } from './messages/message-meta.ts'
@@ -35,12 +35,12 @@ import { ALL_HERE, type MessageContents } from './messages/message-table.ts'
 import { NO_GROUP } from './order/group-lines.ts'
 import type { GroupOrder } from './order/group-order.ts'
 import { NO_DEADLINE } from './order/message-ring.ts'
-import { chooseOrder, type OrderOptions, type PriorityOf, passOn } from './order/order-choice.ts'
+import { chooseOrder, moveMessages, type OrderOptions, type PriorityOf } from './order/order-choice.ts'
 import type { ReadyOrder } from './order/ready-order.ts'
 import type { MachineOutcome, QueueCounts, QueueHost, QueueMachineOptions } from './queue-host.ts'
 
 /** The cap for `withheldCount`, which bounds the cost of summing the consumers' credit. */
-const APPETITE_MAX = 4096
+const WITHHELD_MAX = 4096
 
 export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   readonly counts: QueueCounts = {
@@ -59,7 +59,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   /** The ended messages that wait for dead-lettering. */
   readonly endings: Endings
   readonly returns: Returns
-  readonly resting: RestingMessages
+  readonly delayed: DelayedMessages
   readonly reach: DeliveryReach
   /** Undefined if the queue has no message groups. */
   groups: GroupOrder | undefined
@@ -76,11 +76,11 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   #lastIndex = 0
   #lastLoggedIndex = 0
   /**
-   * M6: every message up to `#offered` has been offered to all consumers. Those up to `#seen` count as offered after
+   * M6: every message up to `#offered` has been offered to all consumers. Those up to `#offeredNext` count as offered after
    *     the next `pump`.
    */
   #offered = 0
-  #seen = 0
+  #offeredNext = 0
   /**
    * True during a series of requeues that began while no consumer could take a message. Overflow is then dropped at
    * once, as in RabbitMQ.
@@ -109,8 +109,8 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     this.#ready = ready
     this.reach = new DeliveryReach(levels)
     this.held = new HeldMessages(ready, this.#unacked, this.endings)
-    this.resting = new RestingMessages({ ready, endings: this.endings, held: this.held, groups, returns: this.returns })
-    this.#drops = new Drops(ready, this.resting, this.endings)
+    this.delayed = new DelayedMessages({ ready, endings: this.endings, held: this.held, groups, returns: this.returns })
+    this.#drops = new Drops(ready, this.delayed, this.endings)
   }
 
   get readyCount(): number {
@@ -168,7 +168,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   }
   /** The time at which `pump` must run for an expiry or the end of a retry delay, or Infinity. */
   get nextDeadlineMs(): number {
-    return Math.min(this.#ready.nextDeadlineMs, this.resting.nextMs)
+    return Math.min(this.#ready.nextDeadlineMs, this.delayed.nextMs)
   }
   /** The highest index assigned so far, or 0. */
   get lastIndex(): LogIndex {
@@ -180,28 +180,28 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   }
 
   /** Replaces the rules. The next `pump` applies the limits to the existing messages. */
-  obey(rules: QueueRules): void {
+  applyRules(rules: QueueRules): void {
     this.#ttlMs = rules.ttlMs
-    this.#drops.limits.obey(rules)
+    this.#drops.limits.applyRules(rules)
     this.endings.isDeadLettering = rules.isDeadLettering
-    this.returns.obey(rules)
-    this.resting.isOver = rules.pauses === undefined
+    this.returns.applyRules(rules)
+    this.delayed.isOver = rules.pauses === undefined
   }
 
-  /** Switches to another delivery order. Consumers keep their unacked messages. See `passOn` for the cost. */
+  /** Switches to another delivery order. Consumers keep their unacked messages. See `moveMessages` for the cost. */
   reorder(options: OrderOptions, priorityOf: PriorityOf): void {
     const { groups, levels, ready } = chooseOrder(options, this.#contents)
-    passOn(this.#ready, ready, priorityOf)
+    moveMessages(this.#ready, ready, priorityOf)
     this.#isSettling = options.singleActiveConsumer || (this.groups !== undefined && groups === undefined)
     this.#ready = ready
     this.groups = groups
     this.#unacked.reorder(priorityOf, groups)
     this.endings.groups = groups
     this.held.ready = ready
-    this.resting.reorder(ready, groups, priorityOf)
+    this.delayed.reorder(ready, groups, priorityOf)
     this.#drops.ready = ready
     this.reach.reshape(levels)
-    this.#roster.serveSingly(options.singleActiveConsumer, options.isQuorum === true)
+    this.#roster.setSingleActive(options.singleActiveConsumer, options.isQuorum === true)
   }
 
   /** True if a publish of this size must be rejected. Call `pump` first if it can deliver anything (M7). */
@@ -233,7 +233,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     if (index <= this.#lastIndex) return
     this.#lastIndex = index
     this.#offered = index
-    this.#seen = index
+    this.#offeredNext = index
   }
 
   /**
@@ -305,12 +305,12 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   pump(budget: number, nowMs: number): boolean {
     const ready = this.#ready
     this.#isReturning = false
-    if (this.resting.nextMs <= nowMs) this.resting.wake(nowMs)
+    if (this.delayed.nextMs <= nowMs) this.delayed.wake(nowMs)
     if (ready.nextDeadlineMs <= nowMs && this.#drops.expire(nowMs, this.#offered)) return true
     this.#withheldCount = 0
     const isDone = this.#handOut(budget)
-    this.#offered = isDone && this.#withheldCount === 0 ? this.#lastIndex : this.#seen
-    this.#seen = this.#lastIndex
+    this.#offered = isDone && this.#withheldCount === 0 ? this.#lastIndex : this.#offeredNext
+    this.#offeredNext = this.#lastIndex
     // M6, M7: messages that consumers are waiting for neither expire nor overflow.
     if (this.#withheldCount > 0) return false
     if (!isDone || (ready.nextDeadlineMs <= nowMs && this.#drops.expire(nowMs, this.#lastIndex))) return true
@@ -325,7 +325,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
    */
   get(nowMs: number): boolean {
     const ready = this.#ready
-    this.groups?.lookOn(Number.POSITIVE_INFINITY) // Without a budget, so that an "empty" reply is accurate.
+    this.groups?.renewReadBudget(Number.POSITIVE_INFINITY) // Without a budget, so that an "empty" reply is accurate.
     while (ready.size > 0 && !this.isFirstWithheld && !this.isFirstPagedOut && ready.takeOpen()) {
       const { takenIndex: index, takenPosition: position, takenMeta: meta } = ready
       if (ready.takenDeadlineMs <= nowMs) {
@@ -350,7 +350,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
    */
   pull(index: LogIndex): boolean {
     const ready = this.#ready
-    this.resting.wakeOne(index)
+    this.delayed.wakeOne(index)
     if (!ready.pull(index)) return false
     this.#unacked.add(index, ready.takenPosition, ready.takenMeta, ready.takenPriority, ready.takenDeadlineMs)
     return true
@@ -360,7 +360,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
    * Ends a message whose contents can no longer be read. Returns false, without effect, if it is unacked or unknown.
    */
   lose(index: LogIndex): boolean {
-    this.resting.wakeOne(index)
+    this.delayed.wakeOne(index)
     if (!this.held.takeOut(index)) return false
     this.endings.end(index, this.held.foundPosition, this.held.foundMeta, 'damaged')
     return true
@@ -371,9 +371,9 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     if (!this.#unacked.take(index)) return false
     const { takenPosition: position, takenMeta: meta } = this.#unacked.table
     if (outcome === 'requeue' || outcome === 'release') {
-      const restMs = this.returns.add(index, outcome === 'requeue')
-      if (restMs === TOO_OFTEN) this.endings.end(index, position, meta, 'deliveryLimit')
-      else if (restMs > 0) this.resting.add(index, this.#unacked, nowMs + restMs, NO_GROUP)
+      const delayMs = this.returns.add(index, outcome === 'requeue')
+      if (delayMs === TOO_OFTEN) this.endings.end(index, position, meta, 'deliveryLimit')
+      else if (delayMs > 0) this.delayed.add(index, this.#unacked, nowMs + delayMs, NO_GROUP)
       else this.#giveBack(index, position, meta)
     } else if (outcome === 'return') {
       this.#giveBack(index, position, meta)
@@ -385,8 +385,8 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   }
 
   /** Restores the retry delay of an adopted message. `group` is the key that `GroupOrder.keyOf` returned for it. */
-  restOn(index: LogIndex, untilMs: number, group: number): void {
-    if (this.pull(index) && this.#unacked.take(index)) this.resting.add(index, this.#unacked, untilMs, group)
+  restoreDelay(index: LogIndex, untilMs: number, group: number): void {
+    if (this.pull(index) && this.#unacked.take(index)) this.delayed.add(index, this.#unacked, untilMs, group)
   }
 
   /**
@@ -402,7 +402,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   }
 
   /** True if undelivered messages may outlive this leader: any message if `isMirrored`, otherwise a logged one. */
-  mayLeaveUnseen(isMirrored: boolean): boolean {
+  mayLeaveUndelivered(isMirrored: boolean): boolean {
     return this.#ready.freshCount > 0 && (isMirrored || this.#lastLoggedIndex > this.reach.lowest)
   }
 
@@ -422,11 +422,11 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
       this.#isSettling = false
       this.#roster.displaced = undefined
     }
-    this.groups?.lookOn()
+    this.groups?.renewReadBudget()
     for (let left = budget; left > 0; left -= 1) {
       if (ready.size === 0) return true
       if (reach.isLimited && !reach.allows(ready.nextIndex, ready.nextPriority)) {
-        this.#withheldCount = groups.appetite(APPETITE_MAX)
+        this.#withheldCount = groups.totalCredit(WITHHELD_MAX)
         return true
       }
       if (hasPagedOut && this.isFirstPagedOut) return true

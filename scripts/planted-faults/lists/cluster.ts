@@ -26,7 +26,7 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
   {
     name: 'cluster/queue-change-is-not-merged',
     file: 'packages/model/src/merge-definition.ts',
-    original: 'return changeAsItIs(state, command)',
+    original: 'return currentChange(state, command)',
     faulty: 'return undefined',
     test: 'packages/cluster/src/partition/queue-changes.test.ts',
   },

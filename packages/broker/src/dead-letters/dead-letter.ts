@@ -13,7 +13,7 @@ import {
   tableLookup,
 } from '@warren/codec'
 import { assert, type ExchangeName, type QueueName, type RoutingKey } from '@warren/kernel'
-import { keptHeaders, type QueueRecord, routedHeaders } from '@warren/model'
+import { headersAfterDelay, type QueueRecord, routedHeaders } from '@warren/model'
 import type { DeadEnding } from '@warren/queue'
 import { type DeathHistory, type DeathReason, withDeath } from './death-record.ts'
 
@@ -126,7 +126,7 @@ export function writeDueMessage(
 ): DeadLetter {
   const read = readContentHeaders(source, start, readAcceptedHeaders)
   assert(read.ok, 'only well-formed publishes become content')
-  const headers = keptHeaders(read.value)
+  const headers = headersAfterDelay(read.value)
   rewriteContent(source, start, end, { headers }, writer)
   const extraKeys = [...keysOf(headers, 'CC'), ...hiddenKeys]
   return {

@@ -10,7 +10,7 @@ import {
   droppedQueueName,
   EXPIRY_MS_MAX,
   isDelayQueue,
-  isOwnQueue,
+  isInternalQueue,
   type KeepDroppedSettings,
   type Metadata,
   type PolicyDefinition,
@@ -82,7 +82,7 @@ export class DroppedStore {
  */
 function keepDroppedOf(metadata: Metadata, record: QueueRecord): KeepDroppedSettings | undefined {
   const { vhost, name, durable, settings } = record
-  if (!isDelayQueue(name)) return durable && !isOwnQueue(name) ? settings.keepDropped : undefined
+  if (!isDelayQueue(name)) return durable && !isInternalQueue(name) ? settings.keepDropped : undefined
   return (
     keepDroppedIn(exchangePolicy(metadata, record)) ??
     keepDroppedIn(metadata.matchPolicy(vhost, 'quorum', droppedQueueName(name))?.definition)

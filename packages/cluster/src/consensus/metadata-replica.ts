@@ -10,7 +10,7 @@ import {
   encodeProposal,
   type Metadata,
   type MetadataEvent,
-  needsRoom,
+  needsDiskSpace,
   proposerName,
   type StartLineage,
   validateCommand,
@@ -183,7 +183,7 @@ export class MetadataReplica {
       this.#options.timers.soon(() => done(fail(refusal)))
       return
     }
-    const fullNode = needsRoom(command) ? this.#options.fullDisk() : undefined
+    const fullNode = needsDiskSpace(command) ? this.#options.fullDisk() : undefined
     if (fullNode !== undefined) {
       this.#options.timers.soon(() => done(fail({ kind: 'diskFull', node: fullNode })))
       return

@@ -246,7 +246,7 @@ export class PartitionMerge {
    */
   #isStranger(asked: NodeId): void {
     const host = this.#host
-    const joined = host.metadata.joinedLately(host.self.id)
+    const joined = host.metadata.recentJoinOf(host.self.id)
     if (joined === undefined) {
       this.#isOver = true
       host.log.warn('the other side of a partition has taken this node out', { from: host.lineage })

@@ -4,7 +4,7 @@
  */
 import { tableToPlain } from '@warren/codec'
 import type { VhostName } from '@warren/kernel'
-import { isOwnQueue, type Json, type Metadata, type QueueRecord } from '@warren/model'
+import { isInternalQueue, type Json, type Metadata, type QueueRecord } from '@warren/model'
 import {
   isOwnConsumer,
   type JsonObject,
@@ -69,7 +69,7 @@ export function demandSetting(queue: QueueRecord, { restartsTtl }: MigrationReco
 /** Queues that are not deleted with their clients. */
 export function lastingQueues(metadata: Metadata): readonly QueueRecord[] {
   return [...metadata.queues()].filter(({ name, autoDelete, exclusiveOwner }) => {
-    return !autoDelete && exclusiveOwner === undefined && name !== UNROUTED && !isOwnQueue(name)
+    return !autoDelete && exclusiveOwner === undefined && name !== UNROUTED && !isInternalQueue(name)
   })
 }
 

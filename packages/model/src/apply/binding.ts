@@ -6,10 +6,10 @@ import { invalidWeight } from '../routing/matchers/consistent-hash-matcher.ts'
 import { invalidXMatch } from '../routing/matchers/headers-matcher.ts'
 import type { Bind, Unbind } from '../schema/command.ts'
 import type { LocalBindingProblem } from '../schema/domain-error.ts'
-import { DEFAULT_EXCHANGE, ownQueueName } from '../schema/names.ts'
+import { DEFAULT_EXCHANGE, internalQueueName } from '../schema/names.ts'
 import type { BindingRecord, ExchangeRecord, QueueRecord } from '../schema/record.ts'
 import type { Change } from '../state/change.ts'
-import { change, type Decision, homeNodeDown, isOthers, keep, locked, notFound, refuse } from '../state/decision.ts'
+import { change, type Decision, homeNodeDown, isLockedFor, keep, locked, notFound, refuse } from '../state/decision.ts'
 import type { MetadataState } from '../state/state.ts'
 
 /** `toDown` allows binding to a queue that is down, which a merge after a partition needs. */
@@ -37,7 +37,7 @@ export function decideBind(state: MetadataState, command: Bind, toDown = false):
     const problem = invalidLocalBinding(command.routingKey, target.kind === 'queue' ? target.record : undefined)
     if (problem !== undefined) return refuse({ kind: 'invalidLocalBinding', problem, key: command.routingKey })
   }
-  if (target.kind === 'queue' && isOthers(target.record, command.connection)) return refuse(locked(target.record))
+  if (target.kind === 'queue' && isLockedFor(target.record, command.connection)) return refuse(locked(target.record))
   if (target.inbound.has(bindingIdentity(command))) return keep()
   const binding: BindingRecord = {
     vhost,
@@ -59,14 +59,14 @@ export function decideUnbind(state: MetadataState, command: Unbind): Decision {
   if (target.kind === 'queue' && target.record.state === 'down') return refuse(homeNodeDown(state, target.record))
   const binding = target.inbound.get(bindingIdentity(command))
   if (binding === undefined) return keep()
-  if (target.kind === 'queue' && isOthers(target.record, command.connection)) return refuse(locked(target.record))
+  if (target.kind === 'queue' && isLockedFor(target.record, command.connection)) return refuse(locked(target.record))
   return change((performed) => removeBinding(performed, binding))
 }
 
 /** Removes a binding, and its source if that is an auto-delete exchange without further bindings. */
 export function removeBinding(target: Change, binding: BindingNode): void {
   target.removeBinding(binding)
-  if (isDone(binding.source)) removeExchange(target, binding.source)
+  if (isAutoDeletable(binding.source)) removeExchange(target, binding.source)
 }
 
 /**
@@ -78,7 +78,7 @@ export function removeExchange(target: Change, exchange: ExchangeNode): void {
   const unbind = (binding: BindingNode): void => {
     target.removeBinding(binding)
     // A source is added only once, because it has no further binding to lose.
-    if (isDone(binding.source)) leaving.push(binding.source)
+    if (isAutoDeletable(binding.source)) leaving.push(binding.source)
   }
   for (const node of leaving) {
     for (const binding of node.matcher.bindings()) target.removeBinding(binding)
@@ -92,7 +92,7 @@ export function removeExchange(target: Change, exchange: ExchangeNode): void {
 }
 
 function internalQueue(state: MetadataState, exchange: ExchangeRecord): QueueNode | undefined {
-  const name = ownQueueName(exchange)
+  const name = internalQueueName(exchange)
   return name === undefined ? undefined : state.vhosts.get(exchange.vhost)?.queues.get(name)
 }
 
@@ -107,7 +107,7 @@ function concernsDefaultExchange(command: Bind | Unbind): boolean {
 }
 
 /** Checked only after a binding was removed, so an auto-delete exchange that never had one stays. */
-function isDone(exchange: ExchangeNode): boolean {
+function isAutoDeletable(exchange: ExchangeNode): boolean {
   return exchange.record.autoDelete && exchange.outbound === 0
 }
 

@@ -25,7 +25,7 @@ import type { MetadataState } from '../state/state.ts'
 export function decideChangeQueue(state: MetadataState, command: ChangeQueue): Decision {
   const before = state.queueByUid(command.uid)
   if (before === undefined) return refuse({ kind: 'noSuchQueue', uid: command.uid })
-  const error = objection(state, before, command)
+  const error = findRefusal(state, before, command)
   if (error !== undefined) return refuse(error)
   const isSame = before.name === command.name && areSameTables(before.arguments, command.arguments)
   const { names = [], declarations = [] } = before.former ?? {}
@@ -43,7 +43,7 @@ export function decideMergeChange(state: MetadataState, before: QueueRecord, res
   const isFree = (name: QueueName): boolean => (state.queue(vhost, name)?.uid ?? uid) === uid
   const name = isFree(result.name) ? result.name : before.name
   const command: ChangeQueue = { kind: 'changeQueue', uid, name, arguments: result.arguments, forgets: false }
-  const error = objection(state, { ...before, state: 'running' }, command)
+  const error = findRefusal(state, { ...before, state: 'running' }, command)
   if (error !== undefined) return refuse(error)
   const isBlocked = name !== result.name
   const renames = isBlocked ? renamesThatFree(state, before, result.name) : undefined
@@ -84,7 +84,7 @@ function renamesThatFree(state: MetadataState, queue: QueueRecord, name: QueueNa
     const result = waitingRename(state, holder)
     if (result === undefined || renames.has(holder.uid) || result.former?.names.includes(wanted)) return undefined
     const command = { ...result, kind: 'changeQueue', uid: holder.uid, name: holder.name, forgets: false } as const
-    if (objection(state, { ...holder, state: 'running' }, command) !== undefined) return undefined
+    if (findRefusal(state, { ...holder, state: 'running' }, command) !== undefined) return undefined
     renames.set(holder.uid, { queue: holder, result })
     wanted = result.name
     holder = state.queue(queue.vhost, wanted)
@@ -98,10 +98,10 @@ function renamesThatFree(state: MetadataState, queue: QueueRecord, name: QueueNa
 function performRenames(target: Change, queue: QueueRecord, result: DeclareQueue, renames: readonly Rename[]): void {
   const { state, index } = target
   const name = spareName(queue)
-  const kept = state.queue(queue.vhost, droppedQueueName(queue.name))
+  const droppedQueue = state.queue(queue.vhost, droppedQueueName(queue.name))
   const renamed = { ...queue, name, former: queue.former && { ...queue.former, names: [] } }
   target.changeQueue(queue, renamed)
-  if (kept !== undefined) target.changeQueue(kept, { ...kept, name: droppedQueueName(name) })
+  if (droppedQueue !== undefined) target.changeQueue(droppedQueue, { ...droppedQueue, name: droppedQueueName(name) })
   state.recent.renameDestination(queue.vhost, queue.name, name, index)
   for (const rename of [...renames, { queue: renamed, result }]) {
     const decision = decideMergeChange(state, rename.queue, rename.result)
@@ -116,17 +116,21 @@ function spareName({ uid }: QueueRecord): QueueName {
 /** `known` replaces the former names and declarations that the change would leave. */
 function performChange(target: Change, before: QueueRecord, command: ChangeQueue, known?: Partial<FormerQueue>): void {
   const { state, index } = target
-  const kept = state.queue(before.vhost, droppedQueueName(before.name))
+  const droppedQueue = state.queue(before.vhost, droppedQueueName(before.name))
   const changed = changedQueue(state, before, command, index)
   target.changeQueue(before, { ...changed, former: changed.former && { ...changed.former, ...known } })
-  if (kept !== undefined) target.changeQueue(kept, changedQueue(state, kept, keptAlike(kept, command), index))
+  if (droppedQueue !== undefined)
+    target.changeQueue(
+      droppedQueue,
+      changedQueue(state, droppedQueue, droppedQueueChange(droppedQueue, command), index),
+    )
   if (state.featureFlags.has(PORTABLE_QUEUE_CHANGES.name) && before.name !== command.name) {
     state.recent.renameDestination(before.vhost, before.name, command.name, index)
   }
 }
 
 /** Returns the corresponding change of the internal queue that stores the dropped messages. */
-function keptAlike({ uid }: QueueRecord, { name, arguments: declared }: ChangeQueue): ChangeQueue {
+function droppedQueueChange({ uid }: QueueRecord, { name, arguments: declared }: ChangeQueue): ChangeQueue {
   const facts = { name: droppedQueueName(name), arguments: droppedQueueArguments(name, declared) }
   return { kind: 'changeQueue', uid, ...facts, forgets: true }
 }
@@ -160,7 +164,7 @@ function areSameTables(left: FieldTable, right: FieldTable): boolean {
   )
 }
 
-function objection(state: MetadataState, queue: QueueRecord, command: ChangeQueue): DomainError | undefined {
+function findRefusal(state: MetadataState, queue: QueueRecord, command: ChangeQueue): DomainError | undefined {
   const { vhost } = queue
   const { name } = command
   const facts = { entity: 'queue', name: queue.name, vhost } as const

@@ -5,7 +5,7 @@ import {
   alternateExchangeOf,
   checkTypeArguments,
   isExchangeType,
-  isFurtherType,
+  isPluginType,
 } from '../arguments/exchange-arguments.ts'
 import { type Difference, differentArgument, differentValue } from '../arguments/field-equality.ts'
 import type { DeclareExchange, DeclareQueue, DeleteExchange } from '../schema/command.ts'
@@ -18,7 +18,7 @@ import {
   QUORUM_QUEUES,
   RABBITMQ_4_DEFINITIONS,
 } from '../schema/feature-flags.ts'
-import { DEFAULT_EXCHANGE, isReservedName, ownQueueName } from '../schema/names.ts'
+import { DEFAULT_EXCHANGE, internalQueueName, isReservedName } from '../schema/names.ts'
 import type { ExchangeRecord, ExchangeType } from '../schema/record.ts'
 import { change, type Decision, keep, refuse } from '../state/decision.ts'
 import type { MetadataState } from '../state/state.ts'
@@ -55,15 +55,15 @@ export function decideDeclareExchange(state: MetadataState, command: DeclareExch
   const { durable, autoDelete, internal, arguments: declared } = command
   return change((target) => {
     const exchange = target.addExchange({ vhost, name, type, durable, autoDelete, internal, arguments: declared })
-    const own = declareOwnQueue(state, exchange)
+    const own = declareInternalQueue(state, exchange)
     if (own !== undefined) addQueue(target, command.user === undefined ? own : { ...own, user: command.user })
   })
 }
 
 function flagsOf(exchange: DeclareExchange): readonly FeatureFlag[] {
   const { type, name } = exchange
-  if (!isFurtherType(type)) return []
-  const ofOwnQueue = ownQueueName({ type: type as ExchangeType, name }) === undefined ? [] : [QUORUM_QUEUES]
+  if (!isPluginType(type)) return []
+  const ofOwnQueue = internalQueueName({ type: type as ExchangeType, name }) === undefined ? [] : [QUORUM_QUEUES]
   const ofType = type === 'x-delayed-message' ? [DELAYED_EXCHANGE] : []
   if (type === 'x-message-deduplication') ofType.push(DEDUPLICATION_EXCHANGE)
   if (type === 'x-local-random') ofType.push(RABBITMQ_4_DEFINITIONS)
@@ -96,8 +96,8 @@ function inequivalence(existing: ExchangeRecord, command: DeclareExchange): Doma
 }
 
 /** Returns the declaration of the exchange's internal queue. Undefined if its type has none, or no node is running. */
-function declareOwnQueue(state: MetadataState, exchange: ExchangeRecord): DeclareQueue | undefined {
-  const name = ownQueueName(exchange)
+function declareInternalQueue(state: MetadataState, exchange: ExchangeRecord): DeclareQueue | undefined {
+  const name = internalQueueName(exchange)
   const leader = name === undefined ? undefined : leastLoaded(state)
   if (name === undefined || leader === undefined) return undefined
   return {

@@ -25,7 +25,7 @@ export function decideGrowSyncSet(state: MetadataState, command: GrowSyncSet): D
   const { uid, node } = command
   const queue = state.queueByUid(uid)
   if (queue === undefined) return refuse({ kind: 'noSuchQueue', uid })
-  const error = objection(state, queue, command)
+  const error = findRefusal(state, queue, command)
   if (error !== undefined) return refuse(error)
   if (queue.syncSet.includes(node)) return keep()
   if (queue.mirrorsChangedAt !== command.mirrorsChangedAt) {
@@ -41,7 +41,7 @@ export function decideShrinkSyncSet(state: MetadataState, command: ShrinkSyncSet
   const { uid, node } = command
   const queue = state.queueByUid(uid)
   if (queue === undefined) return refuse({ kind: 'noSuchQueue', uid })
-  const error = objection(state, queue, command)
+  const error = findRefusal(state, queue, command)
   if (error !== undefined) return refuse(error)
   const isNeeded = needsMajority(queue) && queue.syncSet.length <= replicasMin(queue)
   if (isNeeded && queue.syncSet.includes(node)) return keep() // Nothing could be confirmed without this replica anyway.
@@ -73,7 +73,7 @@ export function decideTransferLeader(state: MetadataState, command: TransferLead
 }
 
 /** Refuses a report from the leader of another epoch, or about a queue that is down. */
-function objection(
+function findRefusal(
   state: MetadataState,
   queue: QueueRecord,
   command: GrowSyncSet | ShrinkSyncSet,

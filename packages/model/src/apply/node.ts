@@ -21,7 +21,7 @@
 import type { NodeId } from '@warren/kernel'
 import type { NodeDown, NodeUp, SetDraining } from '../schema/command.ts'
 import { missingFeatureFlags, REPLICA_SUCCESSION } from '../schema/feature-flags.ts'
-import { faithfulReplicas } from '../schema/quorum.ts'
+import { completeReplicas } from '../schema/quorum.ts'
 import type { MemberRecord, QueueRecord } from '../schema/record.ts'
 import type { Change } from '../state/change.ts'
 import { change, type Decision, keep, refuse } from '../state/decision.ts'
@@ -49,7 +49,7 @@ export function decideNodeUp(state: MetadataState, command: NodeUp): Decision {
   return change((target) => {
     if (running) stopMember(target, member, 'restarted')
     startMember(target, member, command)
-    removeUnheldExchanges(target)
+    removeLostTransientExchanges(target)
     state.proposers.forget(member.id, received)
     restoreQueues(target, member.id)
   })
@@ -65,7 +65,7 @@ export function decideSetDraining(state: MetadataState, command: SetDraining): D
   if (member.isDraining === isDraining) return keep()
   return change((target) => {
     target.replaceMember('memberChanged', { ...member, isDraining })
-    for (const queue of target.state.queuesNotAlone()) placeAnew(target, queue)
+    for (const queue of target.state.queuesNotAlone()) updatePlacement(target, queue)
   })
 }
 
@@ -75,7 +75,7 @@ type NodeEnd = 'stopped' | 'failed' | 'restarted'
 /** Marks a running member as down. Each of its queues is deleted, moves to a mirror or goes down. */
 export function takeDown(target: Change, member: MemberRecord, end: Exclude<NodeEnd, 'restarted'>): void {
   stopMember(target, member, end)
-  removeUnheldExchanges(target)
+  removeLostTransientExchanges(target)
 }
 
 /**
@@ -93,7 +93,7 @@ export function takeAllDown(target: Change, node: NodeId | undefined): void {
       }
     }
   }
-  removeUnheldExchanges(target)
+  removeLostTransientExchanges(target)
 }
 
 /**
@@ -137,34 +137,34 @@ export function leaveQueues(target: Change, node: NodeId): void {
       parted: without(queue.parted, node),
       quorum: without(queue.quorum, node),
     }
-    if (queue.leader === node) bequeath(target, queue, left)
+    if (queue.leader === node) replaceRemovedLeader(target, queue, left)
     else target.replaceQueue(place(target.state, left, target.index), node)
   }
 }
 
-function bequeath(target: Change, queue: QueueRecord, left: QueueRecord): void {
+function replaceRemovedLeader(target: Change, queue: QueueRecord, left: QueueRecord): void {
   const { state } = target
-  const heir = heirOfGone(state, left)
-  if (heir === undefined) {
+  const nextLeader = successorOfRemoved(state, left)
+  if (nextLeader === undefined) {
     removeQueue(target, queue, 'memberRemoved')
     return
   }
   // The leader defines the queue's contents, so the old sync set stays valid only if the successor belongs to it.
   const { syncSet, parted } = left
-  const promoted = promote(state, { ...queue, syncSet, parted }, { successor: heir, index: target.index })
+  const promoted = promote(state, { ...queue, syncSet, parted }, { successor: nextLeader, index: target.index })
   const inherited = { ...promoted, mirrors: without(promoted.mirrors, queue.leader) }
   target.replaceQueue(
-    state.isRunning(heir)
+    state.isRunning(nextLeader)
       ? revived(state, inherited, target.index)
-      : { ...inherited, syncSet: syncSet.includes(heir) ? syncSet : [heir], state: 'down' },
+      : { ...inherited, syncSet: syncSet.includes(nextLeader) ? syncSet : [nextLeader], state: 'down' },
     queue.leader,
   )
 }
 
 /** Returns the most complete replica, even if it is down. A replica that was never in sync is the last resort. */
-function heirOfGone(state: MetadataState, left: QueueRecord): NodeId | undefined {
+function successorOfRemoved(state: MetadataState, left: QueueRecord): NodeId | undefined {
   const { parted, mirrors, ...queue } = left
-  const syncSet = faithfulReplicas(left)
+  const syncSet = completeReplicas(left)
   const running = [...syncSet, ...parted.toReversed(), ...mirrors].find((node) => state.isRunning(node))
   if (!state.featureFlags.has(REPLICA_SUCCESSION.name)) return running ?? syncSet[0] ?? mirrors[0]
   if (!queue.durable) return running // A node that is down has lost its copy of a transient queue.
@@ -175,21 +175,21 @@ function heirOfGone(state: MetadataState, left: QueueRecord): NodeId | undefined
 
 function loseLeader(target: Change, queue: QueueRecord, end: NodeEnd): void {
   const { index, state } = target
-  const successor = heirOf(state, queue, end)
+  const successor = successorOf(state, queue, end)
   if (successor !== undefined) target.replaceQueue(place(state, promote(state, queue, { successor, index }), index))
   else if (queue.durable) {
     if (end !== 'restarted') target.replaceQueue({ ...queue, state: 'down' })
   } else removeQueue(target, queue, 'nodeDown')
 }
 
-function heirOf(state: MetadataState, queue: QueueRecord, end: NodeEnd): NodeId | undefined {
+function successorOf(state: MetadataState, queue: QueueRecord, end: NodeEnd): NodeId | undefined {
   if (queue.mirrors.length === 0) return undefined // The common case.
-  const outOfStep = mayLoseMessages(queue, end) ? queue.mirrors : []
-  return heirAmong(state, queue, faithfulReplicas(queue)) ?? heirAmong(state, queue, outOfStep)
+  const outOfSync = mayLoseMessages(queue, end) ? queue.mirrors : []
+  return successorAmong(state, queue, completeReplicas(queue)) ?? successorAmong(state, queue, outOfSync)
 }
 
 /** Returns the first running node, preferring one that is not drained. */
-function heirAmong(state: MetadataState, { leader }: QueueRecord, nodes: readonly NodeId[]): NodeId | undefined {
+function successorAmong(state: MetadataState, { leader }: QueueRecord, nodes: readonly NodeId[]): NodeId | undefined {
   const running = nodes.filter((node) => node !== leader && state.isRunning(node))
   return running.find((node) => state.takesReplicas(node)) ?? running[0]
 }
@@ -242,9 +242,9 @@ function restoreQueues(target: Change, node: NodeId): void {
   for (const queue of state.queuesNotAlone()) {
     if (queue.leader === node) target.replaceQueue(resume(state, queue, index))
     else if (queue.state === 'running') {
-      if (queue.mirrors.includes(node)) placeAnew(target, withNewMirror(queue, index))
-      else if (queue.settings.mirroring !== undefined) placeAnew(target, queue)
-    } else if (faithfulReplicas(queue).includes(node)) {
+      if (queue.mirrors.includes(node)) updatePlacement(target, withNewMirror(queue, index))
+      else if (queue.settings.mirroring !== undefined) updatePlacement(target, queue)
+    } else if (completeReplicas(queue).includes(node)) {
       target.replaceQueue(revived(state, promote(state, queue, { successor: node, index }), index))
     }
   }
@@ -255,7 +255,7 @@ function withNewMirror(queue: QueueRecord, index: number): QueueRecord {
   return { ...queue, mirrorsChangedAt: index }
 }
 
-function placeAnew(target: Change, queue: QueueRecord): void {
+function updatePlacement(target: Change, queue: QueueRecord): void {
   const placed = place(target.state, queue, target.index)
   if (placed !== target.state.queueByUid(queue.uid)) target.replaceQueue(placed)
 }
@@ -272,7 +272,7 @@ function revived(state: MetadataState, queue: QueueRecord, index: number): Queue
   return queue.settings.mirroring === undefined ? withoutMirrors(queue, index) : place(state, queue, index)
 }
 
-function removeUnheldExchanges(target: Change): void {
+function removeLostTransientExchanges(target: Change): void {
   let earliest = Number.POSITIVE_INFINITY
   for (const member of target.state.members.values()) {
     if (member.running && member.upSince < earliest) earliest = member.upSince

@@ -37,16 +37,16 @@ export function decideSetPolicy(state: MetadataState, command: SetPolicy): Decis
   const hasUpstreams = Object.keys(policy.definition).some((key) => key.startsWith('federation-upstream'))
   if (hasUpstreams && !state.featureFlags.has(FEDERATION.name))
     return refuse({ kind: 'featureFlagDisabled', flag: FEDERATION.name })
-  if (isThere(state.policies, policy)) return keep()
-  return change((target) => spread(target, target.putPolicy(policy)))
+  if (isAlreadySet(state.policies, policy)) return keep()
+  return change((target) => applyPolicyChange(target, target.putPolicy(policy)))
 }
 
 /** Operator policies apply to queues only, because exchanges have no limits. */
 export function decideSetOperatorPolicy(state: MetadataState, command: SetOperatorPolicy): Decision {
   const checked = checkedPolicy(state, command, parseOperatorPolicyDefinition(command.definition))
   if (!checked.ok) return refuse(checked.error)
-  if (isThere(state.operatorPolicies, checked.value)) return keep()
-  return change((target) => spreadOperators(target, target.putOperatorPolicy(checked.value)))
+  if (isAlreadySet(state.operatorPolicies, checked.value)) return keep()
+  return change((target) => applyOperatorPolicyChange(target, target.putOperatorPolicy(checked.value)))
 }
 
 export function checkedPolicy(
@@ -77,7 +77,7 @@ export function decideClearPolicy(state: MetadataState, command: ClearPolicy): D
   if (policy === undefined) return refuse({ kind: 'noSuchPolicy', policy: name, vhost })
   return change((target) => {
     target.removePolicy(policy.record)
-    spread(target, policy)
+    applyPolicyChange(target, policy)
   })
 }
 
@@ -87,12 +87,12 @@ export function decideClearOperatorPolicy(state: MetadataState, command: ClearOp
   if (policy === undefined) return refuse({ kind: 'noSuchPolicy', policy: name, vhost })
   return change((target) => {
     target.removeOperatorPolicy(policy.record)
-    spreadOperators(target, policy)
+    applyOperatorPolicyChange(target, policy)
   })
 }
 
 /** Updates every queue and exchange that `changed` applied to before or applies to now. */
-function spread(target: Change, changed: Policy): void {
+function applyPolicyChange(target: Change, changed: Policy): void {
   const { vhost } = changed.record
   const topology = target.state.vhosts.get(vhost)
   const table = target.state.policies.get(vhost)
@@ -106,8 +106,8 @@ function spread(target: Change, changed: Policy): void {
   }
 }
 
-/** Like `spread`, for an operator policy. */
-function spreadOperators(target: Change, changed: Policy): void {
+/** Like `applyPolicyChange`, for an operator policy. */
+function applyOperatorPolicyChange(target: Change, changed: Policy): void {
   const { vhost } = changed.record
   const table = target.state.operatorPolicies.get(vhost)
   for (const { record } of target.state.vhosts.get(vhost)?.queues.values() ?? []) {
@@ -157,7 +157,7 @@ function isTarget(applyTo: string): applyTo is PolicyTarget {
   return TARGETS.has(applyTo)
 }
 
-function isThere(tables: ReadonlyMap<VhostName, PolicyTable>, policy: PolicyRecord): boolean {
+function isAlreadySet(tables: ReadonlyMap<VhostName, PolicyTable>, policy: PolicyRecord): boolean {
   const known = tables.get(policy.vhost)?.get(policy.name)?.record
   return known !== undefined && isSame(known, policy)
 }

@@ -13,7 +13,7 @@ import { droppedQueueName, isDelayQueue, isReservedName, retainedFrom } from '..
 import { withQuorum } from '../schema/quorum.ts'
 import type { QueueRecord } from '../schema/record.ts'
 import type { Change } from '../state/change.ts'
-import { change, changeTo, type Decision, homeNodeDown, isOthers, keep, locked, refuse } from '../state/decision.ts'
+import { change, changeTo, type Decision, homeNodeDown, isLockedFor, keep, locked, refuse } from '../state/decision.ts'
 import { placeGroup, placeNew } from '../state/placement.ts'
 import type { MetadataState } from '../state/state.ts'
 import { removeInbound } from './binding.ts'
@@ -34,7 +34,7 @@ export function decideDeclareQueue(state: MetadataState, command: DeclareQueue):
   }
   const existing = topology.queue(name)?.record
   if (existing !== undefined) {
-    const error = objection(state, existing, command)
+    const error = findRefusal(state, existing, command)
     return error === undefined ? keep({ kind: 'queueDeclared', changed: false, queue: existing }) : refuse(error)
   }
   const taken = command.former?.names.find((former) => topology.queue(former) !== undefined)
@@ -92,7 +92,7 @@ export function decideDeleteQueue(state: MetadataState, command: DeleteQueue): D
     return keep({ kind: 'queueDeleted', changed: false, queue: undefined })
   }
   if (queue.state === 'down' && !command.force) return refuse(homeNodeDown(state, queue))
-  if (isOthers(queue, command.connection)) return refuse(locked(queue))
+  if (isLockedFor(queue, command.connection)) return refuse(locked(queue))
   // A delay queue holds undelivered messages, and is deleted only with its exchange.
   if (isDelayQueue(name)) return refuse({ kind: 'reservedPrefix', entity: 'queue', name })
   const { epoch = queue.epoch, unusedMs = Number.POSITIVE_INFINITY } = command
@@ -130,7 +130,7 @@ export function removeQueue(target: Change, queue: QueueRecord, reason: QueueDel
 }
 
 /** Checks a redeclare against the existing queue: availability first, then owner, flags and arguments. */
-function objection(state: MetadataState, existing: QueueRecord, command: DeclareQueue): DomainError | undefined {
+function findRefusal(state: MetadataState, existing: QueueRecord, command: DeclareQueue): DomainError | undefined {
   if (existing.state === 'down') return homeNodeDown(state, existing)
   if (existing.exclusiveOwner !== ownerOf(command)) return locked(existing)
   const difference: Difference | undefined =

@@ -12,7 +12,7 @@ export type MessageProperty = 'correlation_id' | 'message_id' | 'timestamp'
 
 const EXCHANGE_TYPES: ReadonlySet<string> = new Set<ExchangeType>(['direct', 'fanout', 'topic', 'headers'])
 /** RabbitMQ provides these types as plugins. */
-const FURTHER_TYPES: ReadonlySet<string> = new Set<ExchangeType>([
+const PLUGIN_TYPES: ReadonlySet<string> = new Set<ExchangeType>([
   'x-consistent-hash',
   'x-modulus-hash',
   'x-random',
@@ -46,12 +46,12 @@ type ExchangeArgumentProblem =
   | CacheArgumentProblem
 
 export function isExchangeType(type: string): type is ExchangeType {
-  return EXCHANGE_TYPES.has(type) || FURTHER_TYPES.has(type)
+  return EXCHANGE_TYPES.has(type) || PLUGIN_TYPES.has(type)
 }
 
 /** True if the type needs the feature flag `exchange_types`. */
-export function isFurtherType(type: string): boolean {
-  return FURTHER_TYPES.has(type)
+export function isPluginType(type: string): boolean {
+  return PLUGIN_TYPES.has(type)
 }
 
 /** Validates the arguments that are specific to the exchange type. */

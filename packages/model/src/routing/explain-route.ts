@@ -4,10 +4,10 @@ import type { ExchangeName, NodeId } from '@warren/kernel'
 import { type MessageProperty, routingType } from '../arguments/exchange-arguments.ts'
 import { delayQueueName } from '../schema/names.ts'
 import type { BindingRecord, QueueRecord } from '../schema/record.ts'
-import { isDelayed, keptHeaders, routedHeaders } from './delay/delay-headers.ts'
+import { headersAfterDelay, isDelayed, routedHeaders } from './delay/delay-headers.ts'
 import type { BindingNode, ExchangeNode, QueueNode, RouteTarget, RouteVisitor } from './graph/node.ts'
 import type { SlotList } from './graph/slot-list.ts'
-import { type ExplainedMessage, headersByName, type Misfit, misfitOf } from './mismatch.ts'
+import { type ExplainedMessage, headersByName, type Mismatch, mismatchOf } from './mismatch.ts'
 import type { VhostTopology } from './topology.ts'
 
 interface RouteStep {
@@ -43,7 +43,7 @@ export function explainRoute(vhost: VhostTopology, start: ExchangeNode, publishe
   for (const exchange of exchanges) {
     const { matcher, record } = exchange
     if (record.type === 'x-delayed-message' && isDelayed((name) => tableLookup(message.headers, name))) {
-      message = { ...message, headers: routedHeaders(keptHeaders(message.headers)) }
+      message = { ...message, headers: routedHeaders(headersAfterDelay(message.headers)) }
       const why = `the message waits in ${delayQueueName(record.name)} until it is due`
       steps.push({ exchange: record.name, binding: undefined, isTaken: true, why })
     }
@@ -70,33 +70,38 @@ export function explainRoute(vhost: VhostTopology, start: ExchangeNode, publishe
 
 function stepsOf(exchange: ExchangeNode, reached: Reached, message: ExplainedMessage): RouteStep[] {
   const { record, matcher } = exchange
-  const step = ({ record: binding }: BindingNode, misfit: Misfit | undefined): RouteStep => ({
+  const step = ({ record: binding }: BindingNode, mismatch: Mismatch | undefined): RouteStep => ({
     exchange: record.name,
     binding,
-    isTaken: misfit === undefined,
-    why: misfit?.why ?? TAKEN[routingType(record)] ?? 'it matches',
+    isTaken: mismatch === undefined,
+    why: mismatch?.why ?? TAKEN[routingType(record)] ?? 'it matches',
   })
   const taken = new Set<BindingNode>()
   const steps: RouteStep[] = []
   for (const target of reached.targets) {
     const bindings = [...target.inbound.values()].filter((binding) => binding.source === exchange)
-    const fitting = bindings.filter((binding) => misfitOf(binding, message) === undefined)
+    const fitting = bindings.filter((binding) => mismatchOf(binding, message) === undefined)
     for (const binding of fitting) taken.add(binding)
     steps.push(...fitting.map((binding) => step(binding, undefined)))
     if (record.name === '')
       steps.push({ exchange: record.name, binding: undefined, isTaken: true, why: 'the key is the name of the queue' })
   }
   for (const queue of reached.aside)
-    steps.push({ exchange: record.name, binding: undefined, isTaken: true, why: `a copy is stored in ${queue.record.name}` })
+    steps.push({
+      exchange: record.name,
+      binding: undefined,
+      isTaken: true,
+      why: `a copy is stored in ${queue.record.name}`,
+    })
   const misses = matcher
     .bindings()
     .slice(0, COMPARED_MAX)
     .flatMap((binding) => {
-      const misfit = taken.has(binding) ? undefined : misfitOf(binding, message)
-      return misfit === undefined || misfit.distance > 0.5 ? [] : [{ binding, misfit }]
+      const mismatch = taken.has(binding) ? undefined : mismatchOf(binding, message)
+      return mismatch === undefined || mismatch.distance > 0.5 ? [] : [{ binding, mismatch }]
     })
-  misses.sort((one, other) => one.misfit.distance - other.misfit.distance)
-  return [...steps, ...misses.slice(0, MISSES_MAX).map(({ binding, misfit }) => step(binding, misfit))]
+  misses.sort((one, other) => one.mismatch.distance - other.mismatch.distance)
+  return [...steps, ...misses.slice(0, MISSES_MAX).map(({ binding, mismatch }) => step(binding, mismatch))]
 }
 
 const TAKEN: { readonly [type: string]: string } = {
@@ -152,5 +157,5 @@ class Reached implements RouteVisitor {
     return value?.type === 'longstr' ? value.value : undefined
   }
 
-  decidesAnew(): void {}
+  markUncacheable(): void {}
 }

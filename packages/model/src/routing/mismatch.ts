@@ -22,35 +22,41 @@ export function headersByName(headers: FieldTable): ReadonlyMap<string, FieldVal
   return new Map([...headers].reverse().map(({ name, value }) => [name, value]))
 }
 
-export interface Misfit {
+export interface Mismatch {
   readonly why: string
   /** From 0 (nearly matches) to 1 (unrelated). */
   readonly distance: number
 }
 
 /** Returns undefined if the binding matches, or if the exchange type does not match bindings individually. */
-export function misfitOf(binding: BindingNode, message: ExplainedMessage): Misfit | undefined {
+export function mismatchOf(binding: BindingNode, message: ExplainedMessage): Mismatch | undefined {
   const keys = [message.routingKey, ...message.extraKeys]
   switch (routingType(binding.source.record)) {
     case 'direct':
-      return keys.includes(binding.record.routingKey) ? undefined : keyMisfit(binding.record.routingKey, keys[0] ?? '')
+      return keys.includes(binding.record.routingKey)
+        ? undefined
+        : keyMismatch(binding.record.routingKey, keys[0] ?? '')
     case 'topic':
-      return nearestOf(keys.map((key) => topicMisfit(binding.record.routingKey, key)))
+      return nearestOf(keys.map((key) => topicMismatch(binding.record.routingKey, key)))
     case 'headers':
-      return headersMisfit(binding, message)
+      return headersMismatch(binding, message)
     default:
       return undefined
   }
 }
 
-function nearestOf(misfits: readonly (Misfit | undefined)[]): Misfit | undefined {
-  const [first, ...others] = misfits
-  return others.reduce((best, misfit) => {
-    return best === undefined || misfit === undefined ? undefined : misfit.distance < best.distance ? misfit : best
+function nearestOf(mismatches: readonly (Mismatch | undefined)[]): Mismatch | undefined {
+  const [first, ...others] = mismatches
+  return others.reduce((best, mismatch) => {
+    return best === undefined || mismatch === undefined
+      ? undefined
+      : mismatch.distance < best.distance
+        ? mismatch
+        : best
   }, first)
 }
 
-function keyMisfit(wanted: string, key: string): Misfit {
+function keyMismatch(wanted: string, key: string): Mismatch {
   const why = `the binding key is ${quoted(wanted)}`
   if (wanted.trim().toLowerCase() === key.trim().toLowerCase()) return { why, distance: 0.1 }
   const longest = Math.max(wanted.length, key.length)
@@ -68,7 +74,7 @@ function sharedLength(one: string, other: string): number {
 /**
  * Compares the words before the first `#` and after the last one by position. Other mismatches get a general message.
  */
-function topicMisfit(pattern: string, key: string): Misfit | undefined {
+function topicMismatch(pattern: string, key: string): Mismatch | undefined {
   const [wanted, words] = [topicWords(pattern), topicWords(key)]
   if (topicMatches(wanted, words)) return undefined
   const first = wanted.indexOf('#')
@@ -120,7 +126,7 @@ function topicMatches(wanted: readonly string[], words: readonly string[]): bool
   return alive[wanted.length] === true
 }
 
-function headersMisfit(binding: BindingNode, message: ExplainedMessage): Misfit | undefined {
+function headersMismatch(binding: BindingNode, message: ExplainedMessage): Mismatch | undefined {
   const criteria = criteriaOf(binding)
   const headers = headersByName(message.headers)
   if (isMatch(criteria, headers)) return undefined
@@ -132,7 +138,8 @@ function headersMisfit(binding: BindingNode, message: ExplainedMessage): Misfit 
     const asked = wanted.type === 'void' ? 'any' : shown(wanted)
     return [header === undefined ? `${quoted(name)} is missing` : `${quoted(name)} is ${shown(header)}, not ${asked}`]
   })
-  const why = wrong.length === 0 ? 'the binding requires any of its headers, but has none' : `header ${wrong.join(' and ')}`
+  const why =
+    wrong.length === 0 ? 'the binding requires any of its headers, but has none' : `header ${wrong.join(' and ')}`
   return { why, distance: criteria.all ? wrong.length / (names.length + 1) : 0.5 }
 }
 

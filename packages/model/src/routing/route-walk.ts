@@ -92,7 +92,7 @@ export class RouteWalk implements RouteVisitor {
     return value?.type === 'longstr' ? value.value : undefined
   }
 
-  decidesAnew(): void {
+  markUncacheable(): void {
     this.#headersSource('nothing')
   }
 

@@ -396,7 +396,7 @@ const GROWING_COMMANDS: ReadonlySet<Command['kind']> = new Set<Command['kind']>(
 ])
 
 /** Whether the command makes the metadata grow, so that a node with a full disk refuses it. */
-export function needsRoom({ kind }: Command): boolean {
+export function needsDiskSpace({ kind }: Command): boolean {
   return GROWING_COMMANDS.has(kind)
 }
 

@@ -50,7 +50,7 @@ export function isDelayQueue(name: string): boolean {
 }
 
 /** True for an internal queue, which the broker declares for an exchange or for dropped messages. */
-export function isOwnQueue(name: string): boolean {
+export function isInternalQueue(name: string): boolean {
   return isHistoryQueue(name) || isDelayQueue(name) || name.startsWith(RETENTION)
 }
 
@@ -64,7 +64,7 @@ export function servedResource(
 }
 
 /** Returns the name of the exchange's internal queue, or undefined if its type has none. */
-export function ownQueueName({ type, name }: Pick<ExchangeRecord, 'type' | 'name'>): QueueName | undefined {
+export function internalQueueName({ type, name }: Pick<ExchangeRecord, 'type' | 'name'>): QueueName | undefined {
   const prefix = PREFIXES[type]
   return prefix === undefined ? undefined : (`${prefix}${name}` as QueueName)
 }

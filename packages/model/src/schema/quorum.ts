@@ -33,7 +33,7 @@ export function withQuorum(queue: QueueRecord): QueueRecord {
 }
 
 /** Returns the replicas that can lead without losing confirmed messages, the sync set first. */
-export function faithfulReplicas({ syncSet, quorum }: QueueRecord): readonly NodeId[] {
+export function completeReplicas({ syncSet, quorum }: QueueRecord): readonly NodeId[] {
   return quorum.length === 0 ? syncSet : [...syncSet, ...quorum.filter((node) => !syncSet.includes(node))]
 }
 

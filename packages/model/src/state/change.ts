@@ -217,7 +217,7 @@ export class Change {
   replaceMember(kind: 'memberChanged' | 'nodeUp' | 'nodeDown', member: MemberRecord): void {
     const before = present(this.state.members.get(member.id))
     this.state.members.set(member.id, member)
-    if (kind !== 'memberChanged' && this.state.nodeTurned(member.id, kind === 'nodeUp', this.index)) {
+    if (kind !== 'memberChanged' && this.state.nodeStateChanged(member.id, kind === 'nodeUp', this.index)) {
       this.state.routingGeneration = this.index
     }
     this.events.push({ kind, member, before })

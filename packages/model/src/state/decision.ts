@@ -56,6 +56,6 @@ export function homeNodeDown(state: MetadataState, queue: QueueRecord): DomainEr
  * True if the queue is exclusive to another connection. The broker and operators pass no connection, and may use any
  * queue.
  */
-export function isOthers(queue: QueueRecord, connection: string | undefined): boolean {
+export function isLockedFor(queue: QueueRecord, connection: string | undefined): boolean {
   return connection !== undefined && queue.exclusiveOwner !== undefined && queue.exclusiveOwner !== connection
 }

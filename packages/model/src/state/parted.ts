@@ -32,6 +32,6 @@ export function withParted(state: MetadataState, before: QueueRecord, queue: Que
  */
 export function partedBefore(state: MetadataState, queue: QueueRecord): QueueRecord {
   const { mirrors, syncSet } = queue
-  const away = mirrors.filter((node) => !syncSet.includes(node) && !state.isRunning(node))
-  return !queue.durable || away.length === 0 ? queue : { ...queue, parted: away }
+  const downMirrors = mirrors.filter((node) => !syncSet.includes(node) && !state.isRunning(node))
+  return !queue.durable || downMirrors.length === 0 ? queue : { ...queue, parted: downMirrors }
 }

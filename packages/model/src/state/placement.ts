@@ -57,8 +57,8 @@ export function placeGroup(state: MetadataState, queue: QueueRecord, index: numb
   if (isDown && !state.featureFlags.has(PORTABLE_QUEUE_CHANGES.name)) return queue
   const count = Math.max(Math.max(mirroring.size, mirroring.target) - 1, isDown ? queue.mirrors.length : 0) // P1
   const kept = isDown ? group(state, queue, count + 1) : exactly(state, queue, count)
-  const away = [...state.members.keys()].filter((id) => id !== queue.leader && !kept.includes(id))
-  return withMirrors(queue, [...kept, ...away].slice(0, count), index)
+  const others = [...state.members.keys()].filter((id) => id !== queue.leader && !kept.includes(id))
+  return withMirrors(queue, [...kept, ...others].slice(0, count), index)
 }
 
 /** Removes all mirrors, unless the queue is down (P1). */
@@ -144,15 +144,15 @@ function exactly(state: MetadataState, queue: QueueRecord, count: number): reado
   const kept = [...inSync, ...lagging].slice(0, count)
   const added = kept.length < count ? leastLoaded(state, queue, count - kept.length) : []
   const open = count - kept.length - added.length
-  const away = queue.mirrors.filter((node) => !up.includes(node) && state.members.has(node)).slice(0, open)
-  return [...queue.mirrors.filter((node) => kept.includes(node) || away.includes(node)), ...added]
+  const others = queue.mirrors.filter((node) => !up.includes(node) && state.members.has(node)).slice(0, open)
+  return [...queue.mirrors.filter((node) => kept.includes(node) || others.includes(node)), ...added]
 }
 
 /** P8 */
 function newGroup(state: MetadataState, queue: QueueRecord, { size, target }: QueueGroup): readonly NodeId[] {
   const open = leastLoaded(state, queue, Math.max(size, target) - 1)
-  const away = [...state.members.keys()].filter((id) => id !== queue.leader && !open.includes(id))
-  return [...open, ...away].slice(0, Math.max(size, target) - 1)
+  const others = [...state.members.keys()].filter((id) => id !== queue.leader && !open.includes(id))
+  return [...open, ...others].slice(0, Math.max(size, target) - 1)
 }
 
 function group(state: MetadataState, queue: QueueRecord, target: number): readonly NodeId[] {

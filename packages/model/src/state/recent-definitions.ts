@@ -146,6 +146,6 @@ function deletes({ kind }: Command): boolean {
 }
 
 /** True for commands that delete a definition or clear a permission, policy or parameter. */
-export function takesAway(command: Command): boolean {
+export function isRemoval(command: Command): boolean {
   return deletes(command) || command.kind.startsWith('clear')
 }

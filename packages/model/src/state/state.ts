@@ -158,7 +158,7 @@ export class MetadataState {
   }
 
   /** Records a member's start or stop for its queues that live alone. Returns false if it never had any. */
-  nodeTurned(node: NodeId, isUp: boolean, index: number): boolean {
+  nodeStateChanged(node: NodeId, isUp: boolean, index: number): boolean {
     const life = this.#lives.get(node)
     if (life === undefined) return false
     const start = { index, begunAt: begunAt(this.lineage, index) }

@@ -4,7 +4,7 @@ import { type FieldTable, tableToPlain } from '@warren/codec'
 import { parseTrustedJson, stringifyJson, type VhostName } from '@warren/kernel'
 import {
   type BindingRecord,
-  isOwnQueue,
+  isInternalQueue,
   type Json,
   type Metadata,
   type PolicyRecord,
@@ -174,7 +174,7 @@ function operatorPolicyJson({ vhost, name, pattern, applyTo, definition, priorit
 
 /** What an exchange has for itself comes with it. */
 function isExported({ exclusiveOwner, name }: QueueRecord): boolean {
-  return exclusiveOwner === undefined && !isOwnQueue(name)
+  return exclusiveOwner === undefined && !isInternalQueue(name)
 }
 
 function isPredeclared(exchange: string): boolean {

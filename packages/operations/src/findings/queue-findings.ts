@@ -1,7 +1,7 @@
 /** Why a queue grows, or does not: what its numbers of the last minutes say. The first finding is the answer. */
 
 import { BURST_FACTOR, type QueueTrend } from '@warren/broker'
-import { isBelowMinimum, isOwnQueue, type QueueRecord, replicasMin } from '@warren/model'
+import { isBelowMinimum, isInternalQueue, type QueueRecord, replicasMin } from '@warren/model'
 import type { QueueSight } from '../node/node-reports.ts'
 import { type Members, messagesIn, synchronisedMirrors } from '../queues/queue-view.ts'
 import type { Finding, QueueFindingCode, Severity } from './finding.ts'
@@ -59,7 +59,7 @@ const CHECKS: readonly Check[] = [
     return finding(record, 'dead_letters_blocked', 'warning', { messages, exchange, routing_key: key })
   },
   ({ record, numbers, trend }, wallMs, isDeadLetterTarget) => {
-    if (numbers.consumers > 0 || numbers.messagesReady === 0 || isOwnQueue(record.name)) return undefined
+    if (numbers.consumers > 0 || numbers.messagesReady === 0 || isInternalQueue(record.name)) return undefined
     const last = trend?.deserted
     const since = last === undefined ? null : Math.round(wallMs - last.forMs)
     const who = last === undefined ? null : { channel: last.channelName, user: last.user }

@@ -13,8 +13,8 @@ import type { ExchangeName, QueueName, UserName, VhostName } from '@warren/kerne
 import {
   delayQueueName,
   deliverAtProblem,
+  headersAfterDelay,
   isDelayQueue,
-  keptHeaders,
   type Metadata,
   type QueueRecord,
   routedHeaders,
@@ -51,7 +51,7 @@ export function planMove(
   if (!mayWrite(metadata, vhost, order, place)) return 'refused'
   // What an exchange keeps for later, and is given again, is due: with its delay it would only come back here.
   const isDue = order.to.kind === 'exchange' && from.name === delayQueueName(place.exchange)
-  const told = withMove(isDue ? routedHeaders(keptHeaders(headers)) : headers, from.name, order.user, nowMs)
+  const told = withMove(isDue ? routedHeaders(headersAfterDelay(headers)) : headers, from.name, order.user, nowMs)
   const reached: QueueRecord[] = []
   metadata.router.routeInternally(vhost, place.exchange, place.routingKey, () => told, reached, place.extraKeys)
   if (reached.length === 0) return 'unroutable'

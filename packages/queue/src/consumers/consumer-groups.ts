@@ -100,7 +100,7 @@ export class ConsumerGroups<Request extends ConsumerRequest<CreditSource>> {
   }
 
   /** Returns the total credit of all consumers, capped at `max`. */
-  appetite(max: number): number {
+  totalCredit(max: number): number {
     let total = 0
     for (const group of this.#groups) {
       const last = group.cursor?.previous

@@ -92,7 +92,7 @@ export class ConsumerRoster<Request extends ConsumerRequest<CreditSource>> {
   }
 
   /** Switches single active consumer on or off. Deactivated consumers keep their unacked messages. */
-  serveSingly(isSingleActive: boolean, isPreemptive: boolean): void {
+  setSingleActive(isSingleActive: boolean, isPreemptive: boolean): void {
     this.#isPreemptive = isPreemptive
     if (isSingleActive === this.#isSingleActive) return
     this.#isSingleActive = isSingleActive

@@ -25,15 +25,15 @@ interface Dependencies {
 }
 
 /** Allocated when the first message is delayed. */
-class Rest {
+class DelayTables {
   readonly messages = new ReturnableMessages()
   /** The end of each message's delay, or its expiry if that is earlier. */
   readonly times = new DueTimes()
 }
 
-export class RestingMessages {
+export class DelayedMessages {
   #dependencies: Dependencies
-  #rest: Rest | undefined = undefined
+  #tables: DelayTables | undefined = undefined
   /** True if the queue has no retry delay configured. Messages that are still delayed are then due at once. */
   isOver = false
   /** The number of messages, earliest first, whose delay `endPauses` has cut short. */
@@ -44,36 +44,36 @@ export class RestingMessages {
   }
 
   get size(): number {
-    return this.#rest === undefined ? 0 : this.#rest.messages.table.size
+    return this.#tables === undefined ? 0 : this.#tables.messages.table.size
   }
   /** The total body bytes. */
   get bytes(): number {
-    return this.#rest === undefined ? 0 : this.#rest.messages.table.bytes
+    return this.#tables === undefined ? 0 : this.#tables.messages.table.bytes
   }
   /** The time at which `wake` must run next, or Infinity. */
   get nextMs(): number {
-    if (this.#rest === undefined) return Number.POSITIVE_INFINITY
-    return (this.isOver || this.#endedCount > 0) && this.size > 0 ? 0 : this.#rest.times.nextMs
+    if (this.#tables === undefined) return Number.POSITIVE_INFINITY
+    return (this.isOver || this.#endedCount > 0) && this.size > 0 ? 0 : this.#tables.times.nextMs
   }
 
   /** Returns the time at which the message becomes ready or expires, or Infinity if it is not delayed. */
   untilMs(index: LogIndex): number {
-    return this.#rest?.times.timeOf(index) ?? Number.POSITIVE_INFINITY
+    return this.#tables?.times.timeOf(index) ?? Number.POSITIVE_INFINITY
   }
 
   /**
    * Delays the message that was just taken from `from`. `group` is used if the message's group has not been read yet.
    */
   add(index: number, from: ReturnableMessages, untilMs: number, group: number): void {
-    if (this.#rest === undefined) {
-      this.#rest = new Rest()
-      this.#dependencies.held.include(this, this.#rest.messages.table)
+    if (this.#tables === undefined) {
+      this.#tables = new DelayTables()
+      this.#dependencies.held.include(this, this.#tables.messages.table)
     }
     const { table, takenPriority, takenDeadlineMs } = from
     const meta = (table.takenMeta | MESSAGE_REDELIVERED) >>> 0
-    this.#rest.messages.add(index, table.takenPosition, meta, takenPriority, takenDeadlineMs)
-    this.#rest.times.set(index, Math.min(untilMs, takenDeadlineMs))
-    this.#dependencies.groups?.rest(index, group)
+    this.#tables.messages.add(index, table.takenPosition, meta, takenPriority, takenDeadlineMs)
+    this.#tables.times.set(index, Math.min(untilMs, takenDeadlineMs))
+    this.#dependencies.groups?.markDelayed(index, group)
   }
 
   /** Ends the delay of all delayed messages and returns their number. `wake` then makes them ready. */
@@ -85,21 +85,21 @@ export class RestingMessages {
   /** See `ReturnableMessages.reorder`. */
   reorder(ready: ReadyOrder, groups: GroupOrder | undefined, priorityOf: PriorityOf): void {
     this.#dependencies = { ...this.#dependencies, ready, groups }
-    this.#rest?.messages.reorder(priorityOf, groups)
+    this.#tables?.messages.reorder(priorityOf, groups)
   }
 
   /** Makes the due messages ready, or expires them. */
   wake(nowMs: number): void {
     for (let left = WAKES_MAX; left > 0; left -= 1) {
       const isEnded = this.#endedCount > 0
-      const index = this.#rest?.times.takeDue(isEnded || this.isOver ? Number.POSITIVE_INFINITY : nowMs)
+      const index = this.#tables?.times.takeDue(isEnded || this.isOver ? Number.POSITIVE_INFINITY : nowMs)
       if (index === undefined) {
         this.#endedCount = 0
         return
       }
       if (isEnded) {
         this.#endedCount -= 1
-        this.#dependencies.returns.restedEnough(index)
+        this.#dependencies.returns.delayEndedEarly(index)
       }
       this.#end(index, nowMs, 'expired')
     }
@@ -107,21 +107,21 @@ export class RestingMessages {
 
   /** Makes the message ready at once if it is delayed. */
   wakeOne(index: LogIndex): void {
-    if (this.#rest === undefined || !this.#rest.messages.table.has(index)) return
-    this.#rest.times.delete(index)
+    if (this.#tables === undefined || !this.#tables.messages.table.has(index)) return
+    this.#tables.times.delete(index)
     this.#end(index, Number.NEGATIVE_INFINITY, 'expired')
   }
 
   /** Ends the earliest delayed message, for a purge or an overflow. Returns false if no message is delayed. */
   endFirst(ending: Ending): boolean {
-    const index = this.#rest?.times.takeDue(Number.POSITIVE_INFINITY)
+    const index = this.#tables?.times.takeDue(Number.POSITIVE_INFINITY)
     if (index !== undefined) this.#end(index, Number.POSITIVE_INFINITY, ending)
     return index !== undefined
   }
 
   /** Ends the message if its deadline is at or before `nowMs`, and makes it ready otherwise. */
   #end(index: number, nowMs: number, ending: Ending): void {
-    const { messages } = this.#rest as Rest // The message is delayed, so the tables exist.
+    const { messages } = this.#tables as DelayTables // The message is delayed, so the tables exist.
     messages.take(index)
     const { takenDeadlineMs: deadlineMs, takenPriority: priority } = messages
     const { takenPosition: position, takenMeta: meta } = messages.table

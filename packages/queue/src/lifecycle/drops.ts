@@ -5,9 +5,9 @@
 
 import { MessageRing } from '../order/message-ring.ts'
 import type { ReadyOrder } from '../order/ready-order.ts'
+import type { DelayedMessages } from './delayed-messages.ts'
 import type { Endings } from './endings.ts'
 import type { QueueRules } from './queue-rules.ts'
-import type { RestingMessages } from './delayed-messages.ts'
 
 /** Bounds the work of one call. The caller checks whether more must be dropped. */
 const DROPS_MAX = 4096
@@ -15,23 +15,23 @@ const DROPS_MAX = 4096
 export class Drops {
   readonly limits = new LengthLimits()
   ready: ReadyOrder
-  readonly #resting: RestingMessages
+  readonly #delayed: DelayedMessages
   readonly #endings: Endings
 
-  constructor(ready: ReadyOrder, resting: RestingMessages, endings: Endings) {
+  constructor(ready: ReadyOrder, delayed: DelayedMessages, endings: Endings) {
     this.ready = ready
-    this.#resting = resting
+    this.#delayed = delayed
     this.#endings = endings
   }
 
   /** Hot path. */
   get isOverfull(): boolean {
-    return this.limits.areExceededBy(this.ready.size + this.#resting.size, this.ready.bytes + this.#resting.bytes)
+    return this.limits.areExceededBy(this.ready.size + this.#delayed.size, this.ready.bytes + this.#delayed.bytes)
   }
 
   /** True if a publish of this size must be rejected. */
   isFullFor(bodyBytes: number): boolean {
-    const { size, bytes } = this.#resting
+    const { size, bytes } = this.#delayed
     return this.limits.refuse(this.ready.size + size, this.ready.bytes + bytes, bodyBytes)
   }
 
@@ -50,7 +50,7 @@ export class Drops {
   /** Drops messages from the head until the queue is within its limits, at most `DROPS_MAX` of them. */
   dropFirst(): void {
     for (let left = DROPS_MAX; left > 0 && this.isOverfull; left -= 1) {
-      if (this.#resting.endFirst('overflow')) continue
+      if (this.#delayed.endFirst('overflow')) continue
       this.ready.take()
       this.#endTaken('overflow')
     }
@@ -59,7 +59,7 @@ export class Drops {
   /** See `QueueMachine.purge`. */
   purge(last: number, max: number): number {
     let count = 0
-    while (count < max && this.#resting.endFirst('purged')) count += 1
+    while (count < max && this.#delayed.endFirst('purged')) count += 1
     for (; count < max && this.ready.takeUpTo(last); count += 1) this.#endTaken('purged')
     return count
   }
@@ -78,20 +78,20 @@ export class LengthLimits {
   #bytesMax = NONE
   #isRefusing = false
   /** The limits for `drop-head`. Infinity if the queue rejects publishes instead. */
-  #keptMax = NONE
-  #keptBytesMax = NONE
+  #dropAbove = NONE
+  #dropAboveBytes = NONE
 
-  obey({ messagesMax, bytesMax, isRefusing }: QueueRules): void {
+  applyRules({ messagesMax, bytesMax, isRefusing }: QueueRules): void {
     this.#messagesMax = messagesMax
     this.#bytesMax = bytesMax
     this.#isRefusing = isRefusing
-    this.#keptMax = isRefusing ? NONE : messagesMax
-    this.#keptBytesMax = isRefusing ? NONE : bytesMax
+    this.#dropAbove = isRefusing ? NONE : messagesMax
+    this.#dropAboveBytes = isRefusing ? NONE : bytesMax
   }
 
   /** Hot path. True if messages must be dropped from the head. */
   areExceededBy(messages: number, bytes: number): boolean {
-    return messages > this.#keptMax || bytes > this.#keptBytesMax
+    return messages > this.#dropAbove || bytes > this.#dropAboveBytes
   }
 
   /** True if one more message of `bodyBytes` must be rejected. */

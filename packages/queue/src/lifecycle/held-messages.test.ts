@@ -24,7 +24,7 @@ test.each([undefined, 2])(
   (priorityMax) => {
     const { held } = machineWith(20_000, priorityMax)
     const all: number[] = []
-    held.tellAll((index) => all.push(index))
+    held.forEachMessage((index) => all.push(index))
     for (const from of [0, 1, 5, 4095, 4096, 4097, 9_000, 19_999, 20_000, 30_000, Number.POSITIVE_INFINITY]) {
       for (const max of [1, 10, 500]) {
         expect(held.near(from, false, max)).toEqual(all.filter((index) => index >= from).slice(0, max))
@@ -46,7 +46,7 @@ test('a look tells where a message is, and changes nothing', () => {
     position: 10,
     isRedelivered: false,
     deadlineMs: Number.POSITIVE_INFINITY,
-    restsUntilMs: Number.POSITIVE_INFINITY,
+    delayedUntilMs: Number.POSITIVE_INFINITY,
   })
   expect(peek(2)).toMatchObject({ state: 'ready', position: 11, isRedelivered: false })
   expect(peek(3)).toBeUndefined()

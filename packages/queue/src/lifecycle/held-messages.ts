@@ -12,15 +12,15 @@ import {
 } from '../order/message-cursor.ts'
 import { NO_DEADLINE } from '../order/message-ring.ts'
 import type { ReadyOrder } from '../order/ready-order.ts'
+import type { DelayedMessages } from './delayed-messages.ts'
 import type { Endings } from './endings.ts'
-import type { RestingMessages } from './delayed-messages.ts'
 import type { ReturnableMessages } from './returnable-messages.ts'
 
 /** `leaving`: ended and being dead-lettered. `delayed`: requeued and waiting for its retry delay. */
 type HeldState = 'ready' | 'unacked' | 'leaving' | 'delayed'
 const OTHER_STATES = ['unacked', 'leaving', 'delayed'] as const satisfies readonly HeldState[]
 
-const SOUGHT_AT_ONCE = 4096
+const SCAN_BATCH_SIZE = 4096
 
 export interface HeldMessage {
   readonly state: HeldState
@@ -30,7 +30,7 @@ export interface HeldMessage {
   /** Infinity if the message has no TTL or is not ready. */
   readonly deadlineMs: number
   /** The end of the retry delay. Infinity if the message is not delayed. */
-  readonly restsUntilMs: number
+  readonly delayedUntilMs: number
 }
 
 export class HeldMessages {
@@ -38,7 +38,7 @@ export class HeldMessages {
   /** The tables of the states in `OTHER_STATES`, in that order. The last is added when the first message is delayed. */
   readonly #others: MessageTable[]
   readonly #leaving: MessageTable
-  #resting: RestingMessages | undefined = undefined
+  #delayed: DelayedMessages | undefined = undefined
   /** The message that `find` or `takeOut` found. */
   foundPosition = 0 as Position
   foundMeta = 0
@@ -50,8 +50,8 @@ export class HeldMessages {
   }
 
   /** Adds the delayed messages to the view. */
-  include(resting: RestingMessages, table: MessageTable): void {
-    this.#resting = resting
+  include(delayed: DelayedMessages, table: MessageTable): void {
+    this.#delayed = delayed
     this.#others.push(table)
   }
 
@@ -93,7 +93,7 @@ export class HeldMessages {
       position: found.takenPosition as Position,
       isRedelivered: (found.takenMeta & MESSAGE_REDELIVERED) !== 0,
       deadlineMs: place < 0 ? this.ready.takenDeadlineMs : NO_DEADLINE,
-      restsUntilMs: this.#resting?.untilMs(index) ?? NO_DEADLINE,
+      delayedUntilMs: this.#delayed?.untilMs(index) ?? NO_DEADLINE,
     }
   }
 
@@ -111,7 +111,7 @@ export class HeldMessages {
     const found: LogIndex[] = []
     let from = 0
     while (found.length < positions.size) {
-      const indexes = this.near(from, false, SOUGHT_AT_ONCE)
+      const indexes = this.near(from, false, SCAN_BATCH_SIZE)
       for (const index of indexes) if (this.find(index) && positions.has(this.foundPosition)) found.push(index)
       const last = indexes.at(-1)
       if (last === undefined) break
@@ -171,12 +171,12 @@ export class HeldMessages {
    * Visits all messages in index order, with the same meta as `find`. `take` must not modify the queue. O(n + m log m)
    * for m messages that are not ready.
    */
-  tellAll(take: (index: LogIndex, position: Position, meta: number) => void): void {
+  forEachMessage(take: (index: LogIndex, position: Position, meta: number) => void): void {
     mergeMessages(this.#cursors(), (index, position, meta) => take(index as LogIndex, position as Position, meta))
   }
 
   /** Visits all indexes as runs (see `mergeRuns`). A backlog without gaps costs one step per ring. */
-  tellRuns(take: (first: number, count: number) => void): void {
+  forEachRun(take: (first: number, count: number) => void): void {
     mergeRuns(this.#cursors(), take)
   }
 

@@ -33,7 +33,7 @@ function open(rules: Partial<QueueRules>, priorityMax?: number) {
     singleActiveConsumer: false,
     priorityMax,
   })
-  machine.obey({ ...NO_RULES, ...rules })
+  machine.applyRules({ ...NO_RULES, ...rules })
   return {
     machine,
     log,
@@ -102,7 +102,7 @@ test('a queue that refuses keeps what it has, and what comes back', () => {
   settle(1, 'requeue')
   machine.pump(10, 0)
   expect([machine.readyCount, log]).toEqual([2, ['1']])
-  machine.obey({ ...NO_RULES, messagesMax: 1 })
+  machine.applyRules({ ...NO_RULES, messagesMax: 1 })
   machine.pump(10, 0)
   expect(log).toEqual(['1', '1 overflow'])
 })
@@ -112,7 +112,7 @@ test('bytes are limited too', () => {
   publish(3)
   machine.pump(10, 0)
   expect(log).toEqual(['1 overflow'])
-  machine.obey({ ...NO_RULES, bytesMax: 25, isRefusing: true })
+  machine.applyRules({ ...NO_RULES, bytesMax: 25, isRefusing: true })
   expect([machine.isFullFor(5), machine.isFullFor(6)]).toEqual([false, true])
 })
 
@@ -143,7 +143,7 @@ test('without any time to live a message goes to who can take it when it comes',
 test('a message that waits keeps its deadline when the rule changes, and when it comes back', () => {
   const { machine, log, publish, settle } = open({ ttlMs: 100 })
   publish()
-  machine.obey({ ...NO_RULES, ttlMs: 10 })
+  machine.applyRules({ ...NO_RULES, ttlMs: 10 })
   machine.pump(10, 50)
   expect(machine.get(50)).toBe(true)
   settle(1, 'requeue')
@@ -195,10 +195,10 @@ test('what comes back rests longer each time, and those behind it do not wait', 
   publish(2)
   machine.pump(10, 0)
   let nowMs = 0
-  for (const pauseMs of [100, 200, 250]) {
+  for (const retryDelayMs of [100, 200, 250]) {
     settle(1, 'requeue', nowMs)
-    expect([machine.resting.size, machine.readyCount, machine.nextDeadlineMs]).toEqual([1, 0, nowMs + pauseMs])
-    nowMs += pauseMs
+    expect([machine.delayed.size, machine.readyCount, machine.nextDeadlineMs]).toEqual([1, 0, nowMs + retryDelayMs])
+    nowMs += retryDelayMs
     machine.pump(10, nowMs - 1)
     log.push('rests')
     machine.pump(10, nowMs)
@@ -216,10 +216,10 @@ test('only what has failed rests, or only what was given back, where the rule sa
     for (let left = 2; left > 0; left -= 1) machine.get(0)
     settle(1, 'requeue')
     settle(2, 'release')
-    expect([type, machine.resting.size]).toEqual([type, 1])
+    expect([type, machine.delayed.size]).toEqual([type, 1])
     expect(machine.held.peek((type === 'failed' ? 1 : 2) as LogIndex)).toMatchObject({
       state: 'delayed',
-      restsUntilMs: 100,
+      delayedUntilMs: 100,
     })
   }
 })
@@ -232,11 +232,11 @@ test('without the rule nothing rests any longer, and who takes one out need not 
     machine.get(0)
     settle(machine.gotIndex, 'requeue')
   }
-  expect([machine.pull(2 as LogIndex), machine.resting.size, machine.unackedCount]).toEqual([true, 2, 1])
+  expect([machine.pull(2 as LogIndex), machine.delayed.size, machine.unackedCount]).toEqual([true, 2, 1])
   consume(10)
   machine.pump(10, 1)
   expect(log).toEqual([])
-  machine.obey(NO_RULES)
+  machine.applyRules(NO_RULES)
   expect(machine.nextDeadlineMs).toBe(0)
   machine.pump(10, 1)
   expect(log).toEqual(['1*', '3*'])

@@ -14,7 +14,7 @@ export interface QueueRules {
   /** The delivery limit: how often a message may be requeued. If undefined, requeues are not counted. */
   readonly returnsMax: number | undefined
   /** The retry delays. They apply only if requeues are counted. */
-  readonly pauses: RetryPauses | undefined
+  readonly pauses: RetryDelays | undefined
 }
 
 export const NO_RULES: QueueRules = {
@@ -27,7 +27,7 @@ export const NO_RULES: QueueRules = {
   pauses: undefined,
 }
 
-export interface RetryPauses {
+export interface RetryDelays {
   /**
    * Selects the requeues that are delayed. `failed`: the message was rejected or its consumer was lost. `returned`: the
    * consumer released it.
@@ -40,7 +40,7 @@ export interface RetryPauses {
 }
 
 /** Returns the retry delay after `returns` requeues (at least one), or 0 for no delay. */
-export function pauseMs({ type, ...pauses }: RetryPauses, returns: number, isFailed: boolean): number {
+export function retryDelayMs({ type, ...pauses }: RetryDelays, returns: number, isFailed: boolean): number {
   if (type !== 'all' && (type === 'failed') !== isFailed) return 0
   const { firstMs, longestMs, multiplier } = pauses
   const growth = multiplier === undefined ? returns : multiplier ** (returns - 1)

@@ -36,7 +36,7 @@ export class ReturnableMessages {
       this.take(index)
       const { takenPosition: position, takenMeta: meta } = this.table
       this.add(index, position, meta, priorityOf(position), this.takenDeadlineMs)
-      groups?.restAt(index, position)
+      groups?.markOut(index, position)
     }
   }
 }

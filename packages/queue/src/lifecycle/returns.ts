@@ -3,11 +3,11 @@
  */
 import { type LogIndex, NumberMap } from '@warren/kernel'
 import type { QueueRules } from './queue-rules.ts'
-import { pauseMs, type RetryPauses } from './queue-rules.ts'
+import { type RetryDelays, retryDelayMs } from './queue-rules.ts'
 
 export interface ReturnsHost {
   /** Reports a message's requeue count and retry delay, to be stored and replicated. A count of 0 clears the entry. */
-  returned(index: LogIndex, returns: number, restMs: number): void
+  returned(index: LogIndex, returns: number, delayMs: number): void
 }
 
 /** The result of `add` for a message that has exceeded the delivery limit. */
@@ -16,7 +16,7 @@ export const TOO_OFTEN = -1
 export class Returns {
   /** The delivery limit. If undefined, requeues are not counted. */
   max: number | undefined = undefined
-  #pauses: RetryPauses | undefined = undefined
+  #pauses: RetryDelays | undefined = undefined
   readonly #host: ReturnsHost
   /** Has entries only for messages that were requeued. */
   readonly #counts = new NumberMap()
@@ -30,7 +30,7 @@ export class Returns {
     return this.#pauses?.longestMs ?? 0
   }
 
-  obey({ returnsMax, pauses }: QueueRules): void {
+  applyRules({ returnsMax, pauses }: QueueRules): void {
     this.max = returnsMax
     this.#pauses = pauses
   }
@@ -50,14 +50,14 @@ export class Returns {
     if (this.max === undefined) return 0
     const returns = (this.#counts.get(index) ?? 0) + 1
     const isTooOften = returns > this.max
-    const restMs = isTooOften || this.#pauses === undefined ? 0 : pauseMs(this.#pauses, returns, isFailed)
+    const delayMs = isTooOften || this.#pauses === undefined ? 0 : retryDelayMs(this.#pauses, returns, isFailed)
     this.#counts.set(index, returns)
-    this.#host.returned(index as LogIndex, returns, restMs)
-    return isTooOften ? TOO_OFTEN : restMs
+    this.#host.returned(index as LogIndex, returns, delayMs)
+    return isTooOften ? TOO_OFTEN : delayMs
   }
 
   /** Records that the retry delay was ended early, so that the next leader does not restart it. */
-  restedEnough(index: number): void {
+  delayEndedEarly(index: number): void {
     this.#host.returned(index as LogIndex, this.#counts.get(index) ?? 0, 0)
   }
 

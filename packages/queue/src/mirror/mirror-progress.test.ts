@@ -140,7 +140,7 @@ describe('the progress of a mirror', () => {
     progress.sliceSent(1000)
     expect(progress.confirmedFill(1005)).toBe(15)
     expect(progress.mayFill).toBe(false)
-    progress.rested()
+    progress.resumeFill()
     expect(progress.mayFill).toBe(true)
     progress.sliceSent(1010)
     expect(progress.confirmedFill(1020)).toBe(30)

@@ -33,7 +33,7 @@ export class MirrorProgress {
   /** True while a fill slice waits for the mirror's confirmation. */
   #owesSlice = false
   readonly #pace = new SlicePace()
-  #isResting = false
+  #isPaused = false
   #isWanted: boolean | undefined = undefined
   /** The time since which the mirror has been behind without making progress. */
   #owesSinceMs: number | undefined = undefined
@@ -68,7 +68,7 @@ export class MirrorProgress {
 
   /** True if the next fill slice may be sent. */
   get mayFill(): boolean {
-    return this.#phase === 'filling' && !this.#owesSlice && !this.#isResting
+    return this.#phase === 'filling' && !this.#owesSlice && !this.#isPaused
   }
 
   /** The size of the next fill slice. */
@@ -121,7 +121,7 @@ export class MirrorProgress {
     if (this.#phase !== 'comparing') return
     this.#phase = isFilled ? 'filling' : 'draining'
     this.#owesSlice = false
-    this.#isResting = false
+    this.#isPaused = false
     this.#missing = missing
     this.#fillRun = 0
     this.#fillOffset = 0
@@ -164,7 +164,7 @@ export class MirrorProgress {
   }
 
   /** Undoes the last `nextMissing`, whose message could not be sent yet. */
-  missesStill(): void {
+  undoNextMissing(): void {
     this.#sentCount -= 1
     if (this.#fillOffset === 0) {
       this.#fillRun -= 1
@@ -200,13 +200,13 @@ export class MirrorProgress {
   }
 
   /**
-   * Records that the mirror has synced the fill so far. Returns the delay after which `rested` must be called, or 0.
+   * Records that the mirror has synced the fill so far. Returns the delay after which `resumeFill` must be called, or 0.
    */
   confirmedFill(nowMs: number): number {
-    const restMs = this.#owesSlice ? this.#pace.written(nowMs) : 0
+    const delayMs = this.#owesSlice ? this.#pace.written(nowMs) : 0
     this.#owesSlice = false
-    this.#isResting = this.#phase === 'filling' && restMs > 0
-    if (this.#phase !== 'closing') return this.#isResting ? restMs : 0
+    this.#isPaused = this.#phase === 'filling' && delayMs > 0
+    if (this.#phase !== 'closing') return this.#isPaused ? delayMs : 0
     this.#phase = 'streaming'
     this.#isWanted = undefined
     this.#advance(Math.max(this.#joinIndex, this.#streamed))
@@ -214,8 +214,8 @@ export class MirrorProgress {
   }
 
   /** Ends the delay between two slices. */
-  rested(): void {
-    this.#isResting = false
+  resumeFill(): void {
+    this.#isPaused = false
   }
 
   /** Records that the mirror has all streamed messages up to `index`. */

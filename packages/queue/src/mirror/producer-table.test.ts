@@ -50,8 +50,8 @@ describe('a table of producers', () => {
     const [before, table] = [new ProducerTable(1), new ProducerTable(2)]
     const hare = before.admit('a hare', 7)
     for (const sequence of [3, 4, 5, 6]) hare.take(sequence, sequence !== 5)
-    const note = hare.takeNews() as ProducerNote
-    expect(hare.takeNews()).toBeUndefined()
+    const note = hare.takeChangedNote() as ProducerNote
+    expect(hare.takeChangedNote()).toBeUndefined()
     const read = readProducerNote(producerKey(note), producerText(note))
     expect(read).toEqual(note)
     table.recover(read as ProducerNote)
@@ -60,7 +60,7 @@ describe('a table of producers', () => {
     const again = table.admit('a hare', 7)
     expect(fates(again, 7)).toBe('uuttutn')
     again.take(8, true)
-    expect(again.takeNews()).toMatchObject({ firsts: [3, 6, 8], lasts: [4, 6, 8] })
+    expect(again.takeChangedNote()).toMatchObject({ firsts: [3, 6, 8], lasts: [4, 6, 8] })
   })
 
   test('who will never be heard of again is forgotten, heard of since the restart or not', () => {

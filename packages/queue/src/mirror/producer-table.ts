@@ -103,7 +103,7 @@ export class Producer {
   }
 
   /** Returns a note for the log if a logged message was accepted since the last call. */
-  takeNews(): ProducerNote | undefined {
+  takeChangedNote(): ProducerNote | undefined {
     if (this.#isNoted) return undefined
     this.#isNoted = true
     const { node, incarnation, number } = this

@@ -8,9 +8,9 @@ function paced(tookMs: readonly number[]): [number, number][] {
   return tookMs.map((ms) => {
     pace.sent(nowMs)
     nowMs += ms
-    const restMs = pace.written(nowMs)
-    nowMs += restMs
-    return [restMs, pace.bytes]
+    const delayMs = pace.written(nowMs)
+    nowMs += delayMs
+    return [delayMs, pace.bytes]
   })
 }
 
@@ -22,5 +22,5 @@ test('slices grow while the mirror is quick, and shrink when it is slow, within 
 })
 
 test('the stream has the disk to itself for three times as long as a slice took, but not for long after a stall', () => {
-  expect(paced([3, 9, 2000]).map(([restMs]) => restMs)).toEqual([9, 27, 50])
+  expect(paced([3, 9, 2000]).map(([delayMs]) => delayMs)).toEqual([9, 27, 50])
 })

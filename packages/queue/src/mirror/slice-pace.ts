@@ -15,9 +15,9 @@ const SHORT_MS = 4
  * Milliseconds of pause per millisecond that a slice took. A value of 1 synchronised a million messages in 38 s instead
  * of 61 s, but raised the 99th percentile of confirm latency from 28 ms to 39 ms.
  */
-const REST_SHARE = 3
+const PAUSE_FACTOR = 3
 /** Limits the pause that follows a stall of the mirror. */
-const REST_MS_MAX = 50
+const PAUSE_MS_MAX = 50
 
 export class SlicePace {
   #bytes = BYTES_MIN
@@ -37,6 +37,6 @@ export class SlicePace {
     const tookMs = nowMs - this.#sentAtMs
     if (tookMs > LONG_MS) this.#bytes = Math.max(BYTES_MIN, this.#bytes / 2)
     else if (tookMs < SHORT_MS) this.#bytes = Math.min(BYTES_MAX, this.#bytes * 2)
-    return Math.min(REST_MS_MAX, tookMs * REST_SHARE)
+    return Math.min(PAUSE_MS_MAX, tookMs * PAUSE_FACTOR)
   }
 }

@@ -77,7 +77,7 @@ export class GroupLines {
   }
 
   /** Skips the group that `next` returned until `open` is called for it. */
-  passOver(): void {
+  skip(): void {
     this.#open.pop()
   }
 
@@ -158,7 +158,7 @@ export class GroupLines {
   }
 
   /** Marks a message that is out as delayed (G3). */
-  rest(index: number): void {
+  markDelayed(index: number): void {
     const group = this.#groupOf(index)
     if (group === undefined || (this.#links.takenMeta & APART) !== 0) return
     this.#flag(index, APART, 0)
@@ -174,7 +174,7 @@ export class GroupLines {
       this.#links.take(index)
       this.#insert(group, index)
     } else this.#flag(index, 0, OUT | APART)
-    this.#cameHome(group, flags)
+    this.#releaseOut(group, flags)
   }
 
   /** Hot path. Removes a message in any state. */
@@ -191,12 +191,12 @@ export class GroupLines {
       this.#flag(index, GONE, OUT | APART)
       group.gone += 1
     }
-    if ((flags & OUT) !== 0) this.#cameHome(group, flags)
+    if ((flags & OUT) !== 0) this.#releaseOut(group, flags)
     if (group.waiting === 0 && group.out === 0) this.#forget(group)
     else if (group.gone > group.waiting + GONE_MAX) this.#tidy(group)
   }
 
-  #cameHome(group: Group, flags: number): void {
+  #releaseOut(group: Group, flags: number): void {
     group.out -= 1
     if ((flags & APART) !== 0) group.apart -= 1
     if (group.out === 0) group.holder = undefined

@@ -103,7 +103,7 @@ test('what comes back comes before the rest of its group, to whoever has the gro
 test('a group whose message rests waits for it', () => {
   const queue = new GroupedQueue()
   const pauses = { type: 'all', firstMs: 10, longestMs: 10, multiplier: undefined } as const
-  queue.machine.obey({ ...NO_RULES, returnsMax: 5, pauses })
+  queue.machine.applyRules({ ...NO_RULES, returnsMax: 5, pauses })
   queue.consume('a', 5)
   queue.publish(7, 8)
   queue.pump()
@@ -117,7 +117,7 @@ test('a group whose message rests waits for it', () => {
 test('the room that a resting message leaves is for another group of that consumer', () => {
   const queue = new GroupedQueue()
   const pauses = { type: 'all', firstMs: 10, longestMs: 10, multiplier: undefined } as const
-  queue.machine.obey({ ...NO_RULES, returnsMax: 5, pauses })
+  queue.machine.applyRules({ ...NO_RULES, returnsMax: 5, pauses })
   queue.consume('a', 2)
   queue.publish(7, 8, 7, 8)
   expect(queue.pump()).toBe('a1 a2')
@@ -226,12 +226,12 @@ function check(queue: GroupedQueue, groups: readonly number[], taken: ReadonlySe
     const state = machine.held.peek(index as LogIndex)?.state
     if (state === undefined || state === 'leaving' || (key !== 0 && seen.has(key))) continue
     const isOut = [...held.keys(), ...taken].some((other) => groups[other - 1] === key)
-    const isResting = groups.some(
+    const isPaused = groups.some(
       (other, at) => other === key && machine.held.peek((at + 1) as LogIndex)?.state === 'delayed',
     )
     if (state !== 'ready') continue
     seen.add(key)
-    const isClosed = key !== 0 && (isResting || [...taken].some((other) => groups[other - 1] === key))
+    const isClosed = key !== 0 && (isPaused || [...taken].some((other) => groups[other - 1] === key))
     if (isClosed) continue
     const takers = key === 0 || !isOut ? hasRoom : hasRoom.filter((consumer) => consumer === holders.get(key))
     expect(takers.length, `${index} of group ${key} waits, and could be taken`).toBe(0)
@@ -242,7 +242,7 @@ test('a group is never at two consumers, and nothing waits that somebody may hav
   fc.assert(
     fc.property(fc.array(step, { minLength: 20, maxLength: 120 }), (steps) => {
       const queue = new GroupedQueue()
-      queue.machine.obey(RULES)
+      queue.machine.applyRules(RULES)
       const groups: number[] = []
       const taken = new Set<number>()
       const consumers: QueueConsumer<Request>[] = []

@@ -34,7 +34,7 @@ export class GroupOrder extends ArrivalOrder {
   readonly #unplacedHolders = new Map<number, Holder>()
   /** The group of every message up to this index is known. Infinity if all are known. */
   #sortedTo = Number.POSITIVE_INFINITY
-  /** The number of group keys that may still be read before the next `lookOn`. */
+  /** The number of group keys that may still be read before the next `renewReadBudget`. */
   #sortsLeft = Number.POSITIVE_INFINITY
 
   constructor(groupOf: GroupOf, contents: MessageContents) {
@@ -54,7 +54,7 @@ export class GroupOrder extends ArrivalOrder {
   }
 
   /** Renews the budget for reading group keys. Once it is used up, the next message changes only if the queue does. */
-  lookOn(max = SORTED_MAX): void {
+  renewReadBudget(max = SORTED_MAX): void {
     this.#sortsLeft = max
   }
 
@@ -89,7 +89,7 @@ export class GroupOrder extends ArrivalOrder {
   override takeOver(from: ArrivalOrder): boolean {
     if (!super.takeOver(from)) return false
     this.#sortedTo = 0
-    this.lookOn()
+    this.renewReadBudget()
     while (this.#sortMore());
     return true
   }
@@ -127,9 +127,9 @@ export class GroupOrder extends ArrivalOrder {
   }
 
   /** Marks a message that is out as delayed. `key` is used if the message's group is not known yet. */
-  rest(index: number, key: number): void {
+  markDelayed(index: number, key: number): void {
     this.#unplacedHolders.delete(index)
-    if (this.#lines.has(index)) this.#lines.rest(index)
+    if (this.#lines.has(index)) this.#lines.markDelayed(index)
     else if (key !== NO_GROUP && this.#unplaced.delete(index)) this.#lines.addOut(index, key)
   }
 
@@ -140,7 +140,7 @@ export class GroupOrder extends ArrivalOrder {
   }
 
   /** Adds a message that was already out when the queue got its groups. */
-  restAt(index: number, position: number): void {
+  markOut(index: number, position: number): void {
     if (this.#contents.isHere(position as Position)) this.#lines.addOut(index, this.#groupOf(position))
     else this.#unplaced.set(index, position)
   }
@@ -193,7 +193,7 @@ export class GroupOrder extends ArrivalOrder {
       }
       const { holder } = group
       if (holder === undefined || (holder.isActive && holder.sink.hasCredit())) return group
-      this.#lines.passOver()
+      this.#lines.skip()
       if (holder.isActive) this.#setAsideFor(holder, group.first)
     }
   }

@@ -93,12 +93,12 @@ export class MessageRing {
     this.#positions[slot] = position
     this.#metas[slot] = meta
     this.#span += 1
-    if (deadlineMs !== NO_DEADLINE || this.#deadlines !== undefined) this.#expect(slot, deadlineMs)
+    if (deadlineMs !== NO_DEADLINE || this.#deadlines !== undefined) this.#setDeadline(slot, deadlineMs)
   }
 
   /** Removes the first message and sets the `taken` fields. Requires a non-empty ring. */
   take(): void {
-    this.#look(this.#head)
+    this.#load(this.#head)
     this.#head = (this.#head + 1) & (this.#indexes.length - 1)
     this.#span -= 1
     if (this.#holes > 0) this.#skipHoles()
@@ -108,7 +108,7 @@ export class MessageRing {
   find(index: number): boolean {
     const slot = (this.#head + this.#offsetOf(index)) & (this.#indexes.length - 1)
     if (this.#span === 0 || this.#indexes[slot] !== index || this.#positions[slot] === HOLE) return false
-    this.#look(slot)
+    this.#load(slot)
     return true
   }
 
@@ -154,7 +154,7 @@ export class MessageRing {
         if (deadlineMs < nextMs) nextMs = deadlineMs
         continue
       }
-      this.#look(slot)
+      this.#load(slot)
       into.push(this.takenIndex, this.takenPosition, this.takenMeta, deadlineMs)
       bytes += metaBytes(this.takenMeta)
       this.#positions[slot] = HOLE
@@ -192,7 +192,7 @@ export class MessageRing {
     const end = this.#head + this.#span
     for (let at = place; at < end; at += 1) {
       if (this.#positions[at & mask] === HOLE) continue
-      this.#look(at & mask)
+      this.#load(at & mask)
       return at + 1
     }
     return -1
@@ -212,14 +212,14 @@ export class MessageRing {
     return low
   }
 
-  #look(slot: number): void {
+  #load(slot: number): void {
     this.takenIndex = this.#indexes[slot] as number // `slot` is within bounds.
     this.takenPosition = this.#positions[slot] as number
     this.takenMeta = this.#metas[slot] as number
     this.takenDeadlineMs = this.#deadlines === undefined ? NO_DEADLINE : (this.#deadlines[slot] as number)
   }
 
-  #expect(slot: number, deadlineMs: number): void {
+  #setDeadline(slot: number, deadlineMs: number): void {
     this.#deadlines ??= new Float64Array(this.#indexes.length).fill(NO_DEADLINE)
     this.#deadlines[slot] = deadlineMs
     if (deadlineMs < this.#nextDeadlineMs) this.#nextDeadlineMs = deadlineMs

@@ -41,7 +41,7 @@ export function chooseOrder({ groupOf, priorityMax, isQuorum }: OrderOptions, co
  * Moves all messages of `from` to the empty `to`; `from` must not be used afterwards. Usually O(1) if neither has
  * priorities. Otherwise O(n), or O(n log n) with deadlines.
  */
-export function passOn(from: ReadyOrder, to: ReadyOrder, priorityOf: PriorityOf): void {
+export function moveMessages(from: ReadyOrder, to: ReadyOrder, priorityOf: PriorityOf): void {
   if (from instanceof ArrivalOrder && to instanceof ArrivalOrder && to.takeOver(from)) return
   const hasDeadlines = from.nextDeadlineMs !== NO_DEADLINE
   mergeMessages(from.cursors(), (index, position, meta) => {

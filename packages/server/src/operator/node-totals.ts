@@ -41,9 +41,9 @@ function queueSums(broker: Broker) {
   for (const { machine, blockedDeadLetterCount } of broker.directory.localQueues()) {
     sums.messagesReady += machine.readyCount
     sums.messagesUnacknowledged += machine.unackedCount
-    sums.messagesDelayed += machine.resting.size
+    sums.messagesDelayed += machine.delayed.size
     sums.messagesDeadLettered += blockedDeadLetterCount
-    sums.messageBytesReady += machine.readyBytes + machine.resting.bytes
+    sums.messageBytesReady += machine.readyBytes + machine.delayed.bytes
     sums.messageBytesUnacknowledged += machine.unackedBytes
     sums.queueConsumers += machine.consumerCount
     sums.enqueued += machine.counts.published

@@ -17,7 +17,7 @@ import {
 } from '@warren/broker'
 import { ByteWriter, type FieldTable, type PropertyScan, readContentHeaders, rewriteContent } from '@warren/codec'
 import { NO_TTL } from '@warren/kernel'
-import { deliverAtProblem, type HeadersSource, keptHeaders, routedHeaders } from '@warren/model'
+import { deliverAtProblem, type HeadersSource, headersAfterDelay, routedHeaders } from '@warren/model'
 import { Refusal } from '../node/session-error.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
 import { findSenderSelected, HEADERS_MALFORMED, SENDER_SELECTED_NONE, SENDER_SELECTED_SOME } from './header-names.ts'
@@ -124,7 +124,7 @@ function targetsWhenDue(
   start: number,
   hiddenKeys: readonly string[],
 ): readonly QueueHandle[] {
-  const headers = routedHeaders(keptHeaders(headersOf(source, start)))
+  const headers = routedHeaders(headersAfterDelay(headersOf(source, start)))
   const partsOf: HeadersSource = (part) => (part === undefined ? headers : routingPart(source, start, part))
   return host.routes.routeMessage(route, partsOf, [...keysIn(headers, 'CC'), ...hiddenKeys])
 }

@@ -116,7 +116,7 @@ export class LocalQueue implements QueueOperations {
     this.machine = this.#host.machine
     this.pump = new QueuePump(this, this.#host, dependencies)
     this.consumerRegistry = new ConsumerRegistry(this, this.#host, this.#deletion, dependencies)
-    this.#host.obey(record)
+    this.#host.applyRules(record)
     this.admission = new Admission(this, dependencies)
     this.admission.update(record)
     const notes = recovered === undefined ? replica?.notes : undefined
@@ -159,7 +159,7 @@ export class LocalQueue implements QueueOperations {
     return this.machine.readyCount
   }
   get heldBytes(): number {
-    return this.machine.readyBytes + this.machine.resting.bytes + this.machine.unackedBytes
+    return this.machine.readyBytes + this.machine.delayed.bytes + this.machine.unackedBytes
   }
   get waits(): MessageWaits {
     return this.#host.waits
@@ -175,7 +175,7 @@ export class LocalQueue implements QueueOperations {
     const isReordered = !areOrderedAlike(record.settings, before) || record.settings.type !== before.type
     const isSyncedFromNow = isSyncedAutomatically(record) && !isSyncedAutomatically(this.#record)
     if (isNew && !hasLedSince(this.epoch, record)) this.pump.notes.doubtOwn()
-    if (record.settings !== this.#record.settings) this.#host.obey(record)
+    if (record.settings !== this.#record.settings) this.#host.applyRules(record)
     this.#record = record
     if (isReordered) this.pump.reorder()
     this.admission.update(record)
@@ -188,12 +188,12 @@ export class LocalQueue implements QueueOperations {
 
   /** The indexes of all messages in the queue. */
   heldRuns(): IndexRuns {
-    return IndexRuns.gather((take) => this.machine.held.tellRuns(take))
+    return IndexRuns.gather((take) => this.machine.held.forEachRun(take))
   }
 
   /** Visits the messages above index `after` in ascending order. `meta` is as in message-meta.ts. */
   forEachHeld(after: number, take: (index: LogIndex, position: Position, meta: number) => void): void {
-    this.machine.held.tellAll((index, position, meta) => {
+    this.machine.held.forEachMessage((index, position, meta) => {
       if (index > after) take(index, position, meta)
     })
   }
@@ -295,8 +295,8 @@ export class LocalQueue implements QueueOperations {
 
   delete(options: DeleteOptions, done: (result: Result<number, QueueError>) => void): void {
     this.pump.afterDeliveries(() => {
-      const { readyCount, resting, consumerCount } = this.machine
-      const waiting = readyCount + resting.size + this.blockedDeadLetterCount
+      const { readyCount, delayed, consumerCount } = this.machine
+      const waiting = readyCount + delayed.size + this.blockedDeadLetterCount
       const obstacle = this.#closedWith ?? obstacleTo(options, waiting, consumerCount)
       const cause = options.ifUnused || options.ifEmpty ? 'unused' : 'wanted'
       if (obstacle !== undefined) done(fail(obstacle))
@@ -344,7 +344,7 @@ export class LocalQueue implements QueueOperations {
     if (reason === 'queueDeleted') this.deliverNow()
     this.#closedWith = reason === 'leaderDown' ? LEADER_DOWN : NOT_FOUND
     const machine = this.machine
-    this.#readyWhenClosed = machine.readyCount + machine.resting.size
+    this.#readyWhenClosed = machine.readyCount + machine.delayed.size
     for (const consumer of machine.consumers()) {
       machine.removeConsumer(consumer)
       consumer.sink.cancelled(reason)
@@ -382,7 +382,7 @@ export class LocalQueue implements QueueOperations {
 
   /** Makes all messages ready that wait for a retry, and returns their number. */
   endRetryDelays(): number {
-    const count = this.machine.resting.endPauses()
+    const count = this.machine.delayed.endPauses()
     this.pump.deliverNow()
     this.pump.mark()
     return count

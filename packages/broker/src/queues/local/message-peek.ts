@@ -5,7 +5,7 @@ import type { MessageLog } from '@warren/storage'
 import type { LocalRequest } from '../../queue-operations.ts'
 
 /** A message in its queue. `source` holds its content in wire form, and is valid only during the callback. */
-export interface PeekedMessage extends Omit<HeldMessage, 'position' | 'deadlineMs' | 'restsUntilMs'> {
+export interface PeekedMessage extends Omit<HeldMessage, 'position' | 'deadlineMs' | 'delayedUntilMs'> {
   readonly index: LogIndex
   /** Milliseconds since 1970, as is `expiresMs`, which is undefined if the message cannot expire now. */
   readonly arrivedMs: number
@@ -43,7 +43,7 @@ export class MessagePeek {
       take(undefined)
       return
     }
-    const { position, deadlineMs, restsUntilMs, state, isRedelivered } = found
+    const { position, deadlineMs, delayedUntilMs, state, isRedelivered } = found
     if (!this.#messageLog.isHere(position)) {
       this.#messageLog.fetch(position, () => this.read(index, take))
       return
@@ -62,7 +62,7 @@ export class MessagePeek {
       contentEnd,
       arrivedMs: headArrival(source, recordStart),
       expiresMs: timeOf(deadlineMs),
-      dueMs: timeOf(restsUntilMs),
+      dueMs: timeOf(delayedUntilMs),
       returns: returns.max === undefined ? undefined : returns.of(index),
     })
   }

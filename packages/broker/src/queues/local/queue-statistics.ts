@@ -13,10 +13,10 @@ export function statisticsOf(
   return {
     messagesReady: machine.readyCount,
     messagesUnacknowledged: machine.unackedCount,
-    messagesDelayed: machine.resting.size,
+    messagesDelayed: machine.delayed.size,
     ...(blocked === 0 ? {} : { messagesDeadLettered: blocked }),
     ...(machine.groups === undefined ? {} : { messageGroups: machine.groups.groupCount }),
-    messageBytesReady: machine.readyBytes + machine.resting.bytes,
+    messageBytesReady: machine.readyBytes + machine.delayed.bytes,
     messageBytesUnacknowledged: machine.unackedBytes,
     consumers: machine.consumerCount,
     published: machine.counts.published,

@@ -52,7 +52,7 @@ export function fillSlice(
     }
     isHere = messageLog.isHere(position)
     if (!isHere) {
-      progress.missesStill()
+      progress.undoNextMissing()
       messageLog.fetch(position, arrived)
       break
     }

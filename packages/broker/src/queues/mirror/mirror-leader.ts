@@ -270,7 +270,7 @@ export class MirrorLeader {
     const progress = this.#mirrors.get(node)
     if (progress === undefined) return
     const restMs = progress.confirmedFill(this.#host.clock.nowMs())
-    if (restMs > 0) this.#host.timers.after(restMs, () => this.#rested(progress))
+    if (restMs > 0) this.#host.timers.after(restMs, () => this.#resumeFill(progress))
     else if (progress.mayFill) this.#host.mark()
     this.#advance()
     this.#changes.grow(node, progress)
@@ -325,8 +325,8 @@ export class MirrorLeader {
     lane.mark()
   }
 
-  #rested(progress: MirrorProgress): void {
-    progress.rested()
+  #resumeFill(progress: MirrorProgress): void {
+    progress.resumeFill()
     if (progress.mayFill && !this.#isClosed) this.#host.mark()
   }
 

@@ -85,7 +85,7 @@ export class QueueNotes implements TurnMember {
 
   flush(): void {
     for (const producer of this.producers.producers()) {
-      const news = producer.takeNews()
+      const news = producer.takeChangedNote()
       if (news !== undefined) this.#log(...noteOf(news))
     }
   }

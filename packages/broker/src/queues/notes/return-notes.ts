@@ -51,6 +51,6 @@ export function recallReturns(machine: QueueMachine<LocalRequest>, notes: QueueN
       continue
     }
     const restMs = Math.min(untilMs - wallMs, machine.returns.longestMs)
-    if (restMs > 0) machine.restOn(index, nowMs + restMs, group)
+    if (restMs > 0) machine.restoreDelay(index, nowMs + restMs, group)
   }
 }

@@ -46,7 +46,7 @@ export function delayOf(headers: FieldTable, wallMs: number): number {
 }
 
 /** Returns the headers that consumers see. `x-delay` is negated, so that the message is delayed only once. */
-export function keptHeaders(headers: FieldTable): FieldTable {
+export function headersAfterDelay(headers: FieldTable): FieldTable {
   return headers.map((entry) => (entry.name === DELAY ? { name: DELAY, value: negative(entry.value) } : entry))
 }
 

@@ -136,7 +136,7 @@ export interface RouteVisitor {
   headers(): ReadonlyMap<string, FieldValue>
   property(name: MessageProperty): string | undefined
   /** Reports that an identical message may be routed differently, so the route must not be cached. */
-  decidesAnew(): void
+  markUncacheable(): void
 }
 
 export function routingProperties({ correlationId, messageId, timestamp }: BasicProperties): FieldTable {

@@ -43,7 +43,7 @@ export class ListMatcher implements Matcher {
 export function randomChoice(): Choose {
   let draws = 0
   return ({ items }, visitor) => {
-    visitor.decidesAnew()
+    visitor.markUncacheable()
     draws += 1
     const chosen = items[mixBits(draws) % items.length]
     if (chosen !== undefined) visitor.reach(chosen.target)
@@ -54,7 +54,7 @@ export function randomChoice(): Choose {
 export function localRandomChoice(): Choose {
   let draws = 0
   return ({ items }, visitor) => {
-    visitor.decidesAnew()
+    visitor.markUncacheable()
     let chosen: RouteTarget | undefined
     let candidates = 0
     for (let i = 0; i < items.length; i += 1) {

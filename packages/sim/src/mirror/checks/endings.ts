@@ -199,6 +199,6 @@ function isOverfull(queue: QueueLedger, { record, machine }: PumpedQueue): boole
     deadLetterExchange !== undefined || isRetaining(record) || queue.lettersSinceMs !== Number.NEGATIVE_INFINITY
   const isExact = messagesMax !== undefined && messageBytesMax === undefined && !hasLetters
   return isExact && overflow === 'drop-head'
-    ? machine.readyCount + machine.resting.size >= messagesMax
+    ? machine.readyCount + machine.delayed.size >= messagesMax
     : queue.hasHadLengthLimit
 }

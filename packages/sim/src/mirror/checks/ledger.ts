@@ -6,7 +6,7 @@
  * counts as confirmed once its original is removed.
  */
 import type { NodeId, QueueUid } from '@warren/kernel'
-import { faithfulReplicas, type QueueRecord } from '@warren/model'
+import { completeReplicas, type QueueRecord } from '@warren/model'
 import type { World } from '../../world/world.ts'
 import { deathOf, isLetter } from './message-copy.ts'
 import { type Entry, type MessageFacts, QueueLedger } from './queue-ledger.ts'
@@ -56,7 +56,7 @@ export class Ledger {
     const known = this.queues.get(record.uid)
     const queue = known ?? new QueueLedger(record, this.#world.nowMs)
     const before = known === undefined ? [] : queue.record.syncSet
-    if (before.length > 0 && !faithfulReplicas(queue.record).includes(record.leader) && record.leader !== joined) {
+    if (before.length > 0 && !completeReplicas(queue.record).includes(record.leader) && record.leader !== joined) {
       if (!isForced) this.#world.fail(`${record.leader} leads queue ${record.name}, and was not in sync`)
       this.#forfeit(queue)
     }

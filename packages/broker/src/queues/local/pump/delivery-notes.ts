@@ -103,7 +103,7 @@ export class DeliveryNotes implements ConfirmParts {
   get isDue(): boolean {
     const machine = this.#machine
     if (machine.reach.isLimited) return machine.readyCount === 0 && !this.isExtending
-    return machine.mayLeaveUnseen(this.#isForMirrors)
+    return machine.mayLeaveUndelivered(this.#isForMirrors)
   }
 
   /**
@@ -150,7 +150,7 @@ export class DeliveryNotes implements ConfirmParts {
       this.#extend(machine.withheldCount, nowMs)
       return !this.isExtending
     }
-    if (!machine.mayLeaveUnseen(this.#isForMirrors)) this.endNote()
+    if (!machine.mayLeaveUndelivered(this.#isForMirrors)) this.endNote()
     else if (this.#isForGets) this.#watch()
     else if (machine.consumerCount === 0) this.#makeExact()
     else if (reach.isLimited && this.#ahead > 0 && reach.left(machine.firstPriority) < this.#ahead / 2) {
@@ -188,7 +188,7 @@ export class DeliveryNotes implements ConfirmParts {
     this.#attempt += 1
     this.#awaitsLog = false
     this.#awaitsMirrors = false
-    if (this.#machine.mayLeaveUnseen(this.#isForMirrors)) this.#makeExact()
+    if (this.#machine.mayLeaveUndelivered(this.#isForMirrors)) this.#makeExact()
   }
 
   /** The delivery order has changed, so the watermark no longer applies. Waiters for a pending extension try again. */
@@ -196,7 +196,7 @@ export class DeliveryNotes implements ConfirmParts {
     this.#watermarkText = undefined
     if (!this.#machine.reach.isLimited && !this.isExtending) return
     this.rest()
-    if (!this.#machine.mayLeaveUnseen(this.#isForMirrors)) this.endNote()
+    if (!this.#machine.mayLeaveUndelivered(this.#isForMirrors)) this.endNote()
     this.#hasExtended = true
   }
 
@@ -312,7 +312,7 @@ export class DeliveryNotes implements ConfirmParts {
       else this.#watch()
       return
     }
-    if (!machine.mayLeaveUnseen(this.#isForMirrors)) return
+    if (!machine.mayLeaveUndelivered(this.#isForMirrors)) return
     if (count === 0 && this.#isForGets) {
       this.#watch()
       return

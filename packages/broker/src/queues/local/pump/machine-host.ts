@@ -62,8 +62,8 @@ export class MachineHost implements QueueHost<LocalRequest> {
   }
 
   /** Applies the settings of `record`. */
-  obey(record: QueueRecord): void {
-    this.machine.obey(rulesOf(record))
+  applyRules(record: QueueRecord): void {
+    this.machine.applyRules(rulesOf(record))
     const { tracer, messageLog } = this.#dependencies
     const isTraced = tracer !== undefined && record.settings.traceSamplingRate !== undefined
     if (isTraced === (this.traces !== undefined)) return
@@ -119,7 +119,7 @@ export class MachineHost implements QueueHost<LocalRequest> {
 
   close(end: QueueEnd): void {
     // The queue may return to this node, and must not recover its present messages from the log then.
-    if (end === 'moved') this.machine.held.tellAll((index) => this.settled.add(index))
+    if (end === 'moved') this.machine.held.forEachMessage((index) => this.settled.add(index))
     if (end !== 'deleted') this.settled.write()
     this.end = end
     this.traces?.close(end)

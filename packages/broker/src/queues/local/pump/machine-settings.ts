@@ -5,7 +5,7 @@ import type { Position } from '@warren/kernel'
 import {
   GROUPS_BY_ROUTING_KEY,
   hashText,
-  isOwnQueue,
+  isInternalQueue,
   isRetaining,
   QUEUE_TYPES,
   type QueueRecord,
@@ -24,7 +24,7 @@ export function orderOf({ name, settings }: QueueRecord, messageLog: MessageLog)
     singleActiveConsumer,
     priorityMax,
     groupOf,
-    isQuorum: QUEUE_TYPES[type].hasBuiltInPriorities && !isOwnQueue(name),
+    isQuorum: QUEUE_TYPES[type].hasBuiltInPriorities && !isInternalQueue(name),
   }
 }
 
