@@ -22,7 +22,7 @@ test('the way of a message is told before it is sent, near misses included', asy
     expect(value).toMatchObject({
       steps: [
         { exchange: 'amq.topic', binding: { destination: 'full', routing_key: 'order.#' }, matched: true },
-        { binding: { destination: 'eu' }, matched: false, why: 'word 2 is "us", "order.eu.*" asks for "eu"' },
+        { binding: { destination: 'eu' }, matched: false, why: 'word 2 is "us", "order.eu.*" requires "eu"' },
       ],
       queues: [{ name: 'full', outcome: 'refused' }],
     })
