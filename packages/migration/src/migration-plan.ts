@@ -84,7 +84,8 @@ export async function planMigration(
   const taken = await planDefinitions(place, { from: old.address.shown, version, clusterName, definitions, queues })
   const theirs = sectionOf(taken.document, 'queues')
     .filter((queue) => queue['auto_delete'] !== true)
-    .map(({ vhost, name }) => ({ vhost: String(vhost) as VhostName, name: String(name) })) // Looked up, or created by the import.
+    // The names are only looked up, or validated by the import.
+    .map(({ vhost, name }) => ({ vhost: String(vhost) as VhostName, name: String(name) }))
   const { metadata } = place.app
   const back = request.goal === 'there' ? planReturn(metadata, definitions, overview) : undefined
   const all = [
@@ -164,7 +165,7 @@ function userIdWarnings({ user, tags }: OldOverview): readonly ClientWarning[] {
   return [{ kind: 'user', vhost: '', name: user, means }]
 }
 
-/** What would become of the definitions alone. */
+/** Plans the import of the definitions, without messages. */
 export async function planDefinitions(
   place: Place,
   { from, version, clusterName, definitions, queues }: OldState,
@@ -197,7 +198,7 @@ export async function planDefinitions(
   return { plan, document }
 }
 
-/** One for each vhost with quorum queues. */
+/** Returns one difference for each vhost with quorum queues. */
 function deliveryLimits(document: JsonObject, version: string): readonly Difference[] {
   const quorum = isRelease4(version) ? sectionOf(document, 'queues').filter((queue) => typeOf(queue) === 'quorum') : []
   const means = "RabbitMQ's default limit of 20 deliveries does not apply on Warren: set delivery-limit in a policy"
@@ -247,7 +248,7 @@ function diskObstacles({ node }: Place, queues: readonly OldQueue[]): readonly s
     .filter(({ name, type }) => name !== UNROUTED && type !== 'stream')
     .reduce((sum, { messageBytes }) => sum + messageBytes, 0)
   const { diskFreeBytes: free, diskFreeLimitBytes: limit } = node.snapshot()
-  // 0: not measured, or nothing is kept on a disk.
+  // 0 means that the space was not measured, or that the node stores nothing on disk.
   if (free === 0 || needed <= free - limit) return []
   return [
     `not enough disk space: RabbitMQ holds ${inMebibytes(needed)} MiB of messages, and this node has ${inMebibytes(free - limit)} MiB available`,

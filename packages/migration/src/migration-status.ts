@@ -111,7 +111,7 @@ async function queueRows(
   const isExcluded = exclusionBy(record.rules)
   const row = (vhost: string, name: string, queue: OldQueue | undefined): MigratedQueue => {
     const { here, there } = consumers(vhost, name)
-    const own = metadata.queue(vhost as VhostName, name as QueueName) // Looked up.
+    const own = metadata.queue(vhost as VhostName, name as QueueName) // The casts are only for a lookup.
     const counts = own && numbers.get(own.uid)
     return {
       vhost,

@@ -1,9 +1,9 @@
 /**
- * Proves that a migration has lost nothing, while clients go on working. What they publish and take changes the queues all the time, so that
- * one side's are not compared with the other's. What holds at any moment is this:
+ * Verifies that a migration has lost no message while clients keep running. Queue lengths change all the time, so they
+ * are not compared between the brokers. These invariants hold at any moment instead:
  *
- * V1 What a side has confirmed to the links has come there by its own count, which is read later, until it has caught up.
- * V2 In a queue that nobody has taken from, each message is there that the links remember by its content.
+ * V1 A broker's own publish count, read later and once it has caught up, covers all that it confirmed to the shovels.
+ * V2 A queue from which nothing has been consumed contains every message that the shovels sampled.
  */
 
 import { ok, type Result } from '@warren/kernel'
@@ -17,15 +17,15 @@ import { type CarriedSum, carriedSums } from './verifying/carried-sums.ts'
 import { type SoughtSamples, soughtSamples } from './verifying/sought-samples.ts'
 
 type VerifiedQueue = Pick<MigratedQueue, 'vhost' | 'name' | 'messages_here' | 'messages_there'> & {
-  /** Confirmed to the links by the side that got them. */
+  /** Messages that the receiving broker has confirmed to the shovels. */
   readonly carried_here: number
   readonly carried_there: number
-  /** On the links now. */
+  /** Messages that are in flight now. */
   readonly under_way: number
-  /** At most so many have arrived twice. */
+  /** An upper bound on the number of duplicates. */
   readonly twice: number
   readonly missing: number
-  /** Messages that were sought here by their content; the others were taken since. */
+  /** Sampled messages that were searched for in Warren. Those not found may have been consumed. */
   readonly sought: number
   readonly found: number
 }
@@ -43,14 +43,14 @@ const NUMBERS = [
 ] as const
 
 export type MigrationProof = Pick<MigrationStatus, 'from' | 'goal' | 'left'> & {
-  /** What was carried before is not counted. */
+  /** Messages moved before this time are not counted. */
   readonly since: number
   readonly queues: readonly VerifiedQueue[]
   readonly totals: { readonly [name in (typeof NUMBERS)[number]]: number }
   /** Messages that are still on the source broker, delayed ones included. They are not missing. */
   readonly not_moved: number
   readonly missing: readonly string[]
-  /** What cannot be told, and why. */
+  /** The checks that could not be made, with the reasons. */
   readonly unknown: readonly string[]
 }
 
@@ -113,7 +113,8 @@ export async function verifyMigration(place: Place): Promise<Result<MigrationPro
       (sum, { messages }) => sum + messages,
       total(goal === 'here' ? 'messages_there' : 'messages_here'),
     ),
-    totals: Object.fromEntries(NUMBERS.map((name) => [name, total(name)])) as MigrationProof['totals'], // All of them.
+    // `NUMBERS` lists every key.
+    totals: Object.fromEntries(NUMBERS.map((name) => [name, total(name)])) as MigrationProof['totals'],
     unknown: [
       ...carried.missing.map((node) => `messages moved by node ${node}: the node does not respond`),
       ...Object.entries(arrivals.problems).map(

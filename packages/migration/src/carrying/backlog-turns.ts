@@ -45,7 +45,7 @@ export class BacklogTurns {
   }
 }
 
-/** Messages by `keyOf` vhost and queue. */
+/** Message counts by `keyOf` vhost and queue. */
 type Backlogs = ReadonlyMap<string, number>
 
 /** RabbitMQ on two cores delivers this many messages in a third of a second. */

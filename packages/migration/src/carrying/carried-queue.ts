@@ -1,6 +1,7 @@
 /**
- * The shovel of a queue that is on both sides of a migration. It carries one way at a time, so that nothing circles: to where more consumers
- * are. Those of the other side come first (its own consumer has the lowest priority): both sides are served.
+ * The shovel of a queue that exists on both brokers. It moves messages in one direction at a time, so that none can
+ * loop: towards the broker with more consumers. Its own consumer has the lowest priority, so clients on the source
+ * broker are still served first.
  */
 import { tableToPlain } from '@warren/codec'
 import type { VhostName } from '@warren/kernel'
@@ -19,7 +20,7 @@ import { UNROUTED, wayExchange } from '../state/way-exchanges.ts'
 export interface CarriedQueue {
   readonly vhost: VhostName
   readonly name: string
-  /** Where its messages go now. */
+  /** The broker to which the shovel currently moves messages. */
   readonly to: Side
 }
 
@@ -31,18 +32,18 @@ export function shovelName(queue: string): string {
   return `${MIGRATION_SHOVEL_PREFIX}${queue}`
 }
 
-/** Undefined for a shovel of another name. */
+/** Returns undefined if the shovel does not belong to a migration. */
 export function queueOfShovel(name: string): string | undefined {
   return name.startsWith(MIGRATION_SHOVEL_PREFIX) ? name.slice(MIGRATION_SHOVEL_PREFIX.length) : undefined
 }
 
-/** `arguments` of a row of list_consumers. */
+/** Whether the `arguments` of a list_consumers row identify a migration's own consumer. */
 export function isOwnRow(typed: Json | undefined): boolean {
   const entries = Array.isArray(typed) ? (typed as readonly Json[]) : []
   return entries.some((entry) => Array.isArray(entry) && entry[0] === 'x-priority' && isOwnConsumer(entry[2]))
 }
 
-/** Those that have their shovel. O(parameters). */
+/** The queues that have a migration shovel. O(parameters). */
 export function carriedQueues(metadata: Metadata): readonly CarriedQueue[] {
   const found: CarriedQueue[] = []
   for (const parameter of metadata.parameters()) {
@@ -74,15 +75,15 @@ export function lastingQueues(metadata: Metadata): readonly QueueRecord[] {
 }
 
 /**
- * With as many on each side, or none: to where it goes in the end. So a consumer that leaves the side which is given up need not be seen on
- * the other, which RabbitMQ shows up to five seconds late; and nothing stays behind where the last one has gone.
+ * A tie goes to the migration's goal. A consumer that leaves the source broker then turns the shovel before it is
+ * visible on the other one, which takes RabbitMQ up to five seconds, and no messages stay behind without consumers.
  */
 export function directionOf(consumers: { readonly here: number; readonly there: number }, goal: Side): Side {
   if (consumers.here === consumers.there) return goal
   return consumers.here > consumers.there ? 'here' : 'there'
 }
 
-/** `prefetch`: undefined for that of any shovel. */
+/** Builds the shovel's parameter value. An undefined `prefetch` selects the default. */
 export function shovelOf(
   queue: QueueRecord,
   to: Side,
@@ -93,7 +94,7 @@ export function shovelOf(
   const there = amqp.map((address) => addressWithin(address, queue.vhost))
   const made = Object.fromEntries(
     Object.entries(tableToPlain(queue.arguments)).filter(([name]) => name.startsWith('x-')),
-  ) as JsonObject // Integers beyond 2^53 are numbers there.
+  ) as JsonObject // Integers beyond 2^53 become plain numbers.
   return {
     ...(prefetch === undefined ? {} : { 'src-prefetch-count': prefetch }),
     'src-uri': to === 'here' ? there : here,
@@ -110,7 +111,7 @@ function innerAddress(vhost: string): string {
   return `amqp:///${encodeURIComponent(vhost)}`
 }
 
-/** That of a broker, for one of its vhosts. */
+/** Replaces the vhost of a broker address. */
 export function addressWithin(address: string, vhost: string): string {
   const [, place = '', query = ''] = /^([^?]*)(\?.*)?$/s.exec(address) ?? []
   return `${place.replace(/^(amqps?:\/\/[^/]*).*$/s, '$1')}/${encodeURIComponent(vhost)}${query}`

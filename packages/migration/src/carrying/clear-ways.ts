@@ -1,4 +1,4 @@
-/** Takes away what a migration has put on both sides: its shovels first, then the exchanges that they used. */
+/** Removes the objects that a migration created on both brokers: first its shovels, then their exchanges and queues. */
 import { type ExchangeName, fail, ok, type QueueName, type Result, type VhostName } from '@warren/kernel'
 import type { Place } from '@warren/operations'
 import { sectionOf } from '@warren/operations'
@@ -12,14 +12,14 @@ import { clearShovels } from './migration-shovels.ts'
 const AT_ONCE = 16
 const ROUNDS_MAX = 3
 /**
- * One after the other. The queue keeps what the exchanges cannot route; and in RabbitMQ 3.10 a queue may crash when it is deleted at the same
- * time as an exchange that it is bound to.
+ * The deletion order. The queue must outlive the exchanges whose unroutable messages it saves, and a RabbitMQ 3.10
+ * queue can crash if it is deleted at the same time as an exchange that it is bound to.
  */
 const KINDS = ['exchanges', 'queues'] as const
 
 type Way = NamedQueue & { readonly kind: (typeof KINDS)[number] }
 
-/** Resolves to what stays, which harms nobody. */
+/** Resolves to a warning for each object that could not be deleted. Such objects are harmless. */
 export async function clearWays(place: Place, record: MigrationRecord): Promise<Result<readonly string[], string>> {
   if (!(await clearShovels(place.app))) return fail(`${NO_QUORUM}; run finish again`)
   return ok([...(await clearHere(place)), ...(await clearThere(record))])
@@ -28,7 +28,8 @@ export async function clearWays(place: Place, record: MigrationRecord): Promise<
 async function clearHere({ app }: Place): Promise<readonly string[]> {
   const kept: string[] = []
   for (const { vhost, name } of sectionOf(ownDefinitions(app.metadata), 'exchanges').filter(isWay)) {
-    const place = { vhost: String(vhost) as VhostName, name: String(name) as ExchangeName } // Of the metadata itself.
+    // The names come from the metadata.
+    const place = { vhost: String(vhost) as VhostName, name: String(name) as ExchangeName }
     const outcome = await app.propose({ kind: 'deleteExchange', ...place, ifUnused: false })
     if (!outcome.ok) kept.push(`exchange "${place.name}" was not deleted from Warren: ${outcome.error.kind}`)
   }
@@ -42,8 +43,8 @@ async function clearHere({ app }: Place): Promise<readonly string[]> {
 }
 
 /**
- * What is gone is told by its definitions, not by its answers: RabbitMQ 3.10 says that it has deleted a queue whose process has crashed over
- * it, and starts that again; and what was deleted may have lost its answer.
+ * Checks the result in the definitions instead of trusting the responses. RabbitMQ 3.10 reports a queue as deleted even
+ * if its process crashed and was restarted, and the response to a successful deletion can be lost.
  */
 async function clearThere({ api }: MigrationRecord): Promise<readonly string[]> {
   const found = OldBroker.at(api)
@@ -72,7 +73,7 @@ async function clearThere({ api }: MigrationRecord): Promise<readonly string[]> 
   }
 }
 
-/** `refusals` gets the last one of each, by `keyOf` kind, vhost and name. */
+/** Records the last error of each object in `refusals`, by `keyOf` kind, vhost and name. */
 async function removeAll(old: OldBroker, ways: readonly Way[], refusals: Map<string, string>): Promise<void> {
   const remove = async ({ kind, vhost, name }: Way): Promise<void> => {
     const removed = await old.remove(kind, { vhost, name })

@@ -1,4 +1,4 @@
-/** How many consumers of clients a queue has on each side of a migration. */
+/** Counts a queue's consumers on each broker, excluding the migration's shovels. */
 import { ok, type Result } from '@warren/kernel'
 import { gatherRows, isOwnConsumer, type Place } from '@warren/operations'
 import type { OldBroker } from '../rabbitmq/old-broker.ts'
@@ -7,7 +7,7 @@ import { isOwnRow } from './carried-queue.ts'
 
 export type ConsumerCounts = (vhost: string, queue: string) => { readonly here: number; readonly there: number }
 
-/** Of one side, by `keyOf` vhost and queue. */
+/** The consumer counts of one broker, by `keyOf` vhost and queue. */
 export type SideConsumers = ReadonlyMap<string, number>
 
 export async function countConsumers(place: Place, old: OldBroker): Promise<Result<ConsumerCounts, string>> {

@@ -1,4 +1,4 @@
-/** Sets the shovels of a migration so that the messages of each queue go to where its consumers are, and clears them. */
+/** Creates, reverses and deletes a migration's shovels, so that each queue's messages move towards its consumers. */
 import { isDeepStrictEqual } from 'node:util'
 import { fail, ok, type QueueName, type Result } from '@warren/kernel'
 import type { AppControl, Place } from '@warren/operations'
@@ -21,7 +21,7 @@ interface Situation {
 
 const CHANGES_AT_ONCE = 64
 
-/** For all of `queues`, also those that have one: the addresses may be others now. One that is as it should be runs on. */
+/** Sets the shovel of every queue, because the addresses may have changed. An unchanged shovel keeps running. */
 export async function setShovels(
   place: Place,
   { record, old }: { readonly record: MigrationRecord; readonly old: OldBroker },
@@ -35,16 +35,17 @@ export async function setShovels(
   const idle = queues.filter((queue) => !isConsumed(consumers, queue))
   const keys = idle.map(({ vhost, name }) => keyOf(vhost, name))
   const shares = backlogShares(new Map(keys.map((key) => [key, backlogs.value.get(key) ?? 0])))
-  // Those for which somebody waits log in first.
+  // Shovels of queues with consumers connect first.
   const ordered = [...queues.filter((queue) => isConsumed(consumers, queue)), ...idle]
   const ways = await waysOf(place, ordered, { record, consumers, turns: new BacklogTurns() })
   return setAll(place.app, ways, { record, shares, total: queues.length })
 }
 
-/** Of those that there are now; the RabbitMQ is not asked. Returns how many have another way. */
+/** Reverses existing shovels as needed, without querying RabbitMQ. Returns how many were reversed. */
 export async function turnShovels(place: Place, situation: Situation): Promise<Result<number, string>> {
   const { metadata } = place.app
-  const carried = carriedQueues(metadata).filter(({ vhost, name }) => metadata.queue(vhost, name as QueueName)) // Looked up.
+  // The cast is only for a lookup.
+  const carried = carriedQueues(metadata).filter(({ vhost, name }) => metadata.queue(vhost, name as QueueName))
   const ways = (await waysOf(place, carried, situation)).filter(({ to }, at) => to !== carried[at]?.to)
   // An operator may have changed the goal or excluded queues meanwhile.
   if (!isDeepStrictEqual(migrationOf(place.app.metadata), situation.record)) return ok(0)
@@ -69,7 +70,7 @@ function isConsumed(consumers: ConsumerCounts, { vhost, name }: Queue): boolean 
   return here + there > 0
 }
 
-/** In the order of `queues`. */
+/** Decides the direction for each of `queues`, in their order. */
 async function waysOf(place: Place, queues: readonly Queue[], situation: Situation): Promise<readonly CarriedQueue[]> {
   const { record, consumers } = situation
   const waiting = record.goal === 'there' ? await waitingHere(place, queues, situation) : new Set<string>()
@@ -111,7 +112,7 @@ async function setAll(
   }: { readonly record: MigrationRecord; readonly shares: ReadonlyMap<string, number>; readonly total: number },
 ): Promise<Result<void, string>> {
   const set = async ({ vhost, name, to }: CarriedQueue): Promise<string | undefined> => {
-    const queue = app.metadata.queue(vhost, name as QueueName) // Looked up.
+    const queue = app.metadata.queue(vhost, name as QueueName) // The cast is only for a lookup.
     if (queue === undefined) return undefined
     const value = shovelOf(queue, to, { amqp: record.amqp, prefetch: shares.get(keyOf(vhost, name)) })
     const command = componentCommand(app.metadata, { component: SHOVEL, vhost, name: shovelName(name), value })

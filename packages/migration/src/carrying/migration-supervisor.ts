@@ -1,9 +1,9 @@
 /**
- * As long as there is a migration, one node of the cluster sees to it that messages go to where their consumers are.
+ * During a migration, one node of the cluster keeps each shovel pointing towards its queue's consumers.
  *
- * Consumers on this side are seen at little cost, those on the other by questions that make a large RabbitMQ sweat, and that a busy one answers
- * late. So this side is glanced at all the time, and what has changed is acted on at once, with what is known of the other. That is looked at
- * meanwhile: often while clients are on the move, and else now and then.
+ * Listing Warren's consumers is cheap, whereas listing those of a large or busy RabbitMQ is expensive and slow. The
+ * supervisor therefore polls Warren continuously and acts on changes at once, using RabbitMQ's last known state. It
+ * polls RabbitMQ concurrently: often while clients are moving, and less often otherwise.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { errorMessage, type Log } from '@warren/kernel'
@@ -15,22 +15,22 @@ import { bothSides, consumersHere, consumersThere, type SideConsumers } from './
 import { clearShovels, turnShovels } from './migration-shovels.ts'
 
 const GLANCE_MS = 250
-/** A look or glance rests for so many times as long as it took. */
+/** The pause after a poll is this many times its duration. */
 const REST_SHARE = 10
 const GLANCE_MS_MAX = 1_000
 const LOOK_MS = 2_000
 const LOOK_MS_MAX = 5_000
-/** A client that has left one side comes to the other within this time. */
+/** A client that has left one broker is expected on the other within this time. */
 const MOVING_MS = 15_000
 const MOVING_LOOK_MS = 500
 const MOVING_REST_SHARE = 2
 
-/** What is known while this node attends to one migration. */
+/** The state that this node keeps while it supervises one migration. */
 interface Sight {
   readonly record: MigrationRecord
   readonly turns: BacklogTurns
   here: SideConsumers | undefined
-  /** Undefined until the other side has answered, and when it does not. */
+  /** Undefined until RabbitMQ has responded, and after a failed poll. */
   there: SideConsumers | undefined
   isNews: boolean
   isLooking: boolean
@@ -46,7 +46,7 @@ export class MigrationSupervisor {
   #isOver = false
   #sight: Sight | undefined
 
-  /** Does nothing while the application is stopped, or kept from its clients. */
+  /** The supervisor is idle while the application is stopped or paused. */
   constructor(node: NodeControl, log: Log) {
     this.#node = node
     this.#log = log.scope('migration')
@@ -61,7 +61,7 @@ export class MigrationSupervisor {
   #rest(forMs: number): void {
     if (this.#isOver) return
     this.#timer = setTimeout(() => {
-      // Whatever goes wrong, it is looked again.
+      // Polling continues after any error.
       this.#attend().then(
         (restMs) => this.#rest(restMs),
         (error: unknown) => {
@@ -72,17 +72,17 @@ export class MigrationSupervisor {
     }, forMs).unref()
   }
 
-  /** Returns how long to rest. */
+  /** Returns the delay until the next call. */
   async #attend(): Promise<number> {
     const node = this.#node
     const app = node.appState === 'running' ? node.app() : undefined
     const before = this.#sight
     this.#sight = undefined
-    // Every node finds the same one; two at a time for a moment set the same.
+    // The first running member supervises. If two overlap briefly, they make the same changes.
     if (app === undefined || [...app.metadata.members()].find(({ running }) => running)?.id !== node.id) return LOOK_MS
     const record = migrationOf(app.metadata)
     if (record === undefined) {
-      // One that was turned while the migration was finished.
+      // Reversing a shovel may have recreated it while the migration was being finished.
       if (before !== undefined) await clearShovels(app)
       return LOOK_MS
     }
@@ -104,7 +104,7 @@ export class MigrationSupervisor {
       sight.nextLookMs = startedMs
     }
     if (!sight.isLooking && startedMs >= sight.nextLookMs) void this.#look(sight)
-    // On the way home a backlog may be through, and the next one is due.
+    // When moving back, a backlog may have finished, which lets the next one start.
     if ((sight.isNews || sight.record.goal === 'there') && sight.there !== undefined) {
       sight.isNews = false
       const turned = await turnShovels(place, { ...sight, consumers: bothSides({ here, there: sight.there }) })
@@ -134,7 +134,7 @@ export class MigrationSupervisor {
     sight.nextLookMs = endedMs + Math.min(restMs, LOOK_MS_MAX)
   }
 
-  /** Once, however often it is looked. */
+  /** Logs a problem once, until it changes. */
   #tell(problem: string | undefined): void {
     if (problem !== undefined && problem !== this.#problem)
       this.#log.warn('migration cannot list consumers: shovels keep their direction', { reason: problem })

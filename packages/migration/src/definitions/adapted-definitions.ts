@@ -28,7 +28,7 @@ import { withoutWays } from '../state/way-exchanges.ts'
 import { argumentsOf, typeOf } from './definitions-file.ts'
 
 export type Difference = {
-  /** Of a definition. */
+  /** The kind of definition, such as `queue` or `policy`. */
   readonly kind: string
   readonly vhost: string
   readonly name: string
@@ -41,11 +41,11 @@ export interface AdaptedDefinitions {
   readonly differences: readonly Difference[]
 }
 
-/** This cluster has its own. */
+/** Global parameters that identify a cluster and must not be copied. */
 const OWN_GLOBALS: ReadonlySet<Json | undefined> = new Set(['cluster_name', 'internal_cluster_id'])
-/** They say nothing of the definition itself. */
+/** Errors that reflect the cluster's current state rather than the definition. */
 const PASSING: ReadonlySet<DomainError['kind']> = new Set(['queueLimitReached', 'homeNodeDown', 'diskFull'])
-/** Nothing has this name. */
+/** An unused name, with which an object is evaluated as if it were new. */
 const TRIAL = 'warren.migration.trial'
 const PLUGIN_PARAMETER = 'keeps running on RabbitMQ: create it on Warren once its queues have moved'
 
@@ -95,7 +95,7 @@ interface Adaption {
   /** Undefined if the policies need no translation. */
   readonly policyVersion: string | undefined
   readonly differences: Difference[]
-  /** By kind, vhost and name. */
+  /** The skipped objects, by `keyOf` kind, vhost and name. */
   readonly gone: Set<string>
 }
 
@@ -147,7 +147,8 @@ function fitting(adaption: Adaption, kind: 'queue' | 'exchange', items: readonly
 function withOwnArguments({ metadata, version }: Adaption, queue: JsonObject): JsonObject {
   const type = typeOf(queue)
   const given = type === 'classic' ? argumentsOf(queue) : { ...argumentsOf(queue), 'x-queue-type': type }
-  const present = metadata.queue(queue['vhost'] as VhostName, queue['name'] as QueueName) // Looked up.
+  // The casts are only for a lookup.
+  const present = metadata.queue(queue['vhost'] as VhostName, queue['name'] as QueueName)
   const own = present === undefined ? given : (tableToPlain(present.arguments, BigInt) as JsonObject)
   // RabbitMQ 4 exports the type of every queue, and lacks the arguments that it refuses.
   const essence = (all: JsonObject): JsonObject =>
@@ -162,10 +163,10 @@ function isDeclared({ name }: JsonObject): boolean {
   return name !== '' && !String(name).startsWith('amq.')
 }
 
-/** For example the exchange of RabbitMQ's log. */
+/** Whether the name is a built-in exchange that Warren lacks, such as RabbitMQ's log exchange. */
 function isUnknownBuiltIn(metadata: Metadata, name: string): boolean {
   if (isDeclared({ name })) return false
-  return ![...metadata.vhosts()].some((vhost) => metadata.exchange(vhost.name, name as ExchangeName)) // Looked up.
+  return ![...metadata.vhosts()].some((vhost) => metadata.exchange(vhost.name, name as ExchangeName))
 }
 
 function adaptParameter(adaption: Adaption, item: JsonObject): readonly JsonObject[] {
@@ -243,7 +244,7 @@ function refusedKeys(error: DomainError): readonly string[] {
   })
 }
 
-/** The key would have an effect. */
+/** Describes a supported key whose value is invalid. */
 function wrongValueText(error: DomainError): string | undefined {
   const wrong = error.kind === 'invalidPolicy' ? error.problems.find(({ kind }) => kind === 'invalidValue') : undefined
   if (wrong?.kind !== 'invalidValue') return undefined

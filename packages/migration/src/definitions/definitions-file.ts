@@ -1,12 +1,12 @@
-/** A file of definitions in the place of a RabbitMQ that runs: what it tells of its queues, without messages. RabbitMQ 3.8 to 4.x. */
+/** Reads an exported definitions file of RabbitMQ 3.8 to 4.x in place of a running broker. It has no message counts. */
 import { compilePattern, type Json } from '@warren/model'
 import { isJsonObject, type JsonObject, SECTIONS, sectionOf } from '@warren/operations'
 import type { OldQueue, OldState } from '../rabbitmq/old-broker.ts'
 
-/** They belong to a vhost each, which the export of a single one leaves out. */
+/** The sections whose objects belong to a vhost. The export of a single vhost omits that field. */
 const IN_VHOST = ['permissions', 'topic_permissions', 'parameters', 'policies', 'queues', 'exchanges', 'bindings']
 
-/** Undefined when it has no definitions. `vhost`: for a file that does not say which one it is of. */
+/** Returns undefined if the file has no definitions. `vhost` applies to a file that names none. */
 export function stateOfFile(file: JsonObject, vhost: string): OldState | undefined {
   if (!SECTIONS.some((section) => Array.isArray(file[section]))) return undefined
   const definitions = withVhost(file, vhost)
@@ -52,7 +52,7 @@ function queuesOf(definitions: JsonObject): readonly OldQueue[] {
   })
 }
 
-/** RabbitMQ 4 names it beside the arguments. */
+/** RabbitMQ 4 exports the type as a field of its own, not as an argument. */
 export function typeOf(queue: JsonObject): string {
   return text(argumentsOf(queue)['x-queue-type'], text(queue['type'], 'classic'))
 }

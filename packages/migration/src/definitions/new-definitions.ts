@@ -1,4 +1,4 @@
-/** What one side has and the other has not. */
+/** Finds the definitions that one broker has and the other lacks. */
 import type { Metadata } from '@warren/model'
 import { definitionName, definitionSections, type JsonObject, SECTIONS, sectionOf } from '@warren/operations'
 

@@ -1,8 +1,8 @@
-/** Where the HTTP API of a RabbitMQ is, as operators type it: `http://USER:PASSWORD@HOST:PORT`. */
+/** Parses the address of RabbitMQ's HTTP API: `http://USER:PASSWORD@HOST:PORT`. */
 import { fail, ok, type Result } from '@warren/kernel'
 
 export interface ApiAddress {
-  /** Without credentials: for whoever looks. */
+  /** The address without credentials, safe to display. */
   readonly shown: string
   readonly host: string
   readonly user: string
@@ -12,7 +12,7 @@ export interface ApiAddress {
 const API_PORT = 15_672
 const HOW = "invalid address: use that of RabbitMQ's HTTP API, http://USER:PASSWORD@HOST:15672"
 
-/** No credentials: `guest`. No port: that of the API. The error never repeats the text, which may have a password. */
+/** The user defaults to `guest` and the HTTP port to 15672. Errors never repeat the text, which may have a password. */
 export function parseApiAddress(text: string): Result<ApiAddress, string> {
   const url = URL.canParse(text) ? new URL(text) : undefined
   if (url === undefined || !/^https?:$/.test(url.protocol) || url.hostname === '') return fail(HOW)
@@ -36,6 +36,6 @@ function decoded(text: string): string | undefined {
   try {
     return decodeURIComponent(text)
   } catch {
-    return undefined // Said to the user as what it is.
+    return undefined // The caller reports the invalid encoding.
   }
 }

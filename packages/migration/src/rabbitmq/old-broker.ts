@@ -1,4 +1,4 @@
-/** The RabbitMQ at the other end of a migration, 3.x or 4.x, as its HTTP API tells and takes it. Errors are sentences for operators. */
+/** A client for the HTTP API of RabbitMQ 3.x and 4.x. Errors are messages for operators. */
 
 import { errorMessage, fail, ok, parseTrustedJson, type Result, stringifyJson } from '@warren/kernel'
 import type { Json } from '@warren/model'
@@ -12,11 +12,11 @@ export interface OldQueue {
   readonly vhost: string
   readonly name: string
   readonly type: string
-  /** False where it does not say what the queue holds: its node is down, or has no statistics. The numbers are 0 then. */
+  /** False if RabbitMQ reports no counts, because the queue's node is down or has no statistics. They are then 0. */
   readonly isCounted: boolean
   readonly messages: number
   readonly messageBytes: number
-  /** Messages a second that are published to it. */
+  /** The publish rate in messages per second. */
   readonly published: number
   readonly isMirrored: boolean
   /** The effective policy merged with the arguments, by policy key (without `x-`). Absent for a file. */
@@ -25,7 +25,7 @@ export interface OldQueue {
   readonly isPolled?: boolean
 }
 
-/** What is known of the other side, by itself or by a file. */
+/** The state of RabbitMQ, from its API or from a definitions file. */
 export interface OldState {
   readonly from: string
   readonly version: string
@@ -52,14 +52,14 @@ export interface OldOverview {
   readonly user: string
   readonly isAdministrator: boolean
   readonly tags: readonly string[]
-  /** Of AMQP without TLS; undefined where there is none. */
+  /** The port of the plain AMQP listener, if there is one. */
   readonly amqpPort: number | undefined
-  /** With those of its plugins; undefined where it does not say. */
+  /** Includes the types of plugins. Undefined if RabbitMQ does not report them. */
   readonly exchangeTypes: readonly string[] | undefined
 }
 
 const ANSWER_MS = 30_000
-/** Some 100,000 queues. */
+/** Enough for about 100,000 queues. */
 const ANSWER_BYTES_MAX = 256 * 1024 ** 2
 const GET_COUNTERS = ['get', 'get_no_ack', 'get_empty']
 const QUEUE_COLUMNS = [
@@ -82,7 +82,7 @@ export class OldBroker {
     this.address = address
   }
 
-  /** `api`: as operators type it. */
+  /** `api` is the address as an operator typed it. */
   static at(api: string): Result<OldBroker, string> {
     const address = parseApiAddress(api)
     return address.ok ? ok(new OldBroker(address.value)) : address
@@ -117,20 +117,20 @@ export class OldBroker {
     return isJsonObject(answer.value) ? ok(answer.value) : fail(`${this.address.shown}: ${NOT_RABBITMQ}`)
   }
 
-  /** What is there is kept. */
+  /** Imports definitions. Existing objects are kept. */
   async define(definitions: JsonObject): Promise<Result<void, string>> {
     const answer = await this.#ask('/definitions', { method: 'POST', body: stringifyJson(definitions) })
     return answer.ok ? ok(undefined) : answer
   }
 
-  /** A queue only if it is empty. */
+  /** A queue is deleted only if it is empty. */
   async remove(kind: 'queues' | 'exchanges', { vhost, name }: NamedQueue): Promise<Result<void, string>> {
     const path = [vhost, name].map(encodeURIComponent).join('/')
     const answer = await this.#ask(`/${kind}/${path}${kind === 'queues' ? '?if-empty=true' : ''}`, { method: 'DELETE' })
     return answer.ok ? ok(undefined) : answer
   }
 
-  /** Their numbers are up to five seconds old. */
+  /** The counts are up to five seconds old. */
   async queues(): Promise<Result<readonly OldQueue[], string>> {
     const answer = await this.#get(`/queues?columns=${QUEUE_COLUMNS}`)
     if (!answer.ok) return answer
@@ -190,7 +190,9 @@ export class OldBroker {
     )
   }
 
-  /** By `keyOf` vhost and exchange: how many messages were published to it. Some seconds old; empty where nobody counts. */
+  /**
+   * Publish counts by `keyOf` vhost and exchange. They are a few seconds old, and absent if statistics are disabled.
+   */
   async publishedThrough(): Promise<Result<ReadonlyMap<string, number>, string>> {
     const answer = await this.#get('/exchanges?columns=vhost,name,message_stats.publish_in')
     if (!answer.ok) return answer
@@ -205,14 +207,14 @@ export class OldBroker {
     return answer.ok ? ok(objects(answer.value).length) : answer
   }
 
-  /** When the last of its nodes did; milliseconds since 1970 by this machine's clock. */
+  /** When the most recently started node started, in milliseconds since 1970 on this machine's clock. */
   async startedMs(): Promise<Result<number, string>> {
     const answer = await this.#get('/nodes?columns=name,uptime')
     if (!answer.ok) return answer
     return ok(Math.max(0, ...objects(answer.value).map((node) => Date.now() - numberIn(node, 'uptime'))))
   }
 
-  /** Of clients: as what, from where, and what they call themselves. */
+  /** The user, peer host and connection name of each connection. */
   async connections(): Promise<Result<readonly { readonly client: string; readonly name: string }[], string>> {
     const answer = await this.#get('/connections?columns=user,peer_host,client_properties.connection_name')
     if (!answer.ok) return answer
@@ -268,7 +270,7 @@ function objects(value: Json | undefined): readonly JsonObject[] {
   return Array.isArray(value) ? (value as readonly Json[]).filter(isJsonObject) : []
 }
 
-/** 0 where it is not known yet. */
+/** Returns 0 for a missing value. */
 function numberIn(value: JsonObject, ...path: readonly string[]): number {
   let found: Json | undefined = value
   for (const key of path) found = isJsonObject(found) ? found[key] : undefined

@@ -1,12 +1,16 @@
-/** Where releases of RabbitMQ differ, for a migration. A version that is none counts as an old one. */
+/**
+ * The differences between RabbitMQ releases that affect a migration. An unparsable version counts as an old release.
+ */
 import type { Json } from '@warren/model'
 
-/** It has no mirrored queues, and limits the deliveries of quorum queues by itself. */
+/** RabbitMQ 4 has no mirrored queues, and applies a default delivery limit to quorum queues. */
 export function isRelease4(version: string): boolean {
   return Number.parseInt(version, 10) >= 4
 }
 
-/** Since 4.3 it refuses queues that are neither durable nor exclusive, and older forms of classic queues (its release notes). */
+/**
+ * According to its release notes, RabbitMQ 4.3 refuses transient non-exclusive queues and older classic queue modes.
+ */
 export function isStrictRelease(version: string): boolean {
   const [major = 0, minor = 0] = version.split('.').map((part) => Number.parseInt(part, 10))
   return major > 4 || (major === 4 && minor >= 3)

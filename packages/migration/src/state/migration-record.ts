@@ -31,7 +31,7 @@ const PLACE = { component: 'migration', vhost: '', name: 'migration' } as const
 export function migrationOf(metadata: Metadata): MigrationRecord | undefined {
   for (const { component, value } of metadata.parameters()) {
     if (component !== PLACE.component) continue
-    const record = JSON.parse(value) as Json // As storeMigration writes it.
+    const record = JSON.parse(value) as Json // Written by `storeMigration`.
     return isJsonObject(record) ? (record as unknown as MigrationRecord) : undefined
   }
   return undefined

@@ -1,4 +1,4 @@
-/** Names within each other, such as a vhost and a queue, as one key of a map. */
+/** Joins nested names, such as a vhost and a queue, into one map key. */
 import type { Json } from '@warren/model'
 
 export function keyOf(...names: readonly (Json | undefined)[]): string {

@@ -1,6 +1,7 @@
 /**
- * What carried messages go through, on both sides: an exchange for each queue, so that a message keeps its routing key, which a shovel to a
- * queue would replace. What finds its queue deleted is kept by a queue of its own: nothing is lost.
+ * The exchanges through which shovels publish on both brokers. Each queue gets one, so that messages keep their routing
+ * keys, which a shovel to a queue would replace. If the queue is deleted, an alternate exchange saves its messages in
+ * the queue `migrate-unrouted`.
  */
 
 import { isJsonObject, type JsonObject, sectionOf } from '@warren/operations'
@@ -14,11 +15,11 @@ export interface NamedQueue {
 export const UNROUTED = 'migrate-unrouted'
 const PREFIX = 'migrate-to-'
 const NAME_BYTES_MAX = 255
-/** Whatever the default of the vhost is: a quorum queue cannot be deleted on the condition that it is empty. */
+/** Overrides the vhost's default type, because a quorum queue cannot be deleted with if-empty. */
 const CLASSIC = { 'x-queue-type': 'classic' } as const
 const FANOUT = { type: 'fanout', durable: true, auto_delete: false, internal: false } as const
 
-/** Undefined for a queue whose name leaves no room for it: its messages get its name as their key. */
+/** Returns undefined if the name would be too long. That queue's messages then get its name as their routing key. */
 export function wayExchange(queue: string): string | undefined {
   const name = `${PREFIX}${queue}`
   return Buffer.byteLength(name) > NAME_BYTES_MAX ? undefined : name
@@ -48,7 +49,7 @@ export function wayDefinitions(carried: readonly NamedQueue[]): JsonObject {
   }
 }
 
-/** Definitions as they are without a migration. */
+/** Removes the migration's own exchanges, queues and bindings from the definitions. */
 export function withoutWays(document: JsonObject): JsonObject {
   const exchanges = sectionOf(document, 'exchanges')
   const own = new Set(exchanges.filter(isWay).map(({ vhost, name }) => keyOf(vhost, name)))

@@ -1,4 +1,4 @@
-/** How many messages have come through the exchange of each queue, as the side that got them counts. */
+/** Reads how many messages each broker has received through the migration exchange of each queue. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { gatherRows, type Place } from '@warren/operations'
@@ -9,18 +9,18 @@ import { wayExchange } from '../state/way-exchanges.ts'
 import type { CarriedSum } from './carried-sums.ts'
 
 export interface Arrivals {
-  /** Undefined where nobody counts. */
+  /** Returns undefined if there is no reliable count. */
   of(sum: Pick<CarriedSum, 'vhost' | 'queue' | 'to'>): number | undefined
-  /** Why the counts of a side say nothing. */
+  /** Why a broker's counts are unreliable. */
   readonly problems: Readonly<Partial<Record<Side, string>>>
 }
 
-/** RabbitMQ counts every five seconds, and later when it has much to do. */
+/** RabbitMQ updates its counts every five seconds, and later under load. */
 const CATCH_UP_MS = 30_000
 const LOOK_MS = 1_000
 const HOW_COUNTS = 'no publish counts; check management_agent.disable_metrics_collector and management.disable_stats'
 
-/** Waits until they have caught up with `sums`, which were read before, or do not seem to. */
+/** Polls until the counts have caught up with `sums`, which must have been read earlier, or until the deadline. */
 export async function arrivalsOf(
   place: Place,
   old: OldBroker,
@@ -36,13 +36,13 @@ export async function arrivalsOf(
       sides[to].counts.get(keyOf(vhost, wayExchange(queue))) ?? 0
     const behind = wanted.filter((sum) => countOf(sum) < sum.confirmed)
     if (behind.length > 0 && Date.now() < endMs) continue
-    // Counts that are incomplete are too low, never too high: as long as they suffice, all is well.
+    // Incomplete counts are too low, never too high, so they matter only if a queue is behind.
     const problems = Object.fromEntries(
       [...new Set(behind.map(({ to }) => to))].flatMap((side) => {
         const { problem } = sides[side]
         return problem === undefined ? [] : [[side, problem]]
       }),
-    ) as Arrivals['problems'] // By side.
+    ) as Arrivals['problems'] // The keys are sides.
     const isCounted = ({ queue, to }: Parameters<Arrivals['of']>[0]): boolean =>
       wayExchange(queue) !== undefined && problems[to] === undefined
     return { of: (sum) => (isCounted(sum) ? countOf(sum) : undefined), problems }

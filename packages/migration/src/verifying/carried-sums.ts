@@ -1,4 +1,4 @@
-/** What the shovels of a migration have carried, over all nodes that ran them. */
+/** Sums the counts of a migration's shovels over all nodes that ran them. */
 
 import { ok } from '@warren/kernel'
 import { defineAction, NO_INPUT, type Place, runOnAllNodes } from '@warren/operations'
@@ -11,17 +11,17 @@ export interface CarriedSum {
   readonly vhost: string
   readonly queue: string
   readonly to: Side
-  /** The broker that got them has confirmed them. */
+  /** Messages that the receiving broker has confirmed. */
   readonly confirmed: number
   readonly open: number
-  /** May have arrived twice. */
+  /** Messages that may have arrived twice. */
   readonly doubtful: number
   readonly samples: readonly BodySample[]
 }
 
 interface CarriedSums {
   readonly sums: readonly CarriedSum[]
-  /** Nothing from before is counted. */
+  /** Messages moved before this time are not counted. */
   readonly sinceMs: number
   /** Members whose counts are missing. */
   readonly missing: readonly string[]
@@ -52,7 +52,7 @@ export async function carriedSums(place: Place, startedMs: number): Promise<Carr
     const to = link.isInward ? 'here' : 'there'
     const key = keyOf(link.vhost, queue, to)
     const sum = sums.get(key)
-    // Of a node that was lost nobody knows what was on its way: whatever was handed out twice may have arrived twice.
+    // If a node's counts are lost, its in-flight messages are unknown, so any redelivered message may be a duplicate.
     const doubtful = isWhole ? Math.min(link.again, link.uncertain) : link.again
     sums.set(key, {
       vhost: link.vhost,

@@ -1,4 +1,4 @@
-/** Looks for messages by their content where they lie, on the node that leads their queue. They stay as they are. */
+/** Searches a queue for sampled message bodies, on its leader and without consuming them. */
 
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { MessagePeek, PeekedMessage } from '@warren/broker'
@@ -8,12 +8,12 @@ import { defineQueueAction, firstArrivedFrom, seen } from '@warren/operations'
 import { type BodySample, fingerprint } from '@warren/shovel'
 import { z } from 'zod'
 
-/** By place in `samples`; null: it was not looked through to the end. */
+/** One result per sample. Null means that the search ended before the end of the queue. */
 export type FoundBodies = readonly (boolean | null)[]
 
 const INDEXES_AT_ONCE = 256
 const SLICE_MS = 4
-/** A message arrives when it is sent, or as soon as the broker takes it. */
+/** How many messages are examined from a sample's send time on. A message arrives at that time or soon after. */
 const NEAR_MAX = 5_000
 const CLOCK_MS = 50
 const THOROUGH_MS = 5_000
@@ -60,7 +60,7 @@ async function findAll(look: MessagePeek, samples: readonly BodySample[]): Promi
   return samples.map((sample) => !left.has(sample) || (isWhole ? false : null))
 }
 
-/** Until `isNext` says no; true when there is nothing more. */
+/** Visits messages while `isNext` returns true. Returns true if it reached the end of the queue. */
 async function walk(
   look: MessagePeek,
   start: number,
@@ -75,7 +75,7 @@ async function walk(
       if (scanned === max || (await seen(look, index, isNext)) === false) return false
       scanned += 1
       if (performance.now() < pauseMs) continue
-      await nextTurn() // Clients and heartbeats come in between.
+      await nextTurn() // Lets clients and heartbeats run.
       pauseMs = performance.now() + SLICE_MS
     }
     const last = indexes.at(-1)

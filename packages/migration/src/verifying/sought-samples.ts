@@ -1,4 +1,6 @@
-/** Looks for the messages that the links remember by their content, in the queues here. RabbitMQ shows no message without changing it. */
+/**
+ * Searches Warren's queues for the messages that the shovels sampled. RabbitMQ cannot peek without changing a message.
+ */
 
 import type { QueueName, VhostName } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
@@ -10,21 +12,21 @@ import { type FoundBodies, findBodies } from './find-bodies.ts'
 export interface SoughtSamples {
   readonly sought: number
   readonly found: number
-  /** They are gone, and nobody took them. */
+  /** Samples that are not in the queue, although nothing was consumed from it. */
   readonly missing: number
 }
 
 const NOTHING: SoughtSamples = { sought: 0, found: 0, missing: 0 }
 const AT_ONCE = 8
 
-/** By `keyOf` vhost and queue. */
+/** The results are keyed by `keyOf` vhost and queue. */
 export async function soughtSamples(
   place: Place,
   sums: readonly CarriedSum[],
 ): Promise<ReadonlyMap<string, SoughtSamples>> {
   const { metadata } = place.app
   const asked = sums.flatMap(({ vhost, queue, to, samples }) => {
-    const record = metadata.queue(vhost as VhostName, queue as QueueName) // Looked up.
+    const record = metadata.queue(vhost as VhostName, queue as QueueName) // The casts are only for a lookup.
     return to === 'here' && record !== undefined && samples.length > 0 ? [{ record, samples }] : []
   })
   const found = new Map<string, SoughtSamples>()
@@ -45,13 +47,13 @@ async function seek(place: Place, record: QueueRecord, samples: CarriedSum['samp
   const seen = { sought: samples.length, found: samples.length - left.length, missing: 0 }
   if (left.length === 0 || !(await isUntouched(place, record))) return seen
   const again = await search(place, record, { samples: left, isThorough: true })
-  // Somebody may have begun to take messages meanwhile.
+  // A client may have started consuming meanwhile.
   if (again === null || !(await isUntouched(place, record))) return seen
   const late = again.filter((isThere) => isThere === true).length
   return { ...seen, found: seen.found + late, missing: again.filter((isThere) => isThere === false).length }
 }
 
-/** All that ever came since it was opened where it is led is still there, and nothing was there before. */
+/** Whether the queue holds exactly the messages published since its leader opened it, with none delivered. */
 async function isUntouched(place: Place, record: QueueRecord): Promise<boolean> {
   const numbers = (await queueNumbers(place, [record], { contents: false, warnings: [] })).get(record.uid)
   if (numbers === undefined) return false

@@ -1,15 +1,15 @@
-/** What stands behind the question mark of an address: how the connection is made (RabbitMQ: URI Query Parameters). */
+/** Parses the query of a broker address (RabbitMQ: URI Query Parameters). */
 
 export type Mechanism = 'PLAIN' | 'AMQPLAIN' | 'EXTERNAL'
 
-/** Files are read anew for each connection. */
+/** The files are read again for each connection. */
 export interface TlsWishes {
   readonly caCertFile: string | undefined
   readonly certFile: string | undefined
   readonly keyFile: string | undefined
   readonly password: string | undefined
   readonly verifies: boolean
-  /** Undefined: the host; null: none is named. */
+  /** The SNI name. Undefined uses the host, and null sends none. */
   readonly serverName: string | null | undefined
 }
 
@@ -23,12 +23,12 @@ export interface AddressOptions {
 const HEARTBEAT_SECONDS = 10
 const TIMEOUT_MS = 30_000
 const NUMBERS = ['channel_max', 'frame_max', 'heartbeat', 'connection_timeout']
-/** Fields of a connection that RabbitMQ does not let an address set. */
+/** Connection fields that RabbitMQ does not allow in a query. */
 const FIXED = ['username', 'virtual_host', 'host', 'port', 'node', 'ssl_options', 'client_properties', 'socket_options']
 const MECHANISMS: Readonly<Record<string, Mechanism>> = { plain: 'PLAIN', amqplain: 'AMQPLAIN', external: 'EXTERNAL' }
 const VERIFICATIONS = ['verify_peer', 'verify_none']
 
-/** `refuse` makes the error that is thrown from an Erlang term. */
+/** `refuse` builds the error to throw from an Erlang term. */
 export function readOptions(
   query: string,
   hasTls: boolean,
@@ -77,7 +77,7 @@ function tlsWishes(
   }
   const verify = text('verify') ?? 'verify_peer'
   if (!VERIFICATIONS.includes(verify)) throw refuse('verify', `{invalid_atom_parameter,"${verify}"}`)
-  const demand = text('fail_if_no_peer_cert') ?? 'false' // Of no effect in a client, and checked all the same.
+  const demand = text('fail_if_no_peer_cert') ?? 'false' // Validated, although it has no effect on a client.
   if (demand !== 'true' && demand !== 'false') throw refuse('fail_if_no_peer_cert', `{require_boolean,"${demand}"}`)
   const serverName = text('server_name_indication')
   return {

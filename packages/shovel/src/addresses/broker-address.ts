@@ -1,18 +1,21 @@
-/** Addresses of brokers as RabbitMQ's plugins take them: `amqp://user:password@host:port/vhost?heartbeat=10`. Without a host it is this cluster. */
+/**
+ * Parses broker addresses as RabbitMQ's plugins do: `amqp://user:password@host:port/vhost?heartbeat=10`. An address
+ * without a host refers to the local cluster.
+ */
 import { fail, ok, type Result } from '@warren/kernel'
 import { type AddressOptions, readOptions, type TlsWishes } from './address-options.ts'
 
 export interface BrokerAddress extends AddressOptions {
-  /** Without credentials and options: for whoever looks. */
+  /** The address without credentials and options, safe to display. */
   readonly shown: string
-  /** Undefined: the cluster that this node belongs to. */
+  /** Undefined for the local cluster. */
   readonly host: string | undefined
   readonly port: number
   readonly vhost: string
-  /** Undefined: `guest`, or with no host nobody, who may do everything in the vhost. */
+  /** Undefined means `guest` on a remote broker, and an internal user with all permissions on the local cluster. */
   readonly user: string | undefined
   readonly password: string
-  /** Undefined: no TLS. */
+  /** Undefined for a plain connection. */
   readonly tls: TlsWishes | undefined
 }
 
@@ -23,10 +26,10 @@ const PARTS =
   /^(?<userInfo>[^@/?#]*@)?(?<host>\[[^\]]*\]|[^:/?#]*)(?::(?<port>[^/?#]*))?(?<path>\/[^?#]*)?(?:\?(?<query>[^#]*))?/
 const HEX_BYTE = /^[0-9a-fA-F]{2}$/
 
-/** Thrown inside, as an Erlang term: what RabbitMQ's text has of it. */
+/** A parse error. Its message is the Erlang term in RabbitMQ's error text. */
 class Refusal extends Error {}
 
-/** The error is the text that RabbitMQ's validation gives. */
+/** Fails with the text of RabbitMQ's validation error. */
 export function parseBrokerAddress(text: string, vhostWithout = '/'): Result<BrokerAddress, string> {
   try {
     return ok(parse(text, vhostWithout))
@@ -36,7 +39,7 @@ export function parseBrokerAddress(text: string, vhostWithout = '/'): Result<Bro
   }
 }
 
-/** The address as anybody may see it. */
+/** The address without credentials and options, even if it is invalid. */
 export function shownAddress(text: string): string {
   const parsed = parseBrokerAddress(text)
   return parsed.ok ? parsed.value.shown : text.replace(/:\/\/[^@/]*@/, '://').replace(/\?.*$/s, '')
@@ -56,7 +59,7 @@ function parse(text: string, vhostWithout: string): BrokerAddress {
   return {
     ...options,
     shown: `${scheme}://${host}${port === undefined ? '' : `:${number}`}${path ?? ''}`,
-    host: host === '' ? undefined : decoded(host).replace(/^\[|\]$/g, ''), // The brackets of an IPv6 address.
+    host: host === '' ? undefined : decoded(host).replace(/^\[|\]$/g, ''), // Strips the brackets of an IPv6 address.
     port: number,
     vhost: vhostOf(path) ?? vhostWithout,
     user,
@@ -71,7 +74,7 @@ function portOf(text: string | undefined, usual: number): number {
   return port
 }
 
-/** Undefined where none is named: a slash alone names none either. */
+/** Returns undefined for an empty path or a single slash. */
 function vhostOf(path: string | undefined): string | undefined {
   const rest = path?.slice(1) ?? ''
   if (rest.includes('/')) throw new Refusal(`{invalid_vhost,"${rest}"}`)
@@ -86,7 +89,7 @@ function credentialsOf(userInfo: string | undefined): readonly [user: string | u
   return [decoded(text.slice(0, colon)), decoded(text.slice(colon + 1))]
 }
 
-/** Escapes are octets of UTF-8. */
+/** Decodes percent-encoded UTF-8. */
 function decoded(text: string): string {
   if (!text.includes('%')) return text
   const bytes: Buffer[] = []
@@ -95,13 +98,14 @@ function decoded(text: string): string {
   for (const part of parts.slice(1)) {
     const code = part.slice(0, 2)
     if (code.length < 2) throw new Refusal(`{unterminated_entity,['%'${code === '' ? '' : `,${code.charCodeAt(0)}`}]}`)
-    if (!HEX_BYTE.test(code)) throw new Refusal(`{invalid_entitiy,['%',${code.charCodeAt(0)},${code.charCodeAt(1)}]}`) // RabbitMQ's own slip.
+    // The misspelling is RabbitMQ's.
+    if (!HEX_BYTE.test(code)) throw new Refusal(`{invalid_entitiy,['%',${code.charCodeAt(0)},${code.charCodeAt(1)}]}`)
     bytes.push(Buffer.from([Number.parseInt(code, 16)]), Buffer.from(part.slice(2)))
   }
   return Buffer.concat(bytes).toString()
 }
 
-/** Whether it is one without a host: of this cluster. */
+/** Whether the address has no host, and so refers to the local cluster. */
 export function isInnerAddress(text: string): boolean {
   const address = parseBrokerAddress(text)
   return address.ok && address.value.host === undefined

@@ -1,17 +1,19 @@
 /**
- * Carries messages from one connection to another, and what settles them back.
+ * Moves messages from a source connection to a destination, and turns the destination's confirms into acknowledgements.
  *
- * C1 Each delivery is published once and in its order, so the broker that gets them counts as the one that gives them: the number of a
- *    confirm is the delivery tag that it settles. Nothing has to be remembered for a message.
- * C2 A delivery is acknowledged only when its publish was confirmed (`on-confirm`). Whatever dies in between, it comes again.
- * C3 What this process holds is bounded: as long as the one broker does not take what was sent, nothing is read from the other.
- * C4 A message that is refused is given back once at most: its queue may drop what comes back too often, as quorum queues of RabbitMQ 4 do
- *    after 20 times. When it comes again a copy is kept, and that is published until it is taken. These are the exception to C1.
- * C5 Nor is a message given back again and again over which the destination closes the channel. After that has happened once, the next carrier
- *    is wary: it is handed one message at a time, so that it is known which one it is, and the source has nothing to get rid of meanwhile.
- *    That one stays with it, and its copy is published on new connections until one takes it.
- * C6 A message whose properties exceed the destination's frame_max can never be published. It stays unacknowledged at the source, and
- *    the messages behind it move on.
+ * C1 Each delivery is published once and in order, so the sequence number of a confirm equals the delivery tag that it
+ *    settles. No state is needed per message.
+ * C2 With `on-confirm`, a delivery is acknowledged only after its publish was confirmed. After any crash in between,
+ *    the source redelivers it.
+ * C3 Memory is bounded: the source is not read while the destination does not accept what was sent.
+ * C4 A nacked message is requeued at most once, because its queue may have a delivery limit (20 by default for quorum
+ *    queues in RabbitMQ 4). On redelivery a copy is kept and republished until it is confirmed. Republished copies are
+ *    the exception to C1.
+ * C5 A message that makes the destination close the channel is not requeued repeatedly either. After the first time,
+ *    the next carrier is wary: it takes one message at a time, which identifies that message and spares the others.
+ *    It holds the message unacknowledged and republishes its copy on new connections until one accepts it.
+ * C6 A message whose properties exceed the destination's frame_max can never be published. It stays unacknowledged at
+ *    the source, and the messages behind it move on.
  */
 import { NACK_REQUEUE, SETTLEMENT_FRAME_BYTES, SETTLEMENT_MULTIPLE, writeAck, writeNack } from '@warren/codec'
 import type { Clock, Timer, Timers } from '@warren/kernel'
@@ -23,11 +25,13 @@ import { Repeats } from './repeats.ts'
 import type { BodySample } from './tally.ts'
 import { Tally } from './tally.ts'
 
-/** Whoever has a wary carrier (C5); its source has a prefetch count of 1, and confirms are waited for. */
+/** The owner of a wary carrier (C5). The source must have a prefetch count of 1, and the mode must be `on-confirm`. */
 export interface WaryOwner {
-  /** The destination has closed over a message, which waits for `goOn`. */
+  /** The destination closed the channel because of a message, which is held until `goOn`. */
   held(reason: string): void
-  /** Once: a message that came for the first time has arrived, and so have those that were given back. It takes any number now. */
+  /**
+   * Called once, when the requeued messages and a first delivery have been confirmed. The prefetch may then be raised.
+   */
   passed(): void
 }
 
@@ -36,29 +40,29 @@ export interface CarrierOptions {
   readonly destination: ClientConnection
   readonly publisher: Publisher
   readonly ackMode: AckMode
-  /** So many messages and no more; undefined: without end. */
+  /** The number of messages to move, or undefined for no limit. */
   readonly limit: number | undefined
-  /** Deliveries that the source hands out before any is settled; 0: any number. */
+  /** The source's prefetch count; 0 is unlimited. */
   readonly prefetch: number
   readonly timers: Timers
   readonly clock: Clock
-  /** Of earlier runs as well; undefined: nobody asks for it. */
+  /** Counts that continue across runs, or undefined if they are not needed. */
   readonly tally: Tally | undefined
-  /** Undefined: the end of the destination is that of the carrier. */
+  /** If undefined, losing the destination ends the carrier. */
   readonly wary: WaryOwner | undefined
   /** A message stays at the source (C6). */
   skipped(): void
-  /** Once: the reason, or undefined when the limit has been reached. Both connections are still to be closed. */
+  /** Called once, with the failure, or with undefined if the limit was reached. The callee closes both connections. */
   ended(reason: string | undefined): void
 }
 
-/** Octets on their way to the broker that gets them; and of copies. */
+/** Limits the bytes buffered for the destination, and separately those of retained copies (C3). */
 const UNSENT_BYTES_MAX = 1_048_576
-/** A broker that refuses messages is given time: they come again at once. */
+/** The pause after a nack. Without it, the requeued message would be redelivered and refused in a tight loop. */
 const REFUSED_MS = 100
 /**
- * A second for the confirms of what is on its way when a link ends: meanwhile nobody else gets what this one was handed. In steps, so that a
- * process that has stood still for so long reads what has come before it gives up.
+ * A stopping carrier waits one second for outstanding confirms, during which its messages are unavailable to other
+ * consumers. It waits in steps, so that a process that was blocked reads pending confirms before it gives up.
  */
 const DRAIN_STEPS = 20
 const DRAIN_STEP_MS = 50
@@ -71,7 +75,7 @@ export class Carrier {
   #wary: WaryOwner | undefined
   #isOver = false
   #isBlocked = false
-  /** Since a refusal. */
+  /** Runs during the pause after a nack. */
   #rest: Timer | undefined
   #lastTag = 0
   #open = new OpenTags()
@@ -82,7 +86,7 @@ export class Carrier {
   readonly #tally: Tally
   /** A sample counts only once its message is confirmed: until then the message is not moved yet, rather than lost. */
   #unconfirmedSamples: { readonly tag: number; readonly sample: BodySample }[] = []
-  /** It takes no more; called when the rest is settled. */
+  /** Set while draining, and called when the carrier stops. */
   #drained: (() => void) | undefined
   #drainTimer: Timer | undefined
 
@@ -95,7 +99,7 @@ export class Carrier {
     options.source.listen(this.#sourceOwner())
   }
 
-  /** How many have arrived. */
+  /** The number of deliveries that are settled. */
   get arrived(): number {
     return this.#lastTag - this.#unsettled
   }
@@ -105,12 +109,12 @@ export class Carrier {
     return this.#unsettled === 0 && !this.#isBlocked
   }
 
-  /** The broker takes no messages for now. */
+  /** Whether the destination has sent connection.blocked. */
   get isBlocked(): boolean {
     return this.#isBlocked
   }
 
-  /** Nothing is carried from then on; what is on its way comes again. */
+  /** Stops at once. The source will redeliver the unsettled messages. */
   stop(): void {
     if (this.#isOver) return
     this.#isOver = true
@@ -121,7 +125,9 @@ export class Carrier {
     this.#drained?.()
   }
 
-  /** Takes no more, and stops once what is on its way has been settled, so that it does not come again; or if that takes too long. */
+  /**
+   * Takes no more deliveries, and stops when the outstanding ones are settled or after a second, to avoid duplicates.
+   */
   drain(done: () => void): void {
     if (this.#isOver || this.#open.size === 0) {
       this.stop()
@@ -132,7 +138,7 @@ export class Carrier {
     this.#stopAfter(DRAIN_STEPS)
   }
 
-  /** After `held`: with a new connection that confirms. */
+  /** Resumes after `held`, on a new connection in confirm mode. */
   goOn(destination: ClientConnection): void {
     if (destination.frameBytesMax < this.#destination.frameBytesMax)
       this.#end('destination: frame_max is lower than on the previous connection')
@@ -143,7 +149,7 @@ export class Carrier {
     this.#keepPace()
   }
 
-  /** Deliveries. */
+  /** The number of unsettled deliveries. */
   get #unsettled(): number {
     return this.#open.size + this.#repeats.waiting
   }
@@ -156,7 +162,7 @@ export class Carrier {
   #sourceOwner(): ConnectionOwner {
     return {
       delivered: (tag, buffer, addressStart, addressEnd, header, end) => {
-        // What is beyond the limit goes back in the end.
+        // Ignored deliveries are requeued when the source connection closes.
         if (this.#isOver || this.#drained !== undefined || tag > (this.#options.limit ?? tag)) return
         const { publisher, source } = this.#options
         const destination = this.#destination
@@ -202,7 +208,7 @@ export class Carrier {
       settled: (tag, multiple, positive) => {
         if (!this.#isOver && this.#options.ackMode === 'on-confirm') this.#settle(tag, multiple, positive)
       },
-      // Before the confirm that follows it: nobody would have the message.
+      // A return precedes its confirm, which must not be acknowledged because no queue has the message.
       returned: () => this.#end('destination: the queue was deleted'),
       turnEnded: () => {
         if (this.#isOver) return
@@ -221,7 +227,7 @@ export class Carrier {
     }
   }
 
-  /** C5. */
+  /** Holds the message if the carrier is wary (C5), and otherwise ends. */
   #destinationLost(reason: string): void {
     const wary = this.#isOver || this.#drained !== undefined ? undefined : this.#wary
     if (wary === undefined || !this.#destination.wasRefused || this.#unsettled !== 1) {
@@ -236,7 +242,7 @@ export class Carrier {
     wary.held(reason)
   }
 
-  /** What was given back is at the head of its queue. */
+  /** Requeued messages are at the head of the queue, so a first delivery means that they have all passed. */
   #checkPassed(wary: WaryOwner): void {
     if (this.#isOver || this.#lastTag === 0 || this.#unsettled > 0) return
     // A skipped message uses up the prefetch count of 1, so no other one would follow.
@@ -245,7 +251,9 @@ export class Carrier {
     wary.passed()
   }
 
-  /** Of the delivery that is being told (C4). With a limit nothing can be given back, for what is given is counted. */
+  /**
+   * Whether to keep a copy of the current delivery (C4). With a limit nothing is requeued, because deliveries count.
+   */
   #needsCopy(): boolean {
     const { source, limit, ackMode } = this.#options
     if (this.#wary !== undefined) return true
@@ -275,7 +283,7 @@ export class Carrier {
     repeats.confirm(number)
   }
 
-  /** Tells the source what has become of the publish `number`, which was made of the delivery `tag`. */
+  /** Acks or nacks the delivery `tag` at the source, according to the outcome of its publish `number`. */
   #answer(number: number, tag: number, multiple: boolean, positive: boolean): void {
     const { source } = this.#options
     const settled = this.#open.settle(number, multiple)
@@ -299,7 +307,7 @@ export class Carrier {
     this.#unconfirmedSamples = this.#unconfirmedSamples.filter((one) => !isSettled(one))
   }
 
-  /** All that were handed to the connection, where no confirm is waited for. */
+  /** Settles everything written to the destination, in the modes that use no confirms. */
   #settleSent(): void {
     const { source, ackMode } = this.#options
     if (this.#isOver || this.#open.size === 0) return
@@ -320,7 +328,10 @@ export class Carrier {
     if (hasArrived) this.#tally.confirmed += settled
   }
 
-  /** The last acknowledgements may not have reached the source: it has read those without which it would not have handed out the rest. */
+  /**
+   * Counts acknowledgements that the lost source may not have received. It has certainly received all but the last
+   * `prefetch`, or it would not have sent the later deliveries.
+   */
   #doubtAcknowledged(): void {
     if (this.#isOver) return
     const { prefetch } = this.#options
@@ -351,7 +362,7 @@ export class Carrier {
     destination.flush()
   }
 
-  /** C3. */
+  /** Pauses or resumes reading from the source (C3). */
   #keepPace(): void {
     if (this.#isOver) return
     const { source } = this.#options

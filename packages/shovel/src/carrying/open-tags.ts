@@ -1,15 +1,15 @@
 /**
- * Which of the publishes 1, 2, 3... are still open. Brokers settle them in any order, one or many at a time; as long as all comes in order,
- * two numbers suffice.
+ * Tracks which of the publishes 1, 2, 3... are unconfirmed. A broker may settle them in any order, singly or
+ * cumulatively. While they are settled in order, two numbers suffice.
  */
 const MARKS_MIN = 1024
 
 export class OpenTags {
-  /** So many have been published. */
+  /** The number of the last publish. */
   #last = 0
   #low = 0
   #size = 0
-  /** Those settled beyond `#low`, at their place in a ring whose length is a power of two. */
+  /** Marks the publishes above `#low` that are settled, in a ring whose length is a power of two. */
   #marks = new Uint8Array(0)
   #marked = 0
 
@@ -17,18 +17,18 @@ export class OpenTags {
     return this.#size
   }
 
-  /** None up to this one is open. */
+  /** All publishes up to this number are settled. */
   get low(): number {
     return this.#low
   }
 
-  /** The next one. */
+  /** Adds the next publish. */
   open(): void {
     this.#last += 1
     this.#size += 1
   }
 
-  /** Returns how many were open until now. */
+  /** Returns the number of publishes that this call settled. */
   settle(tag: number, multiple: boolean): number {
     if (tag <= this.#low || tag > this.#last) return 0
     const settled = multiple ? this.#settleUpTo(tag) : this.#mark(tag)

@@ -1,4 +1,4 @@
-/** Hot path: a delivery becomes a publish by two copies, unless its properties are to change. */
+/** Turns a delivery into a publish. This is a hot path: it only copies bytes, unless the properties are rewritten. */
 import {
   BASIC_PUBLISH,
   type BasicProperties,
@@ -19,21 +19,21 @@ import {
 } from '@warren/codec'
 import { CARRYING } from '../client/client-connection.ts'
 
-/** Undefined: that of the delivery. */
+/** An undefined exchange or routing key keeps that of the delivery. */
 export interface PublishRules {
   readonly exchange: string | undefined
   readonly routingKey: string | undefined
-  /** What reaches no queue comes back. */
+  /** Whether the destination returns unroutable messages. */
   readonly isMandatory: boolean
-  /** Undefined: the properties stay, octet by octet. Null: the message is to reach nobody. */
+  /** If undefined, the properties are copied unchanged. A null result drops the message. */
   readonly rewrite:
     | ((properties: BasicProperties, exchange: string, routingKey: string) => BasicProperties | null)
     | undefined
 }
 
-const BODY_SIZE_OFFSET = 4 // In a header's payload, behind class and weight.
+const BODY_SIZE_OFFSET = 4 // Within a content header's payload, after the class and weight.
 const FLAGS_OFFSET = 12
-/** No queue has an empty name: the broker confirms it, and that is all. */
+/** A publish that is confirmed but never routed, because no queue has an empty name. */
 const TO_NOBODY = emptyPublish()
 
 export class Publisher {
@@ -82,7 +82,7 @@ export class Publisher {
     const start = writer.length
     this.#address(writer, source, addressStart, addressEnd)
     const changedHeader = writer.length
-    // Sizes beyond 32 bits do not occur: a message has 512 MiB at most.
+    // The low 32 bits of the body size suffice, because a message has at most 512 MiB.
     encodeContentHeader(changed, readU32(source, payload + BODY_SIZE_OFFSET + 4), CARRYING, writer)
     if (readU32(writer.buffer, changedHeader + 3) > frameBytesMax) return skip(writer, start)
     copyBody(writer, frameBytesMax, source, body, end)
@@ -95,7 +95,7 @@ export class Publisher {
     const routingKey = this.#routingKey
     const exchangeBytes = exchange === undefined ? keyStart - start : exchange.length
     const keyBytes = routingKey === undefined ? end - keyStart : routingKey.length
-    const payloadBytes = 7 + exchangeBytes + keyBytes // Method, ticket and bits beside them.
+    const payloadBytes = 7 + exchangeBytes + keyBytes // The method id, ticket and flags take 7 bytes.
     const at = writer.reserve(FRAME_HEAD_BYTES + 6)
     const { buffer } = writer
     buffer[at] = FRAME_METHOD
@@ -133,7 +133,7 @@ function shortText(text: string | undefined): Buffer | undefined {
   return Buffer.concat([Buffer.from([bytes.length]), bytes])
 }
 
-/** Whole frames, on the channel of the publish. */
+/** Copies whole frames and sets their channel number. */
 function copyFrames(writer: ByteWriter, source: Buffer, start: number, end: number): void {
   let at = writer.length
   writer.range(source, start, end)
@@ -143,7 +143,7 @@ function copyFrames(writer: ByteWriter, source: Buffer, start: number, end: numb
   }
 }
 
-/** Cut anew where this broker takes smaller frames than the other one sends. */
+/** Splits the body again if the destination's frame_max is smaller than the source's frames. */
 function copyBody(writer: ByteWriter, frameBytesMax: number, source: Buffer, start: number, end: number): void {
   if (start === end) return
   // The first frame is the largest.

@@ -1,6 +1,6 @@
 /**
- * Copies of publishes, to be sent again if they are refused (C4). A publish that is repeated takes a number and no delivery tag, so that the two
- * drift apart by one each time.
+ * Copies of publishes, to be republished if they are nacked (C4 in carrier.ts). A republished message takes a sequence
+ * number but no delivery tag, so the two drift apart by one each time.
  */
 import { assert } from '@warren/kernel'
 
@@ -10,35 +10,40 @@ interface Copy {
 }
 
 export class Repeats {
-  /** By the number of their publish. */
+  /** Keyed by the sequence number of the publish. */
   readonly #sent = new Map<number, Copy>()
   #refused: Copy[] = []
-  /** Of repeated publishes, rising, as long as an earlier one may be open. */
+  /**
+   * The sequence numbers of republished messages, ascending. Each is kept while an earlier publish may be unconfirmed.
+   */
   #numbers: number[] = []
   #count = 0
   #bytes = 0
 
-  /** By how many the numbers of publishes are ahead of the tags: those that were repeated, less those of earlier channels. */
+  /** How far the sequence numbers are ahead of the delivery tags. Can be negative after `restart`. */
   get count(): number {
     return this.#count
   }
 
-  /** Of all copies. */
+  /** The total size of the copies. */
   get bytes(): number {
     return this.#bytes
   }
 
-  /** How many were refused, and are not sent again yet. */
+  /** The number of nacked copies that have not been republished yet. */
   get waiting(): number {
     return this.#refused.length
   }
 
-  /** Each open publish is ahead of its tag by `count`, and no delivery is open without a publish: many can be settled at once. */
+  /**
+   * Whether every unconfirmed publish is exactly `count` ahead of its tag, so that a cumulative confirm can be
+   * forwarded.
+   */
   get isIdle(): boolean {
     return this.#bytes === 0 && this.#numbers.length === 0
   }
 
-  /** Of the latest publish; `frames` belong to this from now on. */
+  /** Stores the copy of the latest publish, and takes ownership of `frames`. */
   keep(tag: number, frames: Buffer): void {
     this.#sent.set(tag + this.#count, { tag, frames })
     this.#bytes += frames.length
@@ -48,7 +53,7 @@ export class Repeats {
     return this.#sent.has(number)
   }
 
-  /** The delivery that an open publish was made of. */
+  /** The delivery tag of an unconfirmed publish. */
   tagOf(number: number): number {
     const copy = this.#sent.get(number)
     if (copy !== undefined) return copy.tag
@@ -56,13 +61,13 @@ export class Repeats {
     return number - this.#count + later
   }
 
-  /** Its copy, if it has one, is no longer needed. */
+  /** Drops the copy of a settled publish, if it has one. */
   confirm(number: number): void {
     this.#bytes -= this.#sent.get(number)?.frames.length ?? 0
     this.#sent.delete(number)
   }
 
-  /** One that has a copy. */
+  /** Queues a publish for republishing. It must have a copy. */
   refuse(number: number): void {
     const copy = this.#sent.get(number)
     assert(copy !== undefined)
@@ -70,7 +75,9 @@ export class Repeats {
     this.#refused.push(copy)
   }
 
-  /** The frames of those that wait, which are to be the next publishes. `lastTag`: of the latest delivery that was published. */
+  /**
+   * Returns the waiting copies, which the caller must publish next. `lastTag` is that of the last published delivery.
+   */
   repeat(lastTag: number): readonly Buffer[] {
     const copies = this.#refused.sort((one, other) => one.tag - other.tag)
     this.#refused = []
@@ -82,14 +89,14 @@ export class Repeats {
     return copies.map(({ frames }) => frames)
   }
 
-  /** Publishes are counted from 1 again, as on a new channel; all copies wait. `lastTag`: as for `repeat`. */
+  /** Restarts the sequence numbers at 1 for a new channel, and queues all copies for republishing. */
   restart(lastTag: number): void {
     for (const number of [...this.#sent.keys()]) this.refuse(number)
     this.#numbers = []
     this.#count = -lastTag
   }
 
-  /** No publish up to `number` is open. */
+  /** Called when all publishes up to `number` are settled. */
   forget(number: number): void {
     if ((this.#numbers[0] ?? number + 1) <= number) this.#numbers = this.#numbers.filter((one) => one > number)
   }

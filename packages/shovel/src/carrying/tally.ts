@@ -26,7 +26,7 @@ class BodySamples {
     return this.#seen === this.#next
   }
 
-  /** `header`, `end`: the message's frames. */
+  /** `header` and `end` delimit the message's frames. */
   take(source: Buffer, header: number, end: number, atMs: number): BodySample {
     this.#next += 1 + (this.#seen >> 3)
     const body = header + FRAME_OVERHEAD_BYTES + readU32(source, header + 3)

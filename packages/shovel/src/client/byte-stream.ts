@@ -1,25 +1,25 @@
-/** The way to a broker as a port: TCP, TLS, or within the process. */
+/** The port for a connection to a broker: TCP, TLS or in-process. */
 import type { BrokerAddress } from '../addresses/broker-address.ts'
 
 export interface ByteStream {
-  /** The bytes belong to the stream from then on. Those that come before the way is open wait for that. */
+  /** Takes ownership of `bytes`. Writes are buffered until the connection is open. */
   write(bytes: Buffer): void
-  /** Given to `write`, and still in this process. */
+  /** The bytes that were written but have not left this process. */
   readonly unsentBytes: number
-  /** No `received` follows until `resume`, but for what is under way. */
+  /** Stops `received` calls until `resume`, except for data already read. */
   pause(): void
   resume(): void
-  /** At once; what has not been sent is lost. No call of the owner follows. */
+  /** Closes at once and discards unsent bytes. The owner gets no further calls. */
   destroy(): void
 }
 
-/** None of these is called from inside a call of the stream. */
+/** None of these methods is called inside a method of the stream. */
 export interface StreamOwner {
-  /** `bytes` of `buffer`, which are there during the call alone. */
+  /** The first `bytes` of `buffer` are valid only during the call. */
   received(buffer: Buffer, bytes: number): void
-  /** All that was written has been sent. */
+  /** Called when everything written has been sent. */
   drained(): void
-  /** Once, with the reason in words. */
+  /** Called once, with a reason for the operator. */
   closed(reason: string): void
 }
 

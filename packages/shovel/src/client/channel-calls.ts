@@ -1,4 +1,4 @@
-/** What shovels and federation links ask of a broker before they carry. Each rejects with what stands in the way. */
+/** The AMQP calls with which shovels and federation links set up a connection. Each rejects if the broker refuses. */
 import type { FieldTable } from '@warren/codec'
 import type { AckMode, Declaration } from '../parameters/shovel-parameter.ts'
 import type { ClientConnection } from './client-connection.ts'
@@ -8,7 +8,7 @@ interface Consumer {
   readonly queue: string
   readonly ackMode: AckMode
   readonly prefetch: number
-  /** Empty: the broker makes one up. */
+  /** If empty, the broker generates a tag. */
   readonly consumerTag: string
   readonly arguments: FieldTable
 }
@@ -27,7 +27,7 @@ export async function cancel(source: ClientConnection, consumerTag: string): Pro
   await source.call({ kind: 'basic.cancel', consumerTag, noWait: false }, 'basic.cancel-ok')
 }
 
-/** Where the mode waits for them. */
+/** Enables publisher confirms if the acknowledgement mode uses them. */
 export async function askForConfirms(destination: ClientConnection, ackMode: AckMode): Promise<void> {
   if (ackMode === 'on-confirm') await destination.call({ kind: 'confirm.select', noWait: false }, 'confirm.select-ok')
 }
@@ -55,7 +55,7 @@ export async function countConsumers(connection: ClientConnection, queue: string
   }
 }
 
-/** How many messages are ready in a queue that is made, durable, where there is none. */
+/** Declares a durable queue if it does not exist, and returns the number of ready messages. */
 export async function ensureQueue(connection: ClientConnection, queue: string, made: FieldTable): Promise<number> {
   try {
     return (await findQueue(connection, queue)).ready

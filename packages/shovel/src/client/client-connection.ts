@@ -1,6 +1,6 @@
 /**
- * A client's connection to a broker with one channel that messages are carried on, and another one for questions that may be refused.
- * Deliveries and settlements are handed on where they lie in what was read, without an object for each.
+ * An AMQP 0-9-1 client connection with one channel for messages and another for calls that may fail. Deliveries and
+ * confirms are passed on as positions in the read buffer, without an object per message.
  */
 import {
   ByteWriter,
@@ -20,28 +20,28 @@ import { clientProperties, loginResponse } from './client-login.ts'
 import { FrameReader } from './frame-reader.ts'
 import { ConnectionLost, Refused } from './refused.ts'
 
-/** Of messages and what settles them. */
+/** The channel for deliveries, publishes and their settlements. */
 export const CARRYING = 1
-/** Of questions: a refusal closes the channel. */
+/** The channel for calls that may fail, because an error closes it. */
 const ASKING = 2
 const CALL_MS = 30_000
 const GOODBYE_MS = 5_000
 const WRITER_BYTES = 16_384
 
-/** What a connection hands on, out of one read of its stream. */
+/** Receives the events of a connection. */
 export interface ConnectionOwner {
   /** See `FrameReader`. */
   delivered(tag: number, source: Buffer, addressStart: number, addressEnd: number, header: number, end: number): void
-  /** The broker's answer to a publish. */
+  /** A publisher confirm: basic.ack or basic.nack. */
   settled(tag: number, multiple: boolean, positive: boolean): void
-  /** A mandatory message has reached no queue. */
+  /** A mandatory message was returned as unroutable. */
   returned(): void
-  /** The broker takes no messages for now, or again. */
+  /** The broker has blocked or unblocked the connection. */
   blocked(isBlocked: boolean): void
-  /** All that was read has been handed on. */
+  /** Called after all events of one read. */
   turnEnded(): void
   drained(): void
-  /** The connection, its channel or its consumer has ended without being asked to. Once. */
+  /** Called once if the connection, the message channel or the consumer ends unexpectedly. */
   lost(reason: string): void
 }
 
@@ -59,7 +59,7 @@ interface Call {
 
 export class ClientConnection {
   readonly address: BrokerAddress
-  /** As the broker says it at the login, if it does. */
+  /** From the broker's server properties, if it reports one. */
   clusterName: string | undefined
   /** The negotiated limit of the frames that are sent. */
   frameBytesMax: number = FRAME_BYTES_DEFAULT
@@ -91,22 +91,21 @@ export class ClientConnection {
     })
   }
 
-  /** Of the delivery that is being told. */
+  /** Applies to the current `delivered` call. */
   get isRedelivered(): boolean {
     return this.#reader.isRedelivered
   }
 
-  /** The broker has ended it over something that it was sent. */
+  /** Whether the broker closed the channel or connection because of something that it was sent. */
   get wasRefused(): boolean {
     return this.#failure instanceof Refused && !this.#failure.isForced
   }
 
-  /** Octets that this process holds for the broker. */
   get unsentBytes(): number {
     return this.#stream.unsentBytes + this.#out.length
   }
 
-  /** Frames go here, and leave with `flush`. */
+  /** Frames written here are sent by `flush`. */
   get out(): ByteWriter {
     return this.#out
   }
@@ -119,7 +118,7 @@ export class ClientConnection {
     this.#out = new ByteWriter(Math.max(WRITER_BYTES, length))
   }
 
-  /** Logs in and opens the channels. Rejects with what stands in the way. */
+  /** Logs in and opens the message channel. */
   async open(): Promise<void> {
     const { mechanism, vhost, timeoutMs } = this.address
     const login = { ...this.address, user: this.address.user ?? (this.address.host === undefined ? '' : 'guest') }
@@ -143,14 +142,14 @@ export class ClientConnection {
     this.#isOpen = true
   }
 
-  /** Whoever hears of deliveries and the end from now on. */
+  /** Sets the receiver of events. If the connection has already failed, `lost` is called at once. */
   listen(owner: ConnectionOwner): void {
     this.#owner = owner
     this.#reader.owner = owner
     if (this.#failure !== undefined) owner.lost(this.#failure.message)
   }
 
-  /** Sends a method and waits for `expected`. Rejects with `Refused` when the broker closes the channel over it. */
+  /** Sends a method and waits for `expected`. Rejects with `Refused` if the broker closes the channel instead. */
   call(method: Method, expected: MethodKind, channel = CARRYING): Promise<Method> {
     return this.#expect(channel, expected, CALL_MS, () => this.#send(method, channel))
   }
@@ -162,7 +161,7 @@ export class ClientConnection {
     return this.call(method, expected, ASKING)
   }
 
-  /** Nothing more is read, so the broker soon sends nothing more. */
+  /** Stops reading, which applies back pressure to the broker. */
   pause(): void {
     if (this.#isPaused) return
     this.#isPaused = true
@@ -176,7 +175,7 @@ export class ClientConnection {
     this.#stream.resume()
   }
 
-  /** What was written still arrives, if the broker answers within some seconds. Idempotent. */
+  /** Closes gracefully: written frames still arrive if the broker responds within a few seconds. Idempotent. */
   close(): void {
     if (this.#isClosing) return
     this.#isClosing = true
@@ -189,7 +188,7 @@ export class ClientConnection {
     this.resume()
     const close = { kind: 'connection.close', replyCode: 200, replyText: 'Goodbye', classId: 0, methodId: 0 } as const
     const goodbye = this.#expect(0, 'connection.close-ok', GOODBYE_MS, () => this.#send(close, 0))
-    // Whatever has become of it: there is nothing more to say.
+    // The stream is destroyed whether or not the broker responds.
     const end = (): void => this.#end()
     goodbye.then(end, end)
   }
@@ -280,7 +279,7 @@ export class ClientConnection {
   #end(): void {
     this.#failure ??= new ConnectionLost('connection closed')
     this.#heartbeat?.cancel()
-    // A goodbye, or the answer to one, is on its way.
+    // A close or close-ok may have just been written.
     this.#timers.soon(() => this.#stream.destroy())
   }
 }

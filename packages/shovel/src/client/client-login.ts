@@ -1,4 +1,4 @@
-/** What a client says of itself. */
+/** The client properties and SASL response that a connection sends at login. */
 import { ByteWriter, bool, encodeTable, type FieldTable, longstr } from '@warren/codec'
 import type { Mechanism } from '../addresses/address-options.ts'
 
@@ -11,7 +11,7 @@ const CAPABILITIES = [
 ]
 const LENGTH_BYTES = 4
 
-/** `name` is what the broker lists the connection by. */
+/** `name` appears in the broker's list of connections. */
 export function clientProperties(name: string): FieldTable {
   return [
     { name: 'product', value: longstr('Warren') },

@@ -1,6 +1,7 @@
 /**
- * Frames to events. A delivery is told by where its parts lie: the address, which is exchange and routing key as short strings, and its
- * header and body frames, whose channel numbers mean nothing. All are valid during the call alone.
+ * Turns frames into events. A delivery is reported as positions in a buffer: its address (the exchange and routing key
+ * as short strings), and its header and body frames, whose channel numbers are arbitrary. They are valid only during
+ * the call.
  */
 import {
   BASIC_ACK,
@@ -24,7 +25,7 @@ import {
 } from '@warren/codec'
 import type { ConnectionOwner } from './client-connection.ts'
 
-/** Behind the consumer tag: the delivery tag, and whether it comes again. */
+/** The delivery tag and the redelivered flag, which follow the consumer tag. */
 const TAG_BYTES = 9
 /**
  * A header frame cannot be split, so brokers send it whole even if it exceeds the negotiated frame_max: after dead-lettering
@@ -36,21 +37,21 @@ const BODY_BYTES_MAX = 512 * 1024 ** 2
 
 export class FrameReader {
   owner: ConnectionOwner | undefined = undefined
-  /** Of the delivery that is being told. */
+  /** Applies to the current `delivered` call. */
   isRedelivered = false
   readonly #scanner = new FrameScanner(FRAME_BYTES_MAX)
   readonly #onMethod: (channel: number, method: Method) => void
-  /** Of a message that came in pieces. */
+  /** Reassembles a message that spans several reads. */
   readonly #assembler = new ContentAssembler()
   #tag = 0
-  /** What comes is a message that was sent back, which is not looked at. */
+  /** Whether the next content belongs to a basic.return and is skipped. */
   #isReturn = false
 
   constructor(onMethod: (channel: number, method: Method) => void) {
     this.#onMethod = onMethod
   }
 
-  /** What is wrong with it, or undefined. */
+  /** Returns a protocol error, or undefined. */
   receive(buffer: Buffer, bytes: number): string | undefined {
     const scanner = this.#scanner
     scanner.feed(buffer, bytes)
@@ -94,7 +95,7 @@ export class FrameReader {
       return undefined
     }
     this.#tag = tag
-    // In the place of the publish bits it takes the end of the frame: nobody reads them.
+    // The frame-end byte takes the place of the publish flags, which are never read.
     this.#assembler.begin(buffer, address, payloadEnd)
     return undefined
   }

@@ -1,12 +1,12 @@
-/** Why a broker cannot be worked with, in words for operators. */
+/** The errors of a client connection, with messages for operators. */
 const NOT_FOUND = 404
 const CONNECTION_FORCED = 320
 
-/** The broker said no, and closed the channel or the connection over it. */
+/** The broker closed the channel or the connection with an error. */
 export class Refused extends Error {
   override readonly name = 'Refused'
   readonly isNotFound: boolean
-  /** Not over anything that it was sent: it stops, or an operator wants it. */
+  /** Whether the cause was a shutdown or an operator, rather than something that the client sent. */
   readonly isForced: boolean
 
   constructor(code: number, text: string) {

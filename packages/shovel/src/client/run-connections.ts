@@ -1,4 +1,4 @@
-/** The connections that one run of a shovel or link has begun, so that all of them end with it. */
+/** Owns the connections of one run of a shovel or federation link, so that all of them close with it. */
 import type { Random } from '@warren/kernel'
 import { parseBrokerAddress } from '../addresses/broker-address.ts'
 import { ClientConnection, type ConnectionParts } from './client-connection.ts'
@@ -12,13 +12,13 @@ export class RunConnections {
   readonly #all = new Set<ClientConnection>()
   #isClosed = false
 
-  /** `name`: what brokers list them by. */
+  /** `name` appears in the brokers' lists of connections. */
   constructor(name: string, parts: Parts) {
     this.#name = name
     this.#parts = parts
   }
 
-  /** To any that answers, beginning anywhere in the list, so that many links spread over a cluster. Rejects with the last refusal. */
+  /** Tries the addresses from a random position on, to spread links over a cluster. Rejects with the last error. */
   async connect(addresses: readonly string[], vhostWithout?: string): Promise<ClientConnection> {
     const first = this.#parts.random.below(addresses.length)
     let refusal: unknown = new ConnectionLost('no address is configured')
@@ -46,7 +46,7 @@ export class RunConnections {
     this.#all.delete(connection)
   }
 
-  /** Also what is still being opened. */
+  /** Also closes connections that are still opening. */
   close(): void {
     this.#isClosed = true
     for (const connection of this.#all) connection.close()

@@ -1,7 +1,7 @@
 /**
- * One run of a link of a federated exchange. Upstream it has a queue that outlives it, and between the exchange there and that queue an
- * exchange of its own, which is bound as the one here is. Of that there are two, in turn: the new one is bound whole before the old one goes, so
- * that nothing is missed.
+ * One run of an exchange federation link. Upstream, it declares a queue that outlives the run, and an internal exchange
+ * between the upstream exchange and that queue, with the bindings of the local exchange. Runs alternate between two
+ * internal exchanges: the new one is fully bound before the old one is deleted, so that no message is missed.
  */
 import { type FieldTable, longstr, plainToTable, tableToPlain } from '@warren/codec'
 import type { BindingRecord, ExchangeRecord } from '@warren/model'
@@ -13,14 +13,14 @@ import { type LinkEnds, LinkRun } from './link-run.ts'
 import type { FederationParts, LinkSubject } from './link-subject.ts'
 import { boundFrom, type Cluster, receivedFromExchange } from './received-from.ts'
 
-/** What the metadata has of the exchange now; undefined when it is gone. */
+/** Returns the local exchange and its bindings, or undefined if it was deleted. */
 export type ReadExchange = () =>
   | { readonly record: ExchangeRecord; readonly bindings: readonly BindingRecord[] }
   | undefined
 
 const PURPOSE: FieldTable = [{ name: 'x-internal-purpose', value: longstr('federation') }]
 const SUFFIXES = ['A', 'B'] as const
-/** Somebody may delete the exchange upstream. */
+/** How often the link checks that its internal exchange still exists upstream. */
 const CHECK_MS = 60_000
 
 export class ExchangeRun implements Run {
@@ -28,7 +28,7 @@ export class ExchangeRun implements Run {
   readonly #parts: FederationParts
   readonly #read: ReadExchange
   readonly #link: LinkRun
-  /** By what tells them apart. */
+  /** The bindings made upstream, keyed by routing key and arguments. */
   readonly #bound = new Map<string, { readonly routingKey: string; readonly arguments: FieldTable }>()
   #inner = ''
   #source: ClientConnection | undefined
@@ -46,7 +46,7 @@ export class ExchangeRun implements Run {
     this.#link.stop()
   }
 
-  /** After bindings have changed here. */
+  /** Called when the local bindings may have changed. */
   follow(): void {
     const source = this.#source
     if (source !== undefined) this.#link.watch(this.#bindAgain(source))
@@ -81,7 +81,7 @@ export class ExchangeRun implements Run {
     await source.ask({ ...declare, passive: false, arguments: record.arguments }, 'exchange.declare-ok')
   }
 
-  /** As RabbitMQ calls it, so that either can take over the other's. */
+  /** Uses RabbitMQ's queue name, so that either broker can take over the other's queue. */
   #queueName(exchange: string, upstreamVhost: string): string {
     const { vhost, name } = this.#subject
     const end = vhost !== upstreamVhost ? `:${vhost}:${name}` : name === exchange ? '' : `:${name}`
@@ -97,9 +97,10 @@ export class ExchangeRun implements Run {
     await source.call({ kind: 'queue.declare', queue, ...flags, arguments: declareArguments }, 'queue.declare-ok')
   }
 
-  /** Returns the name of the one that this takes the place of. */
+  /** Declares and binds the new internal exchange, and returns the name of the one that it replaces. */
   async #makeInner(source: ClientConnection, queue: string): Promise<string> {
-    const [first, second] = SUFFIXES.map((suffix) => `${queue} ${suffix}`) as [string, string] // There are two.
+    // `SUFFIXES` has two entries.
+    const [first, second] = SUFFIXES.map((suffix) => `${queue} ${suffix}`) as [string, string]
     const isFirstThere = await isExchange(source, first)
     const [inner, old] = isFirstThere ? [second, first] : [first, second]
     await source.ask({ kind: 'exchange.delete', exchange: inner, ifUnused: false, noWait: false }, 'exchange.delete-ok')
@@ -110,7 +111,10 @@ export class ExchangeRun implements Run {
     return old
   }
 
-  /** With RabbitMQ's plugin an exchange of its type keeps back what would not be taken here; without it that is done here alone. */
+  /**
+   * If the upstream has RabbitMQ's federation plugin, its exchange type filters out looping messages before they are
+   * sent. Otherwise a fanout exchange is used, and they are dropped only on arrival.
+   */
   async #declareInner(source: ClientConnection, exchange: string): Promise<void> {
     const flags = { passive: false, durable: true, autoDelete: true, internal: true, noWait: false }
     const declare = { kind: 'exchange.declare', exchange, ...flags } as const
@@ -119,7 +123,7 @@ export class ExchangeRun implements Run {
       'x-downstream-name': this.#parts.clusterName(),
       'x-downstream-vhost': this.#subject.vhost,
     })
-    // An unknown type ends the connection, so it is one for this alone.
+    // An unknown exchange type closes the connection, so the attempt uses a separate one.
     const trial = await this.#link.connectUpstream()
     try {
       const made = { ...declare, type: 'x-federation-upstream', arguments: [...limits, ...PURPOSE] }
@@ -139,7 +143,7 @@ export class ExchangeRun implements Run {
     }
   }
 
-  /** One change after the other. */
+  /** Updates the upstream bindings. Updates run one after another. */
   #bindAgain(source: ClientConnection): Promise<void> {
     this.#binding = this.#binding.then(async () => {
       if (this.#link.isOver) return

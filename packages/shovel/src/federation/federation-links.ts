@@ -1,4 +1,6 @@
-/** The federation links that this node runs: one for each exchange or queue whose policy has upstreams, and each of those. */
+/**
+ * Runs this node's share of the federation links: one per upstream of each exchange or queue with a federation policy.
+ */
 import type { ExchangeName, QueueName, VhostName } from '@warren/kernel'
 import type { Json, Metadata, PolicyDefinition, QueueRecord } from '@warren/model'
 import { shownAddress } from '../addresses/broker-address.ts'
@@ -11,13 +13,13 @@ import { UPSTREAM, UPSTREAM_PATTERN, UPSTREAM_SET, upstreamsOf } from './upstrea
 
 interface FederationLinksOptions extends FederationParts {
   metadata(): Metadata
-  /** False while clients are turned away. */
+  /** False while the node refuses clients. */
   mayRun(): boolean
 }
 
 interface RunningLink {
   readonly subject: LinkSubject
-  /** Another one means another link. */
+  /** The serialised subject. The link is restarted when it changes. */
   readonly wish: string
   readonly link: RecurringRun<string, ExchangeRun | QueueRun>
 }
@@ -26,7 +28,7 @@ export class FederationLinks {
   readonly #options: FederationLinksOptions
   readonly #running = new Map<string, RunningLink>()
   #isOver = false
-  /** Some policy has upstreams: what is declared and bound concerns links. */
+  /** Whether any policy has upstreams, so that declarations and bindings can affect links. */
   isNeeded = false
 
   constructor(options: FederationLinksOptions) {
@@ -34,7 +36,10 @@ export class FederationLinks {
     this.follow()
   }
 
-  /** After whatever may have changed which links there are. Nothing where no policy has upstreams, else O(queues + exchanges + bindings). */
+  /**
+   * Starts and stops links to match the metadata. O(policies) without federation, else O(queues + exchanges +
+   * bindings).
+   */
   follow(): void {
     const { mayRun, metadata, self } = this.#options
     const wanted = new Map<string, LinkSubject>()
@@ -80,7 +85,7 @@ export class FederationLinks {
     })
   }
 
-  /** False when it does not run here. */
+  /** Returns false if the link does not run on this node. */
   restart(id: string): boolean {
     const found = this.#running.get(id)
     found?.link.restart()
@@ -125,7 +130,7 @@ function idOf({ kind, vhost, name, upstream }: LinkSubject): string {
 }
 
 function queueOf(metadata: Metadata, { vhost, name }: LinkSubject): QueueRecord | undefined {
-  return metadata.queue(vhost as VhostName, name as QueueName) // Looked up only, as below.
+  return metadata.queue(vhost as VhostName, name as QueueName) // The casts here and below are only for lookups.
 }
 
 function exchangeOf(metadata: Metadata, subject: LinkSubject): ReturnType<ReadExchange> {

@@ -1,4 +1,4 @@
-/** What a run of a federation link is, of an exchange or of a queue: its connections, what carries between them, and its end. */
+/** The part of a run that exchange and queue federation share: the connections, the carrier, and stopping. */
 import type { BasicProperties } from '@warren/codec'
 import { errorMessage, type Timer } from '@warren/kernel'
 import { Carrier, SKIPPED_TEXT } from '../carrying/carrier.ts'
@@ -35,21 +35,20 @@ export class LinkRun {
     return this.#isOver
   }
 
-  /** Rejects with what stands in the way, at either end. */
   async connect(): Promise<LinkEnds> {
     const source = await this.connectUpstream()
-    // With the rights of nobody in particular.
+    // The internal connection has no user and is not subject to permissions.
     const destination = await this.#connections.connect([`amqp:///${encodeURIComponent(this.#subject.vhost)}`])
     await askForConfirms(destination, this.#subject.upstream.ackMode)
     return { source, destination }
   }
 
-  /** A further one, for what may end a connection. */
+  /** Opens a new connection on each call. */
   connectUpstream(): Promise<ClientConnection> {
     return this.#connections.connect(this.#subject.upstream.addresses, this.#subject.vhost)
   }
 
-  /** Whatever the source delivers from now on. `rewrite` gets no user that is not to be trusted. */
+  /** Starts moving the source's deliveries. The user id is removed before `rewrite`, unless the upstream is trusted. */
   carry(ends: LinkEnds, rules: PublishRules & { readonly rewrite: NonNullable<PublishRules['rewrite']> }): void {
     const { ackMode, prefetch, trustsUserId } = this.#subject.upstream
     const trusted = (properties: BasicProperties): BasicProperties =>
@@ -81,7 +80,7 @@ export class LinkRun {
     work.catch((error: unknown) => this.#end(errorMessage(error)))
   }
 
-  /** One at a time. Never resolves once the run is over, and leaves no timer that would keep the process. */
+  /** Waits, for one caller at a time. Once the run is over it never resolves, and leaves no timer running. */
   rest(forMs: number): Promise<void> {
     return new Promise((wake) => {
       if (!this.#isOver) this.#rest = this.#parts.timers.after(forMs, wake)

@@ -1,4 +1,4 @@
-/** What a federation link is for, and what it tells of itself. */
+/** The definition and the status of a federation link. */
 import type { NodeId } from '@warren/kernel'
 import type { LinkParts } from '../shovels/link-parts.ts'
 import type { Upstream } from './upstream-parameter.ts'
@@ -6,15 +6,15 @@ import type { Upstream } from './upstream-parameter.ts'
 export interface LinkSubject {
   readonly kind: 'exchange' | 'queue'
   readonly vhost: string
-  /** Of the exchange or queue here. */
+  /** The name of the local exchange or queue. */
   readonly name: string
-  /** Of a queue that was renamed in place: its oldest former name, which is still the queue's name upstream. */
+  /** The oldest former name of a queue that was renamed in place, which is still its name upstream. */
   readonly formerName?: string | undefined
   readonly upstream: Upstream
   readonly policy: string
 }
 
-/** JSON: other nodes ask for it. */
+/** The status is JSON, because other nodes request it. */
 export type FederationLinkStatus = {
   readonly id: string
   readonly kind: 'exchange' | 'queue'
@@ -32,7 +32,7 @@ export type FederationLinkStatus = {
 
 export interface FederationParts extends LinkParts {
   readonly self: NodeId
-  /** Whether a queue here has consumers of its own that wait for messages, wherever it lives. */
+  /** Whether a local queue, on any node, has consumers that are waiting for messages. */
   isHungry(vhost: string, queue: string): Promise<boolean>
 }
 

@@ -1,4 +1,4 @@
-/** One run of a link of a federated queue: it takes messages from the queue upstream while consumers here have nothing to do. */
+/** One run of a queue federation link. It consumes from the upstream queue while local consumers are idle. */
 import { plainToTable } from '@warren/codec'
 import type { QueueRecord } from '@warren/model'
 import { cancel, consume, ensureQueue } from '../client/channel-calls.ts'
@@ -8,9 +8,9 @@ import { LinkRun } from './link-run.ts'
 import { type FederationParts, type LinkSubject, upstreamNameOf } from './link-subject.ts'
 import { receivedFromQueue } from './received-from.ts'
 
-/** How often it is looked whether consumers here wait. */
+/** How often the link checks for idle local consumers. */
 const LOOK_MS = 250
-/** Consumers there come first (RabbitMQ). */
+/** As in RabbitMQ, the upstream's own consumers have priority. */
 const LAST = plainToTable({ 'x-priority': -1 })
 
 export class QueueRun implements Run {

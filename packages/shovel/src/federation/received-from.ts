@@ -1,4 +1,4 @@
-/** Headers by which brokers know the way of a message or a binding through federated clusters: none passes a cluster twice. */
+/** The headers that record the path of a message or binding through federated clusters, to prevent loops. */
 import {
   type BasicProperties,
   bool,
@@ -15,7 +15,7 @@ const BOUND_FROM = 'x-bound-from'
 const VISITS = 'visit-count'
 
 export interface Cluster {
-  /** Undefined where a broker does not say its name. */
+  /** Undefined if the broker does not report a cluster name. */
   readonly name: string | undefined
   readonly vhost: string
 }
@@ -28,7 +28,7 @@ interface ExchangeStation {
   readonly maxHops: number
 }
 
-/** Null: it has been here, or has come far enough. */
+/** Returns null if the message has already visited this cluster or has reached max-hops. */
 export function receivedFromExchange(
   properties: BasicProperties,
   { uri, exchange, from, to, maxHops }: ExchangeStation,
@@ -50,7 +50,7 @@ interface QueueStation {
   readonly queue: string
 }
 
-/** A message may go to and fro between federated queues: how often it came by is counted. */
+/** A message may move back and forth between federated queues, so its visits are counted instead of limited. */
 export function receivedFromQueue(
   properties: BasicProperties,
   { uri, queue }: QueueStation,
@@ -70,7 +70,7 @@ export function receivedFromQueue(
     { name: 'redelivered', value: bool(isRedelivered) },
     { name: VISITS, value: { type: 'long', value: visits + 1 } as const },
   ]
-  // Where it was published first is told once; copies of then are not made again.
+  // The original exchange and routing key are recorded on the first hop. CC is renamed so that it is not routed again.
   const told = stations.length > 0 ? headers : withOrigin(headers, address)
   const settled = told.map((field) => (field.name === 'CC' ? { ...field, name: 'x-original-cc' } : field))
   return {
@@ -88,8 +88,8 @@ function withOrigin(
 }
 
 /**
- * The arguments with which a binding of a federated exchange is made upstream; undefined: it goes no further. It may go as far as a message
- * may come back.
+ * Returns the arguments with which to bind upstream, or undefined if the binding must not propagate. A binding travels
+ * as many hops upstream as a message may travel downstream.
  */
 export function boundFrom(
   given: FieldTable,

@@ -1,4 +1,4 @@
-/** The parameters that federation has (RabbitMQ: Federation Plugin): upstreams, and sets of them. */
+/** Validates and reads federation upstreams and upstream sets (RabbitMQ: Federation Plugin). */
 import { compilePattern, type Json } from '@warren/model'
 import {
   type Check,
@@ -16,21 +16,21 @@ import { ACK_MODES, type AckMode, addressesOf } from '../parameters/shovel-param
 
 export const UPSTREAM = 'federation-upstream'
 export const UPSTREAM_SET = 'federation-upstream-set'
-/** A key of policies only. */
+/** A policy key only; there is no such parameter. */
 export const UPSTREAM_PATTERN = 'federation-upstream-pattern'
 
-/** As a link needs it, with what a set says otherwise. */
+/** An upstream's settings, with the overrides of its set applied. */
 export interface Upstream {
   readonly name: string
   readonly addresses: readonly string[]
-  /** Undefined: the name that it has here. */
+  /** Undefined means the same name as the local exchange. */
   readonly exchange: string | undefined
   readonly queue: string | undefined
   readonly consumerTag: string
   readonly prefetch: number
   readonly reconnectMs: number
   readonly maxHops: number
-  /** Of the queue that keeps messages there while the link is down. */
+  /** These three settings apply to the upstream queue that buffers messages while the link is down. */
   readonly expiresMs: number | undefined
   readonly messageTtlMs: number | undefined
   readonly queueType: string | undefined
@@ -74,7 +74,7 @@ export function upstreamSetFaults(name: string, value: Json): readonly string[] 
   return value.flatMap((member: Json) => isMember(name, member))
 }
 
-/** `own`: of an upstream without faults; `asked`: what a set has for it. */
+/** `own` is a valid upstream parameter, and `asked` holds the overrides of a set. */
 function readUpstream(name: string, own: JsonObject, asked: JsonObject = {}): Upstream {
   const value = (key: string): Json | undefined => asked[key] ?? own[key]
   const text = (key: string): string | undefined => {
@@ -102,10 +102,10 @@ function readUpstream(name: string, own: JsonObject, asked: JsonObject = {}): Up
   }
 }
 
-/** A set that names itself `all` is every upstream of the vhost. */
+/** Unless it is defined explicitly, the set `all` contains every upstream of the vhost. */
 const ALL = 'all'
 
-/** Which upstreams a policy means. `parameters`: those of the vhost, parsed, by component and name. */
+/** The upstreams that a policy selects. `parameters` returns the vhost's parsed parameters of a component by name. */
 export function upstreamsOf(
   definition: { readonly [key: string]: unknown },
   parameters: (component: string) => ReadonlyMap<string, Json>,

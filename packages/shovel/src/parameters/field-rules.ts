@@ -1,9 +1,9 @@
-/** Checks JSON objects field by field, with the words and the order of RabbitMQ's `rabbit_parameter_validation`. */
+/** Validates JSON objects field by field, with the texts and order of RabbitMQ's `rabbit_parameter_validation`. */
 import { type Json, erlangTermOfJson as term } from '@warren/model'
 import { parseBrokerAddress } from '../addresses/broker-address.ts'
 
 export type JsonObject = { readonly [name: string]: Json }
-/** What is wrong with it: nothing, or a line for each fault. */
+/** Returns one message per problem. */
 export type Check = (name: string, value: Json) => readonly string[]
 export type Rules = Readonly<Record<string, Check | { readonly needed: Check }>>
 
@@ -35,7 +35,7 @@ export function isOneOf(...choices: readonly string[]): Check {
   }
 }
 
-/** One address or a list of them; `mayEnter` is asked for the vhosts of this cluster. */
+/** Accepts an address or a list of them. `mayEnter` checks access to the vhost of each local address. */
 export function isAddress(mayEnter: (vhost: string) => string | undefined, vhostWithout?: string): Check {
   const check: Check = (name, value) => {
     if (Array.isArray(value)) return value.flatMap((one: Json) => check(name, one)).slice(0, 1)
@@ -48,7 +48,7 @@ export function isAddress(mayEnter: (vhost: string) => string | undefined, vhost
   return (name, value) => (Array.isArray(value) && value.length === 0 ? [`${name} has no address`] : check(name, value))
 }
 
-/** Arguments of queues and consumers: the broker that gets them knows best what they may be. */
+/** Checks only the `x-` prefix of queue and consumer arguments. The receiving broker validates the values. */
 export const areArguments: Check = (name, value) => {
   if (Array.isArray(value) && value.length === 0) return []
   if (!isObject(value)) return [`${name} not a list ${term(value)}`]
@@ -58,7 +58,7 @@ export const areArguments: Check = (name, value) => {
   )
 }
 
-/** Later fields come first, as in RabbitMQ. */
+/** Reports later fields first, as RabbitMQ does. */
 export function faultsOf(name: string, rules: Rules, value: Json): readonly string[] {
   if (!isObject(value)) return [`${name} not a list ${term(value)}`]
   const faults: string[] = []

@@ -1,4 +1,4 @@
-/** The parameter that makes a shovel (RabbitMQ: Configuring Dynamic Shovels): checked with its texts, and read. */
+/** Validates and reads the shovel parameter, with RabbitMQ's error texts (RabbitMQ: Configuring Dynamic Shovels). */
 import type { BasicProperties, FieldTable, Method } from '@warren/codec'
 import { erlangTermOfJson, type Json } from '@warren/model'
 import { isInnerAddress } from '../addresses/broker-address.ts'
@@ -21,7 +21,7 @@ export const SHOVEL = 'shovel'
 export const ACK_MODES = ['no-ack', 'on-publish', 'on-confirm'] as const
 export type AckMode = (typeof ACK_MODES)[number]
 
-/** From a queue, or from an exchange through a queue of its own. */
+/** A shovel consumes from a queue, or from an exchange through an exclusive queue. */
 type ShovelOrigin =
   | { readonly kind: 'queue'; readonly queue: string; readonly arguments: JsonObject; readonly isPredeclared: boolean }
   | { readonly kind: 'exchange'; readonly exchange: string; readonly routingKey: string }
@@ -66,16 +66,16 @@ export interface ShovelSettings {
     readonly prefetch: number
     /** Undefined: the shovel consumes permanently. */
     readonly onDemand: OnDemand | undefined
-    /** A number of messages, or as many as there are at the beginning. */
+    /** Ends the shovel after a number of messages, or after as many as the queue held at the start. */
     readonly endsAfter: number | 'queue-length' | undefined
   }
   readonly destination: {
     readonly addresses: readonly string[]
     readonly queue: string | undefined
     readonly queueArguments: JsonObject
-    /** The queue is not made, but waited for. */
+    /** If true, the shovel waits for the queue instead of declaring it. */
     readonly isPredeclared: boolean
-    /** Undefined: those that each message came with. */
+    /** An undefined exchange or routing key keeps that of each message. */
     readonly exchange: string | undefined
     readonly routingKey: string | undefined
     readonly properties: BasicProperties
@@ -83,7 +83,7 @@ export interface ShovelSettings {
     readonly tellsTime: boolean
   }
   readonly ackMode: AckMode
-  /** 0: it is not tried again. */
+  /** 0 disables reconnection. */
   readonly reconnectMs: number
 }
 
@@ -94,7 +94,7 @@ const ENDINGS = 'a number greater than or equal to 0, "never" or "queue-length"'
 
 const isProtocol: Check = (name, value) => {
   if (value === 'amqp10') return [NO_AMQP_10]
-  // RabbitMQ 4.2's way into its own cluster; here an address without a host always takes that way.
+  // RabbitMQ 4.2's protocol for the local cluster. Warren always uses it for an address without a host.
   if (value === 'local') return []
   return isOneOf('amqp10', 'amqp091')(name, value)
 }
@@ -105,7 +105,7 @@ const isEnding: Check = (name, value) => {
   return [`${name} should be ${ENDINGS}, actually was ${erlangTermOfJson(value)}`]
 }
 
-/** By the name that parameters have for a property. */
+/** Keyed by the property's name in a parameter. */
 const PROPERTIES: Readonly<Record<string, readonly [field: keyof BasicProperties, check: Check]>> = {
   content_type: ['contentType', isText],
   content_encoding: ['contentEncoding', isText],
@@ -125,7 +125,7 @@ const PROPERTY_RULES: Rules = Object.fromEntries(Object.entries(PROPERTIES).map(
 const areProperties: Check = (name, value) =>
   Array.isArray(value) && value.length === 0 ? [] : faultsOf(name, PROPERTY_RULES, value)
 
-/** `mayEnter`: what is wrong with somebody's wish to reach a vhost of this cluster. Empty when all is well. */
+/** Returns one message per problem. `mayEnter` returns why the user may not access a local vhost, if so. */
 export function shovelFaults(
   name: string,
   value: Json,
@@ -181,13 +181,13 @@ function contradictions(value: JsonObject): readonly string[] {
   return faults
 }
 
-/** Of a value without faults. */
+/** `value` must have passed `shovelFaults`. */
 export function readShovel(value: JsonObject): ShovelSettings {
   const text = (key: string): string | undefined => {
     const field = value[key]
     return typeof field === 'string' ? field : undefined
   }
-  /** The first of these that is there; the second name is an older one. */
+  /** The value of the first key that is present. Later keys are older spellings. */
   const first = (...keys: readonly string[]): Json | undefined =>
     keys.map((key) => value[key]).find((field) => field !== undefined)
   const number = (field: Json | undefined, usual: number): number => (typeof field === 'number' ? field : usual)

@@ -1,4 +1,4 @@
-/** What shovels and federation links are given by the node that runs them. */
+/** The dependencies that a node supplies to its shovels and federation links. */
 import type { Clock, Log, Random, Timers } from '@warren/kernel'
 import type { Dialer } from '../client/byte-stream.ts'
 

@@ -1,11 +1,14 @@
-/** Which node runs a shovel or a link: all find the same one, and when a node comes or goes no more than its share moves. */
+/**
+ * Chooses the node that runs a shovel or link by rendezvous hashing. All nodes compute the same owner, and only a
+ * node's own share moves when it starts or stops.
+ */
 import type { NodeId } from '@warren/kernel'
 import type { MemberRecord } from '@warren/model'
 
 const FNV_START = 0x811c9dc5
 const FNV_FACTOR = 0x01000193
 
-/** Undefined when none runs. One that is drained is passed over as long as there is another. */
+/** Returns undefined if no member is running. A draining member is chosen only if there is no other. */
 export function ownerOf(key: string, members: Iterable<MemberRecord>): NodeId | undefined {
   const running = [...members].filter((member) => member.running)
   const free = running.filter((member) => !member.isDraining)
@@ -18,7 +21,7 @@ export function ownerOf(key: string, members: Iterable<MemberRecord>): NodeId | 
   return owner?.id
 }
 
-/** FNV-1a with a last mix, for names that differ in their ends alone. */
+/** FNV-1a with a final mix, which spreads names that differ only in their last bytes. */
 export function hash(text: string): number {
   let sum = FNV_START
   for (const byte of Buffer.from(text)) sum = Math.imul(sum ^ byte, FNV_FACTOR)

@@ -1,4 +1,4 @@
-/** Something that works until it is interrupted, and after a pause again: a shovel, a federation link. */
+/** Runs a shovel or federation link, and restarts it after a delay whenever it fails. */
 import type { Clock, Timer, Timers } from '@warren/kernel'
 
 type Life<Facts> =
@@ -12,16 +12,16 @@ export interface Run {
 
 export interface RunNews<Facts> {
   running(facts: Facts): void
-  /** Once. */
+  /** Called at most once per run. */
   interrupted(reason: string): void
 }
 
 interface RecurringOptions<Facts, Begun extends Run> {
   readonly timers: Timers
   readonly clock: Clock
-  /** Before it is tried again; 0: it is not. */
+  /** The delay before a restart. 0 disables restarts. */
   readonly pauseMs: number
-  /** It tells nothing before it has returned. `waiting`: for a next attempt that the run makes itself. */
+  /** Starts a run, which must not report before this call returns. It reports `waiting` while it retries by itself. */
   begin(news: RunNews<Facts> & { waiting(reason: string): void }): Begun
 }
 
@@ -41,12 +41,12 @@ export class RecurringRun<Facts, Begun extends Run> {
     return this.#life
   }
 
-  /** Since when that is so, in milliseconds since 1970. */
+  /** When `life` last changed, in milliseconds since 1970. */
   get sinceMs(): number {
     return this.#sinceMs
   }
 
-  /** Undefined during a pause. */
+  /** Undefined between runs. */
   get run(): Begun | undefined {
     return this.#run
   }

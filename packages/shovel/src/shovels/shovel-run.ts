@@ -1,4 +1,4 @@
-/** One time that a shovel works: from the first connection to the first thing that goes wrong, or until it has done what it was to do. */
+/** One run of a shovel: from connecting until the first failure, or until it has moved its limit of messages. */
 import { plainToTable } from '@warren/codec'
 import { errorMessage, type Timer } from '@warren/kernel'
 import { Carrier, type CarrierOptions, SKIPPED_TEXT, type WaryOwner } from '../carrying/carrier.ts'
@@ -30,22 +30,22 @@ export interface ShovelIdentity {
 
 interface RunOwner {
   running(sourceAddress: string, destinationAddress: string): void
-  /** It keeps a message for its next attempt at the destination (C5). */
+  /** The run holds a message until its next attempt to connect to the destination (C5 in carrier.ts). */
   waiting(reason: string): void
-  /** Once, unless it is stopped. */
+  /** Called once, unless the run is stopped. */
   ended(end: Omit<Past, 'tally'> & { readonly reason: string | undefined }): void
 }
 
-/** What earlier runs leave behind. */
+/** The state that one run passes to the next. */
 export interface Past {
-  /** Of a limited number. */
+  /** The messages still to move, if the shovel has a limit. */
   readonly left: number | undefined
-  /** The destination has closed over a message that may not have arrived yet (C5). */
+  /** Whether the destination closed the channel because of a message that may not have been moved yet (C5). */
   readonly isWary: boolean
   readonly tally: Tally
 }
 
-/** Of the consumer that is handed one message at a time. */
+/** The tag of the consumer with a prefetch count of 1 (C5). */
 const WARY_TAG = 'one-at-a-time'
 const DEMAND_TAG = 'on-demand'
 
@@ -80,7 +80,7 @@ export class ShovelRun {
     return this.#carrier?.isBlocked ?? false
   }
 
-  /** What is under way is settled first, if that does not take long. */
+  /** Briefly waits for outstanding confirms before it closes the connections. */
   stop(): void {
     this.#isOver = true
     this.#pause?.cancel()
@@ -146,7 +146,7 @@ export class ShovelRun {
     }
   }
 
-  /** A destination that cannot be worked with at all ends the run: the next one takes nothing until it can. */
+  /** If the destination cannot be opened, the run ends. The next run consumes nothing until it can. */
   async #reconnect(source: ClientConnection): Promise<void> {
     if (this.#destination !== undefined) this.#connections.drop(this.#destination)
     const destination = await named('destination', this.#connections.connect(this.#settings.destination.addresses))
@@ -162,7 +162,9 @@ export class ShovelRun {
     work.catch((error: unknown) => this.#end(errorMessage(error)))
   }
 
-  /** C4: each attempt to publish to an exchange that is not there would give back all that is under way. */
+  /**
+   * Checks the exchange first, because each failed publish to a missing one would requeue all unacked messages (C4).
+   */
   async #openTarget(destination: ClientConnection): Promise<void> {
     const { destination: to, reconnectMs, ackMode } = this.#settings
     await declareAll(destination, this.#settings.static?.destinationDeclarations)
@@ -170,7 +172,7 @@ export class ShovelRun {
     if (to.queue !== undefined) await openQueue(destination, { ...to, queue: to.queue, arguments: to.queueArguments })
     if (!to.exchange || reconnectMs === 0) return
     const isThere = await isExchange(destination, to.exchange).catch((error: unknown) => {
-      if (error instanceof Refused) return true // Who may not ask for it may still publish to it.
+      if (error instanceof Refused) return true // A user who may not inspect the exchange may still publish to it.
       throw error
     })
     if (!isThere) throw new Error(`NOT_FOUND - no exchange '${to.exchange}' in vhost '${destination.address.vhost}'`)
@@ -245,7 +247,7 @@ export class ShovelRun {
   }
 }
 
-/** Resolves to how many messages are ready. */
+/** Resolves to the number of ready messages. */
 async function openQueue(
   connection: ClientConnection,
   wish: { readonly queue: string; readonly arguments: JsonObject; readonly isPredeclared: boolean },
@@ -254,7 +256,7 @@ async function openQueue(
   return ensureQueue(connection, wish.queue, plainToTable(wish.arguments))
 }
 
-/** Says at which end it went wrong. */
+/** Prefixes an error with the side on which it occurred. */
 async function named<Value>(side: 'source' | 'destination', step: Promise<Value>): Promise<Value> {
   try {
     return await step

@@ -97,9 +97,9 @@ export type ShovelStatus = {
   readonly vhost: string
   readonly name: string
   readonly state: 'starting' | 'running' | 'terminated'
-  /** Since when, in milliseconds since 1970. */
+  /** When the state last changed, in milliseconds since 1970. */
   readonly sinceMs: number
-  /** Why it does not run. */
+  /** Why the shovel is not running. */
   readonly reason: string | null
   /** Whether the destination has blocked the connection. */
   readonly isBlocked: boolean

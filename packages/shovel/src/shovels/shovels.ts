@@ -1,6 +1,6 @@
 /**
- * The shovels that this node runs: those of the parameters that are its own by `ownerOf`. Every node follows the same metadata, so that one
- * alone runs each; when that one dies, or is cut off, the cluster notes it as down, and the next one begins.
+ * Runs this node's static shovels, and the dynamic ones that `ownerOf` assigns to it. All nodes follow the same
+ * metadata, so each dynamic shovel has one owner. When the owner is declared down, another node takes over.
  */
 import type { NodeId } from '@warren/kernel'
 import type { Json, Metadata, ParameterRecord } from '@warren/model'
@@ -17,9 +17,9 @@ interface ShovelsOptions extends LinkParts {
   readonly self: NodeId
   readonly staticShovels?: readonly StaticShovel[]
   metadata(): Metadata
-  /** False while clients are turned away: another node may run what was this one's. */
+  /** False while the node refuses clients. Another node may then be running its shovels. */
   mayRun(): boolean
-  /** It has carried what it was to carry: its parameter is to go. */
+  /** Called when a shovel has moved its limit of messages, so that its parameter is deleted. */
   finished(parameter: ParameterRecord): void
 }
 
@@ -39,7 +39,7 @@ export class Shovels {
     this.follow()
   }
 
-  /** After whatever may have changed who runs what. O(parameters). */
+  /** Starts and stops shovels to match the metadata. O(parameters). */
   follow(): void {
     const { self, metadata, mayRun } = this.#options
     const wanted = new Map<string, ParameterRecord>()
@@ -67,12 +67,12 @@ export class Shovels {
     return [...this.#staticRunning.values(), ...dynamic].map(({ status }) => status)
   }
 
-  /** What those have carried that are defined, and run here or did. */
+  /** The counts of the defined shovels that run or have run on this node. */
   carried(): CarriedReport {
     return this.#tallies.report()
   }
 
-  /** False when it does not run here. */
+  /** Returns false if the shovel does not run on this node. */
   restart(vhost: string, name: string): boolean {
     const found = this.#running.get(keyOf(vhost, name))
     found?.shovel.restart()
@@ -105,7 +105,7 @@ export class Shovels {
 
   #start(key: string, parameter: ParameterRecord): void {
     const { vhost, name, value } = parameter
-    const given = JSON.parse(value) as Json // It was checked when it was set.
+    const given = JSON.parse(value) as Json // Validated when the parameter was set.
     if (!isObject(given)) return
     const [identity, settings] = [{ vhost, name }, readShovel(given)]
     const shovel = new Shovel(identity, settings, this.#options, {

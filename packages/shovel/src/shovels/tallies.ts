@@ -1,4 +1,7 @@
-/** What the shovels of this node have carried, into this cluster and out of it, as long as they are defined: also while they pause or run elsewhere. */
+/**
+ * This node's message counts for each shovel and direction. They are kept as long as the shovel is defined, even while
+ * it is stopped or runs on another node.
+ */
 import { isInnerAddress } from '../addresses/broker-address.ts'
 import type { BodySample } from '../carrying/tally.ts'
 import { Tally } from '../carrying/tally.ts'
@@ -8,7 +11,7 @@ import type { ShovelIdentity } from './shovel-run.ts'
 type CarriedCounts = {
   readonly vhost: string
   readonly name: string
-  /** Into this cluster. */
+  /** Whether the destination is the local cluster. */
   readonly isInward: boolean
   /** See `Tally`. */
   readonly confirmed: number
@@ -18,9 +21,9 @@ type CarriedCounts = {
   readonly samples: readonly BodySample[]
 }
 
-/** JSON: other nodes ask for it. */
+/** The report is JSON, because other nodes request it. */
 export type CarriedReport = {
-  /** Nothing that was carried before is in it; milliseconds since 1970. */
+  /** When counting started, in milliseconds since 1970. */
   readonly sinceMs: number
   readonly links: readonly CarriedCounts[]
 }
@@ -46,7 +49,7 @@ export class Tallies {
     return kept.tally
   }
 
-  /** The others are forgotten. */
+  /** Drops the counts of shovels that are no longer defined. */
   keep(isDefined: (vhost: string, name: string) => boolean): void {
     for (const [key, { vhost, name }] of this.#kept) if (!isDefined(vhost, name)) this.#kept.delete(key)
   }

@@ -1,4 +1,4 @@
-/** What shovels write into messages when they are asked to: the way that each has come, and when. */
+/** Rewrites the properties of shovelled messages: fixed values, forwarding headers and a timestamp. */
 import { type BasicProperties, type FieldTable, type FieldValue, longstr, tableLookup } from '@warren/codec'
 import type { ShovelSettings } from '../parameters/shovel-parameter.ts'
 
@@ -13,7 +13,7 @@ interface WayStation {
   readonly destinationAddress: string
 }
 
-/** Undefined when the properties stay as they are. */
+/** Returns undefined if the shovel changes no property. */
 export function propertiesRewriter(
   { source, destination, static: staticOptions }: ShovelSettings,
   station: WayStation,
@@ -44,7 +44,7 @@ export function propertiesRewriter(
   }
 }
 
-/** Puts `entry` before the others of the list that the header is. */
+/** Prepends `entry` to the array in the header `name`. */
 export function withFirst(headers: FieldTable, name: string, entry: FieldTable): FieldTable {
   const known = tableLookup(headers, name)
   const others = known?.type === 'array' ? known.value : []
