@@ -23,6 +23,7 @@ export {
 export { ContentAssembler } from './content/content-assembler.ts'
 export { rewriteContent } from './content/content-rewriter.ts'
 export * from './content/delivery-writer.ts'
+export { PropertyEditor } from './content/property-editor.ts'
 export { FLAG_EXPIRATION, FLAG_HEADERS, FLAG_REPLY_TO, FLAG_USER_ID } from './content/property-flags.ts'
 export { PropertyScan } from './content/property-scan.ts'
 export { AmqpError, replyText } from './errors/amqp-error.ts'

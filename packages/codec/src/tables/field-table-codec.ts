@@ -62,17 +62,24 @@ export function readTable(reader: ByteReader, depth = 1): FieldTable {
 /**
  * Reads the headers of a message that has been accepted. A publish checks only their top level, so a table or array in
  * them may be malformed or nested too deeply. Such a value is returned as a byte array with the same content.
+ * If `ranges` is given, it receives the position of each entry.
  */
-export function readAcceptedHeaders(reader: ByteReader): FieldTable {
+export function readAcceptedHeaders(
+  reader: ByteReader,
+  ranges?: Map<FieldEntry, readonly [start: number, end: number]>,
+): FieldTable {
   const end = readEnd(reader, 1)
   const entries: FieldEntry[] = []
   while (reader.error === undefined && reader.position < end) {
+    const start = reader.position
     const name = reader.acceptedShortstr()
     const trial = new ByteReader(reader.buffer, reader.position, end)
     const value = readValue(trial, 1)
     const isReadable = trial.error === undefined
     reader.take(isReadable ? trial.position - reader.position : 1) // The whole value, or only its type.
-    entries.push({ name, value: isReadable ? value : { type: 'binary', value: reader.longBytes() } })
+    const entry: FieldEntry = { name, value: isReadable ? value : { type: 'binary', value: reader.longBytes() } }
+    entries.push(entry)
+    ranges?.set(entry, [start, reader.position])
   }
   if (reader.position > end) reader.fail({ kind: 'truncated' })
   return entries
@@ -81,11 +88,13 @@ export function readAcceptedHeaders(reader: ByteReader): FieldTable {
 /** Writes a table with its length in front. */
 export function encodeTable(table: FieldTable, writer: ByteWriter): void {
   const lengthAt = writer.reserve(4)
-  for (const entry of table) {
-    writer.shortstr(entry.name)
-    writeValue(entry.value, writer)
-  }
+  for (const entry of table) encodeEntry(entry, writer)
   writer.patchU32(lengthAt, writer.length - lengthAt - 4)
+}
+
+export function encodeEntry({ name, value }: FieldEntry, writer: ByteWriter): void {
+  writer.shortstr(name)
+  writeValue(value, writer)
 }
 
 /** Where the table or array that begins here ends; -1 after a failure. */

@@ -3,7 +3,6 @@ import {
   BASIC_PUBLISH,
   type BasicProperties,
   ByteWriter,
-  decodeProperties,
   encodeBodyFrames,
   encodeContentHeader,
   encodeMethodFrame,
@@ -11,8 +10,8 @@ import {
   FRAME_HEAD_BYTES,
   FRAME_METHOD,
   FRAME_OVERHEAD_BYTES,
+  PropertyEditor,
   PUBLISH_MANDATORY,
-  readAcceptedHeaders,
   readU32,
   writeU16,
   writeU32,
@@ -31,8 +30,7 @@ export interface PublishRules {
     | undefined
 }
 
-const BODY_SIZE_OFFSET = 4 // Within a content header's payload, after the class and weight.
-const FLAGS_OFFSET = 12
+const FLAGS_OFFSET = 12 // Within a content header's payload, after the class, weight and body size.
 /** A publish that is confirmed but never routed, because no queue has an empty name. */
 const TO_NOBODY = emptyPublish()
 
@@ -70,11 +68,11 @@ export class Publisher {
       return true
     }
     const payload = header + FRAME_HEAD_BYTES
-    const properties = decodeProperties(source, payload + FLAGS_OFFSET, body - 1, readAcceptedHeaders)
+    const editor = new PropertyEditor(source, payload + FLAGS_OFFSET, body - 1)
     const keyStart = addressStart + 1 + (source[addressStart] as number) // Within the address.
     const exchange = source.toString('utf8', addressStart + 1, keyStart)
     const routingKey = source.toString('utf8', keyStart + 1, addressEnd)
-    const changed = rewrite(properties.ok ? properties.value : {}, exchange, routingKey)
+    const changed = rewrite(editor.original, exchange, routingKey)
     if (changed === null) {
       writer.range(TO_NOBODY, 0, TO_NOBODY.length)
       return true
@@ -82,9 +80,13 @@ export class Publisher {
     const start = writer.length
     this.#address(writer, source, addressStart, addressEnd)
     const changedHeader = writer.length
-    // The low 32 bits of the body size suffice, because a message has at most 512 MiB.
-    encodeContentHeader(changed, readU32(source, payload + BODY_SIZE_OFFSET + 4), CARRYING, writer)
-    if (readU32(writer.buffer, changedHeader + 3) > frameBytesMax) return skip(writer, start)
+    writer.range(source, header, payload + FLAGS_OFFSET)
+    editor.write(changed, writer)
+    const payloadBytes = writer.length - changedHeader - FRAME_HEAD_BYTES
+    if (payloadBytes > frameBytesMax) return skip(writer, start)
+    writeU16(writer.buffer, changedHeader + 1, CARRYING)
+    writeU32(writer.buffer, changedHeader + 3, payloadBytes)
+    writer.u8(FRAME_END)
     copyBody(writer, frameBytesMax, source, body, end)
     return true
   }

@@ -1,0 +1,45 @@
+import { type BasicProperties, ByteWriter, encodeContentHeader, FRAME_BYTES_DEFAULT, longstr } from '@warren/codec'
+import { expect, test } from 'vitest'
+import { CARRYING } from '../client/client-connection.ts'
+import { withField } from '../shovels/way-headers.ts'
+import { Publisher, type PublishRules } from './publisher.ts'
+
+const ADDRESS = Buffer.from([0, 1, 0x6b])
+const ADDED = { name: 'added', value: longstr('yes') }
+
+/** A header frame in which each "~" is replaced by 0xff, a byte that is invalid in UTF-8. */
+function headerFrame(properties: BasicProperties): Buffer {
+  const writer = new ByteWriter()
+  encodeContentHeader(properties, 0, CARRYING, writer)
+  return Buffer.from(writer.view().map((byte) => (byte === 0x7e ? 0xff : byte)))
+}
+
+/** The header frame that is published for a delivery without a body. */
+function published(frame: Buffer, rewrite: PublishRules['rewrite']): Buffer {
+  const source = Buffer.concat([ADDRESS, frame])
+  const writer = new ByteWriter()
+  const publisher = new Publisher({ exchange: undefined, routingKey: undefined, isMandatory: false, rewrite })
+  publisher.publish(writer, FRAME_BYTES_DEFAULT, source, 0, ADDRESS.length, ADDRESS.length, source.length)
+  return writer.view().subarray(8 + writer.buffer.readUInt32BE(3))
+}
+
+function addHeader(properties: BasicProperties): BasicProperties {
+  return { ...properties, headers: withField(properties.headers ?? [], ADDED.name, ADDED.value) }
+}
+
+test('properties that are not UTF-8 keep their bytes when others are rewritten', () => {
+  const kept = { contentType: 'a~', deliveryMode: 2, correlationId: '~'.repeat(200), timestamp: 7, clusterId: '~' }
+  const frame = headerFrame({ ...kept, messageId: 'old~', userId: 'guest' })
+  const changes = { priority: 3, messageId: 'new', userId: undefined }
+  expect(published(frame, (properties) => addHeader({ ...properties, ...changes }))).toEqual(
+    headerFrame({ ...kept, ...changes, headers: [ADDED] }),
+  )
+})
+
+test('header names that are not UTF-8 keep their bytes when a header is added', () => {
+  const inner = { name: 'inner~', value: longstr('~') }
+  const headers = [{ name: 'outer~', value: { type: 'table', value: [inner] } as const }, inner]
+  expect(published(headerFrame({ headers, appId: 'app' }), addHeader)).toEqual(
+    headerFrame({ headers: [...headers, ADDED], appId: 'app' }),
+  )
+})
