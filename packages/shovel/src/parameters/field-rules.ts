@@ -22,7 +22,7 @@ export const isText: Check = (name, value) =>
 export const isFlag: Check = (name, value) =>
   typeof value === 'boolean' ? [] : [`${name} should be boolean, actually was ${term(value)}`]
 
-export const isQueueName: Check = (name, value) => {
+export const isShortText: Check = (name, value) => {
   if (typeof value !== 'string') return isText(name, value)
   const bytes = Buffer.byteLength(value)
   return bytes <= NAME_BYTES_MAX ? [] : [`${name} should be less than 255 bytes, actually was ${bytes}`]

@@ -1,3 +1,4 @@
+import { ByteWriter, encodeProperties } from '@warren/codec'
 import type { Json } from '@warren/model'
 import { expect, test } from 'vitest'
 import { readShovel, shovelFaults } from './shovel-parameter.ts'
@@ -57,4 +58,15 @@ test('older names of keys are obeyed, and the newer one comes first', () => {
   const legacy = { ...GOOD, 'prefetch-count': 5, 'delete-after': 3, 'add-forward-headers': true }
   expect(readShovel(legacy)).toMatchObject({ source: { prefetch: 5, endsAfter: 3 }, destination: { tellsWay: true } })
   expect(readShovel({ ...legacy, 'src-prefetch-count': 7 }).source.prefetch).toBe(7)
+})
+
+test('a timestamp that cannot be encoded is refused, and rounded down if it was stored earlier', () => {
+  const value = { ...GOOD, 'dest-publish-properties': { timestamp: 1.5 } }
+  expect(() => encodeProperties(readShovel(value).destination.properties, new ByteWriter())).not.toThrow()
+  expect(faults(value)).toEqual(['timestamp should be an integer, actually was 1.5'])
+})
+
+test.each(['dest-exchange', 'dest-exchange-key'])('a %s that does not fit into a publish is refused', (key) => {
+  const value = { 'src-uri': 'amqp://', 'src-queue': 'a', 'dest-uri': 'amqp://h', [key]: 'x'.repeat(256) }
+  expect(faults(value)).toEqual([`${key} should be less than 255 bytes, actually was 256`])
 })

@@ -11,7 +11,7 @@ import {
   isNumber,
   isObject,
   isOneOf,
-  isQueueName,
+  isShortText,
   isText,
   type JsonObject,
   type Rules,
@@ -105,6 +105,11 @@ const isEnding: Check = (name, value) => {
   return [`${name} should be ${ENDINGS}, actually was ${erlangTermOfJson(value)}`]
 }
 
+const isInteger: Check = (name, value) =>
+  typeof value === 'number' && !Number.isInteger(value)
+    ? [`${name} should be an integer, actually was ${value}`]
+    : isNumber(name, value)
+
 /** Keyed by the property's name in a parameter. */
 const PROPERTIES: Readonly<Record<string, readonly [field: keyof BasicProperties, check: Check]>> = {
   content_type: ['contentType', isText],
@@ -115,7 +120,7 @@ const PROPERTIES: Readonly<Record<string, readonly [field: keyof BasicProperties
   reply_to: ['replyTo', isText],
   expiration: ['expiration', isText],
   message_id: ['messageId', isText],
-  timestamp: ['timestamp', isNumber],
+  timestamp: ['timestamp', isInteger],
   type: ['type', isText],
   user_id: ['userId', isText],
   app_id: ['appId', isText],
@@ -150,9 +155,9 @@ export function shovelFaults(
     'delete-after': isEnding,
     'src-delete-after': isEnding,
     'dest-uri': { needed: isAddress(mayEnter) },
-    'dest-exchange': isText,
-    'dest-exchange-key': isText,
-    'dest-queue': isQueueName,
+    'dest-exchange': isShortText,
+    'dest-exchange-key': isShortText,
+    'dest-queue': isShortText,
     'dest-queue-args': areArguments,
     'dest-predeclared': isFlag,
     'add-forward-headers': isFlag,
@@ -238,5 +243,8 @@ function objectOf(value: Json | undefined): JsonObject {
 }
 
 function propertiesOf(value: JsonObject): BasicProperties {
-  return Object.fromEntries(Object.entries(value).map(([name, field]) => [PROPERTIES[name]?.[0] ?? name, field]))
+  // Earlier releases stored timestamps that cannot be encoded.
+  const { timestamp } = value
+  const valid = timestamp === undefined ? value : { ...value, timestamp: Math.floor(Number(timestamp)) }
+  return Object.fromEntries(Object.entries(valid).map(([name, field]) => [PROPERTIES[name]?.[0] ?? name, field]))
 }
