@@ -1,0 +1,49 @@
+import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
+import { createServer } from 'node:https'
+import type { AddressInfo } from 'node:net'
+import { getCACertificates, setDefaultCACertificates } from 'node:tls'
+import { pemFile } from '@warren/testkit/certificates'
+import { beforeAll, expect, onTestFinished, test } from 'vitest'
+import { OldBroker } from './old-broker.ts'
+
+function pem(name: string): string {
+  return readFileSync(pemFile(name), 'utf8')
+}
+
+beforeAll(() => {
+  const before = getCACertificates('default')
+  setDefaultCACertificates([pem('ca')])
+  return () => setDefaultCACertificates(before)
+})
+
+/** Fetches the definitions from an HTTPS server with this certificate, and records the credentials that it received. */
+async function fetchDefinitions(certificate: string, key: string) {
+  const logins: (string | undefined)[] = []
+  const server = createServer({ cert: pem(certificate), key: pem(key) }, (request, response) => {
+    logins.push(request.headers.authorization)
+    response.end('{"queues":[]}')
+  })
+  onTestFinished(() => void server.close())
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const broker = OldBroker.at(`https://admin:secret@127.0.0.1:${(server.address() as AddressInfo).port}`)
+  return { definitions: broker.ok ? await broker.value.definitions() : broker, logins }
+}
+
+test('the API is read over HTTPS if its certificate is trusted', async () => {
+  expect(await fetchDefinitions('node', 'node-key')).toEqual({
+    definitions: { ok: true, value: { queues: [] } },
+    logins: [`Basic ${btoa('admin:secret')}`],
+  })
+})
+
+test.each([
+  ['other', 'other-key', 'unable to verify'],
+  ['expired', 'node-key', 'expired'],
+  ['elsewhere', 'node-key', 'does not match'],
+])('the password is not sent to a server with the certificate "%s"', async (certificate, key, reason) => {
+  expect(await fetchDefinitions(certificate, key)).toEqual({
+    definitions: { ok: false, error: expect.stringContaining(reason) },
+    logins: [],
+  })
+})
