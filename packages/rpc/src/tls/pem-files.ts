@@ -5,6 +5,7 @@ import { errorMessage, fail, ok, type Result } from '@warren/kernel'
 
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[\s\S]*?-----END CERTIFICATE-----/g
 const KEY = /-----BEGIN ((?:[A-Z]+ )?PRIVATE KEY)-----[\s\S]*?-----END \1-----/
+const END_LINE = /-----END [^\n-]+-----/
 const INDENTED = /^[ \t]+-----END /m
 const INDENTED_TEXT = 'the PEM block is indented, as when copied from YAML. Remove the spaces at the start of its lines'
 const DER_SEQUENCE = 0x30
@@ -68,7 +69,8 @@ function read(file: string, what: string): Result<string, string> {
 export function decodePem(bytes: Buffer): Result<string, string> {
   // PowerShell writes UTF-16 when output is redirected to a file.
   const text = bytes.toString(bytes[0] === 0xff && bytes[1] === 0xfe ? 'utf16le' : 'utf8').replace(/\r\n?/g, '\n')
-  const isComplete = text.lastIndexOf('-----BEGIN ') <= text.lastIndexOf('-----END ')
+  const lastBlock = text.lastIndexOf('-----BEGIN ')
+  const isComplete = lastBlock < 0 || END_LINE.test(text.slice(lastBlock))
   return isComplete ? ok(text) : fail('the file is truncated: its last PEM block has no -----END line')
 }
 
