@@ -48,7 +48,7 @@ export function decodeProperties(
   buffer: Buffer,
   start: number,
   end: number,
-  readHeaders = readTable,
+  readHeaders: (reader: ByteReader) => FieldTable = readTable,
 ): Result<BasicProperties, DecodeError> {
   const reader = new ByteReader(buffer, start, end)
   const flags = reader.u16()

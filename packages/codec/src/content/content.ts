@@ -79,7 +79,7 @@ export function contentIsPersistent(buffer: Buffer, start: number): boolean {
 export function readContentProperties(
   buffer: Buffer,
   start: number,
-  readHeaders = readTable,
+  readHeaders: (reader: ByteReader) => FieldTable = readTable,
 ): Result<BasicProperties, DecodeError> {
   const header = contentHeaderOffset(buffer, start)
   return decodeProperties(buffer, flagsOffset(buffer, start), contentBodyOffset(buffer, header) - 1, readHeaders)
@@ -89,7 +89,7 @@ export function readContentProperties(
 export function readContentHeaders(
   buffer: Buffer,
   start: number,
-  readHeaders = readTable,
+  readHeaders: (reader: ByteReader) => FieldTable = readTable,
 ): Result<FieldTable, DecodeError> {
   const flagsAt = flagsOffset(buffer, start)
   if ((readU16(buffer, flagsAt) & FLAG_HEADERS) === 0) return ok(EMPTY_TABLE)
