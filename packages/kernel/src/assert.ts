@@ -3,12 +3,12 @@ export class InvariantError extends Error {
   override readonly name = 'InvariantError'
 }
 
-/** States what must hold. Stays on in production. */
+/** Assertions remain enabled in production. */
 export function assert(condition: boolean, text = 'assertion failed'): asserts condition {
   if (!condition) throw new InvariantError(text)
 }
 
-/** `value` without `undefined`; for look-ups that cannot fail unless the program is wrong. */
+/** Asserts that `value` is defined. For lookups that can fail only because of a bug. */
 export function present<T>(value: T | undefined, text = 'value is absent'): T {
   if (value === undefined) throw new InvariantError(text)
   return value

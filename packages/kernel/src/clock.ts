@@ -1,12 +1,12 @@
-/** Time as a port: the simulator owns it there, the operating system elsewhere. */
+/** The source of time. The simulator supplies a virtual one. */
 export interface Clock {
-  /** Milliseconds from an arbitrary start; never goes back. May jump forward after a suspend. */
+  /** Monotonic milliseconds from an arbitrary origin. May jump forward after a suspend. */
   nowMs(): number
-  /** Milliseconds since 1970 UTC; may jump either way. For timestamps that people or clients see, never for decisions. */
+  /** Unix time in milliseconds, which may jump either way. For timestamps that users see, never for decisions. */
   wallMs(): number
 }
 
-/** One pending call; `cancel` is idempotent. */
+/** A pending callback. `cancel` is idempotent. */
 export interface Timer {
   cancel(): void
 }

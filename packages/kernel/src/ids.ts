@@ -1,23 +1,23 @@
-/** Names and identities. A name is what an operator or a client chose; an identity is generated and never reused. */
+/** Names and identities. An operator or client chooses a name. An identity is generated and never reused. */
 import { fail, ok, type Result } from './result.ts'
 
 /** `rabbit@host`: the operator's name for a node. */
 export type NodeName = Brand<string, 'NodeName'>
 /** Generated at first boot and at each reset, so that a reset node is a new member. */
 export type NodeId = Brand<string, 'NodeId'>
-/** +1 at each boot of a node; a message of an older incarnation is dropped. */
+/** Increases at each start of a node. Messages from an older incarnation are dropped. */
 export type Incarnation = Brand<number, 'Incarnation'>
-/** Which history of the cluster's metadata: 0 for the founding one, a drawn number for each that was forced (decision 0010). */
+/** Identifies a history of the cluster's metadata: 0 for the original, random for a forced one (decision 0010). */
 export type Lineage = Brand<number, 'Lineage'>
-/** The Raft index of the declare: a re-declared name is another queue. */
+/** The Raft index of the declaration, so a queue that is deleted and declared again has a new uid. */
 export type QueueUid = Brand<number, 'QueueUid'>
 /** Queue leadership epoch, 1-based. */
 export type Epoch = Brand<number, 'Epoch'>
-/** Position in one queue's operation log, 1-based; its high part is the epoch in which it was given out. */
+/** A position in one queue's operation log, starting at 1. The high part is the epoch in which it was assigned. */
 export type LogIndex = Brand<number, 'LogIndex'>
-/** Indexes of one epoch; 2^21 epochs fit a safe integer. */
+/** The number of indexes per epoch. 2^21 epochs fit in a safe integer. */
 export const EPOCH_INDEXES = 2 ** 32
-/** Where a record lies in the message log: chunk number and offset packed in a safe integer. */
+/** The address of a message in the message log: page number and offset, packed in a safe integer. */
 export type Position = Brand<number, 'Position'>
 export type VhostName = Brand<string, 'VhostName'>
 export type ExchangeName = Brand<string, 'ExchangeName'>
@@ -42,9 +42,9 @@ export function parseNodeName(text: string): Result<NodeName, NodeNameError> {
   return ok(text as NodeName)
 }
 
-/** Without the `:port` that operators may add so that the node is found. */
+/** Removes the `:port` that operators may append to a node name. */
 export function withoutPort<Name extends string>(name: Name): Name {
-  return name.replace(/:\d+$/, '') as Name // Still a name.
+  return name.replace(/:\d+$/, '') as Name // The result is still a valid name.
 }
 
 /** The part after the `@`. */
@@ -52,6 +52,6 @@ export function nodeHost(name: NodeName): string {
   return name.slice(name.indexOf('@') + 1)
 }
 
-/** A value whose name is part of its type: a `QueueName` does not fit where a `RoutingKey` goes. */
+/** Makes identifier types distinct: a `QueueName` is not assignable to a `RoutingKey`. */
 declare const brand: unique symbol
 type Brand<Value, Name extends string> = Value & { readonly [brand]: Name }

@@ -1,4 +1,4 @@
-/** Randomness as a port: seeded in the simulator. Not for secrets. */
+/** A source of random numbers, seeded in the simulator. Not for secrets. */
 export interface Random {
   /** Uniform in [0, 1). */
   next(): number
@@ -6,7 +6,7 @@ export interface Random {
   below(below: number): number
 }
 
-/** Octets that nobody can foresee, for names that others must not guess; seeded in the simulator. */
+/** A source of unpredictable bytes, for names that must not be guessable. Seeded in the simulator. */
 export interface Secrets {
   fill(bytes: Uint8Array): void
 }

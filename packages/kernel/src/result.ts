@@ -1,4 +1,4 @@
-/** Expected outcomes are values: deterministic code returns them, and they replicate. */
+/** Expected outcomes are values, so that deterministic code can return and replicate them. */
 type Ok<T> = { readonly ok: true; readonly value: T }
 export type Failure<E> = { readonly ok: false; readonly error: E }
 export type Result<T, E> = Ok<T> | Failure<E>

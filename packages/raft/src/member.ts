@@ -1,10 +1,12 @@
 /**
- * A server's roles and the ways between them (Raft figure 4, with pre-vote before candidacy). Messages and ticks come in
- * here; what a role does with them is in `Follower` and `Leadership`.
+ * A server's roles and the transitions between them (Raft figure 4, with pre-vote). Messages and ticks are dispatched
+ * from here to `Follower` and `Leadership`.
  *
- *   follower -> preCandidate -> candidate -> leader; back to follower on a higher term, another leader, or a lost quorum.
- *   A follower that is not a voter is called a learner. It does not campaign, unless it lost its vote by an entry that is
- *   not known to be committed; then it asks the voters, without counting itself.
+ * The order is follower -> preCandidate -> candidate -> leader. A higher term, another leader or a lost quorum makes
+ * the server a follower again.
+ *
+ * A follower that is not a voter is a learner. It campaigns only if the entry that removed its vote is not known to be
+ * committed, and then does not count its own vote.
  */
 import { assert, assertNever, fail, type Result } from '@warren/kernel'
 import { Follower } from './follower/follower.ts'
@@ -19,14 +21,14 @@ type RoleState =
   | { readonly kind: 'preCandidate' | 'candidate'; readonly granted: Set<PeerId>; readonly refused: Set<PeerId> }
   | { readonly kind: 'leader'; readonly leadership: Leadership }
 
-/** An election among servers that are there is over within this. */
+/** The delay between consecutive candidates. An election among reachable servers takes no longer than this. */
 const RANK_TICKS = 2
 
 export class Member {
   readonly #state: RaftState
   #role: RoleState
   #leader: PeerId | undefined = undefined
-  /** Since the leader was heard, or since this election began. */
+  /** Ticks since the last message from the leader, or since this election began. */
   #silentTicks = 0
   #electionTimeout = 0
 
@@ -73,8 +75,8 @@ export class Member {
   }
 
   /**
-   * The host knows that the leader's process has ended: no need to wait out its silence. A hint; no safety rests on it. Voters
-   * stand one after another, so that they do not split the vote.
+   * Shortens the election timeout because the host knows that the leader's process has ended. Safety does not depend on
+   * this hint. Voters campaign one after another, so that they do not split the vote.
    */
   leaderGone(): void {
     if (this.#role.kind !== 'follower' || this.#leader === undefined) return
@@ -86,7 +88,7 @@ export class Member {
     if (rank >= 0) this.#electionTimeout = Math.min(this.#electionTimeout, 1 + RANK_TICKS * rank)
   }
 
-  /** Leads without asking anyone; the entry's configuration has this server as its only voter. */
+  /** Becomes leader without an election. The entry's configuration has this server as its only voter. */
   seize(first: NewEntry): void {
     this.#leaveRole()
     this.#state.enterTerm(this.#state.term + 1, this.#state.id)
@@ -104,12 +106,12 @@ export class Member {
     }
   }
 
-  /** Sends what a leader owes; nothing else waits for the end of a turn. */
+  /** Only a leader defers messages to the end of the turn. */
   flush(): void {
     if (this.#role.kind === 'leader') this.#role.leadership.flush()
   }
 
-  /** This server's disk holds more: its vote for itself, or for a commit. */
+  /** Call after a persist, which may have made this server's own vote or new entries durable. */
   persisted(): void {
     if (this.#role.kind === 'candidate') this.#leadIfElected(this.#role.granted)
     if (this.#role.kind === 'follower') this.#role.follower.persisted()
@@ -131,13 +133,16 @@ export class Member {
     return this.#isVoter && this.#state.log.configuration.voters.length === 1
   }
 
-  /** Whether a leader is known to be there: then no one is helped to an election (I8). */
+  /** Whether a leader is known to be alive. Vote requests are then ignored (I8). */
   get #hasLease(): boolean {
-    if (this.#role.kind === 'leader') return true // Its quorum check ends it in time.
+    if (this.#role.kind === 'leader') return true // The quorum check makes an isolated leader step down in time.
     return this.#leader !== undefined && this.#silentTicks < this.#state.limits.electionTicks
   }
 
-  /** A higher term makes a follower (Raft §5.1), but for pre-votes and for campaigns against a leader that is there. */
+  /**
+   * A higher term makes this server a follower (Raft §5.1), except for pre-votes and for vote requests while the leader
+   * is alive. Returns whether the message should be processed.
+   */
   #admitHigherTerm(message: Message): boolean {
     switch (message.kind) {
       case 'requestVote':
@@ -154,7 +159,7 @@ export class Member {
     return true
   }
 
-  /** Tells who lives in an old term about the new one; a deposed leader, above all, would not stop otherwise. */
+  /** Sends the current term to a server in an older term. A deposed leader would otherwise keep sending. */
   #answerOldTerm(message: Message): void {
     const { id, term } = this.#state
     const { from: to } = message
@@ -165,7 +170,7 @@ export class Member {
       case 'appendEntries':
       case 'heartbeat':
       case 'installSnapshot':
-        // Only the term counts.
+        // Only the term of this reply matters.
         this.#state.send({ kind: 'heartbeatReply', from: id, to, term, readRound: 0, lastIndex: undefined })
         return
       case 'readIndex':
@@ -218,7 +223,7 @@ export class Member {
     }
   }
 
-  /** A message of this term's leader: follow it, and be quiet for another timeout. */
+  /** Handles a message from this term's leader: follows that leader and resets the election timer. */
   #heard(leader: PeerId): Follower {
     assert(this.#role.kind !== 'leader', 'two leaders in one term')
     assert(this.#leader === undefined || this.#leader === leader, 'two leaders in one term')
@@ -227,7 +232,7 @@ export class Member {
     return this.#role.follower
   }
 
-  /** Raft §5.2 and §5.4.1. A pre-vote is granted by the same rule and promises nothing. */
+  /** Raft §5.2 and §5.4.1. A pre-vote uses the same log check, but changes no state. */
   #answerVote(request: RequestVote): void {
     const { id, term, votedFor, log } = this.#state
     const { from: to, preVote } = request
@@ -257,13 +262,13 @@ export class Member {
     else this.#leadIfElected(side)
   }
 
-  /** A candidate's own vote counts when its disk has it: one that crashes before may vote for another in that term (I1). */
+  /** A candidate's own vote counts only once persisted. After a crash it could otherwise vote twice in a term (I1). */
   #leadIfElected(granted: ReadonlySet<PeerId>): void {
     if (!this.#state.isTermSaved || granted.size < quorumOf(this.#state.log.configuration)) return
     this.#lead(undefined)
   }
 
-  /** Asks whether an election could be won, without disturbing anyone (dissertation §9.6). */
+  /** Checks whether an election could be won, without raising any term (dissertation §9.6). */
   #preCampaign(): void {
     if (this.#isAlone) {
       this.#campaign(false)
@@ -314,14 +319,14 @@ export class Member {
     return follower
   }
 
-  /** Everyone who waits for the role's answers is told; no leader is known for now. */
+  /** Fails the current role's pending reads and forgets the leader. */
   #leaveRole(): void {
     if (this.#role.kind === 'leader') this.#role.leadership.end()
     else if (this.#role.kind === 'follower') this.#role.follower.end()
     this.#leader = undefined
   }
 
-  /** A leader whose leaving is committed says so and steps down (dissertation §4.2.2). */
+  /** Once its own removal is committed, a leader notifies its peers and steps down (dissertation §4.2.2). */
   #retireIfDone(): void {
     if (this.#role.kind !== 'leader' || !this.#role.leadership.isRetired) return
     this.#role.leadership.replication.hurry()

@@ -1,26 +1,34 @@
 /**
- * One server of a Raft group as a pure machine: `step` a message, `tick` the time, `propose`; then do what `ready` says.
- * No clock, disk or network. With pre-vote, check-quorum, learners, chunked snapshots, single-server membership change,
- * ReadIndex and leadership transfer. Sections cite "In Search of an Understandable Consensus Algorithm" (Raft §n) and
- * Ongaro's dissertation. Invariants; code and tests cite the numbers:
+ * One server of a Raft group as a pure state machine without clock, disk or network. The host calls `step`, `tick` and
+ * `propose`, then performs the work that `ready` returns. It implements pre-vote, check-quorum, learners, snapshots in
+ * pieces, single-server membership changes, ReadIndex and leadership transfer. "Raft §n" cites "In Search of an
+ * Understandable Consensus Algorithm", and "dissertation" cites Ongaro's. Code and tests cite these invariants:
  *
- * I1  At most one leader a term: one vote a term, persisted before it is sent; a candidate's own too.
- * I2  A server's promise (vote, "I hold up to n") leaves only after its disk has what was promised. Leaders' appends may
- *     leave earlier, once their *term* is persisted: else a restart could lead the same term twice.
- * I3  Two logs with an entry of the same index and term are equal up to there.
- * I4  A leader counts replicas only for entries of its own term (figure 8), and itself only up to what it has persisted. So does
- *     a follower that makes a majority with it: it learns of a commit from the leader's disk and its own.
- * I5  Applied is persisted and committed, in order, once.
- * I6  A configuration counts from its append on; one change at a time, and none before an entry of the leader's own term
- *     is committed. So any two configurations in force at a time share a majority.
- * I7  What a learner acknowledged does not count once it is a voter: learners may keep their log in memory.
- * I8  A server that hears from a leader helps no one else to an election, except a hand-over that the leader ordered.
- * I9  A persisted commit index covers only what was on disk before: the parts of one write may survive a crash singly.
+ * I1. There is at most one leader per term. A server votes once per term and persists the vote before it counts, even a
+ *     vote for itself.
+ * I2. A vote or an acceptance of entries is sent only after it is persisted. A leader may send entries before it has
+ *     persisted them, but only once its term is persisted, or it could lead the same term again after a restart.
+ * I3. Two logs that have an entry with the same index and term are identical up to that entry.
+ * I4. A leader counts replicas only for entries of its own term (figure 8), and counts itself only up to its stable
+ *     index. A follower that forms a majority with the leader applies the same rule to infer commits from the leader's
+ *     stable index and its own.
+ * I5. Only persisted and committed entries are applied, in order and once.
+ * I6. A configuration takes effect when it is appended. There is one change at a time, and none before an entry of the
+ *     leader's term is committed. The majorities of any two configurations in effect therefore overlap.
+ * I7. A learner's acknowledgements do not count after its promotion, because learners may keep their log in memory.
+ * I8. A server with a live leader grants no votes, except in a leadership transfer.
+ * I9. A persisted commit index covers only entries persisted by earlier writes, because a crash may preserve any part
+ *     of one write.
  *
- * Flow: propose -> log -> `appendEntries` (at once) and own disk -> replies -> commit -> `committed`, and empty appends
- * tell the others. With `setDiskFirst` the own disk comes first, and of three servers nobody has to be told. A crash before a persist: nothing was promised. A leader's crash: entries a majority holds survive by
- * the vote's up-to-date rule; others may or may not. A crash between persist and apply: applied again from the snapshot.
- * A learner grants votes when asked: who asks takes it for a voter, from a configuration it may not have heard of yet.
+ * Flow: a proposal is appended to the log, then sent and persisted in parallel. Replies commit it, it appears in
+ * `Ready.committed`, and empty appends notify the followers. With `setDiskFirst` the leader persists before it sends,
+ * and in a group of three the followers need no notification.
+ *
+ * Crashes: before a persist, nothing has been promised. If the leader crashes, entries on a majority survive because of
+ * the election restriction, and others may or may not. After a crash between persist and apply, the entries are applied
+ * again from the snapshot.
+ *
+ * A learner grants votes when asked, because the candidate may have a newer configuration in which it is a voter.
  */
 import { assert, fail, type Random, type Result } from '@warren/kernel'
 import type { Leadership } from './leader/leadership.ts'
@@ -44,14 +52,14 @@ import { RaftState } from './state/raft-state.ts'
 
 type RaftOptions = {
   readonly id: PeerId
-  /** As of `snapshotIndex`; for a new group the first configuration, at 0; without members for a server that is to join. */
+  /** The configuration at `snapshotIndex`: the initial one for a new group, or empty for a server that will join. */
   readonly configuration: Configuration
   readonly hardState: HardState
   /** All persisted entries after `snapshotIndex`, without a gap. */
   readonly entries: readonly Entry[]
   readonly snapshotIndex: number
   readonly snapshotTerm: number
-  /** What the state machine has applied already; at least `snapshotIndex`. */
+  /** The last index that the state machine has applied. At least `snapshotIndex`. */
   readonly appliedIndex: number
   readonly random: Random
   readonly limits?: Partial<RaftLimits>
@@ -93,7 +101,7 @@ export class RaftNode {
     return this.#state.term
   }
 
-  /** Whom this server follows; itself when it leads; undefined while it knows of none. */
+  /** The current leader, which may be this server. Undefined if none is known. */
   get leader(): PeerId | undefined {
     return this.#member.leader
   }
@@ -102,7 +110,7 @@ export class RaftNode {
     return this.#state.log.commitIndex
   }
 
-  /** Up to the last `advance`. */
+  /** Updated by `advance`. */
   get appliedIndex(): number {
     return this.#state.log.appliedIndex
   }
@@ -111,32 +119,32 @@ export class RaftNode {
     return this.#state.log.lastIndex
   }
 
-  /** The first entry still in memory; those before are compacted. */
+  /** The first entry in memory. Earlier entries are compacted. */
   get firstIndex(): number {
     return this.#state.log.firstIndex
   }
 
-  /** What the entries in memory take, roughly; for deciding when to compact. */
+  /** The approximate size of the entries in memory, for deciding when to compact. */
   get logBytes(): number {
     return this.#state.log.bytes
   }
 
-  /** The one in force: the latest in the log, committed or not. */
+  /** The active configuration: the latest in the log, whether committed or not. */
   get configuration(): Configuration {
     return this.#state.log.configuration
   }
 
-  /** Where it stands in the log; it is committed when `commitIndex` is at least this. */
+  /** The index of the active configuration. It is committed once `commitIndex` reaches this. */
   get configurationIndex(): number {
     return this.#state.log.configurationIndex
   }
 
-  /** The term of an entry in memory, or of the one just before; undefined for others. */
+  /** Defined from `firstIndex - 1` to `lastIndex`. */
   termAt(index: number): number | undefined {
     return this.#state.log.termAt(index)
   }
 
-  /** What the leader knows of a peer; undefined for itself, for strangers, and on others than the leader. */
+  /** Undefined unless this server is the leader and `peer` is another member. */
   progress(peer: PeerId): PeerProgress | undefined {
     const progress = this.#leadership?.replication.peers.get(peer)
     if (progress === undefined) return undefined
@@ -144,46 +152,50 @@ export class RaftNode {
     return { state, matchIndex, nextIndex, isActive }
   }
 
-  /** Appends a command; it is decided when an entry with these numbers comes back in `Ready.committed`, or another one instead. */
+  /**
+   * Appends a command. It has succeeded when an entry with the returned index and term appears in `Ready.committed`,
+   * and is lost if another entry appears at that index.
+   */
   propose(command: Uint8Array): Result<Proposed, ProposeError> {
     const leadership = this.#leadership
     if (leadership === undefined) return fail({ kind: 'notLeader', leader: this.leader })
     return leadership.propose(command)
   }
 
-  /** One server joins, changes or leaves; `context` is applied with it like a command. */
+  /** Adds, promotes, demotes or removes one server. `context` is applied with the change, like a command. */
   proposeConfiguration(change: ConfigurationChange, context: Uint8Array): Result<Proposed, ConfigurationError> {
     const leadership = this.#leadership
     if (leadership === undefined) return fail({ kind: 'notLeader', leader: this.leader })
     return leadership.proposeConfiguration(change, context)
   }
 
-  /** A read barrier. The answer is in `Ready.readStates` or `readsLost`; two pending reads do not share a context. */
+  /** Starts a read barrier, answered in `Ready.readStates` or `readsLost`. Pending reads need distinct contexts. */
   readIndex(context: number): Result<undefined, ReadIndexError> {
     return this.#member.readIndex(context)
   }
 
-  /** Hands leadership over; no proposals are taken until it happened, or for an election timeout at most. */
+  /** Proposals are refused until the transfer has completed, for at most an election timeout. */
   transferLeadership(to: PeerId): Result<undefined, TransferError> {
     const leadership = this.#leadership
     if (leadership === undefined) return fail({ kind: 'notLeader', leader: this.leader })
     return leadership.transferTo(to)
   }
 
-  /** Does not wait for the election timeout: for a new group's first server. */
+  /** Starts an election without waiting for the timeout. Used by the first server of a new group. */
   campaign(): void {
     this.#member.campaign()
   }
 
-  /** The host has learned that the leader's process has ended: an election need not wait. Only a hint. */
+  /** A hint that the leader's process has ended, so that an election need not wait for the timeout. */
   leaderGone(): void {
     this.#member.leaderGone()
   }
 
   /**
-   * UNSAFE: this server alone decides from now on, whatever others decided meanwhile; `learners` follow it and may be
-   * promoted. For a partition policy or an operator who accepts a fork. The host keeps the two lineages apart: messages of
-   * one must never reach a server of the other, and a server whose applied index is ahead of this log starts over.
+   * UNSAFE: makes this server the only voter, regardless of what the others have committed. `learners` follow it and
+   * may be promoted. This forks the history and is meant for a partition policy or an operator who accepts that. The
+   * host must keep the lineages apart: no message of one may reach a server of the other, and a server that has applied
+   * entries beyond this log must start from scratch.
    */
   forceConfiguration(learners: readonly PeerId[], context: Uint8Array): Proposed {
     const configuration: Configuration = { voters: [this.id], learners }
@@ -192,32 +204,32 @@ export class RaftNode {
   }
 
   /**
-   * While it is passive it neither leads nor helps anyone to lead. For a log that is filled from its beginning in a group whose
-   * configuration was forced: until the forced one is there, those in the log are of a group that decides nothing any more.
+   * A passive server neither campaigns nor votes. This is for a server that replays the log of a group with a forced
+   * configuration: until it reaches that entry, its configurations describe a group that no longer exists.
    */
   setPassive(isPassive: boolean): void {
     this.#state.isPassive = isPassive
   }
 
   /**
-   * While it leads, and its disk is no slower than a message: entries leave for whoever makes a majority with it when that disk has them.
-   * So whoever takes them knows by itself that they are committed, and nobody has to be told of this disk.
+   * For a leader whose disk is at least as fast as the network. A peer that forms a majority with the leader receives
+   * entries only after the leader has persisted them. It can then commit them without a further notification.
    */
   setDiskFirst(isDiskFirst: boolean): void {
     this.#state.isDiskFirst = isDiskFirst
   }
 
-  /** One unit of the host's clock passed; see `RaftLimits.electionTicks`. */
+  /** Advances the time by one tick. See `RaftLimits.electionTicks`. */
   tick(): void {
     this.#member.tick()
   }
 
-  /** Takes a message of a peer. What is stale, misaddressed or out of place changes nothing. */
+  /** Handles a message from a peer. Stale, misaddressed and unexpected messages change no state. */
   step(message: Message): void {
     if (message.to === this.id) this.#member.step(message)
   }
 
-  /** This turn's work, or undefined: nothing to do, or the last Ready is not advanced yet. */
+  /** Returns undefined if there is no work, or if the previous Ready has not been advanced. */
   ready(): Ready | undefined {
     if (this.#inFlight !== undefined) return undefined
     this.#member.flush()
@@ -263,13 +275,13 @@ export class RaftNode {
     return ready
   }
 
-  /** What may be sent at once while a Ready is being persisted. */
+  /** Returns the messages that may be sent while a Ready is still being persisted. */
   takeMessagesNow(): readonly Message[] {
     this.#member.flush()
     return this.#state.takeNow()
   }
 
-  /** The host has persisted, sent and applied what `ready` said. */
+  /** Call after all the work in `ready` is done. */
   advance(ready: Ready): void {
     assert(ready === this.#inFlight, 'only the Ready in flight can be advanced')
     this.#inFlight = undefined
@@ -281,21 +293,21 @@ export class RaftNode {
     this.#member.persisted()
   }
 
-  /** `state` (of the state machine as of `index`, which is applied) with term and configuration; undefined when `index` is compacted. */
+  /** Makes a snapshot from the state machine's `state` at the applied `index`. Undefined if `index` is compacted. */
   snapshotAt(index: number, state: Uint8Array): Snapshot | undefined {
     const { log } = this.#state
     assert(index <= log.appliedIndex, 'a snapshot holds what is applied')
     const term = log.termAt(index)
-    if (term === undefined) return undefined // A snapshot from the leader is about to take this one's place.
+    if (term === undefined) return undefined // A snapshot from the leader is about to replace this one.
     return { index, term, configuration: log.configurationAt(index), state }
   }
 
-  /** Forgets entries up to `index`, which is applied. The host has persisted a snapshot at `index` or later before. */
+  /** Drops the applied entries up to `index`. The host must have persisted a snapshot at `index` or later. */
   compact(index: number): void {
     this.#state.log.compact(index)
   }
 
-  /** Answers `Ready.snapshotNeeded` with a snapshot at `firstIndex - 1` or later. Its state may not change afterwards. */
+  /** Answers `Ready.snapshotNeeded` with a snapshot at `firstIndex - 1` or later. Its state must not be modified. */
   supplySnapshot(snapshot: Snapshot): void {
     this.#leadership?.replication.supplySnapshot(snapshot)
   }

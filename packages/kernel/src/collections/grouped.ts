@@ -1,4 +1,4 @@
-/** As `Map.groupBy`, which Node 20 lacks: a broker in a caller's process may run on that. */
+/** Like `Map.groupBy`, which is missing in Node 20, where an embedded broker may run. */
 export function grouped<Item, Key>(items: Iterable<Item>, keyOf: (item: Item) => Key): Map<Key, Item[]> {
   const groups = new Map<Key, Item[]>()
   for (const item of items) {

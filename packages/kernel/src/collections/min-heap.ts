@@ -1,4 +1,4 @@
-/** Numbers with the smallest on top; for what comes back out of order, such as requeued positions. O(log n). */
+/** A binary min-heap of numbers, such as the positions of requeued messages. `push` and `pop` are O(log n). */
 import { assert } from '../assert.ts'
 
 export class MinHeap {
@@ -8,7 +8,6 @@ export class MinHeap {
     return this.#values.length
   }
 
-  /** The smallest, or undefined when empty. */
   peek(): number | undefined {
     return this.#values[0]
   }

@@ -1,6 +1,6 @@
 /**
- * Positive safe integers to numbers in two typed arrays (open addressing, linear probing, backward-shift deletion).
- * No object per entry; `get`, `set` and `delete` are amortised O(1). Key 0 marks an empty slot and is not allowed.
+ * Maps positive safe integers to numbers, in two typed arrays (open addressing, linear probing, backward-shift
+ * deletion). `get`, `set` and `delete` are amortised O(1). Key 0 marks an empty slot and is not allowed.
  */
 import { assert } from '../assert.ts'
 
@@ -38,7 +38,7 @@ export class NumberMap {
     this.#values[slot] = value
   }
 
-  /** Whether the key was there. */
+  /** Returns whether the key was present. */
   delete(key: number): boolean {
     let hole = this.#slot(key)
     if (this.#keys[hole] !== key) return false
@@ -46,7 +46,7 @@ export class NumberMap {
     let probe = (hole + 1) & mask
     while (this.#keys[probe] !== 0) {
       const home = hash(this.#keys[probe] as number) & mask // Within bounds by the mask.
-      // The entry at `probe` may fill the hole unless its home lies between the hole and itself.
+      // The entry at `probe` may fill the hole unless its home slot is between the hole and `probe`.
       if (((probe - home) & mask) >= ((probe - hole) & mask)) {
         this.#keys[hole] = this.#keys[probe] as number
         this.#values[hole] = this.#values[probe] as number
@@ -60,7 +60,7 @@ export class NumberMap {
     return true
   }
 
-  /** Keys in ascending order; a copy, for slow paths. */
+  /** Returns a sorted copy of the keys. Not for the hot path. */
   sortedKeys(): Float64Array {
     const keys = new Float64Array(this.#size)
     let filled = 0

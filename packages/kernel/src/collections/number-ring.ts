@@ -23,18 +23,18 @@ export class NumberRing {
     const value = this.#slots[this.#head] as number // Within bounds: #head < length.
     this.#head = (this.#head + 1) & (this.#slots.length - 1)
     this.#size -= 1
-    // A ring that once held a million numbers gives the memory back when it has drained.
+    // Shrink, so that a drained ring does not retain the memory of its peak.
     if (this.#slots.length > 4096 && this.#size < this.#slots.length >>> 3) this.#resize(this.#slots.length >>> 2)
     return value
   }
 
-  /** The number `offset` places behind the head. */
+  /** Returns the element at `offset` from the head. */
   at(offset: number): number {
     assert(offset >= 0 && offset < this.#size, 'ring offset out of bounds')
     return this.#slots[(this.#head + offset) & (this.#slots.length - 1)] as number // Checked above.
   }
 
-  /** Replaces the number `offset` places behind the head. */
+  /** Replaces the element at `offset` from the head. */
   set(offset: number, value: number): void {
     assert(offset >= 0 && offset < this.#size, 'ring offset out of bounds')
     this.#slots[(this.#head + offset) & (this.#slots.length - 1)] = value

@@ -1,25 +1,26 @@
 /**
- * Where messages lie, by index, and a few bits of each. Indexes come in runs, so they lie in pages of neighbours, 12 bytes each: what
- * is done with one is found beside the one before, and a table of millions grows and shrinks a page at a time, without a pause. No
- * object per message; `set` and `take` are O(1).
+ * Maps message indexes to a position and 32 bits of metadata, at 12 bytes per slot and without an object per message.
+ * Indexes are mostly consecutive, so they are stored in table pages of 128 slots (unrelated to the message log's
+ * pages). Consecutive operations touch adjacent memory, and a large table grows and shrinks a page at a time, without
+ * rehashing its entries. `set` and `take` are O(1).
  */
 import { assert } from '../assert.ts'
 import { NumberMap } from './number-map.ts'
 
 const PAGE_SLOTS = 128
 const EMPTY = -1
-/** Of all tables together, kept for the next one that needs a page: 400 KB. */
+/** Free pages pooled across all tables: 400 KB. */
 const SPARE_PAGES_MAX = 256
 
-/** Of memory in one piece: each piece costs the collector as much as some hundred messages. */
+/** Pages per ArrayBuffer. Each ArrayBuffer costs the garbage collector as much as a few hundred messages. */
 const PIECE_PAGES = 32
 const POSITIONS_BYTES = PAGE_SLOTS * Float64Array.BYTES_PER_ELEMENT
 const PAGE_BYTES = POSITIONS_BYTES + PAGE_SLOTS * Uint32Array.BYTES_PER_ELEMENT
 
-/** Of one batch: it stays in the processor's cache. */
+/** Pages per batch, so that a batch fits in the CPU cache. */
 const BATCH_PAGES = 32
 
-/** Messages in ascending order. A call for each would cost more than all else: numbers beyond 32 bits are objects on their way. */
+/** Messages in ascending index order. Batches avoid a call per message, which would box numbers beyond 32 bits. */
 export interface PositionBatch {
   readonly indexes: Float64Array
   readonly positions: Float64Array
@@ -37,9 +38,9 @@ class Page {
   }
 }
 
-/** Each as good as new. */
+/** All slots of a spare page are empty. */
 const sparePages: Page[] = []
-/** What the next pages are cut from, and where the next one begins. */
+/** The buffer that new pages are cut from, and the offset of the next page. */
 const cutting = { piece: new ArrayBuffer(0), at: 0 }
 
 function newPage(): Page {
@@ -50,15 +51,15 @@ function newPage(): Page {
 }
 
 export class PositionTable {
-  /** Number of a page, from 1 on -> its place in `#pages`. */
+  /** Page number, starting at 1 -> index in `#pages`. */
   readonly #places = new NumberMap()
   readonly #pages: (Page | undefined)[] = []
   readonly #freePlaces: number[] = []
   #size = 0
-  /** Found last, and its number; 0 for none. */
+  /** The page found last. `#latestNumber` is its number, or 0. */
   #latest: Page | undefined = undefined
   #latestNumber = 0
-  /** Of the message that `take` or `find` found last. */
+  /** The result of the last successful `take` or `find`. */
   takenPosition = 0
   takenMeta = 0
 
@@ -66,7 +67,7 @@ export class PositionTable {
     return this.#size
   }
 
-  /** `index` must not be there yet; `meta` is an unsigned 32-bit number. */
+  /** `index` must not be present yet. `meta` is an unsigned 32-bit number. */
   set(index: number, position: number, meta: number): void {
     assert(index > 0 && position >= 0, 'an index is a positive integer, a position at least 0')
     const page = this.#page(index) ?? this.#addPage(index)
@@ -78,7 +79,7 @@ export class PositionTable {
     this.#size += 1
   }
 
-  /** As `set` for each: a page is looked for once. */
+  /** Like `set` for each message, but looks up each page only once. */
   setAll({ indexes, positions, metas }: PositionBatch): void {
     for (let i = 0; i < indexes.length; ) {
       const first = indexes[i] as number // i < length, as below.
@@ -97,7 +98,7 @@ export class PositionTable {
     }
   }
 
-  /** Removes a message; its facts are in `takenPosition` and `takenMeta`. False when it is not there. */
+  /** Removes a message and sets `takenPosition` and `takenMeta`. Returns false if it is not present. */
   take(index: number): boolean {
     const page = this.#page(index)
     if (page === undefined || !this.#look(page, index)) return false
@@ -108,7 +109,7 @@ export class PositionTable {
     return true
   }
 
-  /** The facts of a message that stays, in `takenPosition` and `takenMeta`; false when it is not there. */
+  /** Like `take`, but does not remove the message. */
   find(index: number): boolean {
     const page = this.#page(index)
     return page !== undefined && this.#look(page, index)
@@ -119,19 +120,19 @@ export class PositionTable {
     return page !== undefined && page.positions[slotOf(index)] !== EMPTY
   }
 
-  /** Ascending. `take` must leave the table as it is. O(n), without a copy of them. */
+  /** Visits the messages in ascending order, without copying. The callback must not modify the table. */
   forEach(take: (index: number, position: number, meta: number) => void): void {
     for (const number of this.#places.sortedKeys()) {
       const first = (number - 1) * PAGE_SLOTS
-      const { positions, metas } = this.#page(first) as Page // One of its own.
+      const { positions, metas } = this.#page(first) as Page // The number comes from `#places`, so the page exists.
       for (let slot = 0; slot < PAGE_SLOTS; slot += 1) {
-        const position = positions[slot] as number // A slot lies within bounds.
+        const position = positions[slot] as number // `slot` is in bounds.
         if (position !== EMPTY) take(first + slot, position, metas[slot] as number)
       }
     }
   }
 
-  /** Empties the table, ascending; nothing else may be done with it meanwhile. A batch is valid until the next one. O(n). */
+  /** Empties the table in ascending order; it must not be used meanwhile. Each batch overwrites the previous one. */
   *takeAll(): Generator<PositionBatch, void> {
     const slots = Math.min(this.#size, BATCH_PAGES * PAGE_SLOTS)
     const room = { indexes: new Float64Array(slots), positions: new Float64Array(slots), metas: new Uint32Array(slots) }
@@ -148,17 +149,17 @@ export class PositionTable {
     }
   }
 
-  /** The indexes as runs of neighbours, ascending; one may begin where the one before ends. O(pages) where they are full. */
+  /** Visits runs of consecutive indexes in ascending order. Runs may be adjacent. O(pages) if the pages are full. */
   forEachRun(take: (first: number, count: number) => void): void {
     for (const number of this.#places.sortedKeys()) {
       const first = (number - 1) * PAGE_SLOTS
-      const { positions, size } = this.#page(first) as Page // One of its own.
+      const { positions, size } = this.#page(first) as Page // The number comes from `#places`, so the page exists.
       if (size === PAGE_SLOTS) take(first, size)
       else for (let slot = 0; slot < PAGE_SLOTS; slot += 1) if (positions[slot] !== EMPTY) take(first + slot, 1)
     }
   }
 
-  /** At most `max` of the indexes from `from` on, that one included: upwards, or downwards with `isBackwards`. O(max + pages log pages). */
+  /** Returns up to `max` indexes from `from` inclusive, in the given direction. O(max + pages log pages). */
   near(from: number, isBackwards: boolean, max: number): number[] {
     const found: number[] = []
     const numbers = this.#places.sortedKeys()
@@ -166,7 +167,7 @@ export class PositionTable {
     for (const number of numbers) {
       const first = (number - 1) * PAGE_SLOTS
       if (isBackwards ? first > from : first + PAGE_SLOTS <= from) continue
-      const { positions } = this.#page(first) as Page // One of its own.
+      const { positions } = this.#page(first) as Page // The number comes from `#places`, so the page exists.
       for (let at = 0; at < PAGE_SLOTS; at += 1) {
         if (found.length === max) return found
         const slot = isBackwards ? PAGE_SLOTS - 1 - at : at
@@ -177,7 +178,6 @@ export class PositionTable {
     return found
   }
 
-  /** Ascending; a copy. */
   sortedIndexes(): Float64Array {
     const all = new Float64Array(this.#size)
     let filled = 0
@@ -188,13 +188,13 @@ export class PositionTable {
     return all
   }
 
-  /** Behind the first `filled` of the batch; how many it has then. */
+  /** Moves a page's messages into the batch at offset `filled`, and returns the new offset. */
   #takePage(number: number, { indexes, positions, metas }: PositionBatch, filled: number): number {
     const first = (number - 1) * PAGE_SLOTS
-    const page = this.#page(first) as Page // One of its own.
+    const page = this.#page(first) as Page // The number comes from `#places`, so the page exists.
     let at = filled
     for (let slot = 0; slot < PAGE_SLOTS; slot += 1) {
-      const position = page.positions[slot] as number // A slot lies within bounds.
+      const position = page.positions[slot] as number // `slot` is in bounds.
       if (position === EMPTY) continue
       indexes[at] = first + slot
       positions[at] = position
@@ -210,7 +210,7 @@ export class PositionTable {
 
   #look(page: Page, index: number): boolean {
     const slot = slotOf(index)
-    const position = page.positions[slot] as number // A slot lies within bounds.
+    const position = page.positions[slot] as number // `slot` is in bounds.
     if (position === EMPTY) return false
     this.takenPosition = position
     this.takenMeta = page.metas[slot] as number
@@ -237,7 +237,7 @@ export class PositionTable {
 
   #dropPage(index: number, page: Page): void {
     const number = pageNumber(index)
-    const place = this.#places.get(number) as number // It is there.
+    const place = this.#places.get(number) as number // The page is in the table.
     this.#places.delete(number)
     this.#latestNumber = 0
     this.#latest = undefined
@@ -252,5 +252,5 @@ function pageNumber(index: number): number {
 }
 
 function slotOf(index: number): number {
-  return index & (PAGE_SLOTS - 1) // Its low bits, of an index beyond 32 bits, too.
+  return index & (PAGE_SLOTS - 1) // The low bits are correct for indexes beyond 32 bits too.
 }

@@ -1,23 +1,23 @@
 /**
- * What a broker must know of a message without looking into it. The head lies in front of the content, and the two are a message's
- * *record*: the same octets in the log, on the lanes between nodes, with mirrors, where publishes are kept to be sent again, and in
- * the files of salvage. Integers are big-endian.
+ * The head holds the facts that the broker needs without parsing a message. Head and content together are a record,
+ * which has the same bytes in the log, between nodes, on mirrors, in resend buffers and in salvage files. Integers are
+ * big-endian.
  *
- *    0  u8  headBytes   this octet included
- *    1  u8  priority    as published, 0 when it has none
- *    2  u16 flags       bit 0: persistent; 1: it has a time to live of its own; 2: `arrival` is a time, not an age;
- *                      3: it is a dead letter; 4: it has hidden keys; 5: `HEAD_REPLACES`; 6: `HEAD_PIPELINED`;
- *                      8 to 15: `headRecentDeaths`
- *    4  u32 bodyBytes
- *    8  u48 arrival     when the leader of its queue took it in, in ms since 1970; before that, for how many ms it has been on its way
- *   14  u48 ttlMs       with bit 1 only
- *       keys            with bit 4 only: routing keys that its readers are not shown (BCC), each behind an octet with its length, up to the end
+ *  0  u8  headBytes   including this byte
+ *  1  u8  priority    as published, or 0
+ *  2  u16 flags       bit 0: persistent; 1: has its own TTL; 2: `arrival` is a time, not an age;
+ *                     3: dead-lettered; 4: has hidden keys; 5: `HEAD_REPLACES`; 6: `HEAD_PIPELINED`;
+ *                     8 to 15: `headRecentDeaths`
+ *  4  u32 bodyBytes
+ *  8  u48 arrival     the Unix time in ms at which the queue leader accepted it; until then, its age in ms
+ * 14  u48 ttlMs       only with bit 1
+ *     keys            only with bit 4: the BCC routing keys, each with a length byte, up to the end of the head
  *
- * A later version may append fields, and use further bits, but change none of these. So a reader finds the content by `headBytes`
- * whoever wrote the head, and who hands a record on hands on the whole of it.
+ * Later versions may append fields and use more bits, but must not change these. A reader therefore finds the content
+ * through `headBytes`, and a record is always forwarded whole.
  */
 
-/** Of a message without a time to live. */
+/** The size of a head without TTL and hidden keys. */
 export const MESSAGE_HEAD_BYTES_MIN = 14
 export const HEAD_PERSISTENT = 1
 export const HEAD_HAS_TTL = 2
@@ -31,7 +31,7 @@ export const HEAD_PIPELINED = 64
 export const HEAD_DEATHS_SHIFT = 8
 /** The count of recent deaths is one byte. This value stands for "all entries of `x-death`". */
 export const RECENT_DEATHS_MAX = 255
-/** A message without a time to live of its own. */
+/** The message has no TTL of its own. */
 export const NO_TTL = -1
 
 const PRIORITY = 1
@@ -40,16 +40,16 @@ const BODY_BYTES = 4
 const ARRIVAL = 8
 const TTL = 14
 const TTL_BYTES = 6
-/** The length of a head is one octet. */
+/** The length of a head must fit in one byte. */
 const HIDDEN_KEYS_BYTES_MAX = 255 - TTL - TTL_BYTES
 const TWO_32 = 4294967296
 
-/** Of a head that this version writes. */
+/** The size of the head that `writeHead` writes. */
 export function headBytesFor(ttlMs: number): number {
   return ttlMs === NO_TTL ? MESSAGE_HEAD_BYTES_MIN : MESSAGE_HEAD_BYTES_MIN + TTL_BYTES
 }
 
-/** Hot. `arrival` as the flags say. Where the content begins. */
+/** Hot. Returns the offset of the content. `arrival` is a time or an age, depending on `HEAD_ARRIVED`. */
 export function writeHead(
   buffer: Uint8Array,
   at: number,
@@ -68,7 +68,7 @@ export function writeHead(
   return at + headBytes
 }
 
-/** As a head has them: those for which there is room, which is enough for a dozen. */
+/** Encodes the keys for a head. Keys that do not fit are dropped; there is space for about a dozen typical ones. */
 export function encodeHiddenKeys(keys: readonly string[]): Buffer {
   const parts: Buffer[] = []
   let bytes = 0
@@ -81,7 +81,7 @@ export function encodeHiddenKeys(keys: readonly string[]): Buffer {
   return Buffer.concat(parts)
 }
 
-/** Behind what `writeHead` has written. Where the content begins now. */
+/** Appends the keys to a head from `writeHead`, and returns the new offset of the content. */
 export function writeHiddenKeys(buffer: Uint8Array, at: number, keys: Buffer): number {
   const end = contentStartOf(buffer, at)
   buffer.set(keys, end)
@@ -89,7 +89,7 @@ export function writeHiddenKeys(buffer: Uint8Array, at: number, keys: Buffer): n
   return end + keys.length
 }
 
-/** Off the hot path: few messages have any. */
+/** Not for the hot path. Few messages have hidden keys. */
 export function headHiddenKeys(buffer: Buffer, at: number): readonly string[] {
   if ((headFlags(buffer, at) & HEAD_HIDDEN_KEYS) === 0) return []
   const keys: string[] = []
@@ -102,22 +102,22 @@ export function headHiddenKeys(buffer: Buffer, at: number): readonly string[] {
   return keys
 }
 
-/** Hot. Of a head that lies there already. */
+/** Hot. Updates the flags and arrival of an existing head. */
 export function writeArrival(buffer: Uint8Array, at: number, flags: number, arrival: number): void {
   buffer[at + FLAGS] = flags >>> 8
   buffer[at + FLAGS + 1] = flags
   writeU48(buffer, at + ARRIVAL, arrival)
 }
 
-/** Whether `start` to `end` may be a record: who reads what another process has written asks first. */
+/** Whether the range has a plausible head. Data from another process must pass this check before it is read. */
 export function isRecord(buffer: Uint8Array, start: number, end: number): boolean {
   const headBytes = end - start >= MESSAGE_HEAD_BYTES_MIN ? (buffer[start] as number) : 0
   return headBytes >= MESSAGE_HEAD_BYTES_MIN + (hasTtl(buffer, start) ? TTL_BYTES : 0) && start + headBytes <= end
 }
 
-/** Where the content begins of the record at `at`. */
+/** The offset of the content in the record at `at`. */
 export function contentStartOf(buffer: Uint8Array, at: number): number {
-  return at + (buffer[at] as number) // As for all that follow: a record lies there.
+  return at + (buffer[at] as number) // Here and below, the caller guarantees a record at `at`.
 }
 
 export function headFlags(buffer: Uint8Array, at: number): number {
@@ -137,12 +137,12 @@ export function headBodyBytes(buffer: Uint8Array, at: number): number {
   return readU32(buffer, at + BODY_BYTES)
 }
 
-/** A time or an age, as `HEAD_ARRIVED` says. */
+/** A time if `HEAD_ARRIVED` is set, otherwise an age. */
 export function headArrival(buffer: Uint8Array, at: number): number {
   return readU48(buffer, at + ARRIVAL)
 }
 
-/** `NO_TTL` when it has none of its own. */
+/** `NO_TTL` if the message has no TTL of its own. */
 export function headTtlMs(buffer: Uint8Array, at: number): number {
   return hasTtl(buffer, at) ? readU48(buffer, at + TTL) : NO_TTL
 }

@@ -1,9 +1,9 @@
 /**
- * The message that is being handed on: from who received it to the queues, the log, a lane. One object for each who hands messages on,
- * filled anew for each of them; whoever is given it takes what it needs during the call and keeps nothing of it.
+ * A reusable reference to the message that is being passed to queues, the log or another node. Each sender owns one
+ * object and refills it per message. A receiver copies what it needs during the call and must not keep the reference.
  *
- * It is filled either from a client's publish (`begin`: content without a head, and the facts that make one) or from a record
- * (`read`), whose head is handed on as it is, with what only a later version knows in it.
+ * `begin` fills it from a client's publish, which has no head yet. `read` fills it from a record, whose head is
+ * forwarded with any fields that only a later version understands.
  */
 import {
   contentStartOf,
@@ -38,18 +38,18 @@ export class MessageRef {
   contentStart = 0
   contentEnd = 0
   bodyBytes = 0
-  /** Property priority, 0 to 255. */
+  /** The priority property, 0 to 255. */
   priority = 0
-  /** Property expiration; `NO_TTL` when it has none. */
+  /** The expiration property, or `NO_TTL`. */
   ttlMs = NO_TTL
-  /** Where in `source` its head begins; the content follows it. */
+  /** The offset of the head in `source`, or `NO_HEAD` if a new head must be written. */
   #headStart = NO_HEAD
   #flags = 0
   #arrival = 0
-  /** Of a publish that is given some. */
+  /** The encoded BCC keys for a new head. */
   #hiddenKeys: Buffer = NO_SOURCE
 
-  /** Hot. A publish, as a client has sent it. */
+  /** Hot. Refers to a client's publish. */
   begin(
     source: Buffer,
     contentStart: number,
@@ -71,7 +71,7 @@ export class MessageRef {
     this.#hiddenKeys = NO_SOURCE
   }
 
-  /** Hot. The record from `start` to `end`, which must be one (`isRecord`). */
+  /** Hot. Refers to the record from `start` to `end`, which must satisfy `isRecord`. */
   read(source: Buffer, start: number, end: number): void {
     this.source = source
     this.contentStart = contentStartOf(source, start)
@@ -84,7 +84,7 @@ export class MessageRef {
     this.#arrival = headArrival(source, start)
   }
 
-  /** Hot. It has been handed on: its octets, which may be many, are not kept for its sake. */
+  /** Hot. Drops the reference to the source buffer, which may be large. */
   letGo(): void {
     this.source = NO_SOURCE
   }
@@ -93,12 +93,12 @@ export class MessageRef {
     return (this.#flags & HEAD_PERSISTENT) !== 0
   }
 
-  /** It is kept on disk, whatever its properties say to whoever reads it. */
+  /** Makes the message persistent, regardless of the delivery mode in its properties. */
   persist(): void {
     this.#flags |= HEAD_PERSISTENT
   }
 
-  /** A dead letter: whoever wrote it keeps the message that it tells of until a queue has taken it. */
+  /** The source queue keeps the original of a dead-lettered message until a target queue has accepted it. */
   get isDeadLetter(): boolean {
     return (this.#flags & HEAD_LETTER) !== 0
   }
@@ -126,13 +126,13 @@ export class MessageRef {
     this.#flags |= HEAD_REPLACES
   }
 
-  /** Routing keys that its readers are not shown: for a publish. Its dead letters go by them too. */
+  /** Stores the BCC keys of a publish in its head. Consumers do not see them, but dead-lettering routes by them. */
   hideKeys(keys: readonly string[]): void {
     this.#hiddenKeys = encodeHiddenKeys(keys)
     this.#flags |= HEAD_HIDDEN_KEYS
   }
 
-  /** It has that time to live from now on, whatever its properties say: a record is handed on with a head that says so. */
+  /** Overrides the TTL, regardless of the expiration property. A record is then written with a new head. */
   limitTo(ttlMs: number): void {
     if (this.#headStart !== NO_HEAD) {
       this.#hiddenKeys = encodeHiddenKeys(headHiddenKeys(this.source, this.#headStart))
@@ -141,7 +141,7 @@ export class MessageRef {
     this.ttlMs = ttlMs
   }
 
-  /** Of head and content. */
+  /** The size of head and content. */
   get recordBytes(): number {
     if (this.#headStart === NO_HEAD) {
       return headBytesFor(this.ttlMs) + this.#hiddenKeys.length + this.contentEnd - this.contentStart
@@ -150,31 +150,31 @@ export class MessageRef {
   }
 
   /**
-   * When it arrives, in ms since 1970, if the leader of its queue takes it in now. One that has arrived before (its queue led elsewhere
-   * then, or was on disk) keeps that time, so that a time to live goes on where it was; the time on the way here counts.
+   * The arrival time, if the queue leader accepts the message at `nowMs`. Time in transit counts towards the TTL. A
+   * message that already arrived, under a previous leader or before a restart, keeps its time.
    */
   arrivalAt(nowMs: number): number {
     return (this.#flags & HEAD_ARRIVED) === 0 ? Math.max(0, nowMs - this.#arrival) : this.#arrival
   }
 
-  /** On its way to the leader it lay here for so long. */
+  /** Adds the time spent waiting on this node to the age of a message in transit. */
   waited(ms: number): void {
     if ((this.#flags & HEAD_ARRIVED) === 0) this.#arrival += ms
   }
 
-  /** It leaves whoever had it, for a node whose clock may say something else: from now on its age counts, not when it arrived. */
+  /** Converts the arrival time into an age, because the receiving node's clock may differ. */
   depart(nowMs: number): void {
     if ((this.#flags & HEAD_ARRIVED) === 0) return
     this.#flags &= ~HEAD_ARRIVED
     this.#arrival = Math.max(0, nowMs - this.#arrival)
   }
 
-  /** Hot. Writes the record, `recordBytes` of it, at `at`: with one copy. */
+  /** Hot. Writes the record of `recordBytes` bytes at `at`, with one copy. */
   write(target: Buffer, at: number): void {
     this.#write(target, at, this.#flags, this.#arrival)
   }
 
-  /** Hot. As `write`, for the leader of its queue, which takes it in now. */
+  /** Hot. Like `write`, but marks the message as accepted by the queue leader at `nowMs`. */
   writeArrived(target: Buffer, at: number, nowMs: number): void {
     this.#write(target, at, this.#flags | HEAD_ARRIVED, this.arrivalAt(nowMs))
   }

@@ -1,4 +1,4 @@
-/** What a server does under another one's lead in one term: take entries and snapshots, and pass reads on. */
+/** The follower role under one leader in one term: accepts entries and snapshots, and forwards reads. */
 import { fail, ok, type Result } from '@warren/kernel'
 import { isVoter, type PeerId, quorumOf } from '../protocol/configuration.ts'
 import type { AppendEntries, Heartbeat, InstallSnapshot, ReadIndexReply } from '../protocol/message.ts'
@@ -9,15 +9,15 @@ import { SnapshotReceiver } from './snapshot-receiver.ts'
 export class Follower {
   readonly #state: RaftState
   readonly #receiver = new SnapshotReceiver()
-  /** Reads passed on to the leader, with the tick at which each is given up. */
+  /** The reads forwarded to the leader: context -> the tick at which the read times out. */
   readonly #forwarded = new Map<number, number>()
   #ticks = 0
-  /** Of the leader's log: so much the leader has on its disk, and so much was found to be this one's as well. */
+  /** The highest index that the leader has persisted. `#matched` is the highest known to match the leader's log. */
   #leaderStable = 0
   #matched = 0
   /**
-   * Of an acceptance that the leader can do nothing with before its own disk has as much; 0: none. It leaves with the news of that,
-   * and so with what the host says of the commit that comes of it.
+   * The match index of a deferred acceptance, or 0. The leader cannot commit entries before it has persisted them, so
+   * the reply waits until the leader reports that. It then travels with the host's messages about the commit.
    */
   #owed = 0
 
@@ -25,13 +25,13 @@ export class Follower {
     this.#state = state
   }
 
-  /** Raft §5.3. The answer leaves after these entries are persisted. */
+  /** Raft §5.3. The reply is sent after the entries are persisted. */
   appendEntries(message: AppendEntries): void {
     const { log } = this.#state
     const { previousIndex, entries } = message
     this.#leaderStable = Math.max(this.#leaderStable, message.stableIndex)
     if (previousIndex < log.commitIndex) {
-      // Old news: what is committed here is the same everywhere. The answer brings the leader up to date.
+      // A stale append. Committed entries are the same everywhere, so the reply can report the commit index.
       if (!message.isNews) this.#accept(message.from, log.commitIndex)
       return
     }
@@ -43,7 +43,7 @@ export class Follower {
     log.merge(entries)
     const matchIndex = previousIndex + entries.length
     log.commitTo(Math.min(message.commitIndex, matchIndex))
-    // A configuration counts from its append on (I6).
+    // The appended entries may have changed the configuration (I6).
     if (wasDecider && this.#isDecider(message.from)) this.#matched = Math.max(this.#matched, matchIndex)
     this.persisted()
     this.#acceptOwed(message.from, this.#leaderStable)
@@ -53,7 +53,7 @@ export class Follower {
     else this.#owed = matchIndex
   }
 
-  /** This server's disk may hold more: what it and the leader have is committed where two are a majority (I4). */
+  /** If this server and the leader form a majority, the entries that both have persisted are committed (I4). */
   persisted(): void {
     const { log, term } = this.#state
     const index = Math.min(this.#leaderStable, this.#matched, log.stableIndex)
@@ -64,11 +64,11 @@ export class Follower {
     const { id, term, log } = this.#state
     if (log.termAt(message.commitIndex) === message.commitTerm) log.commitTo(message.commitIndex)
     const { readRound, from: to } = message
-    this.#acceptOwed(to, Number.POSITIVE_INFINITY) // Its disk may be the slower one for long.
+    this.#acceptOwed(to, Number.POSITIVE_INFINITY) // Do not defer indefinitely: the leader's disk may stay slow.
     this.#state.send({ kind: 'heartbeatReply', from: id, to, term, readRound, lastIndex: log.lastIndex })
   }
 
-  /** Raft §7. A snapshot that stands for nothing new is not taken; entries after it are kept if they follow it. */
+  /** Raft §7. If the log already contains the snapshot's last entry, the snapshot is ignored and the log is kept. */
   installSnapshot(message: InstallSnapshot): void {
     const { log } = this.#state
     const { snapshotIndex, snapshotTerm } = message
@@ -89,7 +89,7 @@ export class Follower {
   tick(): void {
     this.#ticks += 1
     for (const [context, expiresAt] of this.#forwarded) {
-      if (expiresAt > this.#ticks) break // In order of age.
+      if (expiresAt > this.#ticks) break // The map is ordered by expiry.
       this.#forwarded.delete(context)
       this.#state.readsLost.push(context)
     }
@@ -111,14 +111,14 @@ export class Follower {
     else this.#state.readsLost.push(reply.context)
   }
 
-  /** Another leader, or none: what was asked of the old one is void, and so is its half-sent snapshot. */
+  /** Ends the role: forwarded reads are reported lost, and a partly received snapshot is discarded. */
   end(): void {
     for (const context of this.#forwarded.keys()) this.#state.readsLost.push(context)
     this.#forwarded.clear()
     this.#receiver.reset()
   }
 
-  /** What a learner holds does not count (I7), nor what is only a part of a history. */
+  /** Whether this server and the leader form a majority. A learner (I7) or a passive server does not count. */
   #isDecider(leader: PeerId): boolean {
     const { id, isPassive, log } = this.#state
     const { configuration } = log

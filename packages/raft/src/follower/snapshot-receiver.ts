@@ -1,4 +1,4 @@
-/** A follower's half of a snapshot transfer: pieces in order, from one leader, of one snapshot. */
+/** Reassembles one snapshot from the pieces that one leader sends in order. */
 import type { InstallSnapshot, Snapshot } from '../protocol/message.ts'
 
 type Identity = Pick<InstallSnapshot, 'from' | 'term' | 'snapshotIndex' | 'snapshotTerm' | 'totalBytes'>
@@ -8,12 +8,15 @@ export class SnapshotReceiver {
   #pieces: Uint8Array[] = []
   #receivedBytes = 0
 
-  /** Where the next piece has to start. */
+  /** The offset at which the next piece must start. */
   get receivedBytes(): number {
     return this.#receivedBytes
   }
 
-  /** Takes a piece; a piece out of place is dropped, one of another transfer starts over. The snapshot, once complete. */
+  /**
+   * Returns the snapshot once it is complete. A piece at the wrong offset is dropped, and a piece of another transfer
+   * restarts the reassembly.
+   */
   receive(message: InstallSnapshot): Snapshot | undefined {
     if (!this.#belongs(message)) this.#begin(message)
     if (message.offset !== this.#receivedBytes) return undefined

@@ -1,4 +1,4 @@
-/** What exists only while this server leads: replication, commit, reads, hand-over, and the rules for proposing. */
+/** The leader role: proposals, commits, reads and leadership transfer. */
 import { assert, fail, ok, type Result } from '@warren/kernel'
 import {
   type Configuration,
@@ -15,9 +15,9 @@ import { ReadQueue } from './read-queue.ts'
 import { Replication } from './replication.ts'
 
 const NO_BYTES = new Uint8Array(0)
-const PROMOTION_GAP_MAX = 256 // Entries a learner may lack when it becomes a voter: less than one append.
+const PROMOTION_GAP_MAX = 256 // The entries a learner may lack when it is promoted. They typically fit one append.
 
-/** An entry but for its place. */
+/** An entry without its index and term. */
 export type NewEntry = { readonly kind: EntryKind; readonly data: Uint8Array; readonly configuration?: Configuration }
 
 type Transfer = { readonly to: PeerId; ticks: number; isSent: boolean }
@@ -26,14 +26,14 @@ export class Leadership {
   readonly replication: Replication
   readonly #state: RaftState
   readonly #reads = new ReadQueue()
-  /** The first entry of this term; nothing before it commits by counting (Raft §5.4.2). */
+  /** The index of this term's first entry. Earlier entries never commit by counting replicas (Raft §5.4.2). */
   readonly #firstOfTerm: number
   #transfer: Transfer | undefined = undefined
   #pendingBytes: number
   #heartbeatTicks = 0
   #quorumTicks = 0
 
-  /** Takes over: the first entry of the term is empty, or a forced configuration. */
+  /** `first` is the term's first entry when a configuration is forced. Otherwise an empty entry is appended. */
   constructor(state: RaftState, first: NewEntry | undefined) {
     const { log } = state
     this.#state = state
@@ -50,7 +50,7 @@ export class Leadership {
     return ok(this.#append({ kind: 'command', data: command }))
   }
 
-  /** One change at a time, and none before this term has committed something (I6). */
+  /** Allows one change at a time, and none before an entry of this term is committed (I6). */
   proposeConfiguration(change: ConfigurationChange, context: Uint8Array): Result<Proposed, ConfigurationError> {
     const { log } = this.#state
     const refusal = this.#refusal()
@@ -66,7 +66,7 @@ export class Leadership {
     return ok(this.#append({ kind: 'configuration', data: context, configuration: changed.value }))
   }
 
-  /** For this server's own reads and for those that followers forward. */
+  /** Queues a read barrier for this server or a follower. */
   read(context: number, asker: PeerId): Result<undefined, ReadIndexError> {
     if (this.#reads.size >= this.#state.limits.pendingReadsMax) return fail({ kind: 'tooManyPending' })
     this.#reads.add({ context, asker })
@@ -83,7 +83,7 @@ export class Leadership {
     return ok(undefined)
   }
 
-  /** Whether this server may go on leading: false when a majority was silent for an election timeout. */
+  /** Returns false if a majority has not responded for an election timeout. The leader must then step down. */
   tick(): boolean {
     const { limits, log } = this.#state
     this.#quorumTicks += 1
@@ -93,7 +93,7 @@ export class Leadership {
     }
     if (this.#transfer !== undefined) {
       this.#transfer.ticks += 1
-      if (this.#transfer.ticks >= limits.electionTicks) this.#transfer = undefined // It did not work out: serve on.
+      if (this.#transfer.ticks >= limits.electionTicks) this.#transfer = undefined // The transfer timed out.
     }
     this.replication.tick()
     this.#heartbeatTicks += 1
@@ -119,13 +119,13 @@ export class Leadership {
     this.#confirmReads()
   }
 
-  /** This server's disk holds more. */
+  /** Call when this server's stable index may have advanced. */
   persisted(): void {
     this.replication.persisted()
     this.advanceCommit()
   }
 
-  /** Commits what a majority has persisted, this server included, if it is of this term (I4). */
+  /** Commits the highest index that a majority has persisted, if its entry is from this term (I4). */
   advanceCommit(): void {
     const { log, term } = this.#state
     const index = this.replication.quorumIndex(log.configuration, log.stableIndex)
@@ -137,13 +137,13 @@ export class Leadership {
     this.replication.broadcast()
   }
 
-  /** Whether the configuration that leaves this server out is committed: its work is done (dissertation §4.2.2). */
+  /** Whether a configuration in which this server is not a voter has been committed (dissertation §4.2.2). */
   get isRetired(): boolean {
     const { log, id } = this.#state
     return !isVoter(log.configuration, id) && log.configurationIndex <= log.commitIndex
   }
 
-  /** Sends what this turn made due. */
+  /** Sends the messages that became due in this turn. */
   flush(): void {
     if (this.#reads.hasWaiting && this.#state.log.commitIndex >= this.#firstOfTerm) {
       this.#reads.beginRound(this.replication.knownCommitMax)
@@ -153,7 +153,7 @@ export class Leadership {
     this.replication.flush()
   }
 
-  /** Leadership is over: whoever waits for a read should ask someone else. */
+  /** Ends the role and refuses all pending reads, so that they are retried with the next leader. */
   end(): void {
     for (const { context, asker } of this.#reads.drain()) this.#answerRead(asker, context, 0, false)
   }

@@ -1,22 +1,22 @@
 /**
- * How far the leader has brought one peer, and how fast it may go on.
+ * The leader's replication state and flow control for one peer.
  *
- *   probe      one append at a time, until the peer accepts one: its log is unknown
- *   replicate  appends are sent ahead of their answers, up to a number in flight
- *   snapshot   the peer needs entries that are compacted away: pieces of a snapshot go instead
+ *   probe      the peer's log is unknown: one append at a time, until the peer accepts one
+ *   replicate  appends are pipelined, up to a limit in flight
+ *   snapshot   the peer needs compacted entries: pieces of a snapshot are sent instead
  *
- * `matchIndex` counts for commits, so it only ever rises while the peer is a voter.
+ * `matchIndex` counts towards commits, so it never decreases while the peer is a voter.
  */
 import { assert, NumberRing } from '@warren/kernel'
 import type { Snapshot } from '../protocol/message.ts'
 import type { PeerProgress } from '../protocol/ready.ts'
 
-/** A transfer under way. `sent` and `acked` are bytes of its state; `snapshot` is absent until the host supplies it. */
+/** `sent` and `acked` count bytes of the snapshot's state. `snapshot` is undefined until the host supplies it. */
 export type SnapshotTransfer = {
   snapshot: Snapshot | undefined
   sent: number
   acked: number
-  /** Since something moved. */
+  /** Ticks since the transfer last made progress. */
   idleTicks: number
   finalSent: boolean
 }
@@ -25,15 +25,15 @@ export class Progress {
   state: PeerProgress['state'] = 'probe'
   matchIndex = 0
   nextIndex: number
-  /** Heard from since the last quorum check. */
+  /** The peer has responded since the last quorum check. */
   isActive = true
   /** The newest read round that the peer has answered. */
   readRound = 0
-  /** The stable index that the last append told. */
+  /** The leader's stable index as sent in the last append. */
   toldStable = 0
   transfer: SnapshotTransfer | undefined = undefined
   #probeSent = false
-  /** Last index of each unanswered append, oldest first (state `replicate`). */
+  /** The last index of each unanswered append, oldest first. Used in the state `replicate`. */
   readonly #inFlight = new NumberRing()
   readonly #inFlightMax: number
 
@@ -42,18 +42,18 @@ export class Progress {
     this.#inFlightMax = inFlightMax
   }
 
-  /** Whether an append with entries would go beyond what may be outstanding. */
+  /** Whether flow control forbids sending more entries. */
   get isPaused(): boolean {
     if (this.state === 'probe') return this.#probeSent
     return this.state === 'snapshot' || this.#inFlight.size >= this.#inFlightMax
   }
 
-  /** It has an append with entries to answer. */
+  /** Whether an append with entries is unanswered. */
   get isAnswering(): boolean {
     return this.#inFlight.size > 0
   }
 
-  /** An append left; `lastIndex` is its last entry's index, or `nextIndex - 1` when it had none. */
+  /** Records a sent append. `lastIndex` is the index of its last entry, or `nextIndex - 1` if it was empty. */
   sent(lastIndex: number): void {
     if (this.state === 'probe') {
       this.#probeSent = true
@@ -64,7 +64,7 @@ export class Progress {
     this.#inFlight.push(lastIndex)
   }
 
-  /** The peer has everything up to `matchIndex`. Whether that is news. */
+  /** Records that the peer has all entries up to `matchIndex`. Returns whether the match index advanced. */
   accepted(matchIndex: number): boolean {
     while (this.#inFlight.size > 0 && this.#inFlight.at(0) <= matchIndex) this.#inFlight.shift()
     if (this.nextIndex <= matchIndex) this.nextIndex = matchIndex + 1
@@ -77,28 +77,31 @@ export class Progress {
     return isNews
   }
 
-  /** The peer refused an append after `rejectedIndex`; the logs can agree at `agreeIndex` at most. Whether to send again. */
+  /**
+   * Records that the peer rejected an append after `rejectedIndex`. The logs can match up to `agreeIndex` at most.
+   * Returns whether the leader should send again.
+   */
   rejected(rejectedIndex: number, agreeIndex: number): boolean {
     if (this.state === 'snapshot') return false
     if (this.state === 'replicate') {
-      if (rejectedIndex <= this.matchIndex) return false // Overtaken by an acceptance.
+      if (rejectedIndex <= this.matchIndex) return false // A later acceptance has superseded this rejection.
       this.#enter('probe')
       return true
     }
-    if (rejectedIndex !== this.nextIndex - 1) return false // An answer to an older probe.
+    if (rejectedIndex !== this.nextIndex - 1) return false // This is the reply to an older probe.
     this.nextIndex = Math.max(Math.min(rejectedIndex, agreeIndex + 1), this.matchIndex + 1)
     this.#probeSent = false
     return true
   }
 
-  /** What was known of its log no longer holds (it became a voter, or a memory-only learner restarted): probe from `nextIndex`. */
+  /** Discards the match index and probes again, after a promotion or the restart of a memory-only learner. */
   forget(nextIndex: number): void {
     this.matchIndex = 0
     this.#enter('probe')
     this.nextIndex = nextIndex
   }
 
-  /** A heartbeat was answered: the peer is there, so what is unanswered may be lost. */
+  /** The peer is reachable, so unanswered appends may have been lost. Allows one more to be sent. */
   heartbeatAnswered(): void {
     this.#probeSent = false
     if (this.state === 'replicate' && this.isPaused) this.#inFlight.shift()
@@ -110,7 +113,7 @@ export class Progress {
     this.transfer = { snapshot: undefined, sent: 0, acked: 0, idleTicks: 0, finalSent: false }
   }
 
-  /** Ends a transfer: the peer holds `matchIndex`, or (0) the transfer was given up. */
+  /** Ends a snapshot transfer. `matchIndex` is the snapshot's index, or 0 if the transfer was abandoned. */
   endSnapshot(matchIndex: number): void {
     this.matchIndex = Math.max(this.matchIndex, matchIndex)
     this.#enter('probe')

@@ -1,7 +1,8 @@
 /**
- * Reads waiting for proof that this leader still leads (ReadIndex, dissertation §6.4). A read takes the commit index
- * when its round begins; a majority's answers to heartbeats of that round, or a later one, release it. All reads of a
- * turn share a round. Before the leader's first commit of its own term its commit index may lag: reads wait for it.
+ * Holds reads until this server has confirmed that it is still the leader (ReadIndex, dissertation §6.4). All reads of
+ * a turn share a round, which records the commit index. They are released when a majority has answered a heartbeat of
+ * that round or a later one. No round begins before the leader has committed an entry of its own term, because its
+ * commit index may lag until then.
  */
 import type { PeerId } from '../protocol/configuration.ts'
 
@@ -16,7 +17,7 @@ export class ReadQueue {
   #size = 0
   #lastRound = 0
 
-  /** The newest round; heartbeats carry it. */
+  /** The newest round, which heartbeats carry. */
   get lastRound(): number {
     return this.#lastRound
   }
@@ -34,14 +35,14 @@ export class ReadQueue {
     this.#size += 1
   }
 
-  /** Begins a round for all that wait; its heartbeats must leave now. */
+  /** Begins a round for all waiting reads. The caller must send heartbeats now. */
   beginRound(commitIndex: number): void {
     this.#lastRound += 1
     this.#rounds.push({ number: this.#lastRound, index: commitIndex, reads: this.#waiting })
     this.#waiting = []
   }
 
-  /** A majority answered `round`: what it releases, oldest first. */
+  /** Returns the reads released by a majority's answer to `round`, oldest first. */
   confirm(round: number): readonly ReleasedRead[] {
     const released: ReleasedRead[] = []
     while (this.#rounds.length > 0) {
@@ -54,7 +55,7 @@ export class ReadQueue {
     return released
   }
 
-  /** Everything still pending, when leadership ends. */
+  /** Removes and returns all pending reads. */
   drain(): readonly PendingRead[] {
     const pending = this.#rounds.flatMap((round) => round.reads).concat(this.#waiting)
     this.#rounds = []

@@ -1,8 +1,9 @@
 /**
- * The leader's sending side: one `Progress` per other member, appends, heartbeats and snapshot pieces.
- * Nothing is sent while handling an input; `flush` sends what is due, once per turn, so that proposals share an append. And
- * what comes up while an append is on its way to the disks goes with the next one, news of commits too: the more there is to do,
- * the more goes in one message.
+ * Sends the leader's appends, heartbeats and snapshot pieces, with one `Progress` per peer.
+ *
+ * Appends are not sent while an input is handled. `flush` sends them once per turn, so that proposals share an append.
+ * Entries and commit notifications that arise while an append is being persisted wait for the next append, so batches
+ * grow with the load.
  */
 import { present } from '@warren/kernel'
 import { type Configuration, isVoter, type PeerId, quorumOf } from '../protocol/configuration.ts'
@@ -10,19 +11,19 @@ import type { AppendEntriesReply, HeartbeatReply, InstallSnapshotReply, Snapshot
 import type { RaftState } from '../state/raft-state.ts'
 import { Progress, type SnapshotTransfer } from './progress.ts'
 
-const TRANSFER_TIMEOUTS_MAX = 4 // Election timeouts without any progress before a transfer is given up.
+const TRANSFER_TIMEOUTS_MAX = 4 // Election timeouts without progress before a snapshot transfer is abandoned.
 
 export class Replication {
-  /** Every member but this one. */
+  /** All members except this server. */
   readonly peers = new Map<PeerId, Progress>()
-  /** The host should supply a snapshot. */
+  /** Set when the host must supply a snapshot. */
   snapshotNeeded = false
   readonly #state: RaftState
-  /** Peers that get an append at the next flush even if it has no entries (a probe, say). */
+  /** Peers that get an append at the next flush even if it is empty, for example as a probe. */
   readonly #due = new Set<PeerId>()
-  /** Peers that have not been told of the last commit. */
+  /** Peers that have not been sent the latest commit index or stable index. */
   readonly #untold = new Set<PeerId>()
-  /** The highest stable index that any peer was told, for ever: with its own disk it may have found a commit. */
+  /** The highest stable index ever sent to a peer. That peer may have committed up to it (I4). */
   #toldMax = 0
   #snapshot: Snapshot | undefined = undefined
 
@@ -30,7 +31,7 @@ export class Replication {
     this.#state = state
   }
 
-  /** Follows a configuration as soon as it is in the log. `previous` is the one it takes the place of. */
+  /** Adopts a configuration as soon as it is appended (I6). `previous` is the one that it replaces. */
   reconfigure(configuration: Configuration, previous: Configuration | undefined): void {
     const { log, limits, id } = this.#state
     for (const peer of [...configuration.voters, ...configuration.learners]) {
@@ -40,7 +41,7 @@ export class Replication {
         this.peers.set(peer, new Progress(log.lastIndex + 1, limits.appendsInFlightMax))
         this.#due.add(peer)
       } else if (previous !== undefined && isVoter(configuration, peer) && !isVoter(previous, peer)) {
-        // A learner may keep its log in memory: what it held before a restart does not count for commits (I7).
+        // A learner may keep its log in memory, so its earlier acknowledgements must not count towards commits (I7).
         progress.forget(progress.nextIndex)
         this.#due.add(peer)
       }
@@ -53,7 +54,7 @@ export class Replication {
     }
   }
 
-  /** Everyone learns of the commit index (or is probed) at the next flush, but those who find out themselves. */
+  /** Schedules a commit notification or probe for every peer that cannot infer the commit index itself. */
   broadcast(): void {
     const { commitIndex } = this.#state.log
     for (const [peer, progress] of this.peers) {
@@ -62,12 +63,12 @@ export class Replication {
     }
   }
 
-  /** No peer can have found out yet that more than this is committed: reads have to show as much. */
+  /** The highest index that any server may consider committed. A read must reflect at least this index. */
   get knownCommitMax(): number {
     return Math.max(this.#state.log.commitIndex, this.#toldMax)
   }
 
-  /** This server's disk holds more: with one of those who may decide, that is a commit. */
+  /** Schedules the new stable index for the peers that can infer a commit from it. */
   persisted(): void {
     const { stableIndex } = this.#state.log
     for (const [peer, progress] of this.peers) {
@@ -75,20 +76,20 @@ export class Replication {
     }
   }
 
-  /** Whoever lacks news gets it at the next flush: there may be no other one. */
+  /** Makes the next flush send all pending notifications, because it may be the last flush. */
   hurry(): void {
     for (const peer of this.#untold) this.#due.add(peer)
   }
 
-  /** The peer gets an append at the next flush: its answer tells where it is. */
+  /** Sends the peer an append at the next flush, so that its reply reveals its match index. */
   nudge(peer: PeerId): void {
     if (this.peers.has(peer)) this.#due.add(peer)
   }
 
-  /** Sends entries to whom they are missing, as far as limits go. */
+  /** Sends each peer the entries that it lacks, within the flow control limits. */
   flush(): void {
     for (const [peer, progress] of this.peers) {
-      if (progress.state === 'probe' && progress.isPaused) continue // What is due stays due until the probe is answered.
+      if (progress.state === 'probe' && progress.isPaused) continue // Pending appends wait for the probe's reply.
       const isMore = progress.nextIndex <= this.#lastFor(peer)
       if (isMore && !this.#due.has(peer) && this.#isWriting(peer, progress)) continue
       const isDue = this.#due.delete(peer)
@@ -106,7 +107,7 @@ export class Replication {
     }
   }
 
-  /** Sends pieces again where nothing has moved for a while; asks the host again for a snapshot it owes; gives up the dead. */
+  /** Handles stalled snapshot transfers: resends pieces, asks the host again for the snapshot, or abandons them. */
   tick(): void {
     const { electionTicks } = this.#state.limits
     for (const [peer, progress] of this.peers) {
@@ -125,7 +126,7 @@ export class Replication {
     }
   }
 
-  /** Whether the peer's match index rose. */
+  /** Returns whether the peer's match index advanced. */
   appendAnswered(reply: AppendEntriesReply, isLearner: boolean): boolean {
     const progress = this.peers.get(reply.from)
     if (progress === undefined) return false
@@ -134,7 +135,7 @@ export class Replication {
     const { log } = this.#state
     const agreeIndex = log.agreementHint(reply.hintIndex, reply.hintTerm)
     if (isLearner && reply.hintIndex < progress.matchIndex && progress.state !== 'snapshot') {
-      progress.forget(agreeIndex + 1) // It kept its log in memory and restarted.
+      progress.forget(agreeIndex + 1) // The learner kept its log in memory and has restarted.
       this.#due.add(reply.from)
     } else if (progress.rejected(reply.rejectedIndex, agreeIndex)) this.#due.add(reply.from)
     return false
@@ -146,7 +147,7 @@ export class Replication {
     progress.isActive = true
     progress.readRound = Math.max(progress.readRound, reply.readRound)
     progress.heartbeatAnswered()
-    // It kept its log in memory and restarted. Nothing may be on its way that would tell.
+    // Detects the restart of a memory-only learner when no append is in flight to reveal it.
     const { lastIndex = progress.matchIndex } = reply
     if (isLearner && lastIndex < progress.matchIndex && progress.state !== 'snapshot') progress.forget(lastIndex + 1)
     if (progress.matchIndex < this.#state.log.lastIndex) this.#due.add(reply.from)
@@ -166,14 +167,14 @@ export class Replication {
       return
     }
     if (reply.receivedBytes > transfer.acked) transfer.idleTicks = 0
-    if (reply.receivedBytes < transfer.acked) rewind(transfer, reply.receivedBytes) // It restarted in between.
+    if (reply.receivedBytes < transfer.acked) rewind(transfer, reply.receivedBytes) // The peer has restarted.
     transfer.acked = reply.receivedBytes
     this.#sendPieces(reply.from, snapshot, transfer)
   }
 
   supplySnapshot(snapshot: Snapshot): void {
     this.snapshotNeeded = false
-    if (snapshot.index < this.#state.log.firstIndex - 1) return // Compacted beyond it meanwhile: asked for again.
+    if (snapshot.index < this.#state.log.firstIndex - 1) return // The log was compacted further. `tick` asks again.
     this.#snapshot = snapshot
     for (const [peer, progress] of this.peers) {
       if (progress.transfer === undefined || progress.transfer.snapshot !== undefined) continue
@@ -183,7 +184,7 @@ export class Replication {
     this.#releaseSnapshot()
   }
 
-  /** The highest index that a majority of voters, by `ownIndex` and by what peers persisted, holds. */
+  /** The highest index persisted by a majority of voters. `ownIndex` is this server's stable index. */
   quorumIndex(configuration: Configuration, ownIndex: number): number {
     return this.#quorumValue(configuration, ownIndex, (progress) => progress.matchIndex)
   }
@@ -193,7 +194,7 @@ export class Replication {
     return this.#quorumValue(configuration, ownRound, (progress) => progress.readRound)
   }
 
-  /** Whether a majority was heard from since the last call; forgets it. */
+  /** Whether a majority has responded since the last call. Resets the activity flags. */
   hasActiveQuorum(configuration: Configuration): boolean {
     let active = isVoter(configuration, this.#state.id) ? 1 : 0
     for (const [peer, progress] of this.peers) {
@@ -203,20 +204,24 @@ export class Replication {
     return active >= quorumOf(configuration)
   }
 
-  /** Whether the peer makes a majority with this server, and so knows a commit when it knows what this server persisted (I4). */
+  /**
+   * Whether the peer and this server form a majority, so that the peer can infer commits from the stable index (I4).
+   */
   #mayDecide(peer: PeerId): boolean {
     const { id, log } = this.#state
     const { configuration } = log
     return quorumOf(configuration) === 2 && isVoter(configuration, id) && isVoter(configuration, peer)
   }
 
-  /** Of the last append: who may decide answers with the news that this server's disk has it, the others when their own has. */
+  /**
+   * Whether the last append is still being persisted: by this server if the peer infers commits, otherwise by the peer.
+   */
   #isWriting(peer: PeerId, progress: Progress): boolean {
     if (!progress.isAnswering) return false
     return !this.#mayDecide(peer) || progress.nextIndex - 1 > this.#state.log.stableIndex
   }
 
-  /** Of the entries that the peer may get by now. */
+  /** The highest index that may be sent to the peer now. */
   #lastFor(peer: PeerId): number {
     const { log, isDiskFirst } = this.#state
     return isDiskFirst && this.#mayDecide(peer) ? log.stableIndex : log.lastIndex
@@ -230,7 +235,7 @@ export class Replication {
     return values[quorumOf(configuration) - 1] ?? 0
   }
 
-  /** Sends one append if there is something to send and the peer may get it. `isAnswered`: even if it is empty. */
+  /** Sends at most one append and returns whether it had entries. `isAnswered` requests a reply even if it is empty. */
   #append(to: PeerId, progress: Progress, how: { evenEmpty: boolean; isAnswered: boolean }): boolean {
     const { evenEmpty, isAnswered } = how
     const { id, term, log, limits } = this.#state
@@ -245,9 +250,9 @@ export class Replication {
     const entries = progress.isPaused ? [] : log.slice(progress.nextIndex, this.#lastFor(to), limits.appendBytesMax)
     if (entries.length === 0 && !evenEmpty) return false
     const { commitIndex } = log
-    // A probe is to be answered at once.
+    // A stable index of 0 makes the follower reply without deferring, which a probe requires.
     const stableIndex = progress.state === 'replicate' && this.#mayDecide(to) ? log.stableIndex : 0
-    // What the answer would say is known, or comes with the answer to what is on its way. In a probe it is not.
+    // No reply is needed if the match index is known or an append in flight will report it. A probe always needs one.
     const isKnown = progress.matchIndex >= previousIndex || !isAnswered
     const isNews = entries.length === 0 && progress.state === 'replicate' && isKnown
     const place = { previousIndex, previousTerm }
@@ -259,7 +264,7 @@ export class Replication {
   }
 
   #startSnapshot(to: PeerId, progress: Progress): void {
-    if (!progress.isActive) return // No snapshot for the dead; the next answer makes it due again.
+    if (!progress.isActive) return // Skip an unreachable peer. Its next reply triggers another attempt.
     progress.startSnapshot()
     const transfer = present(progress.transfer)
     if (this.#snapshot !== undefined && this.#snapshot.index >= this.#state.log.firstIndex - 1) {

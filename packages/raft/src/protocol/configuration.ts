@@ -1,7 +1,7 @@
-/** Who takes part: voters decide, learners follow. Changes are one server at a time (Raft dissertation §4.1). */
+/** The membership of a Raft group. Voters form quorums; learners only replicate (dissertation §4.1). */
 import { assertNever, fail, ok, type Result } from '@warren/kernel'
 
-/** A member's identity (a `NodeId` outside). A reset member comes back under another one. */
+/** A member's identity, which is a `NodeId` in the cluster. A member that is reset gets a new one. */
 export type PeerId = string
 
 export type Configuration = {
@@ -9,15 +9,15 @@ export type Configuration = {
   readonly learners: readonly PeerId[]
 }
 
-/** One server at a time: adjacent configurations then share a majority, so no joint phase is needed. */
+/** A change affects one server, so the majorities of consecutive configurations overlap without a joint phase. */
 export type ConfigurationChange =
   | { readonly kind: 'addLearner'; readonly peer: PeerId }
-  /** `isAway`: it does not run, and the others are a majority with it as they are without: it need not have caught up. */
+  /** `isAway` skips the catch-up check, for a stopped peer when the running voters remain a majority. */
   | { readonly kind: 'promoteVoter'; readonly peer: PeerId; readonly isAway?: boolean }
   | { readonly kind: 'demoteVoter'; readonly peer: PeerId }
   | { readonly kind: 'remove'; readonly peer: PeerId }
 
-/** Why a change makes no sense for the configuration it would start from. */
+/** The reasons why a change does not apply to the current configuration. */
 export type InvalidChange =
   | { readonly kind: 'alreadyMember'; readonly peer: PeerId }
   | { readonly kind: 'notMember'; readonly peer: PeerId }
@@ -29,12 +29,12 @@ export function isVoter(configuration: Configuration, peer: PeerId): boolean {
   return configuration.voters.includes(peer)
 }
 
-/** How many voters make a majority. */
+/** The number of voters in a majority. */
 export function quorumOf(configuration: Configuration): number {
   return (configuration.voters.length >>> 1) + 1
 }
 
-/** The configuration after `change`, or why it cannot be made. Pure; order of members is kept. */
+/** Returns the configuration after `change`. The order of the members is preserved. */
 export function changeConfiguration(
   configuration: Configuration,
   change: ConfigurationChange,

@@ -1,31 +1,31 @@
-/** What members tell each other, in the paper's words. Any message may be lost, repeated or overtaken. */
+/** The messages between members, named as in the Raft paper. Any message may be lost, duplicated or reordered. */
 import type { Configuration, PeerId } from './configuration.ts'
 
 export type EntryKind = 'command' | 'configuration' | 'empty'
 
-/** One place in the log. `empty` is a new leader's first entry (Raft §8). Indexes and terms are 1-based. */
+/** A log entry. A new leader's first entry is `empty` (Raft §8). Indexes and terms start at 1. */
 export type Entry = {
   readonly index: number
   readonly term: number
   readonly kind: EntryKind
-  /** A command, or what goes with a configuration and is applied like a command. Opaque here. */
+  /** Opaque to Raft: a command, or data that is applied together with a configuration. */
   readonly data: Uint8Array
-  /** The whole new configuration; on kind `configuration` only, and always there. */
+  /** The whole new configuration. Present exactly if `kind` is `configuration`. */
   readonly configuration?: Configuration
 }
 
-/** What must survive a restart beside the entries. `commitIndex` is a hint: an old one does no harm. */
+/** The state that must survive a restart, besides the entries. `commitIndex` is a hint and may be stale. */
 export type HardState = {
   readonly term: number
   readonly votedFor: PeerId | undefined
   readonly commitIndex: number
 }
 
-/** The state machine after applying `index`, which stands for all entries up to there. */
+/** The state machine after applying `index`. It replaces all entries up to that index. */
 export type Snapshot = {
   readonly index: number
   readonly term: number
-  /** As of `index`. */
+  /** The configuration at `index`. */
   readonly configuration: Configuration
   readonly state: Uint8Array
 }
@@ -34,20 +34,20 @@ type Header<Kind extends string> = {
   readonly kind: Kind
   readonly from: PeerId
   readonly to: PeerId
-  /** The sender's term, but for a pre-vote (see there). */
+  /** The sender's term, except in a pre-vote (see `RequestVote`). */
   readonly term: number
 }
 
-/** With `preVote`, `term` is the one the sender *would* campaign in; nobody changes state (dissertation §9.6). */
+/** In a pre-vote, `term` is the term the sender would campaign in, and no state changes (dissertation §9.6). */
 export type RequestVote = Header<'requestVote'> & {
   readonly preVote: boolean
   readonly lastIndex: number
   readonly lastTerm: number
-  /** Leadership transfer: the leader wants this election, so its lease does not count. */
+  /** The leader ordered this election as a leadership transfer, so voters ignore its lease. */
   readonly transfer: boolean
 }
 
-/** A granted pre-vote repeats the request's term; a refusal carries the voter's own. */
+/** A granted pre-vote repeats the request's term. A refusal carries the voter's own term. */
 export type RequestVoteReply = Header<'requestVoteReply'> & {
   readonly preVote: boolean
   readonly granted: boolean
@@ -59,17 +59,19 @@ export type AppendEntries = Header<'appendEntries'> & {
   readonly entries: readonly Entry[]
   readonly commitIndex: number
   /**
-   * How much of its log the leader has persisted: with what the receiver has, that may be a majority. An acceptance of more than that may
-   * wait for the news of it. 0 where the two are no majority, and where the leader waits for the answer.
+   * The highest index that the leader has persisted, from which the receiver may infer commits (I4). The receiver may
+   * defer accepting later entries until this index covers them. It is 0 if the two servers do not form a majority, or
+   * if the leader needs the reply at once.
    */
   readonly stableIndex: number
-  /** Only tells where the leader is: an acceptance would tell nothing, and is not sent. */
+  /** The append only updates the commit index and stable index, so the receiver does not send an acceptance. */
   readonly isNews: boolean
 }
 
 /**
- * Accepted: everything up to `matchIndex` equals the leader's log and is persisted.
- * Rejected: nothing at (`rejectedIndex`, its term); the logs can agree at most at `hintIndex`, where the follower has `hintTerm`.
+ * If accepted, the follower's log matches the leader's up to `matchIndex` and is persisted. If rejected, the follower
+ * has no matching entry at `rejectedIndex`, and the logs can match at most up to `hintIndex`, where the follower has
+ * `hintTerm`.
  */
 export type AppendEntriesReply = Header<'appendEntriesReply'> & {
   readonly accepted: boolean
@@ -79,21 +81,21 @@ export type AppendEntriesReply = Header<'appendEntriesReply'> & {
   readonly hintTerm: number
 }
 
-/** Keeps followers quiet and confirms leadership: every read of round `readRound` or older. */
+/** Resets the followers' election timers and confirms leadership for all reads up to round `readRound`. */
 export type Heartbeat = Header<'heartbeat'> & {
-  /** Never beyond what the receiver is known to hold; with its term, so that a receiver that lost its log is not misled. */
+  /** At most the receiver's match index. `commitTerm` protects a receiver that has since lost its log. */
   readonly commitIndex: number
   readonly commitTerm: number
   readonly readRound: number
 }
 
-/** `lastIndex`: where the sender's log ends, if it tells; a learner that has lost its log with its memory says so by it. */
+/** `lastIndex` is the end of the sender's log, if given. It reveals that a memory-only learner has lost its log. */
 export type HeartbeatReply = Header<'heartbeatReply'> & {
   readonly readRound: number
   readonly lastIndex: number | undefined
 }
 
-/** A piece of the snapshot's state: bytes from `offset`. `done` marks the last piece. */
+/** A piece of the snapshot's state, starting at `offset`. `done` marks the last piece. */
 export type InstallSnapshot = Header<'installSnapshot'> & {
   readonly snapshotIndex: number
   readonly snapshotTerm: number
@@ -104,20 +106,20 @@ export type InstallSnapshot = Header<'installSnapshot'> & {
   readonly done: boolean
 }
 
-/** `installed`: the follower has persisted it, or already holds all it stands for. Else: send from `receivedBytes`. */
+/** `installed`: the follower has persisted the snapshot or its entries. Otherwise resume at `receivedBytes`. */
 export type InstallSnapshotReply = Header<'installSnapshotReply'> & {
   readonly snapshotIndex: number
   readonly receivedBytes: number
   readonly installed: boolean
 }
 
-/** The leader hands over: campaign at once (dissertation §3.10). */
+/** Leadership transfer: the receiver must campaign immediately (dissertation §3.10). */
 type TimeoutNow = Header<'timeoutNow'>
 
-/** A follower asks for a read barrier. `context` is the asker's own number. */
+/** A follower requests a read barrier. The follower chooses `context` to identify the request. */
 export type ReadIndex = Header<'readIndex'> & { readonly context: number }
 
-/** `granted`: the read may be served once `index` is applied. Else the asker should try again. */
+/** If `granted`, the read may be served once `index` is applied. Otherwise the follower should retry. */
 export type ReadIndexReply = Header<'readIndexReply'> & {
   readonly context: number
   readonly index: number

@@ -1,16 +1,16 @@
 /**
- * The log in memory: a base (what a snapshot stands for) and the entries after it.
+ * The log in memory: a base, which a snapshot covers, and the entries after it.
  *
- *   base <= applied <= min(committed, stable) and stable <= last; committed may run ahead of stable on a follower.
+ * base <= applied <= min(committed, stable), and stable <= last. On a follower, committed may exceed stable.
  *
- * `stable` is what the host has persisted. Entries between it and `last` go into the next Ready; a truncation takes
- * back both what is stable and what a Ready in flight is about to make stable (`#persistingTo`).
+ * `stable` is the last index that the host has persisted. Later entries go into the next Ready. A truncation lowers
+ * both `stable` and the index that the Ready in flight is about to make stable (`#persistingTo`).
  */
 import { assert, present } from '@warren/kernel'
 import { type Configuration, isVoter, type PeerId } from '../protocol/configuration.ts'
 import type { Entry, Snapshot } from '../protocol/message.ts'
 
-const ENTRY_OVERHEAD_BYTES = 64 // What an entry costs in memory and in messages beside its data, roughly.
+const ENTRY_OVERHEAD_BYTES = 64 // The approximate overhead of an entry in memory and in messages.
 
 type Placed = { readonly index: number; readonly configuration: Configuration }
 
@@ -23,7 +23,7 @@ export class EntryLog {
   #commitIndex: number
   #appliedIndex: number
   #bytes = 0
-  /** Ascending; the first is the base's, the last is the one in force. */
+  /** Ascending by index. The first is the configuration at the base, and the last is the active one. */
   #configurations: Placed[]
 
   constructor(options: {
@@ -74,7 +74,7 @@ export class EntryLog {
     return this.#bytes
   }
 
-  /** The one in force: the latest in the log, committed or not (dissertation §4.1). */
+  /** The active configuration: the latest in the log, whether committed or not (dissertation §4.1). */
   get configuration(): Configuration {
     return present(this.#configurations.at(-1)).configuration
   }
@@ -84,8 +84,9 @@ export class EntryLog {
   }
 
   /**
-   * Whether `peer` votes in the committed configuration or in a later one. A leader that appended its own demotion and
-   * crashed may be the only one to have that entry: unless it campaigns again, nobody ever leads (dissertation §4.2.2).
+   * Whether `peer` is a voter in the committed configuration or a later one. A leader that appended its own demotion
+   * and crashed may be the only server with that entry. Unless it campaigns again, no leader can be elected
+   * (dissertation §4.2.2).
    */
   mayLead(peer: PeerId): boolean {
     for (let i = this.#configurations.length - 1; i >= 0; i -= 1) {
@@ -96,7 +97,7 @@ export class EntryLog {
     return false
   }
 
-  /** As of `index`, which is not compacted below the base. O(configurations in the log). */
+  /** `index` must be at or after the base. O(configurations in the log). */
   configurationAt(index: number): Configuration {
     assert(index >= this.#baseIndex && index <= this.lastIndex, 'index outside the log')
     let found = present(this.#configurations[0])
@@ -104,21 +105,21 @@ export class EntryLog {
     return found.configuration
   }
 
-  /** The term of the entry at `index`; undefined when compacted away or not there yet. */
+  /** Undefined if `index` is before the base or after the last entry. */
   termAt(index: number): number | undefined {
     if (index === this.#baseIndex) return this.#baseTerm
     return this.#entries[index - this.#baseIndex - 1]?.term
   }
 
-  /** Whether a log ending in (lastIndex, lastTerm) holds at least what this one holds (Raft §5.4.1). */
+  /** Whether a log that ends with this index and term is at least as up to date as this log (Raft §5.4.1). */
   isUpToDate(lastIndex: number, lastTerm: number): boolean {
     return lastTerm > this.lastTerm || (lastTerm === this.lastTerm && lastIndex >= this.lastIndex)
   }
 
-  /** Puts entries at the end; they must follow on. */
+  /** The entries must continue the log without a gap. */
   append(entries: readonly Entry[]): void {
     let { lastIndex, lastTerm } = this
-    // Thousands when a server starts, in code that is not compiled yet: an iterator would take half of the time.
+    // At startup this loop handles thousands of entries in unoptimised code, where an iterator would double the time.
     for (let i = 0; i < entries.length; i += 1) {
       const entry = entries[i] as Entry // Within bounds.
       assert(entry.index === lastIndex + 1, 'a gap in the log')
@@ -133,7 +134,7 @@ export class EntryLog {
     }
   }
 
-  /** A follower's append (Raft §5.3): keeps what agrees, drops a conflicting tail, adds the rest. The place before matched. */
+  /** Raft §5.3: keeps matching entries, drops a conflicting tail and adds the rest. The previous entry must match. */
   merge(entries: readonly Entry[]): void {
     for (let i = 0; i < entries.length; i += 1) {
       const entry = present(entries[i])
@@ -152,7 +153,7 @@ export class EntryLog {
     while (present(this.#configurations.at(-1)).index >= index) this.#configurations.pop()
   }
 
-  /** Entries from `from` to `to`, up to `bytesMax` but at least one, if there is one. */
+  /** Returns the entries from `from` to `to` inclusive, up to `bytesMax`, but at least one if the range has any. */
   slice(from: number, to: number, bytesMax: number): readonly Entry[] {
     assert(from >= this.firstIndex, 'entry compacted away')
     const start = from - this.#baseIndex - 1
@@ -176,14 +177,14 @@ export class EntryLog {
     return bytes
   }
 
-  /** The largest index up to `index` whose term is at most `term`: where a log with that pair can agree with this one. */
+  /** The highest index up to `index` with a term of at most `term`. A log with that entry cannot match beyond it. */
   agreementHint(index: number, term: number): number {
     let candidate = Math.min(index, this.lastIndex)
     while (candidate > this.#baseIndex && present(this.termAt(candidate)) > term) candidate -= 1
     return candidate
   }
 
-  /** Never goes back, never beyond the end. Whether it moved. */
+  /** Raises the commit index, at most to the last index. Returns whether it changed. */
   commitTo(index: number): boolean {
     const target = Math.min(index, this.lastIndex)
     if (target <= this.#commitIndex) return false
@@ -191,7 +192,7 @@ export class EntryLog {
     return true
   }
 
-  /** What is not persisted yet; from now on in flight. */
+  /** Returns the entries that are not persisted yet and marks them as in flight. */
   takeUnstable(): readonly Entry[] {
     this.#persistingTo = this.lastIndex
     return this.#entries.slice(this.#stableIndex - this.#baseIndex)
@@ -201,12 +202,12 @@ export class EntryLog {
     return this.#stableIndex < this.lastIndex
   }
 
-  /** The host persisted what `takeUnstable` gave, less what was truncated since. */
+  /** Marks the entries from `takeUnstable` as stable, except those truncated since. */
   persisted(): void {
     if (this.#persistingTo > this.#stableIndex) this.#stableIndex = this.#persistingTo
   }
 
-  /** Committed, persisted and not yet applied; at most `entriesMax`. */
+  /** Returns up to `entriesMax` entries that are committed, persisted and not yet applied. */
   applicable(entriesMax: number): readonly Entry[] {
     const to = Math.min(this.#commitIndex, this.#stableIndex, this.#appliedIndex + entriesMax)
     if (to <= this.#appliedIndex) return []
@@ -218,7 +219,7 @@ export class EntryLog {
     this.#appliedIndex = index
   }
 
-  /** Forgets entries up to `index`; they are applied. */
+  /** Drops the entries up to `index`, which must be applied. */
   compact(index: number): void {
     assert(index <= this.#appliedIndex, 'only what is applied can be compacted')
     if (index <= this.#baseIndex) return
@@ -230,7 +231,7 @@ export class EntryLog {
     this.#configurations = [{ index, configuration }, ...this.#configurations.filter((placed) => placed.index > index)]
   }
 
-  /** A snapshot from the leader takes the place of everything. The host still has to persist and apply it. */
+  /** Replaces the log with a snapshot from the leader. The host must still persist and apply it. */
   restore(snapshot: Snapshot): void {
     assert(snapshot.index > this.#commitIndex, 'a snapshot never undoes a commit')
     this.#entries = []
@@ -244,7 +245,7 @@ export class EntryLog {
   }
 }
 
-/** What an entry counts against limits. */
+/** The size that counts against the limits. */
 export function entryBytes(entry: Entry): number {
   return entry.data.length + ENTRY_OVERHEAD_BYTES
 }

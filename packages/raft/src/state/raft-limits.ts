@@ -1,18 +1,17 @@
-/** The numbers of one Raft server. */
 export type RaftLimits = {
-  /** A follower campaigns after electionTicks to 2*electionTicks-1 silent ticks; the leader's quorum check has this period. */
+  /** The election timeout is random in [electionTicks, 2 * electionTicks). Also the period of the quorum check. */
   readonly electionTicks: number
   readonly heartbeatTicks: number
-  /** Bytes of entries in one appendEntries; a single entry may be bigger. */
+  /** The size of the entries in one append. A single entry may exceed it. */
   readonly appendBytesMax: number
-  /** Unanswered appendEntries per peer. */
+  /** Unanswered appends per peer. */
   readonly appendsInFlightMax: number
   readonly snapshotPieceBytes: number
   readonly snapshotPiecesInFlightMax: number
-  /** Bytes of uncommitted entries on the leader; beyond it proposals fail with `tooManyPending`. */
+  /** The size of the leader's uncommitted entries, above which proposals fail with `tooManyPending`. */
   readonly pendingBytesMax: number
   readonly pendingReadsMax: number
-  /** Committed entries in one Ready, so that applying them stays one short turn. */
+  /** Committed entries per Ready, so that applying them does not block the event loop. */
   readonly applyEntriesMax: number
 }
 
@@ -25,5 +24,5 @@ export const DEFAULT_RAFT_LIMITS: RaftLimits = {
   snapshotPiecesInFlightMax: 4,
   pendingBytesMax: 16 * 1024 * 1024,
   pendingReadsMax: 4096,
-  applyEntriesMax: 64, // Some 3 ms in a process that has just begun and replays its log.
+  applyEntriesMax: 64, // About 3 ms when a freshly started process replays its log.
 }

@@ -1,6 +1,6 @@
 /**
- * What every role shares: identity, term and vote, the log, and the two outboxes that make "persist, then send" hold.
- * A message may leave before the disk answers only if it promises nothing about this turn's term, vote or entries.
+ * The state shared by all roles: identity, term, vote, log, and two outboxes that enforce "persist, then send" (I2). A
+ * message may be sent before the persist only if it promises nothing about an unsaved term, vote or entry.
  */
 import { assert, type Random } from '@warren/kernel'
 import type { PeerId } from '../protocol/configuration.ts'
@@ -14,7 +14,7 @@ export class RaftState {
   readonly limits: RaftLimits
   readonly random: Random
   readonly log: EntryLog
-  /** A received snapshot on its way into the next Ready. */
+  /** A received snapshot that the next Ready will contain. */
   pendingSnapshot: Snapshot | undefined = undefined
   /** See `RaftNode.setPassive`. */
   isPassive = false
@@ -36,7 +36,7 @@ export class RaftState {
     const { term, votedFor, commitIndex } = options.hardState
     this.#saved = options.hardState
     if (options.log.lastTerm > term) {
-      // A torn write kept entries of a term and lost the term itself: then nothing was promised in it.
+      // A torn write preserved entries of a term but not the term itself. Nothing was promised in that term.
       this.#saved = { term: options.log.lastTerm, votedFor: undefined, commitIndex }
     }
     this.#term = this.#saved.term
@@ -51,25 +51,25 @@ export class RaftState {
     return this.#votedFor
   }
 
-  /** Whether a restart now would come back with this term and vote. */
+  /** Whether the current term and vote are persisted. */
   get isTermSaved(): boolean {
     return this.#saved.term === this.#term && this.#saved.votedFor === this.#votedFor
   }
 
-  /** A higher term; the vote in it is free, or given at once (to oneself). */
+  /** Enters a higher term, either without a vote or with a vote for this server. */
   enterTerm(term: number, votedFor: PeerId | undefined): void {
     assert(term > this.#term, 'a term never falls')
     this.#term = term
     this.#votedFor = votedFor
   }
 
-  /** One vote a term (Raft §5.2). */
+  /** At most one vote per term (Raft §5.2). */
   vote(candidate: PeerId): void {
     assert(this.#votedFor === undefined || this.#votedFor === candidate, 'one vote a term')
     this.#votedFor = candidate
   }
 
-  /** Queues a message; see the file's head for when it leaves. */
+  /** Queues a message in the outbox that I2 requires. */
   send(message: Message): void {
     if (this.isTermSaved && !promises(message)) this.#now.push(message)
     else this.#afterPersist.push(message)
@@ -93,9 +93,9 @@ export class RaftState {
     return messages
   }
 
-  /** What to persist, or undefined when the last one still says it all. */
+  /** Returns the hard state to persist, or undefined if it is unchanged. */
   changedHardState(): HardState | undefined {
-    // The disk may keep this record and lose the rest of the write: a commit index covers what is on disk already (I9).
+    // A crash may preserve this record and lose the rest of the write, so commit only entries already on disk (I9).
     const durableIndex = this.pendingSnapshot === undefined ? this.log.stableIndex : this.#saved.commitIndex
     const commitIndex = Math.max(Math.min(this.log.commitIndex, durableIndex), this.#saved.commitIndex)
     if (this.isTermSaved && this.#saved.commitIndex === commitIndex) return undefined
@@ -109,7 +109,7 @@ export class RaftState {
 
 const NO_MESSAGES: readonly Message[] = []
 
-/** Whether the message claims something that the sender's disk must not forget: a vote, or entries held. */
+/** Whether the message depends on state that the sender must persist first: a vote or accepted entries. */
 function promises(message: Message): boolean {
   switch (message.kind) {
     case 'requestVote':
