@@ -162,7 +162,7 @@ function writeCall(type: Exclude<ArgumentType, 'bit'>, value: string): string {
 function methodIdsFile(): string {
   return [
     NOTICE,
-    '/** Class and method numbers; a method is `class << 16 | method`, as its first four octets read. */',
+    '/** Class and method ids. A method is `class << 16 | method`, the first four bytes of its payload. */',
     ...CLASSES.map((fact) => `export const CLASS_${constantCase(fact.name)} = ${fact.id}`),
     '',
     ...METHODS.map(
@@ -176,7 +176,7 @@ function methodIdsFile(): string {
 function methodTypesFile(): string {
   return [
     NOTICE,
-    '/** One interface a method; `Method` is their union, discriminated on `kind`. */',
+    '/** One interface per method. `Method` is their union, discriminated on `kind`. */',
     "import type { FieldTable } from '../tables/field-table.ts'",
     '',
     ...METHODS.map(({ fact, method }) => `${typeText(fact, method)}\n`),
@@ -211,12 +211,12 @@ function methodCodecFile(): string {
     ...METHODS.map(({ fact, method }) => `  '${kindOf(fact, method)}': ${constantOf(fact, method)},`),
     '}',
     '',
-    '/** The methods that a content header and body follow. */',
+    '/** The methods that are followed by a content header and body. */',
     'export const CONTENT_METHODS: ReadonlySet<number> = new Set([',
     ...METHODS.filter(({ method }) => method.content).map(({ fact, method }) => `  ${constantOf(fact, method)},`),
     '])',
     '',
-    '/** The method `id` with the arguments that `reader` holds; undefined for a number that no method has. */',
+    '/** Reads the arguments of method `id`. Returns undefined for an unknown id. */',
     'export function readArguments(id: number, reader: ByteReader): Method | undefined {',
     '  switch (id) {',
     ...METHODS.map(({ fact, method }, i) => `case ${constantOf(fact, method)}:\n${readers[i]}`),

@@ -1,4 +1,4 @@
-/** The command: options in, load out. Exit code 0 when the run did what was asked, 1 when something failed. */
+/** The `warren-perf` command. Exits with 0 if the run completed and with 1 if it failed. */
 
 import { LoadError } from './client/load-error.ts'
 import { LoadRun } from './load/load-run.ts'
@@ -22,13 +22,13 @@ async function main(): Promise<void> {
   const run = new LoadRun(options, options.json ? new JsonReport(print, notify) : new TextReport(print, notify))
   let isStopping = false
   const stop = (): void => {
-    if (isStopping) process.exit(EXIT_INTERRUPTED) // Asked twice: at once.
+    if (isStopping) process.exit(EXIT_INTERRUPTED) // A second signal exits immediately.
     isStopping = true
     run.stop()
   }
   process.on('SIGINT', stop)
   process.on('SIGTERM', stop)
-  // Whoever read has gone, as `head` does: end, but leave no queue behind. Every further line fails like this one.
+  // The reader of stdout may exit early, as `head` does. Stop, but still delete the queues. Each line fails again.
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     run.stop()
     if (error.code === 'EPIPE' || process.exitCode === EXIT_FAILED) return

@@ -1,13 +1,14 @@
 /**
- * Reads AMQP primitives off a buffer. After the first failure every read gives 0 or '' and `error` stays set, so a
- * decoder reads all its fields and looks once.
+ * Reads AMQP primitives from a buffer. After the first failure, every read returns 0 or '' and `error` stays set, so a
+ * decoder can read all its fields and check for an error once.
  */
 import type { DecodeError } from './decode-error.ts'
 import { readU16, readU32 } from './integers.ts'
 
 const TWO_POW_32 = 4294967296
 const SHORTSTR_BYTES_MAX = 255
-const SHORTSTR_BYTES_SAFE = 85 // Up to here even the replacement of every octet, three octets each, is a short string.
+// Up to this length, replacing every byte with U+FFFD (3 bytes) still fits a short string.
+const SHORTSTR_BYTES_SAFE = 85
 const NO_BYTES = Buffer.alloc(0)
 
 export class ByteReader {
@@ -28,13 +29,13 @@ export class ByteReader {
     return this.end - this.position
   }
 
-  /** The first failure wins; later ones are its consequences. */
+  /** Keeps only the first failure, because later ones are its consequences. */
   fail(error: DecodeError): void {
     if (this.error !== undefined) return
     this.error = error
   }
 
-  /** The offset of the next `bytes` bytes, which are thereby consumed; -1 when there are fewer. */
+  /** Consumes `bytes` bytes and returns their offset, or -1 if fewer remain. */
   take(bytes: number): number {
     const start = this.position
     if (this.error !== undefined || bytes > this.end - start) {
@@ -78,7 +79,7 @@ export class ByteReader {
     return this.u32() | 0
   }
 
-  /** A number when it is a safe integer, else a bigint: nothing is rounded. */
+  /** Returns a number if the value is a safe integer, otherwise a bigint. */
   exactU64(): number | bigint {
     const at = this.take(8)
     return at < 0 ? 0 : exact(this.buffer.readBigUInt64BE(at))
@@ -99,7 +100,7 @@ export class ByteReader {
     return at < 0 ? 0 : this.buffer.readDoubleBE(at)
   }
 
-  /** One octet of length, then UTF-8. Wrong octets read as U+FFFD, unless that makes the text too long to be written. */
+  /** Reads a short string. Invalid UTF-8 becomes U+FFFD, and fails only if the result would exceed 255 bytes. */
   lenientShortstr(): string {
     const bytes = this.u8()
     const at = this.take(bytes)
@@ -109,31 +110,33 @@ export class ByteReader {
     return text
   }
 
-  /** Like `lenientShortstr`, but never fails over the text: for a message that was accepted without being decoded. */
+  /**
+   * Like `lenientShortstr`, but never fails on invalid UTF-8. For messages that were accepted without being decoded.
+   */
   acceptedShortstr(): string {
     const bytes = this.u8()
     const at = this.take(bytes)
     return at < 0 ? '' : this.buffer.toString('utf8', at, at + bytes)
   }
 
-  /** Like `lenientShortstr`, but wrong octets fail: what names things must not become the name of another. */
+  /** Like `lenientShortstr`, but fails on any invalid UTF-8, because replacement could make two names equal. */
   shortstr(): string {
     const start = this.position + 1
     const text = this.lenientShortstr()
-    // Rare in names, so that the octets are seldom compared.
+    // U+FFFD is rare in names, so the bytes seldom need to be compared.
     if (!text.includes('\ufffd') || this.error !== undefined) return text
     if (!Buffer.from(text).equals(this.buffer.subarray(start, this.position))) this.fail({ kind: 'invalidText' })
     return text
   }
 
-  /** Four octets of length, then UTF-8. */
+  /** Reads a u32 length and that many bytes of UTF-8. */
   longstr(): string {
     const bytes = this.u32()
     const at = this.take(bytes)
     return at < 0 ? '' : this.buffer.toString('utf8', at, at + bytes)
   }
 
-  /** Four octets of length, then bytes; a copy. */
+  /** Reads a u32 length and returns a copy of that many bytes. */
   longBytes(): Buffer {
     return this.bytes(this.u32())
   }
@@ -144,7 +147,7 @@ export class ByteReader {
     return at < 0 ? NO_BYTES : Buffer.from(this.buffer.subarray(at, at + count))
   }
 
-  /** Fails when something is left over. */
+  /** Fails if any bytes remain. */
   finish(): void {
     if (this.position < this.end) this.fail({ kind: 'trailingBytes', bytes: this.end - this.position })
   }
@@ -155,7 +158,7 @@ function exact(value: bigint): number | bigint {
   return Number.isSafeInteger(rounded) ? rounded : value
 }
 
-/** Whether two ranges hold the same octets. For short ranges, such as the address of a publish against the last one. */
+/** Compares two short ranges, such as the exchange and routing key of consecutive publishes. */
 export function bytesEqual(
   left: Buffer,
   leftStart: number,

@@ -2,10 +2,10 @@
 import { assert } from '@warren/kernel'
 import { writeU16, writeU32, writeU64 } from './integers.ts'
 
-const SHORTSTR_BYTES_MAX = 255 // The length is one octet (AMQP 0-9-1 §4.2.5.3).
+const SHORTSTR_BYTES_MAX = 255 // The length is one byte (AMQP 0-9-1 §4.2.5.3).
 
 export class ByteWriter {
-  /** Valid up to `length`; replaced when it grows. */
+  /** Valid up to `length`. Growing replaces the buffer. */
   buffer: Buffer
   length = 0
 
@@ -17,7 +17,7 @@ export class ByteWriter {
     this.length = 0
   }
 
-  /** Makes room for `bytes` more, at amortised constant cost. */
+  /** Ensures capacity for `bytes` more, at amortised constant cost. */
   ensure(bytes: number): void {
     const needed = this.length + bytes
     if (needed <= this.buffer.length) return
@@ -26,7 +26,7 @@ export class ByteWriter {
     this.buffer = grown
   }
 
-  /** Skips `bytes`, to be filled in later; the offset of the first. */
+  /** Reserves `bytes` to be filled in later, and returns their offset. */
   reserve(bytes: number): number {
     this.ensure(bytes)
     const at = this.length
@@ -76,9 +76,9 @@ export class ByteWriter {
   }
 
   /**
-   * At most 255 bytes of UTF-8; what is longer is cut at a whole character. Names are checked where they come in, so only
-   * text that was no UTF-8 on its way in (each wrong octet reads as U+FFFD, three octets) can be that long. `ByteReader`
-   * refuses such text, yet a routing key is also read without it: no assertion here, which a peer could trip at will.
+   * Truncates text longer than 255 bytes at a character boundary. Names are validated on input, so only text that
+   * arrived as invalid UTF-8 can be that long: each invalid byte became U+FFFD, which takes three. Routing keys and
+   * properties may contain such text, so an assertion here could be triggered by a client.
    */
   shortstr(text: string): void {
     let kept = text
@@ -115,28 +115,28 @@ export class ByteWriter {
     source.copy(this.buffer, at, start, end)
   }
 
-  /** Fills in four octets reserved earlier. */
+  /** Fills in four bytes that were reserved earlier. */
   patchU32(at: number, value: number): void {
     assert(at + 4 <= this.length, 'a patch lies within what was written')
     writeU32(this.buffer, at, value)
   }
 
-  /** What was written, without a copy: valid until the next write or reset. */
+  /** Returns the written bytes without copying. Valid until the next write or reset. */
   view(): Buffer {
     return this.buffer.subarray(0, this.length)
   }
 
-  /** A copy of what was written. */
+  /** Returns a copy of the written bytes. */
   toBuffer(): Buffer {
     return Buffer.from(this.view())
   }
 }
 
-/** The longest beginning of `text` that takes at most `bytesMax` bytes of UTF-8 and ends at a whole character. */
+/** Truncates `text` to at most `bytesMax` bytes of UTF-8, at a character boundary. */
 export function cutText(text: string, bytesMax: number): string {
   if (Buffer.byteLength(text) <= bytesMax) return text
   const bytes = Buffer.from(text)
   let end = bytesMax
-  while (((bytes[end] ?? 0) & 0xc0) === 0x80) end -= 1 // A continuation octet: its character would be torn.
+  while (((bytes[end] ?? 0) & 0xc0) === 0x80) end -= 1 // Do not cut before a continuation byte.
   return bytes.toString('utf8', 0, end)
 }

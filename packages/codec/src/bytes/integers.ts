@@ -16,7 +16,7 @@ export function readU32(buffer: Buffer, at: number): number {
   )
 }
 
-/** Exact up to 2^53; above it the value is rounded and so equals no tag or size that Warren ever gave out. */
+/** Exact up to 2^53. Larger values are rounded, and match no tag or size that Warren has issued. */
 export function readU64(buffer: Buffer, at: number): number {
   return readU32(buffer, at) * TWO_POW_32 + readU32(buffer, at + 4)
 }

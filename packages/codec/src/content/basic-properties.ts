@@ -1,4 +1,4 @@
-/** The properties of class basic as a value, for slow paths; the hot path keeps them as octets. */
+/** The decoded properties of class basic. The hot path does not decode them. */
 import { fail, ok, type Result } from '@warren/kernel'
 import { ByteReader } from '../bytes/byte-reader.ts'
 import type { ByteWriter } from '../bytes/byte-writer.ts'
@@ -43,7 +43,7 @@ export interface BasicProperties {
   readonly clusterId?: string | undefined
 }
 
-/** From the property flags on; `end` is the end of the header frame's payload. */
+/** Decodes from the property flags at `start` to the end of the header frame's payload at `end`. */
 export function decodeProperties(
   buffer: Buffer,
   start: number,
@@ -57,7 +57,7 @@ export function decodeProperties(
   // A publish does not check the text of its properties, which may be binary.
   const text = (flag: number): string | undefined => ((flags & flag) === 0 ? undefined : reader.acceptedShortstr())
   const byte = (flag: number): number | undefined => ((flags & flag) === 0 ? undefined : reader.u8())
-  // A literal's fields are evaluated in order, which is the order of the wire.
+  // The fields of a literal are evaluated in order, so they must stay in wire order.
   const properties: BasicProperties = {
     contentType: text(FLAG_CONTENT_TYPE),
     contentEncoding: text(FLAG_CONTENT_ENCODING),

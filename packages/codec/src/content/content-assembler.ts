@@ -1,6 +1,6 @@
 /**
- * Builds the wire form of a publish that came in pieces: several body frames, or frames split across chunks. The body is
- * re-cut into frames of `BODY_PAYLOAD_BYTES_MAX`, so that what is stored does not depend on the publisher's cuts.
+ * Builds the wire form of a publish that arrived in several body frames or socket reads. The body is reframed to
+ * `BODY_PAYLOAD_BYTES_MAX`, so that the stored form does not depend on the publisher's framing.
  *
  *   begin(basic.publish) -> header(header frame) -> body(body frame)*   until `isComplete`
  */
@@ -14,15 +14,15 @@ import { BODY_PAYLOAD_BYTES_MAX } from './content.ts'
 import { PropertyScan } from './property-scan.ts'
 
 const NO_BYTES = Buffer.alloc(0)
-const FIRST_BYTES = 16384 // An announced size is only a claim: beyond this the buffer grows with what arrives.
+const FIRST_BYTES = 16384 // The announced size is not trusted: beyond this, the buffer grows as data arrives.
 const KEPT_BYTES_MAX = 1048576 // A buffer larger than this is not kept for the next message.
 const BASIC_PUBLISH_METHOD = 40
 
 export class ContentAssembler {
-  /** The content lies in `buffer` from 0 to `length`; valid until the next `begin`. */
+  /** Holds the content from 0 to `length`. Valid until the next `begin`. */
   buffer: Buffer = NO_BYTES
   length = 0
-  /** What the header said; valid after `header`. */
+  /** Valid after `header`. */
   readonly properties = new PropertyScan()
   #state: 'idle' | 'header' | 'body' | 'complete' = 'idle'
   #receivedBytes = 0
@@ -30,7 +30,7 @@ export class ContentAssembler {
   #frame = 0
   #frameRoom = 0
 
-  /** Which frame is due next. */
+  /** The frame type expected next. */
   get awaits(): 'method' | 'header' | 'body' {
     return this.#state === 'header' || this.#state === 'body' ? this.#state : 'method'
   }
@@ -43,7 +43,7 @@ export class ContentAssembler {
     return this.properties.bodyBytes
   }
 
-  /** Takes exchange, routing key and bits: `source` from the exchange's length octet to `bitsOffset` inclusive. */
+  /** Copies exchange, routing key and publish bits: `source` from `exchangeOffset` to `bitsOffset` inclusive. */
   begin(source: Buffer, exchangeOffset: number, bitsOffset: number): void {
     if (this.buffer.length > KEPT_BYTES_MAX) this.buffer = NO_BYTES
     this.length = 0
@@ -57,10 +57,10 @@ export class ContentAssembler {
     this.#state = 'header'
   }
 
-  /** Takes the payload of the header frame. The caller checks `bodyBytes` against its limit before it goes on. */
+  /** Takes the payload of the header frame. The caller must check `bodyBytes` against its limit before continuing. */
   header(source: Buffer, payloadStart: number, payloadEnd: number): AmqpError | undefined {
     assert(this.#state === 'header', 'a header frame is due')
-    // A weight was meant for contents within contents; RabbitMQ takes such a header for none.
+    // The weight field is unused. RabbitMQ does not recognise a header with a non-zero weight as a content header.
     if (payloadEnd - payloadStart >= 4 && readU16(source, payloadStart + 2) !== 0) return expectedContentHeader()
     const classId = payloadEnd - payloadStart < 2 ? CLASS_BASIC : readU16(source, payloadStart)
     if (classId !== CLASS_BASIC) return wrongContentClass(classId)
@@ -102,7 +102,7 @@ export class ContentAssembler {
     return undefined
   }
 
-  /** Forgets an unfinished message, for instance because its channel closes. */
+  /** Discards an unfinished message, for example when its channel closes. */
   abandon(): void {
     this.#state = 'idle'
     this.length = 0

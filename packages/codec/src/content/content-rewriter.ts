@@ -1,4 +1,4 @@
-/** Copies of a content that differ from it in a few places. Slow path; what is not named keeps its octets, which need not be text. */
+/** Copies a content with a few changes. All other fields keep their exact bytes, even if they are not valid text. */
 import { assert } from '@warren/kernel'
 import type { ByteWriter } from '../bytes/byte-writer.ts'
 import { readU32 } from '../bytes/integers.ts'
@@ -12,9 +12,9 @@ import { PropertyScan } from './property-scan.ts'
 interface ContentChanges {
   readonly exchange?: string | undefined
   readonly routingKey?: string | undefined
-  /** In place of those that it has, if it has any. */
+  /** Replaces the headers, or adds them if there are none. */
   readonly headers?: FieldTable | undefined
-  /** Of one that has another. */
+  /** Applied only if the message already has a reply-to property. */
   readonly replyTo?: string | undefined
   readonly isWithoutExpiration?: boolean
 }
@@ -53,7 +53,7 @@ function writeHeaderPayload(
   const { headers, replyTo, isWithoutExpiration = false } = changes
   const scan = new PropertyScan()
   assert(scan.scan(source, payload, end), 'only well-formed publishes become content')
-  const flagsAt = payload + 12 // Behind class, weight and body size.
+  const flagsAt = payload + 12 // The flags follow the class, weight and body size.
   writer.range(source, payload, flagsAt)
   const added = headers === undefined ? 0 : FLAG_HEADERS
   writer.u16((scan.flags | added) & (isWithoutExpiration ? ~FLAG_EXPIRATION : 0xffff))

@@ -1,10 +1,10 @@
 /**
- * The wire form of a message, the same in memory, on disk and on lanes:
+ * The wire form of a message, which is the same in memory, on disk and between nodes:
  *
  *   shortstr exchange | shortstr routingKey | u8 publish bits | CE | header frame | body frame*
  *
- * It is what a client sent, from the exchange of its basic.publish on. Readers ignore the publish bits and the channel
- * numbers within. Everything here trusts its input: only well-formed publishes become content.
+ * These are the bytes that the client sent, starting at the exchange of its basic.publish. Readers ignore the publish
+ * bits and channel numbers. The functions here trust their input, because only well-formed publishes become content.
  */
 import { assert, ok, type Result } from '@warren/kernel'
 import { ByteReader } from '../bytes/byte-reader.ts'
@@ -32,26 +32,26 @@ import {
 } from './property-flags.ts'
 import { DELIVERY_MODE_PERSISTENT } from './property-scan.ts'
 
-/** Payload of every body frame of an assembled message but the last: the largest that fits the default frame_max. */
+/** The payload size of all but the last body frame of an assembled message. It fills the default frame_max. */
 export const BODY_PAYLOAD_BYTES_MAX: number = FRAME_BYTES_DEFAULT - FRAME_OVERHEAD_BYTES
 
-/** Offset of the routing key's length octet. */
+/** The offset of the routing key's length byte. */
 export function contentRoutingKeyOffset(buffer: Buffer, start: number): number {
   return start + 1 + (buffer[start] as number)
 }
 
-/** Offset of the publish bits: the end of the address, exchange and routing key. */
+/** The offset of the publish bits, which follow the exchange and routing key. */
 export function contentBitsOffset(buffer: Buffer, start: number): number {
   const routingKey = start + 1 + (buffer[start] as number)
   return routingKey + 1 + (buffer[routingKey] as number)
 }
 
-/** Offset of the header frame's type octet. */
+/** The offset of the header frame. */
 export function contentHeaderOffset(buffer: Buffer, start: number): number {
   return contentBitsOffset(buffer, start) + 2
 }
 
-/** Offset of the first body frame, or the content's end when the body is empty. `header` is the header frame's offset. */
+/** The offset of the first body frame, or the content's end if the body is empty. `header` is the header's offset. */
 export function contentBodyOffset(buffer: Buffer, header: number): number {
   return header + FRAME_OVERHEAD_BYTES + readU32(buffer, header + 3)
 }
@@ -64,7 +64,7 @@ export function contentRoutingKey(buffer: Buffer, start: number): string {
   return contentExchange(buffer, contentRoutingKeyOffset(buffer, start))
 }
 
-/** Size of the body, as the header announces it. */
+/** The body size announced in the header. */
 export function contentBodyBytes(buffer: Buffer, start: number): number {
   return readU64(buffer, contentHeaderOffset(buffer, start) + FRAME_HEAD_BYTES + 4)
 }
@@ -85,7 +85,7 @@ export function readContentProperties(
   return decodeProperties(buffer, flagsOffset(buffer, start), contentBodyOffset(buffer, header) - 1, readHeaders)
 }
 
-/** The headers alone, or an empty table. */
+/** Decodes only the headers. Returns an empty table if there are none. */
 export function readContentHeaders(
   buffer: Buffer,
   start: number,
@@ -99,14 +99,14 @@ export function readContentHeaders(
   return reader.error === undefined ? ok(table) : { ok: false, error: reader.error }
 }
 
-/** The body's octets, joined, in a buffer of their own. */
+/** Copies the body into a new buffer, without framing. */
 export function copyBody(buffer: Buffer, start: number, end: number): Buffer {
   const body = copyBodyPart(buffer, start, end, { from: 0, bytesMax: Number.POSITIVE_INFINITY })
   assert(body.length === contentBodyBytes(buffer, start), 'the body frames hold what the header announced')
   return body
 }
 
-/** At most `bytesMax` octets of the body from offset `from` on, joined, in a buffer of their own. */
+/** Copies up to `bytesMax` bytes of the body, starting at `from`, into a new buffer. */
 export function copyBodyPart(
   buffer: Buffer,
   start: number,
@@ -134,7 +134,7 @@ export interface ContentParts {
   readonly body: Uint8Array
 }
 
-/** Appends the wire form of a message that Warren itself makes, such as a dead letter. */
+/** Appends the wire form of a message that Warren creates itself. */
 export function encodeContent(parts: ContentParts, writer: ByteWriter): void {
   writer.shortstr(parts.exchange)
   writer.shortstr(parts.routingKey)
@@ -162,7 +162,7 @@ export function encodeContentHeader(
   writer.u8(FRAME_END)
 }
 
-/** Appends body frames of at most `payloadBytesMax` octets each; none for an empty body. */
+/** Appends body frames with at most `payloadBytesMax` bytes of payload each. An empty body has no frame. */
 export function encodeBodyFrames(body: Uint8Array, channel: number, payloadBytesMax: number, writer: ByteWriter): void {
   for (let start = 0; start < body.length; start += payloadBytesMax) {
     const bytes = Math.min(payloadBytesMax, body.length - start)
@@ -178,7 +178,7 @@ function flagsOffset(buffer: Buffer, start: number): number {
   return contentHeaderOffset(buffer, start) + FRAME_HEAD_BYTES + 12
 }
 
-/** Where the headers begin, if they are there, else what comes next; `flagsAt` is the offset of the property flags. */
+/** The offset of the headers, or where they would be inserted. `flagsAt` is the offset of the property flags. */
 export function headersOffset(buffer: Buffer, flagsAt: number): number {
   const flags = readU16(buffer, flagsAt)
   let at = flagsAt + 2

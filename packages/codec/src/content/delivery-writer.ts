@@ -1,7 +1,7 @@
 /**
- * Hot path: basic.deliver, get-ok and return, written from the wire form of a message. A delivery is a cached method
- * prefix, the delivery tag, the address as stored, and the header and body frames as stored with their channel numbers
- * patched: two copies and a few octets.
+ * Hot path: writes basic.deliver, get-ok and return from the wire form of a message. A delivery consists of a cached
+ * method prefix, the delivery tag, the stored exchange and routing key, and the stored header and body frames with
+ * their channel numbers patched.
  */
 
 import { ByteWriter } from '../bytes/byte-writer.ts'
@@ -11,14 +11,14 @@ import { BASIC_DELIVER, BASIC_GET_OK, BASIC_RETURN } from '../generated/method-i
 import { BODY_PAYLOAD_BYTES_MAX, contentBitsOffset, contentBodyOffset } from './content.ts'
 
 const TAG_AND_REDELIVERED_BYTES = 9
-const SHORT_COPY_BYTES = 24 // Below this a loop is faster than a call of copy.
+const SHORT_COPY_BYTES = 24 // Up to this size, a loop is faster than `copy`.
 
-/** The method frame up to the delivery tag, one per consumer; the frame's size is patched for each message. */
+/** The method frame up to the delivery tag, cached per consumer. The frame size is patched for each message. */
 export function deliverPrefix(channel: number, consumerTag: string): Buffer {
   return methodPrefix(channel, BASIC_DELIVER, (writer) => writer.shortstr(consumerTag))
 }
 
-/** The same for basic.get-ok, one per channel. */
+/** The prefix of basic.get-ok, cached per channel. */
 export function getOkPrefix(channel: number): Buffer {
   return methodPrefix(channel, BASIC_GET_OK, () => {})
 }
@@ -28,7 +28,7 @@ export function deliveryBytes(prefix: Buffer, contentStart: number, contentEnd: 
   return prefix.length + TAG_AND_REDELIVERED_BYTES + (contentEnd - contentStart) - 1 // Without the publish bits.
 }
 
-/** Writes basic.deliver, header and body frames at `at`; the offset behind them. The caller has made room. */
+/** Writes basic.deliver with its content at `at` and returns the end offset. `target` must have enough space. */
 export function writeDelivery(
   target: Buffer,
   at: number,
@@ -97,8 +97,8 @@ export function encodeReturn(
 }
 
 /**
- * Whether the body frames are stored as a client with this frame_max is to get them: all full but the last, which some clients count on.
- * If not, the body is cut anew. O(body frames) for large contents.
+ * Whether the stored body frames suit a client with this frame_max: all but the last must be full, which some clients
+ * rely on. Otherwise the caller must reframe the body. O(body frames) for large contents.
  */
 export function contentHasFullFrames(
   source: Buffer,
@@ -107,7 +107,7 @@ export function contentHasFullFrames(
   frameBytesMax: number,
 ): boolean {
   const contentBytes = contentEnd - contentStart
-  // Up to this size there is one body frame at most (ContentAssembler), and it is no larger than the whole.
+  // Up to this size there is at most one body frame (`ContentAssembler`), and it is smaller than the content.
   if (contentBytes <= BODY_PAYLOAD_BYTES_MAX && contentBytes <= frameBytesMax) return true
   let frame = contentBodyOffset(source, contentBitsOffset(source, contentStart) + 2)
   while (frame < contentEnd) {
@@ -128,7 +128,7 @@ function methodPrefix(channel: number, methodId: number, write: (writer: ByteWri
   return writer.toBuffer()
 }
 
-/** Prefix, tag and redelivered; the offset where the address goes. */
+/** Writes the prefix, tag and redelivered flag, and returns the offset for the exchange. */
 function writeTag(target: Buffer, at: number, prefix: Buffer, deliveryTag: number, redelivered: boolean): number {
   const tag = at + prefix.length
   copyShort(prefix, 0, prefix.length, target, at)

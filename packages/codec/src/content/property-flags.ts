@@ -1,4 +1,4 @@
-/** Which property is present in a content header of class basic, from bit 15 downward (AMQP 0-9-1 §4.2.6.1). */
+/** The property flags of class basic, from bit 15 downward (AMQP 0-9-1 §4.2.6.1). */
 
 export const FLAG_CONTENT_TYPE = 0x8000
 export const FLAG_CONTENT_ENCODING = 0x4000

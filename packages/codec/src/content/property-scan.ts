@@ -1,6 +1,6 @@
 /**
- * Hot path: finds in one pass what a broker must know of a message's properties, as numbers and offsets. One scan object
- * is reused for all messages of a channel. Headers are skipped by their length, not looked into.
+ * Hot path: extracts the properties that the broker needs, as numbers and offsets, in one pass. A channel reuses one
+ * object for all its messages. Headers are skipped without being parsed.
  */
 import { readU16, readU32, readU64 } from '../bytes/integers.ts'
 import {
@@ -18,7 +18,6 @@ import {
   FLAG_USER_ID,
 } from './property-flags.ts'
 
-/** The delivery mode of a message that is to survive a restart. */
 export const DELIVERY_MODE_PERSISTENT = 2
 const FLAGS_OFFSET = 12 // Class, weight and body size come first in a header payload.
 const FLAG_CLUSTER = 0x0004
@@ -29,7 +28,7 @@ export class PropertyScan {
   /** 0 when absent. */
   deliveryMode = 0
   priority = 0
-  /** Offset of the length word or octet of what is named; -1 when absent. */
+  /** The offsets of these properties' length fields, or -1 if absent. */
   headersStart = -1
   replyToStart = -1
   expirationStart = -1
@@ -39,7 +38,7 @@ export class PropertyScan {
     return this.deliveryMode === DELIVERY_MODE_PERSISTENT
   }
 
-  /** Scans the payload of a header frame. Whether it is well formed to its last octet. */
+  /** Scans the payload of a header frame and returns whether it is well formed. */
   scan(buffer: Buffer, payloadStart: number, payloadEnd: number): boolean {
     this.#clear()
     if (payloadEnd - payloadStart < FLAGS_OFFSET + 2) return false
@@ -66,7 +65,7 @@ export class PropertyScan {
     return (flags & 0x07fc) === 0 ? at === payloadEnd : this.#scanRest(buffer, at, flags) === payloadEnd
   }
 
-  /** From correlation-id on; where the properties end, not a number when they run over the buffer's end. */
+  /** Scans from correlation-id on and returns the end offset, which is NaN if a length is outside the buffer. */
   #scanRest(buffer: Buffer, start: number, flags: number): number {
     let at = start
     if ((flags & FLAG_CORRELATION_ID) !== 0) at += 1 + (buffer[at] as number)

@@ -1,4 +1,4 @@
-/** A protocol error: ends a channel or a connection with a reply code and a text that follows RabbitMQ's. */
+/** A protocol error, which closes a channel or connection with RabbitMQ's reply code and text. */
 import { cutText } from '../bytes/byte-writer.ts'
 import { type ErrorScope, type ReplyCode, replyName, replyScope } from './reply-code.ts'
 
@@ -6,9 +6,9 @@ const REPLY_TEXT_BYTES_MAX = 255 // A short string.
 const REPLY_TEXT_BYTES_KEPT = 252 // RabbitMQ keeps this many and appends three dots.
 
 interface AmqpErrorOptions {
-  /** Default: the scope the protocol gives the code. */
+  /** Defaults to the scope that the protocol defines for the code. */
   readonly scope?: ErrorScope
-  /** The method that failed; 0 and 0 for errors of a frame. */
+  /** The method that failed. Both ids are 0 for a frame error. */
   readonly classId?: number
   readonly methodId?: number
   readonly cause?: unknown
@@ -18,12 +18,12 @@ export class AmqpError extends Error {
   override readonly name = 'AmqpError'
   readonly scope: ErrorScope
   readonly code: ReplyCode
-  /** The reply text as it goes over the wire: `NOT_FOUND - no queue 'q' in vhost '/'`, at most 255 bytes. */
+  /** The reply text as sent, at most 255 bytes: `NOT_FOUND - no queue 'q' in vhost '/'`. */
   readonly text: string
   readonly classId: number
   readonly methodId: number
 
-  /** `explanation` is what follows `NAME - `; without one the text is the bare name. */
+  /** `explanation` follows `NAME - `. Without it, the text is only the name. */
   constructor(code: ReplyCode, explanation?: string, options: AmqpErrorOptions = {}) {
     const text = replyText(code, explanation)
     super(text, options.cause === undefined ? undefined : { cause: options.cause })
@@ -34,13 +34,13 @@ export class AmqpError extends Error {
     this.methodId = options.methodId ?? 0
   }
 
-  /** The same error laid on the method that caused it, unless it names one already. */
+  /** Attributes the error to a method, unless it already has one. */
   withMethod(classId: number, methodId: number): AmqpError {
     if (this.classId !== 0) return this
     return new AmqpError(this.code, this.explanation, { scope: this.scope, classId, methodId, cause: this.cause })
   }
 
-  /** The same error as a connection error: channel 0 has no channel to close. */
+  /** Escalates the error to the connection, for example on channel 0, which cannot be closed. */
   asConnectionError(): AmqpError {
     if (this.scope === 'connection') return this
     const { classId, methodId, cause } = this
@@ -54,7 +54,7 @@ export class AmqpError extends Error {
   }
 }
 
-/** `NAME - explanation`; longer than 255 bytes it is cut to 252, at a whole character, and `...` follows. */
+/** Returns `NAME - explanation`. Text over 255 bytes is cut to 252 at a character boundary, followed by `...`. */
 export function replyText(code: ReplyCode, explanation?: string): string {
   const text = explanation === undefined ? replyName(code) : `${replyName(code)} - ${explanation}`
   if (Buffer.byteLength(text) <= REPLY_TEXT_BYTES_MAX) return text

@@ -1,6 +1,6 @@
 /** Bytes as RabbitMQ shows them in its error texts: Erlang's `~p` of a binary, without its line breaks. */
 
-const SNIPPET_BYTES = 16 // RabbitMQ shows at most this many octets of a payload.
+const SNIPPET_BYTES = 16 // RabbitMQ shows at most this many bytes of a payload.
 const ESCAPES: Readonly<Record<number, string>> = {
   8: '\\b',
   9: '\\t',
@@ -13,7 +13,7 @@ const ESCAPES: Readonly<Record<number, string>> = {
   92: '\\\\',
 }
 
-/** `<<"abc">>` when every octet is printable, else `<<0,20,0,10>>`. */
+/** Returns `<<"abc">>` if every byte is printable, otherwise `<<0,20,0,10>>`. */
 export function erlangBinary(bytes: Uint8Array): string {
   if (bytes.length === 0) return '<<>>'
   let text = ''
@@ -26,7 +26,7 @@ export function erlangBinary(bytes: Uint8Array): string {
   return `<<"${text}">>`
 }
 
-/** `all bytes = <<"abc">>`, or `first 16 bytes = <<...>>` of a longer payload. */
+/** Formats a payload, or its first 16 bytes, with RabbitMQ's wording. */
 export function payloadSnippet(buffer: Buffer, start: number, end: number): string {
   const shown = Math.min(end - start, SNIPPET_BYTES)
   const which = end - start <= SNIPPET_BYTES ? 'all' : `first ${SNIPPET_BYTES}`

@@ -1,4 +1,4 @@
-/** The one table of texts for errors of framing and method order (RabbitMQ 3.10's words). */
+/** The errors for bad framing and method order, with the texts of RabbitMQ 3.10. */
 import { assertNever } from '@warren/kernel'
 import type { DecodeError } from '../bytes/decode-error.ts'
 import { CLASS_BASIC } from '../generated/method-ids.ts'
@@ -8,33 +8,29 @@ import { ReplyCode } from './reply-code.ts'
 
 const BASIC_PUBLISH_METHOD = 40
 
-/** A header or body frame where a method is due. */
 export function expectedMethodFrame(): AmqpError {
   return new AmqpError(ReplyCode.unexpectedFrame, 'expected method frame, got non method frame instead')
 }
 
-/** Another frame where the content header of a publish is due. */
 export function expectedContentHeader(): AmqpError {
   return duringPublish('expected content header for class 60, got non content header frame instead')
 }
 
-/** A content header of class `classId` where one of class basic is due. */
 export function wrongContentClass(classId: number): AmqpError {
   return duringPublish(`expected content header for class ${CLASS_BASIC}, got one for class ${classId} instead`)
 }
 
-/** Another frame where the body of a publish is due. */
 export function expectedContentBody(): AmqpError {
   return duringPublish('expected content body, got non content body frame instead')
 }
 
-/** A frame that does not belong where it came, such as a heartbeat on channel 1. */
+/** A frame that is not allowed on its channel, such as a heartbeat on channel 1. */
 export function unexpectedFrame(type: number, buffer: Buffer, payloadStart: number, payloadEnd: number): AmqpError {
   const snippet = payloadSnippet(buffer, payloadStart, payloadEnd)
   return new AmqpError(ReplyCode.unexpectedFrame, `type ${type}, ${snippet}`)
 }
 
-/** Body octets beyond the announced size: RabbitMQ 3.10 does not notice, Warren refuses. */
+/** The body exceeds its announced size. RabbitMQ 3.10 does not detect this. */
 export function bodyTooLong(bodyBytes: number, receivedBytes: number): AmqpError {
   return new AmqpError(
     ReplyCode.frameError,
@@ -43,7 +39,7 @@ export function bodyTooLong(bodyBytes: number, receivedBytes: number): AmqpError
   )
 }
 
-/** The first method on a channel is another than channel.open. */
+/** The first method on a channel is not channel.open. */
 export function expectedChannelOpen(): AmqpError {
   return new AmqpError(ReplyCode.channelError, "expected 'channel.open'")
 }
@@ -57,12 +53,12 @@ export function unexpectedConnectionMethod(state: string): AmqpError {
   return new AmqpError(ReplyCode.channelError, `unexpected method in connection state ${state}`)
 }
 
-/** A method that is known, yet nothing a client may send to a broker. */
+/** A known method that a client must not send to a broker. */
 export function unimplementedMethod(classId: number, methodId: number): AmqpError {
   return new AmqpError(ReplyCode.commandInvalid, 'unimplemented method', { classId, methodId })
 }
 
-/** How undecodable bytes are answered; the method, where known, goes into the reply. RabbitMQ drops the socket here. */
+/** The error for undecodable input, attributed to the method if it is known. RabbitMQ just closes the socket. */
 export function decodeErrorToAmqp(error: DecodeError, classId = 0, methodId = 0): AmqpError {
   switch (error.kind) {
     case 'unknownMethod':

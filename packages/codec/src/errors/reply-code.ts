@@ -1,4 +1,4 @@
-/** Reply codes of AMQP 0-9-1 with RabbitMQ's additions, their names and what each one ends. */
+/** The reply codes of AMQP 0-9-1 with RabbitMQ's additions, their names and their scopes. */
 
 export const ReplyCode = {
   success: 200,
@@ -24,7 +24,7 @@ export const ReplyCode = {
 
 export type ReplyCode = (typeof ReplyCode)[keyof typeof ReplyCode]
 
-/** What an error ends: one channel, or the connection with all its channels. */
+/** Whether an error closes one channel or the whole connection. */
 export type ErrorScope = 'channel' | 'connection'
 
 const REPLY_NAMES: Readonly<Record<ReplyCode, string>> = {
@@ -56,7 +56,7 @@ export function replyName(code: ReplyCode): string {
   return REPLY_NAMES[code]
 }
 
-/** The scope the protocol gives a code; login and channel 0 widen it to the connection. */
+/** The scope that the protocol defines. During login and on channel 0, every error closes the connection. */
 export function replyScope(code: ReplyCode): ErrorScope {
   return CHANNEL_SCOPE.has(code) ? 'channel' : 'connection'
 }

@@ -1,4 +1,4 @@
-/** Errors found before a frame has a meaning. All of them end the connection. */
+/** Framing errors. All of them close the connection. */
 import { AmqpError } from '../errors/amqp-error.ts'
 import { payloadSnippet } from '../errors/erlang-binary.ts'
 import { unexpectedFrame } from '../errors/protocol-errors.ts'
@@ -9,7 +9,7 @@ type FrameErrorKind = 'frameTooLarge' | 'invalidEndMarker' | 'unknownFrame' | 'u
 
 export interface FrameError {
   readonly kind: FrameErrorKind
-  /** The channel the frame claims; the error is answered on channel 0 all the same. */
+  /** The channel in the frame. The error is always reported on channel 0. */
   readonly channel: number
   readonly amqpError: AmqpError
 }
@@ -20,7 +20,7 @@ export function frameTooLarge(type: number, channel: number, payloadBytes: numbe
   return { kind: 'frameTooLarge', channel, amqpError: new AmqpError(ReplyCode.frameError, text) }
 }
 
-/** The four facts below describe the frame as it lies in `buffer`; the payload is followed by its end marker. */
+/** The payload is in `buffer` from `start` to `end`, followed by the end marker. */
 export function invalidEndMarker(
   type: number,
   channel: number,
@@ -37,7 +37,7 @@ export function unknownFrame(type: number, channel: number, buffer: Buffer, star
   return { kind: 'unknownFrame', channel, amqpError: new AmqpError(ReplyCode.frameError, text) }
 }
 
-/** A heartbeat belongs to channel 0. */
+/** Heartbeats are allowed only on channel 0. */
 export function unexpectedHeartbeat(channel: number, buffer: Buffer, start: number, end: number): FrameError {
   return { kind: 'unexpectedHeartbeat', channel, amqpError: unexpectedFrame(8, buffer, start, end) }
 }

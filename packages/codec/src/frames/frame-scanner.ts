@@ -1,6 +1,6 @@
 /**
- * Finds frames in the chunks of one connection, in place. Only a frame split across chunks is copied, into the
- * scanner's own buffer. Use: `feed` a chunk, then `next` until it gives 0; from then on the chunk is not touched any more.
+ * Finds frames in place in the chunks read from one connection. Only a frame that spans chunks is copied, into the
+ * scanner's own buffer. Call `feed` with a chunk, then `next` until it returns 0. The chunk may then be reused.
  *
  *   scanner.feed(chunk, bytes)
  *   while (scanner.next() !== 0) handle(scanner.type, scanner.channel, scanner.buffer, scanner.payloadStart, ...)
@@ -27,28 +27,28 @@ const BASIC_WITHOUT_WEIGHT = CLASS_BASIC * 65_536 // Class and weight of a conte
 const HEADER_PAYLOAD_BYTES_MIN = 14 // class, weight, body size, property flags
 
 export class FrameScanner {
-  /** Of the current frame; all valid until the next call of `next`. */
+  /** These fields describe the current frame until the next call of `next`. */
   type: FrameType | 0 = 0
   channel = 0
   buffer: Buffer = NO_BYTES
   payloadStart = 0
   payloadEnd = 0
-  /** Set by `takeContent`: the first octet of the header frame, and the one behind the last frame, in `buffer`. */
+  /** Set by `takeContent`: the range in `buffer` from the header frame to the end of the last frame. */
   contentStart = 0
   contentEnd = 0
   bodyBytes = 0
-  /** Why `next` gave 0 for good. */
+  /** Set after a framing error. The caller must stop scanning. */
   error: FrameError | undefined = undefined
 
   #frameBytesMax: number
   #chunk: Buffer = NO_BYTES
   #position = 0
   #end = 0
-  /** The beginning of a frame whose rest is still to come. */
+  /** Holds the start of an incomplete frame. */
   #spill: Buffer = NO_BYTES
   #spillBytes = 0
 
-  /** `frameBytesMax` is the negotiated frame_max; before the negotiation, what one is willing to take at login. */
+  /** `frameBytesMax` is the negotiated frame_max, or the limit for the handshake before negotiation. */
   constructor(frameBytesMax: number = FRAME_BYTES_MIN) {
     assert(frameBytesMax >= FRAME_BYTES_MIN, 'frame_max is at least 4096')
     this.#frameBytesMax = frameBytesMax
@@ -64,12 +64,12 @@ export class FrameScanner {
     this.#frameBytesMax = bytes
   }
 
-  /** Octets of an unfinished frame held back from earlier chunks. */
+  /** The buffered size of an incomplete frame. */
   get pendingBytes(): number {
     return this.#spillBytes
   }
 
-  /** Takes the octets of `chunk` from `start` to `end`. The chunk before must have been scanned until 0. */
+  /** Supplies `chunk` from `start` to `end`. `next` must have returned 0 for the previous chunk. */
   feed(chunk: Buffer, end: number, start = 0): void {
     assert(this.#position === this.#end, 'the last chunk was scanned to its end')
     assert(start >= 0 && start <= end && end <= chunk.length, 'the range lies within the chunk')
@@ -78,7 +78,7 @@ export class FrameScanner {
     this.#end = end
   }
 
-  /** The type of the next whole frame, or 0: nothing more before the next `feed`, or `error` is set. */
+  /** Returns the type of the next complete frame, or 0 if more input is needed or `error` is set. */
   next(): FrameType | 0 {
     if (this.#spillBytes > 0) return this.#nextFromSpill()
     const start = this.#position
@@ -93,10 +93,10 @@ export class FrameScanner {
   }
 
   /**
-   * The fast path of a publish. Called while the current frame is the basic.publish: whether its header frame and its
-   * one body frame (or none, for an empty body) follow whole, in the same buffer, on the same channel. Then they count
-   * as scanned, and `contentStart`, `contentEnd` and `bodyBytes` are set; otherwise nothing changes and `next` gives
-   * the frames one by one. Frames that use the tolerance of 8 octets are not taken: they could not be passed on.
+   * The fast path of a publish, called while basic.publish is the current frame. Succeeds if the header frame and at
+   * most one body frame follow completely, in the same buffer and on the same channel. It then consumes them and sets
+   * `contentStart`, `contentEnd` and `bodyBytes`. Otherwise nothing changes, and `next` returns the frames one by one.
+   * `next` tolerates frames 8 bytes over frame_max; this does not, because they could not be forwarded.
    */
   takeContent(): boolean {
     const chunk = this.#chunk
@@ -125,7 +125,7 @@ export class FrameScanner {
     return true
   }
 
-  /** Gives back the buffer for split frames; for connections that have gone quiet. */
+  /** Frees the buffer for split frames. Call for idle connections. */
   trim(): void {
     if (this.#spillBytes === 0) this.#spill = NO_BYTES
   }
@@ -158,11 +158,11 @@ export class FrameScanner {
     if (payloadBytes > this.#frameBytesMax) return this.#tooLarge(this.#spill, 0, payloadBytes)
     this.#growSpill(payloadBytes + FRAME_OVERHEAD_BYTES)
     if (!this.#topUp(payloadBytes + FRAME_OVERHEAD_BYTES)) return 0
-    this.#spillBytes = 0 // The octets stay in place until the next tail is kept, which is in a later `next`.
+    this.#spillBytes = 0 // The bytes stay valid until a later `next` buffers another incomplete frame.
     return this.#frame(this.#spill, 0, FRAME_HEAD_BYTES + payloadBytes)
   }
 
-  /** Whether the spill now holds `wanted` octets. */
+  /** Copies from the chunk and returns whether the spill buffer now holds `wanted` bytes. */
   #topUp(wanted: number): boolean {
     const missing = wanted - this.#spillBytes
     if (missing <= 0) return true
@@ -175,7 +175,7 @@ export class FrameScanner {
     return false
   }
 
-  /** Copies what is left of the chunk; `wanted` is the size of the frame as far as it is known. */
+  /** Buffers the rest of the chunk. `wanted` is the size of the frame, as far as it is known. */
   #keepTail(wanted: number): 0 {
     const bytes = this.#end - this.#position
     if (bytes > 0 && this.error === undefined) {
@@ -195,7 +195,7 @@ export class FrameScanner {
   }
 
   #tooLarge(buffer: Buffer, start: number, payloadBytes: number): 0 {
-    const type = buffer[start] as number // The caller has seen the frame's head.
+    const type = buffer[start] as number // The caller has checked that the frame head is complete.
     return this.#fail(frameTooLarge(type, readU16(buffer, start + 1), payloadBytes, this.#frameBytesMax))
   }
 

@@ -12,10 +12,10 @@ export const FRAME_END = 0xce
 export const FRAME_HEAD_BYTES = 7
 /** What a frame adds to its payload. */
 export const FRAME_OVERHEAD_BYTES = 8
-/** No peer may be asked for smaller frames (AMQP 0-9-1, frame-min-size). */
+/** The lowest frame_max that may be negotiated (AMQP 0-9-1, frame-min-size). */
 export const FRAME_BYTES_MIN = 4096
-/** What Warren, as RabbitMQ, offers in connection.tune. */
+/** The frame_max offered in connection.tune, the same as RabbitMQ's. */
 export const FRAME_BYTES_DEFAULT = 131072
 
-/** A whole heartbeat frame; shared, so never write into it. */
+/** A complete heartbeat frame. It is shared and must not be modified. */
 export const HEARTBEAT_FRAME: Buffer = Buffer.from([FRAME_HEARTBEAT, 0, 0, 0, 0, 0, 0, FRAME_END])

@@ -193,10 +193,10 @@ export const METHOD_IDS: Readonly<Record<MethodKind, number>> = {
   'tx.rollback-ok': TX_ROLLBACK_OK,
 }
 
-/** The methods that a content header and body follow. */
+/** The methods that are followed by a content header and body. */
 export const CONTENT_METHODS: ReadonlySet<number> = new Set([BASIC_PUBLISH, BASIC_RETURN, BASIC_DELIVER, BASIC_GET_OK])
 
-/** The method `id` with the arguments that `reader` holds; undefined for a number that no method has. */
+/** Reads the arguments of method `id`. Returns undefined for an unknown id. */
 export function readArguments(id: number, reader: ByteReader): Method | undefined {
   switch (id) {
     case CONNECTION_START:

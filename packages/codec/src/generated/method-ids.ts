@@ -1,5 +1,5 @@
 // Written by scripts/generate/generate-codec.ts from scripts/generate/codec-table.ts; change those.
-/** Class and method numbers; a method is `class << 16 | method`, as its first four octets read. */
+/** Class and method ids. A method is `class << 16 | method`, the first four bytes of its payload. */
 export const CLASS_CONNECTION = 10
 export const CLASS_CHANNEL = 20
 export const CLASS_ACCESS = 30

@@ -1,5 +1,5 @@
 // Written by scripts/generate/generate-codec.ts from scripts/generate/codec-table.ts; change those.
-/** One interface a method; `Method` is their union, discriminated on `kind`. */
+/** One interface per method. `Method` is their union, discriminated on `kind`. */
 import type { FieldTable } from '../tables/field-table.ts'
 
 export interface ConnectionStart {

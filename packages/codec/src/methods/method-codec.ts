@@ -1,4 +1,4 @@
-/** Methods as values: the slow path, for everything but publish, deliver, get-ok and settlements. */
+/** Encodes and decodes methods as objects. Publish, deliver, get-ok and settlements have faster paths. */
 import { fail, ok, type Result } from '@warren/kernel'
 import { ByteReader } from '../bytes/byte-reader.ts'
 import type { ByteWriter } from '../bytes/byte-writer.ts'
@@ -12,7 +12,7 @@ const METHOD_KINDS: ReadonlyMap<number, MethodKind> = new Map(
   Object.entries(METHOD_IDS).map(([kind, id]) => [id, kind as MethodKind]), // The keys of METHOD_IDS.
 )
 
-/** The payload of a method frame, from its class number on. */
+/** Decodes the payload of a method frame, starting at the class id. */
 export function decodeMethod(buffer: Buffer, start: number, end: number): Result<Method, DecodeError> {
   const reader = new ByteReader(buffer, start, end)
   const id = reader.u32()
@@ -45,7 +45,7 @@ export function methodClassId(kind: MethodKind): number {
   return METHOD_IDS[kind] >>> 16
 }
 
-/** The number within its class. */
+/** The method id within its class. */
 export function methodNumber(kind: MethodKind): number {
   return METHOD_IDS[kind] & 0xffff
 }

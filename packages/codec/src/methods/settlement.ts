@@ -1,4 +1,4 @@
-/** Hot path: basic.ack, nack and reject, read and written in place. All three are a delivery tag and an octet of bits. */
+/** Hot path: reads and writes basic.ack, nack and reject in place. Each has a delivery tag and one byte of bits. */
 import { readU64, writeU16, writeU32, writeU64 } from '../bytes/integers.ts'
 import { FRAME_END, FRAME_METHOD } from '../frames/frame.ts'
 import { BASIC_ACK, BASIC_NACK, BASIC_REJECT } from '../generated/method-ids.ts'
@@ -14,12 +14,12 @@ export const NACK_REQUEUE = 2
 /** Bit of basic.reject. */
 export const REJECT_REQUEUE = 1
 
-/** Whether the payload of an ack, nack or reject has its only possible size. */
+/** Whether the payload has the size of an ack, nack or reject. */
 export function isSettlement(payloadStart: number, payloadEnd: number): boolean {
   return payloadEnd - payloadStart === SETTLEMENT_PAYLOAD_BYTES
 }
 
-/** Rounded above 2^53, where no tag ever was. */
+/** Values above 2^53 are rounded. No issued tag is that large. */
 export function settlementTag(buffer: Buffer, payloadStart: number): number {
   return readU64(buffer, payloadStart + 4)
 }
@@ -28,7 +28,7 @@ export function settlementBits(buffer: Buffer, payloadStart: number): number {
   return buffer[payloadStart + 12] as number
 }
 
-/** Writes a frame of `SETTLEMENT_FRAME_BYTES` at `at`; the offset behind it. */
+/** Writes a frame of `SETTLEMENT_FRAME_BYTES` at `at` and returns the end offset. */
 export function writeAck(target: Buffer, at: number, channel: number, tag: number, multiple: boolean): number {
   return writeSettlement(target, at, channel, BASIC_ACK, tag, multiple ? SETTLEMENT_MULTIPLE : 0)
 }

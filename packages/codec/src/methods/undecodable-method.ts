@@ -1,4 +1,4 @@
-/** How the payload of a method frame that makes no method is answered (RabbitMQ 3.10's words). */
+/** The error for a method frame that cannot be decoded, with the texts of RabbitMQ 3.10. */
 import type { DecodeError } from '../bytes/decode-error.ts'
 import { AmqpError } from '../errors/amqp-error.ts'
 import { erlangBinary } from '../errors/erlang-binary.ts'
@@ -10,7 +10,7 @@ import { readMethodId } from './publish-reader.ts'
 
 const METHOD_ID_BYTES = 4
 
-/** `error` is what decoding the payload from `start` to `end` came to. */
+/** `error` is the result of decoding the payload from `start` to `end`. */
 export function undecodableMethod(error: DecodeError, buffer: Buffer, start: number, end: number): AmqpError {
   if (end - start < METHOD_ID_BYTES) return unknownFrame(FRAME_METHOD, 0, buffer, start, end).amqpError
   if (error.kind === 'invalidText') return new AmqpError(ReplyCode.frameError, 'Malformed UTF-8 in shortstr')

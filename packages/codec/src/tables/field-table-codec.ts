@@ -1,11 +1,11 @@
-/** Field tables to and from octets. Decoding never throws and never recurses deeper than `TABLE_DEPTH_MAX`. */
+/** Encodes and decodes field tables. Decoding never throws and never recurses deeper than `TABLE_DEPTH_MAX`. */
 import { assert, assertNever, fail, ok, type Result } from '@warren/kernel'
 import { ByteReader } from '../bytes/byte-reader.ts'
 import type { ByteWriter } from '../bytes/byte-writer.ts'
 import type { DecodeError } from '../bytes/decode-error.ts'
 import type { FieldEntry, FieldTable, FieldType, FieldValue } from './field-table.ts'
 
-/** Deeper nesting is refused: nobody needs it, and each level costs stack. */
+/** Deeper nesting is refused, because each level uses stack and no real client needs more. */
 export const TABLE_DEPTH_MAX = 64
 
 const REPLACEMENT = '\ufffd'
@@ -35,7 +35,7 @@ const TYPES: ReadonlyMap<number, FieldType> = new Map([
   [TAG_LONG_ALIAS, 'long'] as const,
 ])
 
-/** A table with its length in front, which fills `start` to `end` exactly. */
+/** Decodes a length-prefixed table that fills `start` to `end` exactly. */
 export function decodeTable(buffer: Buffer, start: number, end: number): Result<FieldTable, DecodeError> {
   const reader = new ByteReader(buffer, start, end)
   const table = readTable(reader)
@@ -43,14 +43,14 @@ export function decodeTable(buffer: Buffer, start: number, end: number): Result<
   return reader.error === undefined ? ok(table) : fail(reader.error)
 }
 
-/** The entries without a length in front, as in an AMQPLAIN response. */
+/** Decodes a table without a length prefix, as in an AMQPLAIN response. */
 export function decodeTableBody(buffer: Buffer, start: number, end: number): Result<FieldTable, DecodeError> {
   const reader = new ByteReader(buffer, start, end)
   const table = readEntries(reader, end, 1)
   return reader.error === undefined ? ok(table) : fail(reader.error)
 }
 
-/** Reads a table with its length in front; look at `reader.error` afterwards. */
+/** Reads a length-prefixed table. The caller must check `reader.error`. */
 export function readTable(reader: ByteReader, depth = 1): FieldTable {
   const end = readEnd(reader, depth)
   if (end < 0) return []
@@ -85,7 +85,7 @@ export function readAcceptedHeaders(
   return entries
 }
 
-/** Writes a table with its length in front. */
+/** Writes a length-prefixed table. */
 export function encodeTable(table: FieldTable, writer: ByteWriter): void {
   const lengthAt = writer.reserve(4)
   for (const entry of table) encodeEntry(entry, writer)
@@ -97,7 +97,7 @@ export function encodeEntry({ name, value }: FieldEntry, writer: ByteWriter): vo
   writeValue(value, writer)
 }
 
-/** Where the table or array that begins here ends; -1 after a failure. */
+/** Reads the length of a table or array and returns its end offset, or -1 after a failure. */
 function readEnd(reader: ByteReader, depth: number): number {
   const bytes = reader.u32()
   if (depth > TABLE_DEPTH_MAX) reader.fail({ kind: 'tooDeep', depthMax: TABLE_DEPTH_MAX })

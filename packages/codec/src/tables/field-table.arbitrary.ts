@@ -5,7 +5,7 @@ import type { FieldTable, FieldValue } from './field-table.ts'
 const INT64 = fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n })
 const UINT64 = fc.bigInt({ min: 0n, max: 2n ** 64n - 1n })
 
-/** As the decoder gives them: a number when that is exact. */
+/** Matches the decoder, which returns a number whenever that is exact. */
 function normal(value: bigint): number | bigint {
   const rounded = Number(value)
   return Number.isSafeInteger(rounded) ? rounded : value

@@ -14,7 +14,7 @@ export type FieldValue =
   | { readonly type: 'double'; readonly value: number }
   /** `value` divided by ten to the power of `scale`. */
   | { readonly type: 'decimal'; readonly scale: number; readonly value: number }
-  /** `bytes` only where they are not UTF-8, and `value` is lossy. */
+  /** `bytes` is present only if the string is not valid UTF-8. `value` is then lossy. */
   | { readonly type: 'longstr'; readonly value: string; readonly bytes?: Uint8Array }
   | { readonly type: 'array'; readonly value: readonly FieldValue[] }
   /** Seconds since 1970; a bigint only beyond the safe integers. */
@@ -30,7 +30,7 @@ export interface FieldEntry {
   readonly value: FieldValue
 }
 
-/** In wire order. A name may come twice; look-ups see the first. */
+/** In wire order. A name may occur twice, in which case lookups find the first. */
 export type FieldTable = readonly FieldEntry[]
 
 export const EMPTY_TABLE: FieldTable = []
@@ -43,7 +43,7 @@ export function tableLookup(table: FieldTable, name: string): FieldValue | undef
   return undefined
 }
 
-/** The integer in a field of any integer type: clients choose the width as they like. */
+/** Reads any integer type, because clients choose different widths for the same argument. */
 export function fieldInteger(value: FieldValue): number | bigint | undefined {
   switch (value.type) {
     case 'byte':

@@ -1,11 +1,11 @@
-/** Field tables to and from plain JSON values, for the management API, the CLI and tests. Types are lost on the way. */
+/** Converts field tables to and from JSON values, for the management API, the CLI and tests. Field types are lost. */
 import { assertNever, exactJsonInteger } from '@warren/kernel'
 import type { FieldEntry, FieldTable, FieldValue } from './field-table.ts'
 
 export type PlainValue = null | boolean | number | bigint | string | readonly PlainValue[] | PlainTable
 export type PlainTable = { readonly [name: string]: PlainValue }
 
-/** The first of equal names wins, as in a look-up. Integers beyond 2^53 are rounded, so that JSON can hold them, or what `large` makes of them. */
+/** The first of duplicate names wins. `large` converts integers beyond 2^53, and rounds them by default. */
 export function tableToPlain(table: FieldTable, large: (value: bigint) => PlainValue = Number): PlainTable {
   const plain = new Map<string, PlainValue>()
   for (const entry of table) {

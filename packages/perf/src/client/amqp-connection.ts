@@ -1,6 +1,6 @@
 /**
- * A client's connection, as small as a load tool can do with: login, remote calls on any channel, and deliveries and
- * settlements handed on in place. One socket, one read buffer, frames scanned where they lie.
+ * A minimal AMQP client connection: login, synchronous methods on any channel, and deliveries and confirms that are
+ * read in place from a single read buffer.
  */
 import { connect, isIP, type Socket } from 'node:net'
 import { connect as connectTls } from 'node:tls'
@@ -16,23 +16,23 @@ import { type AmqpUri, addressText } from '../options/amqp-uri.ts'
 import { FrameDispatcher } from './frame-dispatcher.ts'
 import { LoadError, socketErrorText } from './load-error.ts'
 
-const READ_BYTES = 262144 // Several times what the kernel hands over at once.
+const READ_BYTES = 262144 // Several times the size of a typical socket read.
 const LOGIN_MS_MAX = 10_000
-const CALL_MS_MAX = 30_000 // A busy broker may take long to declare, not longer.
-const CLOSE_MS_MAX = 10_000 // The goodbye waits behind all that was published and not yet taken in.
+const CALL_MS_MAX = 30_000 // A busy broker may be slow to declare.
+const CLOSE_MS_MAX = 10_000 // The close waits behind all publishes that the broker has not read yet.
 const FRAME_BYTES_MAX = 131072
 
-/** What a connection hands on. All calls come from within one read of the socket. */
+/** Receives the events of a connection. Message events are raised synchronously during a socket read. */
 export interface ConnectionListener {
-  /** `buffer` holds the body's first octets, at least 16 of them or all, from `bodyStart` on; valid during the call. */
+  /** During the call, `buffer` holds at least the first 16 bytes of the body, or all of it, at `bodyStart`. */
   delivered(deliveryTag: number, redelivered: boolean, buffer: Buffer, bodyStart: number, bodyBytes: number): void
   /** The broker's ack or nack of a publish. */
   settled(deliveryTag: number, multiple: boolean, positive: boolean): void
   returned(): void
   blocked(isBlocked: boolean): void
-  /** Everything that was read has been handed on. */
+  /** All frames of the current socket read have been handled. */
   turnEnded(): void
-  /** The connection or a channel is gone, and nobody asked for it. Called once. */
+  /** The connection or a channel closed unexpectedly. Called once. */
   failed(error: LoadError): void
 }
 
@@ -49,7 +49,7 @@ export class AmqpConnection {
   readonly #writer = new ByteWriter()
   readonly #scanner = new FrameScanner(FRAME_BYTES_MAX)
   readonly #dispatcher: FrameDispatcher
-  /** By channel: a call waits for its answer before the next one. */
+  /** The pending call of each channel. A channel has at most one. */
   readonly #calls = new Map<number, Call>()
   #frameBytesMax = FRAME_BYTES_MAX
   #failure: LoadError | undefined
@@ -67,7 +67,7 @@ export class AmqpConnection {
     }
     const place = { host: uri.host, port: uri.port, noDelay: true, onread }
     const name = isIP(uri.host) === 0 ? { servername: uri.host } : {}
-    // The declared options of TLS do not know `onread`, the documented ones do.
+    // `onread` is documented for TLS but missing from its type declarations.
     this.#socket = uri.hasTls ? connectTls({ ...place, ...name }) : connect(place)
     this.#dispatcher = new FrameDispatcher(this.#scanner, (channel, method) => this.#methodReceived(channel, method))
     this.#socket.on('error', (error) => this.#fail(this.#lost(socketErrorText(error))))
@@ -75,7 +75,7 @@ export class AmqpConnection {
     this.#socket.on('close', () => this.#fail(this.#lost('the connection is closed')))
   }
 
-  /** Connects and logs in; `name` is what the broker shows of this connection. `signal` ends the wait. */
+  /** Connects and logs in. `name` is the connection name that the broker shows. `signal` aborts the login. */
   static async open(uri: AmqpUri, name: string, signal: AbortSignal): Promise<AmqpConnection> {
     const connection = new AmqpConnection(uri)
     const abort = (): void => connection.#fail(new LoadError('interrupted'))
@@ -92,7 +92,7 @@ export class AmqpConnection {
     return connection
   }
 
-  /** Negotiated; the largest frame to be sent. */
+  /** The negotiated frame_max. */
   get frameBytesMax(): number {
     return this.#frameBytesMax
   }
@@ -103,7 +103,7 @@ export class AmqpConnection {
     if (this.#failure !== undefined) listener.failed(this.#failure)
   }
 
-  /** Sends `bytes`, which may not change before `done`. */
+  /** `bytes` must not change until `done` is called. */
   write(bytes: Uint8Array, done?: () => void): void {
     this.#socket.write(bytes, done)
   }
@@ -123,7 +123,7 @@ export class AmqpConnection {
     await this.call(channel, { kind: 'channel.open' }, 'channel.open-ok')
   }
 
-  /** Says goodbye, waits for the answer, but not for ever. Never throws; may be called again. */
+  /** Sends connection.close and waits a limited time for the reply. Never throws, and may be called again. */
   close(): Promise<void> {
     this.#goodbye ??= this.#sayGoodbye()
     return this.#goodbye
@@ -168,7 +168,7 @@ export class AmqpConnection {
     if (tune.kind !== 'connection.tune') return // The call has checked it.
     const offered = tune.frameMax === 0 ? FRAME_BYTES_MAX : tune.frameMax
     this.#frameBytesMax = Math.min(offered, FRAME_BYTES_MAX)
-    // No heartbeats: the load itself shows whether the broker is there.
+    // Heartbeats are disabled, because the load itself shows whether the broker is alive.
     this.send(0, {
       kind: 'connection.tune-ok',
       channelMax: tune.channelMax,
@@ -241,7 +241,7 @@ export class AmqpConnection {
     }
   }
 
-  /** A refused call is the caller's affair; a channel that closes by itself ends the run. */
+  /** The error goes to the pending call if there is one. Otherwise it ends the run. */
   #channelClosed(channel: number, error: LoadError): void {
     const call = this.#calls.get(channel)
     if (call === undefined) this.#fail(error)

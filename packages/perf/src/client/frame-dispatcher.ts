@@ -1,6 +1,6 @@
 /**
- * Frames to events. Deliveries and settlements are read in place, without an object or a string for each; everything
- * else is decoded and handed to `onMethod`.
+ * Turns frames into listener events. Deliveries and confirms are read in place, without allocation. All other methods
+ * are decoded and passed to `onMethod`.
  */
 import {
   BASIC_ACK,
@@ -24,14 +24,14 @@ import {
 } from '@warren/codec'
 import type { ConnectionListener } from './amqp-connection.ts'
 
-const BODY_START_BYTES = 16 // What listeners may look at of a body.
-const BODY_SIZE_OFFSET = 4 // In a header's payload, behind class and weight.
+const BODY_START_BYTES = 16 // The part of a body that listeners may read.
+const BODY_SIZE_OFFSET = 4 // In a header's payload, after the class and weight.
 
 export class FrameDispatcher {
   listener: ConnectionListener | undefined = undefined
   readonly #scanner: FrameScanner
   readonly #onMethod: (channel: number, method: Method) => void
-  /** The delivery whose content comes frame by frame. */
+  /** These fields track a delivery whose content arrives frame by frame. */
   #awaitsHeader = false
   #isReturn = false
   #tag = 0
@@ -45,7 +45,7 @@ export class FrameDispatcher {
     this.#onMethod = onMethod
   }
 
-  /** Handles all frames of a chunk; what is wrong with it, or undefined. */
+  /** Handles all frames of a chunk. Returns an error text if the input is invalid. */
   receive(chunk: Buffer, bytes: number): string | undefined {
     const scanner = this.#scanner
     scanner.feed(chunk, bytes)
@@ -82,7 +82,8 @@ export class FrameDispatcher {
   }
 
   #deliver(buffer: Buffer, payloadStart: number): void {
-    const tagOffset = payloadStart + 5 + (buffer[payloadStart + 4] as number) // Behind the consumer tag.
+    // The delivery tag follows the consumer tag.
+    const tagOffset = payloadStart + 5 + (buffer[payloadStart + 4] as number)
     const tag = readU64(buffer, tagOffset)
     const redelivered = buffer[tagOffset + 8] === 1
     const scanner = this.#scanner

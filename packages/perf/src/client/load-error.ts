@@ -1,7 +1,7 @@
-/** What ends a run and is told to the user in one line: the broker refused, went away, or a wait took too long. */
+/** An error that ends a run and is shown as one line: a refusal, a lost connection or a timeout. */
 export class LoadError extends Error {
   override readonly name = 'LoadError'
-  /** The reply code when the broker gave one, else 0. */
+  /** The broker's reply code, or 0. */
   readonly replyCode: number
 
   constructor(text: string, replyCode = 0) {
@@ -10,7 +10,7 @@ export class LoadError extends Error {
   }
 }
 
-/** The words of the operating system for the errors a user meets, without the code and the call's name. */
+/** Describes common socket errors without the error code and system call. */
 export function socketErrorText(error: Error): string {
   const code = 'code' in error && typeof error.code === 'string' ? error.code : ''
   switch (code) {

@@ -1,4 +1,4 @@
-/** Publishes that wait for their confirm: when each was sent, and how many there are. A ring of times, no object each. */
+/** Tracks the unconfirmed publishes and their send times in a ring, without an object per message. */
 import type { Histogram } from '../report/histogram.ts'
 
 const SETTLED = -1
@@ -7,15 +7,15 @@ export class ConfirmWindow {
   readonly #size: number
   readonly #sentUs: Float64Array
   readonly #mask: number
-  /** The oldest number that waits, and the next to be given. */
+  /** The oldest unconfirmed sequence number. `#next` is the next one to assign. */
   #low = 1
   #next = 1
   #outstanding = 0
 
-  /** At most `size` publishes wait at once. */
+  /** At most `size` publishes may be unconfirmed. */
   constructor(size: number) {
     this.#size = size
-    // One that waits long while others are confirmed must not stop the publisher at once: hence four times the size.
+    // The ring is four times the window, so that one slow confirm does not stall the publisher immediately.
     this.#sentUs = new Float64Array(2 ** Math.ceil(Math.log2(size * 4)))
     this.#mask = this.#sentUs.length - 1
   }
@@ -24,7 +24,7 @@ export class ConfirmWindow {
     return this.#outstanding
   }
 
-  /** How many more may be sent. */
+  /** The number of publishes that may still be sent. */
   get room(): number {
     return Math.min(this.#size - this.#outstanding, this.#sentUs.length - (this.#next - this.#low))
   }
@@ -35,7 +35,7 @@ export class ConfirmWindow {
     this.#outstanding += count
   }
 
-  /** Settles `tag`, or all up to it; records how long each took, and gives their number. Unknown tags count for nothing. */
+  /** Settles `tag`, or all tags up to it, records their latencies and returns their number. Ignores unknown tags. */
   settle(tag: number, multiple: boolean, nowUs: number, latency: Histogram): number {
     if (tag >= this.#next) return 0
     let settled = 0

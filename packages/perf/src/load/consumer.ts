@@ -1,4 +1,4 @@
-/** One consumer: one connection, one channel, one or more queues. It counts, measures and acknowledges. */
+/** A consumer with its own connection and channel. It counts, times and acknowledges deliveries from its queues. */
 import { SETTLEMENT_FRAME_BYTES, writeAck } from '@warren/codec'
 import type { AmqpConnection, ConnectionListener } from '../client/amqp-connection.ts'
 import type { LoadError } from '../client/load-error.ts'
@@ -21,12 +21,12 @@ interface ConsumerOptions {
 export class Consumer implements ConnectionListener {
   readonly #connection: AmqpConnection
   readonly #options: ConsumerOptions
-  /** Ack frames of this turn; a new buffer each time, since the socket may still hold the last. */
+  /** The ack frames of this turn. Each write gets a new buffer, because the socket may still hold the last one. */
   #acks = Buffer.allocUnsafe(ACKS_INITIAL * SETTLEMENT_FRAME_BYTES)
   #ackBytes = 0
   #lastTag = 0
   #unacknowledged = 0
-  /** One reading of the clock for all deliveries of a turn. */
+  /** The clock is read once for all deliveries of a turn. */
   #nowUs = 0
 
   private constructor(connection: AmqpConnection, options: ConsumerOptions) {
@@ -95,7 +95,7 @@ export class Consumer implements ConnectionListener {
     this.#options.onFailed(error)
   }
 
-  /** Acknowledges what is left and says goodbye. */
+  /** Acknowledges the remaining deliveries and closes the connection. */
   close(): Promise<void> {
     if (this.#unacknowledged > 0) this.#acknowledge()
     this.#flush()

@@ -1,4 +1,4 @@
-/** One run: declares, connects, starts, measures by the second, and takes everything down again, whatever happened. */
+/** One load run: declares, connects, reports every second, and always cleans up afterwards. */
 import { present } from '@warren/kernel'
 import { AmqpConnection } from '../client/amqp-connection.ts'
 import type { LoadError } from '../client/load-error.ts'
@@ -13,11 +13,11 @@ import { Topology } from './topology.ts'
 const SECOND_MS = 1000
 const PACE_MS = 1
 const WATCH_MS = 10
-/** With nothing delivered for this long after the last publish, what is missing was dropped and will not come. */
+/** After this long without activity following the last publish, missing messages count as dropped. */
 const QUIET_MS_MAX = 1000
 const RING_BYTES_MIN = 65536
 const RING_BYTES_MAX = 524288
-const RINGS_BYTES = 67108864 // All rings together, as far as RING_BYTES_MIN allows.
+const RINGS_BYTES = 67108864 // The total for all rings, unless RING_BYTES_MIN requires more.
 
 export class LoadRun {
   readonly #options: LoadOptions
@@ -28,14 +28,14 @@ export class LoadRun {
   #publishers: readonly Publisher[] = []
   #consumers: readonly Consumer[] = []
   readonly #timers: NodeJS.Timeout[] = []
-  /** Before the measuring, an end is an interruption. */
+  /** Aborts the setup if the run is stopped before measuring begins. */
   readonly #preparation = new AbortController()
   readonly #connections: AmqpConnection[] = []
   #stop: () => void = () => this.#preparation.abort()
   #fail: (error: LoadError) => void = () => {}
   #startMs = 0
   #secondMs = 0
-  /** When a message was last seen going anywhere, and how many there had been then. */
+  /** The time of the last publish, confirm or delivery. `#activeCount` is their total at that time. */
   #activeMs = 0
   #activeCount = 0
 
@@ -44,14 +44,14 @@ export class LoadRun {
     this.#report = report
   }
 
-  /** Runs until its end, until `stop`, or until something fails, which it throws as a LoadError after the summary. */
+  /** Runs until the configured end or `stop`. After a failure, prints the summary and throws a `LoadError`. */
   async run(): Promise<void> {
     const topology = await Topology.prepare(this.#options, this.#preparation.signal)
     try {
       await this.#measure()
     } finally {
       for (const timer of this.#timers) clearInterval(timer)
-      this.#preparation.abort() // Logins that still wait when another one failed.
+      this.#preparation.abort() // Aborts logins that are still pending after another one failed.
       await Promise.all([...this.#publishers, ...this.#consumers, ...this.#connections].map((each) => each.close()))
       const problem = await topology.remove()
       if (problem !== undefined) this.#report.notice(`the queues of this run were left behind: ${problem.message}`)
@@ -67,7 +67,7 @@ export class LoadRun {
     const failed = new Promise<never>((_, reject) => {
       this.#fail = reject
     })
-    failed.catch(() => undefined) // It is raced below; before that, opening fails by itself.
+    failed.catch(() => undefined) // The races below handle the rejection.
     await Promise.race([this.#open(), failed])
     const stopped = new Promise<void>((resolve) => {
       this.#stop = resolve
@@ -85,7 +85,7 @@ export class LoadRun {
     } finally {
       const endMs = this.#isUnbounded() ? performance.now() : this.#activeMs
       for (const publisher of this.#publishers) publisher.stop()
-      // A last row for what is left of a second, unless it is too little to give a rate.
+      // Report the last partial second, unless it is too short to give a meaningful rate.
       if (performance.now() - this.#secondMs > SECOND_MS / 2) this.#reportSecond()
       this.#total.addAll(this.#second)
       const { user, system } = process.cpuUsage(cpu)
@@ -125,7 +125,7 @@ export class LoadRun {
     )
   }
 
-  /** `count` connections over `uris` in turn, each with what `open` makes of it. */
+  /** Opens `count` connections round-robin over `uris` and passes each to `open`. */
   #opened<T>(
     count: number,
     uris: readonly AmqpUri[],
@@ -146,7 +146,7 @@ export class LoadRun {
     return routingKey === undefined ? shareOf(queues, publisher, publishers) : [routingKey]
   }
 
-  /** The share of one publisher: the first ones take what does not divide. */
+  /** One publisher's share of `--messages`. The first publishers take the remainder. */
   #messagesOf(publisher: number): number {
     const { messages, publishers } = this.#options
     if (messages === 0) return 0
@@ -174,7 +174,7 @@ export class LoadRun {
     this.#secondMs = nowMs
   }
 
-  /** Stops a run of `--messages` once all have arrived, or what is missing will not come. */
+  /** Stops a run with `--messages` once all messages have arrived or the rest count as dropped. */
   #watch(): void {
     const nowMs = performance.now()
     const published = this.#total.published + this.#second.published
@@ -194,13 +194,13 @@ export class LoadRun {
     if (this.#consumers.length === 0 || allCame || nowMs - this.#activeMs > QUIET_MS_MAX) this.#stop()
   }
 
-  /** Whether the end is a moment that was chosen, rather than the last message. */
+  /** Whether the run's duration ends now, instead of at the last message. */
   #isUnbounded(): boolean {
     return this.#options.messages === 0 || this.#activeCount === 0
   }
 }
 
-/** The queues of member `index` of `members`: several when there are more queues than members, else one. */
+/** The queues of publisher or consumer `index`. It gets several only if there are more queues than `members`. */
 export function shareOf(queues: readonly string[], index: number, members: number): readonly string[] {
   if (members >= queues.length) return queues.slice(index % queues.length, (index % queues.length) + 1)
   return queues.filter((_, queue) => queue % members === index)

@@ -1,4 +1,4 @@
-/** How many messages are due at a steady rate. A debt of more than a second is forgiven: no flood after a stall. */
+/** Paces messages at a steady rate. After a stall, at most one second's worth is made up. */
 const DEBT_SECONDS_MAX = 1
 
 export class Pace {
@@ -13,7 +13,7 @@ export class Pace {
     this.#startMs = nowMs
   }
 
-  /** Messages that should have been sent by now and were not. */
+  /** The number of messages that should be sent now. */
   due(nowMs: number): number {
     const due = (nowMs - this.#startMs) * this.#perMs - this.#sent
     if (due <= this.#debtMax) return Math.floor(due)

@@ -1,7 +1,7 @@
 /**
- * Publishes made once and sent again and again: a ring of slots in one buffer, each a whole basic.publish with header and
- * body frames. `stamp` patches sequence and time into as many slots as lie in a row, the range is written with one call,
- * and `release` gives the slots back when the socket is done with them. Routing keys take turns from slot to slot.
+ * A ring of pre-encoded publishes in one buffer. Each slot is a basic.publish with its header and body frames. `stamp`
+ * patches the sequence number and time into consecutive slots, the caller sends them with one write, and `release`
+ * frees them when the write has finished. Routing keys alternate from slot to slot.
  */
 import {
   ByteWriter,
@@ -25,21 +25,21 @@ export interface PublishRingOptions {
   readonly bodyBytes: number
   readonly persistent: boolean
   readonly frameBytesMax: number
-  /** Tells this run's messages from others'. */
+  /** Distinguishes this run's messages from those of other runs. */
   readonly run: number
-  /** Size of the ring: enough for a few writes in flight, small enough for the processor's cache. */
+  /** Large enough for a few writes in flight, and small enough for the CPU cache. */
   readonly ringBytes: number
 }
 
 export class PublishRing {
   readonly buffer: Buffer
   readonly slots: number
-  /** The range that the last `stamp` made ready. */
+  /** The range prepared by the last `stamp`. */
   start = 0
   end = 0
-  /** Offset of each slot, and one more: the end of the last. */
+  /** The offset of each slot, followed by the end of the last. */
   readonly #offsets: Float64Array
-  /** Offset of each slot's stamp; none when the body is too short. */
+  /** The offset of each slot's stamp. Empty if the body is too short. */
   readonly #stamps: Float64Array
   #next = 0
   #busy = 0
@@ -71,12 +71,12 @@ export class PublishRing {
     this.buffer = writer.toBuffer()
   }
 
-  /** Slots that the socket does not hold. */
+  /** The number of slots that are not being written. */
   get free(): number {
     return this.slots - this.#busy
   }
 
-  /** Makes up to `wanted` publishes ready, `start` to `end` in `buffer`; how many. 0 when no slot is free. */
+  /** Prepares up to `wanted` publishes between `start` and `end`, and returns their number: 0 if no slot is free. */
   stamp(wanted: number, nowUs: number): number {
     const first = this.#next
     const count = Math.min(wanted, this.slots - this.#busy, this.slots - first)
@@ -95,14 +95,14 @@ export class PublishRing {
     return count
   }
 
-  /** The oldest `count` publishes have left the buffer. */
+  /** Frees the oldest `count` slots after they have been written. */
   release(count: number): void {
     assert(count <= this.#busy, 'only what was made ready is given back')
     this.#busy -= count
   }
 }
 
-/** Appends one publish; the offset of its body. */
+/** Appends one publish and returns the offset of its body. */
 function encodePublish(writer: ByteWriter, options: PublishRingOptions, routingKey: string, body: Buffer): number {
   const { channel, exchange, persistent, frameBytesMax } = options
   encodeMethodFrame(

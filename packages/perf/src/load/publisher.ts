@@ -1,6 +1,6 @@
 /**
- * One publisher: one connection, one channel. It writes whenever there is something due, room in the confirm window and
- * a free slot in its ring; so the socket's own pace is the back-pressure.
+ * A publisher with its own connection and channel. It writes whenever a message is due, the confirm window has capacity
+ * and its ring has a free slot, so the socket provides the back-pressure.
  */
 import type { AmqpConnection, ConnectionListener } from '../client/amqp-connection.ts'
 import type { LoadError } from '../client/load-error.ts'
@@ -11,12 +11,12 @@ import { PublishRing, type PublishRingOptions } from './publish-ring.ts'
 import { nowUs } from './stamp.ts'
 
 const CHANNEL = 1
-const WRITE_BYTES_MAX = 65536 // One write fills a socket buffer's worth, so that its time stamp is still true when it leaves.
+const WRITE_BYTES_MAX = 65536 // About one socket buffer, so that the timestamps are still accurate when sent.
 
 interface PublisherOptions extends Omit<PublishRingOptions, 'channel' | 'frameBytesMax'> {
   /** 0: no confirms. */
   readonly confirmWindow: number
-  /** Messages a second; 0: as many as go. */
+  /** Messages per second, or 0 for no limit. */
   readonly rate: number
   /** 0: no limit. */
   readonly messages: number
@@ -34,7 +34,7 @@ export class Publisher implements ConnectionListener {
   #left: number
   #isRunning = false
   #isScheduled = false
-  /** One reading of the clock for all confirms of a turn. */
+  /** The clock is read once for all confirms of a turn. */
   #turnUs = 0
 
   private constructor(connection: AmqpConnection, options: PublisherOptions) {
@@ -56,7 +56,7 @@ export class Publisher implements ConnectionListener {
     return publisher
   }
 
-  /** Everything was sent and, with confirms, settled. */
+  /** Whether all messages have been sent and, in confirm mode, settled. */
   get isDone(): boolean {
     return this.#left === 0 && this.#ring.free === this.#ring.slots && (this.#window?.outstanding ?? 0) === 0
   }
@@ -71,7 +71,7 @@ export class Publisher implements ConnectionListener {
     this.#isRunning = false
   }
 
-  /** Writes what is due. Called again by whatever makes more possible: a timer, a confirm, a finished write. */
+  /** Writes the messages that are due. Called by the pacing timer, and after confirms and finished writes. */
   pump(): void {
     for (;;) {
       let wanted = Math.min(this.#left, this.#batchMax)
@@ -123,7 +123,7 @@ export class Publisher implements ConnectionListener {
     return this.#connection.close()
   }
 
-  /** A write that finishes at once calls back within the turn: to go on there would keep the process from reading. */
+  /** A write may complete within the same turn. Publishing again from its callback would starve socket reads. */
   #written(count: number): void {
     this.#ring.release(count)
     if (this.#isScheduled) return

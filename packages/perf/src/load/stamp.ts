@@ -1,6 +1,6 @@
 /**
- * The first 16 octets of each body: run(4) sequence(4) microseconds(8). The clock is this process's monotonic one, so
- * latency is measured where publisher and consumer are the same process; `run` keeps messages of other runs out.
+ * The first 16 bytes of each body: u32 run | u32 sequence | u64 microseconds. The time comes from this process's
+ * monotonic clock, so latency is measured only for messages of the same run.
  */
 import { readU32, readU64, writeU32, writeU64 } from '@warren/codec'
 

@@ -1,6 +1,6 @@
 /**
- * The queues, and bindings, that a run needs. What existed before the run is left alone at its end, whatever the options
- * say. Queue i is declared through the i-th address, so that a cluster spreads them.
+ * Declares the queues, exchange and bindings of a run. Queues and exchanges that existed before are never deleted.
+ * Queues are declared round-robin over the addresses, so that they are spread across a cluster.
  */
 import type { Method } from '@warren/codec'
 import { present } from '@warren/kernel'
@@ -15,7 +15,7 @@ const PRECONDITION_FAILED = 406
 export class Topology {
   readonly #connections: readonly AmqpConnection[]
   readonly #options: LoadOptions
-  /** Indexes of the queues that this run made. */
+  /** The indexes of the queues that this run created. */
   readonly #created: number[] = []
   #createdExchange = false
 
@@ -25,8 +25,8 @@ export class Topology {
   }
 
   /**
-   * Declares and binds, or looks whether the queues are there. Throws a LoadError when the broker refuses, or when `signal`
-   * interrupts the login; what was made until then is removed.
+   * Declares and binds, or only checks that the queues exist. If the broker refuses or `signal` aborts the login,
+   * removes the objects created so far and throws a `LoadError`.
    */
   static async prepare(options: LoadOptions, signal: AbortSignal): Promise<Topology> {
     const connections: AmqpConnection[] = []
@@ -40,12 +40,12 @@ export class Topology {
       await topology.#prepare()
       return topology
     } catch (error) {
-      await topology.remove() // Its own failure would only repeat the first one.
+      await topology.remove() // A failure here would only repeat the original error.
       throw error
     }
   }
 
-  /** Deletes what the run made, unless it is to stay, and closes the connections. Never throws; what went wrong. */
+  /** Deletes the created objects unless `--no-delete` is set, and closes the connections. Returns any broker error. */
   async remove(): Promise<LoadError | undefined> {
     let problem: LoadError | undefined
     try {
@@ -139,7 +139,7 @@ export class Topology {
   }
 }
 
-/** Whether a passive declaration finds what it names. The channel is open again afterwards. */
+/** Whether a passive declaration succeeds. Reopens the channel if it does not. */
 async function succeeds(connection: AmqpConnection, method: Method, expected: Method['kind']): Promise<boolean> {
   try {
     await connection.call(CHANNEL, method, expected)

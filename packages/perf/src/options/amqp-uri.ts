@@ -1,4 +1,4 @@
-/** `amqp://user:password@host:port/vhost`, as RabbitMQ's URI specification has it; with `amqps` over TLS. */
+/** `amqp://user:password@host:port/vhost`, following RabbitMQ's URI specification. `amqps` selects TLS. */
 import { fail, ok, type Result } from '@warren/kernel'
 
 export interface AmqpUri {

@@ -1,28 +1,28 @@
-/** What a run is to do: checked, complete, and not changed any more. */
+/** The validated options of a run, with defaults filled in. */
 import type { FieldTable } from '@warren/codec'
 import type { AmqpUri } from './amqp-uri.ts'
 
 export interface LoadOptions {
-  /** Connections take these in turn. */
+  /** Connections use these round-robin. */
   readonly publishUris: readonly AmqpUri[]
   readonly consumeUris: readonly AmqpUri[]
-  /** Queues are declared through these in turn. */
+  /** Queues are declared through these round-robin. */
   readonly declareUris: readonly AmqpUri[]
   /** Each publisher and each consumer has a connection of its own. */
   readonly publishers: number
   readonly consumers: number
   readonly queues: readonly string[]
   readonly exchange: string
-  /** Declared as this type; undefined: it must exist. */
+  /** If undefined, the exchange must already exist. */
   readonly exchangeType: string | undefined
-  /** undefined: each queue's name is its key. */
+  /** If undefined, each queue's name is its routing key. */
   readonly routingKey: string | undefined
   readonly bodyBytes: number
-  /** Messages a second of one publisher; 0: as many as go. */
+  /** Messages per second for each publisher, or 0 for no limit. */
   readonly ratePerPublisher: number
   readonly persistent: boolean
   readonly durable: boolean
-  /** Publishes of one publisher that may wait for their confirm; 0: no confirms. */
+  /** The unconfirmed publishes allowed per publisher, or 0 to disable confirms. */
   readonly confirmWindow: number
   /** 0: no limit. */
   readonly prefetch: number
@@ -31,7 +31,7 @@ export interface LoadOptions {
   readonly multipleAck: number
   /** 0: until stopped. */
   readonly timeMs: number
-  /** Publishes of all publishers together; without publishers, deliveries. 0: no limit. */
+  /** The total number of publishes, or of deliveries if there are no publishers. 0: no limit. */
   readonly messages: number
   readonly json: boolean
   readonly queueArguments: FieldTable

@@ -1,4 +1,4 @@
-/** The command line. Every refusal says what was wrong and what would be right. */
+/** Parses the command line. Every error says what is wrong and how to fix it. */
 import { EMPTY_TABLE, type FieldTable } from '@warren/codec'
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { type AmqpUri, parseAmqpUri } from './amqp-uri.ts'
@@ -6,14 +6,14 @@ import type { LoadOptions } from './load-options.ts'
 import { parseQueueArguments } from './queue-arguments.ts'
 
 const URI_DEFAULT = 'amqp://guest:guest@localhost:5672/%2f'
-const CONNECTIONS_MAX = 10_000 // Of each role: more than one process has descriptors for.
+const CONNECTIONS_MAX = 10_000 // Per role. One process would run out of file descriptors beyond this.
 const QUEUES_MAX = 100_000
 const WINDOW_MAX = 1_000_000
-const BODY_BYTES_MAX = 536870912 // RabbitMQ's hard limit of a message.
+const BODY_BYTES_MAX = 536870912 // RabbitMQ's hard limit for the message size.
 const NAME_BYTES_MAX = 255 // A short string.
 const PREFETCH_MAX = 65535 // An unsigned short in basic.qos.
 
-/** As commander gives them. */
+/** The flags as parsed by commander. */
 interface Flags {
   readonly uri?: readonly AmqpUri[]
   readonly publishUri?: readonly AmqpUri[]
@@ -42,7 +42,7 @@ interface Flags {
   readonly delete: boolean
 }
 
-/** Calls `exit` (which never returns) after it has printed help or what is wrong with `argv`, the words after the command. */
+/** `argv` holds the arguments after the command name. Exits the process after printing help or an error. */
 export function parseOptions(argv: readonly string[], configure: (command: Command) => void = () => {}): LoadOptions {
   const command = perfCommand()
   configure(command)
@@ -144,7 +144,7 @@ function addFlowOptions(command: Command): void {
     .option('--multiple-ack <n>', 'acknowledge each n deliveries at once (default: 1)', atLeast(1, 'for instance 50'))
 }
 
-/** What is wrong with the options taken together. */
+/** Returns an error text if the options contradict each other. */
 function refuse(flags: Flags): string | undefined {
   const prefetch = flags.prefetch ?? 1000
   const multipleAck = flags.multipleAck ?? 1

@@ -1,6 +1,6 @@
 /**
- * Durations in microseconds, counted in buckets that grow with the value: exact below 128, then 64 buckets for each
- * doubling, so that a percentile is off by at most 1.6 %. Recording is a few additions; no memory grows.
+ * A fixed-size histogram of durations in microseconds. It is exact below 128 and has 64 buckets per doubling above, so
+ * a percentile is off by at most 1.6 %.
  */
 const LINEAR_BITS = 7
 const LINEAR = 1 << LINEAR_BITS // Values below this have a bucket each.

@@ -1,4 +1,4 @@
-/** One JSON object a line: `{"kind":"second",...}` each second, `{"kind":"summary",...}` at the end. Rates are per second. */
+/** Prints JSON lines: `{"kind":"second",...}` each second and `{"kind":"summary",...}` last. Rates are per second. */
 import type { LoadOptions } from '../options/load-options.ts'
 import type { Histogram } from './histogram.ts'
 import type { Measurements } from './measurements.ts'
@@ -63,7 +63,7 @@ function latency(histogram: Histogram): object | null {
   return { count: histogram.count, p50: ms(50), p95: ms(95), p99: ms(99), p999: ms(99.9), max: histogram.maxUs / 1000 }
 }
 
-/** Without addresses, which hold passwords. */
+/** Omits the addresses, which contain passwords. */
 function optionFacts(options: LoadOptions | undefined): object | undefined {
   if (options === undefined) return undefined
   const { publishUris, consumeUris, declareUris, queueArguments, queues, ...facts } = options

@@ -1,4 +1,4 @@
-/** What publishers and consumers count. Plain fields: they are touched for each message. */
+/** The counters of publishers and consumers. They are plain fields because every message updates them. */
 import { Histogram } from './histogram.ts'
 
 export class Measurements {
@@ -11,7 +11,7 @@ export class Measurements {
   /** Deliveries that another run published; they have no latency. */
   foreign = 0
   returned = 0
-  /** Connections the broker blocks at the moment. */
+  /** The number of connections that are currently blocked. */
   blocked = 0
   /** From the write of a publish to its delivery, or to its confirm. */
   readonly deliverLatency = new Histogram()
@@ -31,7 +31,7 @@ export class Measurements {
     this.confirmLatency.addAll(other.confirmLatency)
   }
 
-  /** All but `blocked`, which is a state. */
+  /** Keeps `blocked`, which is a gauge. */
   reset(): void {
     this.published = 0
     this.confirmed = 0

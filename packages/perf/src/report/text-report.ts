@@ -1,4 +1,4 @@
-/** A table for people: one row a second, the head again after every twenty, and the summary below. */
+/** Prints one table row per second, repeats the header every twenty rows, and ends with a summary. */
 import { addressText } from '../options/amqp-uri.ts'
 import type { LoadOptions } from '../options/load-options.ts'
 import type { Histogram } from './histogram.ts'
