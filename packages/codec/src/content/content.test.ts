@@ -5,7 +5,7 @@ import { ByteWriter } from '../bytes/byte-writer.ts'
 import { FrameScanner } from '../frames/frame-scanner.ts'
 import { decodeMethod } from '../methods/method-codec.ts'
 import { FIELD_TABLE } from '../tables/field-table.arbitrary.ts'
-import type { BasicProperties } from './basic-properties.ts'
+import { type BasicProperties, decodeProperties } from './basic-properties.ts'
 import {
   BODY_PAYLOAD_BYTES_MAX,
   type ContentParts,
@@ -152,6 +152,18 @@ describe('property scan', () => {
     const scan = new PropertyScan()
     expect(scan.scan(payload, 0, payload.length)).toBe(true)
     expect(scan.isPersistent).toBe(true)
+  })
+
+  test('a flag word that announces a missing further word is malformed', () => {
+    const start = [0, 60, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1]
+    for (const flags of [
+      [0, 1],
+      [0, 1, 0, 1],
+    ]) {
+      const payload = Buffer.from([...start, ...flags])
+      expect(decodeProperties(payload, start.length, payload.length).ok).toBe(false)
+      expect(new PropertyScan().scan(payload, 0, payload.length)).toBe(false)
+    }
   })
 
   test('random octets never throw', () => {

@@ -99,12 +99,13 @@ export class PropertyScan {
   }
 }
 
+/** Returns the offset after the last flag word, which is beyond `end` if an announced word is missing. */
 function skipFlagWords(buffer: Buffer, start: number, end: number): number {
   let at = start
   while (at < end) {
     const word = readU16(buffer, at)
     at += 2
-    if ((word & FLAG_MORE) === 0) break
+    if ((word & FLAG_MORE) === 0) return at
   }
-  return at
+  return end + 1
 }
