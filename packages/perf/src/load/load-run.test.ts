@@ -68,6 +68,11 @@ describe('a run', () => {
     expect(kinds(fake).filter((kind) => kind === 'queue.delete')).toHaveLength(4)
   })
 
+  test('publishes no more than requested when there are more publishers than messages', async () => {
+    const { summary } = await run('--messages 2 --publishers 3 --time 2')
+    expect(summary).toMatchObject({ published: 2, delivered: 2 })
+  })
+
   test('carries bodies larger than a frame', async () => {
     const { summary } = await run('--messages 20 --size 500000')
     expect(summary).toMatchObject({ published: 20, delivered: 20 })

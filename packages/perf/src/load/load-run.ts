@@ -149,7 +149,7 @@ export class LoadRun {
   /** One publisher's share of `--messages`. The first publishers take the remainder. */
   #messagesOf(publisher: number): number {
     const { messages, publishers } = this.#options
-    if (messages === 0) return 0
+    if (messages === 0) return Number.POSITIVE_INFINITY
     return Math.floor(messages / publishers) + (publisher < messages % publishers ? 1 : 0)
   }
 

@@ -18,7 +18,7 @@ interface PublisherOptions extends Omit<PublishRingOptions, 'channel' | 'frameBy
   readonly confirmWindow: number
   /** Messages per second, or 0 for no limit. */
   readonly rate: number
-  /** 0: no limit. */
+  /** The number of messages to publish, which may be 0 or infinite. */
   readonly messages: number
   readonly measurements: Measurements
   readonly onFailed: (error: LoadError) => void
@@ -43,7 +43,7 @@ export class Publisher implements ConnectionListener {
     this.#ring = new PublishRing({ ...options, channel: CHANNEL, frameBytesMax: connection.frameBytesMax })
     this.#batchMax = Math.max(1, Math.floor((WRITE_BYTES_MAX / this.#ring.buffer.length) * this.#ring.slots))
     this.#window = options.confirmWindow === 0 ? undefined : new ConfirmWindow(options.confirmWindow)
-    this.#left = options.messages === 0 ? Number.POSITIVE_INFINITY : options.messages
+    this.#left = options.messages
   }
 
   static async open(connection: AmqpConnection, options: PublisherOptions): Promise<Publisher> {
