@@ -64,7 +64,7 @@ const BROKEN_CONTENTS: readonly Deviation[] = [
   told(
     'a body longer than announced',
     'a < nothing more',
-    '501 "FRAME_ERROR - content body has 5 octets, its header announced 4" of 60/40',
+    '501 "FRAME_ERROR - content body has 5 bytes, its header announced 4" of 60/40',
   ),
   // Further words of property flags are in the protocol, though no property is in them.
   {

@@ -117,7 +117,7 @@ export class ByteWriter {
 
   /** Fills in four bytes that were reserved earlier. */
   patchU32(at: number, value: number): void {
-    assert(at + 4 <= this.length, 'a patch lies within what was written')
+    assert(at + 4 <= this.length, 'a patch is within the written bytes')
     writeU32(this.buffer, at, value)
   }
 

@@ -34,7 +34,7 @@ export function unexpectedFrame(type: number, buffer: Buffer, payloadStart: numb
 export function bodyTooLong(bodyBytes: number, receivedBytes: number): AmqpError {
   return new AmqpError(
     ReplyCode.frameError,
-    `content body has ${receivedBytes} octets, its header announced ${bodyBytes}`,
+    `content body has ${receivedBytes} bytes, its header announced ${bodyBytes}`,
     { classId: CLASS_BASIC, methodId: BASIC_PUBLISH_METHOD },
   )
 }
@@ -70,7 +70,7 @@ export function decodeErrorToAmqp(error: DecodeError, classId = 0, methodId = 0)
     case 'cutValue':
       return syntaxError('a field is longer than its frame', classId, methodId)
     case 'trailingBytes':
-      return syntaxError(`${error.bytes} octets after the last field`, classId, methodId)
+      return syntaxError(`${error.bytes} bytes after the last field`, classId, methodId)
     case 'invalidText':
       return syntaxError('a short string is not UTF-8', classId, methodId)
     case 'unknownFieldType':

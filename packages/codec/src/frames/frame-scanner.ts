@@ -72,7 +72,7 @@ export class FrameScanner {
   /** Supplies `chunk` from `start` to `end`. `next` must have returned 0 for the previous chunk. */
   feed(chunk: Buffer, end: number, start = 0): void {
     assert(this.#position === this.#end, 'the last chunk was scanned to its end')
-    assert(start >= 0 && start <= end && end <= chunk.length, 'the range lies within the chunk')
+    assert(start >= 0 && start <= end && end <= chunk.length, 'the range is within the chunk')
     this.#chunk = chunk
     this.#position = start
     this.#end = end

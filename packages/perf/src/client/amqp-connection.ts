@@ -71,7 +71,7 @@ export class AmqpConnection {
     this.#socket = uri.hasTls ? connectTls({ ...place, ...name }) : connect(place)
     this.#dispatcher = new FrameDispatcher(this.#scanner, (channel, method) => this.#methodReceived(channel, method))
     this.#socket.on('error', (error) => this.#fail(this.#lost(socketErrorText(error))))
-    this.#socket.on('end', () => this.#fail(this.#lost('the broker closed the connection without a word')))
+    this.#socket.on('end', () => this.#fail(this.#lost('the broker closed the connection unexpectedly')))
     this.#socket.on('close', () => this.#fail(this.#lost('the connection is closed')))
   }
 
@@ -110,7 +110,7 @@ export class AmqpConnection {
 
   /** Sends a method and waits for `expected`. Throws a LoadError when the broker refuses or does not answer. */
   call(channel: number, method: Method, expected: MethodKind): Promise<Method> {
-    return this.#expect(channel, expected, CALL_MS_MAX, () => this.send(channel, method), `no answer to ${method.kind}`)
+    return this.#expect(channel, expected, CALL_MS_MAX, () => this.send(channel, method), `no reply to ${method.kind}`)
   }
 
   send(channel: number, method: Method): void {
@@ -132,14 +132,14 @@ export class AmqpConnection {
   async #sayGoodbye(): Promise<void> {
     if (this.#failure === undefined) {
       const close = { kind: 'connection.close', replyCode: 200, replyText: 'bye', classId: 0, methodId: 0 } as const
-      const answer = this.#expect(0, 'connection.close-ok', CLOSE_MS_MAX, () => this.send(0, close), 'no goodbye')
+      const answer = this.#expect(0, 'connection.close-ok', CLOSE_MS_MAX, () => this.send(0, close), 'no reply to connection.close')
       await answer.catch(() => undefined) // Whatever the reason, the socket is closed next.
     }
     this.#socket.destroy()
   }
 
   async #login(uri: AmqpUri, name: string): Promise<void> {
-    const timeout = 'the broker did not greet: is this an AMQP port?'
+    const timeout = 'no AMQP handshake (check the port)'
     await this.#expect(0, 'connection.start', LOGIN_MS_MAX, () => this.#socket.write(PROTOCOL_HEADER), timeout)
     const startOk: Method = {
       kind: 'connection.start-ok',
@@ -201,7 +201,7 @@ export class AmqpConnection {
     if (problem !== undefined) {
       const isGreeting = buffer.toString('latin1', 0, 4) === 'AMQP'
       this.#fail(
-        this.#lost(isGreeting ? 'the broker does not speak AMQP 0-9-1' : `the broker sent what is no AMQP: ${problem}`),
+        this.#lost(isGreeting ? 'the broker does not speak AMQP 0-9-1' : `the broker sent invalid AMQP: ${problem}`),
       )
     }
     this.#listener?.turnEnded()
@@ -230,7 +230,7 @@ export class AmqpConnection {
         )
         break
       case 'basic.cancel':
-        this.#fail(new LoadError(`${this.address} cancelled consumer '${method.consumerTag}': its queue is gone`))
+        this.#fail(new LoadError(`${this.address} cancelled consumer '${method.consumerTag}': its queue was deleted or is unavailable`))
         break
       case 'connection.blocked':
       case 'connection.unblocked':

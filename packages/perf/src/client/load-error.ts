@@ -18,7 +18,7 @@ export function socketErrorText(error: Error): string {
       return 'connection refused: is the broker running, and is the port right?'
     case 'ECONNRESET':
     case 'EPIPE':
-      return 'the broker closed the connection without a word'
+      return 'the broker closed the connection unexpectedly'
     case 'ENOTFOUND':
     case 'EAI_AGAIN':
       return 'the host name is unknown'
@@ -26,7 +26,7 @@ export function socketErrorText(error: Error): string {
     case 'ENETUNREACH':
       return 'the host cannot be reached'
     case 'ETIMEDOUT':
-      return 'the host does not answer'
+      return 'the connection timed out'
     default:
       return error.message
   }

@@ -156,7 +156,7 @@ describe('a run fails in one line', () => {
     const { error } = await run('--messages 1', {
       answer: (method) => (method.kind === 'basic.consume' ? 'drop' : undefined),
     })
-    expect(text(error)).toContain('closed the connection without a word')
+    expect(text(error)).toContain('closed the connection unexpectedly')
   })
 
   test('when the broker goes away in the middle, with a summary of what was', async () => {

@@ -54,7 +54,7 @@ export class LoadRun {
       this.#preparation.abort() // Aborts logins that are still pending after another one failed.
       await Promise.all([...this.#publishers, ...this.#consumers, ...this.#connections].map((each) => each.close()))
       const problem = await topology.remove()
-      if (problem !== undefined) this.#report.notice(`the queues of this run were left behind: ${problem.message}`)
+      if (problem !== undefined) this.#report.notice(`could not delete the queues of this run: ${problem.message}`)
     }
   }
 
@@ -133,7 +133,7 @@ export class LoadRun {
     open: (connection: AmqpConnection, index: number) => Promise<T>,
   ): Promise<readonly T[]> {
     const each = async (index: number): Promise<T> => {
-      const uri = present(uris[index % uris.length], 'there is an address')
+      const uri = present(uris[index % uris.length], 'no broker address')
       const connection = await AmqpConnection.open(uri, `warren-perf ${role} ${index + 1}`, this.#preparation.signal)
       this.#connections.push(connection)
       return open(connection, index)

@@ -97,7 +97,7 @@ export class PublishRing {
 
   /** Frees the oldest `count` slots after they have been written. */
   release(count: number): void {
-    assert(count <= this.#busy, 'only what was made ready is given back')
+    assert(count <= this.#busy, 'more slots are released than were stamped')
     this.#busy -= count
   }
 }

@@ -66,7 +66,7 @@ export class Topology {
       const exists = await succeeds(connection, declaration(queue, true, this.#options), 'queue.declare-ok')
       if (!declare) {
         if (!exists)
-          throw new LoadError(`queue '${queue}' does not exist: create it, or leave out --no-declare`, NOT_FOUND)
+          throw new LoadError(`queue '${queue}' does not exist: create it, or remove --no-declare`, NOT_FOUND)
         continue
       }
       await this.#declare(connection, queue, exists)
@@ -80,7 +80,7 @@ export class Topology {
       await connection.call(CHANNEL, declaration(queue, false, this.#options), 'queue.declare-ok')
     } catch (error) {
       if (!exists || !(error instanceof LoadError) || error.replyCode !== PRECONDITION_FAILED) throw error
-      const advice = 'choose another --queue, or take it as it is with --no-declare'
+      const advice = 'choose another --queue, or use the existing queue with --no-declare'
       throw new LoadError(`${error.message}; ${advice}`, error.replyCode)
     }
   }
@@ -135,7 +135,7 @@ export class Topology {
   }
 
   #connectionOf(queue: number): AmqpConnection {
-    return present(this.#connections[queue % this.#connections.length], 'there is an address to declare through')
+    return present(this.#connections[queue % this.#connections.length], 'no connection for declarations')
   }
 }
 

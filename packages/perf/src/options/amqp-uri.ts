@@ -17,7 +17,7 @@ const TLS_PORT_DEFAULT = 5671
 export function parseAmqpUri(text: string): Result<AmqpUri, string> {
   const url = URL.parse(text)
   if (url === null || url.hostname === '') {
-    return fail('It is no AMQP address: give amqp://user:password@host:port/vhost.')
+    return fail('It is not an AMQP URI: use amqp://user:password@host:port/vhost.')
   }
   const hasTls = url.protocol === 'amqps:'
   if (!hasTls && url.protocol !== 'amqp:')

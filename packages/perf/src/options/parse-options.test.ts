@@ -81,7 +81,7 @@ describe('options', () => {
 
 describe('refusals', () => {
   const cases: readonly (readonly [line: string, ...parts: string[]])[] = [
-    ['--rate fast', '--rate', "'fast'", 'for instance 5000'],
+    ['--rate fast', '--rate', "'fast'", 'for example 5000'],
     ['--rate 0', 'above 0'],
     ['--rate 5 --rate-per-publisher 5', '--rate-per-publisher', 'cannot be used'],
     ['--size 1.5', '--size', 'whole number'],
@@ -90,13 +90,13 @@ describe('refusals', () => {
     ['--confirm 0', 'from 1 to 1000000'],
     ['--messages 0', 'at least 1'],
     ['--multiple-ack 50 --prefetch 10', 'at most 10'],
-    ['--auto-ack --prefetch 10', 'leave one of them out'],
-    ['--auto-ack --multiple-ack 10', 'leave one of them out'],
+    ['--auto-ack --prefetch 10', 'remove one of them'],
+    ['--auto-ack --multiple-ack 10', 'remove one of them'],
     ['--publishers 0 --consumers 0', 'at least 1'],
     ['--publishers 0 --rate 5', '--publishers to at least 1'],
     ['--publishers 0 --confirm 5', '--publishers to at least 1'],
     ['--exchange-type topic', 'add --exchange'],
-    ['--exchange e --exchange-type topic --no-declare', 'leave one of them out'],
+    ['--exchange e --exchange-type topic --no-declare', 'remove one of them'],
     ['--uri ftp://x', "'ftp'", 'amqp://'],
     ['--queue-args lazy', 'x-max-length=1000'],
     ['--autoack', '--auto-ack'],

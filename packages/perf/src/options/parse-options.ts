@@ -55,47 +55,47 @@ export function parseOptions(argv: readonly string[], configure: (command: Comma
 
 function perfCommand(): Command {
   const command = new Command('warren-perf')
-    .description('Puts load on an AMQP 0-9-1 broker and measures rates and latencies.')
+    .description('Generates load on an AMQP 0-9-1 broker and measures rates and latencies.')
     .helpOption('-h, --help', 'show this text')
     .showHelpAfterError('(warren-perf --help lists all options)')
     .option(
       '--uri <uri>',
-      `broker address; repeat it for several, connections take them in turn (default: ${URI_DEFAULT})`,
+      `broker address; repeatable, used round-robin (default: ${URI_DEFAULT})`,
       uris,
     )
     .option('--publish-uri <uri>', 'address for publishers instead of --uri; repeatable', uris)
     .option('--consume-uri <uri>', 'address for consumers instead of --uri; repeatable', uris)
     .option(
       '--publishers <n>',
-      'publishers, each with a connection of its own',
-      atLeast(0, 'for instance 2', CONNECTIONS_MAX),
+      'publishers, each with its own connection',
+      atLeast(0, 'for example 2', CONNECTIONS_MAX),
       1,
     )
     .option(
       '--consumers <n>',
-      'consumers, each with a connection of its own',
-      atLeast(0, 'for instance 2', CONNECTIONS_MAX),
+      'consumers, each with its own connection',
+      atLeast(0, 'for example 2', CONNECTIONS_MAX),
       1,
     )
-    .option('--queue <name>', 'the queue, or the beginning of their names with --queues', name, 'warren-perf')
+    .option('--queue <name>', 'queue name, or the name prefix with --queues', name, 'warren-perf')
     .option(
       '--queues <n>',
       'number of queues, called <queue>-1, <queue>-2, ...',
-      atLeast(1, 'for instance 4', QUEUES_MAX),
+      atLeast(1, 'for example 4', QUEUES_MAX),
       1,
     )
   addMessageOptions(command)
   addFlowOptions(command)
   return command
-    .option('--time <seconds>', 'stop after this time', positive('seconds, for instance 30'))
+    .option('--time <seconds>', 'stop after this time', positive('seconds, for example 30'))
     .option(
       '--messages <n>',
-      'stop after this many publishes of all publishers together; without publishers, deliveries',
-      atLeast(1, 'for instance 1000000'),
+      'stop after this many publishes in total, or deliveries if there are no publishers',
+      atLeast(1, 'for example 1000000'),
     )
-    .option('--json', 'print one JSON object a line instead of a table')
+    .option('--json', 'print one JSON object per line instead of a table')
     .option('--queue-args <args>', 'arguments of the queues: name=value,... or a JSON object', queueArguments)
-    .option('--no-declare', 'declare and bind nothing: queues and exchange exist')
+    .option('--no-declare', 'use existing queues and exchange without declaring or binding')
     .option('--no-delete', 'leave the queues in place at the end')
 }
 
@@ -110,8 +110,8 @@ function addMessageOptions(command: Command): void {
     .option('--routing-key <key>', 'routing key of all messages and bindings (default: the name of each queue)', name)
     .option(
       '--size <bytes>',
-      'octets of a message body; from 16 on latency is measured',
-      atLeast(0, 'for instance 1024', BODY_BYTES_MAX),
+      'message body size; measuring delivery latency requires at least 16',
+      atLeast(0, 'for example 1024', BODY_BYTES_MAX),
       1024,
     )
     .option('--persistent', 'publish with delivery mode 2')
@@ -121,27 +121,27 @@ function addMessageOptions(command: Command): void {
 function addFlowOptions(command: Command): void {
   command
     .addOption(
-      new Option('--rate <n>', 'messages a second of all publishers together (default: as many as go)')
-        .argParser(positive('messages a second, for instance 5000'))
+      new Option('--rate <n>', 'messages per second in total (default: unlimited)')
+        .argParser(positive('messages per second, for example 5000'))
         .conflicts('ratePerPublisher'),
     )
     .option(
       '--rate-per-publisher <n>',
-      'messages a second of each publisher',
-      positive('messages a second, for instance 500'),
+      'messages per second for each publisher',
+      positive('messages per second, for example 500'),
     )
     .option(
       '--confirm <window>',
       'publisher confirms, with at most this many outstanding for each publisher',
-      atLeast(1, 'for instance 1000', WINDOW_MAX),
+      atLeast(1, 'for example 1000', WINDOW_MAX),
     )
     .option(
       '--prefetch <n>',
       'unacknowledged deliveries of each consumer; 0 for no limit (default: 1000)',
-      atLeast(0, 'for instance 1000', PREFETCH_MAX),
+      atLeast(0, 'for example 1000', PREFETCH_MAX),
     )
     .option('--auto-ack', 'consume without acknowledgements')
-    .option('--multiple-ack <n>', 'acknowledge each n deliveries at once (default: 1)', atLeast(1, 'for instance 50'))
+    .option('--multiple-ack <n>', 'acknowledge every n deliveries with one ack (default: 1)', atLeast(1, 'for example 50'))
 }
 
 /** Returns an error text if the options contradict each other. */
@@ -152,13 +152,13 @@ function refuse(flags: Flags): string | undefined {
     return 'there is nothing to do with --publishers 0 and --consumers 0: one of them must be at least 1'
   }
   if (flags.autoAck && flags.prefetch !== undefined) {
-    return '--prefetch has no effect with --auto-ack: leave one of them out'
+    return '--prefetch has no effect with --auto-ack: remove one of them'
   }
   if (flags.autoAck && flags.multipleAck !== undefined) {
-    return '--multiple-ack contradicts --auto-ack: leave one of them out'
+    return '--multiple-ack contradicts --auto-ack: remove one of them'
   }
   if (!flags.autoAck && prefetch > 0 && multipleAck > prefetch) {
-    return `--multiple-ack ${multipleAck} would wait for ever with --prefetch ${prefetch}: it must be at most ${prefetch}`
+    return `--multiple-ack ${multipleAck} would never acknowledge with --prefetch ${prefetch}: it must be at most ${prefetch}`
   }
   if (flags.publishers === 0) {
     if (flags.confirm !== undefined) return '--confirm needs a publisher: set --publishers to at least 1'
@@ -170,7 +170,7 @@ function refuse(flags: Flags): string | undefined {
     return '--exchange-type needs the name of an exchange: add --exchange <name>'
   }
   if (flags.exchangeType !== undefined && !flags.declare) {
-    return '--exchange-type contradicts --no-declare: leave one of them out'
+    return '--exchange-type contradicts --no-declare: remove one of them'
   }
   return undefined
 }

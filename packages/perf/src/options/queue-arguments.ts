@@ -11,7 +11,7 @@ function fromJson(text: string): Result<FieldTable, string> {
   try {
     return ok(plainToTable(JSON.parse(text) as PlainTable)) // It begins with a brace, so it is an object.
   } catch (error) {
-    if (error instanceof SyntaxError) return fail(`It is no JSON object: ${error.message}.`)
+    if (error instanceof SyntaxError) return fail(`It is not a valid JSON object: ${error.message}.`)
     throw error
   }
 }
@@ -22,7 +22,7 @@ function fromPairs(text: string): Result<FieldTable, string> {
   for (const pair of text.split(',')) {
     const equals = pair.indexOf('=')
     if (equals < 1) {
-      return fail(`'${pair}' has no name and value: give for instance x-max-length=1000,x-queue-mode=lazy, or JSON.`)
+      return fail(`'${pair}' is not name=value: use for example x-max-length=1000,x-queue-mode=lazy, or JSON.`)
     }
     pairs.push([pair.slice(0, equals).trim(), plainValue(pair.slice(equals + 1).trim())])
   }

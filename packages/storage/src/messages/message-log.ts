@@ -349,7 +349,7 @@ export class MessageLog {
    * much memory to free.
    */
   maintain(): void {
-    assert(this.#openEnd === 0, 'the message before this was not ended')
+    assert(this.#openEnd === 0, 'the previous message was not ended')
     if (this.#commit.hasFailed || this.#isClosing) return
     this.#upkeep.maintain()
     this.flush() // Also retires segments that have emptied since the last write.

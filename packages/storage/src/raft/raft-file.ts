@@ -23,7 +23,7 @@ export interface Recovered {
 export async function recover(bytes: Buffer, nodeId: string, crc32: Crc32, pause: Pause): Promise<Recovered> {
   const parsed = parseFileHeader('raft', bytes, crc32)
   if (parsed.kind !== 'valid') {
-    throw new CorruptLogError(FILE_NAME, 0, parsed.kind === 'unused' ? 'it is empty' : parsed.reason)
+    throw new CorruptLogError(FILE_NAME, 0, parsed.kind === 'unused' ? 'the file header is missing' : parsed.reason)
   }
   const { header } = parsed
   if (header.nodeId !== nodeId) {
@@ -53,7 +53,7 @@ export async function recover(bytes: Buffer, nodeId: string, crc32: Crc32, pause
   }
   if (blockSequence === 0) throw new CorruptLogError(FILE_NAME, at, 'the first block is unreadable')
   const later = await findLaterBlock({ bytes, usedBytes: bytes.length, owner }, at, pause)
-  if (later >= 0) throw new CorruptLogError(FILE_NAME, at, `unreadable, but there is a good block at ${later}`)
+  if (later >= 0) throw new CorruptLogError(FILE_NAME, at, `invalid block before a valid block at byte ${later}`)
   return { state, header, end: at, lastBlockAt, blockSequence }
 }
 

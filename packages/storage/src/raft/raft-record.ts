@@ -139,7 +139,7 @@ function decodeConfiguration(
 ): { configuration: RaftConfiguration | undefined; end: number } {
   const bytes = body.readUInt32BE(start)
   const end = start + 4 + bytes
-  if (end > body.length) throw new RangeError('a configuration beyond its record')
+  if (end > body.length) throw new RangeError('a configuration extends beyond its record')
   if (bytes === 0) return { configuration: undefined, end }
   const peers: string[] = []
   for (let at = start + 8; at < end; ) {
@@ -148,7 +148,7 @@ function decodeConfiguration(
     at += 2 + length
   }
   const voters = body.readUInt16BE(start + 4)
-  if (peers.length !== voters + body.readUInt16BE(start + 6)) throw new RangeError('a configuration of another length')
+  if (peers.length !== voters + body.readUInt16BE(start + 6)) throw new RangeError('a configuration has the wrong number of members')
   return { configuration: { voters: peers.slice(0, voters), learners: peers.slice(voters) }, end }
 }
 

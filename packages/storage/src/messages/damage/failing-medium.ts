@@ -44,6 +44,6 @@ export async function readAround(file: DiskFile, target: Uint8Array, offset: num
 
 export function logGap(log: Log, file: string): TellGap {
   return (offset, bytes, { message: reason }) => {
-    log.error('the disk does not give back a part of the message log', { file, offset, bytes, reason })
+    log.error('message log read failed: treating the unreadable range as damaged', { file, offset, bytes, reason })
   }
 }

@@ -33,7 +33,7 @@ export async function findSegments(search: SegmentSearch): Promise<Segment[]> {
   }
   // A missing oldest segment leaves no gap in the ids. Only its orphaned summary reveals the loss.
   for (const file of files.summarizedBut([...headers.keys()])) {
-    search.log.error('a file of the message log is gone, and what it held', { file })
+    search.log.error('message log segment missing: its messages are lost', { file })
   }
   for (const file of unused) {
     // Without any segment, ids restart at 1 and seeds may repeat. Remove the file, or old blocks might look valid.

@@ -111,6 +111,6 @@ test('the oldest file is missed when somebody has removed it', async () => {
   await log.close()
   disk.files.delete(names[0] as string)
   const start = await open(disk, 99)
-  expect(start.lines).toEqual([`a file of the message log is gone, and what it held ${names[0]}`])
+  expect(start.lines).toEqual([`message log segment missing: its messages are lost ${names[0]}`])
   expect(start.indexes.at(-1)).toBe(COUNT)
 })

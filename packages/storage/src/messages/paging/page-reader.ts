@@ -143,7 +143,7 @@ export class PageReader {
         }
         this.#ended(away)
         if (error instanceof UnreadableError) this.#readLater(away, page, error)
-        else this.#options.onFailure(new Error('reading messages back failed', { cause: error }))
+        else this.#options.onFailure(new Error('reading paged-out messages failed', { cause: error }))
       },
     )
   }
@@ -151,7 +151,7 @@ export class PageReader {
   #readLater(away: EvictedPage, page: Page, { message: reason }: UnreadableError): void {
     const { memory, log } = this.#options
     memory.pages.return(page)
-    if (away.failedReads === 0) log.warn('the disk fails to read messages back, and is asked again', { reason })
+    if (away.failedReads === 0) log.warn('message log read failed: retrying', { reason })
     away.failedReads += 1
     away.isReading = true
     this.#failed.push(away)
@@ -198,7 +198,7 @@ export class PageReader {
 
   async #read(away: EvictedPage, page: Page): Promise<void> {
     const { file } = away.passing ?? away.segment ?? {}
-    if (file === undefined) throw new Error('a chunk is away and has no file')
+    if (file === undefined) throw new Error('an evicted page has no file')
     const open = this.#open(file)
     open.reads += 1
     open.isIdle = false

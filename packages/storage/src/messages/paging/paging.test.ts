@@ -58,7 +58,7 @@ test.each([true, false])(
     await settled(log, 5 * PAGE_BYTES)
     const away = positions.filter((position) => !log.isHere(position))
     expect(away.length).toBeGreaterThan(400)
-    expect(() => log.locate(away[0] as Position)).toThrow('not here yet')
+    expect(() => log.locate(away[0] as Position)).toThrow('paged out')
 
     for (const [i, position] of positions.entries()) expect(await read(log, position)).toBe(bodyOf(i + 1).toString())
     for (const position of positions) log.release(position)

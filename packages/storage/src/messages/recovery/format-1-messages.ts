@@ -35,7 +35,7 @@ export class Format1Messages {
 
   /** Parses the message into `#message` and returns the offset of the record in the converted entry. */
   #take(bytes: Buffer, view: DataView, offset: number): number {
-    assert(this.#takeContent !== undefined, 'who opens a log of an old format says how contents are read')
+    assert(this.#takeContent !== undefined, 'recovering format 1 requires the takeContent option')
     const targetBytes = view.getUint16(offset + LAYOUT_1.count) * TARGET_BYTES
     const content = offset + LAYOUT_1.targets + targetBytes
     this.#takeContent(this.#message, bytes, content, offset + view.getUint32(offset))

@@ -162,10 +162,10 @@ export class RecoveryScan {
     this.#hasGap = false
     if (expected === 1 || sequence === expected || isExplained) return
     if (offset > FILE_HEADER_BYTES) {
-      throw new CorruptLogError(this.#fileName, offset, `block ${expected} is missing, there is ${sequence} instead`)
+      throw new CorruptLogError(this.#fileName, offset, `block ${expected} is missing: found block ${sequence}`)
     }
     const { fileName, end } = this.#previous
-    throw new CorruptLogError(fileName, end, `block ${expected} is unreadable, but ${this.#fileName} has ${sequence}`)
+    throw new CorruptLogError(fileName, end, `block ${expected} is unreadable, but ${this.#fileName} has block ${sequence}`)
   }
 
   #scanEntries(view: DataView, from: number, to: number, layout: EntryLayout): void {
@@ -277,7 +277,7 @@ export async function assertNothingBehind(segment: SegmentBytes, end: number, pa
   const later = await findLaterBlock(segment, end, pause)
   if (later < 0) return
   const sequence = blockSequenceAt(segment.bytes, later)
-  throw new CorruptLogError(segment.fileName, end, `unreadable, but block ${sequence} at ${later} is good`)
+  throw new CorruptLogError(segment.fileName, end, `invalid block before valid block ${sequence} at byte ${later}`)
 }
 
 function settle(messages: PositionTable, first: number, count: number): void {

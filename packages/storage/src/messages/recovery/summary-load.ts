@@ -51,7 +51,7 @@ function recordsOf(summary: Buffer, locations: Float64Array): Uint32Array {
     records[found] = at
     found += 1
   })
-  assert(found === locations.length, 'a summary has the messages that were found in it')
+  assert(found === locations.length, 'a summary lacks a message that the scan found in it')
   return records
 }
 

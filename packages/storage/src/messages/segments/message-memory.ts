@@ -333,7 +333,7 @@ export class MessageMemory {
   #pageAt(position: Position): Page {
     const page = this.#pages.find(position)
     if (page !== undefined) return page
-    assert(this.#pages.findAway(position) === undefined, 'the message is not here yet')
+    assert(this.#pages.findAway(position) === undefined, 'the message is paged out')
     assert(false, OUTLIVED)
   }
 

@@ -24,7 +24,7 @@ export class PageLocation {
   add(start: number, offset: number): void {
     const last = this.#starts.length - 1
     if (last >= 0 && offset - (this.#offsets[last] as number) === start - (this.#starts[last] as number)) return
-    assert(Array.isArray(this.#starts) && Array.isArray(this.#offsets), 'nothing is added once all is')
+    assert(Array.isArray(this.#starts) && Array.isArray(this.#offsets), 'a run is added after end()')
     this.#starts.push(start)
     this.#offsets.push(offset)
   }
@@ -46,7 +46,7 @@ export class PageLocation {
       else high = middle - 1
     }
     const start = this.#starts[low]
-    assert(start !== undefined && start <= at, 'what is in a file has a place there')
+    assert(start !== undefined && start <= at, 'a page offset has no file location')
     return (this.#offsets[low] as number) + at - start
   }
 }

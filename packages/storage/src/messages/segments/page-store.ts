@@ -36,7 +36,7 @@ export class PageStore {
   #latest: Page | undefined = undefined
 
   constructor(pageBytes: number) {
-    assert(pageBytes <= PAGE_SPAN, 'a chunk is at most 4 MiB')
+    assert(pageBytes <= PAGE_SPAN, 'a page is at most 4 MiB')
     this.#pageBytes = pageBytes
   }
 

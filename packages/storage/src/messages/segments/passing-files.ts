@@ -106,7 +106,7 @@ export class PassingFiles {
       if (target.file.bytes >= files.segmentBytes) this.#fill(target)
     } catch (error) {
       if (error instanceof DiskFullError) await files.roomLater(error)
-      else onFailure(new Error('contents cannot leave memory', { cause: error }))
+      else onFailure(new Error('writing paged-out messages to a spill file failed', { cause: error }))
     }
   }
 
@@ -132,7 +132,7 @@ export class PassingFiles {
     const { files, onFailure } = this.#options
     const removing = files
       .remove(file.file)
-      .catch((error: unknown) => onFailure(new Error('a file of the log cannot be removed', { cause: error })))
+      .catch((error: unknown) => onFailure(new Error('removing a message log file failed', { cause: error })))
       .finally(() => this.#removing.delete(removing))
     this.#removing.add(removing)
   }

@@ -246,7 +246,7 @@ export class SegmentFiles {
     const file = this.#calmCalls > CALM_CALLS && this.#removing === undefined ? this.#spares.pop() : undefined
     if (file === undefined) return
     this.#removing = this.remove(file)
-      .catch((error: unknown) => onFailure(new Error('a file of the log cannot be removed', { cause: error })))
+      .catch((error: unknown) => onFailure(new Error('removing a message log file failed', { cause: error })))
       .finally(() => {
         this.#removing = undefined
       })

@@ -35,7 +35,7 @@ export class Slab {
   take(): Page {
     const free = this.#free.pop()
     if (free !== undefined) return free
-    assert(this.#cutPages < SLAB_PAGES, 'a slab has room when a chunk is taken')
+    assert(this.#cutPages < SLAB_PAGES, 'a page is taken from a full slab')
     const buffer = Buffer.from(this.#memory, this.#cutPages * this.#pageBytes, this.#pageBytes)
     this.#cutPages += 1
     return new Page(buffer, this)

@@ -118,7 +118,7 @@ export class GroupCommit {
       () => {
         if (!this.#failed) this.#write(block)
       },
-      (error: unknown) => this.fail(new Error('a log segment cannot be created', { cause: error })),
+      (error: unknown) => this.fail(new Error('creating a log segment failed', { cause: error })),
     )
   }
 
