@@ -38,7 +38,7 @@ import {
 import { Paging } from './paging/paging.ts'
 import { LOG_UID, type OpenedLog, openLog } from './recovery/log-recovery.ts'
 import type { RecoveredQueue, RecoveredQueues } from './recovery/recovered-queues.ts'
-import type { HeadFacts } from './segments/away-messages.ts'
+import type { HeadFacts } from './segments/evicted-messages.ts'
 import { type LocatedMessage, MessageMemory } from './segments/message-memory.ts'
 import { MESSAGE_BYTES_MIN, Page } from './segments/page.ts'
 import type { SegmentFiles } from './segments/segment-files.ts'

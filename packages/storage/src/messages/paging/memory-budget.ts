@@ -8,7 +8,7 @@
 import { ENTRY_LAYOUT } from '../entries/entry.ts'
 import type { Page } from '../segments/page.ts'
 import type { PageStore } from '../segments/page-store.ts'
-import type { PassingFiles } from '../segments/passing-files.ts'
+import type { PassingFiles } from '../segments/spill-files.ts'
 
 /** Pages evicted per step, at about 50 µs each. One written block does not span more pages than this. */
 const LEAVING_MAX = 16

@@ -9,7 +9,7 @@
 import { type DiskFile, type Log, UnreadableError } from '@warren/kernel'
 import type { DamagedMessages, DamagedOffsets } from '../damage/damaged-messages.ts'
 import { type DamagedTarget, targetsAt } from '../damage/damaged-target.ts'
-import { logGap, readAround } from '../damage/failing-medium.ts'
+import { logGap, readAround } from '../damage/unreadable-sectors.ts'
 import { ENTRY_KIND, ENTRY_PREFIX_BYTES, isEntryIntact } from '../entries/entry.ts'
 import type { EvictedPage } from '../segments/evicted-page.ts'
 import type { MessageMemory } from '../segments/message-memory.ts'

@@ -10,11 +10,11 @@ import type { Log, Position } from '@warren/kernel'
 import type { DamagedMessages } from '../damage/damaged-messages.ts'
 import type { EvictedPage } from '../segments/evicted-page.ts'
 import type { DiskPlace, LocatedMessage, MessageMemory } from '../segments/message-memory.ts'
-import { PassingFiles } from '../segments/passing-files.ts'
+import { PassingFiles } from '../segments/spill-files.ts'
 import type { SegmentFiles } from '../segments/segment-files.ts'
 import { MemoryBudget } from './memory-budget.ts'
 import { PageReader } from './page-reader.ts'
-import { SpotReader } from './spot-reader.ts'
+import { SpotReader } from './message-reader.ts'
 
 /** The share of the budget for reading ahead of consumers. */
 const AHEAD_SHARE = 0.25

@@ -2,7 +2,7 @@
 import { HEAD_ARRIVED, HEAD_PERSISTENT, MESSAGE_HEAD_BYTES_MIN, NO_TTL, writeHead } from '@warren/kernel'
 import type { DamagedOffsets } from '../damage/damaged-messages.ts'
 import type { DamagedTarget } from '../damage/damaged-target.ts'
-import { AwayMessages } from '../segments/away-messages.ts'
+import { AwayMessages } from '../segments/evicted-messages.ts'
 import { EvictedPage } from '../segments/evicted-page.ts'
 import { MESSAGE_BYTES_MIN } from '../segments/page.ts'
 import { PageLocation } from '../segments/page-location.ts'

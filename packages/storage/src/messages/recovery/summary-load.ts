@@ -2,7 +2,7 @@
 import { assert } from '@warren/kernel'
 import type { Pause } from '../../pause.ts'
 import { ENTRY_COUNT, ENTRY_FLAGS, viewOf } from '../entries/entry.ts'
-import { AwayMessages } from '../segments/away-messages.ts'
+import { AwayMessages } from '../segments/evicted-messages.ts'
 import { EvictedPage } from '../segments/evicted-page.ts'
 import { PageLocation } from '../segments/page-location.ts'
 import type { PageStore } from '../segments/page-store.ts'

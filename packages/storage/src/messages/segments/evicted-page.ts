@@ -4,10 +4,10 @@
  */
 import { assert } from '@warren/kernel'
 import { ENTRY_COUNT, ENTRY_FLAGS, ENTRY_KIND, KIND_MESSAGE, MESSAGE_TARGETS, TARGET_BYTES } from '../entries/entry.ts'
-import { AwayMessages, type HeadFacts, MARK_LIVE, MARK_SHARED } from './away-messages.ts'
+import { AwayMessages, type HeadFacts, MARK_LIVE, MARK_SHARED } from './evicted-messages.ts'
 import type { Page } from './page.ts'
 import type { PageLocation } from './page-location.ts'
-import type { PassingFile } from './passing-files.ts'
+import type { PassingFile } from './spill-files.ts'
 import type { Segment } from './segment.ts'
 
 interface EvictedPageFacts {

@@ -10,7 +10,7 @@ import {
   type Position,
 } from '@warren/kernel'
 import { ENTRY_COUNT, ENTRY_FLAGS, FLAG_NUMBERED, MESSAGE_TARGETS, TARGET_BYTES } from '../entries/entry.ts'
-import type { HeadFacts } from './away-messages.ts'
+import type { HeadFacts } from './evicted-messages.ts'
 import type { EvictedPage } from './evicted-page.ts'
 import type { Page } from './page.ts'
 import type { PageStore } from './page-store.ts'

@@ -6,7 +6,7 @@
 import { assert } from '@warren/kernel'
 import { viewOf } from '../entries/entry.ts'
 import { PageLocation } from './page-location.ts'
-import type { PassingFile } from './passing-files.ts'
+import type { PassingFile } from './spill-files.ts'
 import type { Segment } from './segment.ts'
 import type { Slab } from './slab.ts'
 

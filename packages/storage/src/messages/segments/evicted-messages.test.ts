@@ -1,6 +1,6 @@
 import { HEAD_ARRIVED, MESSAGE_HEAD_BYTES_MIN, NO_TTL, writeHead } from '@warren/kernel'
 import { expect, test } from 'vitest'
-import { AwayMessages, MARK_LIVE, MARK_SHARED } from './away-messages.ts'
+import { AwayMessages, MARK_LIVE, MARK_SHARED } from './evicted-messages.ts'
 
 interface Facts {
   readonly offset: number
