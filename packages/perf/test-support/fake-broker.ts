@@ -80,7 +80,7 @@ export class FakeBroker {
     return this.#options.answer?.(method) ?? usualAnswer(method)
   }
 
-  goodbye(client: Client): void {
+  closing(client: Client): void {
     setTimeout(() => {
       if (client.socket.destroyed) return
       this.goodbyes += 1
@@ -204,7 +204,7 @@ class Client {
     const answer = this.#broker.answer(decoded.value)
     if (answer === 'drop') this.socket.destroy()
     else if (answer !== undefined) this.send(answer, channel)
-    if (decoded.value.kind === 'connection.close') this.#broker.goodbye(this)
+    if (decoded.value.kind === 'connection.close') this.#broker.closing(this)
     if (decoded.value.kind === 'basic.consume') this.#broker.consume(this, channel, decoded.value.consumerTag)
   }
 }

@@ -29,7 +29,7 @@ export class Member {
   #role: RoleState
   #leader: PeerId | undefined = undefined
   /** Ticks since the last message from the leader, or since this election began. */
-  #silentTicks = 0
+  #electionElapsedTicks = 0
   #electionTimeout = 0
 
   constructor(state: RaftState) {
@@ -57,8 +57,8 @@ export class Member {
       return
     }
     if (role.kind === 'follower') role.follower.tick()
-    this.#silentTicks += 1
-    if (this.#silentTicks < this.#electionTimeout) return
+    this.#electionElapsedTicks += 1
+    if (this.#electionElapsedTicks < this.#electionTimeout) return
     if (this.#mayLead) this.#preCampaign()
     else this.#follow(this.#state.term, undefined)
   }
@@ -89,7 +89,7 @@ export class Member {
   }
 
   /** Becomes leader without an election. The entry's configuration has this server as its only voter. */
-  seize(first: NewEntry): void {
+  forceLeadership(first: NewEntry): void {
     this.#leaveRole()
     this.#state.enterTerm(this.#state.term + 1, this.#state.id)
     this.#lead(first)
@@ -136,7 +136,7 @@ export class Member {
   /** Whether a leader is known to be alive. Vote requests are then ignored (I8). */
   get #hasLease(): boolean {
     if (this.#role.kind === 'leader') return true // The quorum check makes an isolated leader step down in time.
-    return this.#leader !== undefined && this.#silentTicks < this.#state.limits.electionTicks
+    return this.#leader !== undefined && this.#electionElapsedTicks < this.#state.limits.electionTicks
   }
 
   /**
@@ -191,13 +191,13 @@ export class Member {
         this.#countVote(message)
         return
       case 'appendEntries':
-        this.#heard(message.from).appendEntries(message)
+        this.#followLeader(message.from).appendEntries(message)
         return
       case 'heartbeat':
-        this.#heard(message.from).heartbeat(message)
+        this.#followLeader(message.from).heartbeat(message)
         return
       case 'installSnapshot':
-        this.#heard(message.from).installSnapshot(message)
+        this.#followLeader(message.from).installSnapshot(message)
         return
       case 'appendEntriesReply':
         if (role.kind === 'leader') role.leadership.appendAnswered(message)
@@ -224,11 +224,11 @@ export class Member {
   }
 
   /** Handles a message from this term's leader: follows that leader and resets the election timer. */
-  #heard(leader: PeerId): Follower {
+  #followLeader(leader: PeerId): Follower {
     assert(this.#role.kind !== 'leader', 'two leaders in one term')
     assert(this.#leader === undefined || this.#leader === leader, 'two leaders in one term')
     if (this.#role.kind !== 'follower' || this.#leader !== leader) return this.#follow(this.#state.term, leader)
-    this.#silentTicks = 0
+    this.#electionElapsedTicks = 0
     return this.#role.follower
   }
 
@@ -242,7 +242,7 @@ export class Member {
     const granted = isFree && !this.#state.isPassive && log.isUpToDate(request.lastIndex, request.lastTerm)
     if (granted && !preVote) {
       this.#state.vote(to)
-      this.#silentTicks = 0
+      this.#electionElapsedTicks = 0
     }
     const answerTerm = granted ? request.term : term
     this.#state.send({ kind: 'requestVoteReply', from: id, to, term: answerTerm, preVote, granted })
@@ -275,7 +275,7 @@ export class Member {
       return
     }
     this.#leaveRole()
-    this.#stand('preCandidate')
+    this.#becomeCandidate('preCandidate')
     this.#requestVotes(true, false)
   }
 
@@ -283,11 +283,11 @@ export class Member {
     const { id, term } = this.#state
     this.#leaveRole()
     this.#state.enterTerm(term + 1, id)
-    this.#stand('candidate')
+    this.#becomeCandidate('candidate')
     this.#requestVotes(false, transfer)
   }
 
-  #stand(kind: 'preCandidate' | 'candidate'): void {
+  #becomeCandidate(kind: 'preCandidate' | 'candidate'): void {
     const granted = new Set(this.#isVoter ? [this.#state.id] : [])
     this.#role = { kind, granted, refused: new Set() }
     this.#restartElectionTimer()
@@ -305,7 +305,7 @@ export class Member {
 
   #lead(first: NewEntry | undefined): void {
     this.#leader = this.#state.id
-    this.#silentTicks = 0
+    this.#electionElapsedTicks = 0
     this.#role = { kind: 'leader', leadership: new Leadership(this.#state, first) }
   }
 
@@ -329,7 +329,7 @@ export class Member {
   /** Once its own removal is committed, a leader notifies its peers and steps down (dissertation §4.2.2). */
   #retireIfDone(): void {
     if (this.#role.kind !== 'leader' || !this.#role.leadership.isRetired) return
-    this.#role.leadership.replication.hurry()
+    this.#role.leadership.replication.notifyNow()
     this.#role.leadership.flush()
     this.#follow(this.#state.term, undefined)
   }
@@ -343,7 +343,7 @@ export class Member {
   /** Randomised, so that votes seldom split (Raft §5.2). */
   #restartElectionTimer(): void {
     const { limits, random } = this.#state
-    this.#silentTicks = 0
+    this.#electionElapsedTicks = 0
     this.#electionTimeout = limits.electionTicks + random.below(limits.electionTicks)
   }
 }

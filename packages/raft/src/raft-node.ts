@@ -199,7 +199,7 @@ export class RaftNode {
    */
   forceConfiguration(learners: readonly PeerId[], context: Uint8Array): Proposed {
     const configuration: Configuration = { voters: [this.id], learners }
-    this.#member.seize({ kind: 'configuration', data: context, configuration })
+    this.#member.forceLeadership({ kind: 'configuration', data: context, configuration })
     return { index: this.lastIndex, term: this.term }
   }
 

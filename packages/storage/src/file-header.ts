@@ -22,7 +22,7 @@ const NODE_ID_OFFSET = 16
 const NODE_ID_BYTES_MAX = 200
 const SALT_OFFSET = 248
 const FLAGS_OFFSET = 216
-const FLAG_PASSING = 1
+const FLAG_SPILL = 1
 const TWO_32 = 4294967296
 
 type FileKind = 'segment' | 'raft'
@@ -38,7 +38,7 @@ export interface FileHeader {
   /** Defaults to the current format version. */
   readonly version?: number
   /** Marks a spill file. Recovery discards its contents. */
-  readonly isPassing?: boolean
+  readonly isSpill?: boolean
 }
 
 type ParsedHeader =
@@ -56,7 +56,7 @@ export function encodeFileHeader(kind: FileKind, header: FileHeader, crc32: Crc3
   bytes.writeUInt32BE(Math.floor(header.id / TWO_32), 8)
   bytes.writeUInt32BE(header.id % TWO_32, 12)
   bytes.set(nodeId, NODE_ID_OFFSET)
-  bytes.writeUInt8(header.isPassing === true ? FLAG_PASSING : 0, FLAGS_OFFSET)
+  bytes.writeUInt8(header.isSpill === true ? FLAG_SPILL : 0, FLAGS_OFFSET)
   bytes.writeUInt32BE(header.salt, SALT_OFFSET)
   bytes.writeUInt32BE(crc32(bytes.subarray(0, CRC_OFFSET)), CRC_OFFSET)
   return bytes
@@ -80,8 +80,8 @@ export function parseFileHeader(kind: FileKind, bytes: Buffer, crc32: Crc32): Pa
   const nodeId = bytes.toString('utf8', NODE_ID_OFFSET, NODE_ID_OFFSET + bytes.readUInt16BE(6))
   const id = bytes.readUInt32BE(8) * TWO_32 + bytes.readUInt32BE(12)
   const salt = bytes.readUInt32BE(SALT_OFFSET)
-  const isPassing = (bytes.readUInt8(FLAGS_OFFSET) & FLAG_PASSING) !== 0
-  return { kind: 'valid', header: { id, nodeId, salt, version, isPassing } }
+  const isSpill = (bytes.readUInt8(FLAGS_OFFSET) & FLAG_SPILL) !== 0
+  return { kind: 'valid', header: { id, nodeId, salt, version, isSpill } }
 }
 
 /** Reads the salt of an invalid header. That field may have survived the damage. */

@@ -28,7 +28,7 @@ export class ContentAssembler {
   #receivedBytes = 0
   /** Offset of the body frame being filled. */
   #frame = 0
-  #frameRoom = 0
+  #frameBytesLeft = 0
 
   /** The frame type expected next. */
   get awaits(): 'method' | 'header' | 'body' {
@@ -48,7 +48,7 @@ export class ContentAssembler {
     if (this.buffer.length > KEPT_BYTES_MAX) this.buffer = NO_BYTES
     this.length = 0
     this.#receivedBytes = 0
-    this.#frameRoom = 0
+    this.#frameBytesLeft = 0
     const bytes = bitsOffset + 1 - exchangeOffset
     this.#ensure(bytes + 1)
     source.copy(this.buffer, 0, exchangeOffset, bitsOffset + 1)
@@ -89,14 +89,14 @@ export class ContentAssembler {
     if (this.#receivedBytes > bodyBytes) return bodyTooLong(bodyBytes, this.#receivedBytes)
     let at = payloadStart
     while (at < payloadEnd) {
-      if (this.#frameRoom === 0) this.#beginFrame(bodyBytes - (this.#receivedBytes - (payloadEnd - at)))
-      const bytes = Math.min(payloadEnd - at, this.#frameRoom)
+      if (this.#frameBytesLeft === 0) this.#beginFrame(bodyBytes - (this.#receivedBytes - (payloadEnd - at)))
+      const bytes = Math.min(payloadEnd - at, this.#frameBytesLeft)
       this.#ensure(bytes + 1)
       source.copy(this.buffer, this.length, at, at + bytes)
       this.length += bytes
-      this.#frameRoom -= bytes
+      this.#frameBytesLeft -= bytes
       at += bytes
-      if (this.#frameRoom === 0) this.#endFrame()
+      if (this.#frameBytesLeft === 0) this.#endFrame()
     }
     if (this.#receivedBytes === bodyBytes) this.#state = 'complete'
     return undefined
@@ -115,7 +115,7 @@ export class ContentAssembler {
     this.#frame = this.length
     this.#frameHead(this.#frame, FRAME_BODY, payloadBytes)
     this.length += FRAME_HEAD_BYTES
-    this.#frameRoom = payloadBytes
+    this.#frameBytesLeft = payloadBytes
   }
 
   #endFrame(): void {

@@ -67,15 +67,15 @@ function writeHeaderPayload(
   if (replyTo !== undefined && scan.replyToStart >= 0) {
     writer.range(source, copied, scan.replyToStart)
     writer.shortstr(replyTo)
-    copied = behindShortstr(source, scan.replyToStart)
+    copied = shortstrEnd(source, scan.replyToStart)
   }
   if (isWithoutExpiration && scan.expirationStart >= 0) {
     writer.range(source, copied, scan.expirationStart)
-    copied = behindShortstr(source, scan.expirationStart)
+    copied = shortstrEnd(source, scan.expirationStart)
   }
   writer.range(source, copied, end)
 }
 
-function behindShortstr(source: Buffer, at: number): number {
+function shortstrEnd(source: Buffer, at: number): number {
   return at + 1 + (source[at] as number) // The scan found it within the buffer.
 }

@@ -171,7 +171,7 @@ export class FrameScanner {
     this.#spillBytes += taken
     this.#position += taken
     if (taken === missing) return true
-    this.#letGo()
+    this.#dropChunk()
     return false
   }
 
@@ -183,7 +183,7 @@ export class FrameScanner {
       this.#chunk.copy(this.#spill, 0, this.#position, this.#end)
       this.#spillBytes = bytes
     }
-    this.#letGo()
+    this.#dropChunk()
     return 0
   }
 
@@ -202,12 +202,12 @@ export class FrameScanner {
   #fail(error: FrameError): 0 {
     this.error ??= error
     this.#spillBytes = 0
-    this.#letGo()
+    this.#dropChunk()
     return 0
   }
 
   /** A view kept beyond the turn would pin the whole chunk. */
-  #letGo(): void {
+  #dropChunk(): void {
     this.type = 0
     this.buffer = NO_BYTES
     this.#chunk = NO_BYTES

@@ -101,7 +101,7 @@ export class PositionTable {
   /** Removes a message and sets `takenPosition` and `takenMeta`. Returns false if it is not present. */
   take(index: number): boolean {
     const page = this.#page(index)
-    if (page === undefined || !this.#look(page, index)) return false
+    if (page === undefined || !this.#load(page, index)) return false
     page.positions[slotOf(index)] = EMPTY
     page.size -= 1
     this.#size -= 1
@@ -112,7 +112,7 @@ export class PositionTable {
   /** Like `take`, but does not remove the message. */
   find(index: number): boolean {
     const page = this.#page(index)
-    return page !== undefined && this.#look(page, index)
+    return page !== undefined && this.#load(page, index)
   }
 
   has(index: number): boolean {
@@ -135,12 +135,12 @@ export class PositionTable {
   /** Empties the table in ascending order; it must not be used meanwhile. Each batch overwrites the previous one. */
   *takeAll(): Generator<PositionBatch, void> {
     const slots = Math.min(this.#size, BATCH_PAGES * PAGE_SLOTS)
-    const room = { indexes: new Float64Array(slots), positions: new Float64Array(slots), metas: new Uint32Array(slots) }
+    const batch = { indexes: new Float64Array(slots), positions: new Float64Array(slots), metas: new Uint32Array(slots) }
     const numbers = this.#places.sortedKeys()
     for (let from = 0; from < numbers.length; from += BATCH_PAGES) {
       let size = 0
-      for (const number of numbers.subarray(from, from + BATCH_PAGES)) size = this.#takePage(number, room, size)
-      const { indexes, positions, metas } = room
+      for (const number of numbers.subarray(from, from + BATCH_PAGES)) size = this.#takePage(number, batch, size)
+      const { indexes, positions, metas } = batch
       yield {
         indexes: indexes.subarray(0, size),
         positions: positions.subarray(0, size),
@@ -208,7 +208,7 @@ export class PositionTable {
     return at
   }
 
-  #look(page: Page, index: number): boolean {
+  #load(page: Page, index: number): boolean {
     const slot = slotOf(index)
     const position = page.positions[slot] as number // `slot` is in bounds.
     if (position === EMPTY) return false

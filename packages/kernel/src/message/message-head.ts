@@ -73,10 +73,10 @@ export function encodeHiddenKeys(keys: readonly string[]): Buffer {
   const parts: Buffer[] = []
   let bytes = 0
   for (const key of keys) {
-    const octets = Buffer.from(key)
-    if (bytes + 1 + octets.length > HIDDEN_KEYS_BYTES_MAX) continue
-    bytes += 1 + octets.length
-    parts.push(Buffer.of(octets.length), octets)
+    const keyBytes = Buffer.from(key)
+    if (bytes + 1 + keyBytes.length > HIDDEN_KEYS_BYTES_MAX) continue
+    bytes += 1 + keyBytes.length
+    parts.push(Buffer.of(keyBytes.length), keyBytes)
   }
   return Buffer.concat(parts)
 }

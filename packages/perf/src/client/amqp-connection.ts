@@ -53,7 +53,7 @@ export class AmqpConnection {
   readonly #calls = new Map<number, Call>()
   #frameBytesMax = FRAME_BYTES_MAX
   #failure: LoadError | undefined
-  #goodbye: Promise<void> | undefined
+  #closing: Promise<void> | undefined
 
   private constructor(uri: AmqpUri) {
     this.address = addressText(uri)
@@ -125,11 +125,11 @@ export class AmqpConnection {
 
   /** Sends connection.close and waits a limited time for the reply. Never throws, and may be called again. */
   close(): Promise<void> {
-    this.#goodbye ??= this.#sayGoodbye()
-    return this.#goodbye
+    this.#closing ??= this.#closeGracefully()
+    return this.#closing
   }
 
-  async #sayGoodbye(): Promise<void> {
+  async #closeGracefully(): Promise<void> {
     if (this.#failure === undefined) {
       const close = { kind: 'connection.close', replyCode: 200, replyText: 'bye', classId: 0, methodId: 0 } as const
       const answer = this.#expect(0, 'connection.close-ok', CLOSE_MS_MAX, () => this.send(0, close), 'no reply to connection.close')
@@ -257,6 +257,6 @@ export class AmqpConnection {
     this.#failure = error
     this.#socket.destroy()
     for (const call of [...this.#calls.values()]) call.settle(error)
-    if (this.#goodbye === undefined) this.#listener?.failed(error)
+    if (this.#closing === undefined) this.#listener?.failed(error)
   }
 }

@@ -8,7 +8,7 @@ test('a multiple ack settles all that wait up to it, and only once', () => {
   const latency = new Histogram()
   window.sent(3, 100)
   window.sent(2, 200)
-  expect(window.room).toBe(5)
+  expect(window.capacity).toBe(5)
   expect(window.settle(2, false, 150, latency)).toBe(1)
   expect(window.settle(4, true, 250, latency)).toBe(3)
   expect(window.settle(4, true, 260, latency)).toBe(0)
@@ -29,7 +29,7 @@ test('one that is never confirmed stops the publisher only after four windows', 
   const latency = new Histogram()
   window.sent(1, 0)
   let tag = 1
-  while (window.room > 0) {
+  while (window.capacity > 0) {
     window.sent(1, 0)
     tag += 1
     window.settle(tag, false, 0, latency)
@@ -50,7 +50,7 @@ test('it agrees with a plain set of numbers', () => {
       let next = 1
       for (const each of steps) {
         if (each.kind === 'send') {
-          const count = Math.min(each.count, window.room)
+          const count = Math.min(each.count, window.capacity)
           window.sent(count, 0)
           for (let i = 0; i < count; i += 1) waiting.add(next + i)
           next += count

@@ -25,7 +25,7 @@ export class ConfirmWindow {
   }
 
   /** The number of publishes that may still be sent. */
-  get room(): number {
+  get capacity(): number {
     return Math.min(this.#size - this.#outstanding, this.#sentUs.length - (this.#next - this.#low))
   }
 

@@ -190,8 +190,8 @@ export class LoadRun {
     }
     if (!this.#publishers.every((publisher) => publisher.isDone)) return
     const own = delivered - this.#total.foreign - this.#second.foreign
-    const allCame = this.#options.exchange === '' && own >= published
-    if (this.#consumers.length === 0 || allCame || nowMs - this.#activeMs > QUIET_MS_MAX) this.#stop()
+    const isAllDelivered = this.#options.exchange === '' && own >= published
+    if (this.#consumers.length === 0 || isAllDelivered || nowMs - this.#activeMs > QUIET_MS_MAX) this.#stop()
   }
 
   /** Whether the run's duration ends now, instead of at the last message. */

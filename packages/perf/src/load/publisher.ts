@@ -75,7 +75,7 @@ export class Publisher implements ConnectionListener {
   pump(): void {
     for (;;) {
       let wanted = Math.min(this.#left, this.#batchMax)
-      if (this.#window !== undefined) wanted = Math.min(wanted, this.#window.room)
+      if (this.#window !== undefined) wanted = Math.min(wanted, this.#window.capacity)
       if (this.#pace !== undefined) wanted = Math.min(wanted, this.#pace.due(performance.now()))
       if (!this.#isRunning || wanted <= 0) return
       const now = nowUs()

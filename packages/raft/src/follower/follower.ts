@@ -19,7 +19,7 @@ export class Follower {
    * The match index of a deferred acceptance, or 0. The leader cannot commit entries before it has persisted them, so
    * the reply waits until the leader reports that. It then travels with the host's messages about the commit.
    */
-  #owed = 0
+  #deferredIndex = 0
 
   constructor(state: RaftState) {
     this.#state = state
@@ -39,18 +39,18 @@ export class Follower {
       this.#reject(message)
       return
     }
-    const wasDecider = this.#isDecider(message.from)
+    const wasDecider = this.#formsMajorityWith(message.from)
     log.merge(entries)
     const matchIndex = previousIndex + entries.length
     log.commitTo(Math.min(message.commitIndex, matchIndex))
     // The appended entries may have changed the configuration (I6).
-    if (wasDecider && this.#isDecider(message.from)) this.#matched = Math.max(this.#matched, matchIndex)
+    if (wasDecider && this.#formsMajorityWith(message.from)) this.#matched = Math.max(this.#matched, matchIndex)
     this.persisted()
-    this.#acceptOwed(message.from, this.#leaderStable)
+    this.#sendDeferred(message.from, this.#leaderStable)
     if (message.isNews) return
-    const isAwaited = !this.#isDecider(message.from) || message.stableIndex === 0 || message.stableIndex >= matchIndex
+    const isAwaited = !this.#formsMajorityWith(message.from) || message.stableIndex === 0 || message.stableIndex >= matchIndex
     if (isAwaited) this.#accept(message.from, matchIndex)
-    else this.#owed = matchIndex
+    else this.#deferredIndex = matchIndex
   }
 
   /** If this server and the leader form a majority, the entries that both have persisted are committed (I4). */
@@ -64,7 +64,7 @@ export class Follower {
     const { id, term, log } = this.#state
     if (log.termAt(message.commitIndex) === message.commitTerm) log.commitTo(message.commitIndex)
     const { readRound, from: to } = message
-    this.#acceptOwed(to, Number.POSITIVE_INFINITY) // Do not defer indefinitely: the leader's disk may stay slow.
+    this.#sendDeferred(to, Number.POSITIVE_INFINITY) // Do not defer indefinitely: the leader's disk may stay slow.
     this.#state.send({ kind: 'heartbeatReply', from: id, to, term, readRound, lastIndex: log.lastIndex })
   }
 
@@ -119,18 +119,18 @@ export class Follower {
   }
 
   /** Whether this server and the leader form a majority. A learner (I7) or a passive server does not count. */
-  #isDecider(leader: PeerId): boolean {
+  #formsMajorityWith(leader: PeerId): boolean {
     const { id, isPassive, log } = this.#state
     const { configuration } = log
     return !isPassive && quorumOf(configuration) === 2 && isVoter(configuration, id) && isVoter(configuration, leader)
   }
 
-  #acceptOwed(leader: PeerId, leaderStable: number): void {
-    if (this.#owed > 0 && this.#owed <= leaderStable) this.#accept(leader, this.#owed)
+  #sendDeferred(leader: PeerId, leaderStable: number): void {
+    if (this.#deferredIndex > 0 && this.#deferredIndex <= leaderStable) this.#accept(leader, this.#deferredIndex)
   }
 
   #accept(to: PeerId, matchIndex: number): void {
-    this.#owed = 0
+    this.#deferredIndex = 0
     const { id, term } = this.#state
     const nothing = { rejectedIndex: 0, hintIndex: 0, hintTerm: 0 }
     this.#state.send({ kind: 'appendEntriesReply', from: id, to, term, accepted: true, matchIndex, ...nothing })

@@ -67,9 +67,9 @@ export class Leadership {
   }
 
   /** Queues a read barrier for this server or a follower. */
-  read(context: number, asker: PeerId): Result<undefined, ReadIndexError> {
+  read(context: number, requester: PeerId): Result<undefined, ReadIndexError> {
     if (this.#reads.size >= this.#state.limits.pendingReadsMax) return fail({ kind: 'tooManyPending' })
-    this.#reads.add({ context, asker })
+    this.#reads.add({ context, requester })
     return ok(undefined)
   }
 
@@ -155,7 +155,7 @@ export class Leadership {
 
   /** Ends the role and refuses all pending reads, so that they are retried with the next leader. */
   end(): void {
-    for (const { context, asker } of this.#reads.drain()) this.#answerRead(asker, context, 0, false)
+    for (const { context, requester } of this.#reads.drain()) this.#answerRead(requester, context, 0, false)
   }
 
   #refusal(): ProposeError | undefined {
@@ -184,12 +184,12 @@ export class Leadership {
     const { log } = this.#state
     if (this.#reads.size === 0) return
     const round = this.replication.quorumReadRound(log.configuration, this.#reads.lastRound)
-    for (const { context, asker, index } of this.#reads.confirm(round)) this.#answerRead(asker, context, index, true)
+    for (const { context, requester, index } of this.#reads.confirm(round)) this.#answerRead(requester, context, index, true)
   }
 
-  #answerRead(asker: PeerId, context: number, index: number, granted: boolean): void {
+  #answerRead(requester: PeerId, context: number, index: number, granted: boolean): void {
     const { id, term } = this.#state
-    if (asker !== id) this.#state.send({ kind: 'readIndexReply', from: id, to: asker, term, context, index, granted })
+    if (requester !== id) this.#state.send({ kind: 'readIndexReply', from: id, to: requester, term, context, index, granted })
     else if (granted) this.#state.readStates.push({ context, index })
     else this.#state.readsLost.push(context)
   }

@@ -30,7 +30,7 @@ export class Progress {
   /** The newest read round that the peer has answered. */
   readRound = 0
   /** The leader's stable index as sent in the last append. */
-  toldStable = 0
+  sentStable = 0
   transfer: SnapshotTransfer | undefined = undefined
   #probeSent = false
   /** The last index of each unanswered append, oldest first. Used in the state `replicate`. */
@@ -49,7 +49,7 @@ export class Progress {
   }
 
   /** Whether an append with entries is unanswered. */
-  get isAnswering(): boolean {
+  get hasAppendInFlight(): boolean {
     return this.#inFlight.size > 0
   }
 
@@ -124,7 +124,7 @@ export class Progress {
     this.#probeSent = false
     this.#inFlight.clear()
     this.transfer = undefined
-    this.toldStable = 0
+    this.sentStable = 0
     if (state === 'probe') this.nextIndex = this.matchIndex + 1
   }
 }

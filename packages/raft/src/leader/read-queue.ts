@@ -6,7 +6,7 @@
  */
 import type { PeerId } from '../protocol/configuration.ts'
 
-type PendingRead = { readonly context: number; readonly asker: PeerId }
+type PendingRead = { readonly context: number; readonly requester: PeerId }
 type ReleasedRead = PendingRead & { readonly index: number }
 
 type Round = { readonly number: number; readonly index: number; readonly reads: readonly PendingRead[] }

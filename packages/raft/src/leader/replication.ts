@@ -22,9 +22,9 @@ export class Replication {
   /** Peers that get an append at the next flush even if it is empty, for example as a probe. */
   readonly #due = new Set<PeerId>()
   /** Peers that have not been sent the latest commit index or stable index. */
-  readonly #untold = new Set<PeerId>()
+  readonly #unnotified = new Set<PeerId>()
   /** The highest stable index ever sent to a peer. That peer may have committed up to it (I4). */
-  #toldMax = 0
+  #sentStableMax = 0
   #snapshot: Snapshot | undefined = undefined
 
   constructor(state: RaftState) {
@@ -50,7 +50,7 @@ export class Replication {
       if (configuration.voters.includes(peer) || configuration.learners.includes(peer)) continue
       this.peers.delete(peer)
       this.#due.delete(peer)
-      this.#untold.delete(peer)
+      this.#unnotified.delete(peer)
     }
   }
 
@@ -58,27 +58,27 @@ export class Replication {
   broadcast(): void {
     const { commitIndex } = this.#state.log
     for (const [peer, progress] of this.peers) {
-      const findsOut = this.#mayDecide(peer) && progress.toldStable >= commitIndex && progress.nextIndex > commitIndex
-      if (!findsOut) this.#untold.add(peer)
+      const infersCommit = this.#formsMajorityWith(peer) && progress.sentStable >= commitIndex && progress.nextIndex > commitIndex
+      if (!infersCommit) this.#unnotified.add(peer)
     }
   }
 
   /** The highest index that any server may consider committed. A read must reflect at least this index. */
   get knownCommitMax(): number {
-    return Math.max(this.#state.log.commitIndex, this.#toldMax)
+    return Math.max(this.#state.log.commitIndex, this.#sentStableMax)
   }
 
   /** Schedules the new stable index for the peers that can infer a commit from it. */
   persisted(): void {
     const { stableIndex } = this.#state.log
     for (const [peer, progress] of this.peers) {
-      if (progress.toldStable < stableIndex && this.#mayDecide(peer)) this.#untold.add(peer)
+      if (progress.sentStable < stableIndex && this.#formsMajorityWith(peer)) this.#unnotified.add(peer)
     }
   }
 
   /** Makes the next flush send all pending notifications, because it may be the last flush. */
-  hurry(): void {
-    for (const peer of this.#untold) this.#due.add(peer)
+  notifyNow(): void {
+    for (const peer of this.#unnotified) this.#due.add(peer)
   }
 
   /** Sends the peer an append at the next flush, so that its reply reveals its match index. */
@@ -93,7 +93,7 @@ export class Replication {
       const isMore = progress.nextIndex <= this.#lastFor(peer)
       if (isMore && !this.#due.has(peer) && this.#isWriting(peer, progress)) continue
       const isDue = this.#due.delete(peer)
-      let evenEmpty = this.#untold.delete(peer) || isDue
+      let evenEmpty = this.#unnotified.delete(peer) || isDue
       while (this.#append(peer, progress, { evenEmpty, isAnswered: isDue })) evenEmpty = false
     }
   }
@@ -207,7 +207,7 @@ export class Replication {
   /**
    * Whether the peer and this server form a majority, so that the peer can infer commits from the stable index (I4).
    */
-  #mayDecide(peer: PeerId): boolean {
+  #formsMajorityWith(peer: PeerId): boolean {
     const { id, log } = this.#state
     const { configuration } = log
     return quorumOf(configuration) === 2 && isVoter(configuration, id) && isVoter(configuration, peer)
@@ -217,14 +217,14 @@ export class Replication {
    * Whether the last append is still being persisted: by this server if the peer infers commits, otherwise by the peer.
    */
   #isWriting(peer: PeerId, progress: Progress): boolean {
-    if (!progress.isAnswering) return false
-    return !this.#mayDecide(peer) || progress.nextIndex - 1 > this.#state.log.stableIndex
+    if (!progress.hasAppendInFlight) return false
+    return !this.#formsMajorityWith(peer) || progress.nextIndex - 1 > this.#state.log.stableIndex
   }
 
   /** The highest index that may be sent to the peer now. */
   #lastFor(peer: PeerId): number {
     const { log, isDiskFirst } = this.#state
-    return isDiskFirst && this.#mayDecide(peer) ? log.stableIndex : log.lastIndex
+    return isDiskFirst && this.#formsMajorityWith(peer) ? log.stableIndex : log.lastIndex
   }
 
   #quorumValue(configuration: Configuration, own: number, select: (progress: Progress) => number): number {
@@ -251,15 +251,15 @@ export class Replication {
     if (entries.length === 0 && !evenEmpty) return false
     const { commitIndex } = log
     // A stable index of 0 makes the follower reply without deferring, which a probe requires.
-    const stableIndex = progress.state === 'replicate' && this.#mayDecide(to) ? log.stableIndex : 0
+    const stableIndex = progress.state === 'replicate' && this.#formsMajorityWith(to) ? log.stableIndex : 0
     // No reply is needed if the match index is known or an append in flight will report it. A probe always needs one.
     const isKnown = progress.matchIndex >= previousIndex || !isAnswered
     const isNews = entries.length === 0 && progress.state === 'replicate' && isKnown
     const place = { previousIndex, previousTerm }
     this.#state.send({ kind: 'appendEntries', from: id, to, term, ...place, entries, commitIndex, stableIndex, isNews })
     progress.sent(previousIndex + entries.length)
-    progress.toldStable = stableIndex
-    this.#toldMax = Math.max(this.#toldMax, stableIndex)
+    progress.sentStable = stableIndex
+    this.#sentStableMax = Math.max(this.#sentStableMax, stableIndex)
     return entries.length > 0
   }
 

@@ -12,7 +12,7 @@ import type { Entry, Snapshot } from '../protocol/message.ts'
 
 const ENTRY_OVERHEAD_BYTES = 64 // The approximate overhead of an entry in memory and in messages.
 
-type Placed = { readonly index: number; readonly configuration: Configuration }
+type IndexedConfiguration = { readonly index: number; readonly configuration: Configuration }
 
 export class EntryLog {
   #baseIndex: number
@@ -24,7 +24,7 @@ export class EntryLog {
   #appliedIndex: number
   #bytes = 0
   /** Ascending by index. The first is the configuration at the base, and the last is the active one. */
-  #configurations: Placed[]
+  #configurations: IndexedConfiguration[]
 
   constructor(options: {
     baseIndex: number

@@ -120,7 +120,7 @@ export class MessageLog {
     this.#retirement = new SegmentRetirement({
       files: opened.files,
       segments: opened.segments,
-      repeatLastWords: (segmentId) => this.#entries.repeatLastWords(segmentId),
+      repeatQueueState: (segmentId) => this.#entries.repeatQueueState(segmentId),
       repeatedBytes: () => this.#notes.size,
       appendedSequence: () => this.#blocks.appendedSequence,
       durableSequence: () => this.#durableSequence,

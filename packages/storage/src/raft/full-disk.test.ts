@@ -14,7 +14,7 @@ const snapshot = (index: number): RaftSnapshot => ({
 })
 
 async function open(disk: MemoryDisk) {
-  const { log, ...found } = await RaftLog.open(disk, crc32, { roomBytes: ROOM })
+  const { log, ...found } = await RaftLog.open(disk, crc32, { reserveBytes: ROOM })
   const persist = (parts: RaftPersist) => new Promise<Error | undefined>((done) => log.persist(parts, done))
   const compact = (upTo: RaftSnapshot) => new Promise<Error | undefined>((done) => log.compact(upTo, done))
   return { log, persist, compact, ...found }

@@ -30,7 +30,7 @@ import { RaftState } from './raft-state.ts'
  * The minimum reserve after the last block, enough for about ten thousand elections. The file grows by at least this
  * much at a time, so most syncs have no file metadata to write.
  */
-const ROOM_BYTES = 1024 * 1024
+const RESERVE_BYTES = 1024 * 1024
 
 interface RaftLogOptions {
   /** Written into the file header and checked during recovery. */
@@ -40,7 +40,7 @@ interface RaftLogOptions {
   /** Awaited regularly during recovery, so that the process stays responsive. */
   readonly pause?: Pause
   /** The space reserved in the file for a full disk. Default 1 MiB. */
-  readonly roomBytes?: number
+  readonly reserveBytes?: number
 }
 
 interface RecoveredRaft {
@@ -67,7 +67,7 @@ export class RaftLog {
   readonly #crc32: Crc32
   /** The salt for new files. A file from an earlier run keeps its own. */
   readonly #salt: number
-  readonly #roomBytes: number
+  readonly #reserveBytes: number
   readonly #state: RaftState
   #file: DiskFile
   #fileBytes: number
@@ -84,7 +84,7 @@ export class RaftLog {
   #rewrites: 'no' | 'ifThereIsRoom' | 'always' = 'no'
   #lacksRoom = false
   /** The state of the retry that restores the reserve after the disk was full. */
-  #roomCheck: 'none' | 'later' | 'due' = 'none'
+  #spaceCheck: 'none' | 'later' | 'due' = 'none'
   #waiting: DiskDone[] = []
   #isBusy = false
   #isClosing = false
@@ -109,8 +109,8 @@ export class RaftLog {
     if (recovered.blockSequence > 1) {
       await writeAndSync(file, [bytes.subarray(recovered.lastBlockAt, recovered.end)], recovered.lastBlockAt)
     }
-    const roomBytes = options.roomBytes ?? ROOM_BYTES
-    const log = new RaftLog({ disk, crc32, salt, roomBytes, file, fileBytes: bytes.length, recovered })
+    const reserveBytes = options.reserveBytes ?? RESERVE_BYTES
+    const log = new RaftLog({ disk, crc32, salt, reserveBytes, file, fileBytes: bytes.length, recovered })
     const { hardState, entries, snapshot } = recovered.state
     return { log, hardState, entries: [...entries], snapshot }
   }
@@ -120,7 +120,7 @@ export class RaftLog {
     this.#disk = options.disk
     this.#crc32 = options.crc32
     this.#salt = options.salt
-    this.#roomBytes = options.roomBytes
+    this.#reserveBytes = options.reserveBytes
     this.#file = options.file
     this.#fileBytes = options.fileBytes
     this.#state = recovered.state
@@ -203,7 +203,7 @@ export class RaftLog {
   #start(): void {
     if (this.#isBusy || this.#failure !== undefined) return
     // A hard state that no caller waits for is written with the next block, or at close.
-    if (this.#waiting.length === 0 && !(this.#isClosing && this.#hasNewHardState) && this.#roomCheck !== 'due') return
+    if (this.#waiting.length === 0 && !(this.#isClosing && this.#hasNewHardState) && this.#spaceCheck !== 'due') return
     this.#isBusy = true
     const waiting = this.#waiting
     this.#waiting = []
@@ -220,7 +220,7 @@ export class RaftLog {
     if (this.#hasNewHardState) records.push(encodeHardState(this.#state.hardState))
     this.#hasNewHardState = false
     const blockBytes = records.length === 0 ? 0 : BLOCK_HEADER_BYTES + lengthOf(records)
-    await this.#makeRoom(this.#end + blockBytes)
+    await this.#allocate(this.#end + blockBytes)
     if (blockBytes === 0) return
     const header = Buffer.alloc(BLOCK_HEADER_BYTES)
     this.#blockSequence += 1
@@ -235,7 +235,7 @@ export class RaftLog {
     for (;;) {
       try {
         await writeAndSync(this.#file, block, offset)
-        this.#lacksRoom &&= this.#end + this.#roomBytes > this.#fileBytes
+        this.#lacksRoom &&= this.#end + this.#reserveBytes > this.#fileBytes
         return
       } catch (error) {
         if (!(error instanceof DiskFullError)) throw error
@@ -246,13 +246,13 @@ export class RaftLog {
   }
 
   /** Preallocates the file up to `end`, plus the reserve if the disk has space for it. */
-  async #makeRoom(end: number): Promise<void> {
-    const isCheckedLater = this.#roomCheck === 'later'
-    if (!isCheckedLater) this.#roomCheck = 'none'
-    if (end + (isCheckedLater ? 0 : this.#roomBytes) <= this.#fileBytes) return
+  async #allocate(end: number): Promise<void> {
+    const isCheckedLater = this.#spaceCheck === 'later'
+    if (!isCheckedLater) this.#spaceCheck = 'none'
+    if (end + (isCheckedLater ? 0 : this.#reserveBytes) <= this.#fileBytes) return
     for (;;) {
       try {
-        const bytes = end + 2 * this.#roomBytes
+        const bytes = end + 2 * this.#reserveBytes
         await this.#file.preallocate(bytes)
         this.#fileBytes = bytes
         this.#lacksRoom = false
@@ -260,17 +260,17 @@ export class RaftLog {
       } catch (error) {
         if (!(error instanceof DiskFullError)) throw error
         this.#lacksRoom = true
-        if (end <= this.#fileBytes) return this.#checkRoomLater(error)
+        if (end <= this.#fileBytes) return this.#checkSpaceLater(error)
         await this.#roomLater(error)
       }
     }
   }
 
-  #checkRoomLater(missing: DiskFullError): void {
-    this.#roomCheck = 'later'
+  #checkSpaceLater(missing: DiskFullError): void {
+    this.#spaceCheck = 'later'
     void this.#disk.roomLater(missing).then(() => {
-      if (this.#isClosing || this.#roomCheck !== 'later') return
-      this.#roomCheck = 'due'
+      if (this.#isClosing || this.#spaceCheck !== 'later') return
+      this.#spaceCheck = 'due'
       this.#start()
     })
   }
@@ -311,14 +311,14 @@ export class RaftLog {
     const header = { id: this.#header.id + 1, nodeId: this.#header.nodeId, salt: this.#salt }
     const parts = encodeFile(header, this.#state, this.#crc32)
     const end = lengthOf(parts)
-    const room = Buffer.alloc(2 * this.#roomBytes)
+    const buffer = Buffer.alloc(2 * this.#reserveBytes)
     const old = this.#file
-    await this.#disk.replaceFile(FILE_NAME, ...parts, room)
+    await this.#disk.replaceFile(FILE_NAME, ...parts, buffer)
     this.#file = await this.#disk.open(FILE_NAME, 'existing')
     this.#header = header
     this.#owner = ownerOf('raft', header, this.#crc32)
     this.#end = end
-    this.#fileBytes = end + room.length
+    this.#fileBytes = end + buffer.length
     this.#blockSequence = 1
     this.#lacksRoom = false
     await old.close()
@@ -351,7 +351,7 @@ interface OpenFile {
   readonly disk: Disk
   readonly crc32: Crc32
   readonly salt: number
-  readonly roomBytes: number
+  readonly reserveBytes: number
   readonly file: DiskFile
   readonly fileBytes: number
   readonly recovered: Recovered

@@ -47,10 +47,10 @@ export class DamagedMessages {
   }
 
   /** Moves the damaged messages to a page of their own, which is never read back, and returns that page. */
-  setApart(away: EvictedPage, damaged: DamagedOffsets): EvictedPage {
-    const apart = this.#memory.setApart(away, [...damaged.keys()])
-    this.#pages.set(apart, damaged)
-    return apart
+  quarantine(evicted: EvictedPage, damaged: DamagedOffsets): EvictedPage {
+    const quarantined = this.#memory.quarantine(evicted, [...damaged.keys()])
+    this.#pages.set(quarantined, damaged)
+    return quarantined
   }
 
   /**
@@ -59,33 +59,33 @@ export class DamagedMessages {
    */
   await(position: Position, act: () => void): void {
     void Promise.resolve().then(() => {
-      const away = this.has(position) ? this.#memory.evictedPageOf(position) : undefined
-      if (away !== undefined) this.tell(away, 'wanted')
+      const evicted = this.has(position) ? this.#memory.evictedPageOf(position) : undefined
+      if (evicted !== undefined) this.report(evicted, 'wanted')
       if (this.has(position)) this.#waiting.push(act)
       else act()
     })
   }
 
   /** Call about once a second. */
-  tellAll(occasion: DamageOccasion = 'still'): void {
+  reportAll(occasion: DamageOccasion = 'still'): void {
     if (this.#pages.size === 0 && this.#waiting.length === 0) return
-    for (const away of [...this.#pages.keys()]) this.tell(away, occasion)
+    for (const evicted of [...this.#pages.keys()]) this.report(evicted, occasion)
     for (const act of this.#waiting.splice(0)) act()
   }
 
-  tell(away: EvictedPage, occasion: DamageOccasion): void {
-    const { file } = away.passing ?? away.segment ?? {}
-    const targets = this.#pages.get(away)
+  report(evicted: EvictedPage, occasion: DamageOccasion): void {
+    const { file } = evicted.spill ?? evicted.segment ?? {}
+    const targets = this.#pages.get(evicted)
     const found: DamagedMessage[] = []
-    away.forEachLive((offset) => {
+    evicted.forEachLive((offset) => {
       found.push({
-        position: this.#memory.firstPositionOf(away, offset),
+        position: this.#memory.firstPositionOf(evicted, offset),
         file: file?.name ?? '',
-        offset: away.place.offsetOf(offset),
+        offset: evicted.place.offsetOf(offset),
         targets: targets?.get(offset) ?? [],
       })
     })
     if (found.length > 0) this.onFound(found, occasion)
-    if (away.liveMessages === 0) this.#pages.delete(away)
+    if (evicted.liveMessages === 0) this.#pages.delete(evicted)
   }
 }

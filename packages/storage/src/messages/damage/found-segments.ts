@@ -32,7 +32,7 @@ export async function findSegments(search: SegmentSearch): Promise<Segment[]> {
     )
   }
   // A missing oldest segment leaves no gap in the ids. Only its orphaned summary reveals the loss.
-  for (const file of files.summarizedBut([...headers.keys()])) {
+  for (const file of files.summarizedExcept([...headers.keys()])) {
     search.log.error('message log segment missing: its messages are lost', { file })
   }
   for (const file of unused) {
@@ -54,7 +54,7 @@ async function readHeaders(search: SegmentSearch) {
     const sector = Buffer.alloc(FILE_HEADER_BYTES)
     const parsed = parseFileHeader('segment', sector.subarray(0, (await file.handle?.read(sector, 0)) ?? 0), crc32)
     if (parsed.kind !== 'valid') headerless.set(file, parsed.kind === 'invalid' ? parsed.reason : undefined)
-    else if (parsed.header.isPassing) unused.push(file)
+    else if (parsed.header.isSpill) unused.push(file)
     else if (parsed.header.nodeId === nodeId) headers.set(file, parsed.header)
     else throw new CorruptLogError(name, 0, `belongs to node ${parsed.header.nodeId}, not to ${nodeId}`)
   }

@@ -14,7 +14,7 @@ import { segmentOf } from '../segments/segment.ts'
 import type { SegmentFile } from '../segments/segment-files.ts'
 
 /** Every start searches this much of each spare file too, which takes a millisecond or two. */
-const SOUGHT_BYTES = 4 * 1024 * 1024
+const SEARCH_BYTES = 4 * 1024 * 1024
 
 interface HeaderlessFile {
   readonly file: SegmentFile
@@ -36,8 +36,8 @@ export async function findLostHeader(
   { whole, nodeId, crc32 }: HeaderSearch,
 ): Promise<FileHeader | undefined> {
   if (file.handle === undefined || file.bytes <= FILE_HEADER_BYTES) return undefined
-  const room = Buffer.allocUnsafeSlow(Math.min(file.bytes, SOUGHT_BYTES))
-  const bytes = room.subarray(0, await file.handle.read(room, 0))
+  const buffer = Buffer.allocUnsafeSlow(Math.min(file.bytes, SEARCH_BYTES))
+  const bytes = buffer.subarray(0, await file.handle.read(buffer, 0))
   const ids = new Set(whole.map(({ id }) => id))
   const oldest = whole.reduce((least, { id }) => Math.min(least, id), Number.POSITIVE_INFINITY)
   const salts = new Set(whole.map(({ salt }) => salt))

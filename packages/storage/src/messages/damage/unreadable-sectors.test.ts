@@ -16,8 +16,8 @@ const PATIENCE = { interval: 1, timeout: 20_000 }
 
 async function open(disk: MemoryDisk, memoryBytes: number) {
   const lines: string[] = []
-  const tell = (text: string, fields: unknown) => lines.push(text + JSON.stringify(fields))
-  const log: Log = { ...SILENT_LOG, error: tell, warn: tell }
+  const report = (text: string, fields: unknown) => lines.push(text + JSON.stringify(fields))
+  const log: Log = { ...SILENT_LOG, error: report, warn: report }
   const onFailure = vi.fn<(error: Error) => void>()
   const sizes = { segmentBytes: 32_768, pageBytes: 4096, memoryBytes }
   return { ...(await MessageLog.open({ disk, crc32, log, onFailure, ...sizes })), onFailure, lines }
@@ -39,7 +39,7 @@ async function fill(log: MessageLog): Promise<readonly Position[]> {
 }
 
 /** Nothing is in memory then, but for what has just come. */
-async function leave(log: MessageLog): Promise<void> {
+async function pageOut(log: MessageLog): Promise<void> {
   await vi.waitFor(() => {
     log.maintain()
     expect(log.contentBytes).toBeLessThanOrEqual(2 * 4096)
@@ -91,7 +91,7 @@ test('what the disk does not give back costs the messages that it hits, and the 
   const disk = new MemoryDisk()
   const { log, onFailure, lines } = await open(disk, 0)
   const positions = await fill(log)
-  await leave(log)
+  await pageOut(log)
   const told: DamagedMessage[] = []
   log.damage.onFound = (messages, occasion) => {
     if (occasion === 'found') told.push(...messages)
@@ -121,7 +121,7 @@ test('a disk that gives everything back when it is asked again has cost nothing'
   const disk = new MemoryDisk()
   const { log, onFailure } = await open(disk, 0)
   const positions = await fill(log)
-  await leave(log)
+  await pageOut(log)
   let failures = 20
   disk.isUnreadable = () => {
     failures -= 1

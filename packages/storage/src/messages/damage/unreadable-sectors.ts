@@ -5,13 +5,13 @@
 import { type DiskFile, type Log, UnreadableError } from '@warren/kernel'
 
 /** The operating system reads whole OS pages, so a smaller read next to a bad sector would fail too. */
-const PAGE_BYTES = 4096
+const OS_PAGE_BYTES = 4096
 
 /** Receives an unreadable range. May throw to abort the read. */
-export type TellGap = (offset: number, bytes: number, error: UnreadableError) => void
+export type ReportGap = (offset: number, bytes: number, error: UnreadableError) => void
 
 /** Like `DiskFile.read`, but fills unreadable ranges with zeroes and reports them. */
-export async function readAround(file: DiskFile, target: Uint8Array, offset: number, tell: TellGap): Promise<number> {
+export async function readAround(file: DiskFile, target: Uint8Array, offset: number, report: ReportGap): Promise<number> {
   try {
     return await file.read(target, offset)
   } catch (error) {
@@ -20,11 +20,11 @@ export async function readAround(file: DiskFile, target: Uint8Array, offset: num
   const gap = { at: 0, bytes: 0 }
   let lastError: UnreadableError | undefined
   const end = (): void => {
-    if (lastError !== undefined) tell(gap.at, gap.bytes, lastError)
+    if (lastError !== undefined) report(gap.at, gap.bytes, lastError)
     lastError = undefined
   }
   for (let at = 0; at < target.length; ) {
-    const page = target.subarray(at, at + PAGE_BYTES - ((offset + at) % PAGE_BYTES))
+    const page = target.subarray(at, at + OS_PAGE_BYTES - ((offset + at) % OS_PAGE_BYTES))
     try {
       const bytes = await file.read(page, offset + at)
       end()
@@ -42,7 +42,7 @@ export async function readAround(file: DiskFile, target: Uint8Array, offset: num
   return target.length
 }
 
-export function logGap(log: Log, file: string): TellGap {
+export function logGap(log: Log, file: string): ReportGap {
   return (offset, bytes, { message: reason }) => {
     log.error('message log read failed: treating the unreadable range as damaged', { file, offset, bytes, reason })
   }

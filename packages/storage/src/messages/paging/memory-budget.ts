@@ -8,29 +8,29 @@
 import { ENTRY_LAYOUT } from '../entries/entry.ts'
 import type { Page } from '../segments/page.ts'
 import type { PageStore } from '../segments/page-store.ts'
-import type { PassingFiles } from '../segments/spill-files.ts'
+import type { SpillFiles } from '../segments/spill-files.ts'
 
 /** Pages evicted per step, at about 50 µs each. One written block does not span more pages than this. */
-const LEAVING_MAX = 16
+const EVICTIONS_MAX = 16
 /** The limits for the periodic step. Eviction visits every message, so the number of messages is limited too. */
-const RESTING = { pages: 64, messages: 65_536 }
-const LOOKS_MAX = 1024
+const IDLE_LIMITS = { pages: 64, messages: 65_536 }
+const VISITS_MAX = 1024
 /** A reader accesses a page in the turn in which it arrives, or not at all, so two periodic calls are enough. */
 export const AWAITED_CALLS = 2
 /** The share of the budget that idle pages may keep. */
-const REST_SHARE = 1 / 8
+const IDLE_SHARE = 1 / 8
 /** Pages per write to a spill file. */
-const PASSING_MAX = 8
+const SPILL_PAGES_MAX = 8
 
 export class MemoryBudget {
   readonly #pages: PageStore
-  readonly #passing: PassingFiles
+  readonly #spill: SpillFiles
   readonly #bytes: number
   #hand: MapIterator<Page> | undefined = undefined
 
-  constructor(pages: PageStore, passing: PassingFiles, bytes: number) {
+  constructor(pages: PageStore, spill: SpillFiles, bytes: number) {
     this.#pages = pages
-    this.#passing = passing
+    this.#spill = spill
     this.#bytes = bytes
   }
 
@@ -39,36 +39,36 @@ export class MemoryBudget {
   }
 
   /** Call about once a second. Gradually evicts idle pages, so that an idle node uses little memory. */
-  rest(): void {
+  maintain(): void {
     for (const page of this.#pages.all()) if (page.awaited > 0) page.awaited -= 1
     // The remains of a backlog are scattered over its slabs and would prevent all of them from being freed.
-    const restBytes = this.#bytes * REST_SHARE
-    const isScattered = this.#pages.bytes > restBytes + this.#pages.slabBytes
-    this.step(isScattered ? 0 : restBytes, RESTING.pages, RESTING.messages)
+    const idleBytes = this.#bytes * IDLE_SHARE
+    const isScattered = this.#pages.bytes > idleBytes + this.#pages.slabBytes
+    this.step(isScattered ? 0 : idleBytes, IDLE_LIMITS.pages, IDLE_LIMITS.messages)
   }
 
   /** Cheap while usage is within the budget. */
-  step(bytes = this.#bytes, leavingMax = LEAVING_MAX, messagesMax = Number.POSITIVE_INFINITY): void {
+  step(bytes = this.#bytes, evictionsMax = EVICTIONS_MAX, messagesMax = Number.POSITIVE_INFINITY): void {
     const pages = this.#pages
-    const passing: Page[] = []
-    let left = leavingMax
+    const spill: Page[] = []
+    let left = evictionsMax
     let messages = 0
-    for (let looks = Math.min(LOOKS_MAX, 2 * pages.size); looks > 0 && left > 0; looks -= 1) {
+    for (let visits = Math.min(VISITS_MAX, 2 * pages.size); visits > 0 && left > 0; visits -= 1) {
       if (messages >= messagesMax) break
-      if (pages.usedBytes - passing.length * pages.pageBytes <= bytes) break
+      if (pages.usedBytes - spill.length * pages.pageBytes <= bytes) break
       const page = this.#next()
-      if (page === undefined || !mayLeave(page)) continue
+      if (page === undefined || !isEvictable(page)) continue
       if (page.isTouched) {
         page.isTouched = false
         continue
       }
       messages += isOnDisk(page) ? page.liveMessages : 0
-      if (isOnDisk(page)) pages.leave(page)
-      else if (!this.#passing.isBusy && passing.length < PASSING_MAX && !passing.includes(page)) passing.push(page)
+      if (isOnDisk(page)) pages.pageOut(page)
+      else if (!this.#spill.isBusy && spill.length < SPILL_PAGES_MAX && !spill.includes(page)) spill.push(page)
       else continue
       left -= 1
     }
-    if (passing.length > 0) this.#passing.write(passing)
+    if (spill.length > 0) this.#spill.write(spill)
   }
 
   /** Returns undefined when the hand wraps around. */
@@ -81,11 +81,11 @@ export class MemoryBudget {
   }
 }
 
-function mayLeave(page: Page): boolean {
+function isEvictable(page: Page): boolean {
   return page.sealed && page.unsyncedExtents === 0 && page.liveMessages > 0 && page.awaited === 0
 }
 
 /** Whether the page's entries are on disk in the same format as in memory. */
 function isOnDisk(page: Page): boolean {
-  return page.passing !== undefined || (page.segment?.layout === ENTRY_LAYOUT && !page.place.isEmpty)
+  return page.spill !== undefined || (page.segment?.layout === ENTRY_LAYOUT && !page.place.isEmpty)
 }

@@ -18,7 +18,7 @@ import type { PageReader } from './page-reader.ts'
 /** Most messages are smaller than this. A larger one needs a second read. */
 const FIRST_BYTES = 4096
 
-export class SpotReader {
+export class MessageReader {
   readonly #memory: MessageMemory
   readonly #reader: PageReader
 
@@ -29,7 +29,7 @@ export class SpotReader {
 
   /** The message must stay live until the read ends. On undefined, the caller should use `fetch`. */
   async read(position: Position): Promise<LocatedMessage | undefined> {
-    const place = this.#memory.spotOf(position)
+    const place = this.#memory.extentOnDisk(position)
     if (place === undefined) return undefined
     const { file, offset, bytesMax, seed } = place
     try {

@@ -29,7 +29,7 @@ interface PageReaderOptions {
   readonly damage: DamagedMessages
   readonly log: Log
   /** Called when a page has been read back and memory use has grown. */
-  onBack(): void
+  onPagedIn(): void
   onFailure(error: Error): void
 }
 
@@ -60,34 +60,34 @@ export class PageReader {
   }
 
   /** The number of pages that are queued or being read. */
-  get underWay(): number {
+  get pendingCount(): number {
     return this.#awaited.length + this.#ahead.length + this.#reads
   }
 
   /** Calls `arrived` once the page is in memory or has no live message left. */
-  await(away: EvictedPage, arrived: () => void): void {
-    if (away.awaited === undefined) {
-      away.awaited = []
-      if (!away.isReading) this.#awaited.push(away)
-      if (!away.isReading && !this.#ahead.includes(away)) this.requestedCount += 1
+  await(evicted: EvictedPage, arrived: () => void): void {
+    if (evicted.awaited === undefined) {
+      evicted.awaited = []
+      if (!evicted.isReading) this.#awaited.push(evicted)
+      if (!evicted.isReading && !this.#ahead.includes(evicted)) this.requestedCount += 1
     }
-    away.awaited.push(arrived)
+    evicted.awaited.push(arrived)
     this.#start()
   }
 
-  readAhead(away: EvictedPage): void {
-    if (away.isDamaged || away.awaited !== undefined || away.isReading || this.#ahead.includes(away)) return
-    this.#ahead.push(away)
+  readAhead(evicted: EvictedPage): void {
+    if (evicted.isDamaged || evicted.awaited !== undefined || evicted.isReading || this.#ahead.includes(evicted)) return
+    this.#ahead.push(evicted)
     this.requestedCount += 1
     this.#start()
   }
 
   /** Call about once a second. Retries failed reads and closes files that were not read since the last call. */
-  rest(): void {
-    this.#runs.rest()
-    for (const away of this.#failed.splice(0)) {
-      away.isReading = false
-      this.#awaited.push(away)
+  maintain(): void {
+    this.#runs.maintain()
+    for (const evicted of this.#failed.splice(0)) {
+      evicted.isReading = false
+      this.#awaited.push(evicted)
     }
     this.#start()
     for (const [file, open] of this.#files) {
@@ -109,7 +109,7 @@ export class PageReader {
     } finally {
       open.reads -= 1
       this.#uses -= 1
-      this.#tellIdle()
+      this.#notifyIdle()
     }
   }
 
@@ -122,99 +122,99 @@ export class PageReader {
 
   #start(): void {
     while (this.#reads < READS_MAX && !this.#isClosed) {
-      const away = this.#awaited.shift() ?? this.#ahead.shift()
-      if (away === undefined) return
-      if (away.isReading || away.isBack) continue
-      if (away.liveMessages === 0) this.#tell(away)
-      else this.#begin(away)
+      const evicted = this.#awaited.shift() ?? this.#ahead.shift()
+      if (evicted === undefined) return
+      if (evicted.isReading || evicted.isReplaced) continue
+      if (evicted.liveMessages === 0) this.#notifyReaders(evicted)
+      else this.#begin(evicted)
     }
   }
 
-  #begin(away: EvictedPage): void {
+  #begin(evicted: EvictedPage): void {
     this.#reads += 1
-    away.isReading = true
-    const page = this.#options.memory.pages.lend(away)
-    this.#read(away, page).then(
-      () => this.#done(away, page),
+    evicted.isReading = true
+    const page = this.#options.memory.pages.lend(evicted)
+    this.#read(evicted, page).then(
+      () => this.#done(evicted, page),
       (error: unknown) => {
-        if (away.liveMessages === 0) {
-          this.#done(away, page) // The page has no live message left, so its file may have been retired.
+        if (evicted.liveMessages === 0) {
+          this.#done(evicted, page) // The page has no live message left, so its file may have been retired.
           return
         }
-        this.#ended(away)
-        if (error instanceof UnreadableError) this.#readLater(away, page, error)
+        this.#ended(evicted)
+        if (error instanceof UnreadableError) this.#readLater(evicted, page, error)
         else this.#options.onFailure(new Error('reading paged-out messages failed', { cause: error }))
       },
     )
   }
 
-  #readLater(away: EvictedPage, page: Page, { message: reason }: UnreadableError): void {
+  #readLater(evicted: EvictedPage, page: Page, { message: reason }: UnreadableError): void {
     const { memory, log } = this.#options
     memory.pages.return(page)
-    if (away.failedReads === 0) log.warn('message log read failed: retrying', { reason })
-    away.failedReads += 1
-    away.isReading = true
-    this.#failed.push(away)
+    if (evicted.failedReads === 0) log.warn('message log read failed: retrying', { reason })
+    evicted.failedReads += 1
+    evicted.isReading = true
+    this.#failed.push(evicted)
     this.#start()
   }
 
-  #done(away: EvictedPage, page: Page): void {
+  #done(evicted: EvictedPage, page: Page): void {
     const { memory, damage } = this.#options
-    this.#ended(away)
+    this.#ended(evicted)
     if (this.#isClosed) return
-    const damaged = mend(away, page)
-    const apart = damaged.size === 0 ? undefined : damage.setApart(away, damaged)
-    if (away.liveMessages > 0) {
-      memory.comeBack(away, page)
-      if (away.awaited !== undefined) page.awaited = AWAITED_CALLS
+    const damaged = verifyPage(evicted, page)
+    const quarantined = damaged.size === 0 ? undefined : damage.quarantine(evicted, damaged)
+    if (evicted.liveMessages > 0) {
+      memory.pageIn(evicted, page)
+      if (evicted.awaited !== undefined) page.awaited = AWAITED_CALLS
     } else {
       memory.pages.return(page)
-      if (apart !== undefined) memory.pages.releasedAway(away, 0)
+      if (quarantined !== undefined) memory.pages.releasedEvicted(evicted, 0)
     }
-    away.isBack = true
+    evicted.isReplaced = true
     // Evict before the callbacks run: once one reader has accessed the page, nothing pins it for the others.
-    this.#options.onBack()
+    this.#options.onPagedIn()
     // Report first, so that the queues drop damaged messages before the waiting readers run.
-    if (apart !== undefined) damage.tell(apart, 'found')
-    this.#tell(away)
+    if (quarantined !== undefined) damage.report(quarantined, 'found')
+    this.#notifyReaders(evicted)
     this.#start()
   }
 
-  #ended(away: EvictedPage): void {
+  #ended(evicted: EvictedPage): void {
     this.#reads -= 1
-    away.isReading = false
-    this.#tellIdle()
+    evicted.isReading = false
+    this.#notifyIdle()
   }
 
-  #tellIdle(): void {
+  #notifyIdle(): void {
     if (this.#reads + this.#uses === 0) for (const resolve of this.#idleWaiters.splice(0)) resolve()
   }
 
-  #tell(away: EvictedPage): void {
-    const awaited = away.awaited ?? []
-    away.awaited = undefined
+  #notifyReaders(evicted: EvictedPage): void {
+    const awaited = evicted.awaited ?? []
+    evicted.awaited = undefined
     for (const arrived of awaited) arrived()
   }
 
-  async #read(away: EvictedPage, page: Page): Promise<void> {
-    const { file } = away.passing ?? away.segment ?? {}
+  async #read(evicted: EvictedPage, page: Page): Promise<void> {
+    const { file } = evicted.spill ?? evicted.segment ?? {}
     if (file === undefined) throw new Error('an evicted page has no file')
     const open = this.#open(file)
     open.reads += 1
     open.isIdle = false
-    const tellGap = logGap(this.#options.log, file.name)
-    const isLastTry = away.failedReads === FAILED_READS_MAX
+    const reportGap = logGap(this.#options.log, file.name)
+    const isLastTry = evicted.failedReads === FAILED_READS_MAX
     try {
       const handle = await open.handle
       const read: Read = async (target, offset) => {
-        const bytes = await (isLastTry ? readAround(handle, target, offset, tellGap) : handle.read(target, offset))
+        const bytes = await (isLastTry ? readAround(handle, target, offset, reportGap) : handle.read(target, offset))
         target.fill(0, bytes) // The file may be truncated, and the reused buffer may contain other valid messages.
       }
-      await this.#runs.read(read, away, page)
+      await this.#runs.read(read, evicted, page)
     } catch (error) {
       if (!isLastTry || !(error instanceof UnreadableError)) throw error
-      tellGap(away.place.offsetOf(0), away.used, error) // The file cannot even be opened.
-      page.buffer.fill(0, 0, away.used)
+      reportGap(evicted.place.offsetOf(0), evicted.used, error) // The file cannot even be opened.
+      page.buffer.fill(0, 0, evicted.used)
     } finally {
       open.reads -= 1
     }
@@ -244,26 +244,26 @@ export class PageReader {
  * Verifies the live messages of a page that was read back, and returns the damaged ones. Each gap between intact
  * messages becomes one dead entry, so that the page can be iterated again.
  */
-function mend(away: EvictedPage, page: Page): DamagedOffsets {
+function verifyPage(evicted: EvictedPage, page: Page): DamagedOffsets {
   const { view } = page
-  const { owner } = away.passing ?? away.segment ?? {}
+  const { owner } = evicted.spill ?? evicted.segment ?? {}
   const damaged = new Map<number, readonly DamagedTarget[]>()
   let end = 0
-  away.forEachLive((offset) => {
+  evicted.forEachLive((offset) => {
     const entryEnd = offset + view.getUint32(offset)
-    const isWhole = entryEnd >= offset + ENTRY_PREFIX_BYTES && entryEnd <= away.used
+    const isWhole = entryEnd >= offset + ENTRY_PREFIX_BYTES && entryEnd <= evicted.used
     if (!isWhole || owner === undefined || !isEntryIntact(view, offset, entryEnd, owner.seed)) {
-      damaged.set(offset, targetsAt(view, offset, away.used))
+      damaged.set(offset, targetsAt(view, offset, evicted.used))
       return
     }
-    if (offset > end) leaveOut(view, end, offset)
+    if (offset > end) writeGapEntry(view, end, offset)
     end = entryEnd
   })
   page.used = end
   return damaged
 }
 
-function leaveOut(view: DataView, from: number, to: number): void {
+function writeGapEntry(view: DataView, from: number, to: number): void {
   view.setUint32(from, to - from)
   view.setUint8(from + ENTRY_KIND, 0)
 }

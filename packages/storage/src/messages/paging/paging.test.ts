@@ -56,9 +56,9 @@ test.each([true, false])(
     const { log, onFailure } = await open(new MemoryDisk(), 4 * PAGE_BYTES)
     const positions = await fill(log, 1, 500, isDurable)
     await settled(log, 5 * PAGE_BYTES)
-    const away = positions.filter((position) => !log.isHere(position))
-    expect(away.length).toBeGreaterThan(400)
-    expect(() => log.locate(away[0] as Position)).toThrow('paged out')
+    const evicted = positions.filter((position) => !log.isHere(position))
+    expect(evicted.length).toBeGreaterThan(400)
+    expect(() => log.locate(evicted[0] as Position)).toThrow('paged out')
 
     for (const [i, position] of positions.entries()) expect(await read(log, position)).toBe(bodyOf(i + 1).toString())
     for (const position of positions) log.release(position)

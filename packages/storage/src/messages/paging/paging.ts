@@ -10,11 +10,11 @@ import type { Log, Position } from '@warren/kernel'
 import type { DamagedMessages } from '../damage/damaged-messages.ts'
 import type { EvictedPage } from '../segments/evicted-page.ts'
 import type { DiskPlace, LocatedMessage, MessageMemory } from '../segments/message-memory.ts'
-import { PassingFiles } from '../segments/spill-files.ts'
+import { SpillFiles } from '../segments/spill-files.ts'
 import type { SegmentFiles } from '../segments/segment-files.ts'
 import { MemoryBudget } from './memory-budget.ts'
 import { PageReader } from './page-reader.ts'
-import { SpotReader } from './message-reader.ts'
+import { MessageReader } from './message-reader.ts'
 
 /** The share of the budget for reading ahead of consumers. */
 const AHEAD_SHARE = 0.25
@@ -39,11 +39,11 @@ export class Paging {
   readonly #memory: MessageMemory
   readonly #damage: DamagedMessages
   readonly #reader: PageReader
-  readonly #spots: SpotReader
-  readonly #passing: PassingFiles
+  readonly #messageReader: MessageReader
+  readonly #spill: SpillFiles
   readonly #budget: MemoryBudget
   readonly #aheadMax: number
-  readonly #passages = new Passages()
+  readonly #scans = new ScanDetector()
   /** The readers that read ahead. Cleared about once a second. */
   #readers = new Set<object>()
   #readersBefore = 0
@@ -51,16 +51,16 @@ export class Paging {
   constructor({ files, memory, damage, memoryBytes, log, onFailure }: PagingOptions) {
     this.#memory = memory
     this.#damage = damage
-    this.#reader = new PageReader({ files, memory, damage, log, onBack: () => this.#budget.step(), onFailure })
-    this.#spots = new SpotReader(memory, this.#reader)
-    this.#passing = new PassingFiles({ files, written: (page) => memory.written(page), onFailure })
-    this.#budget = new MemoryBudget(memory.pages, this.#passing, memoryBytes)
+    this.#reader = new PageReader({ files, memory, damage, log, onPagedIn: () => this.#budget.step(), onFailure })
+    this.#messageReader = new MessageReader(memory, this.#reader)
+    this.#spill = new SpillFiles({ files, written: (page) => memory.written(page), onFailure })
+    this.#budget = new MemoryBudget(memory.pages, this.#spill, memoryBytes)
     this.#aheadMax = Math.min(READ_AHEAD_PAGES_MAX, Math.floor((memoryBytes * AHEAD_SHARE) / memory.pages.pageBytes))
   }
 
   /** Whether any page read is queued or in progress. */
   get isReading(): boolean {
-    return this.#reader.underWay > 0
+    return this.#reader.pendingCount > 0
   }
 
   /** The number of page reads requested so far. */
@@ -70,7 +70,7 @@ export class Paging {
 
   /** The number of live messages that are paged out. O(pages), with a thousand pages per GiB. */
   get pagedOutMessages(): number {
-    return this.#memory.pages.countAwayMessages()
+    return this.#memory.pages.countEvictedMessages()
   }
 
   /** For statistics. Unlike `MessageLog.isHere`, this does not mark the page as recently used. */
@@ -80,24 +80,24 @@ export class Paging {
 
   /** See `MessageLog.fetch`. */
   fetch(position: Position, arrived: () => void): void {
-    const away = this.#memory.evictedPageOf(position)
-    if (away === undefined) {
+    const evicted = this.#memory.evictedPageOf(position)
+    if (evicted === undefined) {
       void Promise.resolve().then(arrived)
       return
     }
-    if (away.isDamaged) {
+    if (evicted.isDamaged) {
       this.#damage.await(position, arrived)
       return
     }
-    const isFirst = away.awaited === undefined
-    this.#reader.await(away, arrived)
-    const passage = isFirst ? this.#passages.asked(away.number) : undefined
-    if (passage !== undefined) this.#readBehind(away.number, this.#share(passage))
+    const isFirst = evicted.awaited === undefined
+    this.#reader.await(evicted, arrived)
+    const scan = isFirst ? this.#scans.asked(evicted.number) : undefined
+    if (scan !== undefined) this.#readFollowing(evicted.number, this.#share(scan))
   }
 
   /** See `MessageLog.readApart`. */
   readApart(position: Position): Promise<LocatedMessage | undefined> {
-    return this.#spots.read(position)
+    return this.#messageReader.read(position)
   }
 
   /** The file and offset of a paged-out message, for tests. */
@@ -106,8 +106,8 @@ export class Paging {
   }
 
   /** Fetches a page for the log itself. A repeated request during the read gets no second callback. */
-  bringBack(away: EvictedPage, arrived: () => void): void {
-    if (away.awaited === undefined) this.#reader.await(away, arrived)
+  requestPageIn(evicted: EvictedPage, arrived: () => void): void {
+    if (evicted.awaited === undefined) this.#reader.await(evicted, arrived)
   }
 
   /**
@@ -124,11 +124,11 @@ export class Paging {
     for (let places = 0; places < pagesMax * STEPS_PER_PAGE * step && pages < pagesMax; places += step) {
       const position = positionAhead(places)
       if (position === undefined) break
-      const away = this.#memory.evictedPageOf(position)
-      if (away === undefined || away === latest) continue
-      latest = away
+      const evicted = this.#memory.evictedPageOf(position)
+      if (evicted === undefined || evicted === latest) continue
+      latest = evicted
       pages += 1
-      this.#reader.readAhead(away)
+      this.#reader.readAhead(evicted)
     }
     return step
   }
@@ -141,13 +141,13 @@ export class Paging {
   maintain(): void {
     this.#readersBefore = this.#readers.size
     this.#readers = new Set()
-    this.#budget.rest()
-    this.#reader.rest()
+    this.#budget.maintain()
+    this.#reader.maintain()
   }
 
   async close(): Promise<void> {
     await this.#reader.close()
-    await this.#passing.close()
+    await this.#spill.close()
   }
   /** The number of pages that may be read ahead for `reader`. */
   #share(reader: object): number {
@@ -155,13 +155,13 @@ export class Paging {
     return Math.floor(this.#aheadMax / Math.max(this.#readers.size, this.#readersBefore))
   }
 
-  #readBehind(page: number, pagesMax: number): void {
+  #readFollowing(page: number, pagesMax: number): void {
     const { pages } = this.#memory
     let left = pagesMax
     for (let number = page + 1; left > 0 && number <= page + pagesMax * NUMBERS_PER_PAGE; number += 1) {
-      const away = pages.findAway(pages.positionOf({ number }, 0))
-      if (away === undefined) continue
-      this.#reader.readAhead(away)
+      const evicted = pages.findEvicted(pages.positionOf({ number }, 0))
+      if (evicted === undefined) continue
+      this.#reader.readAhead(evicted)
       left -= 1
     }
   }
@@ -170,10 +170,10 @@ export class Paging {
 /** Pages of other queues may lie between those of one scan. */
 const STRIDE_MAX = 64
 /** How many scans are tracked. */
-const PASSAGES_MAX = 32
+const SCANS_MAX = 32
 
 /** One sequential scan. */
-interface Passage {
+interface Scan {
   /** The number of the page that was requested last. */
   latest: number
 }
@@ -182,20 +182,20 @@ interface Passage {
  * Detects sequential scans of the log from the pages that are requested: a mirror being synchronised, an operator
  * browsing or moving a queue, or many messages expiring at once. Each scan will soon need the following pages.
  */
-class Passages {
+class ScanDetector {
   /** The most recently continued scans are last. */
-  readonly #passages: Passage[] = []
+  readonly #scans: Scan[] = []
 
   /** The scan that this page continues. Undefined if there is none, in which case a new one may start here. */
-  asked(page: number): Passage | undefined {
-    const passages = this.#passages
-    const at = passages.findLastIndex(({ latest }) => page >= latest && page - latest <= STRIDE_MAX)
-    const [known] = at < 0 ? [] : passages.splice(at, 1)
-    const passage = known ?? { latest: page }
-    const goesOn = page > passage.latest
-    passage.latest = page
-    passages.push(passage)
-    if (passages.length > PASSAGES_MAX) passages.shift()
-    return goesOn ? passage : undefined
+  asked(page: number): Scan | undefined {
+    const scans = this.#scans
+    const at = scans.findLastIndex(({ latest }) => page >= latest && page - latest <= STRIDE_MAX)
+    const [known] = at < 0 ? [] : scans.splice(at, 1)
+    const scan = known ?? { latest: page }
+    const isContinued = page > scan.latest
+    scan.latest = page
+    scans.push(scan)
+    if (scans.length > SCANS_MAX) scans.shift()
+    return isContinued ? scan : undefined
   }
 }

@@ -8,7 +8,7 @@ const GAP_BYTES_MAX = 65536
 /** The largest buffer that is reused: enough for a page and as many bytes of block headers and gaps. */
 const SPARE_BYTES_MAX = 2 * 1024 * 1024
 /** Headroom, so that the next read of a similar size fits the same buffer. */
-const ROOM_FACTOR = 1.125
+const HEADROOM_FACTOR = 1.125
 
 /** Fills all of `target`. */
 export type Read = (target: Uint8Array, offset: number) => Promise<void>
@@ -18,24 +18,24 @@ export class RunReader {
   #spares: Buffer[] = []
 
   /** Parts of the page that belong to no run have undefined contents. */
-  async read(read: Read, away: EvictedPage, page: Page): Promise<void> {
-    const { starts } = away.place
-    for (let from = 0; from < starts.length && (starts[from] as number) < away.used; ) {
-      const to = stretchFrom(away, from)
-      await this.#readStretch(read, away, page, from, to)
+  async read(read: Read, evicted: EvictedPage, page: Page): Promise<void> {
+    const { starts } = evicted.place
+    for (let from = 0; from < starts.length && (starts[from] as number) < evicted.used; ) {
+      const to = stretchFrom(evicted, from)
+      await this.#readStretch(read, evicted, page, from, to)
       from = to
     }
   }
 
   /** Call about once a second, so that an idle node keeps no buffers. */
-  rest(): void {
+  maintain(): void {
     this.#spares = []
   }
 
   /** Reads the runs from `from` up to `to` with one read. */
-  async #readStretch(read: Read, away: EvictedPage, page: Page, from: number, to: number): Promise<void> {
-    const { starts, offsets } = away.place
-    const endOf = (run: number): number => Math.min(starts[run + 1] ?? away.used, away.used)
+  async #readStretch(read: Read, evicted: EvictedPage, page: Page, from: number, to: number): Promise<void> {
+    const { starts, offsets } = evicted.place
+    const endOf = (run: number): number => Math.min(starts[run + 1] ?? evicted.used, evicted.used)
     const start = starts[from] as number // from < to <= length, as below.
     const offset = offsets[from] as number
     if (to === from + 1) {
@@ -44,7 +44,7 @@ export class RunReader {
     }
     const last = to - 1
     const bytes = (offsets[last] as number) + endOf(last) - (starts[last] as number) - offset
-    const stretch = this.#roomFor(bytes)
+    const stretch = this.#bufferFor(bytes)
     await read(stretch.subarray(0, bytes), offset)
     for (let run = from; run < to; run += 1) {
       const at = (offsets[run] as number) - offset
@@ -53,9 +53,9 @@ export class RunReader {
     if (stretch.length <= SPARE_BYTES_MAX) this.#spares.push(stretch)
   }
 
-  #roomFor(bytes: number): Buffer {
+  #bufferFor(bytes: number): Buffer {
     const spare = this.#spares.pop()
-    return spare !== undefined && spare.length >= bytes ? spare : Buffer.allocUnsafeSlow(Math.ceil(bytes * ROOM_FACTOR))
+    return spare !== undefined && spare.length >= bytes ? spare : Buffer.allocUnsafeSlow(Math.ceil(bytes * HEADROOM_FACTOR))
   }
 }
 

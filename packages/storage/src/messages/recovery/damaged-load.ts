@@ -2,7 +2,7 @@
 import { HEAD_ARRIVED, HEAD_PERSISTENT, MESSAGE_HEAD_BYTES_MIN, NO_TTL, writeHead } from '@warren/kernel'
 import type { DamagedOffsets } from '../damage/damaged-messages.ts'
 import type { DamagedTarget } from '../damage/damaged-target.ts'
-import { AwayMessages } from '../segments/evicted-messages.ts'
+import { EvictedMessages } from '../segments/evicted-messages.ts'
 import { EvictedPage } from '../segments/evicted-page.ts'
 import { MESSAGE_BYTES_MIN } from '../segments/page.ts'
 import { PageLocation } from '../segments/page-location.ts'
@@ -28,7 +28,7 @@ export function addDamaged(
 ): readonly [EvictedPage, DamagedOffsets] {
   const number = pages.newNumber()
   const place = new PageLocation()
-  const messages = new AwayMessages(which.length)
+  const messages = new EvictedMessages(which.length)
   const offsets = new Map<number, readonly DamagedTarget[]>()
   for (const [i, each] of which.entries()) {
     const at = i * MESSAGE_BYTES_MIN
@@ -39,9 +39,9 @@ export function addDamaged(
     positions[each] = pages.positionOf({ number }, at)
   }
   const bytes = which.length * MESSAGE_BYTES_MIN
-  const facts = { number, segment, passing: undefined, place, used: bytes, isSingle: false, isSummarized: true }
-  const away = new EvictedPage({ ...facts, liveBytes: bytes, isDamaged: true }, messages.end())
-  pages.addAway(away)
+  const facts = { number, segment, spill: undefined, place, used: bytes, isSingle: false, isSummarized: true }
+  const evicted = new EvictedPage({ ...facts, liveBytes: bytes, isDamaged: true }, messages.end())
+  pages.addEvicted(evicted)
   segment.liveBytes += bytes
-  return [away, offsets]
+  return [evicted, offsets]
 }

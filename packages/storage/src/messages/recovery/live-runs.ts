@@ -25,7 +25,7 @@ export class LiveRuns {
   readonly recovered: RecoveredQueues = new Map()
   readonly #bySegment = new Map<number, Runs>()
   /** Reused for every part, because touching new OS pages costs more than the work done in them. */
-  #room: LoadedPart = roomFor(0)
+  #buffer: LoadedPart = bufferFor(0)
   #messagesAtPause = 0
 
   /** Takes the live messages out of `scan`. */
@@ -43,8 +43,8 @@ export class LiveRuns {
   /** Lists each live location of the segment once, even if it is in several queues. Valid until the next call. */
   partOf(segment: number): LoadedPart {
     const { queues, froms, tos, messages } = this.#runsOf(segment)
-    if (this.#room.locations.length < messages) this.#room = roomFor(messages * 2)
-    const all = this.#room.locations.subarray(0, messages)
+    if (this.#buffer.locations.length < messages) this.#buffer = bufferFor(messages * 2)
+    const all = this.#buffer.locations.subarray(0, messages)
     let filled = 0
     for (const [run, { positions }] of queues.entries()) {
       const locations = positions.subarray(froms[run], tos[run])
@@ -52,7 +52,7 @@ export class LiveRuns {
       filled += locations.length
     }
     const count = isAscending(all) ? messages : distinct(all.sort())
-    const { positions, bodies } = this.#room
+    const { positions, bodies } = this.#buffer
     return {
       locations: all.subarray(0, count),
       positions: positions.subarray(0, count),
@@ -135,7 +135,7 @@ export class LiveRuns {
   }
 }
 
-function roomFor(messages: number): LoadedPart {
+function bufferFor(messages: number): LoadedPart {
   return {
     locations: new Float64Array(messages),
     positions: new Float64Array(messages),

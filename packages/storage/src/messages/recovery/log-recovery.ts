@@ -29,7 +29,7 @@ import type { QueueTable } from '../tables/queue-table.ts'
 import { Format1Messages } from './format-1-messages.ts'
 import type { RecoveredQueues } from './recovered-queues.ts'
 import { loadMessages } from './recovery-load.ts'
-import { assertNothingBehind, RecoveryScan, type ScannedSegment, type SegmentBytes } from './recovery-scan.ts'
+import { assertNoLaterBlock, RecoveryScan, type ScannedSegment, type SegmentBytes } from './recovery-scan.ts'
 import { SegmentReader, SummaryReader } from './segment-reader.ts'
 
 /** The unit in which the log allocates disk space. */
@@ -187,7 +187,7 @@ class LogRecovery {
       throw new CorruptLogError(hollow.file?.name ?? '', hollow.end, reason)
     }
     for (const segment of segments.slice(Math.max(0, used.length - 1))) {
-      await assertNothingBehind(await this.#reader.read(segment), segment.end, this.#pause)
+      await assertNoLaterBlock(await this.#reader.read(segment), segment.end, this.#pause)
       if (segment === segments[newest]) await this.#writeLastBlockAgain(segment)
     }
     for (const segment of segments.slice(used.length).reverse()) {

@@ -96,7 +96,7 @@ async function loadSegment(
   let pausesAt = STEP_BYTES
   let shared: Page | undefined
   const filled = (page: Page | undefined): void => {
-    if (page !== undefined && !page.place.isEmpty && pages.usedBytes > memoryBytes) pages.leave(page)
+    if (page !== undefined && !page.place.isEmpty && pages.usedBytes > memoryBytes) pages.pageOut(page)
   }
   for (let i = 0; i < locations.length; i += 1) {
     const location = locations[i] as number // i < length.

@@ -5,7 +5,7 @@
  */
 import { assert, type DiskFile, type Log } from '@warren/kernel'
 import { isCutOff } from '../../block.ts'
-import { logGap, readAround, type TellGap } from '../damage/unreadable-sectors.ts'
+import { logGap, readAround, type ReportGap } from '../damage/unreadable-sectors.ts'
 import type { Segment } from '../segments/segment.ts'
 import type { SegmentFiles } from '../segments/segment-files.ts'
 import type { ReadSummary } from '../segments/segment-summary.ts'
@@ -46,7 +46,7 @@ export class SegmentReader {
     assert(file?.handle !== undefined, 'a segment is read while its file is open')
     if (this.#segment !== segment) {
       this.#segment = undefined
-      this.#loadedBytes = (await this.#isBrief(file.handle, file.bytes)) ? STEP_BYTES : file.bytes
+      this.#loadedBytes = (await this.#isNearlyEmpty(file.handle, file.bytes)) ? STEP_BYTES : file.bytes
       await this.#load(file.handle, this.#loadedBytes)
       this.#segment = segment
     }
@@ -55,7 +55,7 @@ export class SegmentReader {
   }
 
   /** Whether the file is empty after the first step, and no block reaches beyond it. */
-  async #isBrief(file: DiskFile, fileBytes: number): Promise<boolean> {
+  async #isNearlyEmpty(file: DiskFile, fileBytes: number): Promise<boolean> {
     for (let at = 0; at < fileBytes; at += STEP_BYTES) {
       const step = this.#step.subarray(0, await this.#fill(file, this.#step, at))
       if (at === 0 ? isCutOff(step) : !this.#isZero(step)) return false
@@ -87,14 +87,14 @@ export class SegmentReader {
   }
 
   #fill(file: DiskFile, target: Buffer, at: number): Promise<number> {
-    const tell: TellGap = (offset, bytes, error) => {
+    const report: ReportGap = (offset, bytes, error) => {
       const gap = `${file.name} ${offset}`
       if (this.#gaps.has(gap)) return
       if (this.#isScanned) throw error
       this.#gaps.add(gap)
       logGap(this.#log, file.name)(offset, bytes, error)
     }
-    return readAround(file, target, at, tell)
+    return readAround(file, target, at, report)
   }
 
   #isZero(bytes: Buffer): boolean {

@@ -2,7 +2,7 @@
 import { assert } from '@warren/kernel'
 import type { Pause } from '../../pause.ts'
 import { ENTRY_COUNT, ENTRY_FLAGS, viewOf } from '../entries/entry.ts'
-import { AwayMessages } from '../segments/evicted-messages.ts'
+import { EvictedMessages } from '../segments/evicted-messages.ts'
 import { EvictedPage } from '../segments/evicted-page.ts'
 import { PageLocation } from '../segments/page-location.ts'
 import type { PageStore } from '../segments/page-store.ts'
@@ -79,7 +79,7 @@ function addPage(
   const number = pages.newNumber()
   const firstPosition = pages.positionOf({ number }, 0)
   const place = new PageLocation()
-  const messages = new AwayMessages(to - from)
+  const messages = new EvictedMessages(to - from)
   let used = 0
   for (let i = from; i < to; i += 1) {
     const at = records[i] as number // A group is a range of the part, so `i` is in bounds.
@@ -91,6 +91,6 @@ function addPage(
     used += view.getUint32(at)
   }
   const isSingle = to - from === 1 && bytes > pages.sharedRecordBytesMax
-  const facts = { number, segment, passing: undefined, place, used, isSingle, liveBytes: bytes, isSummarized: true }
-  pages.addAway(new EvictedPage(facts, messages.end()))
+  const facts = { number, segment, spill: undefined, place, used, isSingle, liveBytes: bytes, isSummarized: true }
+  pages.addEvicted(new EvictedPage(facts, messages.end()))
 }

@@ -1,6 +1,6 @@
 import { HEAD_ARRIVED, MESSAGE_HEAD_BYTES_MIN, NO_TTL, writeHead } from '@warren/kernel'
 import { expect, test } from 'vitest'
-import { AwayMessages, MARK_LIVE, MARK_SHARED } from './evicted-messages.ts'
+import { EvictedMessages, MARK_LIVE, MARK_SHARED } from './evicted-messages.ts'
 
 interface Facts {
   readonly offset: number
@@ -13,8 +13,8 @@ interface Facts {
 const NOW_MS = 1_800_000_000_000
 const COUNT = 300
 
-function gather(all: readonly Facts[]): AwayMessages {
-  const messages = new AwayMessages(all.length)
+function gather(all: readonly Facts[]): EvictedMessages {
+  const messages = new EvictedMessages(all.length)
   const head = Buffer.alloc(MESSAGE_HEAD_BYTES_MIN)
   for (const { offset, isShared, flags, priority, arrivalMs } of all) {
     writeHead(head, 0, HEAD_ARRIVED, priority, 0, arrivalMs, NO_TTL)
@@ -23,7 +23,7 @@ function gather(all: readonly Facts[]): AwayMessages {
   return messages.end()
 }
 
-function told(messages: AwayMessages): readonly Facts[] {
+function told(messages: EvictedMessages): readonly Facts[] {
   return Array.from({ length: messages.size }, (_, i) => {
     const head = { arrivalMs: 0, ttlMs: 0, priority: 0, flags: 0 }
     messages.read(i, head)

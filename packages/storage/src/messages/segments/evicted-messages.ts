@@ -20,7 +20,7 @@ export interface HeadFacts {
   flags: number
 }
 
-export class AwayMessages {
+export class EvictedMessages {
   /** Exactly this many messages must be added before any is read. */
   readonly size: number
   /** Ascending. Undefined if the messages are evenly spaced, `#stride` apart. */
@@ -50,7 +50,7 @@ export class AwayMessages {
   /** `head` is the offset of the message head in `buffer`. */
   add(offset: number, isShared: boolean, flags: number, buffer: Buffer, head: number): void {
     const i = this.#begin(offset, isShared ? MARK_LIVE | MARK_SHARED : MARK_LIVE)
-    this.#tell(i, headArrival(buffer, head), headTtlMs(buffer, head), headPriority(buffer, head), flags)
+    this.#setHead(i, headArrival(buffer, head), headTtlMs(buffer, head), headPriority(buffer, head), flags)
   }
 
   /** Compresses the arrays. Call after the last `add`. */
@@ -64,13 +64,13 @@ export class AwayMessages {
   }
 
   /** Copies the messages with these indexes. */
-  pick(places: readonly number[]): AwayMessages {
-    const picked = new AwayMessages(places.length)
+  pick(places: readonly number[]): EvictedMessages {
+    const picked = new EvictedMessages(places.length)
     const facts: HeadFacts = { arrivalMs: 0, ttlMs: NO_TTL, priority: 0, flags: 0 }
     for (const place of places) {
       this.read(place, facts)
       const i = picked.#begin(this.offsetAt(place), this.markAt(place))
-      picked.#tell(i, facts.arrivalMs, facts.ttlMs, facts.priority, facts.flags)
+      picked.#setHead(i, facts.arrivalMs, facts.ttlMs, facts.priority, facts.flags)
     }
     return picked.end()
   }
@@ -120,7 +120,7 @@ export class AwayMessages {
     return i
   }
 
-  #tell(i: number, arrivalMs: number, ttlMs: number, priority: number, flags: number): void {
+  #setHead(i: number, arrivalMs: number, ttlMs: number, priority: number, flags: number): void {
     this.#arrivals[i] = arrivalMs
     if (typeof this.#flags !== 'number') this.#flags[i] = flags
     if (priority > 0) {

@@ -4,10 +4,10 @@
  */
 import { assert } from '@warren/kernel'
 import { ENTRY_COUNT, ENTRY_FLAGS, ENTRY_KIND, KIND_MESSAGE, MESSAGE_TARGETS, TARGET_BYTES } from '../entries/entry.ts'
-import { AwayMessages, type HeadFacts, MARK_LIVE, MARK_SHARED } from './evicted-messages.ts'
+import { EvictedMessages, type HeadFacts, MARK_LIVE, MARK_SHARED } from './evicted-messages.ts'
 import type { Page } from './page.ts'
 import type { PageLocation } from './page-location.ts'
-import type { PassingFile } from './spill-files.ts'
+import type { SpillFile } from './spill-files.ts'
 import type { Segment } from './segment.ts'
 
 interface EvictedPageFacts {
@@ -15,7 +15,7 @@ interface EvictedPageFacts {
   readonly number: number
   readonly segment: Segment | undefined
   /** Set if the contents are in a spill file instead of a segment. */
-  readonly passing: PassingFile | undefined
+  readonly spill: SpillFile | undefined
   readonly place: PageLocation
   /** The end of the last entry. */
   readonly used: number
@@ -30,7 +30,7 @@ interface EvictedPageFacts {
 export class EvictedPage {
   readonly number: number
   readonly segment: Segment | undefined
-  readonly passing: PassingFile | undefined
+  readonly spill: SpillFile | undefined
   readonly place: PageLocation
   readonly used: number
   readonly isSingle: boolean
@@ -45,13 +45,13 @@ export class EvictedPage {
   isReading = false
   failedReads = 0
   /** This object is obsolete: the page is in memory again, or has no live message. */
-  isBack = false
-  readonly #messages: AwayMessages
+  isReplaced = false
+  readonly #messages: EvictedMessages
 
-  constructor(facts: EvictedPageFacts, messages: AwayMessages) {
+  constructor(facts: EvictedPageFacts, messages: EvictedMessages) {
     this.number = facts.number
     this.segment = facts.segment
-    this.passing = facts.passing
+    this.spill = facts.spill
     this.place = facts.place
     this.place.end()
     this.used = facts.used
@@ -65,7 +65,7 @@ export class EvictedPage {
 
   /** The page must be on disk. O(entries), about 50 µs. */
   static of(page: Page): EvictedPage {
-    const messages = new AwayMessages(page.liveMessages)
+    const messages = new EvictedMessages(page.liveMessages)
     forEachLive(page, (at, head) => {
       messages.add(at, page.isShared(at), page.view.getUint8(at + ENTRY_FLAGS), page.buffer, head)
     })
@@ -73,18 +73,18 @@ export class EvictedPage {
   }
 
   /** Moves damaged messages to a new page. `offsets` must be ascending and refer to live messages. */
-  setApart(number: number, offsets: readonly number[]): EvictedPage {
+  quarantine(number: number, offsets: readonly number[]): EvictedPage {
     const messages = this.#messages
     const places = offsets.map((offset) => this.#live(offset))
     const isAll = places.length === this.liveMessages
     const liveBytes = isAll ? this.liveBytes : Math.floor(this.liveBytes / this.liveMessages) * places.length
-    const { segment, passing, place, used, isSingle, isSummarized } = this
-    const facts = { number, segment, passing, place, used, isSingle, isSummarized, liveBytes, isDamaged: true }
-    const apart = new EvictedPage(facts, messages.pick(places))
+    const { segment, spill, place, used, isSingle, isSummarized } = this
+    const facts = { number, segment, spill, place, used, isSingle, isSummarized, liveBytes, isDamaged: true }
+    const quarantined = new EvictedPage(facts, messages.pick(places))
     for (const i of places) messages.mark(i, 0)
     this.liveMessages -= places.length
     this.liveBytes -= liveBytes
-    return apart
+    return quarantined
   }
 
   isLive(offset: number): boolean {

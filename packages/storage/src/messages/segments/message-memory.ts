@@ -29,7 +29,7 @@ export interface LocatedMessage {
 }
 
 /** `bytesMax` is an upper bound for the entry's size, and `seed` is the seed of its checksum. */
-interface DiskSpot {
+interface DiskExtent {
   readonly file: SegmentFile
   readonly offset: number
   readonly bytesMax: number
@@ -116,7 +116,7 @@ export class MessageMemory {
   retain(position: Position, extraReferences: number): void {
     if (extraReferences <= 0) return
     const now = this.#resolve(position)
-    const page = this.#pages.find(now) ?? this.#awayAt(now)
+    const page = this.#pages.find(now) ?? this.#evictedAt(now)
     page.markShared(this.#pages.offsetIn(page, now))
     this.#extraReferences.set(now, (this.#extraReferences.get(now) ?? 0) + extraReferences)
   }
@@ -128,7 +128,7 @@ export class MessageMemory {
       now = this.#resolve(position)
       page = this.#pages.find(now)
       if (page === undefined) {
-        this.#releaseAway(this.#awayAt(now), position, now)
+        this.#releaseEvicted(this.#evictedAt(now), position, now)
         return
       }
     }
@@ -150,13 +150,13 @@ export class MessageMemory {
 
   /** Does not mark the page as recently used. */
   isPagedOut(position: Position): boolean {
-    return this.#pages.findAway(this.#resolve(position)) !== undefined
+    return this.#pages.findEvicted(this.#resolve(position)) !== undefined
   }
 
   /** Returns undefined if the message is in memory or its page has been freed. */
   evictedPageOf(position: Position): EvictedPage | undefined {
     const now = this.#resolve(position)
-    return this.#pages.find(now) === undefined ? this.#pages.findAway(now) : undefined
+    return this.#pages.find(now) === undefined ? this.#pages.findEvicted(now) : undefined
   }
 
   locate(position: Position): void {
@@ -178,20 +178,20 @@ export class MessageMemory {
   }
 
   placeOnDisk(position: Position): DiskPlace | undefined {
-    const away = this.evictedPageOf(position)
-    const file = (away?.passing ?? away?.segment)?.file
-    if (away === undefined || file === undefined) return undefined
-    const start = this.#pages.offsetIn(away, this.#resolve(position))
-    return { file: file.name, offset: away.place.offsetOf(start) }
+    const evicted = this.evictedPageOf(position)
+    const file = (evicted?.spill ?? evicted?.segment)?.file
+    if (evicted === undefined || file === undefined) return undefined
+    const start = this.#pages.offsetIn(evicted, this.#resolve(position))
+    return { file: file.name, offset: evicted.place.offsetOf(start) }
   }
 
   /** Like `placeOnDisk`, with the details needed to read the message. Undefined for a damaged message. */
-  spotOf(position: Position): DiskSpot | undefined {
-    const away = this.evictedPageOf(position)
-    const { file, owner } = away?.passing ?? away?.segment ?? {}
-    if (away === undefined || away.isDamaged || file === undefined || owner === undefined) return undefined
-    const start = this.#pages.offsetIn(away, this.#resolve(position))
-    return { file, offset: away.place.offsetOf(start), bytesMax: away.endOf(start) - start, seed: owner.seed }
+  extentOnDisk(position: Position): DiskExtent | undefined {
+    const evicted = this.evictedPageOf(position)
+    const { file, owner } = evicted?.spill ?? evicted?.segment ?? {}
+    if (evicted === undefined || evicted.isDamaged || file === undefined || owner === undefined) return undefined
+    const start = this.#pages.offsetIn(evicted, this.#resolve(position))
+    return { file, offset: evicted.place.offsetOf(start), bytesMax: evicted.endOf(start) - start, seed: owner.seed }
   }
 
   /** Fills `head` for a live message, even if it is paged out. */
@@ -200,8 +200,8 @@ export class MessageMemory {
     const page = this.#pages.find(now)
     const { head } = this
     if (page === undefined) {
-      const away = this.#awayAt(now)
-      away.readHead(this.#pages.offsetIn(away, now), head)
+      const evicted = this.#evictedAt(now)
+      evicted.readHead(this.#pages.offsetIn(evicted, now), head)
       return
     }
     const start = this.#pages.offsetIn(page, now)
@@ -220,10 +220,10 @@ export class MessageMemory {
   }
 
   /** Replaces an evicted page with `page`, into which its contents have been read. */
-  comeBack(away: EvictedPage, page: Page): void {
-    const { segment, liveBytes } = away
-    this.#pages.comeBack(away, page)
-    away.forEachLive((offset, isShared) => {
+  pageIn(evicted: EvictedPage, page: Page): void {
+    const { segment, liveBytes } = evicted
+    this.#pages.pageIn(evicted, page)
+    evicted.forEachLive((offset, isShared) => {
       page.markLive(offset, page.view.getUint32(offset))
       if (isShared) page.markShared(offset)
     })
@@ -247,13 +247,13 @@ export class MessageMemory {
   }
 
   /** Moves damaged messages to a page that is never read back. Their positions remain valid. */
-  setApart(away: EvictedPage, offsets: readonly number[]): EvictedPage {
-    const apart = this.#pages.setApart(away, offsets)
+  quarantine(evicted: EvictedPage, offsets: readonly number[]): EvictedPage {
+    const quarantined = this.#pages.quarantine(evicted, offsets)
     for (const offset of offsets) {
       const { pages } = this
-      this.#moved(pages.positionOf(away, offset), pages.positionOf(apart, offset), apart.isShared(offset))
+      this.#moved(pages.positionOf(evicted, offset), pages.positionOf(quarantined, offset), quarantined.isShared(offset))
     }
-    return apart
+    return quarantined
   }
 
   /** The original position of the message that is now at `offset` in `page`. */
@@ -268,16 +268,16 @@ export class MessageMemory {
     this.#pages.freeIfDone(page)
   }
 
-  #releaseAway(away: EvictedPage, position: Position, now: Position): void {
-    const start = this.#pages.offsetIn(away, now)
-    if (away.isShared(start) && this.#releaseExtra(now)) return
-    const bytes = away.markDead(start)
-    if (away.segment !== undefined) {
-      away.segment.liveMessages -= 1
-      away.segment.liveBytes -= bytes
+  #releaseEvicted(evicted: EvictedPage, position: Position, now: Position): void {
+    const start = this.#pages.offsetIn(evicted, now)
+    if (evicted.isShared(start) && this.#releaseExtra(now)) return
+    const bytes = evicted.markDead(start)
+    if (evicted.segment !== undefined) {
+      evicted.segment.liveMessages -= 1
+      evicted.segment.liveBytes -= bytes
     }
     this.#ended(position, now, bytes)
-    this.#pages.releasedAway(away, bytes)
+    this.#pages.releasedEvicted(evicted, bytes)
   }
 
   /** Drops an extra reference. Returns false if only one reference is left. */
@@ -333,13 +333,13 @@ export class MessageMemory {
   #pageAt(position: Position): Page {
     const page = this.#pages.find(position)
     if (page !== undefined) return page
-    assert(this.#pages.findAway(position) === undefined, 'the message is paged out')
+    assert(this.#pages.findEvicted(position) === undefined, 'the message is paged out')
     assert(false, OUTLIVED)
   }
 
-  #awayAt(position: Position): EvictedPage {
-    const away = this.#pages.findAway(position)
-    assert(away !== undefined, OUTLIVED)
-    return away
+  #evictedAt(position: Position): EvictedPage {
+    const evicted = this.#pages.findEvicted(position)
+    assert(evicted !== undefined, OUTLIVED)
+    return evicted
   }
 }

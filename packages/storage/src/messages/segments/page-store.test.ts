@@ -22,9 +22,9 @@ test('what a drained backlog took goes back, but for a little', () => {
   expect([store.bytes, store.usedBytes]).toEqual([1000 * PAGE_BYTES, 1000 * PAGE_BYTES])
   free(store, pages)
   expect(store.usedBytes).toBe(0)
-  for (let i = 0; i < 5; i += 1) store.letGo()
+  for (let i = 0; i < 5; i += 1) store.releaseUnused()
   expect(store.bytes, 'it was needed a moment ago').toBe(1000 * PAGE_BYTES)
-  for (let i = 0; i < 5; i += 1) store.letGo()
+  for (let i = 0; i < 5; i += 1) store.releaseUnused()
   expect(store.bytes).toBeLessThanOrEqual(64 * PAGE_BYTES)
   // Detached: no collection has to find them.
   const kept = pages.filter(({ buffer }) => buffer.buffer.byteLength > 0)

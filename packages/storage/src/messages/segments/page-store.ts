@@ -15,21 +15,21 @@ const POOLED_RECORD_BYTES_MAX = 65536
 /** The minimum number of free pages to keep. Touching new OS pages costs more than copying into them. */
 const RESIDENT_PAGES_MIN = 32
 /** Memory is freed only after this many consecutive periodic calls with a surplus. Backlogs often return quickly. */
-const CALM_CALLS = 5
+const IDLE_CALLS = 5
 /** Slabs freed per call. Each takes 1 to 2 ms. */
-const LET_GO_SLABS_MAX = 8
+const RELEASED_SLABS_MAX = 8
 
 export class PageStore {
   readonly #pageBytes: number
   readonly #pages = new Map<number, Page>()
-  readonly #away = new Map<number, EvictedPage>()
-  #awayLiveBytes = 0
+  readonly #evicted = new Map<number, EvictedPage>()
+  #evictedLiveBytes = 0
   /** Oldest first. Older slabs are filled first, so that the newer ones can become free. */
   #slabs: readonly Slab[] = []
   #freePages = 0
   /** The lowest number of free pages since the last periodic call. */
   #sparePages = 0
-  #calmCalls = 0
+  #idleCalls = 0
   #nextNumber = 1
   #bytes = 0
   /** Consecutive lookups usually hit the same page. */
@@ -50,12 +50,12 @@ export class PageStore {
   }
 
   get hasPagedOut(): boolean {
-    return this.#away.size > 0
+    return this.#evicted.size > 0
   }
 
   /** The live bytes in paged-out pages. */
-  get awayLiveBytes(): number {
-    return this.#awayLiveBytes
+  get evictedLiveBytes(): number {
+    return this.#evictedLiveBytes
   }
 
   /** The number of pages in use in memory. */
@@ -86,7 +86,7 @@ export class PageStore {
     return this.#add(this.#exact(bytes, use === 'single'), this.newNumber(), segment)
   }
 
-  /** Allocates a page to read an evicted page into. The caller must pass it to `return` or `comeBack`. */
+  /** Allocates a page to read an evicted page into. The caller must pass it to `return` or `pageIn`. */
   lend({ used, isSingle }: EvictedPage): Page {
     return isSingle || used > this.#pageBytes || used * 2 < this.#pageBytes
       ? this.#exact(used, isSingle)
@@ -99,17 +99,17 @@ export class PageStore {
   }
 
   /** Replaces an evicted page with `page`, which holds its contents up to `used`. */
-  comeBack(away: EvictedPage, page: Page): void {
+  pageIn(evicted: EvictedPage, page: Page): void {
     const { used } = page
-    this.#away.delete(away.number)
-    this.#awayLiveBytes -= away.liveBytes
-    away.segment?.evictedPages.delete(away)
-    this.#add(page, away.number, away.segment)
+    this.#evicted.delete(evicted.number)
+    this.#evictedLiveBytes -= evicted.liveBytes
+    evicted.segment?.evictedPages.delete(evicted)
+    this.#add(page, evicted.number, evicted.segment)
     page.used = used
     page.sealed = true
-    page.place = away.place
-    page.passing = away.passing
-    page.isSummarized = away.isSummarized
+    page.place = evicted.place
+    page.spill = evicted.spill
+    page.isSummarized = evicted.isSummarized
   }
 
   newNumber(): number {
@@ -118,45 +118,45 @@ export class PageStore {
   }
 
   /** Evicts a page. Its contents must be on disk. */
-  leave(page: Page): void {
+  pageOut(page: Page): void {
     if (!page.isSummarized) page.isSummarized = page.segment?.summary?.addPage(page) === true
-    this.addAway(EvictedPage.of(page))
+    this.addEvicted(EvictedPage.of(page))
     this.#remove(page)
   }
 
   /** Registers a paged-out page, whose number must come from `newNumber`. */
-  addAway(away: EvictedPage): void {
-    this.#away.set(away.number, away)
-    this.#awayLiveBytes += away.liveBytes
-    away.segment?.evictedPages.add(away)
+  addEvicted(evicted: EvictedPage): void {
+    this.#evicted.set(evicted.number, evicted)
+    this.#evictedLiveBytes += evicted.liveBytes
+    evicted.segment?.evictedPages.add(evicted)
   }
 
-  /** See `EvictedPage.setApart`. */
-  setApart(away: EvictedPage, offsets: readonly number[]): EvictedPage {
-    const apart = away.setApart(this.newNumber(), offsets)
-    this.#awayLiveBytes -= apart.liveBytes // The bytes only move between pages, and the next call adds them again.
-    this.addAway(apart)
-    if (apart.passing !== undefined) apart.passing.pages += 1
-    return apart
+  /** See `EvictedPage.quarantine`. */
+  quarantine(evicted: EvictedPage, offsets: readonly number[]): EvictedPage {
+    const quarantined = evicted.quarantine(this.newNumber(), offsets)
+    this.#evictedLiveBytes -= quarantined.liveBytes // The bytes only move between pages, and the next call adds them again.
+    this.addEvicted(quarantined)
+    if (quarantined.spill !== undefined) quarantined.spill.pages += 1
+    return quarantined
   }
 
-  countAwayMessages(): number {
+  countEvictedMessages(): number {
     let messages = 0
-    for (const away of this.#away.values()) messages += away.liveMessages
+    for (const evicted of this.#evicted.values()) messages += evicted.liveMessages
     return messages
   }
 
-  findAway(position: Position): EvictedPage | undefined {
-    return this.#away.get(Math.floor(position / PAGE_SPAN))
+  findEvicted(position: Position): EvictedPage | undefined {
+    return this.#evicted.get(Math.floor(position / PAGE_SPAN))
   }
 
   /** Accounts for the release of a paged-out message with an estimated size of `bytes`. */
-  releasedAway(away: EvictedPage, bytes: number): void {
-    this.#awayLiveBytes -= bytes
-    if (away.liveMessages > 0) return
-    this.#away.delete(away.number)
-    away.segment?.evictedPages.delete(away)
-    away.passing?.release()
+  releasedEvicted(evicted: EvictedPage, bytes: number): void {
+    this.#evictedLiveBytes -= bytes
+    if (evicted.liveMessages > 0) return
+    this.#evicted.delete(evicted.number)
+    evicted.segment?.evictedPages.delete(evicted)
+    evicted.spill?.release()
   }
 
   /** Marks the page as recently used. Returns undefined if it is paged out or has been freed. */
@@ -189,15 +189,15 @@ export class PageStore {
   /** Call whenever a page may have become unused. */
   freeIfDone(page: Page): void {
     if (page.liveMessages > 0 || !page.sealed || page.unsyncedExtents > 0 || page.number === 0) return
-    page.passing?.release()
+    page.spill?.release()
     this.#remove(page)
   }
 
   /** Call about once a second. Returns slabs that have been unused for several calls to the operating system. */
-  letGo(): void {
+  releaseUnused(): void {
     const spare = this.#sparePages - RESIDENT_PAGES_MIN
-    this.#calmCalls = spare > 0 ? this.#calmCalls + 1 : 0
-    if (this.#calmCalls >= CALM_CALLS) this.#releaseSlabs(spare)
+    this.#idleCalls = spare > 0 ? this.#idleCalls + 1 : 0
+    if (this.#idleCalls >= IDLE_CALLS) this.#releaseSlabs(spare)
     this.#sparePages = this.#freePages
   }
 
@@ -205,7 +205,7 @@ export class PageStore {
     let left = pagesMax
     const gone = new Set<Slab>()
     for (const slab of this.#slabs) {
-      if (gone.size === LET_GO_SLABS_MAX) break
+      if (gone.size === RELEASED_SLABS_MAX) break
       if (slab.freePages < slab.cutPages || slab.cutPages > left) continue
       left -= slab.cutPages
       this.#freePages -= slab.cutPages
@@ -223,7 +223,7 @@ export class PageStore {
   }
 
   #common(): Page {
-    const slab = this.#slabs.find(({ hasRoom }) => hasRoom) ?? this.#addSlab()
+    const slab = this.#slabs.find(({ hasCapacity }) => hasCapacity) ?? this.#addSlab()
     if (slab.freePages > 0) {
       this.#freePages -= 1
       this.#sparePages = Math.min(this.#sparePages, this.#freePages)

@@ -6,7 +6,7 @@
 import { assert } from '@warren/kernel'
 import { viewOf } from '../entries/entry.ts'
 import { PageLocation } from './page-location.ts'
-import type { PassingFile } from './spill-files.ts'
+import type { SpillFile } from './spill-files.ts'
 import type { Segment } from './segment.ts'
 import type { Slab } from './slab.ts'
 
@@ -32,7 +32,7 @@ export class Page {
   /** The location of the written entries in the segment or spill file. */
   place = new PageLocation()
   /** Set once the page has been written to a spill file. */
-  passing: PassingFile | undefined = undefined
+  spill: SpillFile | undefined = undefined
   /** The live messages of this page have been added to the segment's summary. */
   isSummarized = false
   /** The page was accessed since the clock hand of `MemoryBudget` last passed it. */
@@ -61,7 +61,7 @@ export class Page {
     this.sealed = false
     this.segment = segment
     this.place = new PageLocation()
-    this.passing = undefined
+    this.spill = undefined
     this.isSummarized = false
     this.isTouched = true
     this.awaited = 0
@@ -71,7 +71,7 @@ export class Page {
   end(): void {
     this.number = 0
     this.segment = undefined
-    this.passing = undefined
+    this.spill = undefined
     if (this.liveMessages === 0) return
     this.liveMessages = 0
     this.liveBytes = 0

@@ -17,7 +17,7 @@ const SUMMARY_NAME = /^messages-(\d{1,15})\.summary$/
 /** Enough for one segment to fill while the previous one is being retired. */
 const SPARES_MAX = 2
 /** Spares are removed after this many calls of `maintain` without a new segment. */
-const CALM_CALLS = 5
+const IDLE_CALLS = 5
 
 export interface SegmentFile {
   readonly name: string
@@ -26,7 +26,7 @@ export interface SegmentFile {
   handle: DiskFile | undefined
 }
 
-export interface PassingSegment {
+export interface SpillSegment {
   readonly file: SegmentFile
   readonly owner: BlockOwner
 }
@@ -52,7 +52,7 @@ export class SegmentFiles {
   readonly #spares: SegmentFile[] = []
   /** The names of the summary files found at startup. */
   #summaries: ReadonlySet<string> = new Set()
-  #calmCalls = 0
+  #idleCalls = 0
   #removing: Promise<void> | undefined = undefined
   #nextFileNumber = 1
   #bytes = 0
@@ -99,13 +99,13 @@ export class SegmentFiles {
   }
 
   /** Returns undefined if the segment has no valid summary. `bufferFor` supplies a buffer of the given size. */
-  async readSummary({ file, owner }: Segment, roomFor: (bytes: number) => Buffer): Promise<ReadSummary | undefined> {
+  async readSummary({ file, owner }: Segment, bufferFor: (bytes: number) => Buffer): Promise<ReadSummary | undefined> {
     if (!this.#hasSummaries || file === undefined || !this.#summaries.has(summaryName(file))) return undefined
     let handle: DiskFile | undefined
     try {
       handle = await this.#disk.open(summaryName(file), 'existing')
-      const room = roomFor(await handle.size())
-      const bytes = room.subarray(0, await handle.read(room, 0))
+      const buffer = bufferFor(await handle.size())
+      const bytes = buffer.subarray(0, await handle.read(buffer, 0))
       const blocks = readSummary(bytes, owner)
       return blocks === undefined ? undefined : { bytes, blocks }
     } catch (error) {
@@ -127,7 +127,7 @@ export class SegmentFiles {
   }
 
   /** The names of the other segment files that had a summary at startup. Retirement removes the summary first. */
-  summarizedBut(files: readonly SegmentFile[]): readonly string[] {
+  summarizedExcept(files: readonly SegmentFile[]): readonly string[] {
     const known = new Set(files.map(summaryName))
     return [...this.#summaries].filter((name) => !known.has(name)).map((name) => name.replace(/summary$/, 'segment'))
   }
@@ -157,7 +157,7 @@ export class SegmentFiles {
 
   /** Returns a file of at least `capacity` bytes with a durable header for segment `id`. */
   async create(id: number, capacity: number): Promise<SegmentFile> {
-    this.#calmCalls = 0
+    this.#idleCalls = 0
     const file = this.#spares.pop() ?? (await this.#createFile())
     await this.#growOrRemove(file, capacity)
     try {
@@ -176,9 +176,9 @@ export class SegmentFiles {
   }
 
   /** Creates a spill file, which grows as it is written. */
-  async createPassing(id: number): Promise<PassingSegment> {
+  async createSpill(id: number): Promise<SpillSegment> {
     const file = await this.#createFile()
-    const header = { id, nodeId: this.#nodeId, salt: this.#salt, isPassing: true }
+    const header = { id, nodeId: this.#nodeId, salt: this.#salt, isSpill: true }
     try {
       // The file has just been opened.
       await write(file.handle as DiskFile, [encodeFileHeader('segment', header, this.#crc32)], 0)
@@ -242,8 +242,8 @@ export class SegmentFiles {
 
   /** Call about once a second. Removes spare files when no segment has been created for a while. */
   maintain(onFailure: (error: Error) => void): void {
-    this.#calmCalls += 1
-    const file = this.#calmCalls > CALM_CALLS && this.#removing === undefined ? this.#spares.pop() : undefined
+    this.#idleCalls += 1
+    const file = this.#idleCalls > IDLE_CALLS && this.#removing === undefined ? this.#spares.pop() : undefined
     if (file === undefined) return
     this.#removing = this.remove(file)
       .catch((error: unknown) => onFailure(new Error('removing a message log file failed', { cause: error })))

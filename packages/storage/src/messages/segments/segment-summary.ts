@@ -33,7 +33,7 @@ const VERSION = 1
 const CHECKED = 12
 const HEADER_BYTES = 40
 const OFFSET_BYTES = 4
-const BEHIND_ALL = 0xffffffff
+const LAST_INDEX_OFFSET = 0xffffffff
 /** A summary larger than this share of its segment is not written, because it would save little time. */
 const SHARE_MAX = 0.4
 
@@ -70,7 +70,7 @@ export class SegmentSummary {
 
   /** Adds the live messages of a fully written page and returns whether it did. About 0.1 µs per message. */
   addPage(page: Page): boolean {
-    if (this.isClosed || page.passing !== undefined) return false
+    if (this.isClosed || page.spill !== undefined) return false
     const { buffer, view, place } = page
     forEachLive(page, (at, head) => this.#add(view, at, contentStartOf(buffer, head), place.offsetOf(at)))
     return true
@@ -82,7 +82,7 @@ export class SegmentSummary {
     const view = viewOf(entry)
     writePrefix(view, 0, QUEUE_ENTRY_BYTES, KIND_SETTLE, 0, 0)
     writeQueue(view, 0, uid, epoch, index)
-    this.#add(view, 0, entry.length, BEHIND_ALL)
+    this.#add(view, 0, entry.length, LAST_INDEX_OFFSET)
   }
 
   /** Closes the summary. Returns undefined if it is too large to be useful. */

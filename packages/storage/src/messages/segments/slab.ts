@@ -28,7 +28,7 @@ export class Slab {
     return this.#free.length
   }
 
-  get hasRoom(): boolean {
+  get hasCapacity(): boolean {
     return this.#free.length > 0 || this.#cutPages < SLAB_PAGES
   }
 

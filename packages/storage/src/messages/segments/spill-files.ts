@@ -8,24 +8,24 @@ import type { BlockOwner } from '../../block.ts'
 import { ENTRY_KIND, KIND_MESSAGE, sealEntry } from '../entries/entry.ts'
 import type { Page } from './page.ts'
 import { PageLocation } from './page-location.ts'
-import type { PassingSegment, SegmentFile, SegmentFiles } from './segment-files.ts'
+import type { SpillSegment, SegmentFile, SegmentFiles } from './segment-files.ts'
 
-interface PassingFilesOptions {
+interface SpillFilesOptions {
   readonly files: SegmentFiles
   /** Called when the write of a page has ended. After a successful write, the page may be evicted. */
   written(page: Page): void
   onFailure(error: Error): void
 }
 
-export class PassingFile {
+export class SpillFile {
   readonly file: SegmentFile
   readonly owner: BlockOwner
   /** The number of pages in this file that are still needed. */
   pages = 0
   isFull = false
-  readonly #remove: (file: PassingFile) => void
+  readonly #remove: (file: SpillFile) => void
 
-  constructor({ file, owner }: PassingSegment, remove: (file: PassingFile) => void) {
+  constructor({ file, owner }: SpillSegment, remove: (file: SpillFile) => void) {
     this.file = file
     this.owner = owner
     this.#remove = remove
@@ -42,16 +42,16 @@ export class PassingFile {
   }
 }
 
-export class PassingFiles {
-  readonly #options: PassingFilesOptions
-  readonly #open = new Set<PassingFile>()
-  #current: PassingFile | undefined = undefined
+export class SpillFiles {
+  readonly #options: SpillFilesOptions
+  readonly #open = new Set<SpillFile>()
+  #current: SpillFile | undefined = undefined
   #nextId = 1
   #writing: Promise<void> | undefined = undefined
   readonly #removing = new Set<Promise<void>>()
   #isClosed = false
 
-  constructor(options: PassingFilesOptions) {
+  constructor(options: SpillFilesOptions) {
     this.#options = options
   }
 
@@ -100,7 +100,7 @@ export class PassingFiles {
       files.grown(target.file, offset)
       for (const [i, page] of pages.entries()) {
         page.place = places[i] as PageLocation // There is one location per page.
-        page.passing = target
+        page.spill = target
         target.pages += 1
       }
       if (target.file.bytes >= files.segmentBytes) this.#fill(target)
@@ -110,23 +110,23 @@ export class PassingFiles {
     }
   }
 
-  async #target(): Promise<PassingFile> {
+  async #target(): Promise<SpillFile> {
     if (this.#current !== undefined) return this.#current
-    const made = await this.#options.files.createPassing(this.#nextId)
+    const made = await this.#options.files.createSpill(this.#nextId)
     this.#nextId += 1
-    const file = new PassingFile(made, (done) => this.#remove(done))
+    const file = new SpillFile(made, (done) => this.#remove(done))
     this.#open.add(file)
     this.#current = file
     return file
   }
 
-  #fill(file: PassingFile): void {
+  #fill(file: SpillFile): void {
     file.isFull = true
     this.#current = undefined
     file.removeIfDone()
   }
 
-  #remove(file: PassingFile): void {
+  #remove(file: SpillFile): void {
     if (this.#isClosed) return
     this.#open.delete(file)
     const { files, onFailure } = this.#options

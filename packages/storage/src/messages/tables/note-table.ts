@@ -39,7 +39,7 @@ export class NoteTable {
   }
 
   /** Calls `repeat` for each note last recorded in `segmentId` or earlier. `repeat` may call `set`. O(notes). */
-  toldBy(segmentId: number, repeat: (uid: number, key: string, value: string) => void): void {
+  forEachRecordedUpTo(segmentId: number, repeat: (uid: number, key: string, value: string) => void): void {
     for (const [uid, notes] of this.#queues) {
       for (const [key, note] of notes) if (note.segmentId <= segmentId) repeat(uid, key, note.value)
     }

@@ -60,18 +60,18 @@ export class QueueTable {
   }
 
   /** The queues whose last index was last recorded in `segmentId` or earlier. O(queues). */
-  uidsToldBy(segmentId: number): QueueUid[] {
+  uidsRecordedUpTo(segmentId: number): QueueUid[] {
     const uids: QueueUid[] = []
     for (let row = 0; row < this.#rowCount; row += 1) {
       const uid = this.#uids[row] as number // In bounds.
-      const isTold = uid !== 0 && (this.#lastIndexes[row] as number) > 0
-      if (isTold && (this.#segmentIds[row] as number) <= segmentId) uids.push(uid as QueueUid)
+      const isRecorded = uid !== 0 && (this.#lastIndexes[row] as number) > 0
+      if (isRecorded && (this.#segmentIds[row] as number) <= segmentId) uids.push(uid as QueueUid)
     }
     return uids
   }
 
   /** Visits the queues whose last index was last recorded in exactly this segment. O(queues). */
-  forEachToldIn(segmentId: number, take: (uid: number, epoch: number, index: number) => void): void {
+  forEachRecordedIn(segmentId: number, take: (uid: number, epoch: number, index: number) => void): void {
     for (let row = 0; row < this.#rowCount; row += 1) {
       const [uid, index] = [this.#uids[row] as number, this.#lastIndexes[row] as number] // In bounds, as below.
       if (uid !== 0 && index > 0 && this.#segmentIds[row] === segmentId)

@@ -60,7 +60,7 @@ interface CompactionOptions {
   /** Called with the size of each appended copy. */
   appended(bytes: number): void
   /** Reads a paged-out page back and calls `step` when it has arrived. */
-  bringBack(away: EvictedPage): void
+  requestPageIn(evicted: EvictedPage): void
   /** The waste allowed on top of the ratios. The disk slack applies only if the oldest segment filled recently. */
   readonly diskSlackBytes: number
   readonly memorySlackBytes: number
@@ -78,7 +78,7 @@ export class Compaction {
   /** The id of the append segment at the last call of `maintain`. */
   #freshId = 0
   /** The id of the append segment one call earlier. Older segments get no slack. */
-  #calmId = 0
+  #agedId = 0
   /** The number of bytes that may still be copied on disk. */
   #allowance = 0
 
@@ -89,7 +89,7 @@ export class Compaction {
 
   /** Call about once a second. */
   maintain(): boolean {
-    this.#calmId = this.#freshId
+    this.#agedId = this.#freshId
     this.#freshId = this.#options.blocks.segment.id
     this.#allowance = DISK_BYTES_PER_CALL
     return this.step(0)
@@ -118,9 +118,9 @@ export class Compaction {
       moved += this.#reappend(page, budget - moved)
     }
     if (moved > 0) return moved // A page may still have messages to move.
-    for (const away of oldest.evictedPages) {
-      if (away.isDamaged) continue // A damaged page disappears when its queues release the messages.
-      this.#options.bringBack(away)
+    for (const evicted of oldest.evictedPages) {
+      if (evicted.isDamaged) continue // A damaged page disappears when its queues release the messages.
+      this.#options.requestPageIn(evicted)
       return 0
     }
     if (oldest.liveMessages > 0) this.#stuck = oldest
@@ -135,7 +135,7 @@ export class Compaction {
       if (segment !== this.#options.blocks.segment) usedBytes += segment.capacity
       liveBytes += segment.liveBytes
     }
-    const slackBytes = oldest.id < this.#calmId ? 0 : this.#options.diskSlackBytes
+    const slackBytes = oldest.id < this.#agedId ? 0 : this.#options.diskSlackBytes
     return usedBytes > liveBytes * DISK_RATIO_MAX + slackBytes
   }
 
@@ -154,7 +154,7 @@ export class Compaction {
 
   #reappendMessage(page: Page, at: number): number {
     const { blocks } = this.#options
-    const kept = this.#keptTargets(page, at)
+    const kept = this.#unsettledTargets(page, at)
     const targets = page.view.getUint16(at + ENTRY_COUNT)
     const bytes = page.view.getUint32(at) - (targets - kept.length) * TARGET_BYTES
     const segment = kept.length > 0 ? blocks.reserve(bytes) : undefined
@@ -170,7 +170,7 @@ export class Compaction {
   }
 
   /** Returns the entry offsets of the targets that still hold the message. Each call overwrites the same array. */
-  #keptTargets(page: Page, at: number): readonly number[] {
+  #unsettledTargets(page: Page, at: number): readonly number[] {
     const { view } = page
     const isSettled = page.isShared(at) ? this.#options.isSettled() : undefined
     this.#kept.length = 0
@@ -202,7 +202,7 @@ export class Compaction {
 
   #compactMemory(): void {
     const { pages, liveBytes } = this.#memory
-    if (pages.usedBytes <= (liveBytes - pages.awayLiveBytes) * MEMORY_RATIO_MAX + this.#options.memorySlackBytes) {
+    if (pages.usedBytes <= (liveBytes - pages.evictedLiveBytes) * MEMORY_RATIO_MAX + this.#options.memorySlackBytes) {
       this.#cursor = undefined
       return
     }
@@ -237,7 +237,7 @@ export class Compaction {
         const start = to.used
         const end = at + page.view.getUint32(at)
         page.buffer.copy(to.buffer, start, at, end)
-        if (!page.place.isEmpty && page.passing === undefined) to.place.add(start, page.place.offsetOf(at))
+        if (!page.place.isEmpty && page.spill === undefined) to.place.add(start, page.place.offsetOf(at))
         to.used = start + end - at
         this.#memory.move(page, at, to, start, end - at)
       }

@@ -14,7 +14,7 @@ test('an empty segment is retired only after the records that replace it are syn
     segments,
     files: { segmentBytes: 8_192, retire } as Partial<SegmentFiles> as SegmentFiles,
     repeatedBytes: () => 0,
-    repeatLastWords: () => {
+    repeatQueueState: () => {
       sequences.appended += 1
     },
     appendedSequence: () => sequences.appended,

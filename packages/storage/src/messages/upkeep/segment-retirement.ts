@@ -19,8 +19,8 @@ interface SegmentRetirementOptions {
   /** The segments in use, oldest first. */
   readonly segments: readonly Segment[]
   /** Appends again the last indexes and notes that no segment after `segmentId` records. */
-  repeatLastWords(segmentId: number): void
-  /** An estimate of the bytes that `repeatLastWords` may append. */
+  repeatQueueState(segmentId: number): void
+  /** An estimate of the bytes that `repeatQueueState` may append. */
   repeatedBytes(): number
   appendedSequence(): number
   durableSequence(): number
@@ -30,7 +30,7 @@ interface SegmentRetirementOptions {
 export class SegmentRetirement {
   readonly #options: SegmentRetirementOptions
   readonly #segments: Segment[]
-  #leaving: Segment[] = []
+  #retiring: Segment[] = []
   /** The chosen segments may be retired once this append sequence is durable. */
   #barrier = 0
   #running: Promise<void> | undefined = undefined
@@ -57,10 +57,10 @@ export class SegmentRetirement {
 
   /** Called at each flush and after each sync. Cheap if there is nothing to do. */
   step(): void {
-    if (this.#leaving.length === 0) this.#choose()
-    if (this.#leaving.length === 0 || this.#running !== undefined) return
+    if (this.#retiring.length === 0) this.#choose()
+    if (this.#retiring.length === 0 || this.#running !== undefined) return
     if (this.#options.durableSequence() < this.#barrier) return
-    this.#running = this.#retire(this.#leaving)
+    this.#running = this.#retire(this.#retiring)
   }
 
   /** Resolves when no file is being retired. */
@@ -75,7 +75,7 @@ export class SegmentRetirement {
 
   /** All segments that may have open files. */
   get segments(): readonly Segment[] {
-    return [...this.#leaving, ...this.#segments]
+    return [...this.#retiring, ...this.#segments]
   }
 
   #choose(): void {
@@ -83,9 +83,9 @@ export class SegmentRetirement {
     let count = 0
     while (count < this.#segments.length - 1 && this.#segments[count]?.liveMessages === 0) count += 1
     if (count === 0 || count * this.#options.files.segmentBytes < 2 * this.#options.repeatedBytes()) return
-    this.#leaving = this.#segments.splice(0, count)
-    const last = this.#leaving[count - 1]
-    if (last !== undefined) this.#options.repeatLastWords(last.id)
+    this.#retiring = this.#segments.splice(0, count)
+    const last = this.#retiring[count - 1]
+    if (last !== undefined) this.#options.repeatQueueState(last.id)
     this.#barrier = this.#options.appendedSequence()
   }
 
@@ -107,6 +107,6 @@ export class SegmentRetirement {
     } finally {
       this.#running = undefined
     }
-    this.#leaving = []
+    this.#retiring = []
   }
 }

@@ -11,7 +11,7 @@ import type { SegmentFiles } from '../segments/segment-files.ts'
 import type { QueueTable } from '../tables/queue-table.ts'
 
 /** Calls of `maintain` before a full segment is summarised. Most messages are consumed by then. */
-const CALM_CALLS = 2
+const IDLE_CALLS = 2
 /** Limits a step to about a millisecond. */
 const PAGES_PER_STEP = 8
 
@@ -61,7 +61,7 @@ export class Summaries {
     for (const [segment, since] of this.#full) {
       const isDone = segment.summary === undefined || segment.file === undefined
       if (isDone || segment.liveMessages === 0) this.#full.delete(segment)
-      else if (this.#calls - since >= CALM_CALLS) {
+      else if (this.#calls - since >= IDLE_CALLS) {
         this.#gather(segment)
         return
       }
@@ -80,7 +80,7 @@ export class Summaries {
     }
     this.#full.delete(segment)
     const { queues, appendedSequence } = this.#options
-    queues.forEachToldIn(segment.id, (uid, epoch, index) => summary.addLastIndex(uid, epoch, index))
+    queues.forEachRecordedIn(segment.id, (uid, epoch, index) => summary.addLastIndex(uid, epoch, index))
     this.#gathered = { segment, barrier: appendedSequence() }
   }
 

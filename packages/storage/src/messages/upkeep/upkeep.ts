@@ -51,7 +51,7 @@ export class Upkeep {
       segments,
       isSettled: options.isSettled,
       appended: options.appended,
-      bringBack: (away) => paging.bringBack(away, options.movable),
+      requestPageIn: (evicted) => paging.requestPageIn(evicted, options.movable),
       diskSlackBytes: sizes.diskSlackBytes ?? 8 * files.segmentBytes,
       memorySlackBytes: sizes.memorySlackBytes ?? 64 * pages.pageBytes,
     })
@@ -84,9 +84,9 @@ export class Upkeep {
     const { opened, commit, paging, damage } = this.#options
     if (!commit.lacksRoom) this.#compaction.maintain()
     paging.maintain()
-    damage.tellAll()
+    damage.reportAll()
     this.#summaries.maintain()
-    opened.pages.letGo()
+    opened.pages.releaseUnused()
     this.#lastBlock.maintain()
     opened.files.maintain((error) => commit.fail(error))
   }
@@ -116,8 +116,8 @@ class LastBlock {
   /** Call about once a second. */
   maintain(): void {
     const { appendedSequence } = this.#blocks
-    const isCalm = appendedSequence === this.#appended && appendedSequence !== this.#ended
-    if (isCalm) this.#ended = this.#entries.settle(0 as QueueUid, 0 as Epoch, 0 as LogIndex, NOTHING, NOTHING, 0)
-    this.#appended = isCalm ? this.#ended : appendedSequence
+    const isIdle = appendedSequence === this.#appended && appendedSequence !== this.#ended
+    if (isIdle) this.#ended = this.#entries.settle(0 as QueueUid, 0 as Epoch, 0 as LogIndex, NOTHING, NOTHING, 0)
+    this.#appended = isIdle ? this.#ended : appendedSequence
   }
 }

@@ -114,7 +114,7 @@ export class GroupCommit {
   }
 
   #openThenWrite(block: Block): void {
-    this.#makeRoom(block).then(
+    this.#allocate(block).then(
       () => {
         if (!this.#failed) this.#write(block)
       },
@@ -122,7 +122,7 @@ export class GroupCommit {
     )
   }
 
-  async #makeRoom(block: Block): Promise<void> {
+  async #allocate(block: Block): Promise<void> {
     for (;;) {
       const isLastTry = this.#isEnding
       try {

@@ -68,12 +68,12 @@ export class QueueEntries {
   }
 
   /** Appends again the last indexes and notes that no segment after `segmentId` records. */
-  repeatLastWords(segmentId: number): void {
+  repeatQueueState(segmentId: number): void {
     const { queues, notes } = this.#options
-    for (const uid of queues.uidsToldBy(segmentId)) {
+    for (const uid of queues.uidsRecordedUpTo(segmentId)) {
       this.#settlePart(uid, queues.lastEpoch(uid), queues.lastIndex(uid), NO_RANGES, NO_RANGES, 0, 0)
     }
-    notes.toldBy(segmentId, (uid, key, value) => this.note(uid as QueueUid, 0 as Epoch, 0 as LogIndex, key, value))
+    notes.forEachRecordedUpTo(segmentId, (uid, key, value) => this.note(uid as QueueUid, 0 as Epoch, 0 as LogIndex, key, value))
   }
 
   #settlePart(
