@@ -55,7 +55,7 @@ class NullDisk implements Disk {
   async subdirectory(): Promise<Disk> {
     return new NullDisk()
   }
-  async roomLater(): Promise<void> {}
+  async waitForSpace(): Promise<void> {}
 }
 
 class Tracker implements ConfirmParts {

@@ -61,5 +61,5 @@ export interface Disk {
   /** Creates the subdirectory if it does not exist. */
   subdirectory(name: string): Promise<Disk>
   /** Resolves when it is worth retrying after a `DiskFullError`. Meanwhile the node logs that the disk is full. */
-  roomLater(missing: DiskFullError): Promise<void>
+  waitForSpace(missing: DiskFullError): Promise<void>
 }

@@ -16,24 +16,24 @@ async function lettersOf(expirations: readonly number[], bytes: number) {
   }
   await cluster.quiet()
   expect(cluster.node('a').messageLog.liveMessages).toBe(expirations.length)
-  const readApart = vi.spyOn(cluster.node('a').messageLog, 'readApart')
+  const readSingle = vi.spyOn(cluster.node('a').messageLog, 'readSingle')
   for (let passed = 0; passed < 20; passed += 1) {
     cluster.time.advance(100)
     await cluster.quiet()
   }
   const texts = await cluster.texts(cluster.handle('a', letters), expirations.length, true)
-  return { texts, readApart: readApart.mock.calls.length }
+  return { texts, readSingle: readSingle.mock.calls.length }
 }
 
 test.each([64, 9_000])('messages from all over the log become letters, each once (%i octets)', async (bytes) => {
   const random = Array.from({ length: COUNT }, (_, at) => 100 + ((at * 7919) % 1_700))
-  const { texts, readApart } = await lettersOf(random, bytes)
-  expect(readApart).toBeGreaterThan(COUNT / 2)
+  const { texts, readSingle } = await lettersOf(random, bytes)
+  expect(readSingle).toBeGreaterThan(COUNT / 2)
   expect([...texts].sort()).toEqual(random.map((_, at) => `m${at}`).sort())
 })
 
 test('neighbours do so in their order', async () => {
-  const { texts, readApart } = await lettersOf(new Array(COUNT).fill(100), 64)
-  expect(readApart).toBeLessThan(COUNT / 10)
+  const { texts, readSingle } = await lettersOf(new Array(COUNT).fill(100), 64)
+  expect(readSingle).toBeLessThan(COUNT / 10)
   expect(texts).toEqual(texts.map((_, at) => `m${at}`))
 })

@@ -35,12 +35,12 @@ export class DeadLetterContents {
     const first = this.#endings.waitingAt(0)
     if (first === undefined || this.#isFetching) return false
     const position = this.#positionOf(first)
-    if (position === undefined || this.#messageLog.isHere(position)) return true
+    if (position === undefined || this.#messageLog.isInMemory(position)) return true
     const content = this.#apart.get(first)
     if (content === 'notRead' || (content === undefined && this.#isNextNear(position))) this.#fetch(position)
     else {
       // Even if enough are read ahead: this message may have been in memory when they were chosen.
-      if (content === undefined) this.#readApart(first, position)
+      if (content === undefined) this.#readSingle(first, position)
       if (this.#apart.size >= ENOUGH) this.#forgetGone()
       if (this.#apart.size < ENOUGH) this.#readAhead()
     }
@@ -69,7 +69,7 @@ export class DeadLetterContents {
       const index = this.#endings.waitingAt(place)
       if (index === undefined) return
       const position = this.#apart.has(index) ? undefined : this.#positionOf(index)
-      if (position !== undefined && !this.#messageLog.isHere(position)) this.#readApart(index, position)
+      if (position !== undefined && !this.#messageLog.isInMemory(position)) this.#readSingle(index, position)
     }
   }
 
@@ -78,14 +78,14 @@ export class DeadLetterContents {
     for (const index of [...this.#apart.keys()]) if (!this.#endings.table.has(index)) this.#apart.delete(index)
   }
 
-  #readApart(index: number, position: Position): void {
+  #readSingle(index: number, position: Position): void {
     this.#apart.set(index, 'reading')
     const arrived = (content: LocatedMessage | undefined): void => {
       if (this.#apart.has(index)) this.#apart.set(index, content ?? 'notRead')
       if (this.#endings.waitingAt(0) === index) this.#onArrival()
     }
     // After a failed read, `fetch` is used, which reports the disk error.
-    this.#messageLog.readApart(position).then(arrived, () => arrived(undefined))
+    this.#messageLog.readSingle(position).then(arrived, () => arrived(undefined))
   }
 
   /** Whether the second waiting message is near the first one in the log. */

@@ -68,7 +68,7 @@ export class BindingHistory {
     const { messageLog } = this.#dependencies
     for (const [i, position] of positions.entries()) {
       const isDamaged = messageLog.damage.has(position)
-      if (!isDamaged && !messageLog.isHere(position)) {
+      if (!isDamaged && !messageLog.isInMemory(position)) {
         messageLog.fetch(position, () => this.#copy(positions.slice(i), copied, done))
         return
       }

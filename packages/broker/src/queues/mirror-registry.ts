@@ -209,7 +209,8 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
   fetchIfPagedOut(uid: QueueUid, index: LogIndex, arrived: () => void): boolean {
     if (!this.messageLog.hasPagedOut) return false
     const position = this.#replicas.get(uid)?.positionOf(index)
-    if (position === undefined || this.messageLog.isHere(position) || this.messageLog.damage.has(position)) return false
+    if (position === undefined || this.messageLog.isInMemory(position) || this.messageLog.damage.has(position))
+      return false
     this.messageLog.fetch(position, arrived)
     return true
   }

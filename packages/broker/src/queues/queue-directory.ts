@@ -159,9 +159,9 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     this.messageLog.isSettled = (uid, index) => this.#isSettled(uid, index)
     this.turn.setLogStart(() => this.messageLog.flush())
     this.#maintainLater()
-    this.messageLog.damage.tellAll('found')
+    this.messageLog.damage.reportAll('found')
     this.#roles.reconcile()
-    this.messageLog.damage.tellAll()
+    this.messageLog.damage.reportAll()
     this.#unsubscribe.push(
       this.#metadata.onEvents((events) => {
         for (let i = 0; i < events.length; i += 1) this.#roles.onEvent(events[i] as MetadataEvent) // Within bounds.

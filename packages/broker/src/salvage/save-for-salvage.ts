@@ -104,7 +104,7 @@ async function saveQueue(
     const writer = new SalvageFileWriter(file, crc32)
     for (let i = first; i < queue.positions.length; i += 1) {
       const position = queue.positions[i] as Position // i < length, as below.
-      const isWanted = !messageLog.isHere(position) && !messageLog.damage.has(position)
+      const isWanted = !messageLog.isInMemory(position) && !messageLog.damage.has(position)
       if (isWanted) await new Promise<void>((resolve) => messageLog.fetch(position, resolve))
       if (messageLog.damage.has(position)) {
         const index = queue.indexes[i] as number

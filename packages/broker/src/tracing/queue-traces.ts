@@ -94,7 +94,7 @@ export class QueueTraces {
   ended(index: LogIndex, position: Position, ending: Ending): void {
     const known = this.#remembered.get(index)
     const hasWaited = ending === 'expired' || ending === 'overflow'
-    if (known === undefined && !(hasWaited && this.#messageLog.isHere(position))) return
+    if (known === undefined && !(hasWaited && this.#messageLog.isInMemory(position))) return
     const message = known ?? this.#read(position, false)
     if (message === undefined) return
     if (message.isOut || hasWaited) {

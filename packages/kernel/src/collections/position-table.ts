@@ -135,7 +135,11 @@ export class PositionTable {
   /** Empties the table in ascending order; it must not be used meanwhile. Each batch overwrites the previous one. */
   *takeAll(): Generator<PositionBatch, void> {
     const slots = Math.min(this.#size, BATCH_PAGES * PAGE_SLOTS)
-    const batch = { indexes: new Float64Array(slots), positions: new Float64Array(slots), metas: new Uint32Array(slots) }
+    const batch = {
+      indexes: new Float64Array(slots),
+      positions: new Float64Array(slots),
+      metas: new Uint32Array(slots),
+    }
     const numbers = this.#places.sortedKeys()
     for (let from = 0; from < numbers.length; from += BATCH_PAGES) {
       let size = 0

@@ -85,7 +85,7 @@ export class MessageRef {
   }
 
   /** Hot. Drops the reference to the source buffer, which may be large. */
-  letGo(): void {
+  dropSource(): void {
     this.source = NO_SOURCE
   }
 

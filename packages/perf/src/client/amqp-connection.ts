@@ -132,7 +132,13 @@ export class AmqpConnection {
   async #closeGracefully(): Promise<void> {
     if (this.#failure === undefined) {
       const close = { kind: 'connection.close', replyCode: 200, replyText: 'bye', classId: 0, methodId: 0 } as const
-      const answer = this.#expect(0, 'connection.close-ok', CLOSE_MS_MAX, () => this.send(0, close), 'no reply to connection.close')
+      const answer = this.#expect(
+        0,
+        'connection.close-ok',
+        CLOSE_MS_MAX,
+        () => this.send(0, close),
+        'no reply to connection.close',
+      )
       await answer.catch(() => undefined) // Whatever the reason, the socket is closed next.
     }
     this.#socket.destroy()
@@ -230,7 +236,11 @@ export class AmqpConnection {
         )
         break
       case 'basic.cancel':
-        this.#fail(new LoadError(`${this.address} cancelled consumer '${method.consumerTag}': its queue was deleted or is unavailable`))
+        this.#fail(
+          new LoadError(
+            `${this.address} cancelled consumer '${method.consumerTag}': its queue was deleted or is unavailable`,
+          ),
+        )
         break
       case 'connection.blocked':
       case 'connection.unblocked':

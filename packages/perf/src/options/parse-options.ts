@@ -58,11 +58,7 @@ function perfCommand(): Command {
     .description('Generates load on an AMQP 0-9-1 broker and measures rates and latencies.')
     .helpOption('-h, --help', 'show this text')
     .showHelpAfterError('(warren-perf --help lists all options)')
-    .option(
-      '--uri <uri>',
-      `broker address; repeatable, used round-robin (default: ${URI_DEFAULT})`,
-      uris,
-    )
+    .option('--uri <uri>', `broker address; repeatable, used round-robin (default: ${URI_DEFAULT})`, uris)
     .option('--publish-uri <uri>', 'address for publishers instead of --uri; repeatable', uris)
     .option('--consume-uri <uri>', 'address for consumers instead of --uri; repeatable', uris)
     .option(
@@ -141,7 +137,11 @@ function addFlowOptions(command: Command): void {
       atLeast(0, 'for example 1000', PREFETCH_MAX),
     )
     .option('--auto-ack', 'consume without acknowledgements')
-    .option('--multiple-ack <n>', 'acknowledge every n deliveries with one ack (default: 1)', atLeast(1, 'for example 50'))
+    .option(
+      '--multiple-ack <n>',
+      'acknowledge every n deliveries with one ack (default: 1)',
+      atLeast(1, 'for example 50'),
+    )
 }
 
 /** Returns an error text if the options contradict each other. */

@@ -61,21 +61,21 @@ export function readError(path: string, error: unknown): Error {
 }
 
 /** Makes a change once there is room for it, however long that takes. */
-export async function whenRoom<T>(disk: Pick<Disk, 'roomLater'>, change: () => Promise<T>): Promise<T> {
+export async function whenRoom<T>(disk: Pick<Disk, 'waitForSpace'>, change: () => Promise<T>): Promise<T> {
   for (;;) {
     try {
       return await change()
     } catch (error) {
       if (!(error instanceof DiskFullError)) throw error
-      await disk.roomLater(error)
+      await disk.waitForSpace(error)
     }
   }
 }
 
 /** What a start is refused with on a full disk, after a while; any other error is thrown. */
-export async function noRoomToStart(disk: Pick<Disk, 'roomLater'>, error: unknown): Promise<BootFailed> {
+export async function noRoomToStart(disk: Pick<Disk, 'waitForSpace'>, error: unknown): Promise<BootFailed> {
   if (!(error instanceof DiskFullError)) throw error
-  await disk.roomLater(error)
+  await disk.waitForSpace(error)
   return { kind: 'bootFailed', text: troubleText(error) }
 }
 

@@ -54,7 +54,7 @@ describe.runIf(isMounted)('a full disk', () => {
   test('the Raft log goes on in the room that it has, and says once why it waits for more', async () => {
     const said: (LogFields | undefined)[] = []
     const disk = await NodeDisk.open(path, { ...SILENT_LOG, error: (_text, fields) => said.push(fields) })
-    const { log } = await RaftLog.open(disk, crc32, { roomBytes: 50_000 })
+    const { log } = await RaftLog.open(disk, crc32, { reserveBytes: 50_000 })
     const persist = (term: number) =>
       new Promise<Error | undefined>((done) => {
         log.persist({ hardState: { term, votedFor: 'hare', commitIndex: 0 } }, done)
@@ -62,7 +62,7 @@ describe.runIf(isMounted)('a full disk', () => {
     expect(await persist(1)).toBeUndefined()
     await writeFile(join(path, 'more'), Buffer.alloc(1_000_000)).catch(() => undefined) // As much as there is.
     for (let term = 2; term < 1200; term += 1) expect(await persist(term)).toBeUndefined()
-    expect(log.lacksRoom).toBe(true)
+    expect(log.isDiskFull).toBe(true)
     await vi.waitFor(() => expect(said).toHaveLength(1))
     expect(String(said[0]?.['reason'])).toContain('raft.log')
     await log.close()

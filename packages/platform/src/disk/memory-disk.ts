@@ -45,7 +45,7 @@ export class MemoryDisk implements Disk {
     return directory
   }
 
-  roomLater(): Promise<void> {
+  waitForSpace(): Promise<void> {
     return Promise.resolve() // It is never full.
   }
 

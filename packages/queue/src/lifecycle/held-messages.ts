@@ -133,7 +133,7 @@ export class HeldMessages {
   /** Requires a ready message. */
   isNextPagedOut(contents: MessageContents): boolean {
     const position = this.nextPosition
-    return position >= 0 && !contents.isHere(position)
+    return position >= 0 && !contents.isInMemory(position)
   }
 
   /** See `ReadyOrder.positionAhead`. */

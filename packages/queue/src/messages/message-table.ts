@@ -40,7 +40,7 @@ export class MessageTable extends PositionTable {
 /** Reports which message contents are in memory. A paged-out message is not delivered until the host has loaded it. */
 export interface MessageContents {
   readonly hasPagedOut: boolean
-  isHere(position: Position): boolean
+  isInMemory(position: Position): boolean
 }
 
-export const ALL_HERE: MessageContents = { hasPagedOut: false, isHere: () => true }
+export const ALL_HERE: MessageContents = { hasPagedOut: false, isInMemory: () => true }

@@ -33,7 +33,7 @@ class GroupedQueue {
     this.machine = new QueueMachine<Request>({
       singleActiveConsumer: false,
       groupOf: (position) => position,
-      contents: { hasPagedOut: true, isHere: (position) => !this.away.has(position) },
+      contents: { hasPagedOut: true, isInMemory: (position) => !this.away.has(position) },
       host: {
         deliver: (consumer, index, position) => {
           consumer.sink.credit -= 1

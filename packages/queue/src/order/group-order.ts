@@ -82,7 +82,7 @@ export class GroupOrder extends ArrivalOrder {
   override push(index: number, position: number, meta: number, priority: number, deadlineMs: number): void {
     super.push(index, position, meta, priority, deadlineMs)
     if (this.#sortedTo !== Number.POSITIVE_INFINITY) return
-    if (this.#contents.isHere(position as Position)) this.#lines.add(index, this.#groupOf(position))
+    if (this.#contents.isInMemory(position as Position)) this.#lines.add(index, this.#groupOf(position))
     else this.#sortedTo = index - 1
   }
 
@@ -141,7 +141,7 @@ export class GroupOrder extends ArrivalOrder {
 
   /** Adds a message that was already out when the queue got its groups. */
   markOut(index: number, position: number): void {
-    if (this.#contents.isHere(position as Position)) this.#lines.addOut(index, this.#groupOf(position))
+    if (this.#contents.isInMemory(position as Position)) this.#lines.addOut(index, this.#groupOf(position))
     else this.#unplaced.set(index, position)
   }
 
@@ -166,7 +166,7 @@ export class GroupOrder extends ArrivalOrder {
   /** Finds the groups of the unplaced messages. False when the contents of one are paged out. */
   #place(): boolean {
     for (const [index, position] of this.#unplaced) {
-      if (!this.#contents.isHere(position as Position)) return false
+      if (!this.#contents.isInMemory(position as Position)) return false
       this.#unplaced.delete(index)
       if (!this.has(index)) this.#lines.addOut(index, this.#groupOf(position))
       else if (index <= this.#sortedTo) this.#lines.add(index, this.#groupOf(position))
@@ -212,7 +212,8 @@ export class GroupOrder extends ArrivalOrder {
     const before = this.#sortedTo
     const indexes = this.near(before + 1, false, SORTED_AT_ONCE)
     for (const index of indexes) {
-      if (!this.find(index) || !this.#contents.isHere(this.takenPosition as Position)) return this.#sortedTo > before
+      if (!this.find(index) || !this.#contents.isInMemory(this.takenPosition as Position))
+        return this.#sortedTo > before
       if (!this.#lines.has(index)) this.#lines.add(index, this.#groupOf(this.takenPosition))
       this.#sortedTo = index
       this.#sortsLeft -= 1

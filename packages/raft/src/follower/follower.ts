@@ -48,7 +48,8 @@ export class Follower {
     this.persisted()
     this.#sendDeferred(message.from, this.#leaderStable)
     if (message.isNews) return
-    const isAwaited = !this.#formsMajorityWith(message.from) || message.stableIndex === 0 || message.stableIndex >= matchIndex
+    const isAwaited =
+      !this.#formsMajorityWith(message.from) || message.stableIndex === 0 || message.stableIndex >= matchIndex
     if (isAwaited) this.#accept(message.from, matchIndex)
     else this.#deferredIndex = matchIndex
   }

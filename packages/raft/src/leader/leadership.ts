@@ -184,12 +184,14 @@ export class Leadership {
     const { log } = this.#state
     if (this.#reads.size === 0) return
     const round = this.replication.quorumReadRound(log.configuration, this.#reads.lastRound)
-    for (const { context, requester, index } of this.#reads.confirm(round)) this.#answerRead(requester, context, index, true)
+    for (const { context, requester, index } of this.#reads.confirm(round))
+      this.#answerRead(requester, context, index, true)
   }
 
   #answerRead(requester: PeerId, context: number, index: number, granted: boolean): void {
     const { id, term } = this.#state
-    if (requester !== id) this.#state.send({ kind: 'readIndexReply', from: id, to: requester, term, context, index, granted })
+    if (requester !== id)
+      this.#state.send({ kind: 'readIndexReply', from: id, to: requester, term, context, index, granted })
     else if (granted) this.#state.readStates.push({ context, index })
     else this.#state.readsLost.push(context)
   }

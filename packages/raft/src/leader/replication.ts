@@ -58,7 +58,8 @@ export class Replication {
   broadcast(): void {
     const { commitIndex } = this.#state.log
     for (const [peer, progress] of this.peers) {
-      const infersCommit = this.#formsMajorityWith(peer) && progress.sentStable >= commitIndex && progress.nextIndex > commitIndex
+      const infersCommit =
+        this.#formsMajorityWith(peer) && progress.sentStable >= commitIndex && progress.nextIndex > commitIndex
       if (!infersCommit) this.#unnotified.add(peer)
     }
   }

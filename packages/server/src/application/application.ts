@@ -337,8 +337,8 @@ function storesOf(messages: MessageLog, raft: RaftSource): Stores {
     get memoryBytes() {
       return messages.memoryBytes
     },
-    get lacksRoom() {
-      return messages.lacksRoom || raft.lacksRoom()
+    get isDiskFull() {
+      return messages.isDiskFull || raft.isDiskFull()
     },
   }
 }

@@ -18,7 +18,7 @@ export interface RaftSource {
   readonly store: RaftStore
   readonly recovery: RaftRecovery
   /** True while a write is waiting for disk space. */
-  lacksRoom(): boolean
+  isDiskFull(): boolean
   close(): Promise<void>
 }
 
@@ -41,7 +41,7 @@ export async function openRaftSource(options: RaftSourceOptions): Promise<RaftSo
     return {
       store: new MemoryRaftStore(timers),
       recovery: BLANK_RECOVERY,
-      lacksRoom: () => false,
+      isDiskFull: () => false,
       close: async () => undefined,
     }
   }
@@ -50,7 +50,7 @@ export async function openRaftSource(options: RaftSourceOptions): Promise<RaftSo
     salt: options.salt,
     pause: nextTurn,
   })
-  const owned = { lacksRoom: () => recovered.log.lacksRoom, close: () => recovered.log.close() }
+  const owned = { isDiskFull: () => recovered.log.isDiskFull, close: () => recovered.log.close() }
   const isBlank = recovered.entries.length === 0 && recovered.snapshot === undefined
   if (!isBlank || options.hasContacts) {
     const { log: store, hardState, entries, snapshot } = recovered

@@ -13,7 +13,7 @@ const PLENTY: ResourceLimits = {
 }
 
 const DEAF = { setAlarm: () => {} }
-const NO_MESSAGES = { memoryBytes: 0, lacksRoom: false }
+const NO_MESSAGES = { memoryBytes: 0, isDiskFull: false }
 
 async function alarmsUnder(limits: Partial<ResourceLimits>): Promise<{
   raised: string[]
@@ -71,11 +71,11 @@ test('less free disk than the limit raises the alarm once', async () => {
 })
 
 test('who waits for room on a disk that is not full has a quota: publishers are blocked, and the other nodes know', async () => {
-  const stores = { memoryBytes: 0, lacksRoom: true }
+  const stores = { memoryBytes: 0, isDiskFull: true }
   const monitor = new ResourceMonitor({ limits: PLENTY, broker: DEAF, stores })
   await monitor.sample()
   expect([monitor.alarms, monitor.told]).toEqual([['disk'], ['disk', 'diskFull']])
-  stores.lacksRoom = false
+  stores.isDiskFull = false
   await monitor.sample()
   monitor.stop()
   expect(monitor.told).toEqual([])

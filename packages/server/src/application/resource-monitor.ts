@@ -28,7 +28,7 @@ export interface Stores {
   /** The size of the messages in memory. */
   readonly memoryBytes: number
   /** Whether a write is waiting for disk space. A quota may be exhausted although the disk is not. */
-  readonly lacksRoom: boolean
+  readonly isDiskFull: boolean
 }
 
 interface OtherNodes {
@@ -141,9 +141,9 @@ export class ResourceMonitor {
     const free = await diskFreeBytes(this.#limits.dataDirectory)
     this.#asking = undefined
     this.#diskFreeBytes = free
-    const { lacksRoom } = this.#stores
-    this.#set('disk', lacksRoom || (free !== undefined && free < diskFreeLimitBytes(this.#limits)))
-    const isFull = lacksRoom || (free !== undefined && free < DISK_MARGIN_BYTES)
+    const { isDiskFull } = this.#stores
+    this.#set('disk', isDiskFull || (free !== undefined && free < diskFreeLimitBytes(this.#limits)))
+    const isFull = isDiskFull || (free !== undefined && free < DISK_MARGIN_BYTES)
     if (isFull !== this.#raised.has('diskFull')) this.#sayDisk(isFull, free)
     this.#set('diskFull', isFull)
     this.#blockAll()

@@ -68,7 +68,7 @@ export class DeferredPublisher {
       takeContent(this.#message, content, 0, content.length)
       const targets = records.map((record) => directory.get(record))
       dispatcher.publish(targets, targets.length, this.#message, undefined, 0)
-      this.#message.letGo()
+      this.#message.dropSource()
     }
     if (this.#dropped > 0) log.warn('notifications dropped: buffer limit reached', { exchange, count: this.#dropped })
     this.#dropped = 0

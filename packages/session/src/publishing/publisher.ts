@@ -220,7 +220,7 @@ export class ChannelPublisher implements Publisher {
     if (broker.meters.isOn) host.meterPublish(message.bodyBytes)
     if (this.transaction !== undefined) {
       this.transaction.publish(targets, isMandatory, message, delayMs)
-      message.letGo()
+      message.dropSource()
       return
     }
     if (confirms !== undefined) this.#lastSeqNo += 1
@@ -235,11 +235,11 @@ export class ChannelPublisher implements Publisher {
     if (isDropped && !isReturned) this.dropped += 1
     if (targets.length === 0) {
       confirms?.expect(this.#lastSeqNo, 0)
-      message.letGo()
+      message.dropSource()
       return
     }
     const gate = publishDelayed(broker.dispatcher, targets, message, delayMs, confirms, this.#lastSeqNo)
-    message.letGo()
+    message.dropSource()
     if (gate !== undefined) host.waitAtGate(gate)
   }
 

@@ -350,7 +350,7 @@ class Run {
       const message = messages[this.#random.below(messages.length)]
       if (message === undefined) continue
       const choice = this.#random.next()
-      if (log.isHere(message.position)) expect(hereAt(log, message.position).equals(message.body)).toBe(true)
+      if (log.isInMemory(message.position)) expect(hereAt(log, message.position).equals(message.body)).toBe(true)
       else if (choice < 0.3) log.fetch(message.position, () => {})
       else if (choice < 0.5) log.paging.fetchAhead(this, 100, (places) => messages[places]?.position)
       else if (choice < 0.6) {
@@ -485,7 +485,7 @@ function describe(message: Pick<Message, 'body' | 'isDamaged'> | undefined): str
 
 /** Undefined when it is damaged. */
 async function bodyAt(log: MessageLog, position: Position): Promise<Buffer | undefined> {
-  const isWanted = !log.isHere(position) && !log.damage.has(position)
+  const isWanted = !log.isInMemory(position) && !log.damage.has(position)
   if (isWanted) await new Promise<void>((resolve) => log.fetch(position, resolve))
   return log.damage.has(position) ? undefined : hereAt(log, position)
 }

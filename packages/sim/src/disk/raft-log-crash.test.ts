@@ -58,7 +58,7 @@ class Run {
 
   async #recover(): Promise<RaftLog> {
     const salt = this.#random.below(2 ** 32)
-    const opened = await this.#timers.until(RaftLog.open(this.#disk, crc32, { salt, roomBytes: ROOM_BYTES }))
+    const opened = await this.#timers.until(RaftLog.open(this.#disk, crc32, { salt, reserveBytes: ROOM_BYTES }))
     const { log, hardState, entries, snapshot } = opened
     const found = { hardState, entries, snapshot }
     const candidates = this.#states.slice(this.#durable)

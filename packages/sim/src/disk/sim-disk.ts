@@ -160,7 +160,7 @@ export class SimDisk implements Disk {
     return made
   }
 
-  roomLater(): Promise<void> {
+  waitForSpace(): Promise<void> {
     return new Promise((resolve) => {
       this.#timers.after(ROOM_AGAIN_MS, () => {
         if (this.#isHeld) resolve()

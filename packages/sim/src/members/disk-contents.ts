@@ -45,7 +45,7 @@ async function read(nodeId: NodeId, disk: SimDisk): Promise<ReadonlyMap<string, 
   })
   for (const { positions } of recovered.values()) {
     for (const position of positions) {
-      if (!log.isHere(position as Position)) {
+      if (!log.isInMemory(position as Position)) {
         await new Promise<void>((resolve) => log.fetch(position as Position, resolve))
       }
       log.locate(position as Position)

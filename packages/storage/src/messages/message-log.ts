@@ -173,8 +173,8 @@ export class MessageLog {
   }
 
   /** While the disk is full, appended entries wait in memory. */
-  get lacksRoom(): boolean {
-    return this.#commit.lacksRoom
+  get isDiskFull(): boolean {
+    return this.#commit.isDiskFull
   }
 
   /** The total entry size of all live messages. */
@@ -290,8 +290,8 @@ export class MessageLog {
   }
 
   /** Hot. Whether `locate` may be called now. Otherwise the message is paged out and needs a `fetch`. */
-  isHere(position: Position): boolean {
-    return this.#memory.isHere(position)
+  isInMemory(position: Position): boolean {
+    return this.#memory.isInMemory(position)
   }
 
   /**
@@ -306,8 +306,8 @@ export class MessageLog {
    * Reads one paged-out message without paging it in, for callers that need few messages of a page. Resolves to
    * undefined if that is not possible; the caller should then use `fetch`.
    */
-  readApart(position: Position): Promise<LocatedMessage | undefined> {
-    return this.paging.readApart(position)
+  readSingle(position: Position): Promise<LocatedMessage | undefined> {
+    return this.paging.readSingle(position)
   }
 
   /** Fills `located`. The message must be live and in memory. */
@@ -385,7 +385,7 @@ export class MessageLog {
   }
 
   #compactMore(): void {
-    if (this.#commit.hasFailed || this.#isClosing || this.lacksRoom) return
+    if (this.#commit.hasFailed || this.#isClosing || this.isDiskFull) return
     if (this.#upkeep.compactMore()) this.flush()
   }
 }

@@ -35,11 +35,11 @@ test('on a full disk there is still room for elections, and the log says that th
     expect(await persist({ hardState })).toBeUndefined()
   }
   expect((await open(disk)).hardState.term).toBe(149)
-  expect(log.lacksRoom).toBe(false)
+  expect(log.isDiskFull).toBe(false)
   for (let index = 2; index < 60; index += 1) expect(await persist({ entries: [entry(index)] })).toBeUndefined()
-  expect([log.lacksRoom, disk.waiting]).toEqual([true, 1])
+  expect([log.isDiskFull, disk.waiting]).toEqual([true, 1])
   disk.bytesMax = 10 * ROOM
-  await vi.waitFor(() => expect(log.lacksRoom).toBe(false), { interval: 1 })
+  await vi.waitFor(() => expect(log.isDiskFull).toBe(false), { interval: 1 })
   await log.close()
   expect((await open(disk)).entries).toHaveLength(59)
 })

@@ -82,7 +82,7 @@ export class RaftLog {
   #hasNewHardState = false
   /** Whether the next write replaces the file. A snapshot from the leader requires it. */
   #rewrites: 'no' | 'ifThereIsRoom' | 'always' = 'no'
-  #lacksRoom = false
+  #isDiskFull = false
   /** The state of the retry that restores the reserve after the disk was full. */
   #spaceCheck: 'none' | 'later' | 'due' = 'none'
   #waiting: DiskDone[] = []
@@ -146,8 +146,8 @@ export class RaftLog {
   }
 
   /** While the disk is full, the reserve should be used only for essential entries (R4). */
-  get lacksRoom(): boolean {
-    return this.#lacksRoom
+  get isDiskFull(): boolean {
+    return this.#isDiskFull
   }
 
   /** Calls `done` asynchronously once all parts are durable. Calls may overlap. */
@@ -235,12 +235,12 @@ export class RaftLog {
     for (;;) {
       try {
         await writeAndSync(this.#file, block, offset)
-        this.#lacksRoom &&= this.#end + this.#reserveBytes > this.#fileBytes
+        this.#isDiskFull &&= this.#end + this.#reserveBytes > this.#fileBytes
         return
       } catch (error) {
         if (!(error instanceof DiskFullError)) throw error
-        this.#lacksRoom = true
-        await this.#roomLater(error)
+        this.#isDiskFull = true
+        await this.#waitForSpace(error)
       }
     }
   }
@@ -255,20 +255,20 @@ export class RaftLog {
         const bytes = end + 2 * this.#reserveBytes
         await this.#file.preallocate(bytes)
         this.#fileBytes = bytes
-        this.#lacksRoom = false
+        this.#isDiskFull = false
         return
       } catch (error) {
         if (!(error instanceof DiskFullError)) throw error
-        this.#lacksRoom = true
+        this.#isDiskFull = true
         if (end <= this.#fileBytes) return this.#checkSpaceLater(error)
-        await this.#roomLater(error)
+        await this.#waitForSpace(error)
       }
     }
   }
 
   #checkSpaceLater(missing: DiskFullError): void {
     this.#spaceCheck = 'later'
-    void this.#disk.roomLater(missing).then(() => {
+    void this.#disk.waitForSpace(missing).then(() => {
       if (this.#isClosing || this.#spaceCheck !== 'later') return
       this.#spaceCheck = 'due'
       this.#start()
@@ -276,8 +276,8 @@ export class RaftLog {
   }
 
   /** Rejects instead of waiting once the log is closing. */
-  #roomLater(missing: DiskFullError): Promise<void> {
-    return this.#isClosing ? Promise.reject(missing) : this.#disk.roomLater(missing)
+  #waitForSpace(missing: DiskFullError): Promise<void> {
+    return this.#isClosing ? Promise.reject(missing) : this.#disk.waitForSpace(missing)
   }
 
   async #rewrite(): Promise<void> {
@@ -296,8 +296,8 @@ export class RaftLog {
         // If a snapshot from the leader arrived meanwhile, the entries after it cannot be appended to the old file.
         if (!isNeeded && !this.#hasSnapshotToKeep()) return this.#append()
         this.#rewrites = 'always'
-        this.#lacksRoom = true
-        await this.#roomLater(error)
+        this.#isDiskFull = true
+        await this.#waitForSpace(error)
       }
     }
   }
@@ -320,7 +320,7 @@ export class RaftLog {
     this.#end = end
     this.#fileBytes = end + buffer.length
     this.#blockSequence = 1
-    this.#lacksRoom = false
+    this.#isDiskFull = false
     await old.close()
   }
 

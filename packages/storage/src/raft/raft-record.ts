@@ -148,7 +148,8 @@ function decodeConfiguration(
     at += 2 + length
   }
   const voters = body.readUInt16BE(start + 4)
-  if (peers.length !== voters + body.readUInt16BE(start + 6)) throw new RangeError('a configuration has the wrong number of members')
+  if (peers.length !== voters + body.readUInt16BE(start + 6))
+    throw new RangeError('a configuration has the wrong number of members')
   return { configuration: { voters: peers.slice(0, voters), learners: peers.slice(voters) }, end }
 }
 

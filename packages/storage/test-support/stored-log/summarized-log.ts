@@ -82,7 +82,7 @@ export async function heldQueues(log: MessageLog, recovered: RecoveredQueues): P
     const messages: [number, string][] = []
     for (const [i, index] of indexes.entries()) {
       const position = positions[i] as Position // There is one for each.
-      if (!log.isHere(position)) await new Promise<void>((resolve) => log.fetch(position, resolve))
+      if (!log.isInMemory(position)) await new Promise<void>((resolve) => log.fetch(position, resolve))
       log.locate(position)
       const body = log.located.buffer.toString('latin1', log.located.contentStart, log.located.contentEnd)
       messages.push([index, `${body.length} ${body.slice(0, 12)}`])

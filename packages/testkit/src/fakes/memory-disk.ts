@@ -15,7 +15,7 @@ export class MemoryDisk implements Disk {
   writes = 0
   openFiles = 0
 
-  /** The capacity for all files together. Setting it wakes the callers of `roomLater`. */
+  /** The capacity for all files together. Setting it wakes the callers of `waitForSpace`. */
   set bytesMax(bytes: number) {
     this.#bytesMax = bytes
     for (const resolve of this.#waiting.splice(0)) resolve()
@@ -26,7 +26,7 @@ export class MemoryDisk implements Disk {
     return this.#waiting.length
   }
 
-  roomLater(): Promise<void> {
+  waitForSpace(): Promise<void> {
     return new Promise((resolve) => this.#waiting.push(resolve))
   }
 

@@ -44,7 +44,7 @@ export class MessagePeek {
       return
     }
     const { position, deadlineMs, delayedUntilMs, state, isRedelivered } = found
-    if (!this.#messageLog.isHere(position)) {
+    if (!this.#messageLog.isInMemory(position)) {
       this.#messageLog.fetch(position, () => this.read(index, take))
       return
     }

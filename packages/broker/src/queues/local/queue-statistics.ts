@@ -72,7 +72,7 @@ export function contentsOf(machine: QueueMachine<LocalRequest>, messageLog: Mess
   const counts = { messagesPersistent: messages, messageBytesPersistent: bytes, diskWrites: machine.counts.logged }
   const first = machine.held.first()
   if (first === undefined || !machine.held.find(first)) return counts
-  if (!messageLog.isHere(machine.held.foundPosition)) return counts
+  if (!messageLog.isInMemory(machine.held.foundPosition)) return counts
   messageLog.locate(machine.held.foundPosition)
   const { buffer, contentStart } = messageLog.located
   const properties = readContentProperties(buffer, contentStart)

@@ -37,7 +37,7 @@ export function fillSlice(
   const { writer } = lane
   const bytes = isAwaited ? SLICE_BYTES : progress.sliceBytes
   let left = bytes
-  let isHere = true
+  let isInMemory = true
   while (left > 0 && !lane.isCongested) {
     const index = progress.nextMissing() as LogIndex | undefined
     if (index === undefined) {
@@ -50,8 +50,8 @@ export function fillSlice(
       left -= GONE_BYTES
       continue
     }
-    isHere = messageLog.isHere(position)
-    if (!isHere) {
+    isInMemory = messageLog.isInMemory(position)
+    if (!isInMemory) {
       progress.undoNextMissing()
       messageLog.fetch(position, arrived)
       break
@@ -61,7 +61,7 @@ export function fillSlice(
     writeMirrorMessage(writer, queue, index, MIRROR_FILL, buffer, recordStart, contentEnd)
     left -= contentEnd - recordStart
   }
-  if (isAwaited) return isHere && !lane.isCongested // A congested lane resumes it when writable.
+  if (isAwaited) return isInMemory && !lane.isCongested // A congested lane resumes it when writable.
   if (left === bytes) return false
   progress.sliceSent(nowMs)
   writeMirrorFilled(writer, queue, false)

@@ -59,7 +59,7 @@ export function handOn(
       message.read(buffer, recordStart, contentEnd)
       message.depart(wallMs)
     }
-    if (messageLog.isHere(position)) {
+    if (messageLog.isInMemory(position)) {
       take()
       resendBuffer.handOn(message, flags, index, epoch, tracker, seqNo)
       return
@@ -67,9 +67,9 @@ export function handOn(
     const bring = resendBuffer.handOnLater(metaBytes(meta), flags, index, epoch, tracker, seqNo)
     messageLog.retain(position, 1) // The queue is about to release it.
     messageLog.fetch(position, () => {
-      const isHere = !messageLog.damage.has(position)
-      if (isHere) take()
-      bring(isHere ? message : undefined)
+      const isInMemory = !messageLog.damage.has(position)
+      if (isInMemory) take()
+      bring(isInMemory ? message : undefined)
       messageLog.release(position)
     })
   })

@@ -20,7 +20,7 @@ export interface DiskEntry {
 
 /** Undefined when the message is in memory. */
 export function entryAt(messageLog: MessageLog, disk: SimDisk, position: Position): DiskEntry | undefined {
-  const place = messageLog.isHere(position) ? undefined : messageLog.paging.placeOnDisk(position)
+  const place = messageLog.isInMemory(position) ? undefined : messageLog.paging.placeOnDisk(position)
   if (place === undefined) return undefined
   const prefix = disk.peek(place.file, place.offset, ENTRY_PREFIX_BYTES)
   const record = ENTRY_PREFIX_BYTES + prefix.readUInt16BE(ENTRY_COUNT) * TARGET_BYTES

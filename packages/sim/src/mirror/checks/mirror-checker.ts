@@ -123,7 +123,7 @@ export class MirrorChecker {
 
   /** A full disk cannot record deliveries, and deliveries do not wait for it (delivery-notes.ts, D5). */
   mayForget(): boolean {
-    for (const { application } of this.#nodes.values()) if (application?.messageLog.lacksRoom === true) return true
+    for (const { application } of this.#nodes.values()) if (application?.messageLog.isDiskFull === true) return true
     return false
   }
 

@@ -56,7 +56,7 @@ async function found(disk: MemoryDisk) {
   const [whole, damaged]: [number[], number[]] = [[], []]
   for (const [i, index] of (queue?.indexes ?? []).entries()) {
     const position = queue?.positions[i] as Position
-    if (messages.isHere(position)) {
+    if (messages.isInMemory(position)) {
       messages.locate(position)
       const { buffer, contentStart, contentEnd } = messages.located
       expect(buffer.subarray(contentStart, contentEnd)).toEqual(bodyOf(index))
@@ -88,7 +88,7 @@ test('a message that is damaged on disk never comes back from there, and those b
   const positions = await fill(log)
   await vi.waitFor(() => {
     log.maintain()
-    expect(log.isHere(positions[49] as Position)).toBe(false)
+    expect(log.isInMemory(positions[49] as Position)).toBe(false)
   })
   const { name, bytes, at } = placeOf(disk, 50)
   bytes.writeUInt8(0, at + 30)
@@ -96,9 +96,9 @@ test('a message that is damaged on disk never comes back from there, and those b
   log.damage.onFound = (messages) => told.push(...messages)
 
   for (const [i, position] of positions.entries()) {
-    const isWanted = !log.isHere(position) && !log.damage.has(position)
+    const isWanted = !log.isInMemory(position) && !log.damage.has(position)
     if (isWanted) await new Promise<void>((resolve) => log.fetch(position, resolve))
-    expect(log.isHere(position), `message ${i + 1}`).toBe(i !== 49)
+    expect(log.isInMemory(position), `message ${i + 1}`).toBe(i !== 49)
     expect(log.damage.has(position)).toBe(i === 49)
   }
   const damaged = {
@@ -200,14 +200,14 @@ test.for([7, COUNT])(
     const positions = await fill(log, inBlock)
     await vi.waitFor(() => {
       log.maintain()
-      expect(log.isHere(positions[49] as Position)).toBe(false)
+      expect(log.isInMemory(positions[49] as Position)).toBe(false)
     })
     const { name, bytes, at } = placeOf(disk, 20)
     disk.files.set(name, bytes.subarray(0, at))
 
     const damaged: number[] = []
     for (const [i, position] of positions.entries()) {
-      if (!log.isHere(position) && !log.damage.has(position))
+      if (!log.isInMemory(position) && !log.damage.has(position))
         await new Promise<void>((resolve) => log.fetch(position, resolve))
       if (log.damage.has(position)) {
         damaged.push(i + 1)

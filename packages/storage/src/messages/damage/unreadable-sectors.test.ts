@@ -63,7 +63,7 @@ function hitOn(disk: MemoryDisk): readonly number[] {
 async function readAll(log: MessageLog, positions: readonly Position[]): Promise<readonly number[]> {
   const damaged: number[] = []
   for (const [i, position] of positions.entries()) {
-    let hasCome = log.isHere(position) || log.damage.has(position)
+    let hasCome = log.isInMemory(position) || log.damage.has(position)
     if (!hasCome) {
       log.fetch(position, () => {
         hasCome = true

@@ -11,7 +11,12 @@ const OS_PAGE_BYTES = 4096
 export type ReportGap = (offset: number, bytes: number, error: UnreadableError) => void
 
 /** Like `DiskFile.read`, but fills unreadable ranges with zeroes and reports them. */
-export async function readAround(file: DiskFile, target: Uint8Array, offset: number, report: ReportGap): Promise<number> {
+export async function readAround(
+  file: DiskFile,
+  target: Uint8Array,
+  offset: number,
+  report: ReportGap,
+): Promise<number> {
   try {
     return await file.read(target, offset)
   } catch (error) {

@@ -36,7 +36,7 @@ async function synced(log: MessageLog): Promise<void> {
 }
 
 async function read(log: MessageLog, position: Position): Promise<string> {
-  if (!log.isHere(position)) await new Promise<void>((resolve) => log.fetch(position, resolve))
+  if (!log.isInMemory(position)) await new Promise<void>((resolve) => log.fetch(position, resolve))
   log.locate(position)
   const { buffer, contentStart, contentEnd } = log.located
   return buffer.toString('utf8', contentStart, contentEnd)
@@ -56,7 +56,7 @@ test.each([true, false])(
     const { log, onFailure } = await open(new MemoryDisk(), 4 * PAGE_BYTES)
     const positions = await fill(log, 1, 500, isDurable)
     await settled(log, 5 * PAGE_BYTES)
-    const evicted = positions.filter((position) => !log.isHere(position))
+    const evicted = positions.filter((position) => !log.isInMemory(position))
     expect(evicted.length).toBeGreaterThan(400)
     expect(() => log.locate(evicted[0] as Position)).toThrow('paged out')
 
@@ -74,7 +74,7 @@ test('at rest a backlog keeps no more memory than an eighth of the budget and a 
   expect(log.memoryBytes).toBeGreaterThan(250 * PAGE_BYTES)
   log.maintain()
   // Those that are looked at stay longest: some of each slab.
-  for (const [i, position] of positions.entries()) if (i % 100 === 0) log.isHere(position)
+  for (const [i, position] of positions.entries()) if (i % 100 === 0) log.isInMemory(position)
   await vi.waitFor(() => {
     log.maintain()
     expect(log.memoryBytes).toBeLessThanOrEqual((64 + 33) * PAGE_BYTES)
@@ -89,7 +89,7 @@ test('who asks for one after the other finds the next ones here, and no more of 
   let asked = 0
   let highest = 0
   for (const position of positions) {
-    if (!log.isHere(position)) {
+    if (!log.isInMemory(position)) {
       asked += 1
       await new Promise<void>((resolve) => log.fetch(position, resolve))
       await vi.waitFor(() => expect(log.paging.isReading).toBe(false), PATIENCE)

@@ -10,11 +10,11 @@ import type { Log, Position } from '@warren/kernel'
 import type { DamagedMessages } from '../damage/damaged-messages.ts'
 import type { EvictedPage } from '../segments/evicted-page.ts'
 import type { DiskPlace, LocatedMessage, MessageMemory } from '../segments/message-memory.ts'
-import { SpillFiles } from '../segments/spill-files.ts'
 import type { SegmentFiles } from '../segments/segment-files.ts'
+import { SpillFiles } from '../segments/spill-files.ts'
 import { MemoryBudget } from './memory-budget.ts'
-import { PageReader } from './page-reader.ts'
 import { MessageReader } from './message-reader.ts'
+import { PageReader } from './page-reader.ts'
 
 /** The share of the budget for reading ahead of consumers. */
 const AHEAD_SHARE = 0.25
@@ -73,7 +73,7 @@ export class Paging {
     return this.#memory.pages.countEvictedMessages()
   }
 
-  /** For statistics. Unlike `MessageLog.isHere`, this does not mark the page as recently used. */
+  /** For statistics. Unlike `MessageLog.isInMemory`, this does not mark the page as recently used. */
   isPagedOut(position: Position): boolean {
     return this.#memory.isPagedOut(position)
   }
@@ -95,8 +95,8 @@ export class Paging {
     if (scan !== undefined) this.#readFollowing(evicted.number, this.#share(scan))
   }
 
-  /** See `MessageLog.readApart`. */
-  readApart(position: Position): Promise<LocatedMessage | undefined> {
+  /** See `MessageLog.readSingle`. */
+  readSingle(position: Position): Promise<LocatedMessage | undefined> {
     return this.#messageReader.read(position)
   }
 

@@ -55,7 +55,9 @@ export class RunReader {
 
   #bufferFor(bytes: number): Buffer {
     const spare = this.#spares.pop()
-    return spare !== undefined && spare.length >= bytes ? spare : Buffer.allocUnsafeSlow(Math.ceil(bytes * HEADROOM_FACTOR))
+    return spare !== undefined && spare.length >= bytes
+      ? spare
+      : Buffer.allocUnsafeSlow(Math.ceil(bytes * HEADROOM_FACTOR))
   }
 }
 

@@ -165,7 +165,11 @@ export class RecoveryScan {
       throw new CorruptLogError(this.#fileName, offset, `block ${expected} is missing: found block ${sequence}`)
     }
     const { fileName, end } = this.#previous
-    throw new CorruptLogError(fileName, end, `block ${expected} is unreadable, but ${this.#fileName} has block ${sequence}`)
+    throw new CorruptLogError(
+      fileName,
+      end,
+      `block ${expected} is unreadable, but ${this.#fileName} has block ${sequence}`,
+    )
   }
 
   #scanEntries(view: DataView, from: number, to: number, layout: EntryLayout): void {

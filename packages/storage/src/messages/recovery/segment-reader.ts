@@ -5,7 +5,7 @@
  */
 import { assert, type DiskFile, type Log } from '@warren/kernel'
 import { isCutOff } from '../../block.ts'
-import { logGap, readAround, type ReportGap } from '../damage/unreadable-sectors.ts'
+import { logGap, type ReportGap, readAround } from '../damage/unreadable-sectors.ts'
 import type { Segment } from '../segments/segment.ts'
 import type { SegmentFiles } from '../segments/segment-files.ts'
 import type { ReadSummary } from '../segments/segment-summary.ts'

@@ -7,8 +7,8 @@ import { ENTRY_COUNT, ENTRY_FLAGS, ENTRY_KIND, KIND_MESSAGE, MESSAGE_TARGETS, TA
 import { EvictedMessages, type HeadFacts, MARK_LIVE, MARK_SHARED } from './evicted-messages.ts'
 import type { Page } from './page.ts'
 import type { PageLocation } from './page-location.ts'
-import type { SpillFile } from './spill-files.ts'
 import type { Segment } from './segment.ts'
+import type { SpillFile } from './spill-files.ts'
 
 interface EvictedPageFacts {
   /** The same number as the page had in memory. */

@@ -141,7 +141,7 @@ export class MessageMemory {
   }
 
   /** False while the message is paged out. */
-  isHere(position: Position): boolean {
+  isInMemory(position: Position): boolean {
     if (!this.#pages.hasPagedOut) return true
     const page = this.#pages.find(position)
     if (page?.isLive(this.#pages.offsetIn(page, position))) return true
@@ -251,7 +251,11 @@ export class MessageMemory {
     const quarantined = this.#pages.quarantine(evicted, offsets)
     for (const offset of offsets) {
       const { pages } = this
-      this.#moved(pages.positionOf(evicted, offset), pages.positionOf(quarantined, offset), quarantined.isShared(offset))
+      this.#moved(
+        pages.positionOf(evicted, offset),
+        pages.positionOf(quarantined, offset),
+        quarantined.isShared(offset),
+      )
     }
     return quarantined
   }

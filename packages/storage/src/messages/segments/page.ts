@@ -6,9 +6,9 @@
 import { assert } from '@warren/kernel'
 import { viewOf } from '../entries/entry.ts'
 import { PageLocation } from './page-location.ts'
-import type { SpillFile } from './spill-files.ts'
 import type { Segment } from './segment.ts'
 import type { Slab } from './slab.ts'
+import type { SpillFile } from './spill-files.ts'
 
 /** Each live bit covers 32 bytes. Every message is at least that long, so no two messages begin in one granule. */
 const GRANULE_SHIFT = 5

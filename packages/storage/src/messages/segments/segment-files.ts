@@ -212,8 +212,8 @@ export class SegmentFiles {
   }
 
   /** Resolves when it is worth retrying after a `DiskFullError`. */
-  roomLater(missing: DiskFullError): Promise<void> {
-    return this.#disk.roomLater(missing)
+  waitForSpace(missing: DiskFullError): Promise<void> {
+    return this.#disk.waitForSpace(missing)
   }
 
   async grow(file: SegmentFile, capacity: number): Promise<void> {

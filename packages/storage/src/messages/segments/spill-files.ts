@@ -8,7 +8,7 @@ import type { BlockOwner } from '../../block.ts'
 import { ENTRY_KIND, KIND_MESSAGE, sealEntry } from '../entries/entry.ts'
 import type { Page } from './page.ts'
 import { PageLocation } from './page-location.ts'
-import type { SpillSegment, SegmentFile, SegmentFiles } from './segment-files.ts'
+import type { SegmentFile, SegmentFiles, SpillSegment } from './segment-files.ts'
 
 interface SpillFilesOptions {
   readonly files: SegmentFiles
@@ -105,7 +105,7 @@ export class SpillFiles {
       }
       if (target.file.bytes >= files.segmentBytes) this.#fill(target)
     } catch (error) {
-      if (error instanceof DiskFullError) await files.roomLater(error)
+      if (error instanceof DiskFullError) await files.waitForSpace(error)
       else onFailure(new Error('writing paged-out messages to a spill file failed', { cause: error }))
     }
   }

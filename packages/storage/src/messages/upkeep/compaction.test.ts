@@ -45,7 +45,7 @@ class Run {
       expect([...(queue?.indexes ?? [])]).toEqual([...held.keys()].sort((a, b) => a - b))
       for (const [i, index] of (queue?.indexes ?? []).entries()) {
         const position = queue?.positions[i] as Position
-        if (!again.isHere(position)) await new Promise<void>((resolve) => again.fetch(position, resolve))
+        if (!again.isInMemory(position)) await new Promise<void>((resolve) => again.fetch(position, resolve))
         again.locate(position)
         const { buffer, contentStart, contentEnd } = again.located
         expect(buffer.subarray(contentStart, contentEnd).equals(held.get(index)?.body ?? Buffer.alloc(0))).toBe(true)

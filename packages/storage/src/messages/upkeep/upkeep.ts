@@ -82,7 +82,7 @@ export class Upkeep {
   /** See `MessageLog.maintain`. */
   maintain(): void {
     const { opened, commit, paging, damage } = this.#options
-    if (!commit.lacksRoom) this.#compaction.maintain()
+    if (!commit.isDiskFull) this.#compaction.maintain()
     paging.maintain()
     damage.reportAll()
     this.#summaries.maintain()

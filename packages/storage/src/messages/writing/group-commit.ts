@@ -39,7 +39,7 @@ export class GroupCommit {
   /** The append sequence up to which a flush has been requested. */
   #askedSequence = 0
   #failed = false
-  #lacksRoom = false
+  #isDiskFull = false
   #isEnding = false
   /** The file for the next segment, created while the current one fills. */
   #nextFile: { readonly id: number; readonly file: Promise<SegmentFile | undefined> } | undefined = undefined
@@ -60,8 +60,8 @@ export class GroupCommit {
   }
 
   /** Whether blocks are waiting for disk space. */
-  get lacksRoom(): boolean {
-    return this.#lacksRoom
+  get isDiskFull(): boolean {
+    return this.#isDiskFull
   }
 
   /** Starts writing the appended entries, after the current write if there is one. */
@@ -127,13 +127,13 @@ export class GroupCommit {
       const isLastTry = this.#isEnding
       try {
         await this.#openFile(block)
-        this.#lacksRoom = false
+        this.#isDiskFull = false
         return
       } catch (error) {
         if (!(error instanceof DiskFullError)) throw error
         if (isLastTry) return this.#giveUp()
-        this.#lacksRoom = true
-        if (!this.#isEnding) await this.#files.roomLater(error)
+        this.#isDiskFull = true
+        if (!this.#isEnding) await this.#files.waitForSpace(error)
       }
     }
   }
@@ -174,7 +174,7 @@ export class GroupCommit {
       if (writeError !== undefined) return this.#putAgain('writing the log failed', writeError, handle, parts, block)
       handle.sync((syncError) => {
         if (syncError !== undefined) return this.#putAgain('syncing the log failed', syncError, handle, parts, block)
-        this.#lacksRoom = false
+        this.#isDiskFull = false
         this.#completed(block)
       })
     })
@@ -184,8 +184,8 @@ export class GroupCommit {
     if (!(error instanceof DiskFullError)) this.fail(new Error(text, { cause: error }))
     else if (this.#isEnding) this.#giveUp()
     else {
-      this.#lacksRoom = true
-      void this.#files.roomLater(error).then(() => {
+      this.#isDiskFull = true
+      void this.#files.waitForSpace(error).then(() => {
         if (!this.#failed) this.#put(handle, parts, block)
       })
     }

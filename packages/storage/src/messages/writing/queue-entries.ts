@@ -73,7 +73,9 @@ export class QueueEntries {
     for (const uid of queues.uidsRecordedUpTo(segmentId)) {
       this.#settlePart(uid, queues.lastEpoch(uid), queues.lastIndex(uid), NO_RANGES, NO_RANGES, 0, 0)
     }
-    notes.forEachRecordedUpTo(segmentId, (uid, key, value) => this.note(uid as QueueUid, 0 as Epoch, 0 as LogIndex, key, value))
+    notes.forEachRecordedUpTo(segmentId, (uid, key, value) =>
+      this.note(uid as QueueUid, 0 as Epoch, 0 as LogIndex, key, value),
+    )
   }
 
   #settlePart(

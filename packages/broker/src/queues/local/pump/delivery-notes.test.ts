@@ -148,7 +148,7 @@ test('a queue can be emptied while the disk is full', async () => {
   disk.bytesMax = 0
   cluster.publish(a, [queue], 'x', { bytes: 2_000_000 })
   await cluster.quiet()
-  expect(messageLog.lacksRoom).toBe(true)
+  expect(messageLog.isDiskFull).toBe(true)
   expect(await cluster.texts(queue, 3, true)).toEqual(['m0', 'm1', 'm2'])
 })
 

@@ -259,7 +259,7 @@ export class DeliveryNotes implements ConfirmParts {
     const sequence = messageLog.appendedSequence
     this.#awaitsLog = true
     this.#awaitsMirrors = mirrors !== undefined
-    if (isDurable && !messageLog.lacksRoom && sequence > messageLog.durableSequence) {
+    if (isDurable && !messageLog.isDiskFull && sequence > messageLog.durableSequence) {
       turn.logDirty()
       this.#dependencies.awaitDurable(sequence, this, part)
       this.#watch() // D5
@@ -307,7 +307,7 @@ export class DeliveryNotes implements ConfirmParts {
   #check(count: number): void {
     const machine = this.#machine
     if (this.isExtending) {
-      if (this.#awaitsLog && this.#dependencies.messageLog.lacksRoom)
+      if (this.#awaitsLog && this.#dependencies.messageLog.isDiskFull)
         this.partDone(this.#attempt * 2) // D5
       else this.#watch()
       return

@@ -217,7 +217,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
     const publisher = this.#publisher
     let parts = publisher.publish(this.#targets, count, message)
     if (duplicateCount > 0) parts = publisher.join(this.#duplicates, duplicateCount, message.isPersistent)
-    message.letGo()
+    message.dropSource()
     if (isAnswered && (isRefused || isUnavailable)) this.partFailed(sequence)
     else if (isAnswered) this.#parts.await(this, sequence, publisher, parts)
     this.considerFlow()

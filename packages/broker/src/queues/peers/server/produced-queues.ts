@@ -70,7 +70,7 @@ export class ProducedQueues {
     const origin = isHad ? readU64(buffer, body) : 0
     this.#message.read(buffer, isHad ? body + PRODUCE_ORIGIN_BYTES : body, end)
     produced.intake.take(sequence, firstEpoch, flags, origin, this.#message)
-    this.#message.letGo()
+    this.#message.dropSource()
     return true
   }
 
