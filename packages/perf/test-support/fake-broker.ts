@@ -1,4 +1,4 @@
-/** As much of a broker as the load tool needs: consumers take messages in turn, nothing is kept. */
+/** A minimal broker for the load tool: it delivers to consumers round-robin and stores nothing. */
 import { createServer, type Server, type Socket } from 'node:net'
 import {
   BASIC_ACK,
@@ -24,16 +24,16 @@ import {
 } from '@warren/codec'
 
 export interface FakeBrokerOptions {
-  /** What to answer instead of the usual; 'drop' ends the socket. */
+  /** Overrides the normal reply. 'drop' closes the socket. */
   readonly answer?: (method: Method) => Method | 'drop' | undefined
-  /** How long connection.close waits for its answer, as behind a backlog. */
+  /** Delays the reply to connection.close, as a backlog would. */
   readonly goodbyeMs?: number
 }
 
 export class FakeBroker {
   readonly received: Method[] = []
   acknowledged = 0
-  /** Answers to connection.close that found the client still there. */
+  /** The number of replies to connection.close that were sent while the client was still connected. */
   goodbyes = 0
   readonly #server: Server
   readonly #options: FakeBrokerOptions

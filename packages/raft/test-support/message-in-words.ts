@@ -1,4 +1,4 @@
-/** One line for a message, as transcripts show it. Places in a log are written term:index. */
+/** Formats a message as one line of a transcript. Log positions are written as term:index. */
 import { assertNever } from '@warren/kernel'
 import type { AppendEntriesReply, Message } from '../src/protocol/message.ts'
 

@@ -1,6 +1,6 @@
 /**
- * Servers in one place for tests: every message is delivered, cut or kept by hand, disks sync at once or when told to.
- * What happens is written down, one line each, in the order it happens. No randomness: all election timeouts are equal.
+ * A Raft group in one process. The test delivers or drops each message and decides when disks sync. Every event is
+ * recorded as one line. There is no randomness, so all election timeouts are equal.
  */
 import { assert, present, type Random } from '@warren/kernel'
 import type { Configuration, PeerId } from '../src/protocol/configuration.ts'
@@ -19,7 +19,7 @@ type Server = {
   hardState: HardState
   entries: Entry[]
   snapshot: Snapshot | undefined
-  /** The state machine: what was applied, in words. */
+  /** The state machine: the applied entries as text. */
   applied: string[]
   isHeld: boolean
   held: Ready | undefined
@@ -38,7 +38,7 @@ export class RaftGroup {
     for (const id of voters) this.#add(id, { voters: [...voters], learners: [] })
   }
 
-  /** A server that waits to be added. */
+  /** Adds a server that is not a member yet. */
   join(id: PeerId): void {
     this.#add(id, NO_MEMBERS)
   }
@@ -51,17 +51,16 @@ export class RaftGroup {
     return this.#server(id).node !== undefined
   }
 
-  /** What its state machine has applied, as text. */
   applied(id: PeerId): readonly string[] {
     return this.#server(id).applied
   }
 
-  /** What its disk has. */
+  /** The server's persisted state. */
   stored(id: PeerId): { readonly hardState: HardState; readonly entries: readonly Entry[] } {
     return this.#server(id)
   }
 
-  /** Calls the node, then does what it wants done. */
+  /** Calls the node, then processes its Readies. */
   call<T>(id: PeerId, action: (node: RaftNode) => T): T {
     const result = action(this.node(id))
     this.work(id)
@@ -112,7 +111,7 @@ export class RaftGroup {
     this.call(message.to, (node) => node.step(message))
   }
 
-  /** Until no one has anything more to say. */
+  /** Delivers messages until none is left. */
   deliverAll(): void {
     for (let i = 0; this.mail.length > 0; i += 1) {
       assert(i < 10_000, 'the servers never stop talking')
@@ -141,7 +140,7 @@ export class RaftGroup {
     server.isHeld = false
   }
 
-  /** From what its disk has; a memory-only server from nothing. */
+  /** Restarts a server from its persisted state, or with an empty log if it is memory-only. */
   start(id: PeerId, memoryOnly = false): void {
     const server = this.#server(id)
     if (memoryOnly) {
@@ -153,7 +152,7 @@ export class RaftGroup {
     server.node = this.#boot(id, server)
   }
 
-  /** Stores the state as of what is applied and forgets the entries. */
+  /** Takes a snapshot at the applied index and drops the entries up to it. */
   compact(id: PeerId): void {
     const server = this.#server(id)
     const node = this.node(id)
@@ -163,7 +162,7 @@ export class RaftGroup {
     node.compact(snapshot.index)
   }
 
-  /** Does all that is ready. */
+  /** Processes all of the server's Readies. */
   work(id: PeerId): void {
     const server = this.#server(id)
     const node = present(server.node)

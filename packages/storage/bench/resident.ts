@@ -22,14 +22,14 @@ import { MessageLog } from '../src/index.ts'
 const MESSAGES = Number(process.env['MESSAGES'] ?? 1_000_000)
 const CHURN_MS = Number(process.env['CHURN_MS'] ?? 8000)
 const BODY_BYTES = 1024
-/** Messages appended in one turn of the event loop, as one read of a socket brings them. */
+/** Messages appended per turn of the event loop, as from one socket read. */
 const TURN_MESSAGES = 64
-/** What the broker would let publishers have unsynced before it pauses them. */
+/** The unsynced bytes at which the broker would pause publishers. */
 const UNSYNCED_BYTES_MAX = 16 * 1024 * 1024
 const UID = 1 as QueueUid
 const EPOCH = 1 as Epoch
 
-/** Microseconds by powers of two: no memory that grows while it measures. */
+/** A fixed-size histogram of microseconds, with buckets at powers of two. */
 class Histogram {
   readonly #counts = new Float64Array(32)
   #total = 0
@@ -42,7 +42,7 @@ class Histogram {
     if (ms > this.max) this.max = ms
   }
 
-  /** Upper border of the class, in milliseconds. */
+  /** The upper bound of the bucket, in milliseconds. */
   at(share: number): string {
     let seen = 0
     for (let i = 0; i < 32; i += 1) {
@@ -54,8 +54,8 @@ class Histogram {
 }
 
 /**
- * Turns of the event loop and collections of one phase. `cpu` is what the thread itself used of a turn: on a machine
- * that is shared the rest is waiting for a core.
+ * Measures the event loop turns and garbage collections of one phase. `cpu` is the thread's CPU time in a turn. On a
+ * shared machine, the rest is spent waiting for a core.
  */
 class Phase {
   readonly #turns = new Histogram()

@@ -13,7 +13,7 @@ import { NO_PAUSE, STEP_BYTES } from './pause.ts'
 
 const OWNER: BlockOwner = { id: 3, seed: 7, crc32 }
 
-/** A file of zeroes with one block of eight octets in it. */
+/** A file of zeroes with one block of eight bytes in it. */
 function fileWithBlockAt(offset: number): BlockFile {
   const bytes = Buffer.alloc(2 * STEP_BYTES + 100)
   const payload = bytes.subarray(offset + BLOCK_HEADER_BYTES, offset + BLOCK_HEADER_BYTES + 8).fill('x')
@@ -37,7 +37,7 @@ test('a search that finds nothing pauses at each step', async () => {
   expect(pauses).toBe(3)
 })
 
-test('a large block is checked in steps, to its last octet', async () => {
+test('a large block is checked in steps, to its last byte', async () => {
   const blockBytes = 2 * STEP_BYTES + 100
   const bytes = Buffer.alloc(blockBytes + 50, 'x')
   sealBlock(bytes, [bytes.subarray(BLOCK_HEADER_BYTES, blockBytes)], blockBytes, 1, OWNER)

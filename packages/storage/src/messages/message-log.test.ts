@@ -162,7 +162,7 @@ test('a message is readable while it is being written, and its memory stays unti
   const { position } = append(log, 'here', [FIRST, 1])
   log.flush()
   expect(read(log, position)).toBe('here')
-  // Fills the chunk, so that only the write keeps it.
+  // Fills the page, so that only the write keeps it.
   const others = Array.from({ length: 30 }, (_, i) => append(log, `more ${i}`, [FIRST, 2 + i]).position)
   log.release(position)
   for (const other of others) log.release(other)

@@ -1,9 +1,9 @@
-// Makes a message log for stored-log.test.ts, by the version whose clone this file lies in:
+// Writes a message log fixture for stored-log.test.ts, using the version that is checked out:
 //
 //   node scripts/bootstrap.js packages/storage/test-support/stored-log/make-log.ts FILE
 //
-// Small segments, so that many have come and gone: messages of one to three queues, some large, settled at random and moved away from
-// among dead ones; queues whose last message is long gone; epochs that follow one another.
+// Segments are small, so that many are retired. The log has messages in one to three queues, some large, that are
+// settled at random and compacted, as well as queues that have long been empty and several epochs.
 import { writeFileSync } from 'node:fs'
 import { crc32 } from 'node:zlib'
 import { ByteWriter, encodeContent } from '@warren/codec'
@@ -69,7 +69,7 @@ function publish(log: MessageLog, number: number): void {
   log.retain(position, targets.length - 1)
 }
 
-/** The last queue keeps what it has, so that some of it is moved. */
+/** The last queue keeps its messages, so that some of them are compacted. */
 function settle(log: MessageLog, queue: Queue): void {
   if (queue === queues.at(-1) && random.below(10) > 0) return
   const from = random.below(queue.held.length)
@@ -88,7 +88,7 @@ async function run(): Promise<void> {
   for (let step = 0; step < STEPS; step += 1) {
     publish(log, step)
     const queue = queues[random.below(QUEUES)] as Queue // Below the length.
-    // Two queues have nothing any more for the last third of the run.
+    // Two queues stay empty for the last third of the run.
     const isLeft = step > (2 * STEPS) / 3 && queue.uid < 102
     settle(log, queue)
     if (isLeft) while (queue.held.length > 0) settle(log, queue)

@@ -1,4 +1,4 @@
-// Makes a message log with summaries of its segments for summaries.test.ts, by the version whose clone this file lies in:
+// Writes a message log fixture with summaries for summaries.test.ts, using the version that is checked out:
 //
 //   node scripts/bootstrap.js packages/storage/test-support/stored-log/make-summarized.ts FILE
 import { writeFileSync } from 'node:fs'

@@ -1,10 +1,10 @@
-// A message log as a version has left it, and what was live in it: one small file.
+// A fixture file: a message log as one version wrote it, and the messages that were live in it.
 import { brotliCompressSync, brotliDecompressSync } from 'node:zlib'
 import { copyBody } from '@warren/codec'
 import type { Position, QueueUid } from '@warren/kernel'
 import type { MessageLog, RecoveredQueue } from '../../src/index.ts'
 
-/** What recovery finds of one queue. */
+/** The expected recovery result for one queue. */
 export interface StoredQueue {
   readonly uid: number
   readonly lastIndex: number
@@ -14,12 +14,12 @@ export interface StoredQueue {
 }
 
 interface StoredLog {
-  /** As the names of a directory; without the zeroes at their ends. */
+  /** By file name, without trailing zeroes. */
   readonly files: ReadonlyMap<string, { readonly bytes: number; readonly content: Buffer }>
   readonly queues: readonly StoredQueue[]
 }
 
-/** Of a body its length and how it begins. */
+/** Describes each body by its length and first bytes. */
 export function queuesOf(log: MessageLog, recovered: ReadonlyMap<QueueUid, RecoveredQueue>): readonly StoredQueue[] {
   return Array.from(recovered, ([uid, { indexes, positions, lastIndex, lastEpoch }]) => {
     const messages = Array.from(indexes, (index, i) => {

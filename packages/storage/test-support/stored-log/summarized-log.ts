@@ -1,4 +1,4 @@
-// A log of two queues whose older messages are settled here and there, in many segments, most of which have summaries.
+// A log of two queues with scattered settles, in many segments, most of which have summaries.
 import { crc32 } from 'node:zlib'
 import { type Epoch, type LogIndex, type Position, type QueueUid, SeededRandom, SILENT_LOG } from '@warren/kernel'
 import type { MemoryDisk } from '@warren/testkit/fakes'
@@ -8,7 +8,7 @@ import type { StoredQueue } from './stored-log.ts'
 
 const MESSAGES = 1_500
 const SEGMENT_BYTES = 32_768
-/** Gone entirely; its last index is to be remembered. */
+/** A queue that is drained completely. Its last index must survive. */
 const DRAINED = 9 as QueueUid
 const HELD = [7 as QueueUid, 8 as QueueUid]
 
@@ -16,7 +16,7 @@ export function openSummarized(
   disk: MemoryDisk,
   segmentBytes = SEGMENT_BYTES,
   pageBytes = 4096,
-  /** Any limit makes summaries; this one keeps everything. */
+  /** Any finite budget enables summaries. This one pages nothing out. */
   memoryBytes = Number.MAX_SAFE_INTEGER,
 ): ReturnType<typeof MessageLog.open> {
   const onFailure = (error: Error): never => {
@@ -26,7 +26,7 @@ export function openSummarized(
   return MessageLog.open({ disk, crc32, log: SILENT_LOG, nodeId: 'stored', salt: 3, ...sizes, onFailure })
 }
 
-/** Returns what the queues hold. */
+/** Returns the live messages of each queue. */
 export async function fillWithSummaries(
   disk: MemoryDisk,
   segmentBytes = SEGMENT_BYTES,
@@ -74,7 +74,7 @@ function settle(log: MessageLog, uid: QueueUid, index: number): void {
   log.appendSettle(uid, 1 as Epoch, 0 as LogIndex, Float64Array.of(index), Float64Array.of(1), 1)
 }
 
-/** As `fillWithSummaries` returns them; contents are read from the disk. */
+/** Describes the recovered queues like `fillWithSummaries`, reading the contents from disk. */
 export async function heldQueues(log: MessageLog, recovered: RecoveredQueues): Promise<readonly StoredQueue[]> {
   const queues: StoredQueue[] = []
   for (const uid of HELD) {

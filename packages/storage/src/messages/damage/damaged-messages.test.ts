@@ -130,9 +130,9 @@ test('wherever a bit of an entry has changed, a start misses that message and no
     const bytes = damaged.files.get(name)
     bytes?.writeUInt8(bytes.readUInt8(byte) ^ 0x10, byte)
     const start = await found(damaged)
-    expect(start.whole, `octet ${byte - at + 46}`).toEqual(allBut(50))
+    expect(start.whole, `byte ${byte - at + 46}`).toEqual(allBut(50))
     if (byte >= at - 14) expect([start.damaged, start.lines]).toEqual([[50], []])
-    else expect(start.toldCount + start.lines.length, `octet ${byte - at + 46}`).toBe(1)
+    else expect(start.toldCount + start.lines.length, `byte ${byte - at + 46}`).toBe(1)
   }
 })
 

@@ -12,7 +12,7 @@ test('checksums are those of XXH32', () => {
   expect(of('', 0x9e3779b1)).toBe('36b78ae7')
 })
 
-test('any octet that changes is seen, wherever the range lies', () => {
+test('any byte that changes is seen, wherever the range lies', () => {
   const bytes = Buffer.from(Array.from({ length: 90 }, (_, i) => (i * 73) & 255))
   const view = viewOf(bytes)
   for (let end = 40; end < 80; end += 1) {

@@ -31,7 +31,7 @@ test('what a drained backlog took goes back, but for a little', () => {
   expect(kept.length * PAGE_BYTES).toBe(store.bytes)
 })
 
-test('chunks in use keep what they hold while others beside them come and go', () => {
+test('pages in use keep what they hold while others beside them come and go', () => {
   const store = new PageStore(PAGE_BYTES)
   const pages = taken(store, 300)
   const kept = pages.filter((_, i) => i % 50 === 0)

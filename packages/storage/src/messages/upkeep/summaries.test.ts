@@ -46,7 +46,7 @@ test('where everything stays in memory summaries are neither read nor kept', asy
   await log.close()
 })
 
-test('chunks of the usual size are read back, too', async () => {
+test('pages of the usual size are read back, too', async () => {
   const disk = new MemoryDisk()
   const segmentBytes = 131_072
   const queues = await fillWithSummaries(disk, segmentBytes)
