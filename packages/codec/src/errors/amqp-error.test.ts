@@ -87,7 +87,7 @@ test('what cannot be decoded is answered with a reason', () => {
   expect(decodeErrorToAmqp({ kind: 'truncated' }, 50, 10)).toMatchObject({ code: 502, classId: 50, methodId: 10 })
   expect(decodeErrorToAmqp({ kind: 'unknownFieldType', tag: 0x7a }).text).toContain("'z'")
   expect(decodeErrorToAmqp({ kind: 'tooDeep', depthMax: 64 }).text).toContain('64')
-  expect(decodeErrorToAmqp({ kind: 'trailingBytes', bytes: 3 }).text).toContain('3 octets')
+  expect(decodeErrorToAmqp({ kind: 'trailingBytes', bytes: 3 }).text).toContain('3 bytes')
   expect(decodeErrorToAmqp({ kind: 'invalidText' }).text).toContain('UTF-8')
   expect(decodeErrorToAmqp({ kind: 'wrongClass', classId: 20 }).code).toBe(505)
 })

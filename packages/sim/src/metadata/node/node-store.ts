@@ -98,7 +98,11 @@ export class RealStore implements NodeStore {
   open(opened: Opened, failed: (error: Error) => void): void {
     const { life, name } = this.#process
     const salt = this.#world.random.below(2 ** 32)
-    RaftLog.open(this.#disk, (bytes, seed) => digestBytes(bytes, seed), { nodeId: name, salt, reserveBytes: ROOM_BYTES })
+    RaftLog.open(this.#disk, (bytes, seed) => digestBytes(bytes, seed), {
+      nodeId: name,
+      salt,
+      reserveBytes: ROOM_BYTES,
+    })
       .then(
         (recovered) => {
           if (this.#process.life !== life) return

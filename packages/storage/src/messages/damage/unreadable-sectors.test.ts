@@ -101,9 +101,9 @@ test('what the disk does not give back costs the messages that it hits, and the 
   expect(await readAll(log, positions)).toEqual(hit)
   expect(new Set(told.map(({ position }) => positions.indexOf(position)))).toEqual(new Set(hit))
   expect(told.every(({ file, offset }) => disk.files.get(file)?.readUInt32BE(offset) === ENTRY_BYTES)).toBe(true)
-  expect(lines.some((line) => line.startsWith('the disk does not give back') && line.includes('"offset":8192'))).toBe(
-    true,
-  )
+  expect(
+    lines.some((line) => line.startsWith('message log read failed: treating') && line.includes('"offset":8192')),
+  ).toBe(true)
 
   log.damage.onFound = (messages) => {
     for (const { position } of messages) log.release(position)
@@ -151,7 +151,7 @@ test.each([0, Number.POSITIVE_INFINITY])(
       return position === undefined || log.damage.has(position)
     })
     expect(lost).toEqual(hit)
-    expect(lines.filter((line) => line.startsWith('the disk does not give back')).length).toBe(segments.length)
+    expect(lines.filter((line) => line.startsWith('message log read failed: treating')).length).toBe(segments.length)
     expect(onFailure).not.toHaveBeenCalled()
     await log.close()
   },
