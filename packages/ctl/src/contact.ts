@@ -1,4 +1,4 @@
-/** Whom to ask, and as whom. */
+/** Finds the address of the target node and the credentials for it. */
 
 import { fail, ok, type Result } from '@warren/kernel'
 import type { ControlFailure, ExecuteOptions, NodeLocation } from '@warren/rpc/client'
@@ -37,7 +37,10 @@ export function clientName({ osProcessId, hostName }: Pick<CtlRun, 'osProcessId'
   return `ctl-${osProcessId}@${hostName}`
 }
 
-/** Whoever answers must not be another node: its port may belong to that one by now. With a port, the host may be an address of the machine. */
+/**
+ * The name that the responding node must have, because another node may have taken over the port. With an explicit
+ * port, the host may be any address of the machine, and is not compared.
+ */
 function nameToCheck({ spec, node }: Invocation, { source }: NodeLocation): string {
   return source === 'explicit' && spec.whileDown === undefined ? node.replace(/@.*/, '@') : node
 }

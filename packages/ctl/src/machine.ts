@@ -1,4 +1,4 @@
-/** What a run of `ctl` finds around it on this machine: files, processes, and the nodes that it may ask. */
+/** The real implementation of ctl's dependencies: files, processes and local nodes. */
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
@@ -11,7 +11,7 @@ type Machine = Omit<CtlRun, 'program' | 'argv' | 'output' | 'password'>
 
 const STANDARD_INPUT = 0
 
-/** `writeText`: takes what belongs on standard output and no formatter has seen. */
+/** `writeText` writes unformatted text to standard output. */
 export function thisMachine(writeText: (text: string) => void): Machine {
   return {
     environment: process.env,
@@ -50,7 +50,7 @@ function writeDefinitions(file: string, text: string, writeText: (text: string) 
     return undefined
   }
   try {
-    writeFileSync(file, text, { mode: 0o600 }) // It has the hashes of passwords.
+    writeFileSync(file, text, { mode: 0o600 }) // The file contains password hashes.
     return undefined
   } catch (error) {
     return error instanceof Error ? error.message : String(error)
@@ -65,7 +65,7 @@ function filesIn(folder: string): readonly string[] | undefined {
       .map((name) => join(folder, name))
     return files.filter((file) => statSync(file, { throwIfNoEntry: false })?.isDirectory() !== true)
   } catch {
-    return undefined // It is not a folder that can be read.
+    return undefined // The path is not a readable folder.
   }
 }
 
@@ -77,7 +77,7 @@ function bytesIfThere(file: string | number): Buffer | undefined {
   try {
     return readFileSync(file)
   } catch {
-    return undefined // Whatever the reason: there is nothing to be had from it.
+    return undefined // Callers treat an unreadable file like a missing one.
   }
 }
 

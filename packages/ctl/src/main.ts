@@ -1,4 +1,4 @@
-/** `ctl`: the process around `runCtl`. */
+/** Connects `runCtl` to the process. */
 
 import { passwordInput } from './invocation/password.ts'
 import { programOf } from './invocation/program.ts'
@@ -8,7 +8,7 @@ import { runCtl } from './run-ctl.ts'
 import { EXIT_SOFTWARE } from './spec/exit-code.ts'
 
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-  if (error.code === 'EPIPE') process.exit(0) // `ctl list_queues | head`: whoever reads has enough.
+  if (error.code === 'EPIPE') process.exit(0) // The reader has closed the pipe, as in `ctl list_queues | head`.
   process.stderr.write(`Error:\nthe output could not be written: ${error.message}\n`)
   process.exit(EXIT_SOFTWARE)
 })
@@ -26,7 +26,7 @@ try {
     password: passwordInput(process.stdin),
   })
 } catch (error) {
-  // A fault of ctl itself: the user gets one line, never a stack.
+  // A bug in ctl is reported in one line, without a stack trace.
   const reason = error instanceof Error ? error.message : String(error)
   process.stderr.write(escapeTerminalControls(`Error:\nctl failed: ${reason}\n`))
   process.exitCode = EXIT_SOFTWARE

@@ -1,4 +1,4 @@
-/** `wait`: until the application of a node runs whose process is given by its id, or by a file that has it. */
+/** `wait`: waits for the application of a node whose process is given by its id or by a PID file. */
 
 import { fail, ok, type Result } from '@warren/kernel'
 import type { ControlFailure, Json } from '@warren/rpc/client'
@@ -8,12 +8,12 @@ import { EXIT_CONFIG, EXIT_TIMEOUT, EXIT_UNAVAILABLE } from './spec/exit-code.ts
 
 export interface NodeWait {
   readonly processes: ProcessWatch
-  /** How await_startup ends after a second; with EXIT_CONFIG where there is no cookie yet. */
+  /** Runs `await_startup` for one second. Fails with EXIT_CONFIG while the cookie does not exist. */
   askStartup(): Promise<Result<Json | undefined, ControlFailure>>
   say(text: string): void
 }
 
-/** For the file to appear, and for the process to answer; RabbitMQ's. The start itself takes as long as it takes. */
+/** RabbitMQ's default limit for the file to appear, and for the process to respond. The start itself has no limit. */
 const PATIENCE_SECONDS = 10
 const STEP_MS = 100
 
@@ -30,7 +30,7 @@ export async function waitForNode(
   const timeout: ControlFailure = { kind: 'timeout', timeoutMs }
   let silence: ControlFailure = timeout
   for (let silentMs = 0; silentMs <= timeoutMs; ) {
-    // Where it has ended, whoever answers is another one: a start beside a running node gives up.
+    // If the process has exited, a response would come from another node, such as the one that kept it from starting.
     if (!processes.isAlive(found.value)) return refused('process_not_running')
     const started = await askStartup()
     if (!started.ok && isSilent(started.error)) {
@@ -64,7 +64,7 @@ function isBooting(failure: ControlFailure): boolean {
   return failure.kind === 'timeout' || (failure.kind === 'commandFailed' && failure.exitCode === EXIT_TIMEOUT)
 }
 
-/** A file that is older than the process, after a restart of the machine say, names one that is gone. */
+/** A stale file, for example after a reboot, names a process that no longer exists, so the wait continues. */
 async function findProcess(
   { options, arguments: [file = ''] }: Invocation,
   timeoutMs: number,

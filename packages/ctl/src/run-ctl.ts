@@ -1,4 +1,7 @@
-/** One run of `ctl`: parse, find the node and the cookie, ask, show. Resolves to the exit code; never rejects for a user's mistake. */
+/**
+ * One run of ctl: parses the command line, finds the node and the cookie, sends the request and prints the result.
+ * Resolves to the exit code, and never rejects for a user's mistake.
+ */
 import { assertNever } from '@warren/kernel'
 import type { ControlFailure, ExecuteOptions, Json } from '@warren/rpc/client'
 import { parseCommandLine } from './command-line/command-line.ts'
@@ -24,9 +27,9 @@ import { runWhileDown } from './run/stopped-node.ts'
 import type { Invocation } from './spec/command-spec.ts'
 import { EXIT_TIMEOUT, EXIT_UNAVAILABLE } from './spec/exit-code.ts'
 
-/** The shells ask with it: see completion/. */
+/** The completion scripts pass this option: see `shell-scripts.ts`. */
 const COMPLETE = '--auto-complete'
-/** How much longer than the node we wait, where the node itself keeps to the limit. */
+/** The extra time that ctl waits when the node enforces the timeout itself. */
 const GRACE_MS = 5000
 const PROBE_MS = 2000
 
@@ -62,7 +65,6 @@ export async function runCtl(given: CtlRun): Promise<number> {
   }
 }
 
-/** Of rabbitmq-plugins. */
 async function runPluginCommand(invocation: Invocation, run: CtlRun): Promise<number> {
   const { output } = run
   new ResultWriter(invocation, output).banner()
@@ -133,10 +135,7 @@ async function runCommand(invocation: Invocation, run: CtlRun): Promise<number> 
   return showValue(outcome.value, { writer, invocation, run, caller, watched })
 }
 
-/**
- * `wait`. The node is looked for each time it is asked: only when it listens is it known where, and it makes the cookie when it starts
- * for the first time.
- */
+/** The node is located again for each attempt, because its port and its cookie may not exist until it has started. */
 async function runWait(invocation: Invocation, run: CtlRun): Promise<number> {
   const writer = new ResultWriter(invocation, run.output)
   let cookie: Uint8Array = new Uint8Array()
@@ -162,7 +161,7 @@ async function callerWith(cookie: Uint8Array, run: CtlRun): Promise<Caller> {
   return { clientName: clientName(run), homeDirectory, cookie, localNodes: await run.localNodes() }
 }
 
-/** Whether the application of another member runs, as far as it can be asked. */
+/** False also if the member cannot be reached. */
 async function runs(
   node: string,
   { cookie, tls, ...run }: CtlRun & { readonly cookie: Uint8Array; readonly tls: ExecuteOptions['tls'] },
@@ -182,12 +181,12 @@ async function runs(
   return answer.ok && isFacts(answer.value) && answer.value['running'] === true
 }
 
-/** Nobody answers there, or somebody else. */
+/** A timeout does not prove that the process is down. */
 function isDown(failure: ControlFailure): boolean {
   return failure.kind === 'unreachable' && failure.reason !== 'noAnswer'
 }
 
-/** `stop <pidfile>`: the process whose end is waited for. */
+/** The process that `stop <pidfile>` waits for. */
 function watchedProcess(invocation: Invocation, { processes }: CtlRun): number | undefined | 'none' {
   const file = invocation.spec.name === 'stop' ? invocation.arguments[0] : undefined
   return file === undefined ? undefined : (processIdIn(processes.readFile(file)) ?? 'none')
@@ -199,7 +198,7 @@ async function showValue(value: Json | undefined, ending: Ending & { readonly wr
     run.output.writeError(diagnosticsText(unreachableFrom(value), caller))
     return EXIT_UNAVAILABLE
   }
-  // The node says itself which process is about to end, unless it is not waited for.
+  // The response to `shutdown` has the process id, unless `--no-wait` was given.
   const ownPid = invocation.spec.name === 'shutdown' && isFacts(value) ? Number(value['pid']) : undefined
   const watched = ending.watched ?? ownPid
   if (watched !== undefined && !(await waitForEnd(watched, run.processes, limitSeconds(invocation) * 1000))) {
@@ -212,7 +211,7 @@ async function showValue(value: Json | undefined, ending: Ending & { readonly wr
   return invocation.spec.exitCodeOf?.(value, invocation) ?? 0
 }
 
-/** Resolves to the exit code of the first part that failed; the others are shown all the same. */
+/** Resolves to the exit code of the first part that failed. The remaining parts still run. */
 async function showReport(value: Json | undefined, report: Invocation, run: CtlRun): Promise<number> {
   const vhosts = isFacts(value) ? factList(value, 'vhosts').map(String) : []
   let exitCode = 0

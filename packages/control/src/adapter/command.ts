@@ -53,7 +53,7 @@ export function exactArguments(request: ControlRequest, count: number): readonly
   return request.arguments
 }
 
-/** The argument at `index`; `exactArguments` or a default has made sure that it is there. */
+/** Throws CommandRefusal if the argument is missing. */
 export function argument(request: ControlRequest, index: number): string {
   const value = request.arguments[index]
   if (value === undefined) throw new CommandRefusal(usage('not enough arguments.'))

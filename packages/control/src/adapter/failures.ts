@@ -1,7 +1,4 @@
-/**
- * What a refused command tells the operator: the text as `ctl` prints it on standard error, and the exit code. Texts and
- * codes are those of RabbitMQ 3.10's command line.
- */
+/** The error texts and exit codes of ctl commands. They follow the command line of RabbitMQ 3.10. */
 import { domainErrorText } from '@warren/model'
 import type { ActionError } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
@@ -24,7 +21,7 @@ export function failure(exitCode: number, text: string): Failure {
   return { kind: 'error', exitCode, text }
 }
 
-/** Most refusals of a command that ran: `Error:` on a line of its own. */
+/** The usual form of an error, with `Error:` on its own line. */
 export function refused(text: string, exitCode = EXIT_UNAVAILABLE): Failure {
   return failure(exitCode, `Error:\n${text}`)
 }
@@ -53,11 +50,11 @@ export function unsupportedName(kind: 'invalidHead' | 'invalidHost'): Failure {
   return failure(EXIT_BAD_DATA, `Unsupported node name: ${why}`)
 }
 
-/** `awaited`: what the start that is under way waits for. */
+/** `awaited` describes the nodes that a start in progress is waiting for. */
 export function wrongState(needed: 'running' | 'stopped', awaited?: string): Failure {
   const text = `Error: this command requires the 'rabbit' app ${OTHER_STATE[needed]}`
   if (awaited === undefined) return failure(EXIT_USAGE, text)
-  // 'start_app' is no advice for it.
+  // The advice to run 'start_app' does not apply to a node that is starting.
   return failure(EXIT_USAGE, `${text.replace(/ Start it .*/, '')}\nIt is being started, ${awaited}`)
 }
 
@@ -92,12 +89,12 @@ export function noSuchUser(user: string): Failure {
   return refused(`User "${user}" does not exist`, EXIT_NO_USER)
 }
 
-/** Where RabbitMQ shows the Erlang term. */
+/** For the commands in which RabbitMQ shows the Erlang term. */
 export function noSuchUserTerm(user: string): Failure {
   return refused(`{:no_such_user, ${JSON.stringify(user)}}`)
 }
 
-/** Commands on vhosts themselves print this without `Error:`. */
+/** RabbitMQ's vhost commands print this text without `Error:`. */
 export function noSuchVhost(vhost: string): Failure {
   return failure(EXIT_BAD_DATA, `Virtual host '${vhost}' does not exist`)
 }

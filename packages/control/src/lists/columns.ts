@@ -1,8 +1,7 @@
-/** Which columns a list is to have. */
 import { CommandRefusal } from '../adapter/command.ts'
 import { usage } from '../adapter/failures.ts'
 
-/** The columns asked for, or `preset`. Throws CommandRefusal when there is an unknown one. */
+/** The requested columns, or `preset`. Throws CommandRefusal for an unknown column. */
 export function chosenColumns(
   given: readonly string[] | undefined,
   known: readonly string[],

@@ -32,7 +32,7 @@ import {
   listVhosts,
 } from './metadata-lists.ts'
 
-/** Rows made and sent in one turn of the event loop, so that a long list delays neither clients nor heartbeats: a few ms. */
+/** Sending this many rows blocks the event loop for a few milliseconds. */
 const EMITTED_AT_ONCE = 1000
 const CONNECTION_PRESET = ['user', 'peer_host', 'peer_port', 'state']
 const CHANNEL_PRESET = ['pid', 'user', 'consumer_count', 'messages_unacknowledged']
@@ -46,9 +46,9 @@ const CONSUMER_PRESET = [
   'arguments',
 ]
 
-/** What a list is made of; `warnings` go to standard error, so that a part that is missing is not missed in silence. */
+/** ctl prints `warnings` to standard error, so that an incomplete list is noticed. */
 export interface Listed {
-  /** Made while they are sent, over several turns: from records, which never change, not from tables. */
+  /** The rows are built over several turns, so they must come from immutable records and not from live tables. */
   readonly rows: Iterable<Row>
   readonly warnings: readonly string[]
 }
@@ -81,7 +81,7 @@ function list(rowsOf: (context: AppContext) => Listed | Promise<Listed>): Contro
   return {
     needs: 'running',
     async run(context): Promise<ControlReply> {
-      // Any node answers the same: first catch up with what was committed before the question.
+      // Every node gives the same rows once it has applied the changes that were committed before the request.
       const barrier = await context.app.barrier()
       const { rows, warnings } = await rowsOf(context)
       let emitted = 0

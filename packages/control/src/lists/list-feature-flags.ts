@@ -20,7 +20,7 @@ export function listFeatureFlags({ app, request }: AppContext): Listed {
   return { rows: featureFlagRows(app.metadata, columns), warnings: [] }
 }
 
-/** By name; all columns where none are named. */
+/** Sorted by name. The default is all columns. */
 export function featureFlagRows(metadata: Metadata, columns: readonly string[] = Object.keys(COLUMNS)): readonly Row[] {
   return featureFlagFacts(metadata).map((flag) => toRow(flag, COLUMNS, columns))
 }

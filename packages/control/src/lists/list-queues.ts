@@ -1,6 +1,6 @@
 /**
- * list_queues: the metadata says which queues there are, each queue's leader has the numbers. Only when a column needs
- * them are the leaders asked, each once. A queue that is down, or whose leader does not answer, has blanks there.
+ * `list_queues`. The queues come from the metadata, and their leaders are queried only if a column needs statistics.
+ * Those columns are blank for a queue that is down or whose leader does not respond.
  */
 import type { NodeId, VhostName } from '@warren/kernel'
 import { policyDefinitionText, type QueueRecord } from '@warren/model'
@@ -34,7 +34,6 @@ import { chosenColumns } from './columns.ts'
 import type { Listed } from './list-commands.ts'
 
 type QueueItem = QueueView & {
-  /** The consumer that has the queue to itself. */
   readonly exclusiveConsumer: Row | undefined
 }
 type Live = (statistics: StatisticsJson) => Json
@@ -58,7 +57,7 @@ const STATIC_COLUMNS: Columns<QueueItem> = {
   type: ({ record }) => record.settings.type,
   members: (item) => quorumMembers(item.record)?.map((node) => nodeName(item, node)) ?? ABSENT,
   online: (item) => onlineMembers(item)?.map((node) => nodeName(item, node)) ?? ABSENT,
-  // Not of RabbitMQ's list of classic queues.
+  // RabbitMQ does not list the remaining columns for classic queues.
   leader: (item) => nodeName(item, item.record.leader),
   mirrors: (item) => nodeNames(item, item.record.mirrors),
   synchronised_mirrors: (item) => nodeNames(item, synchronisedMirrors(item.record)),
@@ -93,12 +92,12 @@ const LIVE_COLUMNS: Readonly<Record<string, Live>> = {
   consumer_utilisation: consumerCapacity,
   consumer_capacity: consumerCapacity,
   memory: queueMemoryBytes,
-  // Not RabbitMQ's.
+  // RabbitMQ does not have the remaining columns.
   messages_deduplicated: ({ duplicates }) => duplicates ?? ABSENT,
   deduplication_ids: ({ idsRemembered }) => idsRemembered ?? ABSENT,
 }
 
-/** For these the leader looks at each message. */
+/** The leader scans every message for these columns. */
 const CONTENTS_COLUMNS = ['messages_persistent', 'message_bytes_persistent', 'head_message_timestamp', 'disk_writes']
 
 const COLUMNS: Columns<QueueItem> = {
@@ -116,7 +115,7 @@ export async function listQueues(context: AppContext): Promise<Listed> {
   const columns = chosenColumns(request.columns, Object.keys(COLUMNS), PRESET)
   const members = membersOf({ app })
   const isDown = (record: QueueRecord): boolean => isQueueDown(record, members)
-  const vhost = vhostOption(request) as VhostName // Looked up only.
+  const vhost = vhostOption(request) as VhostName // Only looked up.
   const records = [...app.metadata.queues(vhost)].filter((record) => isWanted(context, record, isDown(record)))
   const warnings: string[] = []
   const up = records.filter((record) => !isDown(record))
@@ -167,7 +166,7 @@ async function exclusiveConsumers(
   return new Map(exclusive.map((row) => [row['queue_name'] ?? ABSENT, row]))
 }
 
-/** While its mirrors are filled `{syncing, N}`, as in RabbitMQ; here it goes on meanwhile. */
+/** The state is `{syncing, N}` during synchronisation, as in RabbitMQ, although the queue stays available. */
 function stateOf(item: QueueItem): Json {
   const state = queueState(item)
   return typeof state === 'string' ? state : ['syncing', state.syncing]
@@ -178,7 +177,7 @@ function replicaPid({ record, members }: QueueItem, replica: NodeId): string {
   return member === undefined ? ABSENT : showQueueProcessId(member.name, member.incarnation, record.uid)
 }
 
-/** Blank for a queue that is not mirrored. A process there is of a mirror only while its node runs. */
+/** Blank for a queue that is not mirrored. Only mirrors on running nodes are listed. */
 function mirrorPids(item: QueueItem, mirrors: readonly NodeId[]): Json {
   if (!isMirrored(item.record)) return ABSENT
   const running = mirrors.filter((mirror) => item.members.get(mirror)?.running === true)

@@ -1,4 +1,4 @@
-/** list_unresponsive_queues: those that should answer, and do not. */
+/** `list_unresponsive_queues`: the queues that are not down, and whose leader does not respond. */
 import type { NodeId, VhostName } from '@warren/kernel'
 import type { MemberRecord, QueueRecord } from '@warren/model'
 import {
@@ -27,16 +27,15 @@ const COLUMNS: Columns<QueueItem> = {
     item.record.syncSet.filter((node) => node !== item.record.leader).map((node) => replicaPid(item, node)),
 }
 
-/** One that is down is not asked: list_queues shows it as such. */
 export async function listUnresponsiveQueues(context: AppContext): Promise<Listed> {
   const { app, node, request } = context
   const columns = chosenColumns(request.columns, Object.keys(COLUMNS), ['name'])
   const members = membersOf({ app })
   const isAsked = (record: QueueRecord): boolean =>
     !isQueueDown(record, members) && !(flagOption(request, 'local') && record.leader !== node.id)
-  const records = [...app.metadata.queues(vhostOption(request) as VhostName)].filter(isAsked) // Looked up only.
+  const records = [...app.metadata.queues(vhostOption(request) as VhostName)].filter(isAsked) // Only looked up.
   const answered = await queueNumbers(context, records, { contents: false, warnings: [] })
-  // One that was deleted, or has moved on meanwhile, is not to blame.
+  // A queue that was deleted or changed meanwhile is not reported.
   const silent = records.filter((record) => !answered.has(record.uid) && app.metadata.queueByUid(record.uid) === record)
   return { rows: silent.map((record) => toRow({ record, members }, COLUMNS, columns)), warnings: [] }
 }

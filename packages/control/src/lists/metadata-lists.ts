@@ -1,7 +1,4 @@
-/**
- * Lists of what every node holds: list_exchanges list_bindings list_policies list_operator_policies list_vhosts list_users list_permissions list_user_permissions
- * list_topic_permissions list_user_topic_permissions.
- */
+/** The lists that need only the metadata. */
 import type { UserName, VhostName } from '@warren/kernel'
 import {
   type BindingRecord,
@@ -73,15 +70,15 @@ const VHOST_COLUMNS: Columns<VhostItem> = {
 
 export function listExchanges({ app, request }: AppContext): Listed {
   const columns = chosenColumns(request.columns, Object.keys(EXCHANGE_COLUMNS), ['name', 'type'])
-  const exchanges = [...app.metadata.exchanges(vhostOption(request) as VhostName)] // Looked up only.
+  const exchanges = [...app.metadata.exchanges(vhostOption(request) as VhostName)] // Only looked up.
   return listed(exchanges.map((exchange) => toRow(exchange, EXCHANGE_COLUMNS, columns)))
 }
 
-/** The implicit binding of each queue to the default exchange comes first, as in RabbitMQ; none of a queue that is down. */
+/** The implicit bindings to the default exchange come first, as in RabbitMQ. A queue that is down has none. */
 export function listBindings({ app, request }: AppContext): Listed {
   const preset = Object.keys(BINDING_COLUMNS)
   const columns = chosenColumns(request.columns, preset, preset)
-  const vhost = vhostOption(request) as VhostName // Looked up only.
+  const vhost = vhostOption(request) as VhostName // Only looked up.
   const queues = [...app.metadata.queues(vhost)].filter((queue) => queue.state !== 'down')
   return { rows: bindingRows(queues, [...app.metadata.bindings(vhost)], columns), warnings: [] }
 }
@@ -110,7 +107,7 @@ export function listOperatorPolicies({ app, request }: AppContext): Listed {
   return policyRows(app.metadata.operatorPolicies(knownVhost({ app, request })))
 }
 
-/** Those that win come last, as in RabbitMQ; of equal ones the first by name wins, and comes first. */
+/** Sorted by ascending priority, as in RabbitMQ, and then by name. */
 function policyRows(records: Iterable<PolicyRecord>): Listed {
   const policies = [...records]
   policies.sort((left, right) => left.priority - right.priority || (left.name < right.name ? -1 : 1))
@@ -126,7 +123,7 @@ function policyRows(records: Iterable<PolicyRecord>): Listed {
   )
 }
 
-/** What other commands show. */
+/** The parameter components that other commands show. */
 const INNER: ReadonlySet<string> = new Set([
   DEFAULT_QUEUE_TYPE,
   VHOST_LIMITS,
@@ -137,7 +134,6 @@ const INNER: ReadonlySet<string> = new Set([
   VHOST_PROTECTION,
 ])
 
-/** Of components that have no commands of their own: there are none. */
 export function listParameters({ app, request }: AppContext): Listed {
   exactArguments(request, 0)
   const vhost = knownVhost({ app, request })
@@ -190,14 +186,15 @@ export function listUserTopicPermissions({ app, request }: AppContext): Listed {
 }
 
 function knownVhost({ app, request }: Pick<AppContext, 'app' | 'request'>): VhostName {
-  const vhost = vhostOption(request) as VhostName // Looked up.
+  const vhost = vhostOption(request) as VhostName // Only looked up.
   if (app.metadata.vhost(vhost) === undefined) throw new CommandRefusal(noSuchVhost(vhost))
   return vhost
 }
 
 function knownUser({ app, request }: Pick<AppContext, 'app' | 'request'>): string {
   const [user = ''] = exactArguments(request, 1)
-  if (app.metadata.user(user as UserName) === undefined) throw new CommandRefusal(noSuchUserTerm(user)) // Looked up.
+  // Only looked up.
+  if (app.metadata.user(user as UserName) === undefined) throw new CommandRefusal(noSuchUserTerm(user))
   return user
 }
 

@@ -1,4 +1,4 @@
-/** The command line to an Invocation, with commander; what is wrong with it in RabbitMQ's words. */
+/** Parses the command line with commander, and reports mistakes with RabbitMQ's texts. */
 
 import { fail, ok, type Result, withoutPort } from '@warren/kernel'
 import { Argument, Command, CommanderError, InvalidArgumentError, Option } from 'commander'
@@ -10,17 +10,15 @@ import type { CommandSpec, Invocation } from '../spec/command-spec.ts'
 import { EXIT_BAD_DATA, EXIT_USAGE } from '../spec/exit-code.ts'
 import { SHELL_SCRIPTS } from './shell-scripts.ts'
 
-/** What commands without a node need no more than. */
 export type Parsed =
   | { readonly kind: 'command'; readonly invocation: Invocation }
-  /** `spec` absent: the list of commands. */
+  /** Without `spec`, the help lists all commands. */
   | { readonly kind: 'help'; readonly spec?: CommandSpec }
   | { readonly kind: 'version' }
-  /** Printed as it is. */
+  /** The text is printed unchanged. */
   | { readonly kind: 'script'; readonly text: string }
 
 export type Misuse =
-  /** Nothing was asked. */
   | { readonly kind: 'noCommand' }
   | { readonly kind: 'unknownCommand'; readonly command: string; readonly nearest: string | undefined }
   | {
@@ -29,18 +27,18 @@ export type Misuse =
       readonly text: string
       readonly spec: CommandSpec | undefined
     }
-  /** Said as it is, without usage. */
+  /** The text is printed without a usage line. */
   | { readonly kind: 'plain'; readonly exitCode: number; readonly text: string }
 
 export interface Dependencies {
   readonly environment: Readonly<Record<string, string | undefined>>
   readonly hostName: string
-  /** `ctl` when absent. */
+  /** Default: `ctl`. */
   readonly program?: Program
 }
 
 const DEFAULT_VHOST = '/'
-/** Where the node's name is taken from when `-n` is not given. */
+/** These variables name the node when `-n` is not given. */
 const NODE_VARIABLES = ['WARREN_NAME', 'RABBITMQ_NODENAME']
 
 type GlobalOptions = {
@@ -93,7 +91,7 @@ export function parseCommandLine(argv: readonly string[], dependencies: Dependen
   return toInvocation(found.spec, { argv, dependencies, globals: program.opts<GlobalOptions>(), ...found })
 }
 
-/** `--help` counts wherever it stands, also where arguments are missing. */
+/** `--help` is honoured in any position, even if arguments are missing. */
 function askedForHelp(argv: readonly string[], program?: Program): Result<Parsed, Misuse> | undefined {
   const end = argv.indexOf('--')
   const words = end < 0 ? argv : argv.slice(0, end)
@@ -110,7 +108,7 @@ function helpOn(name: string | undefined, program?: Program): Result<Parsed, Mis
   return fail({ kind: 'plain', exitCode: EXIT_USAGE, text: `Error:\n\nCommand '${name}' not found.` })
 }
 
-/** For a shell its script; for anything else the commands that begin with it, as RabbitMQ has it. */
+/** Returns the completion script of a shell, or else the commands with that prefix, as RabbitMQ does. */
 function completing(word: string, program?: Program): string {
   const names = [...commandsOf(program ?? 'ctl').keys()].filter((name) => name.startsWith(word)).sort()
   return SHELL_SCRIPTS.get(word) ?? names.map((name) => `${name}\n`).join('')
@@ -188,7 +186,7 @@ function toInvocation(
   const lists = spec.result.kind === 'list' ? spec.result : undefined
   const columnsAt = lists?.columns === undefined ? found.arguments.length : spec.arguments.length - 1
   const named = found.arguments.slice(columnsAt).flatMap((word) => word.split(/[,\s]+/).filter((name) => name !== ''))
-  const columns = [...new Set(named)] // One that is named twice is shown once, in its first place.
+  const columns = [...new Set(named)] // A repeated column is shown once, in its first position.
   const unknown = columns.filter((column) => lists?.columns?.includes(column) === false)
   const invalid = (exitCode: number, text: string) => fail<Misuse>({ kind: 'invalid', exitCode, text, spec })
   if (unknown.length > 0) return invalid(EXIT_USAGE, `Info key(s) ${unknown.join(',')} are not supported`)
@@ -214,7 +212,7 @@ function toInvocation(
     },
     arguments: found.arguments.slice(0, columnsAt),
     columns,
-    options: found.options as Invocation['options'], // commander gives texts, flags and parsed numbers.
+    options: found.options as Invocation['options'], // commander returns strings, flags and parsed numbers.
   }
   const refusal = spec.check?.(invocation, dependencies.hostName)
   return refusal === undefined ? ok({ kind: 'command', invocation }) : invalid(refusal.exitCode, refusal.text)

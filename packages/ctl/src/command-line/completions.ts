@@ -1,11 +1,11 @@
-/** What may come next on the command line, for the shells. */
+/** Computes the candidates for shell completion. */
 
 import { commandsOf, findCommand } from '../commands/command-table.ts'
 import { programOf } from '../invocation/program.ts'
 import { FORMATTERS } from '../output/list-writer.ts'
 import type { CommandSpec } from '../spec/command-spec.ts'
 
-/** Those of every command; the ones that take a value are marked. */
+/** The options of every command, and whether each takes a value. */
 const GENERAL_OPTIONS: ReadonlyMap<string, boolean> = new Map([
   ['--node', true],
   ['-n', true],
@@ -26,7 +26,9 @@ const GENERAL_OPTIONS: ReadonlyMap<string, boolean> = new Map([
   ['--help', false],
 ])
 
-/** `words` begin with the program; the last one is begun, or empty. `localNodes` are the names for `--node`. */
+/**
+ * `words` starts with the program, and ends with the word to complete. `localNodes` are the candidates for `--node`.
+ */
 export function completions(words: readonly string[], localNodes: readonly string[]): readonly string[] {
   const [name = 'ctl', ...rest] = words
   const link = programOf([name.replace(/.*\//, '')]).program
@@ -47,7 +49,7 @@ function candidatesAfter(before: readonly string[], { localNodes, program, begun
   const last = before.at(-1) ?? ''
   if (last === '-n' || last === '--node') return localNodes
   if (last === '--formatter') return FORMATTERS
-  if (GENERAL_OPTIONS.get(last) === true) return [] // Whatever it is.
+  if (GENERAL_OPTIONS.get(last) === true) return [] // The value is free text.
   const spec = commandIn(before, program)
   if (begun.startsWith('-')) return [...GENERAL_OPTIONS.keys(), ...optionsOf(spec)].filter((name) => name.length > 2)
   if (spec === undefined) return [...commandsOf(program).keys()]

@@ -79,7 +79,7 @@ export function usageLine(spec: CommandSpec, program: Program): string {
   return `${program} [--node <node>] [--longnames] [--quiet] ${spec.name} ${spec.usage}`.trimEnd()
 }
 
-/** What follows a usage error. */
+/** The text that follows a usage error. */
 export function usageTail(
   argv: readonly string[],
   spec: CommandSpec | undefined,

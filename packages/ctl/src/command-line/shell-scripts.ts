@@ -1,4 +1,6 @@
-/** What a shell has to be told: `source <(ctl autocomplete bash)`. It then asks ctl itself, so nothing gets out of date. */
+/**
+ * The scripts for `source <(ctl autocomplete bash)`. They call ctl for the candidates, so they never become outdated.
+ */
 const PROGRAMS = 'ctl rabbitmqctl rabbitmq-diagnostics rabbitmq-queues rabbitmq-plugins rabbitmq-upgrade'
 
 const BASH = `_warren_ctl() {

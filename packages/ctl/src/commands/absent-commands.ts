@@ -1,4 +1,4 @@
-/** Commands of RabbitMQ's tools that Warren does not have, and what does their work here: better than a page of those that there are. */
+/** The RabbitMQ commands that Warren does not support, each with an explanation or an alternative. */
 
 const BY_ERLANG = 'It is specific to the Erlang runtime, which Warren does not use.'
 const STREAMS = 'Warren has no streams.'
@@ -37,7 +37,7 @@ const INSTEAD: ReadonlyMap<string, string> = new Map(
   ABSENT.flatMap(([names, instead]) => names.split(' ').map((name) => [name, instead] as const)),
 )
 
-/** Undefined for what is no command of RabbitMQ either. */
+/** Undefined for any other command. */
 export function insteadOf(command: string): string | undefined {
   return INSTEAD.get(command)
 }

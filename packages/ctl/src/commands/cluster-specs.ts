@@ -1,4 +1,4 @@
-/** Commands that change who belongs to a cluster, beside join_cluster and reset. */
+/** The commands that change cluster membership. `join_cluster` and `reset` are in `node-specs.ts`. */
 
 import { withoutPort } from '@warren/kernel'
 import { factText, isFacts } from '../output/facts.ts'

@@ -86,7 +86,7 @@ export const COMMANDS: ReadonlyMap<string, CommandSpec> = specsByName([
   ...MAINTENANCE_SPECS,
 ])
 
-/** What `program` can be told: the plugins have names that would mean anything elsewhere. */
+/** rabbitmq-plugins has its own table, because names such as `list` and `set` would be ambiguous in ctl. */
 export function commandsOf(program: Program): ReadonlyMap<string, CommandSpec> {
   return program === 'rabbitmq-plugins' ? PLUGIN_COMMANDS : COMMANDS
 }

@@ -1,4 +1,4 @@
-/** Health checks, as of rabbitmq-diagnostics, and the report for support. */
+/** The health checks of rabbitmq-diagnostics, and `report`. */
 
 import { listenerText } from '../output/cluster-status-text.ts'
 import { type Facts, factList, factText, isFacts } from '../output/facts.ts'
@@ -175,12 +175,12 @@ function spec({ name, summary, banner, needs, argument, check: refuses }: Health
   }
 }
 
-/** Says that all is well, or fails. */
+/** Declares a command that prints a success message or fails. */
 function check(given: HealthFacts): CommandDeclaration {
   return { ...spec(given), result: { kind: 'done', text: (value) => (isFacts(value) ? message(value) : '') } }
 }
 
-/** Tells something; by default the message. */
+/** Declares a command that prints its value; by default the `message` field. */
 function facts(given: HealthFacts & { readonly text?: (value: Facts) => string }): CommandDeclaration {
   const { text = message } = given
   return { ...spec(given), result: { kind: 'facts', text: (value) => (isFacts(value) ? `${text(value)}\n` : '') } }

@@ -1,4 +1,4 @@
-/** Before and after a node is stopped for a while: what rabbitmq-upgrade and rabbitmq-queues do in RabbitMQ. */
+/** The maintenance commands of rabbitmq-upgrade and rabbitmq-queues. */
 import { factText, isFacts } from '../output/facts.ts'
 import { type CommandDeclaration, type CommandSpec, inSection } from '../spec/command-spec.ts'
 
@@ -25,7 +25,7 @@ export const MAINTENANCE_SPECS = inSection('Maintenance', [
     name: 'post_upgrade',
     summary: 'Runs post-upgrade tasks: spreads the leaders of replicated queues evenly over the nodes',
     banner: () => ['Executing post upgrade tasks...'],
-    result: { kind: 'done', text: () => 'Rebalancing queue masters...\n' }, // As RabbitMQ says it.
+    result: { kind: 'done', text: () => 'Rebalancing queue masters...\n' }, // RabbitMQ's text.
   },
   waiting({
     name: 'await_online_synchronized_mirror',

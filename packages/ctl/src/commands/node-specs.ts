@@ -203,7 +203,7 @@ export const NODE_SPECS = inSection('Nodes', [
   },
 ])
 
-/** Only a process of this machine can be watched. */
+/** ctl can wait only for a local process. */
 function isLocalOrNotAwaited({ node, options }: Invocation, hostName: string): ArgumentRefusal | undefined {
   const remote = node.slice(node.indexOf('@') + 1)
   const isLocal = ['localhost', hostName, hostName.split('.')[0]].includes(remote)

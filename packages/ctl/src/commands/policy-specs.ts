@@ -1,4 +1,4 @@
-/** Policies, and those of the operator. */
+/** The commands on policies and operator policies. */
 import { type CommandDeclaration, type CommandSpec, quoted } from '../spec/command-spec.ts'
 
 const NAME = { name: 'name', text: 'policy name (identifier)' } as const

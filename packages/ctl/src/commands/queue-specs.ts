@@ -1,4 +1,4 @@
-/** Commands on single queues and on clients' connections. */
+/** The commands on single queues and on client connections. */
 
 import type { Json } from '@warren/rpc/client'
 import { factNumber, isFacts } from '../output/facts.ts'
@@ -8,7 +8,7 @@ import { named } from '../spec/spec-parts.ts'
 
 const REASON = { name: 'explanation', text: 'Reason that is sent to the client' } as const
 
-/** By the node's name for it. */
+/** The column headings, by field of the node's response. */
 const LEADER_COLUMNS = {
   node: 'Node name',
   quorum: 'Number of quorum queues',
@@ -96,7 +96,7 @@ export const QUEUE_SPECS = inSection('Queues', [
 
 function leadersTable(value: Json | undefined): string {
   const rows = leaderRows(value)
-  if (rows.length === 0) return '┌────────┐\n│ Output │\n├────────┤\n│ []     │\n└────────┘' // As RabbitMQ draws it.
+  if (rows.length === 0) return '┌────────┐\n│ Output │\n├────────┤\n│ []     │\n└────────┘' // RabbitMQ's output.
   let drawn = ''
   const columns = Object.values(LEADER_COLUMNS)
   const writer = listWriter('pretty_table', { columns, kinds: {}, hasHeader: true }, (text) => {
@@ -107,7 +107,7 @@ function leadersTable(value: Json | undefined): string {
   return drawn.trimEnd()
 }
 
-/** Lists of pairs: the form of RabbitMQ. */
+/** Each row is a list of pairs, as in RabbitMQ. */
 function leadersJson(value: Json | undefined): Json {
   return leaderRows(value)
 }

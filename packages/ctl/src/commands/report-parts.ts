@@ -1,4 +1,4 @@
-/** What `report` is made of: other commands with all their columns, one after the other. */
+/** The commands that `report` runs, each with all its columns. */
 import type { CommandSpec, Invocation } from '../spec/command-spec.ts'
 import { COMMANDS } from './command-table.ts'
 
@@ -22,7 +22,7 @@ export function reportParts(report: Invocation, vhosts: readonly string[]): read
   return [...parts(OF_THE_NODE), ...parts(OF_THE_CLUSTER), ...vhosts.flatMap((vhost) => parts(OF_A_VHOST, vhost))]
 }
 
-/** Its banner is the heading of the part, so it is printed also when the report is to be quiet. */
+/** The banner is the heading of a part, so it is printed even with `--quiet`. */
 function part(report: Invocation, spec: CommandSpec, vhost: string): Invocation {
   const columns = spec.result.kind === 'list' ? (spec.result.columns ?? []) : []
   return { ...report, spec, vhost, columns, arguments: [], options: {}, formatter: undefined, isQuiet: false }

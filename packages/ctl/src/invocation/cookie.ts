@@ -1,4 +1,7 @@
-/** The shared secret: --erlang-cookie, --cookie-file, environment (its file, or itself), the file of the node itself when it runs on this machine, home directory. */
+/**
+ * Finds the Erlang cookie. In order of precedence: `--erlang-cookie`, `--cookie-file`, the environment, the file of a
+ * local node, and the home directory.
+ */
 import { closeSync, fstatSync, openSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { fail, ok, type Result } from '@warren/kernel'
@@ -6,7 +9,7 @@ import { fail, ok, type Result } from '@warren/kernel'
 export interface CookieSources {
   readonly cookie: string | undefined
   readonly cookieFile: string | undefined
-  /** Of the node that is asked, when it runs on this machine as this user. */
+  /** The target node's file, if the node runs on this machine as this user. */
   readonly nodeCookieFile: string | undefined
   readonly environment: Readonly<Record<string, string | undefined>>
   readonly homeDirectory: string | undefined
@@ -17,7 +20,7 @@ const FILE_VARIABLES = ['WARREN_COOKIE_FILE', 'RABBITMQ_COOKIE_FILE']
 const COOKIE_BYTES_MAX = 255
 const OTHERS = 0o077
 
-/** Fails with a sentence for the user. A cookie is only made by a node, never here. */
+/** Fails with a message for the user. Only a node creates a cookie. */
 export function findCookie(sources: CookieSources): Result<Buffer, string> {
   if (sources.cookie !== undefined) return checked(sources.cookie, '--erlang-cookie')
   const fromEnvironment = FILE_VARIABLES.map((name) => sources.environment[name]).find(Boolean)

@@ -1,9 +1,8 @@
-/** Node names as operators type them. */
 import { fail, ok, parseNodeName, type Result } from '@warren/kernel'
 
 /**
- * `rabbit` and `rabbit@` get this machine's name; `rabbit@host` and `rabbit@host:port` stay as they are. The short name
- * of the machine ends at its first dot.
+ * Completes `rabbit` and `rabbit@` with this machine's name, and leaves `rabbit@host` and `rabbit@host:port` unchanged.
+ * The short host name ends at the first dot.
  */
 export function completeNodeName(given: string, hostName: string, isLong: boolean): Result<string, string> {
   const host = isLong ? hostName : (hostName.split('.')[0] ?? hostName)

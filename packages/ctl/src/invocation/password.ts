@@ -1,9 +1,9 @@
-/** A password from standard input: a line of a pipe, or typed without being shown. */
+/** Reads a password from standard input, without echo on a terminal. */
 import { createInterface } from 'node:readline/promises'
 import { Writable } from 'node:stream'
 
 export interface PasswordInput {
-  /** Undefined at the end of the input. The prompt has been written. */
+  /** Undefined at the end of the input. The caller writes the prompt. */
   readLine(): Promise<string | undefined>
 }
 

@@ -1,4 +1,4 @@
-/** As which program ctl was called: RabbitMQ has several, and a link with the name of one makes ctl behave as that one. */
+/** Determines which of RabbitMQ's programs ctl emulates. A link with the name of a program selects that program. */
 const PROGRAMS = [
   'ctl',
   'rabbitmqctl',
@@ -12,13 +12,13 @@ export type Program = (typeof PROGRAMS)[number]
 const BY_LINK = '--script-name'
 
 /**
- * The name comes from the link (`bin/ctl.js`), or is typed where the command would stand: `ctl -n rabbit@hare rabbitmq-plugins list`. One
- * that is none of RabbitMQ's programs is ctl's own.
+ * The name comes from the link (`bin/ctl.js`), or precedes the command: `ctl -n rabbit@hare rabbitmq-plugins list`. An
+ * unknown name means ctl.
  */
 export function programOf(words: readonly string[]): { readonly program: Program; readonly argv: readonly string[] } {
   if (words[0] === BY_LINK) return { program: known(words[1]) ?? 'ctl', argv: words.slice(2) }
   const at = words.findIndex((word) => word !== 'ctl' && known(word) !== undefined)
-  // Behind a command it is an argument like any other.
+  // After a command, the name is an ordinary argument.
   if (at < 0 || (at > 0 && words[0]?.startsWith('-') !== true)) return { program: 'ctl', argv: words }
   return { program: known(words[at]) ?? 'ctl', argv: words.toSpliced(at, 1) }
 }

@@ -1,8 +1,10 @@
-/** Certificates for nodes that speak TLS: --tls-*, environment, else the files of the node itself when it runs on this machine. */
+/**
+ * Finds the TLS files for a node. In order of precedence: the `--tls-*` options, the environment, and the files of a
+ * local node.
+ */
 import { fail, ok, type Result } from '@warren/kernel'
 import { type NodeLocation, readTlsFiles, type TlsFiles, type TlsIdentity } from '@warren/rpc/client'
 
-/** The options as given. */
 export interface TlsOptions {
   readonly caCertFile: string | undefined
   readonly certFile: string | undefined
@@ -16,7 +18,7 @@ export interface TlsSources {
   readonly location: NodeLocation
 }
 
-// The same as the node's, so that one environment serves both.
+// The node reads the same variables, so one environment serves both.
 const VARIABLES = {
   caCertFile: 'WARREN_CLUSTER_TLS_CACERTFILE',
   certFile: 'WARREN_CLUSTER_TLS_CERTFILE',
@@ -25,7 +27,7 @@ const VARIABLES = {
 const PASSWORD_VARIABLE = 'WARREN_CLUSTER_TLS_PASSWORD'
 const VERIFY_VARIABLE = 'WARREN_CLUSTER_TLS_VERIFY_HOSTNAME'
 
-/** Undefined: a plain connection. Fails with sentences for the user. */
+/** Undefined means a connection without TLS. Fails with a message for the user. */
 export function findTls({ options, environment, location }: TlsSources): Result<TlsIdentity | undefined, string> {
   const given = givenFiles(options, environment)
   if (!given.ok) return given

@@ -1,18 +1,18 @@
-/** One value of a list in the notations of the formatters. */
+/** Formats one cell of a list as text or as an Erlang term. */
 import type { Json } from '@warren/rpc/client'
 import { atom, binary, escapeString, list, number, type Term, tuple, verbatim } from './erlang-term.ts'
 import { octalEscape } from './terminal-safe.ts'
 
 /**
- * What a column holds, beyond what JSON tells: `atom`, `pid` and `text` are strings; `table` is a field table in typed
- * form; `words` and `pids` are lists, `version` is a list of numbers that is shown as a tuple, `state` an atom or a list that is
- * shown as one, `states` a list of such. `time` is milliseconds since 1970, shown in ISO 8601.
+ * The type of a column beyond its JSON type. `atom`, `pid` and `text` are strings, and `words` and `pids` are lists.
+ * `table` is a typed field table. `version` is a list of numbers shown as a tuple. `state` is an atom, or a list shown
+ * as a tuple, and `states` is a list of those. `time` is milliseconds since 1970, shown in ISO 8601.
  */
 export type CellKind = 'text' | 'atom' | 'pid' | 'pids' | 'table' | 'words' | 'version' | 'state' | 'states' | 'time'
 
 type TypedEntry = readonly [name: string, type: string, value: Json]
 
-/** As in tab-separated rows. */
+/** The form for tab-separated rows. */
 export function showCell(value: Json, kind: CellKind): string {
   // Tabs and line feeds are escaped too, so that a value can neither end a row nor start a column.
   return cellText(value, kind).replace(/\p{Cc}/gu, octalEscape)

@@ -49,7 +49,7 @@ export function clusterStatusTerm(facts: Facts): string {
   return `${showTerm(term)}\n`
 }
 
-/** Of our own, and there only when a side of a partition has lost messages' queues. */
+/** RabbitMQ does not have this section. It is shown only if messages were saved after a partition. */
 function keptAside(facts: Facts): (readonly [string, readonly string[]])[] {
   const lines = byNode(facts, 'kept_aside').flatMap(([node, kept]) =>
     (Array.isArray(kept) ? kept : []).filter(isFacts).map((each) => {
@@ -68,7 +68,7 @@ export function alarmLine(alarm: Facts): string {
   return `${ALARMS[resource] ?? `Alarm ${resource}`} on node ${factText(alarm, 'node')}`
 }
 
-/** What follows `interface: `. */
+/** The text after `interface: `. */
 export function listenerText(listener: Facts): string {
   const [address, port, protocol, purpose] = ['interface', 'port', 'protocol', 'purpose'].map((name) =>
     factText(listener, name),

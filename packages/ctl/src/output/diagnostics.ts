@@ -1,9 +1,9 @@
-/** What a user is told when a node cannot be reached, or does not accept the cookie. */
+/** The diagnostics for a node that is unreachable or refuses the cookie. */
 import { assertNever } from '@warren/kernel'
 import { Cookie } from '@warren/rpc/client'
 import { type Facts, factNumber, factText } from './facts.ts'
 
-/** Who asks: shown so that both ends can be compared. */
+/** The details of ctl's side, shown for comparison with the node's. */
 export interface Caller {
   readonly clientName: string
   readonly homeDirectory: string | undefined
@@ -29,11 +29,11 @@ export interface Unreachable {
   readonly host: string
   readonly port: number
   readonly reason: Reason
-  /** In words, where the reason alone does not say it. */
+  /** Details of the reason. */
   readonly text?: string
 }
 
-/** From a node that tells why it could not reach another one. */
+/** Reads a node's report that it could not reach another node. */
 export function unreachableFrom(facts: Facts): Unreachable {
   const reason = REASONS.find((known) => known === facts['reason']) ?? 'noAnswer'
   return { node: factText(facts, 'node'), host: factText(facts, 'host'), port: factNumber(facts, 'port'), reason }

@@ -1,17 +1,17 @@
-/** Erlang terms, printed as Erlang's `~p` prints them: the form in which RabbitMQ shows terms since its first release. */
+/** Prints Erlang terms as Erlang's `~p` does, which is the form that RabbitMQ uses. */
 import { assertNever } from '@warren/kernel'
 
 export type Term =
   | { readonly kind: 'atom'; readonly name: string }
   | { readonly kind: 'binary'; readonly text: string }
   | { readonly kind: 'number'; readonly value: number }
-  /** Printed as it is: a process id. */
+  /** Printed unchanged, such as a process id. */
   | { readonly kind: 'verbatim'; readonly text: string }
   | { readonly kind: 'tuple'; readonly elements: readonly Term[] }
   | { readonly kind: 'list'; readonly elements: readonly Term[] }
 
 const WIDTH = 80
-/** How far the rest of `{tag,` is set in when there is no room to the right of the tag. */
+/** The indentation of the elements after `{tag,` if they do not fit to the right of the tag. */
 const NARROW_INDENT = 4
 const PLAIN_ATOM = /^[a-z][A-Za-z0-9_@]*$/
 
@@ -86,7 +86,7 @@ function layOut(term: Term, column: number, isWide: boolean): string {
   return `${head}\n${' '.repeat(indent)}${elementLines(rest, indent, isWide)}}`
 }
 
-/** Compound elements on a line each; simple ones fill the lines. */
+/** Each compound element starts a line, and simple elements fill the lines. */
 function elementLines(elements: readonly Term[], column: number, isWide: boolean): string {
   const indent = `\n${' '.repeat(column)}`
   let text = ''

@@ -1,4 +1,4 @@
-/** Facts as an Erlang term: objects as property lists, texts as binaries. */
+/** Converts JSON to an Erlang term: objects become property lists, and strings become binaries. */
 import type { Json } from '@warren/rpc/client'
 import { atom, binary, list, number, type Term, tuple } from './erlang-term.ts'
 import { isFacts } from './facts.ts'

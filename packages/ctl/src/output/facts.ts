@@ -1,4 +1,4 @@
-/** JSON objects that a node answers with. */
+/** Lenient access to the JSON objects in a node's response. */
 import type { Json } from '@warren/rpc/client'
 
 export type Facts = { readonly [name: string]: Json }
@@ -22,7 +22,7 @@ export function factList(facts: Facts, name: string): readonly Json[] {
   return Array.isArray(value) ? value : []
 }
 
-/** An object below; empty when there is none. */
+/** A nested object; empty if the field is not an object. */
 export function factsBelow(facts: Facts, name: string): Facts {
   const value = facts[name]
   return isFacts(value) ? value : {}

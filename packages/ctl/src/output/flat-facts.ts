@@ -1,11 +1,11 @@
-/** Facts as a table, for formats that have nothing else: `memory.total`, `listeners.0.port`. */
+/** Flattens an object for the tabular formats: `memory.total`, `listeners.0.port`. */
 import type { Json } from '@warren/rpc/client'
 import { isFacts } from './facts.ts'
 import { type Formatter, listWriter } from './list-writer.ts'
 
 type FlatFact = readonly [name: string, value: Json]
 
-/** One line below the names in CSV, a line each elsewhere. */
+/** CSV has one column for each value, and a table has one row for each. */
 export function writeFlat(
   value: Json,
   formatter: Extract<Formatter, 'csv' | 'pretty_table'>,
@@ -23,5 +23,6 @@ export function writeFlat(
 function flattened(name: string, value: Json): readonly FlatFact[] {
   const inner = isFacts(value) ? Object.entries(value) : Array.isArray(value) ? [...value.entries()] : undefined
   if (inner === undefined) return [[name, value]]
-  return inner.flatMap(([key, below]) => flattened(name === '' ? String(key) : `${name}.${key}`, below as Json)) // Of JSON.
+  // A part of a JSON value.
+  return inner.flatMap(([key, below]) => flattened(name === '' ? String(key) : `${name}.${key}`, below as Json))
 }

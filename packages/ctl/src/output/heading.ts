@@ -1,4 +1,4 @@
-/** Sections of the longer texts: a heading, in bold where a person reads it, and lines below. */
+/** Headings and sections of long output. Headings are bold on a terminal. */
 export interface TextStyle {
   readonly isBold: boolean
 }

@@ -14,7 +14,7 @@ export interface ListShape {
 }
 export type Row = { readonly [column: string]: Json }
 
-/** An empty list prints nothing, or what its format has for it. */
+/** An empty list prints nothing, except in the `json` and `erlang` formats. */
 export interface ListWriter {
   row(row: Row): void
   end(): void
@@ -128,7 +128,7 @@ function pad(text: string, width: number): string {
   return text + ' '.repeat(Math.max(0, width - displayWidth(text)))
 }
 
-/** Characters, not UTF-16 units; wide ones count as one. */
+/** Counts code points. A wide character counts as one column. */
 function displayWidth(text: string): number {
   return [...text].length
 }

@@ -84,7 +84,7 @@ function limit(bytes: number, amount: (bytes: number) => string): string {
   return bytes === 0 ? '(none)' : amount(bytes)
 }
 
-/** `0.1226 gb`: four digits after the point, at least one. */
+/** `0.1226 gb`, with one to four decimals. */
 export function showAmount(bytes: number, unit: Unit): string {
   return unit === 'bytes' ? `${bytes} bytes` : `${showFloat(bytes / UNITS[unit], 4)} ${unit}`
 }

@@ -32,7 +32,7 @@ interface Installed {
 
 const ALL_PLUGINS = [...BUILT_IN_PLUGINS, EVENT_EXCHANGE_PLUGIN].sort((a, b) => (a.name < b.name ? -1 : 1))
 
-/** Undefined: the node has to answer, and does not; the failure is the caller's to show. */
+/** Returns `failure` if the node must respond and does not. The caller prints that failure. */
 export async function runPlugins(
   invocation: Invocation,
   run: PluginRun,

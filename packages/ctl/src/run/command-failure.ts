@@ -1,4 +1,4 @@
-/** What is said when a command was not carried out. */
+/** Prints the failure of a command. */
 import { assertNever } from '@warren/kernel'
 import type { ControlFailure } from '@warren/rpc/client'
 import { usageTail } from '../command-line/help-text.ts'
@@ -8,7 +8,7 @@ import { EXIT_SOFTWARE, EXIT_TIMEOUT, EXIT_UNAVAILABLE, EXIT_USAGE } from '../sp
 import type { CtlRun } from './ctl-run.ts'
 import { limitSeconds } from './node-request.ts'
 
-/** How far a run has come. `watched`: the process whose end is waited for. */
+/** The state of a run when its request has ended. `watched` is the process that ctl waits for. */
 export interface Ending {
   readonly invocation: Invocation
   readonly run: CtlRun
@@ -30,7 +30,7 @@ export async function showFailure(
       const message = failure.text.replace(/^Error:\n/, '')
       output.writeError(`${isJson ? JSON.stringify({ message, node, result: 'error' }) : failure.text}\n`)
       const isMisuse = !isAccepted || /^Error (?:\(argument validation\)|this command requires)/.test(failure.text)
-      // The application's state is explained in a second line when it will change by itself; how the command is used is beside the point then.
+      // A second line explains that the application is starting, so the usage line would not help.
       const isExplained = /^Error: this command requires .*\n./.test(failure.text)
       if (isMisuse && !isExplained && failure.exitCode === EXIT_USAGE)
         output.writeError(usageTail(invocation.argv, spec, output.style, run.program))
@@ -42,7 +42,7 @@ export async function showFailure(
       )
       return EXIT_TIMEOUT
     case 'connectionLost':
-      // The process has ended before its answer went out: what was asked for.
+      // The process has exited as requested, before it could respond.
       if (spec.name === 'stop' || spec.name === 'shutdown') return 0
       output.writeError(
         `Error:\nthe connection to node ${node} was lost. Check whether the command was applied before retrying: ${failure.text}\n`,

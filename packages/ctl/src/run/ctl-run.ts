@@ -1,4 +1,4 @@
-/** Everything outside of one run of `ctl`. */
+/** The dependencies of one run of ctl. */
 
 import type { Result } from '@warren/kernel'
 import type { ControlFailure, ExecuteOptions, FindNodeError, Json, NodeLocation } from '@warren/rpc/client'
@@ -11,7 +11,7 @@ import type { StoppedNodes } from './stopped-node.ts'
 
 export interface CtlRun {
   readonly argv: readonly string[]
-  /** As which it was called; `ctl` when absent. */
+  /** Default: `ctl`. */
   readonly program?: Program
   readonly environment: Readonly<Record<string, string | undefined>>
   readonly hostName: string
@@ -23,7 +23,6 @@ export interface CtlRun {
   readonly processes: ProcessWatch
   readonly definitionFiles: DefinitionFiles
   readonly stoppedNodes: StoppedNodes
-  /** rpc's client. */
   readonly localNodes: () => Promise<readonly string[]>
   readonly findNode: (name: string) => Promise<Result<NodeLocation, FindNodeError>>
   readonly executeControl: (options: ExecuteOptions) => Promise<Result<Json | undefined, ControlFailure>>

@@ -1,6 +1,6 @@
 /**
- * export_definitions and import_definitions: the file is on this machine, wherever the node is. A file that fits into one
- * request is sent whole, so that the node checks all of it first. A larger one is sent in parts, in the order of import.
+ * Transfers definitions files between this machine and the node. A file that fits into one request is sent whole, so
+ * that the node validates all of it first. A larger file is sent in parts, in the order of import.
  */
 
 import { dirname } from 'node:path'
@@ -13,14 +13,14 @@ import type { CtlRun } from './ctl-run.ts'
 import { withMigrationPassword } from './migrate-password.ts'
 
 export interface DefinitionFiles {
-  /** `-` is standard input. Undefined when it cannot be read. */
+  /** `-` is standard input. Undefined if the file cannot be read. */
   read(file: string): string | undefined
   /** As `read`, before the text is decoded. */
   readBytes(file: string): Uint8Array | undefined
   /** The paths of the files in a folder, except hidden ones, sorted by name. Undefined if it is not a folder. */
   filesIn(folder: string): readonly string[] | undefined
   hasFolder(folder: string): boolean
-  /** `-` is standard output. The reason when it cannot be written. */
+  /** `-` is standard output. Returns the reason if the file cannot be written. */
   write(file: string, text: string): string | undefined
 }
 
@@ -33,7 +33,7 @@ const REQUEST_BYTES_MAX = 8 * 1024 ** 2
 const TOO_LARGE = 'Error:\nthe file is too large to be compared; import_definitions takes it in parts'
 const HOW = '; the address of a RabbitMQ is http://USER:PASSWORD@HOST:15672'
 
-/** How the command is carried out: as given, for all others. */
+/** Returns the function that executes the command. Only the commands that use a file differ from `executeControl`. */
 export function withDefinitions({ spec, arguments: given }: Invocation, run: CtlRun): Execute {
   const [file = '', source = ''] = given
   if (spec.name === 'export_definitions') return (options) => exportTo(file, options, run)
@@ -50,12 +50,12 @@ export function withDefinitions({ spec, arguments: given }: Invocation, run: Ctl
   return run.executeControl
 }
 
-/** In the place of an address, which has slashes behind a colon, or an @ if they were forgotten. */
+/** An address contains `://`, or at least an `@` if the scheme was forgotten. */
 function isFile([step = '', source = '']: readonly string[]): boolean {
   return (step === 'plan' || step === 'start') && source !== '' && !/:\/\/|@/.test(source)
 }
 
-/** The definitions of a RabbitMQ that does not run, or is out of reach. */
+/** Migrates an exported file instead of a running RabbitMQ. */
 async function migrateFrom(file: string, options: Parameters<Execute>[0], run: CtlRun): ReturnType<Execute> {
   const document = definitionsIn(file, run, true)
   if (!document.ok) return document
@@ -68,7 +68,7 @@ async function migrateFrom(file: string, options: Parameters<Execute>[0], run: C
   })
 }
 
-/** As a whole: what is missing may come with the same document. */
+/** The file is sent whole, because its objects may refer to each other. */
 async function compareWith(file: string, options: Parameters<Execute>[0], run: CtlRun): ReturnType<Execute> {
   const document = definitionsIn(file, run)
   if (!document.ok) return document
@@ -143,7 +143,7 @@ function refused(exitCode: number, text: string): ReturnType<typeof fail<Control
   return fail({ kind: 'commandFailed', exitCode, text })
 }
 
-/** Each part repeats the fields that say who exported the file. The first has whatever else is not a section. */
+/** Each part repeats the fields that identify the exporter. The first part has all fields that are not sections. */
 function partsOf(document: Json): readonly string[] {
   const whole = stringifyJson(document)
   if (Buffer.byteLength(whole) <= REQUEST_BYTES_MAX || !isFacts(document)) return [whole]

@@ -1,4 +1,4 @@
-/** What is said to somebody whose command line cannot be understood. */
+/** Prints the error for an invalid command line. */
 import { assertNever } from '@warren/kernel'
 import type { Misuse } from '../command-line/command-line.ts'
 import { generalHelp, usageTail } from '../command-line/help-text.ts'

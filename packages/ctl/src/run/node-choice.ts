@@ -1,15 +1,15 @@
-/** Which node a command is for. */
+/** Selects the target node. */
 import type { Invocation } from '../spec/command-spec.ts'
 import { EXIT_USAGE } from '../spec/exit-code.ts'
 import type { CtlRun } from './ctl-run.ts'
 
 /**
- * Without -n: the node of the usual name, else the only one that runs here, and the exit code when there are several. A name without a host also
- * means the only one here that is called so.
+ * Without `-n`, selects the default node if it is running, or else the only local node. Returns the exit code if there
+ * are several. A name without a host selects the only local node with that name.
  */
 export async function withNode(invocation: Invocation, run: CtlRun): Promise<Invocation | number> {
   const { spec, node, givenNode = '' } = invocation
-  // What can be said to a node that is down is not for another one that runs.
+  // A command that works on a stopped node must not be redirected to another node that is running.
   const asksNobody = invocation.options['offline'] === true && spec.isPlugin === true
   if (/@./.test(givenNode) || spec.whileDown !== undefined || spec.name === 'wait' || asksNobody) return invocation
   const head = givenNode === '' ? '' : `${givenNode.replace('@', '')}@`

@@ -1,10 +1,10 @@
-/** A command line as the node is told it. */
+/** Converts an invocation to a control request. */
 import type { ControlRequest } from '@warren/rpc/client'
 import { completeNodeName } from '../invocation/node-name.ts'
 import type { Invocation } from '../spec/command-spec.ts'
 import type { CtlRun } from './ctl-run.ts'
 
-/** Commands without a limit of their own: nobody waits longer than this for one. */
+/** The timeout of commands that declare none. */
 const NO_LIMIT_SECONDS = 3600
 /** About 23 days. A timer of more than 2^31 ms would fire at once. */
 const TIMEOUT_SECONDS_MAX = 2_000_000
@@ -29,7 +29,7 @@ export function limitSeconds({ spec, timeoutSeconds }: Invocation): number {
   return Math.min(timeoutSeconds ?? spec.timeoutSeconds ?? NO_LIMIT_SECONDS, TIMEOUT_SECONDS_MAX)
 }
 
-/** A name that cannot be completed goes as it is: the node says what is wrong with it. */
+/** A name that cannot be completed is sent unchanged, and the node reports the error. */
 function completeNodes({ spec, hasLongNames, arguments: given }: Invocation, { hostName }: CtlRun): readonly string[] {
   return given.map((argument, at) => {
     const name = spec.arguments[at]?.isNode === true ? completeNodeName(argument, hostName, hasLongNames) : undefined

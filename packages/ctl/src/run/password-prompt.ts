@@ -3,7 +3,7 @@ import type { Invocation } from '../spec/command-spec.ts'
 import type { CtlRun } from './ctl-run.ts'
 import type { ResultWriter } from './result-writer.ts'
 
-/** The password, undefined when the command takes none here, or the exit code when there is none to be had. */
+/** Resolves to the password, to undefined if none has to be read, or to the exit code if the input is empty. */
 export async function askPassword(
   invocation: Invocation,
   writer: ResultWriter,

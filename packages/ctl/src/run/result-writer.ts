@@ -1,4 +1,4 @@
-/** Shows the result of one command as it comes in: banner, rows, value. */
+/** Prints the banner, the rows and the value of one command as they arrive. */
 
 import type { Json } from '@warren/rpc/client'
 import { showTerm } from '../output/erlang-term.ts'
@@ -9,7 +9,7 @@ import { type Formatter, type ListWriter, listWriter } from '../output/list-writ
 import type { Output } from '../output/terminal-safe.ts'
 import type { Invocation, Result } from '../spec/command-spec.ts'
 
-/** Read by programs: no banner. */
+/** Programs parse these formats. */
 const WITHOUT_BANNER: ReadonlySet<Formatter> = new Set(['json', 'json_stream', 'csv'])
 
 export class ResultWriter {

@@ -1,6 +1,7 @@
 /**
- * Commands on a node whose process is down: force_boot, rename_cluster_node and forget_cluster_node --offline leave word in its data
- * directory, which its next start carries out. The preconditions are RabbitMQ's, as far as a directory can tell.
+ * The commands for a node whose process is down. `force_boot`, `rename_cluster_node` and `forget_cluster_node
+ * --offline` write a request to its data directory, and its next start applies the request. The preconditions are
+ * RabbitMQ's, as far as they can be checked from the directory.
  */
 
 import { resolve } from 'node:path'
@@ -11,7 +12,6 @@ import type { Output } from '../output/terminal-safe.ts'
 import type { Invocation } from '../spec/command-spec.ts'
 import { EXIT_BAD_DATA, EXIT_UNAVAILABLE } from '../spec/exit-code.ts'
 
-/** rpc's client. */
 export interface StoppedNodes {
   readonly workingDirectory: string
   readonly readNode: (directory: string) => Promise<Result<StoppedNode, StoppedNodeError>>
@@ -23,7 +23,7 @@ export interface DownRun {
   readonly output: Output
   readonly environment: Readonly<Record<string, string | undefined>>
   readonly stoppedNodes: StoppedNodes
-  /** Whether the application of that member runs: asked where it last was. */
+  /** Whether the application of that member is running. */
   readonly isRunning: (node: string) => Promise<boolean>
   banner(): void
 }
@@ -55,7 +55,7 @@ async function leaveWord(invocation: Invocation, run: DownRun): Promise<Refusal 
   const pairs = invocation.spec.name === 'rename_cluster_node' ? inPairs(invocation.arguments) : []
   const bad = invocation.arguments.find((name) => !parseNodeName(name).ok)
   if (bad !== undefined) return { exitCode: EXIT_BAD_DATA, text: `Unsupported node name: ${bad}` }
-  // The node may be named as it was, or as it will be.
+  // `-n` may give the old or the new name of the node.
   const name = pairs.find(([, to]) => to === invocation.node)?.[0] ?? invocation.node
   const directory = directoryOf(name, invocation, run)
   const read = await run.stoppedNodes.readNode(directory)

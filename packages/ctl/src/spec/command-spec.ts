@@ -1,4 +1,4 @@
-/** How a command looks on the command line: what it takes, what it says, how its result is shown. */
+/** The declaration of a command: its arguments, options, banner and result format. */
 
 import type { Json } from '@warren/rpc/client'
 import type { TlsOptions } from '../invocation/tls.ts'
@@ -29,9 +29,9 @@ export interface ArgumentSpec {
   readonly name: string
   readonly text: string
   readonly isOptional?: true
-  /** Any number of them; the last argument only. */
+  /** Only the last argument may be variadic. */
   readonly isVariadic?: true
-  /** Without a host it means a node of this machine, as with -n. The banner has it as typed. */
+  /** A name without a host is completed with this machine's, as for `-n`. The banner shows the name as typed. */
   readonly isNode?: true
 }
 
@@ -45,14 +45,13 @@ export interface OptionSpec {
   readonly isInteger?: true
 }
 
-/** What a result is shown from. */
 export interface ShowContext {
   readonly invocation: Invocation
   readonly style: TextStyle
 }
 
 export type Result =
-  /** Rows, in the formats of lists. `columns` that the user may choose from; undefined: the preset ones only. */
+  /** Rows. The user may choose from `columns`; without them, only `preset` is shown. */
   | {
       readonly kind: 'list'
       readonly columns?: readonly string[]
@@ -61,15 +60,15 @@ export type Result =
       /** As in RabbitMQ, its table has no header row. */
       readonly isHeaderless?: true
     }
-  /** Nothing, or a line made of the value. `isAdvice`: no result of its own, so that --quiet leaves it out. */
+  /** No output, or one text made from the value. `--quiet` suppresses the text if `isAdvice` is set. */
   | {
       readonly kind: 'done'
       readonly text?: (value: Json | undefined, context: ShowContext) => string
       readonly isAdvice?: true
-      /** The value in JSON, where that is not the text. */
+      /** The value for JSON output, if it differs from the text. */
       readonly json?: (value: Json | undefined) => Json
     }
-  /** One object. `text` is for people, `term` for --formatter erlang. */
+  /** One object. `term` is for `--formatter erlang`. */
   | {
       readonly kind: 'facts'
       readonly text: (value: Json, context: ShowContext) => string
@@ -88,25 +87,27 @@ export interface CommandSpec {
   readonly usage: string
   readonly arguments: readonly ArgumentSpec[]
   readonly options: readonly OptionSpec[]
-  /** With `app` the banner waits until the node has said that its application is in the right state, as RabbitMQ's does. */
+  /**
+   * With `app`, the banner is printed only after the node has confirmed the state of its application, as in RabbitMQ.
+   */
   readonly needs: 'app' | 'node' | 'nothing'
-  /** Undefined: no limit but that of an hour. */
+  /** Default: one hour. */
   readonly timeoutSeconds?: number
-  /** Whether it can be done on the data directory of a node whose process is down (`stopped-node.ts`). */
+  /** Whether the command can work on the data directory of a node whose process is down (`stopped-node.ts`). */
   readonly whileDown?: (invocation: Invocation) => boolean
-  /** The node itself keeps to the limit, and says so in words of its own. */
+  /** The node enforces the timeout, and reports it with its own text. */
   readonly keepsOwnTimeout?: true
   readonly banner?: (invocation: Invocation) => readonly string[]
-  /** The arguments as a whole: a refusal, or undefined. */
+  /** Validates the arguments and options together. */
   readonly check?: (invocation: Invocation, hostName: string) => ArgumentRefusal | undefined
-  /** Takes what would be its last argument from standard input when it is not given: a password, unless `what` says otherwise. */
+  /** Reads an omitted last argument from standard input. `what` is its label; the default is "Password". */
   readonly asksPassword?: { readonly missingExitCode: number; readonly what?: string }
-  /** With --formatter json its errors are objects too. */
+  /** With `--formatter json`, errors are printed as JSON too. */
   readonly hasJsonErrors?: true
-  /** Of rabbitmq-plugins: carried out by ctl itself, which asks the node only what it has. */
+  /** A command of rabbitmq-plugins, which `run-plugins.ts` executes. */
   readonly isPlugin?: true
   readonly result: Result
-  /** Of a value that says no; 0 when absent. */
+  /** The exit code for a value that reports a problem. Default: 0. */
   readonly exitCodeOf?: (value: Json | undefined, invocation: Invocation) => number
 }
 
@@ -142,15 +143,14 @@ export interface ArgumentRefusal {
 
 export interface Invocation {
   readonly spec: CommandSpec
-  /** What was typed, for usage errors. */
+  /** The original command line, for usage errors. */
   readonly argv: readonly string[]
-  /** Complete, and without a port. */
+  /** The complete node name, without a port. */
   readonly node: string
-  /** As for `findNode`: perhaps with `:port`. */
+  /** The name for `findNode`, which may end in `:port`. */
   readonly target: string
-  /** As it was typed, perhaps without a host; undefined: `target` is the usual name. */
+  /** The name as given, perhaps without a host. Undefined for the default node. */
   readonly givenNode: string | undefined
-  /** With --longnames. */
   readonly hasLongNames: boolean
   readonly vhost: string
   readonly formatter: Formatter | undefined

@@ -14,7 +14,7 @@ interface ListFacts {
   readonly usage?: string
   readonly banner: (invocation: Invocation) => readonly string[]
   readonly preset: string
-  /** All that can be chosen; absent when the list takes no columns. */
+  /** The columns that the user may choose from; absent if the list takes no column arguments. */
   readonly columns?: string
   readonly kinds?: Readonly<Record<string, CellKind>>
   readonly arguments?: readonly ArgumentSpec[]
@@ -22,7 +22,7 @@ interface ListFacts {
   readonly isHeaderless?: true
 }
 
-/** A command whose result is a list; columns are parted by spaces. */
+/** Declares a command whose result is a list. Column names are separated by spaces. */
 export function list(facts: ListFacts): CommandSpec {
   const {
     name,

@@ -36,7 +36,7 @@ export const resetLoginCounts = defineAction({
   run: ({ app }) => ok(app.forgetLogins()),
 })
 
-/** An older node refuses this action, and follows within 250 ms. */
+/** An older node refuses this action, and applies the new limits at its next sample, within 250 ms. */
 export const checkResources = defineAction({
   name: 'checkResources',
   summary: "Compare a node's memory and disk use with the limits",
@@ -46,7 +46,7 @@ export const checkResources = defineAction({
   run: async ({ app }) => ok(await app.checkResources()),
 })
 
-/** The result is the problem, or null. */
+/** The result describes the problem, or is null on success. */
 export const takeCookieStep = defineAction({
   name: 'cookie',
   summary: 'Take one step of an Erlang cookie rotation',

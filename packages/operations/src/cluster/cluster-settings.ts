@@ -5,7 +5,7 @@ import { FEATURE_FLAG_NAMES, FEATURE_FLAGS, type FeatureFlag, type Metadata } fr
 import { z } from 'zod'
 import { defineAction, refusal } from '../registry/action.ts'
 
-/** `unavailable`: some member's software does not have it. */
+/** A flag is `unavailable` if the version of some member does not support it. */
 export type FeatureFlagFacts = FeatureFlag & { readonly state: 'enabled' | 'disabled' | 'unavailable' }
 
 /** Clients such as NServiceBus do not start without this flag. It is always listed as enabled. */
@@ -48,7 +48,7 @@ export const enableFeatureFlag = defineAction({
   },
 })
 
-/** By name. */
+/** Sorted by name. */
 export function featureFlagFacts(metadata: Metadata): readonly FeatureFlagFacts[] {
   const facts: FeatureFlagFacts[] = FEATURE_FLAGS.map((flag) => ({ ...flag, state: stateOf(flag.name, metadata) }))
   facts.push(COMPATIBILITY_FLAG)

@@ -19,11 +19,11 @@ export type ClusterMember = {
   readonly queues_led: number
   readonly mirrors: number
   readonly mirrors_in_step: number
-  /** Queues that would stop with it, or confirm nothing. */
+  /** The queues that would become unavailable, or stop confirming, if this node stopped. */
   readonly queues_stopping: number
-  /** Nothing stops with it, and a majority of the disc nodes goes on. */
+  /** True if no queue depends on this node and a majority of the disc nodes would remain. */
   readonly may_be_stopped: boolean
-  /** Null for a node that does not answer. */
+  /** Null if the node does not respond. */
   readonly view: NodeView | null
   readonly state: Json
 }
@@ -36,7 +36,7 @@ export type ClusterFacts = {
   readonly warnings: readonly string[]
 }
 
-/** Looked at without a pause: about a millisecond. */
+/** Counting this many queues blocks the event loop for about a millisecond. */
 const QUEUES_AT_ONCE = 5_000
 
 interface QueueCounts {
@@ -114,7 +114,7 @@ async function countQueues(
       if (syncSet.includes(mirror)) ofMirror.inSync += 1
     }
     if (state !== 'running' || isBelowMinimum(queue)) continue
-    // Without one of them it stops, or has too few to confirm anything.
+    // A queue depends on a node that is its only in-sync replica, or without which too few replicas remain to confirm.
     for (const node of syncSet.length === 0 ? [leader] : syncSet) {
       const left = syncSet.length - 1
       const stops = (node === leader && left < 1) || left < replicasMin(queue)

@@ -1,4 +1,4 @@
-/** What health checks find, for whoever says it: ctl by exit codes, the HTTP API by 503. */
+/** The health checks that ctl (exit codes) and the HTTP API (status 503) share. */
 
 import type { QueueRecord } from '@warren/model'
 import type { Place } from '../node/node-control.ts'
@@ -9,7 +9,7 @@ import { snapshotsOf } from './cluster-nodes.ts'
 export interface NodeAlarm {
   readonly node: string
   readonly resource: LocalAlarm
-  /** Milliseconds since 1970; undefined where the node does not say. */
+  /** Milliseconds since 1970; undefined for an older node. */
   readonly sinceMs: number | undefined
 }
 
@@ -19,7 +19,7 @@ export function alarmsOf(snapshots: readonly NodeSnapshot[]): readonly NodeAlarm
   )
 }
 
-/** On all nodes that run. One that does not answer adds a warning, and may have any alarm. */
+/** The alarms of all running nodes. A node that does not respond adds a warning, because it may have an alarm. */
 export async function clusterAlarms(
   place: Place,
 ): Promise<{ readonly alarms: readonly NodeAlarm[]; readonly warnings: readonly string[] }> {
@@ -27,7 +27,7 @@ export async function clusterAlarms(
   return { alarms: alarmsOf(await snapshotsOf(place, warnings)), warnings }
 }
 
-/** The name that listeners have for a protocol, as operators call it. */
+/** Converts a protocol name that an operator typed to the name that listeners use. */
 export function protocolName(given: string): string {
   return /^amqp(?:_?091|0[._-]9[._-]1)?$/i.test(given) ? 'amqp' : given.toLowerCase()
 }
@@ -47,7 +47,7 @@ export function certifiedListeners({ listeners }: Pick<NodeSnapshot, 'listeners'
   return listeners.flatMap((one) => (one.expiresAtMs === undefined ? [] : [{ ...one, expiresAtMs: one.expiresAtMs }]))
 }
 
-/** Listeners whose certificates end within that time. */
+/** The listeners whose certificates expire within the period. */
 export function expiringListeners(
   snapshot: Pick<NodeSnapshot, 'listeners'>,
   within: { readonly count: number; readonly unit: PeriodUnit },
@@ -57,7 +57,7 @@ export function expiringListeners(
   return certifiedListeners(snapshot).filter(({ expiresAtMs }) => expiresAtMs < untilMs)
 }
 
-/** Mirrored queues whose messages are nowhere but here. Who is in the sync set of a queue that runs is running. O(queues). */
+/** The mirrored queues whose only in-sync replica is on this node. O(queues). */
 export function mirrorCriticalQueues({ app, node }: Place): readonly QueueRecord[] {
   return [...app.metadata.queues()].filter(
     (queue) => queue.leader === node.id && queue.state === 'running' && isMirrored(queue) && queue.syncSet.length === 1,

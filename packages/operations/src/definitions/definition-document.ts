@@ -20,7 +20,7 @@ export const SECTIONS = [
 
 export type Section = (typeof SECTIONS)[number]
 
-/** The component under which operator policies are kept. */
+/** The parameter component under which a file lists operator policies. */
 export const OPERATOR_POLICY = 'operator_policy'
 /** The `product_name` of Warren's own exports. */
 export const PRODUCT_NAME = 'Warren'
@@ -54,7 +54,7 @@ export function sectionOf(document: JsonObject, name: string): readonly JsonObje
   return Array.isArray(section) ? (section as readonly Json[]).filter(isJsonObject) : []
 }
 
-/** The release of RabbitMQ that exported the document; undefined if Warren exported it or somebody wrote it by hand. */
+/** The release of RabbitMQ that exported the document; undefined for an export of Warren or a hand-written file. */
 export function rabbitmqVersionOf(document: JsonObject): string | undefined {
   const version = document['rabbitmq_version'] ?? document['rabbit_version']
   return typeof version === 'string' && document['product_name'] !== PRODUCT_NAME ? version : undefined

@@ -1,4 +1,7 @@
-/** The definitions of a cluster, or of one vhost, section by section: exclusive queues, predeclared exchanges and implicit bindings are left out. */
+/**
+ * Exports the definitions of a cluster or of one vhost. Exclusive queues, predeclared exchanges and implicit bindings
+ * are omitted.
+ */
 
 import { type FieldTable, tableToPlain } from '@warren/codec'
 import { parseTrustedJson, stringifyJson, type VhostName } from '@warren/kernel'
@@ -28,13 +31,16 @@ export interface DefinitionSection {
   readonly items: Iterable<JsonObject>
 }
 
-/** The JSON text in pieces. Records are taken at the first one; it may take several turns to read them all. */
+/**
+ * Yields the JSON text in pieces. The records are collected before the first section, so the caller may pause between
+ * pieces.
+ */
 export function* definitionDocument(
   metadata: Metadata,
   { rabbitmqVersion: release, version }: Pick<NodeSnapshot, 'rabbitmqVersion' | 'version'>,
   vhost?: VhostName,
 ): Iterable<string> {
-  // An import tells by `product_name` that the policies need no translation.
+  // An import recognises by `product_name` that the policies need no translation.
   const origin = { rabbitmq_version: release, product_name: PRODUCT_NAME, product_version: version }
   yield JSON.stringify({ rabbit_version: release, ...origin }).slice(0, -1)
   for (const { name, items } of definitionSections(metadata, vhost)) {
@@ -73,7 +79,7 @@ export function definitionSections(metadata: Metadata, vhost?: VhostName): reado
       name,
     }))
   const policies = names.flatMap((name) => [...metadata.policies(name)])
-  // Of one vhost, its name goes without saying but for policies and parameters (RabbitMQ).
+  // As in RabbitMQ, the export of one vhost names the vhost only in policies and parameters.
   const within = (of: VhostName): JsonObject => (vhost === undefined ? { vhost: of } : {})
   return [
     ...(vhost === undefined ? accessSections(metadata, vhosts) : []),
@@ -142,7 +148,7 @@ function vhostDefinition({ name, description, tags, defaultQueueType, isProtecte
   return { name, metadata: { ...type, description, tags, ...(isProtected ? { protected_from_deletion: true } : {}) } }
 }
 
-/** What clients may still use of a queue that was changed in place. RabbitMQ ignores the field. */
+/** The former names and arguments that clients may still use after `change_queue`. RabbitMQ ignores the field. */
 function formerFields({ former }: QueueRecord): JsonObject {
   if (former === undefined) return {}
   const { names, declarations, original } = former
@@ -164,15 +170,15 @@ function sorted<Item>(items: Item[], keyOf: (item: Item) => string): readonly It
 }
 
 function policyDefinition({ vhost, name, pattern, applyTo, definition, priority }: PolicyRecord): JsonObject {
-  return { vhost, name, pattern, 'apply-to': applyTo, definition: definition as Json, priority } // It was JSON.
+  return { vhost, name, pattern, 'apply-to': applyTo, definition: definition as Json, priority } // Parsed from JSON.
 }
 
 function operatorPolicyJson({ vhost, name, pattern, applyTo, definition, priority }: PolicyRecord): JsonObject {
-  const value = { pattern, 'apply-to': applyTo, definition: definition as Json, priority } // It was JSON.
+  const value = { pattern, 'apply-to': applyTo, definition: definition as Json, priority } // Parsed from JSON.
   return { value, vhost, component: OPERATOR_POLICY, name }
 }
 
-/** What an exchange has for itself comes with it. */
+/** An internal queue is not exported, because the broker creates it for its exchange or queue. */
 function isExported({ exclusiveOwner, name }: QueueRecord): boolean {
   return exclusiveOwner === undefined && !isInternalQueue(name)
 }

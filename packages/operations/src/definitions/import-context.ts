@@ -1,4 +1,4 @@
-/** What turning a definition into commands depends on, besides the definition itself. */
+/** The options of an import, and the context in which one definition is converted to commands. */
 
 import type { UserName, VhostName } from '@warren/kernel'
 import type { Command } from '@warren/model'
@@ -24,7 +24,7 @@ export interface ImportOptions {
 
 export interface ImportContext extends ImportOptions {
   readonly place: Place
-  /** Reports something about the current object that the operator should know. */
+  /** Adds a warning about the current object. */
   warn(text: string): void
 }
 

@@ -1,6 +1,6 @@
 /**
- * Imports a definitions file; boot, ctl, the HTTP API and migration all come here. Queues and exchanges that exist stay
- * as they are, everything else is set, and nothing is removed.
+ * Imports a definitions file for boot, ctl, the HTTP API and migration. Existing queues and exchanges are left
+ * unchanged, all other objects are set, and nothing is removed.
  *
  * Every object is read and validated before the first change. An error that depends on the cluster, such as a missing
  * vhost, ends the import and leaves the earlier changes in place, as in RabbitMQ.
@@ -84,7 +84,7 @@ export async function importDefinitions(
         if (!outcome.ok) return fail(labelled(label, outcome.error))
         for (const warning of outcome.value) warnings.push(`${label}: ${warning}`)
       }
-      await nextTurn() // Objects that exist need no proposal, so nothing else would let clients in between.
+      await nextTurn() // Existing objects need no proposal, so the import would otherwise never yield.
     }
   }
   return ok({ warnings: abridged(warnings) })

@@ -48,7 +48,7 @@ export function limitCommands(owner: LimitOwner, limits: JsonObject): readonly C
   return [{ kind: 'setParameter', component, vhost: vhost as VhostName, name, value: stringifyJson(limits) }]
 }
 
-/** `item` has the name and the vhost, `rule` the rest. */
+/** `item` has the name and the vhost, and `rule` has the other fields. */
 function policyCommand(
   kind: 'setPolicy' | 'setOperatorPolicy',
   context: ImportContext,

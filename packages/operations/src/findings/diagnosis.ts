@@ -80,7 +80,7 @@ export async function clusterAttention(
 ): Promise<readonly ListedFinding[]> {
   const { answers } = await runOnAllNodes(place, findingsOnNode, {})
   const ofQueues = [...(await replicasEverywhere(place.app)), ...answers.flatMap(({ value }) => value)].filter(
-    ({ object }) => object.kind === 'queue' && sees(object.vhost as VhostName), // A name that the metadata had.
+    ({ object }) => object.kind === 'queue' && sees(object.vhost as VhostName), // Comes from the metadata.
   )
   const ofNodes = isWhole ? await ofCluster(place) : []
   const found = worstFirst([...ofNodes, ...ofQueues.map((one) => withoutHiddenConsumer(one, seesUser))])

@@ -1,7 +1,7 @@
-/** What needs somebody's attention, as a code with its evidence: whoever shows it finds the words. */
+/** A finding is a problem as a code with its evidence. ctl and the console provide the wording. */
 import type { Json } from '@warren/model'
 
-/** error: messages are lost or nobody is served; warning: it will be so, if nothing changes. */
+/** `error`: messages are lost or clients are not served. `warning`: that will happen unless something changes. */
 export type Severity = 'error' | 'warning' | 'info'
 
 export type FindingObject =
@@ -12,7 +12,7 @@ export type Finding = {
   readonly code: FindingCode
   readonly severity: Severity
   readonly object: FindingObject
-  /** Milliseconds since 1970; null where nobody knows. */
+  /** When the problem began, in milliseconds since 1970; null if unknown. */
   readonly since: number | null
   readonly facts: { readonly [name: string]: Json }
 }
@@ -24,7 +24,7 @@ export type FindingCode = QueueFindingCode | 'alarm' | 'partition' | 'node_down'
 
 const SEVERITIES: readonly Severity[] = ['error', 'warning', 'info']
 
-/** The worst first; of one severity in the order given. */
+/** Sorts by severity, and keeps the order of findings with the same severity. */
 export function worstFirst(findings: readonly Finding[]): readonly Finding[] {
   return [...findings].sort((one, other) => SEVERITIES.indexOf(one.severity) - SEVERITIES.indexOf(other.severity))
 }

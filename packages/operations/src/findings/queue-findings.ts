@@ -1,4 +1,4 @@
-/** Why a queue grows, or does not: what its numbers of the last minutes say. The first finding is the answer. */
+/** Derives the findings of one queue from its replicas and its recent rates. The first finding is the main cause. */
 
 import { BURST_FACTOR, type QueueTrend } from '@warren/broker'
 import { isBelowMinimum, isInternalQueue, type QueueRecord, replicasMin } from '@warren/model'
@@ -7,11 +7,11 @@ import { type Members, messagesIn, synchronisedMirrors } from '../queues/queue-v
 import type { Finding, QueueFindingCode, Severity } from './finding.ts'
 
 const STUCK_MS = 60_000
-/** Looks that a mean needs before it says anything. */
+/** A mean rate is significant only after the queue has been sampled for this long. */
 const WATCHED_MS = 30_000
 const SLOW_GROWTH = 0.1
 
-/** From the metadata: why it serves nobody, or lacks a spare. */
+/** Reports from the metadata that a queue is unavailable or lacks in-sync mirrors. */
 export function replicaFindings(record: QueueRecord, members: Members): readonly Finding[] {
   const name = (node: QueueRecord['leader']): string => members.get(node)?.name ?? node
   const replicas = [record.leader, ...record.mirrors]
@@ -37,7 +37,7 @@ function wantedMirrors({ mirrors, settings }: QueueRecord, members: Members): nu
   return mirrors.length
 }
 
-/** In the order in which they explain most; `steady` only where there is nothing else. */
+/** Ordered by how much each finding explains. `steady` is returned only if no other check matches. */
 export function flowFindings(sight: QueueSight, wallMs: number, isDeadLetterTarget: QueueTest): readonly Finding[] {
   const found = CHECKS.flatMap((check) => check(sight, wallMs, isDeadLetterTarget) ?? [])
   return found.length > 0 ? found : [steady(sight)]
@@ -94,7 +94,7 @@ const CHECKS: readonly Check[] = [
       Math.min(trend.published, trend.latest.published) < Math.max(1, trend.publishedHourly * BURST_FACTOR)
     )
       return undefined
-    // Within the first hour there is nothing to compare with but a quieter beginning.
+    // The hourly rate is no baseline until the queue has been sampled for ten minutes.
     if (trend.watchedMs < 10 * STUCK_MS) return undefined
     const facts = { published_per_second: rate(trend.latest.published), usual_per_second: rate(trend.publishedHourly) }
     return finding(
@@ -116,7 +116,7 @@ const CHECKS: readonly Check[] = [
       consumers,
       consumers_needed: acknowledged > 0 ? Math.ceil((consumers * published) / acknowledged) : null,
       ms_per_message: acknowledged > 0 ? Math.round((1000 * consumers) / acknowledged) : null,
-      // Their hands are full, so that what they hold is their prefetch.
+      // The consumers have no credit left, so the unacknowledged count equals their total prefetch.
       one_at_a_time: numbers.messagesUnacknowledged === consumers,
     })
   },
@@ -137,7 +137,7 @@ function isGrowing(trend: QueueTrend | undefined): trend is QueueTrend & { reado
   return trend.growth > SLOW_GROWTH && trend.latest.growth > 0
 }
 
-/** When it will be empty, or at its limit, at this pace. */
+/** Estimates when the queue will be empty, or reach its length limit, at the current rate. */
 function steady({ record, numbers, trend }: QueueSight): Finding {
   const messages = messagesIn(numbers)
   const latest = trend?.latest?.growth ?? 0

@@ -1,11 +1,11 @@
-/** Connections by what their clients call themselves: `orders-worker-1` and `orders-worker-2` are one application. */
+/** Groups connections by client-provided name: `orders-worker-1` and `orders-worker-2` are one application. */
 import { grouped } from '@warren/kernel'
 import type { Row } from './columns.ts'
 
-/** What tells one instance from the next: a number, what follows `#`, or the end that Kubernetes gives the names of pods. */
+/** The suffix that distinguishes instances: a number, the text after `#`, or the suffix of a Kubernetes pod name. */
 const INSTANCE = /(?:#.*|-[0-9a-f]{7,10}-[a-z0-9]{5}|[-_.: ]\d+)$/
 
-/** Empty for a client that has no name. */
+/** Empty for a connection without a name. */
 export function applicationOf(ownName: string): string {
   const name = ownName.replace(INSTANCE, '')
   return name === '' ? ownName : name
@@ -17,7 +17,7 @@ export interface Application {
   readonly connections: readonly Row[]
 }
 
-/** What the rows of connections need for this. */
+/** The connection columns that `applicationsOf` and `applicationFacts` read. */
 export const APPLICATION_COLUMNS = [
   ...['user', 'vhost', 'user_provided_name', 'client', 'state', 'channels', 'peer_host'],
 ] as const
@@ -26,13 +26,13 @@ export type ApplicationFacts = {
   readonly name: string
   readonly user: string
   readonly vhosts: readonly string[]
-  /** Libraries with their versions. */
+  /** Client libraries with their versions. */
   readonly clients: readonly string[]
-  /** How many machines they come from. */
+  /** The number of distinct client hosts. */
   readonly hosts: number
   readonly connections: number
   readonly channels: number
-  /** Connections that an alarm keeps from publishing. */
+  /** The number of connections that an alarm blocks. */
   readonly blocked: number
 }
 
@@ -50,11 +50,11 @@ export function applicationFacts({ name, user, connections }: Application): Appl
   }
 }
 
-/** Those with most connections first. */
+/** Sorted by number of connections, descending. */
 export function applicationsOf(rows: readonly Row[]): readonly Application[] {
   const groups = grouped(rows, (row) => JSON.stringify([applicationOf(String(row['user_provided_name'])), row['user']]))
   const applications = Array.from(groups, ([key, connections]) => {
-    const [name, user] = JSON.parse(key) as [string, string] // As above.
+    const [name, user] = JSON.parse(key) as [string, string] // Encoded above.
     return { name, user, connections }
   })
   return applications.sort((one, other) => other.connections.length - one.connections.length)

@@ -1,4 +1,4 @@
-/** Connections, channels and consumers live on single nodes: they are listed from all nodes, and closed on their own. */
+/** Lists the connections, channels and consumers of all nodes, and closes a connection on its node. */
 
 import { ok } from '@warren/kernel'
 import { z } from 'zod'

@@ -1,10 +1,10 @@
-/** One row of a list out of named columns. */
+/** Builds the rows of a list from named columns. */
 import type { Json } from '@warren/model'
 
 export type Columns<Item> = Readonly<Record<string, (item: Item) => Json>>
 export type Row = { readonly [column: string]: Json }
 
-/** What stands in a row for a value that does not exist or is not known, as in RabbitMQ's lists. */
+/** The cell for a missing or unknown value, as in RabbitMQ's lists. */
 export const ABSENT = ''
 
 export function toRow<Item>(item: Item, columns: Columns<Item>, chosen: readonly string[]): Row {

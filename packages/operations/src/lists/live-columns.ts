@@ -1,4 +1,4 @@
-/** Columns of list_connections, list_channels and list_consumers, filled from what the broker knows here. */
+/** The columns of connections, channels, consumers and counters, and this node's rows for them. */
 
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { ChannelConsumerFacts, ChannelFacts, ConnectionFacts, ExchangeCount, OwnerUsage } from '@warren/broker'
@@ -47,7 +47,7 @@ export const CONNECTION_COLUMNS: Columns<ConnectionItem> = {
   send_cnt: ({ facts }) => facts.sentCount,
   send_pend: ({ facts }) => facts.sendPending,
   connected_at: ({ facts }) => facts.connectedAtMs,
-  // Not of RabbitMQ's list: what the HTTP API shows besides.
+  // The remaining columns are not in RabbitMQ's list. The HTTP API uses them.
   user_provided_name: ({ facts }) => textOf(facts, 'connection_name'),
   client: ({ facts }) => [textOf(facts, 'product'), textOf(facts, 'version')].join(' ').trim(),
   blocked_since: ({ facts }) => facts.blocked?.sinceMs ?? null,
@@ -70,7 +70,7 @@ export const CHANNEL_COLUMNS: Columns<ChannelItem> = {
   messages_unconfirmed: ({ facts }) => facts.messagesUnconfirmed,
   prefetch_count: ({ facts }) => facts.prefetchCount,
   global_prefetch_count: ({ facts }) => facts.globalPrefetchCount,
-  // Not of RabbitMQ's list: what the HTTP API shows as message_stats.
+  // The remaining columns are not in RabbitMQ's list. The HTTP API shows them as `message_stats`.
   published: ({ facts }) => facts.published,
   confirmed: ({ facts }) => facts.confirmed,
   delivered: ({ facts }) => facts.delivered,
@@ -95,7 +95,7 @@ export const CONSUMER_COLUMNS: Columns<ConsumerItem> = {
   active: ({ isActive }) => isActive,
   activity_status: ({ isActive }) => (isActive ? 'up' : 'waiting'),
   arguments: ({ facts }) => typedTable(facts.arguments),
-  // Not of RabbitMQ's list: what the other nodes and list_queues need.
+  // The remaining columns are not in RabbitMQ's list. Filters, `list_queues` and the HTTP API use them.
   vhost: ({ facts }) => facts.vhost,
   exclusive: ({ facts }) => facts.exclusive,
   messages_unacknowledged: ({ facts }) => facts.messagesUnacknowledged,
@@ -114,7 +114,7 @@ export const EXCHANGE_COLUMNS: Columns<ExchangeCount> = {
   dropped: ({ dropped }) => dropped,
 }
 
-/** By the names of their limits. */
+/** The usage columns are named after their limits. */
 export const USAGE_COLUMNS: Columns<OwnerUsage> = {
   kind: ({ kind }) => kind,
   name: ({ name }) => name,
@@ -130,7 +130,7 @@ export const LOGIN_COLUMNS: Columns<readonly [user: string, atMs: number]> = {
   at: ([, atMs]) => atMs,
 }
 
-/** What the client says of itself; empty when it does not. */
+/** A client property that is a string; empty otherwise. */
 function textOf({ clientProperties }: ConnectionFacts, property: string): string {
   const found = clientProperties.find(({ name }) => name === property)?.value
   return found?.type === 'longstr' ? found.value : ''
@@ -179,10 +179,10 @@ export async function localRows(here: Place, query: ListQuery): Promise<readonly
   }
 }
 
-/** Some milliseconds. */
+/** Building this many rows blocks the event loop for a few milliseconds. */
 const ROWS_AT_ONCE = 500
 
-/** Of thousands a part at a time: clients and heartbeats come in between. */
+/** Yields between batches, so that a long list delays neither clients nor heartbeats. */
 async function inTurns<Item>(items: Iterable<Item>, show: (item: Item) => Row): Promise<readonly Row[]> {
   const rows: Row[] = []
   for (const item of items) {
@@ -192,7 +192,7 @@ async function inTurns<Item>(items: Iterable<Item>, show: (item: Item) => Row): 
   return rows
 }
 
-/** Of the process ids those of this node, as it runs now. */
+/** The serial numbers of the process ids that belong to this node's current incarnation. */
 function serialsIn(pids: readonly string[], { node, app }: Place): ReadonlySet<number> {
   const serials = new Set<number>()
   for (const pid of pids) {
@@ -206,7 +206,7 @@ function serialsIn(pids: readonly string[], { node, app }: Place): ReadonlySet<n
 
 const NOBODY: ReadonlySet<string> = new Set()
 
-/** Consumers of this node that wait at a single-active-consumer queue; only the queue's leader knows. */
+/** This node's consumers that are on standby at a queue with a single active consumer. Only the leader knows them. */
 async function waitingConsumers(
   app: AppControl,
   consumers: readonly ChannelConsumerFacts[],
@@ -214,11 +214,11 @@ async function waitingConsumers(
   const waiting = new Set<string>()
   const asked = new Set<number>()
   for (const facts of consumers) {
-    const record = app.metadata.queue(facts.vhost as VhostName, facts.queue as QueueName) // Looked up only.
+    const record = app.metadata.queue(facts.vhost as VhostName, facts.queue as QueueName) // Only looked up.
     if (record === undefined || !record.settings.singleActiveConsumer || asked.has(record.uid)) continue
     asked.add(record.uid)
     const consumers = await app.queueConsumers(record)
-    if (!consumers.ok) continue // Its leader does not answer: shown as active, as for any other queue.
+    if (!consumers.ok) continue // Without a response from the leader, the consumers are shown as active.
     for (const consumer of consumers.value) {
       if (!consumer.active) waiting.add(consumerKey(consumer.channelName, consumer.consumerTag))
     }

@@ -1,4 +1,4 @@
-/** Who has tried to log in on a node, by protocol, with RabbitMQ's names for the columns. */
+/** A node's authentication attempts by protocol, with RabbitMQ's column names. */
 import type { NodeTotals } from '../node/node-totals.ts'
 
 export type LoginRow = {
@@ -8,7 +8,7 @@ export type LoginRow = {
   readonly auth_attempts_succeeded: number
 }
 
-/** Protocols by which nobody has tried are left out. */
+/** Protocols without attempts are omitted. */
 export function loginRows({ logins }: Pick<NodeTotals, 'logins'>): readonly LoginRow[] {
   const rows = Object.entries(logins ?? {}).map(([protocol, { succeeded, failed }]) => ({
     protocol,

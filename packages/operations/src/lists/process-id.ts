@@ -1,6 +1,6 @@
 /**
- * Process ids in the shape that RabbitMQ's lists show and its users' scripts pass back: `<rabbit@host.creation.id.0>`.
- * Ours say which thing it is on which start of which node; nothing runs under that id.
+ * Process ids in the form that RabbitMQ's lists show and scripts pass back: `<rabbit@host.creation.id.0>`. In Warren an
+ * id names an object of one incarnation of a node; it is not a process.
  */
 export interface ProcessId {
   readonly node: string
@@ -9,11 +9,11 @@ export interface ProcessId {
 }
 
 const SHAPE = /^<([^<>\s]+@[^<>\s]+?)\.(\d{1,15})\.(\d{1,15})\.(\d{1,15})>$/
-/** The last part of the id: keeps a queue's number apart from a connection's. */
+/** The last part of an id distinguishes queues from connections and channels. */
 const CONNECTION = 0
 const QUEUE = 1
 
-/** Of a connection or a channel. */
+/** The id of a connection or a channel. */
 export function showProcessId({ node, incarnation, serial }: ProcessId): string {
   return `<${node}.${incarnation}.${serial}.${CONNECTION}>`
 }
@@ -24,7 +24,7 @@ export function showQueueProcessId(node: string, incarnation: number, uid: numbe
 
 export type ParsedProcessId = { readonly kind: 'connection'; readonly id: ProcessId } | { readonly kind: 'other' }
 
-/** Undefined when the text has another shape. */
+/** Undefined if the text is not a process id. */
 export function parseProcessId(text: string): ParsedProcessId | undefined {
   const match = SHAPE.exec(text)
   if (match === null) return undefined

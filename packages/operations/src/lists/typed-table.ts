@@ -24,7 +24,7 @@ function fieldJson(field: FieldValue): Json {
       return Number.isFinite(field.value) ? field.value : String(field.value)
     case 'long':
     case 'timestamp':
-      return Number(field.value) // JSON has no more than 2^53; what is shown of a larger one is rounded.
+      return Number(field.value) // A value above 2^53 is rounded.
     case 'decimal':
       return field.value / 10 ** field.scale
     case 'array':

@@ -1,4 +1,7 @@
-/** Looks at the messages of a queue on its leader, in slices: clients and heartbeats come in between. */
+/**
+ * Scans the messages of a queue on its leader. The scan yields regularly, so that it delays neither clients nor
+ * heartbeats.
+ */
 
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { MessagePeek, PeekedMessage } from '@warren/broker'
@@ -6,11 +9,11 @@ import type { LogIndex } from '@warren/kernel'
 import { z } from 'zod'
 import { isWanted, MESSAGE_FILTER, type MessageView, messageView } from './message-view.ts'
 
-/** For one question, and without a pause. */
+/** The time limit of one request. The response has the index at which to continue. */
 const SEARCH_MS = 200
 const SLICE_MS = 4
 const INDEXES_AT_ONCE = 256
-/** Payloads in one answer. */
+/** A page ends when its payloads exceed this size. */
 const PAGE_BYTES_MAX = 1024 ** 2
 
 export const MESSAGES_QUERY = MESSAGE_FILTER.extend({
@@ -64,7 +67,7 @@ export async function ledMessages(look: MessagePeek, query: MessagesQuery): Prom
   }
 }
 
-/** What `take` makes of the message during the look; undefined for one that is not there. */
+/** Applies `take` to a message while its content is valid. Resolves to undefined if the message is not in the queue. */
 export function seen<Found>(
   look: MessagePeek,
   index: LogIndex,
@@ -86,7 +89,10 @@ async function firstIndex(look: MessagePeek, { from, fromMs, isBackwards }: Mess
   return isBackwards ? (await firstArrivedFrom(look, fromMs + 1)) - 1 : firstArrivedFrom(look, fromMs)
 }
 
-/** Of the messages that arrived then or later, the lowest index; beyond the last one when there is none. Messages arrive in their order. */
+/**
+ * The lowest index of a message that arrived at `timeMs` or later, or an index past the last message. The search is
+ * binary, because arrival times ascend with the index.
+ */
 export async function firstArrivedFrom(look: MessagePeek, timeMs: number): Promise<number> {
   let low = look.near(0, false, 1)[0] ?? 0
   let high = (look.near(Number.POSITIVE_INFINITY, true, 1)[0] ?? 0) + 1

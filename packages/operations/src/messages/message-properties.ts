@@ -20,7 +20,7 @@ export const NUMBER_PROPERTIES = {
   timestamp: 'timestamp',
 } as const
 
-/** A message without properties has `[]` there (RabbitMQ). */
+/** Returns `[]` for a message without properties, as RabbitMQ does. */
 export function propertiesJson(properties: BasicProperties): Json {
   const shown: Record<string, Json> = {}
   for (const [name, field] of Object.entries(TEXT_PROPERTIES)) {
@@ -31,6 +31,7 @@ export function propertiesJson(properties: BasicProperties): Json {
     const value = properties[field]
     if (value !== undefined) shown[name] = typeof value === 'bigint' ? (exactInteger(value) as Json) : value
   }
-  if (properties.headers !== undefined) shown['headers'] = tableToPlain(properties.headers, exactInteger) as Json // Without bigints.
+  // Has no bigints.
+  if (properties.headers !== undefined) shown['headers'] = tableToPlain(properties.headers, exactInteger) as Json
   return Object.keys(shown).length === 0 ? [] : shown
 }

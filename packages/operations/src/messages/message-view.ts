@@ -1,4 +1,4 @@
-/** A message as operators see it where it lies, and whether it is one that they look for. */
+/** The JSON form of a queued message, and the filters that select messages. */
 import type { PeekedMessage } from '@warren/broker'
 import {
   contentBodyBytes,
@@ -19,36 +19,36 @@ import { z } from 'zod'
 import { isJsonObject } from '../registry/fields.ts'
 import { propertiesJson } from './message-properties.ts'
 
-/** Who has been handed a message. */
+/** The consumer that has received a message and not acknowledged it. */
 export type MessageHolder = {
   readonly channel: string
-  /** Empty for one that was asked for (`basic.get`). */
+  /** Empty for `basic.get`. */
   readonly consumer_tag: string
   readonly user: string
-  /** At least; it may be a minute more. */
+  /** The time since the delivery; up to a minute too low. */
   readonly held_ms: number
 }
 
-/** JSON, under the names of RabbitMQ where it has one. Times are milliseconds since 1970. */
+/** Uses RabbitMQ's field names where they exist. Times are milliseconds since 1970. */
 export type MessageView = {
-  /** Names the message in its queue for ever. */
+  /** Identifies the message in its queue, and is never reused. */
   readonly index: number
   /** `scheduled`: a delayed-message exchange holds the message until `due`. */
   readonly state: PeekedMessage['state'] | 'scheduled'
   readonly arrived: number
   readonly redelivered: boolean
-  /** How often it has come back; null where that is not counted. */
+  /** How often the message was requeued; null if the queue does not count that. */
   readonly delivery_count: number | null
   readonly expires: number | null
   /** When a scheduled message is routed, or a retry delay ends; null for other messages. */
   readonly due: number | null
-  /** Null for one that waits, and where nobody says. */
+  /** Null unless the message is unacknowledged and the node of its consumer responded. */
   readonly held_by: MessageHolder | null
   readonly exchange: string
   readonly routing_key: string
   readonly properties: Json
   readonly payload_bytes: number
-  /** Its first octets, where `payload_bytes` is more. */
+  /** Truncated if it is shorter than `payload_bytes`. */
   readonly payload: string
   readonly payload_encoding: 'string' | 'base64'
 }
@@ -68,11 +68,11 @@ export type MessageFilter = z.output<typeof MESSAGE_FILTER>
 
 export type PayloadForm = {
   readonly bytesMax: number
-  /** In base64 whatever it is. */
+  /** Encodes the payload in base64 even if it is UTF-8. */
   readonly isBase64: boolean
 }
 
-/** Octets of one body that are looked through. */
+/** `contains` searches only this many bytes of a message. */
 const SEARCHED_BYTES_MAX = 4 * 1024 ** 2
 
 export function messageView(message: PeekedMessage, { bytesMax, isBase64 }: PayloadForm): MessageView {
@@ -95,7 +95,7 @@ export function messageView(message: PeekedMessage, { bytesMax, isBase64 }: Payl
   }
 }
 
-/** As text, if it is UTF-8 but for a character that is cut off at its end. */
+/** The payload is shown as text if it is valid UTF-8, apart from a truncated last character. */
 export function payloadJson(body: Buffer, isBase64: boolean): Pick<MessageView, 'payload' | 'payload_encoding'> {
   for (let cut = 0; !isBase64 && cut < 4 && cut <= body.length; cut += 1) {
     const shown = body.subarray(0, body.length - cut)
@@ -125,7 +125,7 @@ function hasHeader(headers: FieldTable, name: string, text: string): boolean {
   return text === (typeof plain === 'object' ? JSON.stringify(plain) : String(plain))
 }
 
-/** The wire form has the text as it is, but for a body that is cut into frames. */
+/** Searches the wire form first. The body is copied only if it spans several frames, which could split the text. */
 function holdsText(source: Buffer, start: number, end: number, text: string): boolean {
   if (source.subarray(start, Math.min(end, start + SEARCHED_BYTES_MAX)).includes(text)) return true
   const frames = end - contentBodyOffset(source, contentHeaderOffset(source, start))

@@ -1,4 +1,4 @@
-/** Moves messages of one queue, on its leader, until all that were there at the beginning have had their turn. */
+/** Moves the selected messages of a queue, on its leader. Messages that arrive after the start are not selected. */
 
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
 import type { MessageMover, MessagePeek, MoveOutcome, PeekedMessage } from '@warren/broker'
@@ -12,11 +12,11 @@ import { type MovePlan, planMove } from './move-plan.ts'
 
 const INDEXES_AT_ONCE = 256
 const SLICE_MS = 4
-/** How often it is looked whether a rate allows more, or the target has answered. */
+/** The polling interval while the job waits for its rate limit or for the destination. */
 const PAUSE_MS = 20
-/** One after the other: then the target takes none. */
+/** The job fails after this many consecutive refusals by the destination. */
 const REFUSED_MAX = 20
-/** For a forecast. */
+/** The time limit of a dry run. */
 const FORECAST_MS = 1_000
 
 export class MoveJob implements Job {
@@ -121,7 +121,7 @@ export class MoveJob implements Job {
     const { rate, select } = this.#order
     const moved = this.#done + this.#underWay
     if (rate !== undefined && moved >= ((Date.now() - this.#startedMs) / 1000) * rate) return false
-    if (select.kind === 'first' && moved >= select.count) return this.#underWay === 0 // Some may come back.
+    if (select.kind === 'first' && moved >= select.count) return this.#underWay === 0 // Moves in flight may still fail.
     return mover.hasRoom()
   }
 
@@ -158,7 +158,7 @@ export class MoveJob implements Job {
     if (outcome === 'skipped' && this.#underWay === 0) this.#endPause?.()
   }
 
-  /** By the same leadership as at the beginning: nobody answers for those that another one had under way. */
+  /** False after any change of leader, because the moves that were in flight then never complete. */
   #isLed(): boolean {
     return this.#mover !== undefined && this.#app.leaderQueue(this.#record.uid)?.mover === this.#mover
   }
@@ -175,7 +175,9 @@ function planOf(
   return planMove(metadata, record, order, message, Date.now())
 }
 
-/** Ascending; up to the message that was the last at the beginning: what is moved in circles comes by once. */
+/**
+ * Ascends to the message that was last at the start, so that a message that returns to the queue is not moved again.
+ */
 async function* selectedIndexes(app: AppControl, record: QueueRecord, { select }: MoveOrder): AsyncGenerator<LogIndex> {
   const look = (): MessagePeek | undefined => app.messages(record.uid)
   if (select.kind === 'indexes') {
@@ -193,7 +195,7 @@ async function* selectedIndexes(app: AppControl, record: QueueRecord, { select }
   }
 }
 
-/** What would go where, of as many as can be looked at in a second. */
+/** Counts the selected messages by destination, for at most `FORECAST_MS`. */
 export async function forecastMove(app: AppControl, record: QueueRecord, order: MoveOrder): Promise<MoveForecast> {
   const endMs = performance.now() + FORECAST_MS
   let pauseMs = performance.now() + SLICE_MS

@@ -93,7 +93,7 @@ async function startJob({ app, node }: Place, order: MoveOrder, uid: QueueUid): 
         : messagesReady
   const job = new MoveJob(app, record, order, { id: app.jobs.nextId(node.name), total })
   app.jobs.add(job)
-  void job.run() // It never rejects.
+  void job.run() // Never rejects.
   return { job: job.facts }
 }
 

@@ -30,11 +30,11 @@ export type MoveOrder = z.output<typeof MOVE_ORDER>
 /** The result of a dry run. */
 export type MoveForecast = {
   readonly targets: readonly { readonly queue: string; readonly messages: number }[]
-  /** Those that would be dropped. */
+  /** The messages that would be deleted. */
   readonly deleted?: number
-  /** Without a place to go: no origin, one that is gone, no queue behind the exchange, or no right to write there. */
+  /** The messages without a destination, by reason. */
   readonly skipped: { readonly [reason in MoveObstacle]?: number }
   readonly scanned: number
-  /** All were looked at. */
+  /** False if the time limit ended the scan. */
   readonly end: boolean
 }

@@ -1,4 +1,4 @@
-/** Where one message goes, and what it tells of its move. */
+/** Decides the destination of one message, and records the move in its headers. */
 import { type MoveTarget, mayAccess, type PeekedMessage, publishRefusal } from '@warren/broker'
 import {
   contentRoutingKey,
@@ -22,14 +22,14 @@ import {
 import type { MoveDestination, MoveObstacle } from '../node/jobs.ts'
 import type { MoveOrder } from './move-order.ts'
 
-/** The newest first: what comes back twice can be seen. */
+/** This header lists the moves of a message, newest first. */
 const MOVES = 'x-moved'
 const MOVES_MAX = 10
 const DEFAULT_EXCHANGE = '' as ExchangeName
 
 export interface MovePlan {
   readonly target: MoveTarget | 'nowhere'
-  /** That it reaches. */
+  /** The queues that the message is routed to. */
   readonly queues: readonly string[]
 }
 
@@ -47,9 +47,10 @@ export function planMove(
   const place = placeOf(order.to, headers, contentRoutingKey(source, start))
   if (place === undefined) return 'no_origin'
   const { vhost } = from
-  if (order.to.kind !== 'exchange' && metadata.queue(vhost, place.routingKey as QueueName) === undefined) return 'gone' // Looked up only, as all here.
+  // Only looked up.
+  if (order.to.kind !== 'exchange' && metadata.queue(vhost, place.routingKey as QueueName) === undefined) return 'gone'
   if (!mayWrite(metadata, vhost, order, place)) return 'refused'
-  // What an exchange keeps for later, and is given again, is due: with its delay it would only come back here.
+  // A scheduled message that is moved to its own exchange loses its delay. Otherwise it would only be scheduled again.
   const isDue = order.to.kind === 'exchange' && from.name === delayQueueName(place.exchange)
   const told = withMove(isDue ? routedHeaders(headersAfterDelay(headers)) : headers, from.name, order.user, nowMs)
   const reached: QueueRecord[] = []
@@ -95,7 +96,7 @@ function mayWrite(
   { exchange, routingKey, extraKeys }: Omit<MoveTarget, 'headers'>,
 ): boolean {
   if (user === undefined || !isLimited) return true
-  const principal = { name: user as UserName, tags: [] } // Looked up.
+  const principal = { name: user as UserName, tags: [] } // Only looked up.
   const isRefused = (key: string) => publishRefusal(metadata, principal, { vhost, name: exchange }, key) !== undefined
   if (isRefused(routingKey) || extraKeys.some(isRefused)) return false
   return to.kind === 'exchange' || mayAccess(metadata, principal, { vhost, kind: 'queue', name: routingKey }, 'write')

@@ -3,7 +3,7 @@
 /** `origin` is the queue from which each message was last dead-lettered. */
 export type MoveDestination =
   | { readonly kind: 'queue'; readonly name: string }
-  /** Without a key each message keeps its own. */
+  /** Without `routingKey`, each message keeps its own. */
   | { readonly kind: 'exchange'; readonly name: string; readonly routingKey?: string }
   | { readonly kind: 'origin' }
   /** The messages are deleted. */
@@ -74,7 +74,7 @@ export class Jobs {
     this.#jobs = [...this.#jobs.filter(isRunning), ...ended.slice(-ENDED_MAX), job]
   }
 
-  /** The newest first. */
+  /** Newest first. */
   list(): readonly JobFacts[] {
     return this.#jobs.map(({ facts }) => facts).sort((one, other) => other.started - one.started)
   }

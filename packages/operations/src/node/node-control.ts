@@ -169,7 +169,10 @@ export interface AppControl {
   lastLogins(): Iterable<readonly [user: string, atMs: number]>
   /** For opening sessions. Undefined while the node is paused. */
   readonly servingBroker: Pick<Broker, 'connect' | 'services'> | undefined
-  /** For maintenance: clients get 320, and new ones are refused until `openToClients`. Returns the number closed. */
+  /**
+   * For maintenance: closes client connections with 320 and refuses new ones until `openToClients`. Returns the number
+   * closed.
+   */
   closeToClients(): number
   openToClients(): Promise<Result<void, Unavailable>>
   /** Refuses new connections, and keeps the open ones. */
@@ -233,16 +236,16 @@ export interface NodeControl {
   changeRole(role: MemberRole): Promise<Result<'changed' | 'same', ChangeRoleRefusal>>
   /** Application stopped. Wipes this node, then makes it a member. `seed` may end in `:port` (its inter-node port). */
   joinCluster(seed: NodeName, role: MemberRole): Promise<Result<'joined' | 'alreadyMember', JoinRefusal>>
-  /** Application stopped. Takes over the list of members that `seed` has; it may end in `:port`. */
+  /** Application stopped. Adopts the member list of `seed`, which may end in `:port`. */
   updateContacts(seed: NodeName): Promise<Result<void, UpdateContactsRefusal>>
   /**
    * Application not running. The next start, or the one that waits, proceeds without the other members; `forget` is removed
    * with it.
    */
   forceBoot(forget?: NodeName): Promise<Result<void, ForceRefusal>>
-  /** Ends the process soon: after open control calls have been answered. The application is stopped by then. */
+  /** Ends the process once open control calls have been answered. The application must be stopped. */
   stop(): void
-  /** Resolves as soon as the state is `running`, at the latest after `timeoutMs`, to the state then. */
+  /** Resolves to the state as soon as it is `running`, or after `timeoutMs`. */
   awaitRunning(timeoutMs: number): Promise<AppState>
 
   readonly settings: NodeSettings

@@ -1,29 +1,29 @@
-/** What can be changed on a node while it runs. It holds until the process ends: the configuration has what lasts. */
+/** The settings that can change while a node runs. A change lasts until the process ends. */
 import type { QueueType } from '@warren/model'
 
-/** A part of the machine's memory, or so many bytes. */
+/** A fraction of the machine's memory. */
 export type MemoryShare = { readonly kind: 'relative'; readonly factor: number }
 export type Amount = MemoryShare | { readonly kind: 'absolute'; readonly bytes: number }
 
 export type LogLevelName = 'debug' | 'info' | 'warn' | 'error' | 'silent'
 
 export interface NodeSettings {
-  /** Of the whole cluster, as far as they are added here; undefined is no limit. */
+  /** The limit on the cluster's vhosts, checked when one is added through this node. Undefined means no limit. */
   readonly vhostsMax: number | undefined
   /** For queues that are declared without a type in a vhost that has no default of its own. */
   readonly defaultQueueType: QueueType
   /** Why `credential_validator` refuses a new password; undefined if it accepts it. */
   passwordProblem(password: string): string | undefined
-  /** Resident memory from which on publishers are blocked. */
+  /** Publishers are blocked while resident memory is above this amount. */
   setMemoryLimit(amount: Amount): void
-  /** Free room on the disk below which publishers are blocked. */
+  /** Publishers are blocked while free disk space is below this amount. */
   setDiskFreeLimit(amount: Amount): void
-  /** The least important sort of event that is logged; scopes with a level of their own keep it. */
+  /** Log scopes that have their own level keep it. */
   setLogLevel(level: LogLevelName): void
-  /** Gives back what nothing refers to any more. Stops the node for some tenths of a second. */
+  /** Runs a full garbage collection, which pauses the node for a few hundred milliseconds. */
   collectGarbage(): void
-  /** The newest lines of the log, oldest first; the node keeps some thousand. */
+  /** The last lines of the log, oldest first, from a bounded buffer. */
   logTail(lines: number): readonly string[]
-  /** Calls `listener` with each line that is logged from now on, until the function that is returned is called. */
+  /** Calls `listener` with each new log line. Returns a function that unsubscribes. */
   onLogLine(listener: (line: string) => void): () => void
 }

@@ -1,4 +1,4 @@
-/** What a node knows of its own process, for `status` and `cluster_status`; JSON-able, for it travels between nodes. */
+/** The state of a node's process, for `status` and `cluster_status`. Nodes send it to each other as JSON. */
 
 export type ListenerSnapshot = {
   /** `[::]`, `127.0.0.1`. */
@@ -7,27 +7,27 @@ export type ListenerSnapshot = {
   /** `amqp`, `clustering`, `http`. */
   readonly protocol: string
   readonly purpose: string
-  /** Of its certificate, if it has one: milliseconds since 1970. */
+  /** The expiry of the listener's certificate, in milliseconds since 1970. */
   readonly expiresAtMs?: number
 }
 
 export type KeptAside = {
   readonly vhost: string
   readonly queue: string
-  /** Still to be published again. */
+  /** The messages that have not been republished yet. */
   readonly messages: number
   readonly file: string
   readonly state: 'publishing' | 'waiting' | 'kept'
-  /** Of what it waits for; or empty. */
+  /** Why republishing is waiting, or empty. */
   readonly reason: string
-  /** Since the node started. */
+  /** The messages republished since the node started. */
   readonly published: number
 }
 
-/** Of one sort, since the process began; `tookMs` is the sum of all. */
+/** Totals since the process started. */
 export type DiskWork = { readonly count: number; readonly bytes: number; readonly tookMs: number }
 
-/** A write that is durable when it is done counts as a sync, too. */
+/** A synchronous write also counts as a sync. */
 export type DiskSnapshot = { readonly reads: DiskWork; readonly writes: DiskWork; readonly syncs: DiskWork }
 
 export type LocalAlarm = 'memory' | 'disk' | 'file_descriptor_limit'
@@ -37,28 +37,28 @@ export type NodeSnapshot = {
   readonly osProcessId: number
   readonly operatingSystem: string
   readonly uptimeSeconds: number
-  /** Warren's own. */
+  /** The version of Warren. */
   readonly version: string
-  /** The RabbitMQ release that it behaves like, as clients are told. */
+  /** The RabbitMQ version that the node reports to clients. */
   readonly rabbitmqVersion: string
-  /** `process.version`; takes the place of Erlang's. */
+  /** `process.version`, shown in place of the Erlang version. */
   readonly runtimeVersion: string
   readonly dataDirectory: string
   readonly configFiles: readonly string[]
-  /** `<stdout>` when the log goes there. */
+  /** `<stdout>` for standard output. */
   readonly logFiles: readonly string[]
   readonly alarms: readonly LocalAlarm[]
-  /** Since 1970, by alarm; absent from older nodes. */
+  /** When each alarm was raised, in milliseconds since 1970. Absent from older nodes. */
   readonly alarmsSinceMs?: Readonly<Record<string, number>>
   readonly listeners: readonly ListenerSnapshot[]
-  /** Resident bytes, and the parts known of them. */
+  /** Resident memory, and its known parts. */
   readonly memory: { readonly totalBytes: number; readonly parts: readonly (readonly [string, number])[] }
-  /** 0: no limit. */
+  /** 0 means no limit. */
   readonly memoryLimitBytes: number
   readonly diskFreeBytes: number
-  /** 0: no limit. */
+  /** 0 means no limit. */
   readonly diskFreeLimitBytes: number
-  /** Absent from older nodes, and from one that has its files in memory. */
+  /** Absent from older nodes, and from a node with in-memory storage. */
   readonly disk?: DiskSnapshot
   readonly fileDescriptors: {
     readonly total: number
@@ -67,17 +67,17 @@ export type NodeSnapshot = {
     readonly socketsLimit: number
   }
   readonly netTicktimeSeconds: number
-  /** Of clients; absent from older nodes. */
+  /** The SASL mechanisms offered to clients. Absent from older nodes. */
   readonly authMechanisms?: readonly string[]
-  /** Of the machine; absent from older nodes. */
+  /** The number of CPUs. Absent from older nodes. */
   readonly processors?: number
   readonly connectionCount: number
   /** `cluster_formation.target_cluster_size_hint`; absent from older nodes. */
   readonly targetClusterSize?: number
-  /** The longest that the event loop was held up in each of the last seconds, at most sixty, newest last. */
+  /** The longest event loop delay in each of the last 60 seconds, newest last. */
   readonly loopDelayMsBySecond: readonly number[]
-  /** For how much of it the loop's thread ran at most; in the rest the machine gave it no processor. */
+  /** An upper bound on the CPU time within each of those delays. For the remainder, the thread was not scheduled. */
   readonly loopDelayCpuMsBySecond: readonly number[]
-  /** Messages of a side of a partition that has lost, in files of this node. */
+  /** The messages that this node saved for republishing, as the losing side of a partition. */
   readonly keptAside: readonly KeptAside[]
 }

@@ -1,13 +1,12 @@
-/** How often somebody has logged in, or tried to. */
 export type LoginCounts = { readonly succeeded: number; readonly failed: number }
 
-/** What queues have given to the clients of a node since it started. */
+/** Deliveries to a node's clients since it started. */
 export type DeliveryTotals = {
-  /** To consumers and by basic.get. */
+  /** To consumers and by `basic.get`. */
   readonly delivered: number
-  /** Of those the ones that needed no acknowledgement. */
+  /** The part of `delivered` that needed no acknowledgement. */
   readonly deliveredNoAck: number
-  /** Of `delivered` those by basic.get, with and without an acknowledgement to come. */
+  /** The part of `delivered` by `basic.get`, with and without acknowledgement. */
   readonly got: number
   readonly gotNoAck: number
   readonly getsEmpty: number
@@ -15,14 +14,14 @@ export type DeliveryTotals = {
   readonly redelivered: number
 }
 
-/** What one node has now, and what has happened on it since it started; JSON, for it travels between nodes. */
+/** A node's gauges, and its counters since it started. Nodes send them to each other as JSON. */
 export type NodeTotals = DeliveryTotals & {
   readonly connections: number
   readonly channels: number
   readonly consumers: number
   /** Channels that have published. */
   readonly publishers: number
-  /** Of the queues that it leads. */
+  /** The message counts cover the queues that the node leads. */
   readonly messagesReady: number
   readonly messagesUnacknowledged: number
   /** Absent from older nodes. */
@@ -31,10 +30,13 @@ export type NodeTotals = DeliveryTotals & {
   readonly messageBytesReady: number
   readonly messageBytesUnacknowledged: number
   readonly queueConsumers: number
-  /** Only on its disk: those of its mirrors too, and once what is in several queues. Absent from older nodes. */
+  /**
+   * Messages that are only on disk, those of mirrors included. A message in several queues counts once. Absent from
+   * older nodes.
+   */
   readonly messagesPagedOut?: number
 
-  /** By protocol, since they were last forgotten; absent from older nodes. */
+  /** By protocol, since the last reset. Absent from older nodes. */
   readonly logins?: { readonly amqp091: LoginCounts; readonly http: LoginCounts }
 
   readonly connectionsOpened: number
@@ -46,14 +48,14 @@ export type NodeTotals = DeliveryTotals & {
   readonly queuesDeleted: number
 
   readonly published: number
-  /** Of those the ones that ask for a confirm. */
+  /** The part of `published` that requested a confirm. */
   readonly publishedConfirm: number
   readonly confirmed: number
   readonly dropped: number
   readonly returned: number
-  /** What of the deliveries came from quorum queues; absent from older nodes. */
+  /** The deliveries from quorum queues. Absent from older nodes. */
   readonly ofQuorum?: DeliveryTotals
-  /** Of the queues that it leads, or has led. */
+  /** Into queues while this node was their leader. */
   readonly enqueued: number
   readonly diskWrites: number
   /** Reads of paged-out messages from the message log. Absent from older nodes. */

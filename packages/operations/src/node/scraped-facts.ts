@@ -1,24 +1,24 @@
 import type { DeadByType, Histogram } from '@warren/broker'
 import type { NodeName } from '@warren/kernel'
 
-/** What only the metrics of a node show, beside its `NodeTotals`. */
+/** The figures that a node's metrics show in addition to its `NodeTotals`. */
 export interface ScrapedFacts {
-  /** Since the node started: bodies of messages that clients have published. */
+  /** The body sizes of published messages since the node started. */
   readonly messageBytes: Histogram
-  /** Likewise: how long messages waited in queues until they were handed out first. */
+  /** The time from enqueue to first delivery, since the node started. */
   readonly waitsMs: Histogram
-  /** Of the message that waits longest now in any queue that the node leads; 0 when none waits. */
+  /** The age of the oldest ready message in the queues that the node leads; 0 without one. */
   readonly oldestWaitMs: number
-  /** Of traced queues: what a collector has taken, and what was given up. */
+  /** The trace spans that a collector accepted, and those that were dropped. */
   readonly spans: { readonly sent: number; readonly lost: number }
   readonly deadLettered: DeadByType
-  /** Those that ended so in queues without dead letters. */
+  /** Messages that were discarded because their queue has no dead letter exchange. */
   readonly dropped: DeadByType
-  /** Since the node started: messages that were damaged on its disk, and that no other node had. */
+  /** Messages that were damaged on this node's disk and had no other replica, since the node started. */
   readonly damaged: number
   readonly connections: ConnectionSums
   readonly channels: ChannelSums
-  /** The group that decides about metadata, as this node knows it. */
+  /** This node's state of the metadata Raft group. */
   readonly raft: {
     readonly term: number
     readonly commitIndex: number
@@ -31,16 +31,16 @@ export interface ScrapedFacts {
 }
 
 export interface ConnectionSums {
-  /** Since the node started. */
+  /** The four counters are totals since the node started. */
   readonly receivedBytes: number
   readonly receivedCount: number
   readonly sentBytes: number
   readonly sentCount: number
-  /** Now. */
+  /** The current value. */
   readonly sendPending: number
 }
 
-/** Now. */
+/** Current values. */
 export interface ChannelSums {
   readonly messagesUnacknowledged: number
   readonly messagesUnconfirmed: number

@@ -1,30 +1,33 @@
 /**
- * Messages that somebody has taken over HTTP and has yet to answer for. Each batch is held by a client inside this process: what is not
- * answered in time comes back when that client goes. Whichever node is asked hands the answer on to the one that the token names.
+ * Messages that were taken over HTTP and are not settled yet. An in-process session holds each batch. If the batch is
+ * not settled in time, the session closes and the messages are requeued. The token names the node, so that any node can
+ * forward a settlement.
  */
 import { randomUUID } from 'node:crypto'
 import type { Timer, Timers } from '@warren/kernel'
 
-/** By the numbers of the messages in their batch; `all` for those that are left. */
+/** The tags of messages in their batch; `all` means the unsettled ones. */
 export type TakenTags = readonly number[] | 'all'
 
 export type TakenAnswer = {
   readonly ack: TakenTags
-  /** Back to the queue. */
   readonly requeue: TakenTags
-  /** Dead-lettered, or dropped. */
+  /** Rejected messages are dead-lettered or dropped. */
   readonly reject: TakenTags
 }
 
 export interface TakenBatch {
   readonly user: string
-  /** Carries out the answer. How many are left; a text when it names what is not there, and then nothing happens. */
+  /**
+   * Resolves to the number of unsettled messages, or to an error text for an invalid tag, in which case nothing is
+   * settled.
+   */
   settle(answer: TakenAnswer): Promise<number | string>
-  /** All that is left comes back. */
+  /** Requeues the unsettled messages. */
   release(): void
 }
 
-/** `left` messages have no answer yet; `refusal`: the answer makes no sense. */
+/** `left` counts the unsettled messages. `refusal` explains an invalid settlement. */
 export type SettledBatch = { readonly left: number } | { readonly refusal: string }
 
 const BATCHES_MAX = 1_000
@@ -37,12 +40,12 @@ export class TakenMessages {
     this.#timers = timers
   }
 
-  /** False when too many wait for their answers. */
+  /** False if too many batches are unsettled. */
   get hasRoom(): boolean {
     return this.#batches.size < BATCHES_MAX
   }
 
-  /** The token to answer with, until that time has passed. */
+  /** Returns the token of the batch, which is valid for `timeMs`. */
   add(node: string, batch: TakenBatch, timeMs: number): string {
     const token = `${randomUUID()}.${node}`
     const timer = this.#timers.after(timeMs, () => this.#end(token))
@@ -50,7 +53,7 @@ export class TakenMessages {
     return token
   }
 
-  /** Null for one that is not here, or is another user's. */
+  /** Null for an unknown token, or for the batch of another user. */
   async settle(token: string, user: string, answer: TakenAnswer): Promise<SettledBatch | null> {
     const batch = this.#batches.get(token)?.batch
     if (batch === undefined || batch.user !== user) return null
@@ -60,7 +63,7 @@ export class TakenMessages {
       if (left === 0) this.#end(token)
       return { left }
     } catch {
-      this.#end(token) // Its client is gone, and so the messages are back.
+      this.#end(token) // The session has closed, so the messages have been requeued.
       return null
     }
   }

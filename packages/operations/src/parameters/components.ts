@@ -1,4 +1,7 @@
-/** Parameters of components that RabbitMQ has as plugins: checked in their words before the metadata is told of them. */
+/**
+ * Runtime parameters. Those of shovels and federation are validated with RabbitMQ's error texts before they are
+ * proposed.
+ */
 
 import { mayEnter, type Principal } from '@warren/broker'
 import { fail, ok, type Result, stringifyJson, type VhostName } from '@warren/kernel'
@@ -26,7 +29,7 @@ export interface ComponentParameter {
 
 type Setting = Extract<Command, { kind: 'setParameter' }>
 
-/** All that a cluster has besides limits, which have places of their own. */
+/** The feature flag of each component. Limits are parameters too, but have their own actions. */
 const FLAGS: Readonly<Record<string, FeatureFlag>> = {
   [SHOVEL]: SHOVELS,
   [UPSTREAM]: FEDERATION,

@@ -1,4 +1,4 @@
-/** How full the limits of vhosts and users are, over all nodes. */
+/** The usage of vhost and user limits, summed over all nodes. */
 
 import { grouped, type VhostName } from '@warren/kernel'
 import { type Json, type Metadata, USER_LIMITS, VHOST_LIMITS } from '@warren/model'
@@ -11,19 +11,18 @@ import { LIMIT_NAMES, type LimitOwner, parsedLimits } from './limits.ts'
 
 export type LimitUsage = {
   readonly name: string
-  /** As they were set, by name; empty where there are none. */
+  /** The configured limits by name. */
   readonly limits: JsonObject
-  /** What there is of each, by the name of the limit. Rates only where they are limited, for otherwise nobody counts them. */
+  /** The usage by limit name. A rate is measured only while it is limited. */
   readonly used: Readonly<Record<string, number>>
 }
 
 export interface LimitUsages {
   readonly usages: readonly LimitUsage[]
-  /** Nodes that did not answer; what they have is missing. */
+  /** One for each node that did not respond, whose usage is missing. */
   readonly warnings: readonly string[]
 }
 
-/** Of these vhosts, or of these users. */
 export async function limitUsages(
   place: Place,
   kind: LimitOwner['kind'],
@@ -44,7 +43,7 @@ export async function limitUsages(
   return { usages, warnings }
 }
 
-/** All at once: there may be as many as there are vhosts. */
+/** Reads all limits in one pass, because there may be a parameter for each vhost or user. */
 function limitsByName(metadata: Metadata, kind: LimitOwner['kind']): ReadonlyMap<string, JsonObject> {
   const found = new Map<string, JsonObject>()
   for (const { component, vhost, name, value } of metadata.parameters())
@@ -53,7 +52,7 @@ function limitsByName(metadata: Metadata, kind: LimitOwner['kind']): ReadonlyMap
   return found
 }
 
-/** One for each limit that is set, those first that are fullest. */
+/** One row for each configured limit, highest relative usage first. */
 export async function limitRows(
   place: Place,
 ): Promise<{ readonly rows: readonly Row[]; readonly warnings: readonly string[] }> {
@@ -72,7 +71,7 @@ export async function limitRows(
       return { rows, warnings }
     }),
   )
-  // A negative limit is none.
+  // A negative limit means no limit.
   const share = ({ used, max }: { readonly used: number; readonly max: Json }): number =>
     Number(max) < 0 ? 0 : used / Math.max(1, Number(max))
   const rows = found.flatMap((one) => one.rows).sort((one, other) => share(other) - share(one))
@@ -90,13 +89,13 @@ function usedOf(
     if (limit.endsWith('-per-second') && limits[limit] === undefined) continue
     used[limit] =
       limit === 'max-queues'
-        ? metadata.queueCountIn(name as VhostName) // Looked up only.
+        ? metadata.queueCountIn(name as VhostName) // Only looked up.
         : rows.reduce((sum, row) => sum + numberOf(row[limit]), 0)
   }
   return used
 }
 
-/** Blank where a node has not counted. */
+/** The cell is blank if the node does not measure that usage. */
 function numberOf(value: Json | undefined): number {
   return typeof value === 'number' ? value : 0
 }

@@ -1,4 +1,4 @@
-/** Limits of vhosts and users: what operators may ask for, and how it is kept. */
+/** Validates and stores the limits of vhosts and users. */
 
 import { fail, ok, type Result, stringifyJson, type VhostName } from '@warren/kernel'
 import {
@@ -14,19 +14,17 @@ import { z } from 'zod'
 import { defineAction, refusal } from '../registry/action.ts'
 import { isJsonObject, JSON_VALUE, type JsonObject } from '../registry/fields.ts'
 
-/** Whose they are. */
 export type LimitOwner = { readonly kind: 'vhost' | 'user'; readonly name: string }
 
-/** Our own. */
+/** RabbitMQ does not have these limits. */
 const VOLUMES = ['max-messages-per-second', 'max-bytes-per-second', 'max-length-bytes']
 
-/** What can be limited. */
 export const LIMIT_NAMES: { readonly [kind in LimitOwner['kind']]: readonly string[] } = {
   vhost: ['max-connections', 'max-queues', ...VOLUMES],
   user: ['max-connections', 'max-channels', ...VOLUMES],
 }
 
-/** The parameter that holds them. */
+/** The key of the parameter that stores the owner's limits. */
 export function limitsParameter({ kind, name }: LimitOwner) {
   return kind === 'vhost'
     ? ({ component: VHOST_LIMITS, vhost: name, name: LIMITS_NAME } as const)
@@ -42,11 +40,11 @@ export function limitsOf(metadata: Metadata, owner: LimitOwner): JsonObject {
 }
 
 export function parsedLimits(value: string): JsonObject {
-  const limits = JSON.parse(value) as Json // Only JSON was let in.
+  const limits = JSON.parse(value) as Json // Validated when it was set.
   return isJsonObject(limits) ? limits : {}
 }
 
-/** Fails with what is wrong, in RabbitMQ's words. */
+/** Fails with RabbitMQ's error text. */
 export function checkLimits(kind: LimitOwner['kind'], limits: Json): Result<JsonObject, string> {
   if (!isJsonObject(limits)) return fail(`Limits should be an object, actually were ${erlangTermOfJson(limits)}`)
   const unknown = Object.entries(limits).filter(([name]) => !LIMIT_NAMES[kind].includes(name))

@@ -1,4 +1,4 @@
-/** Whether a user may do something, and by which line; and what patterns would let a user do. */
+/** Checks a user's permission and names the deciding pattern, and lists the objects that a pattern matches. */
 
 import { type ExchangeName, fail, ok, type VhostName } from '@warren/kernel'
 import { compilePattern, type Metadata, servedResource } from '@warren/model'
@@ -20,7 +20,7 @@ export type PermissionAnswer = {
   readonly allowed: boolean
   readonly by: {
     readonly kind: 'no_user' | 'no_vhost' | 'no_permission' | 'permission' | 'topic_permission'
-    /** The one that decides; null where there is none. */
+    /** The deciding pattern; null if there is none. */
     readonly pattern: string | null
   }
 }
@@ -64,9 +64,9 @@ export type MatchedObjects = {
   readonly total: number
 }
 
-/** Of each sort. */
+/** For queues and for exchanges each. */
 const NAMES_MAX = 100
-/** A pattern may take some µs a name. */
+/** Matching one name can take a few microseconds. */
 const COMPARED_MAX = 20_000
 
 export const previewPermission = defineAction({

@@ -1,4 +1,4 @@
-/** What a policy would do, queue by queue, before anybody sets it. */
+/** Previews the effects of a policy on each queue and exchange, without setting it. */
 
 import { isDeepStrictEqual } from 'node:util'
 import { grouped, ok, parseJson, type Result } from '@warren/kernel'
@@ -25,21 +25,21 @@ export type PolicyEffect = {
   readonly object: { readonly kind: 'queue' | 'exchange'; readonly vhost: string; readonly name: string }
   readonly before: Followed
   readonly after: Followed
-  /** What changes for it, in words. */
+  /** Descriptions of the changes. */
   readonly effects: readonly string[]
   /** The effects that discard existing messages. */
   readonly losses: readonly string[]
 }
 
-/** `definition`: what policy and operator policy come to. */
+/** `definition` is the effective definition of the policy and the operator policy. */
 type Followed = { readonly policy: string | null; readonly definition: Json }
 
 export type PolicyEffects = {
   readonly items: readonly PolicyEffect[]
   readonly total: number
-  /** Those that get another policy, or other rules. They are the first of `items`. */
+  /** The number of objects whose policy or effective definition changes. They come first in `items`. */
   readonly changed: number
-  /** Other policies of the same priority that match some of them. */
+  /** Other policies of the same priority that match some of the objects. */
   readonly rivals: readonly string[]
 }
 
@@ -129,7 +129,7 @@ function exchangeEffect({ before, policyAfter }: PolicyPreview['exchanges'][numb
 }
 
 function plain(definition: PolicyDefinition | undefined): Json {
-  return (definition ?? {}) as Json // It was JSON.
+  return (definition ?? {}) as Json // Parsed from JSON.
 }
 
 const CLASSIC_TARGETS: readonly string[] = ['all', 'queues', 'classic_queues']

@@ -1,4 +1,4 @@
-/** Changes the name, the type and the arguments of a queue in place, by one change of the metadata: see `changeQueue` of the model. */
+/** Changes the name, type and arguments of a queue in place, with one metadata command. */
 
 import { type FieldTable, fieldToPlain, longstr, type PlainTable, plainToTable, tableLookup } from '@warren/codec'
 import { ok, type QueueName } from '@warren/kernel'
@@ -62,14 +62,14 @@ function changedArguments({ arguments: declared, settings }: QueueRecord, change
   const gone = isTyped ? ['x-queue-type', ...(ARGUMENTS_OF_TYPE[settings.type] ?? [])] : []
   const kept = declared.filter(({ name }) => !given.has(name) && !gone.includes(name))
   const values = Object.entries(wanted).filter(([, value]) => value !== null)
-  const added = plainToTable(Object.fromEntries(values) as PlainTable) // JSON has nothing else.
+  const added = plainToTable(Object.fromEntries(values) as PlainTable) // JSON values are plain values.
   return [...kept, ...added, ...(isTyped ? [{ name: 'x-queue-type', value: longstr(type) }] : [])]
 }
 
 const GROUP_KEY = 'x-message-group-key'
 const SINGLE = 'x-single-active-consumer'
 
-/** Lets several consumers work off a backlog that must stay in order by key: each key becomes a message group. */
+/** Lets several consumers share a queue whose messages must stay in order per key: each key becomes a message group. */
 export const spreadQueue = defineQueueAction({
   name: 'spreadQueue',
   summary: 'Spread a queue over several consumers by message group',

@@ -1,11 +1,14 @@
-/** Whose dead letters come to a queue. */
+/** Finds the queues that dead-letter to a queue. */
 import type { QueueName } from '@warren/kernel'
 import type { Metadata, QueueRecord } from '@warren/model'
 
-/** In one answer. */
+/** Per response. */
 const SOURCES_MAX = 500
 
-/** By argument or policy. Those that keep the keys of their messages are among them if any key may lead here. O(queues of the vhost). */
+/**
+ * Includes every queue whose dead letter exchange has a route to this queue, whatever the routing key. O(queues of the
+ * vhost).
+ */
 export function deadLetterSources(metadata: Metadata, { vhost, name }: QueueRecord): readonly QueueName[] {
   const exchanges = metadata.router.sourcesOf(vhost, name)
   const found: QueueName[] = []

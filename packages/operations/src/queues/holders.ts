@@ -1,4 +1,4 @@
-/** Who holds how many messages of a queue: consumers that have not acknowledged them, wherever they are connected. */
+/** Counts the unacknowledged messages of a queue by consumer, on all nodes. */
 
 import { ok, type QueueUid } from '@warren/kernel'
 import { z } from 'zod'
@@ -7,25 +7,25 @@ import { defineAction } from '../registry/action.ts'
 import { QUEUE_UID } from '../registry/fields.ts'
 import { runOnAllNodes } from '../registry/run-action.ts'
 
-/** Of one node. */
+/** Per node. */
 const HOLDERS_MAX = 500
 
 export type Holder = {
   readonly channel: string
-  /** Empty for what was had by basic.get. */
+  /** Empty for `basic.get`. */
   readonly consumer_tag: string
   readonly user: string
   readonly messages: number
-  /** Of the one that it has held longest; up to a minute too low. */
+  /** The age of the oldest unacknowledged delivery; up to a minute too low. */
   readonly held_ms: number
 }
 
-/** Of the clients of this node, those with most messages first. O(unacknowledged). */
+/** This node's consumers, those with the most messages first. O(unacknowledged messages). */
 function heldHere(app: AppControl, uid: QueueUid): readonly Holder[] {
   const held = new Map<string, { -readonly [Field in keyof Holder]: Holder[Field] }>()
   let last: { -readonly [Field in keyof Holder]: Holder[Field] } | undefined
   app.clients.tellHeld(uid, ({ channelName, consumerTag, user, heldMs }) => {
-    // A channel tells one after the other, and most have one consumer.
+    // Deliveries are reported channel by channel, and most channels have one consumer.
     if (last?.channel !== channelName || last.consumer_tag !== consumerTag) {
       const key = JSON.stringify([channelName, consumerTag])
       last = held.get(key) ?? { channel: channelName, consumer_tag: consumerTag, user, messages: 0, held_ms: 0 }

@@ -1,4 +1,4 @@
-/** Who publishes to a queue: channels whose last message had an address that leads there. */
+/** Finds the publishers of a queue: the channels whose last exchange and routing key route to it. */
 
 import type { ExchangeName } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
@@ -8,7 +8,7 @@ import type { Place } from '../node/node-control.ts'
 
 const COLUMNS = ['pid', 'name', 'user', 'vhost', 'published', 'last_exchange', 'last_routing_key']
 
-/** Rows with the columns pid, name, user, published, last_exchange and last_routing_key, those that have published most first. */
+/** Sorted by number of published messages, descending. */
 export async function publishersOf(place: Place, record: QueueRecord): Promise<readonly Row[]> {
   const { metadata } = place.app
   const { rows } = await gatherRows(place, { what: 'channels', columns: COLUMNS })
@@ -22,7 +22,7 @@ export async function publishersOf(place: Place, record: QueueRecord): Promise<r
     if (isKnown !== undefined) return isKnown
     let needsMore = false
     const reached: QueueRecord[] = []
-    // What only the message itself tells is given the benefit of the doubt.
+    // A route that depends on the message's headers is assumed to match.
     const noteMore = (): undefined => {
       needsMore = true
       return undefined
@@ -33,7 +33,8 @@ export async function publishersOf(place: Place, record: QueueRecord): Promise<r
     return found
   }
   const found = rows.filter(({ vhost, last_exchange: exchange, last_routing_key: key }) => {
-    return vhost === record.vhost && typeof exchange === 'string' && leadsHere(exchange as ExchangeName, String(key)) // Looked up only.
+    // Only looked up.
+    return vhost === record.vhost && typeof exchange === 'string' && leadsHere(exchange as ExchangeName, String(key))
   })
   return found.sort((one, other) => Number(other['published']) - Number(one['published']))
 }

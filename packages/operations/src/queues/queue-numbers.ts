@@ -1,4 +1,4 @@
-/** The live numbers of queues: each queue's leader has them, and is asked once for all of its own. */
+/** Collects the statistics of queues from their leaders, in batches. */
 
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { type NodeId, ok, type QueueUid } from '@warren/kernel'
@@ -10,15 +10,15 @@ import { actionErrorText, defineAction } from '../registry/action.ts'
 import { QUEUE_UID } from '../registry/fields.ts'
 import { runOnNode } from '../registry/run-action.ts'
 
-/** Queues in one question: some 10 KiB asked and some 400 KiB answered. */
+/** Per request: about 10 KiB of query and 400 KiB of response. */
 const ASKED_AT_ONCE = 2000
 
-/** Read in one turn of the event loop: a few milliseconds. */
+/** Reading this many queues blocks the event loop for a few milliseconds. */
 const QUEUES_AT_ONCE = 250
 
 export type QueueNumbers = ReadonlyMap<QueueUid, StatisticsJson>
 
-/** By queue; `contents`: with the numbers for which a leader looks at each message. A warning for each leader that does not answer. */
+/** `contents` adds the statistics that scan every message. Each leader that does not respond adds a warning. */
 export async function queueNumbers(
   place: Place,
   records: readonly QueueRecord[],
@@ -33,7 +33,7 @@ export async function queueNumbers(
   const found = new Map<QueueUid, StatisticsJson>()
   const ask = async (leader: NodeId, uids: readonly QueueUid[]): Promise<void> => {
     for (let at = 0; at < uids.length; at += ASKED_AT_ONCE) {
-      if (at > 0) await nextTurn() // Clients and heartbeats come in between.
+      if (at > 0) await nextTurn()
       const batch = uids.slice(at, at + ASKED_AT_ONCE)
       const answers = await runOnNode(place, queueStatistics, leader, { uids: batch, contents: options.contents })
       if (!answers.ok) {
@@ -60,7 +60,7 @@ export const queueStatistics = defineAction({
   async run({ app }, { uids, contents = false }) {
     const found: (StatisticsJson | null)[] = []
     for (let at = 0; at < uids.length; at += QUEUES_AT_ONCE) {
-      if (at > 0) await nextTurn() // Clients and heartbeats come in between.
+      if (at > 0) await nextTurn()
       const batch = uids.slice(at, at + QUEUES_AT_ONCE)
       found.push(...(await Promise.all(batch.map(async (uid) => (await app.queueStatistics(uid, contents)) ?? null))))
     }

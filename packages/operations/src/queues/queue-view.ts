@@ -1,4 +1,6 @@
-/** A queue as operators see it: its definition from the metadata, its numbers from its leader. */
+/**
+ * A queue's definition from the metadata together with the statistics from its leader, and values derived from them.
+ */
 
 import type { NodeId } from '@warren/kernel'
 import { isBelowMinimum, type MemberRecord, type PolicyDefinition, type QueueRecord, replicasMin } from '@warren/model'
@@ -12,17 +14,17 @@ export interface QueueView {
   readonly isDown: boolean
   readonly members: Members
   readonly definition: PolicyDefinition | undefined
-  /** Undefined when it is down, or its leader did not answer. */
+  /** Undefined if the queue is down or its leader did not respond. */
   readonly statistics: StatisticsJson | undefined
 }
 
-/** `syncing`: mirrors are being filled, and have so many messages. minority: too few replicas are in step to confirm anything. */
+/** `syncing` counts the messages sent to synchronising mirrors. `minority`: too few replicas are in sync to confirm. */
 export type QueueState = 'running' | 'down' | 'minority' | { readonly syncing: number }
 
-/** Of a queue without messages, and of a message beside its body: measured on a node with 20,000 queues, and on one with a million messages. */
+/** The memory overhead of an empty queue and of a message, measured with 20,000 queues and with a million messages. */
 const QUEUE_BYTES = 1500
 const MESSAGE_BYTES = 64
-/** Of one that is only on disk: measured with twenty million. */
+/** The overhead of a paged-out message, measured with twenty million. */
 const PAGED_OUT_BYTES = 10
 
 export function isQueueDown(record: QueueRecord, members: Members): boolean {
@@ -36,17 +38,19 @@ export function queueState({ isDown, members, record, statistics }: QueueView): 
   return isBelowMinimum(record) ? 'minority' : 'running'
 }
 
-/** Only its leader knows. */
+/** True if a running mirror is not in sync. Only the leader knows whether it is being synchronised. */
 export function mayBeSyncing({ mirrors, syncSet }: QueueRecord, members: Members): boolean {
   return mirrors.some((node) => !syncSet.includes(node) && members.get(node)?.running === true)
 }
 
-/** RabbitMQ's is the part of the time in which what comes can be handed out at once; this is whether it can right now. */
+/**
+ * 1 if a message could be delivered immediately, otherwise 0. RabbitMQ reports the fraction of time in which that
+ * holds.
+ */
 export function consumerCapacity({ consumers, messagesReady }: StatisticsJson): number {
   return consumers > 0 && messagesReady === 0 ? 1 : 0
 }
 
-/** All of them, wherever they are in the queue. */
 export function messagesIn(
   numbers: Pick<
     StatisticsJson,
@@ -57,7 +61,10 @@ export function messagesIn(
   return messagesReady + messagesUnacknowledged + messagesDelayed + messagesDeadLettered
 }
 
-/** Where contents are, by RabbitMQ's names. Those on disk are taken to be ready, and of the usual size. */
+/**
+ * Splits the counts between memory and disk, with RabbitMQ's names. Paged-out messages are assumed to be ready and of
+ * average size.
+ */
 export function contentPlaces(statistics: StatisticsJson) {
   const { messagesReady, messageBytesReady, messageBytesUnacknowledged, messagesPagedOut = 0 } = statistics
   const pagedOut = Math.min(messagesPagedOut, messagesReady)
@@ -77,10 +84,13 @@ export function queueMemoryBytes(statistics: StatisticsJson): number {
   return QUEUE_BYTES + bytes + here * MESSAGE_BYTES + away * PAGED_OUT_BYTES
 }
 
-/** The process id of the connection that has an exclusive queue. The broker names a connection `node id:incarnation:serial`. */
+/**
+ * The process id of the connection that owns an exclusive queue. The metadata stores it as `node
+ * id:incarnation:serial`.
+ */
 export function queueOwner({ exclusiveOwner }: QueueRecord, members: Members): string | undefined {
   const [, id, incarnation, serial] = /^(.+):(\d+):(\d+)$/.exec(exclusiveOwner ?? '') ?? []
-  const node = members.get(id as NodeId)?.name // Looked up only.
+  const node = members.get(id as NodeId)?.name // Only looked up.
   if (node === undefined) return exclusiveOwner
   return showProcessId({ node, incarnation: Number(incarnation), serial: Number(serial) })
 }
@@ -89,17 +99,17 @@ export function synchronisedMirrors({ mirrors, syncSet }: QueueRecord): readonly
   return mirrors.filter((mirror) => syncSet.includes(mirror))
 }
 
-/** A classic queue with mirrors by policy; those of a quorum queue are its members. */
+/** True only for a classic queue. The replicas of a quorum queue are called members. */
 export function isMirrored({ mirrors, settings }: QueueRecord): boolean {
   return settings.type === 'classic' && (settings.mirroring !== undefined || mirrors.length > 0)
 }
 
-/** The replicas of a quorum queue, its leader first; undefined for a classic one. */
+/** The replicas of a quorum queue, leader first; undefined for a classic queue. */
 export function quorumMembers({ leader, mirrors, settings }: QueueRecord): readonly NodeId[] | undefined {
   return settings.type === 'quorum' ? [leader, ...mirrors] : undefined
 }
 
-/** Quorum queues that could confirm nothing without `node`, one of their members. O(queues). */
+/** The quorum queues that could not confirm without `node`. O(queues). */
 export function quorumCriticalQueues(queues: Iterable<QueueRecord>, node: NodeId): readonly QueueRecord[] {
   return [...queues].filter((queue) => {
     if (quorumMembers(queue)?.includes(node) !== true || queue.state === 'down') return false

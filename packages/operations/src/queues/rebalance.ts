@@ -1,4 +1,6 @@
-/** Leaders of mirrored queues are spread evenly, one after the other, over the synchronised mirrors there are. */
+/**
+ * Spreads the leaders of replicated queues evenly over the nodes that have in-sync replicas, one transfer at a time.
+ */
 
 import { fail, type NodeId, ok, type QueueUid } from '@warren/kernel'
 import { compilePattern, type MemberRecord, type QueueRecord } from '@warren/model'
@@ -51,7 +53,7 @@ async function rebalance(
   const queuesNow = () => [...app.metadata.queues()].filter(isMeant)
   const members = [...app.metadata.members()]
   for (const { uid, epoch, to } of balancingMoves(queuesNow(), members)) {
-    if (app.metadata.queueByUid(uid)?.epoch !== epoch) continue // It has passed on meanwhile.
+    if (app.metadata.queueByUid(uid)?.epoch !== epoch) continue // The leader has changed meanwhile.
     const outcome = await app.propose({ kind: 'transferLeader', uid, to })
     if (outcome.ok) continue
     if (outcome.error.kind === 'unavailable') return { ok: false, error: outcome.error }
@@ -72,14 +74,14 @@ export type LedQueue = Pick<QueueRecord, 'uid' | 'epoch' | 'leader' | 'syncSet'>
 
 export interface Move {
   readonly uid: QueueUid
-  /** Of the leader that it is to leave. */
+  /** The epoch of the current leader. */
   readonly epoch: number
   readonly to: NodeId
 }
 
 /**
- * Passes over the queues until no one of them has a synchronised mirror whose node leads two fewer than its own: each move makes it more
- * even, so it ends. Nodes that are drained take none.
+ * Repeats until no queue has an in-sync replica on a node that leads at least two queues fewer than the queue's leader.
+ * Each move reduces the imbalance, so the loop ends. Nodes in maintenance receive no leaders.
  */
 export function balancingMoves(queues: readonly LedQueue[], members: readonly MemberRecord[]): readonly Move[] {
   const open = new Set(members.filter(({ running, isDraining }) => running && !isDraining).map(({ id }) => id))

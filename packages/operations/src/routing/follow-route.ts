@@ -1,4 +1,4 @@
-/** Follows a message before it is sent: which way it would go, and what each queue would do with it. Nothing is published. */
+/** Shows how a message would be routed, and what each queue would do with it. Nothing is published. */
 
 import { type FieldTable, tableLookup, tableToPlain } from '@warren/codec'
 import type { ExchangeName, VhostName } from '@warren/kernel'
@@ -13,16 +13,16 @@ export interface SampleMessage {
   readonly exchange: ExchangeName
   readonly routingKey: string
   readonly headers: FieldTable
-  /** As `routingProperties` makes them. */
+  /** The result of `routingProperties`. */
   readonly properties: FieldTable
   readonly bodyBytes: number
-  /** The property expiration. */
+  /** The `expiration` property. */
   readonly ttlMs: number | undefined
 }
 
 /**
- * `taken`, also by a queue that drops its first message for it; `expires` at once, unless a consumer waits for it; `unsafe`: too few replicas are in
- * step, so it would not be confirmed.
+ * `drops_first`: the queue accepts the message and drops its oldest one. `expires`: the message expires unless a
+ * consumer is waiting. `unsafe`: too few replicas are in sync, so the message would not be confirmed.
  */
 export type RouteOutcomeCode =
   | ('taken' | 'drops_first' | 'expires' | 'refused' | 'refused_dead_lettered')
@@ -36,14 +36,14 @@ export type FollowedRoute = {
     readonly why: string
   }[]
   readonly queues: readonly { readonly name: string; readonly outcome: RouteOutcomeCode }[]
-  /** There are more steps or queues than are told. */
+  /** True if steps or queues were omitted. */
   readonly cut: boolean
 }
 
-/** Whose numbers are asked for. */
+/** Per response. */
 const QUEUES_MAX = 500
 
-/** Undefined when there is no such exchange. */
+/** Undefined if the exchange does not exist. */
 export async function followRoute(
   place: Place,
   vhost: VhostName,
@@ -95,7 +95,7 @@ function bindingFacts({ destination, routingKey, arguments: table }: BindingReco
     destination: destination.name,
     destination_type: destination.kind,
     routing_key: routingKey,
-    arguments: tableToPlain(table) as Json, // Without bigints.
+    arguments: tableToPlain(table) as Json, // Has no bigints.
   }
 }
 

@@ -9,7 +9,7 @@ export type FoundKind = 'queue' | 'exchange' | 'policy' | 'vhost' | 'user' | 'no
 
 export type FoundObject = {
   readonly kind: FoundKind
-  /** Null where it is in none. */
+  /** Null for an object that belongs to no vhost. */
   readonly vhost: string | null
   readonly name: string
 }
@@ -24,11 +24,11 @@ export interface SearchRights {
 const FOUND_MAX = 20
 const NAMES_AT_ONCE = 10_000
 
-/** At most twenty: the same name first, then those that begin with it, then those with a word that does, then the others. */
+/** Exact matches come first, then matches at the start of the name, at the start of a word, and anywhere else. */
 export async function findObjects(place: Place, text: string, rights: SearchRights): Promise<readonly FoundObject[]> {
   const wanted = text.trim().toLowerCase()
   if (wanted === '') return []
-  /** By how well they match. */
+  /** Indexed by rank. */
   const found: FoundObject[][] = [[], [], [], []]
   let looked = 0
   const take = async (
@@ -59,7 +59,7 @@ export async function findObjects(place: Place, text: string, rights: SearchRigh
   return found.flat().slice(0, FOUND_MAX)
 }
 
-/** 0 is the same; -1: not in it. */
+/** 0 is the best rank, and -1 means no match. */
 function rankOf(name: string, wanted: string): number {
   const at = name.indexOf(wanted)
   if (at <= 0) return at < 0 ? -1 : name.length === wanted.length ? 0 : 1

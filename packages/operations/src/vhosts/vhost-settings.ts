@@ -1,4 +1,4 @@
-/** Vhosts: how many there may be, their descriptions and tags, the type of their queues, and whether their messages are traced. */
+/** Adds, updates and deletes vhosts. The settings that can change are stored as parameters of the vhost. */
 
 import { fail, type VhostName } from '@warren/kernel'
 import {
@@ -19,7 +19,6 @@ import { defineAction, refusal } from '../registry/action.ts'
 import { STRINGS, VHOST } from '../registry/fields.ts'
 import { proposeAll } from '../registry/run-action.ts'
 
-/** What is shown of a vhost. */
 export interface VhostFacts {
   readonly name: VhostName
   readonly description: string
@@ -39,7 +38,7 @@ export function vhostFacts(metadata: Metadata, records: Iterable<VhostRecord>): 
     if (component === TRACING) traced.add(vhost)
     else if (component === VHOST_PROTECTION) guarded.add(vhost)
     else if (component === VHOST_TAGS)
-      tags.set(vhost, JSON.parse(value) as string[]) // As vhostTagsCommand writes it.
+      tags.set(vhost, JSON.parse(value) as string[]) // Written by `vhostTagsCommand`.
     else if (component === VHOST_DESCRIPTION) descriptions.set(vhost, String(JSON.parse(value)))
   }
   return [...records].map((record) => ({
@@ -52,7 +51,7 @@ export function vhostFacts(metadata: Metadata, records: Iterable<VhostRecord>): 
   }))
 }
 
-/** Why no vhost of that name can be added through this node, in RabbitMQ's words; undefined when it can, or is there. */
+/** RabbitMQ's error text if adding the vhost would exceed this node's `vhost_max`; otherwise undefined. */
 export function vhostLimitReached({ node, app }: Place, name: string): string | undefined {
   const { vhostsMax } = node.settings
   if (vhostsMax === undefined) return undefined
@@ -61,13 +60,13 @@ export function vhostLimitReached({ node, app }: Place, name: string): string | 
   return `cannot create vhost '${name}': vhost limit of ${vhostsMax} is reached`
 }
 
-/** Copies of what is published and delivered go to `amq.rabbitmq.trace`, on every node, until it is switched off (RabbitMQ: Firehose). */
+/** Switches the firehose, which copies published and delivered messages to `amq.rabbitmq.trace` on every node. */
 export function tracingCommand(vhost: VhostName, isOn: boolean): Command {
   const place = { component: TRACING, vhost, name: TRACING }
   return isOn ? { kind: 'setParameter', ...place, value: 'true' } : { kind: 'clearParameter', ...place }
 }
 
-/** Of queues that are declared without one from now on. */
+/** Applies to queues that are declared later without a type. */
 export function defaultQueueTypeCommand(vhost: VhostName, type: QueueType): Command {
   return {
     kind: 'setParameter',
@@ -80,7 +79,7 @@ export function defaultQueueTypeCommand(vhost: VhostName, type: QueueType): Comm
 
 export { isQueueType } from '@warren/model'
 
-/** They take the place of all that it had. */
+/** Replaces all tags. */
 export function vhostTagsCommand(vhost: VhostName, tags: readonly string[]): Command {
   return { kind: 'setParameter', component: VHOST_TAGS, vhost, name: VHOST_TAGS, value: JSON.stringify(tags) }
 }

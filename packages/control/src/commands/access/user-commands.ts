@@ -45,7 +45,8 @@ export const USER_COMMANDS: ControlCommandTable = {
 
 async function authenticateUser({ app, request }: AppContext): Promise<ControlReply> {
   const [name = '', password = ''] = exactArguments(request, 2)
-  // A user that was just added elsewhere must be found; without a leader the local copy is what logins use too.
+  // The user may just have been added on another node. Without a leader, the local metadata decides, as it does for
+  // clients.
   await app.barrier()
   const login = await app.login({ user: name, password }, LOOPBACK)
   return login.ok ? DONE : notAuthenticated(name)

@@ -1,4 +1,4 @@
-/** Virtual hosts: add_vhost delete_vhost set_vhost_tags restart_vhost trace_on trace_off. */
+/** The commands on virtual hosts. */
 
 import type { VhostName } from '@warren/kernel'
 import type { QueueType } from '@warren/model'
@@ -85,10 +85,10 @@ function protection(isProtected: boolean): ControlCommand {
   return actionCommand(updateVhost, { arguments: 1, input: (_, name) => ({ name, isProtected }) })
 }
 
-/** A vhost runs wherever the application does: there is nothing of its own that could have stopped. */
+/** Only checks that the vhost exists, because a vhost cannot stop separately from the application. */
 async function restartVhost({ app, node, request }: AppContext): Promise<ControlReply> {
   const name = vhostOption(request)
-  if (app.metadata.vhost(name as VhostName) !== undefined) return DONE // Looked up only.
+  if (app.metadata.vhost(name as VhostName) !== undefined) return DONE // Only looked up.
   return refused(
     `Failed to start vhost '${name}' on node '${node.name}'Reason: {:no_such_vhost, ${JSON.stringify(name)}}`,
     EXIT_SOFTWARE,

@@ -1,4 +1,4 @@
-/** The cluster as a whole: cluster_status set_cluster_name forget_cluster_node await_online_nodes. */
+/** The commands on the cluster's status, name, feature flags and members. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ForgetError } from '@warren/cluster'
@@ -50,7 +50,7 @@ export const CLUSTER_COMMANDS: ControlCommandTable = {
       )
     },
   }),
-  // Says something of its own about an application that is stopped.
+  // This command has its own error for a stopped application.
   forget_cluster_node: { needs: 'anything', run: forget },
   await_online_nodes: { needs: 'running', run: awaitOnlineNodes },
 }
@@ -58,7 +58,7 @@ export const CLUSTER_COMMANDS: ControlCommandTable = {
 const AWAIT_NODES_SECONDS = 300
 const AWAIT_POLL_MS = 100
 
-/** Value: the facts under the names of RabbitMQ's JSON form. */
+/** The value uses the field names of RabbitMQ's JSON output. */
 async function clusterStatus(context: AppContext): Promise<ControlReply> {
   const { app, request } = context
   exactArguments(request, 0)
@@ -89,9 +89,9 @@ async function forget(context: CommandContext): Promise<ControlReply> {
   const [text = ''] = exactArguments(request, 1)
   const name = withoutPort(text)
   const app = node.app()
-  if (app === undefined) return forgetFromOffline(context, name as NodeName) // Only looked for among those there are.
+  if (app === undefined) return forgetFromOffline(context, name as NodeName) // Only looked up.
   if (flagOption(request, 'offline')) return onlineWithOfflineFlag()
-  await app.barrier() // Best effort: who is to be forgotten may have joined elsewhere a moment ago.
+  await app.barrier() // The member may have joined through another node a moment ago.
   const member = [...app.metadata.members()].find((each) => each.name === name)
   if (member === undefined) return forgetRefused({ kind: 'notMember' })
   const outcome = await app.forgetMember(member.id)
@@ -134,7 +134,7 @@ function maintenanceText({ isDraining }: MemberRecord): string {
   return isDraining ? 'marked for maintenance' : 'not under maintenance'
 }
 
-/** Of our own; there only when something was kept. */
+/** RabbitMQ does not have this field. It is present only if messages were saved after a partition. */
 function keptAside(snapshots: readonly NodeSnapshot[]): Record<string, Json> {
   const kept = snapshots.filter((node) => node.keptAside.length > 0)
   return kept.length === 0 ? {} : { kept_aside: byNode(kept, (node) => node.keptAside) }

@@ -1,4 +1,4 @@
-/** rotate_cookie: another secret for all nodes, while they run. */
+/** Replaces the Erlang cookie on all nodes while they run. */
 import { actionErrorText, type CookieStep, runOnNode, takeCookieStep } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
 import { type AppContext, type ControlCommandTable, DONE } from '../../adapter/command.ts'
@@ -9,8 +9,8 @@ export const COOKIE_COMMANDS: ControlCommandTable = {
 }
 
 /**
- * First all nodes take proofs by both cookies, then all turn to the new one, then the old one is forgotten. Whatever breaks off in between
- * leaves a cluster whose nodes understand each other.
+ * First all nodes accept both cookies, then all use the new one, and then all drop the old one. The nodes can
+ * authenticate each other wherever the rotation is interrupted.
  */
 async function rotateCookie({ node, app, log }: AppContext): Promise<ControlReply> {
   const members = [...app.metadata.members()]

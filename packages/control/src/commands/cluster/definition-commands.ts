@@ -1,4 +1,4 @@
-/** Definitions: export_definitions import_definitions. ctl reads and writes the files. */
+/** Exports and imports definitions. ctl reads and writes the files. */
 
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { type ActionInput, definitionDocument, importDocument, parseDefinitions } from '@warren/operations'

@@ -1,4 +1,4 @@
-/** The application and the membership: stop shutdown stop_app start_app reset force_reset join_cluster change_cluster_node_type. */
+/** The commands that start, stop and reset a node, and change its membership. */
 import { assertNever, type NodeName, parseNodeName, withoutPort } from '@warren/kernel'
 import type { MemberRole, Metadata } from '@warren/model'
 import type { ChangeRoleRefusal, JoinRefusal, NodeControl, ResetRefusal, StartRefusal } from '@warren/operations'
@@ -24,7 +24,7 @@ import {
 } from '../../adapter/failures.ts'
 import { describeLocalData } from './local-data.ts'
 
-/** Between nodes: what a blank node asks the nodes of its list before it founds a cluster. */
+/** A blank node sends this command to its configured peers before it forms a new cluster. */
 export const FORMATION_STATE = 'formation_state'
 
 export const LIFECYCLE_COMMANDS: ControlCommandTable = {
@@ -39,7 +39,7 @@ export const LIFECYCLE_COMMANDS: ControlCommandTable = {
   change_cluster_node_type: { needs: 'stopped', run: changeType },
 }
 
-/** A start that finds the others takes a few seconds. */
+/** A start that reaches the other members takes a few seconds, so a longer wait deserves a warning. */
 const WAIT_TOLD_MS = 10_000
 const WAY_OUT =
   "'stop_app' cancels the wait; if the missing nodes are permanently lost, 'force_boot' starts without them."
@@ -60,7 +60,7 @@ async function stop({ node, log, request }: CommandContext): Promise<ControlRepl
   return DONE
 }
 
-/** Value: the process, whose end ctl waits for; none with --no-wait. */
+/** The value is the process id that ctl waits for; there is none with `--no-wait`. */
 async function shutdown(context: CommandContext): Promise<ControlReply> {
   const { node, request, emitRow } = context
   if (request.options['wait'] === false) return stop(context)
@@ -77,14 +77,14 @@ async function stopApp({ node, log }: CommandContext): Promise<ControlReply> {
   return DONE
 }
 
-/** A start waits for the other nodes for as long as it takes: whoever asked for it is told once, and what else can be done. */
+/** A start waits for the other members without a deadline. The operator is warned once, with advice. */
 async function startApp({ node, log, emitRow }: CommandContext): Promise<ControlReply> {
   log.info('start_app requested by ctl')
   const waiting = setInterval(() => {
     const { awaited } = node
     if (awaited === undefined) return
     clearInterval(waiting)
-    emitRow({ warning: `${awaited}. ${WAY_OUT}` }) // Older versions of ctl pass it over.
+    emitRow({ warning: `${awaited}. ${WAY_OUT}` }) // An older ctl ignores this row.
   }, WAIT_TOLD_MS)
   try {
     const outcome = await node.startApp()
@@ -94,7 +94,7 @@ async function startApp({ node, log, emitRow }: CommandContext): Promise<Control
   }
 }
 
-/** Value: whether this node belongs to a cluster, be it one of its own, and whether that can be joined here. */
+/** The value says whether this node belongs to a cluster, even a standalone one, and whether it can be joined now. */
 async function formationState({ node }: CommandContext): Promise<ControlReply> {
   return done({ name: node.name, state: node.isBlank ? 'blank' : 'member', running: node.appState === 'running' })
 }
@@ -109,7 +109,7 @@ async function forceReset({ node }: CommandContext): Promise<ControlReply> {
   return DONE
 }
 
-/** Value: whether anything changed. */
+/** The value says whether the type has changed. */
 async function changeType({ node, request }: CommandContext): Promise<ControlReply> {
   const [type = ''] = exactArguments(request, 1)
   const role = ROLES.get(type)
@@ -158,7 +158,7 @@ async function joinWhileRunning(
   return started.ok ? reply : startRefused(started.error, node.name)
 }
 
-/** Value: the outcome. An unreachable seed is reported as facts, from which ctl builds its diagnostics. */
+/** An unreachable seed is reported in the value, from which ctl builds its diagnostics. */
 async function join(node: NodeControl, seed: NodeName, role: MemberRole): Promise<ControlReply> {
   const outcome = await node.joinCluster(seed, role)
   if (outcome.ok) return done({ outcome: outcome.value })

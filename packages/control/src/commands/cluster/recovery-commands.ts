@@ -1,6 +1,6 @@
 /**
- * For nodes that have lost touch with their cluster: update_cluster_nodes force_boot rename_cluster_node, and forget_cluster_node
- * --offline. Where the process is down, ctl leaves word in the data directory instead.
+ * The commands for a node that cannot reach its cluster. If the node's process is down, ctl writes the request to its
+ * data directory instead.
  */
 import { assertNever, type NodeName, parseNodeName, withoutPort } from '@warren/kernel'
 import type { ForceRefusal } from '@warren/operations'
@@ -25,7 +25,7 @@ import {
 
 export const RECOVERY_COMMANDS: ControlCommandTable = {
   update_cluster_nodes: { needs: 'stopped', run: updateClusterNodes },
-  // A node that waits for the others at its start is meant too.
+  // This includes a node whose start is waiting for the other members.
   force_boot: { needs: 'notRunning', takesNoArguments: true, run: forceBoot },
   rename_cluster_node: { needs: 'noProcess' },
 }
@@ -42,7 +42,7 @@ async function updateClusterNodes({ node, request }: CommandContext): Promise<Co
     case 'seedNotRunning':
       return refusedTerm('cannot_discover_cluster', 'The nodes provided are either offline or not running')
     case 'unreachable': {
-      // ctl words its diagnostics from these.
+      // ctl builds its diagnostics from these fields.
       const { host, port, reason } = outcome.error
       return done({ outcome: 'unreachable', node: withoutPort(seed.value), host, port, reason })
     }
@@ -57,7 +57,7 @@ async function forceBoot({ node, log }: CommandContext): Promise<ControlReply> {
   return outcome.ok ? DONE : forceRefused(outcome.error)
 }
 
-/** `forget_cluster_node` of a node that is not running asks for this, or is told that it could. */
+/** `forget_cluster_node` on a node whose application is not running, which requires `--offline`. */
 export async function forgetFromOffline({ node, log, request }: CommandContext, name: NodeName): Promise<ControlReply> {
   if (!node.otherMembers.includes(name)) return notClusterNode()
   if (!flagOption(request, 'offline')) {

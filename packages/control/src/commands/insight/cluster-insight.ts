@@ -1,4 +1,4 @@
-/** The cluster as its nodes see it, and the way of a message before it is sent: cluster route. */
+/** The commands that show the connectivity of the cluster and the route of a message. */
 import { plainToTable } from '@warren/codec'
 import type { ExchangeName, VhostName } from '@warren/kernel'
 import { clusterFacts, followRoute } from '@warren/operations'
@@ -34,7 +34,7 @@ async function route(context: AppContext): Promise<ControlReply> {
   const at = header.indexOf('=')
   const headers = at < 0 ? {} : { [header.slice(0, at)]: header.slice(at + 1) }
   const followed = await followRoute(context, vhostOption(request) as VhostName, {
-    exchange: (exchange === 'amq.default' ? '' : exchange) as ExchangeName, // Looked up only, as the vhost.
+    exchange: (exchange === 'amq.default' ? '' : exchange) as ExchangeName, // Only looked up, like the vhost.
     routingKey,
     headers: plainToTable(headers),
     properties: [],

@@ -87,7 +87,7 @@ async function listPolicyEffects(context: AppContext): Promise<ControlReply> {
   return warnings.length === 0 ? DONE : done({ warnings })
 }
 
-/** ctl has read the file. */
+/** The argument is the text of the file. */
 async function compare(context: AppContext): Promise<ControlReply> {
   const { request, emitRow } = context
   const [text = ''] = exactArguments(request, 1)

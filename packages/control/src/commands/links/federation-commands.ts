@@ -1,4 +1,4 @@
-/** federation_status restart_federation_link */
+/** The commands on federation links. */
 import { type ListedLink, listFederationLinks, restartFederationLink, runOnAllNodes } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
 import { type AppContext, type ControlCommandTable, DONE, exactArguments, flagOption } from '../../adapter/command.ts'
@@ -17,7 +17,7 @@ async function showLinks(context: AppContext): Promise<ControlReply> {
   return DONE
 }
 
-/** With RabbitMQ's columns. */
+/** Uses RabbitMQ's columns. */
 function rowOf(link: ListedLink) {
   const isQueue = link.kind === 'queue'
   return {

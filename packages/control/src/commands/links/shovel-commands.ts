@@ -1,4 +1,4 @@
-/** shovel_status restart_shovel delete_shovel */
+/** The commands on shovels. */
 
 import { clearParameter, type ListedShovel, listShovels, restartShovel, runOnAllNodes } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
@@ -23,7 +23,7 @@ async function showShovels(context: AppContext): Promise<ControlReply> {
   return DONE
 }
 
-/** With RabbitMQ's columns. */
+/** Uses RabbitMQ's columns. */
 function rowOf(shovel: ListedShovel) {
   const protocol = shovel.state === 'running' ? 'amqp091' : ''
   return {

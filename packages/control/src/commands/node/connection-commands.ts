@@ -1,4 +1,4 @@
-/** Clients' connections: close_connection close_all_connections. */
+/** The commands that close client connections. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import {
   actionErrorText,
@@ -33,7 +33,7 @@ async function closeOne(context: AppContext): Promise<ControlReply> {
   const [text = '', reason = ''] = exactArguments(context.request, 2)
   const parsed = parseProcessId(text)
   if (parsed === undefined) return refused(`Error:\n{:invalid_pid_syntax, ${JSON.stringify(text)}}`)
-  // As in RabbitMQ, a connection that is gone, or was never there, is no error.
+  // As in RabbitMQ, an unknown connection is not an error.
   if (parsed.kind === 'connection') await close(context, parsed.id, reason)
   return DONE
 }
@@ -55,7 +55,7 @@ async function closeAll(context: AppContext): Promise<ControlReply> {
   return done({ closed })
 }
 
-/** On every node. */
+/** Closes the user's connections on all nodes. */
 async function closeAllOfUser(context: AppContext): Promise<ControlReply> {
   const [user = '', reason = ''] = exactArguments(context.request, 2)
   const { rows } = await gatherRows(context, { what: 'connections', columns: ['pid', 'user'] })
@@ -66,7 +66,7 @@ async function closeAllOfUser(context: AppContext): Promise<ControlReply> {
   return DONE
 }
 
-/** With --global those of this node, in whatever vhost; otherwise those of one vhost, on every node. */
+/** With `--global`, all connections of this node; otherwise the connections of one vhost on all nodes. */
 async function chosenPids({ app, node, request }: AppContext): Promise<readonly Json[]> {
   const list = { what: 'connections', columns: ['pid', 'vhost'] } as const
   if (flagOption(request, 'global')) return (await localRows({ app, node }, list)).map((row) => row['pid'] ?? '')

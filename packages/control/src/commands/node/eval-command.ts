@@ -1,6 +1,6 @@
 /**
- * eval: Erlang is not spoken here, but the expressions that probes, charts and scripts have for RabbitMQ are known, and answered as it
- * would. Whoever asks for another one is told which command does it.
+ * `eval` does not evaluate Erlang. It recognises the expressions that common probes, charts and scripts use, and
+ * responds as RabbitMQ would. For other expressions, the error names the equivalent command.
  */
 import type { MemberRecord } from '@warren/model'
 import type { ControlReply } from '@warren/rpc'
@@ -12,7 +12,7 @@ export const EVAL_COMMANDS: ControlCommandTable = { eval: { needs: 'running', ru
 type Answer = (context: AppContext) => string
 type Choice = (member: MemberRecord, context: AppContext) => boolean
 
-/** Lists of nodes; `length(...)` of each is known too. */
+/** Expressions that list nodes. Each may be wrapped in `length(...)`. */
 const NODE_LISTS: Readonly<Record<string, Choice>> = {
   'nodes()': ({ id, running }, { node }) => running && id !== node.id,
   'rabbit_mnesia:cluster_nodes(all)': () => true,
@@ -39,12 +39,12 @@ const ANSWERS: Readonly<Record<string, Answer>> = {
   'rabbit:log_locations()': ({ node }) => `[${node.snapshot().logFiles.map(text).join(',')}]`,
   'vm_memory_monitor:get_memory_limit()': ({ node }) => String(node.snapshot().memoryLimitBytes),
   'net_kernel:get_net_ticktime()': ({ node }) => String(node.snapshot().netTicktimeSeconds),
-  // Scripts that renew certificates say it; a node looks at the files by itself.
+  // Certificate renewal scripts call this function. A node reloads changed certificate files automatically.
   'ssl:clear_pem_cache()': () => 'ok',
   'rabbit:alarms()': ({ node }) => alarmsTerm(node.snapshot().alarms),
 }
 
-/** The health check of Docker's library, which fails unless each of its parts matches. */
+/** The health check of the official Docker image, which fails unless each of its parts matches. */
 const HEALTH_CHECK =
   /^\{true,rabbit_app_booted_and_running\}=\{rabbit:is_booted\(node\(\)\),rabbit_app_booted_and_running\},\{\[\],no_alarms\}=\{rabbit:alarms\(\),no_alarms\},\[\]\/=rabbit_networking:active_listeners\(\),rabbitmq_node_is_healthy$/
 

@@ -1,7 +1,4 @@
-/**
- * Health checks, as of rabbitmq-diagnostics: check_* is_running is_booting listeners alarms erlang_cookie_hash
- * node_health_check report.
- */
+/** The health checks of rabbitmq-diagnostics. */
 import { alarmsOf, clusterAlarms, type ListenerSnapshot, type NodeAlarm, protocolName } from '@warren/operations'
 import type { ControlReply, Json } from '@warren/rpc'
 import {
@@ -30,7 +27,7 @@ export const HEALTH_COMMANDS: ControlCommandTable = {
   check_port_connectivity: { needs: 'running', takesNoArguments: true, run: checkPortConnectivity },
   check_virtual_hosts: { needs: 'running', takesNoArguments: true, run: checkVirtualHosts },
   erlang_cookie_hash: { needs: 'anything', run: async ({ node }) => done({ result: 'ok', value: node.cookie.hash }) },
-  // Deprecated in RabbitMQ, and without a check of its own here.
+  // This command is deprecated in RabbitMQ, and only checks that the application is running.
   node_health_check: { needs: 'running', run: async () => DONE },
   report: { needs: 'running', takesNoArguments: true, run: report },
 }
@@ -64,7 +61,7 @@ async function isBooting({ node }: CommandContext): Promise<ControlReply> {
 
 interface Alarms {
   readonly local: readonly string[]
-  /** Of the other nodes. */
+  /** The alarms of the other nodes. */
   readonly global: readonly string[]
   readonly node: string
   readonly warnings: readonly string[]
@@ -99,7 +96,7 @@ async function checkAlarms(context: AppContext): Promise<ControlReply> {
   const { local, global, node, warnings } = await askAlarms(context)
   const all = [...local, ...global]
   if (all.length > 0) return failure(EXIT_UNAVAILABLE, all.join('\n'))
-  // A node that does not answer may have any alarm: that is no clean bill of health.
+  // A node that does not respond may have an alarm, so the check fails.
   if (warnings.length > 0) return refused(warnings.join('\n'))
   return done({ message: `Node ${node} reported no alarms, local or clusterwide` })
 }
@@ -162,12 +159,12 @@ function inOrder(ports: readonly number[]): string {
   return [...ports].sort((a, b) => a - b).join(', ')
 }
 
-/** A node whose application runs serves all of them. */
+/** A running application always serves all vhosts. */
 async function checkVirtualHosts({ node }: AppContext): Promise<ControlReply> {
   return done({ message: `Node ${node.name} reported all vhosts as running` })
 }
 
-/** The parts are commands of their own; `ctl` asks for them once it knows the vhosts. */
+/** Returns the vhosts. ctl then runs the commands that make up the report. */
 async function report({ app }: AppContext): Promise<ControlReply> {
   return done({ vhosts: [...app.metadata.vhosts()].map((vhost) => vhost.name) })
 }

@@ -1,4 +1,4 @@
-/** The log of a node, from afar: log_tail log_tail_stream log_location. */
+/** The commands that read a node's log. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ControlReply } from '@warren/rpc'
 import { type CommandContext, type ControlCommandTable, DONE, done, numberOption } from '../../adapter/command.ts'
@@ -10,14 +10,14 @@ export const LOG_COMMANDS: ControlCommandTable = {
 }
 
 const TAIL_LINES = 50
-/** Nobody is kept longer than this, who may have gone long ago. */
+/** A stream needs a limit, because the command cannot detect that its client has disconnected. */
 const STREAM_SECONDS_MAX = 3600
 
 async function logTail({ node, request }: CommandContext): Promise<ControlReply> {
   return done({ lines: [...node.settings.logTail(numberOption(request, 'number') ?? TAIL_LINES)] })
 }
 
-/** A row for each line from now on. */
+/** Emits a row for each new log line. */
 async function streamLog({ node, request, emitRow }: CommandContext): Promise<ControlReply> {
   const seconds = Math.min(numberOption(request, 'duration') ?? STREAM_SECONDS_MAX, STREAM_SECONDS_MAX)
   const end = node.settings.onLogLine((line) => emitRow({ line }))

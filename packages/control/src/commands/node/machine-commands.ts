@@ -1,7 +1,4 @@
-/**
- * What a node sees of its machine: os_env command_line_arguments tls_versions cipher_suites resolve_hostname
- * list_network_interfaces. Each answers with lines; hipe_compile with nothing.
- */
+/** The commands that describe a node's host and runtime. */
 import { lookup } from 'node:dns/promises'
 import { networkInterfaces } from 'node:os'
 import { DEFAULT_MAX_VERSION, DEFAULT_MIN_VERSION, getCiphers } from 'node:tls'

@@ -1,7 +1,4 @@
-/**
- * Before and after a node is stopped for a while: drain revive check_if_node_is_mirror_sync_critical
- * await_online_synchronized_mirror check_if_node_is_quorum_critical await_online_quorum_plus_one.
- */
+/** The commands for maintenance mode, and the checks before a node is stopped. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { mirrorCriticalQueues, quorumCriticalQueues } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
@@ -28,8 +25,8 @@ const AWAIT_SECONDS = 120
 const AWAIT_POLL_MS = 100
 
 /**
- * The cluster is told first: what a synchronised mirror can lead has left this node before its clients do, and where that cannot be
- * decided the node goes on serving. Idempotent.
+ * The node is marked in the metadata first, so queue leaders move to in-sync mirrors before the clients are
+ * disconnected. If the mark cannot be committed, the node keeps serving. Idempotent.
  */
 async function drain(context: AppContext): Promise<ControlReply> {
   const { app, log } = context
@@ -43,7 +40,7 @@ async function drain(context: AppContext): Promise<ControlReply> {
   return done({ warnings: [warning] })
 }
 
-/** Also of a node that is not drained, where it changes nothing. */
+/** Has no effect on a node that is not in maintenance. */
 async function revive(context: AppContext): Promise<ControlReply> {
   const refusal = await mark(context, false)
   if (refusal !== undefined) return refusal
@@ -112,7 +109,7 @@ async function awaitQuorum(context: AppContext): Promise<ControlReply> {
   )
 }
 
-/** Polls, for as long as the command may take. */
+/** Polls until the condition holds or the command's timeout expires. */
 async function waitUntil(
   { app, node, request }: AppContext,
   isSo: () => boolean,

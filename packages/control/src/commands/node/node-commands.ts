@@ -1,4 +1,4 @@
-/** The process itself: ping status environment version await_startup. */
+/** The commands that report a node's status, configuration and version. */
 import type { Metadata } from '@warren/model'
 import type { ControlReply, Json } from '@warren/rpc'
 import {
@@ -40,7 +40,7 @@ async function version({ node }: CommandContext): Promise<ControlReply> {
   return done({ version: snapshot.version, rabbitmq_version: snapshot.rabbitmqVersion })
 }
 
-/** Emits a line each ten seconds, so that whoever waits sees that it goes on. */
+/** Emits a progress line every ten seconds. */
 async function awaitStartup({ node, request, emitRow }: CommandContext): Promise<ControlReply> {
   const timeoutMs = (numberOption(request, 'timeout') ?? AWAIT_STARTUP_SECONDS) * 1000
   let leftMs = timeoutMs

@@ -1,4 +1,4 @@
-/** What a node tells of its process: server_version plugins memory_breakdown certificates check_certificate_expiration. */
+/** The commands on a node's plugins, memory use and certificates. */
 
 import { BUILT_IN_PLUGINS, EVENT_EXCHANGE_PLUGIN } from '@warren/config/plugins'
 import {
@@ -60,7 +60,7 @@ async function plugins({ node, request }: CommandContext): Promise<ControlReply>
 async function memoryBreakdown({ node }: AppContext): Promise<ControlReply> {
   const { totalBytes, parts } = node.snapshot().memory
   const known = parts.reduce((sum, [, bytes]) => sum + bytes, 0)
-  // Messages are buffers too, so the parts may come to more than there is.
+  // Messages are counted as buffers too, so the parts may add up to more than the total.
   const all = [...parts, ['other', Math.max(0, totalBytes - known)] as const]
   all.sort(([, left], [, right]) => right - left)
   const share = (bytes: number): number => Math.round((bytes * 10_000) / totalBytes) / 100

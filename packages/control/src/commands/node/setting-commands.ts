@@ -1,4 +1,4 @@
-/** Settings of a node that runs, until its process ends: memory, disk, log, listeners. */
+/** The commands that change a running node's settings until its process ends. */
 
 import { byteCount } from '@warren/config'
 import { type Amount, enforceResourceLimits, type LogLevelName } from '@warren/operations'
@@ -18,14 +18,14 @@ export const SETTING_COMMANDS: ControlCommandTable = {
   set_disk_free_limit: { needs: 'running', run: setDiskFreeLimit },
   set_log_level: { needs: 'running', run: setLogLevel },
   force_gc: { needs: 'running', takesNoArguments: true, run: forceCollection },
-  // Who has standard output rotates what he writes it to; RabbitMQ refuses as well.
+  // The log goes to standard output, so the log collector rotates it. RabbitMQ refuses this command too.
   rotate_logs: { needs: 'running', run: async () => refused('This command does not rotate logs anymore [deprecated]') },
   suspend_listeners: { needs: 'running', takesNoArguments: true, run: suspendListeners },
   resume_listeners: { needs: 'running', takesNoArguments: true, run: resumeListeners },
 }
 
 const BYTES = byteCount(0, Number.MAX_SAFE_INTEGER, '2GB')
-/** RabbitMQ's names; `notice` is nearer to a warning than to the rest. */
+/** Maps RabbitMQ's log levels to the nearest level of Warren. */
 const LOG_LEVELS: { readonly [name: string]: LogLevelName } = {
   debug: 'debug',
   info: 'info',
@@ -54,7 +54,9 @@ async function setDiskFreeLimit({ node, app, request, log }: AppContext): Promis
   return DONE
 }
 
-/** `1.5`, `2GB`, or either behind the word for what it is not by itself. */
+/**
+ * Parses a fraction such as `0.5` or a size such as `2GB`. The keyword `word` selects the form that is not the default.
+ */
 function amountOf(given: readonly string[], word: 'absolute' | 'mem_relative', factorMax: number): Amount {
   const [value = '', ...rest] = given[0] === word ? given.slice(1) : given
   if (rest.length > 0 || value === '') throw new CommandRefusal(badArgument('one amount is expected'))

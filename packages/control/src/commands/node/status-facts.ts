@@ -1,14 +1,13 @@
-/** The facts of `status`, under the names that RabbitMQ's JSON form gives them. */
+/** The value of `status`, with the field names of RabbitMQ's JSON output. */
 import { BUILT_IN_PLUGINS } from '@warren/config/plugins'
 import type { ListenerSnapshot, NodeSnapshot } from '@warren/operations'
 import type { Json } from '@warren/rpc'
 
-/** What the metadata tells. */
 export interface ClusterFacts {
   readonly queues: number
   readonly vhosts: number
   readonly isUnderMaintenance: boolean
-  /** What helps where the cluster decides nothing any more. */
+  /** Advice for the operator while there is no metadata quorum. */
   readonly wayOut: string | undefined
 }
 
@@ -56,7 +55,6 @@ export function statusFacts(snapshot: NodeSnapshot, totals: ClusterFacts): Json 
   }
 }
 
-/** `ctl` prints them beside the facts. */
 export function quorumLossWarnings(wayOut: string | undefined): readonly string[] {
   return wayOut === undefined ? [] : [`no metadata quorum: ${wayOut}`]
 }

@@ -1,4 +1,4 @@
-/** Mirrors of queues: sync_queue cancel_sync_queue. */
+/** The commands that start and cancel mirror synchronisation. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { QueueRecord } from '@warren/model'
@@ -14,7 +14,7 @@ export const MIRROR_COMMANDS: ControlCommandTable = {
 }
 
 const POLL_MS = 50
-/** A mirror that has everything is not in the sync set before that has been decided; longer than that takes. */
+/** A mirror that has caught up joins the sync set only after a metadata change. This time exceeds that delay. */
 const UNFILLED_MS = 2000
 
 /**
@@ -34,7 +34,7 @@ async function syncQueue(context: AppContext): Promise<ControlReply> {
     const lagging = laggards(context, now)
     if (lagging === 0) return DONE
     if (!isAsFilled(now, asked)) {
-      // Those that are not connected yet cannot be filled yet.
+      // A mirror that is not connected yet cannot start, so the request is repeated.
       if ((await toLeader(context, now, 'sync')) >= lagging) asked = now
       filledAtMs = performance.now()
     } else if (await isFilled(context, now)) filledAtMs = performance.now()
@@ -43,18 +43,18 @@ async function syncQueue(context: AppContext): Promise<ControlReply> {
   }
 }
 
-/** Else it has another leader, or a mirror has come, gone or come back, so that some may not be filled. */
+/** False if the leader or the mirrors have changed since the request, which must then be repeated. */
 function isAsFilled({ epoch, mirrorsChangedAt }: QueueRecord, asked: QueueRecord | undefined): boolean {
   return asked?.epoch === epoch && asked.mirrorsChangedAt === mirrorsChangedAt
 }
 
-/** Whether a mirror is being filled; true when its leader does not say. */
+/** True if a mirror is synchronising, or if the leader does not respond. */
 async function isFilled(context: AppContext, { leader, uid }: QueueRecord): Promise<boolean> {
   const statistics = await runOnNode(context, queueStatistics, leader, { uids: [uid], contents: false })
   return !statistics.ok || statistics.value[0]?.syncing !== undefined
 }
 
-/** `not_syncing` is no error, also of a queue without mirrors (RabbitMQ). */
+/** As in RabbitMQ, `not_syncing` is not an error, even for a queue without mirrors. */
 async function cancelSyncQueue(context: AppContext): Promise<ControlReply> {
   const record = await queueOrNotFound(context)
   const stopped = await toLeader(context, record, 'cancel')

@@ -1,4 +1,4 @@
-/** Runtime parameters and limits: set_*, clear_* and list_* of parameter, global_parameter, vhost_limits, user_limits. */
+/** The commands on runtime parameters and limits. */
 
 import { parseJson, type UserName, type VhostName } from '@warren/kernel'
 import {
@@ -68,16 +68,17 @@ export const PARAMETER_COMMANDS: ControlCommandTable = {
 
 function vhostOwner({ app, request }: AppContext): LimitOwner {
   const name = vhostOption(request)
-  if (app.metadata.vhost(name as VhostName) === undefined) throw new CommandRefusal(noSuchVhost(name)) // Looked up.
+  // Only looked up.
+  if (app.metadata.vhost(name as VhostName) === undefined) throw new CommandRefusal(noSuchVhost(name))
   return { kind: 'vhost', name }
 }
 
 function userOwner({ metadata }: AppContext['app'], user: string): LimitOwner {
-  if (metadata.user(user as UserName) === undefined) throw new CommandRefusal(noSuchUserTerm(user)) // Looked up.
+  if (metadata.user(user as UserName) === undefined) throw new CommandRefusal(noSuchUserTerm(user)) // Only looked up.
   return { kind: 'user', name: user }
 }
 
-/** Value: the limits of one, or with --global a row for each that has some. */
+/** The value has the limits of one owner, or a row for each owner that has limits. */
 async function listLimits(context: AppContext, kind: LimitOwner['kind']): Promise<ControlReply> {
   const { app, request } = context
   exactArguments(request, 0)

@@ -1,4 +1,4 @@
-/** Policies: set_policy clear_policy set_operator_policy clear_operator_policy. The metadata checks them; the lists are among the lists. */
+/** The commands that set and clear policies and operator policies. The metadata validates them. */
 
 import { type ActionInput, clearOperatorPolicy, clearPolicy, setOperatorPolicy, setPolicy } from '@warren/operations'
 import type { ControlRequest } from '@warren/rpc'
@@ -41,7 +41,7 @@ export function policyRule(
   }
 }
 
-/** RabbitMQ's JSON takes strings in single quotes too, and scripts have them: `"{'ha-mode':'all'}"`. */
+/** RabbitMQ's JSON parser accepts single-quoted strings, and scripts rely on that: `"{'ha-mode':'all'}"`. */
 export function doubleQuoted(json: string): string {
   return json.replace(/"(?:[^"\\]|\\.)*"|'((?:[^'\\]|\\.)*)'/g, (string, inner: string | undefined) =>
     inner === undefined ? string : `"${inner.replace(/\\.|"/g, escapedForDouble)}"`,

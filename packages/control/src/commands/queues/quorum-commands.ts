@@ -1,4 +1,4 @@
-/** Quorum queues, as with rabbitmq-queues: quorum_status add_member delete_member grow shrink peek reclaim_quorum_memory. */
+/** The quorum queue commands of rabbitmq-queues. */
 
 import { withoutPort } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
@@ -58,7 +58,7 @@ export const QUORUM_COMMANDS: ControlCommandTable = {
   reclaim_quorum_memory: { needs: 'running', run: reclaimMemory },
 }
 
-/** RabbitMQ's. */
+/** RabbitMQ truncates the payload to this size. */
 const PEEKED_BYTES = 64
 
 function statusTable({ replicas, isIdle }: ActionOutput<typeof listReplicas>): ControlReply {
@@ -106,7 +106,7 @@ function resultText(error: ReplicaChange['error']): string {
   return `error: ${actionErrorText(error)}`
 }
 
-/** Those that are handed out count as well: they have not left the queue. */
+/** Positions include unacknowledged messages, which are still in the queue. */
 async function peek(context: AppContext): Promise<ControlReply> {
   exactArguments(context.request, 2)
   const position = positiveArgument(context.request, 1)
@@ -140,7 +140,7 @@ function peeked({ exchange, routing_key, payload, properties, delivery_count }: 
   return { result: 'ok', message }
 }
 
-/** It makes sure that there is such a queue; more is not to be done. */
+/** Only checks that the quorum queue exists, because Warren frees memory automatically. */
 async function reclaimMemory(context: AppContext): Promise<ControlReply> {
   exactArguments(context.request, 1)
   await quorumQueue(context, 'This operation is not applicable to classic queues')

@@ -1,7 +1,7 @@
-/** Definitions as a file. */
+/** The commands that export and import definitions. */
 import { badArgument, type CommandDeclaration, type CommandSpec, type Invocation } from '../../spec/command-spec.ts'
 
-/** RabbitMQ also knows Erlang's terms. */
+/** RabbitMQ also supports Erlang terms. */
 const FORMAT = { flags: '--format <json>', text: 'only json is supported' } as const
 
 export const DEFINITION_SPECS: readonly CommandDeclaration[] = [

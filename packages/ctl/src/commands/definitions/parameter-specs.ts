@@ -129,7 +129,7 @@ const USER_LIMITS: readonly CommandDeclaration[] = [
 
 export const PARAMETER_SPECS: readonly CommandDeclaration[] = [...PARAMETERS, ...VHOST_LIMITS, ...USER_LIMITS]
 
-/** JSON of one, or a table with a row for each. */
+/** Prints the limits of one owner as JSON, or those of several as a table. */
 function limitsText(value: Json, owner: 'vhost' | 'user'): string {
   if (!isFacts(value)) return ''
   if (value['rows'] === undefined) return `${limitsJson(value['limits'])}\n`

@@ -1,4 +1,6 @@
-/** The cluster as its nodes see it, and the way of a message before it is sent. Not of RabbitMQ's command line. */
+/**
+ * Commands that show the connectivity of the cluster and the route of a message. RabbitMQ has no equivalent commands.
+ */
 
 import type { Json } from '@warren/rpc/client'
 import { isFacts } from '../../output/facts.ts'

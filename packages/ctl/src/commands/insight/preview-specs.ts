@@ -1,4 +1,4 @@
-/** What a change would do, before anybody makes it; and objects by their names. Not of RabbitMQ's command line. */
+/** Commands that preview changes, search objects and list usage. RabbitMQ has no equivalent commands. */
 
 import type { CommandDeclaration, OptionSpec } from '../../spec/command-spec.ts'
 import { indented, list, named } from '../../spec/spec-parts.ts'

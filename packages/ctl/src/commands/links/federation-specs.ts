@@ -1,4 +1,4 @@
-/** Federation, as RabbitMQ's plugin has it on its command line. */
+/** The commands of RabbitMQ's federation plugin. */
 import type { CommandDeclaration } from '../../spec/command-spec.ts'
 import { list } from '../../spec/spec-parts.ts'
 

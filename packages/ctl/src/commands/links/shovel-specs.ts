@@ -1,4 +1,4 @@
-/** Shovels, as RabbitMQ's plugin has them on its command line. */
+/** The commands of RabbitMQ's shovel plugin. */
 import type { CommandDeclaration } from '../../spec/command-spec.ts'
 import { list } from '../../spec/spec-parts.ts'
 

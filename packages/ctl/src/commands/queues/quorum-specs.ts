@@ -1,4 +1,4 @@
-/** Replicas of quorum queues: what rabbitmq-queues does in RabbitMQ. */
+/** The quorum queue commands of rabbitmq-queues. */
 
 import type { Json } from '@warren/rpc/client'
 import { type Facts, isFacts } from '../../output/facts.ts'
@@ -116,7 +116,7 @@ function drawnTable(rows: readonly Facts[]): string {
   return drawn
 }
 
-/** Tabs between the columns, and no head when nothing has changed. */
+/** A tab-separated table, or nothing if no queue has changed. */
 function changeLines(value: Json): string {
   const changes = Array.isArray(value) ? value.filter(isFacts) : []
   if (changes.length === 0) return ''

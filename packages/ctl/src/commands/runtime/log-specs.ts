@@ -1,4 +1,4 @@
-/** The log of a node, from afar. */
+/** The commands that read a node's log. */
 
 import { factList, isFacts } from '../../output/facts.ts'
 import { inSection } from '../../spec/command-spec.ts'
@@ -36,7 +36,7 @@ export const LOG_SPECS = inSection(DIAGNOSTICS, [
   },
 ])
 
-/** A result of lines. */
+/** Prints the `lines` field of a value. */
 export function lines(value: Parameters<typeof isFacts>[0]): string {
   return isFacts(value)
     ? factList(value, 'lines')

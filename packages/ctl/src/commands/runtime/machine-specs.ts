@@ -1,4 +1,4 @@
-/** What a node sees of its machine, and who has logged in there. */
+/** The commands on a node's host, runtime and authentication attempts. */
 import { type Facts, factList, factText, isFacts } from '../../output/facts.ts'
 import { badArgument, type CommandDeclaration, type Invocation } from '../../spec/command-spec.ts'
 import { lines } from './log-specs.ts'

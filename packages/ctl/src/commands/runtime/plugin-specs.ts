@@ -1,4 +1,6 @@
-/** The commands of rabbitmq-plugins. What Warren has of RabbitMQ's plugins is built in, so they tell and change nothing. */
+/**
+ * The commands of rabbitmq-plugins. All plugins are built in, and only the event exchange can be enabled or disabled.
+ */
 
 import { type ArgumentRefusal, badArgument, type CommandDeclaration, type Invocation } from '../../spec/command-spec.ts'
 import { EXIT_USAGE } from '../../spec/exit-code.ts'

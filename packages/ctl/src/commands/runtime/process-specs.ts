@@ -1,4 +1,4 @@
-/** What a node tells of its process. */
+/** The commands on a node's version, memory use and certificates. */
 
 import { type Facts, factList, factNumber, factsBelow, factText, isFacts } from '../../output/facts.ts'
 import { showAmount, showFloat, UNITS, type Unit } from '../../output/status-text.ts'
