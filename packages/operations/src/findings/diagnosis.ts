@@ -15,8 +15,8 @@ import { holdersOf } from '../queues/holders.ts'
 import { isQueueDown, messagesIn } from '../queues/queue-view.ts'
 import { type ActionContext, defineAction, defineQueueAction, type Outcome, refusal } from '../registry/action.ts'
 import { NO_INPUT, VHOST } from '../registry/fields.ts'
-import { membersOf } from '../registry/members.ts'
-import { runOnAllNodes, runOnQueue } from '../registry/run-action.ts'
+import { memberNamed, membersOf } from '../registry/members.ts'
+import { proposeAll, runOnAllNodes, runOnQueue } from '../registry/run-action.ts'
 import { type Finding, type Severity, worstFirst } from './finding.ts'
 import { flowFindings, replicaFindings } from './queue-findings.ts'
 
@@ -171,22 +171,29 @@ export const muteFinding = defineAction({
   }),
   permission: { tag: 'policymaker' },
   runsOn: 'thisNode',
-  async run({ app, user }, { code, name, vhost, muted }) {
-    const { metadata } = app
+  async run(context, { code, name, vhost, muted }) {
+    const { app, user } = context
     const isNode = code === 'node_down' || code === 'partition'
     const isVisible = user === undefined || (isNode ? user.isMonitor : user.seesVhost(vhost))
-    const exists = isNode
-      ? [...metadata.members()].some((member) => member.name === name)
-      : metadata.queue(vhost, name as QueueName) !== undefined // Only looked up.
+    const object = isNode ? memberNamed(context, name) : app.metadata.queue(vhost, name as QueueName) // Only looked up.
     // The mute of a deleted object can still be removed.
-    if (!isVisible || (muted && !exists))
+    if (!isVisible || (muted && object === undefined))
       return refusal('missing', isNode ? `no node '${name}'` : `no queue '${name}' in vhost '${vhost}'`)
-    const parameter = { component: '', vhost: '', name: muteName(code, isNode ? { name } : { vhost, name }) } as const
-    if (!muted) return app.propose({ kind: 'clearParameter', ...parameter })
-    const mutes = muteNames(metadata)
+    const parameterOf = (name: string) =>
+      ({ component: '', vhost: '', name: muteName(code, isNode ? { name } : { vhost, name }) }) as const
+    // `name` may be a former name of the queue. Findings have its current name, and an earlier mute may have either.
+    const parameter = parameterOf(object?.name ?? name)
+    if (!muted) {
+      const keys = object === undefined || object.name === name ? [parameter] : [parameter, parameterOf(name)]
+      return proposeAll(
+        context,
+        keys.map((key) => ({ kind: 'clearParameter', ...key })),
+      )
+    }
+    const mutes = muteNames(app.metadata)
     if (mutes.size >= MUTES_MAX && !mutes.has(parameter.name))
       return refusal('rejected', `at most ${MUTES_MAX} findings can be muted: unmute some first`)
-    return app.propose({ kind: 'setParameter', ...parameter, value: JSON.stringify(code) })
+    return proposeAll(context, [{ kind: 'setParameter', ...parameter, value: JSON.stringify(code) }])
   },
 })
 
