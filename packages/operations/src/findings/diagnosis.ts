@@ -79,9 +79,10 @@ export async function clusterAttention(
   { sees, isWhole, seesUser = () => true, includesMuted = false }: AttentionScope,
 ): Promise<readonly ListedFinding[]> {
   const { answers } = await runOnAllNodes(place, findingsOnNode, {})
-  const ofQueues = [...(await replicasEverywhere(place.app)), ...answers.flatMap(({ value }) => value)].filter(
-    ({ object }) => object.kind === 'queue' && sees(object.vhost as VhostName), // Comes from the metadata.
-  )
+  const fromLeaders = answers
+    .flatMap(({ value }) => value)
+    .filter(({ object }) => object.kind === 'queue' && sees(object.vhost as VhostName)) // Comes from the metadata.
+  const ofQueues = [...(await replicasEverywhere(place.app, sees)), ...fromLeaders]
   const ofNodes = isWhole ? await ofCluster(place) : []
   const found = worstFirst([...ofNodes, ...ofQueues.map((one) => withoutHiddenConsumer(one, seesUser))])
   const byMuted = grouped(found, mutedTest(place.app.metadata))
@@ -259,18 +260,20 @@ async function nodeFindings(app: AppControl): Promise<readonly Finding[]> {
     .map(({ finding }) => finding)
 }
 
-async function replicasEverywhere(app: AppControl): Promise<readonly Finding[]> {
+/** The limit applies to each severity and to muted findings separately, so that neither displaces an error. */
+async function replicasEverywhere(app: AppControl, sees: AttentionScope['sees']): Promise<readonly Finding[]> {
   const members = membersOf({ app })
-  const found: Finding[] = []
-  let looked = 0
-  for (const queue of [...app.metadata.queues()]) {
-    looked += 1
-    if (looked % QUEUES_AT_ONCE === 0) await nextTurn()
+  const isMuted = mutedTest(app.metadata)
+  const found: Record<Severity | 'muted', Finding[]> = { error: [], warning: [], info: [], muted: [] }
+  for (const [index, queue] of [...app.metadata.queues()].entries()) {
+    if (index > 0 && index % QUEUES_AT_ONCE === 0) await nextTurn()
     if (queue.state === 'running' && queue.settings.mirroring === undefined && !isBelowMinimum(queue)) continue
-    found.push(...replicaFindings(queue, members))
-    if (found.length === FINDINGS_MAX) break
+    for (const finding of replicaFindings(queue, members)) {
+      const group = found[isMuted(finding) ? 'muted' : finding.severity]
+      if (group.length < FINDINGS_MAX && sees(queue.vhost)) group.push(finding)
+    }
   }
-  return found
+  return Object.values(found).flat()
 }
 
 async function ofCluster(place: Place): Promise<readonly Finding[]> {
