@@ -17,7 +17,7 @@ import { type ActionContext, defineAction, defineQueueAction, type Outcome, refu
 import { NO_INPUT, VHOST } from '../registry/fields.ts'
 import { memberNamed, membersOf } from '../registry/members.ts'
 import { proposeAll, runOnAllNodes, runOnQueue } from '../registry/run-action.ts'
-import { type Finding, type Severity, worstFirst } from './finding.ts'
+import { type Finding, MUTE_PREFIX, type Severity, worstFirst } from './finding.ts'
 import { flowFindings, replicaFindings } from './queue-findings.ts'
 
 /** Per response. */
@@ -29,7 +29,6 @@ const QUEUES_AT_ONCE = 500
 const HOLDERS_MAX = 20
 /** Mutes are replicated metadata, and outlive the objects that they name. */
 const MUTES_MAX = 1_000
-const MUTE_PREFIX = 'muted_finding.'
 /** Alarms and a lost quorum affect every client, so they cannot be muted. */
 const MUTABLE_CODES = [
   ...(['not_served', 'lacks_replicas', 'damaged', 'dead_letters_blocked', 'no_consumers', 'stuck'] as const),

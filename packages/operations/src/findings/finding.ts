@@ -22,6 +22,9 @@ export type QueueFindingCode =
   | ('lacks_replicas' | 'damaged' | 'dead_letters_blocked')
 export type FindingCode = QueueFindingCode | 'alarm' | 'partition' | 'node_down' | 'no_majority'
 
+/** A mute is stored as a global parameter whose name has this prefix. */
+export const MUTE_PREFIX = 'muted_finding.'
+
 const SEVERITIES: readonly Severity[] = ['error', 'warning', 'info']
 
 /** Sorts by severity, and keeps the order of findings with the same severity. */

@@ -17,7 +17,8 @@ import {
   upstreamSetFaults,
 } from '@warren/shovel'
 import { z } from 'zod'
-import { defineAction, refusal } from '../registry/action.ts'
+import { MUTE_PREFIX } from '../findings/finding.ts'
+import { type ActingUser, defineAction, type Outcome, refusal } from '../registry/action.ts'
 import { isJsonObject, JSON_VALUE, VHOST } from '../registry/fields.ts'
 
 export interface ComponentParameter {
@@ -100,7 +101,8 @@ export const setGlobalParameter = defineAction({
   input: z.object({ name: z.string(), value: JSON_VALUE }),
   permission: { tag: 'policymaker' },
   runsOn: 'thisNode',
-  run: ({ app }, { name, value }) =>
+  run: ({ app, user }, { name, value }) =>
+    muteRefusal(user, name) ??
     app.propose({ kind: 'setParameter', component: '', vhost: '', name, value: stringifyJson(value) }),
 })
 
@@ -111,8 +113,17 @@ export const clearParameter = defineAction({
   input: z.object(PARAMETER),
   permission: { tag: 'policymaker' },
   runsOn: 'thisNode',
-  async run({ app }, parameter) {
+  async run({ app, user }, parameter) {
+    const problem = parameter.component === '' ? muteRefusal(user, parameter.name) : undefined
+    if (problem !== undefined) return problem
     const outcome = await app.propose({ kind: 'clearParameter', ...parameter })
     return outcome.ok && !outcome.value.changed ? refusal('missing', 'Parameter does not exist') : outcome
   },
 })
+
+/** A policymaker may change any other global parameter, but may mute only the findings that it can see. */
+function muteRefusal(user: ActingUser | undefined, name: string): Outcome<never> | undefined {
+  if (!name.startsWith(MUTE_PREFIX) || user === undefined || user.principal.tags.includes('administrator'))
+    return undefined
+  return refusal('rejected', `only an administrator can change '${name}' directly: use PUT /api/findings/mute`)
+}

@@ -1,4 +1,5 @@
-import type { Incarnation } from '@warren/kernel'
+import type { Incarnation, UserName } from '@warren/kernel'
+import { type ActionContext, clearParameter, runAction, setGlobalParameter } from '@warren/operations'
 import { beforeEach, expect, test } from 'vitest'
 import { IDS } from '../../../test-support/fake-app.ts'
 import { declareQueue, foundCluster, mirrorAll } from '../../../test-support/fake-cluster.ts'
@@ -38,4 +39,23 @@ test.each([false, true])('many missing replicas (muted: %s) do not hide an unava
   if (isMuted) await must('mute_finding', ['node_down', 'rabbit@b'])
   const [first] = await must('attention', [])
   expect(first).toMatchObject({ code: 'not_served', object: '/: single' })
+})
+
+test('only an administrator can change a mute through its global parameter', async () => {
+  const as = (tag: string): ActionContext => {
+    const principal = { name: 'anna' as UserName, tags: [tag] }
+    const user = { principal, isMonitor: false, seesVhost: () => false, refusalOf: () => undefined }
+    return { node, app: node.running, user }
+  }
+  await must('mute_finding', ['node_down', 'rabbit@b'])
+  const name = [...node.running.metadata.parameters()][0]?.name ?? ''
+  const key = { component: '', vhost: '', name }
+  const refused = { ok: false, error: { kind: 'rejected' } }
+
+  expect(await runAction(as('policymaker'), clearParameter, key)).toMatchObject(refused)
+  expect(await runAction(as('administrator'), clearParameter, key)).toMatchObject({ ok: true })
+  expect(await runAction(as('policymaker'), setGlobalParameter, { name, value: 1 })).toMatchObject(refused)
+  expect(await runAction(as('policymaker'), setGlobalParameter, { name: 'other', value: 1 })).toMatchObject({
+    ok: true,
+  })
 })
