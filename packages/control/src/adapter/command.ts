@@ -1,9 +1,10 @@
 /** The context of a control command, and functions that read its arguments and options. */
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { Log } from '@warren/kernel'
 import { NAME_BYTES_MAX } from '@warren/model'
 import type { AppControl, NodeControl } from '@warren/operations'
 import type { ControlReply, ControlRequest, Json } from '@warren/rpc'
-import { badArgument, type Failure, usage } from './failures.ts'
+import { badArgument, type Failure, usage, wrongState } from './failures.ts'
 
 export interface CommandContext {
   readonly node: NodeControl
@@ -78,7 +79,7 @@ export function positiveArgument(request: ControlRequest, index: number): number
 }
 
 /** Options that ctl adds to any request. */
-const GENERAL_OPTIONS: readonly string[] = ['announce', 'timeout']
+export const GENERAL_OPTIONS: readonly string[] = ['announce', 'timeout']
 
 /** For destructive commands: an option that a newer ctl sends must not be ignored. Throws CommandRefusal. */
 export function allowOptions(request: ControlRequest, allowed: readonly string[]): void {
@@ -121,5 +122,23 @@ export function caughtUp(run: (context: AppContext) => Promise<ControlReply>): C
       await context.app.barrier()
       return run(context)
     },
+  }
+}
+
+const POLL_MS = 100
+
+/** Polls until the condition holds, the application stops, or the timeout of the request expires. */
+export async function waitUntil(
+  { app, node, request }: AppContext,
+  defaultSeconds: number,
+  condition: () => boolean,
+  timeout: Failure,
+): Promise<ControlReply> {
+  const deadlineMs = performance.now() + (numberOption(request, 'timeout') ?? defaultSeconds) * 1000
+  for (;;) {
+    if (node.app() !== app) return wrongState('running')
+    if (condition()) return DONE
+    if (performance.now() >= deadlineMs) return timeout
+    await sleep(POLL_MS)
   }
 }

@@ -172,7 +172,7 @@ function stateOf(item: QueueItem): Json {
   return typeof state === 'string' ? state : ['syncing', state.syncing]
 }
 
-function replicaPid({ record, members }: QueueItem, replica: NodeId): string {
+export function replicaPid({ record, members }: Pick<QueueView, 'record' | 'members'>, replica: NodeId): string {
   const member = members.get(replica)
   return member === undefined ? ABSENT : showQueueProcessId(member.name, member.incarnation, record.uid)
 }

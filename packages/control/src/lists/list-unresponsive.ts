@@ -1,19 +1,12 @@
 /** `list_unresponsive_queues`: the queues that are not down, and whose leader does not respond. */
+
 import type { NodeId, VhostName } from '@warren/kernel'
 import type { MemberRecord, QueueRecord } from '@warren/model'
-import {
-  ABSENT,
-  type Columns,
-  isQueueDown,
-  membersOf,
-  queueNumbers,
-  showQueueProcessId,
-  toRow,
-  typedTable,
-} from '@warren/operations'
+import { type Columns, isQueueDown, membersOf, queueNumbers, toRow, typedTable } from '@warren/operations'
 import { type AppContext, flagOption, vhostOption } from '../adapter/command.ts'
 import { chosenColumns } from './columns.ts'
 import type { Listed } from './list-commands.ts'
+import { replicaPid } from './list-queues.ts'
 
 type QueueItem = { readonly record: QueueRecord; readonly members: ReadonlyMap<NodeId, MemberRecord> }
 
@@ -38,9 +31,4 @@ export async function listUnresponsiveQueues(context: AppContext): Promise<Liste
   // A queue that was deleted or changed meanwhile is not reported.
   const silent = records.filter((record) => !answered.has(record.uid) && app.metadata.queueByUid(record.uid) === record)
   return { rows: silent.map((record) => toRow({ record, members }, COLUMNS, columns)), warnings: [] }
-}
-
-function replicaPid({ record, members }: QueueItem, replica: NodeId): string {
-  const member = members.get(replica)
-  return member === undefined ? ABSENT : showQueueProcessId(member.name, member.incarnation, record.uid)
 }

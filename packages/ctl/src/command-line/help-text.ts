@@ -75,7 +75,7 @@ ${heading('General Options', style)}
 ${GENERAL_OPTIONS}`
 }
 
-export function usageLine(spec: CommandSpec, program: Program): string {
+function usageLine(spec: CommandSpec, program: Program): string {
   return `${program} [--node <node>] [--longnames] [--quiet] ${spec.name} ${spec.usage}`.trimEnd()
 }
 

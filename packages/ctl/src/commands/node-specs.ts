@@ -12,13 +12,10 @@ import { EXIT_BAD_DATA, EXIT_USAGE } from '../spec/exit-code.ts'
 const STATUS_TIMEOUT_SECONDS = 60
 const SHUTDOWN_TIMEOUT_SECONDS = 120
 const UNIT_NAMES = Object.keys(UNITS)
-const NO_ARGUMENTS = { arguments: [], options: [] } as const
 
 export const NODE_SPECS = inSection('Nodes', [
   {
-    ...NO_ARGUMENTS,
     name: 'await_startup',
-    section: 'Nodes',
     summary: 'Waits for the application to start on the target node',
     usage: '[--timeout <timeout>]',
     needs: 'node',
@@ -26,9 +23,7 @@ export const NODE_SPECS = inSection('Nodes', [
     keepsOwnTimeout: true,
   },
   {
-    ...NO_ARGUMENTS,
     name: 'reset',
-    section: 'Nodes',
     summary: 'Instructs a node to leave the cluster and return to its virgin state',
     banner: ({ node }) => [`Resetting node ${node} ...`],
   },
@@ -50,9 +45,7 @@ export const NODE_SPECS = inSection('Nodes', [
     },
   },
   {
-    ...NO_ARGUMENTS,
     name: 'start_app',
-    section: 'Nodes',
     summary: 'Starts the application (broker, listeners, metadata replica) in a running node process',
     needs: 'node',
     banner: ({ node }) => [`Starting node ${node} ...`],
@@ -79,9 +72,7 @@ export const NODE_SPECS = inSection('Nodes', [
     },
   },
   {
-    ...NO_ARGUMENTS,
     name: 'stop_app',
-    section: 'Nodes',
     summary: 'Stops the application, leaving the process running',
     needs: 'node',
     banner: ({ node }) => [`Stopping rabbit application on node ${node} ...`],
@@ -102,7 +93,6 @@ export const NODE_SPECS = inSection('Nodes', [
     },
   },
   {
-    ...NO_ARGUMENTS,
     name: 'cluster_status',
     section: 'Cluster',
     summary: 'Displays all the nodes in the cluster grouped by node type, together with the currently running nodes',
@@ -143,7 +133,6 @@ export const NODE_SPECS = inSection('Nodes', [
     },
   },
   {
-    ...NO_ARGUMENTS,
     name: 'ping',
     section: 'Monitoring, observability and health checks',
     summary: 'Checks that the node process is up and that the command line can authenticate with it',
@@ -179,7 +168,6 @@ export const NODE_SPECS = inSection('Nodes', [
     },
   },
   {
-    ...NO_ARGUMENTS,
     name: 'environment',
     section: 'Configuration and Environment',
     summary: 'Displays the effective configuration of the node',
@@ -195,7 +183,6 @@ export const NODE_SPECS = inSection('Nodes', [
     banner: ({ arguments: [name] }) => [`Setting cluster name to ${name} ...`],
   },
   {
-    ...NO_ARGUMENTS,
     name: 'rotate_cookie',
     section: 'Configuration and Environment',
     summary: 'Replaces the Erlang cookie on all cluster nodes without a restart',

@@ -2,7 +2,7 @@
 
 import type { Json } from '@warren/rpc/client'
 import { factNumber, isFacts } from '../output/facts.ts'
-import { listWriter } from '../output/list-writer.ts'
+import { prettyTable } from '../output/list-writer.ts'
 import { inSection } from '../spec/command-spec.ts'
 import { named } from '../spec/spec-parts.ts'
 
@@ -90,28 +90,17 @@ export const QUEUE_SPECS = inSection('Queues', [
     ],
     banner: ({ arguments: [type = ''] }) =>
       REBALANCED.includes(type) ? [`Re-balancing leaders of ${type} queues...`] : [],
-    result: { kind: 'done', text: leadersTable, json: leadersJson },
+    result: { kind: 'done', text: leadersTable, json: leaderRows },
   },
 ])
 
 function leadersTable(value: Json | undefined): string {
   const rows = leaderRows(value)
   if (rows.length === 0) return '┌────────┐\n│ Output │\n├────────┤\n│ []     │\n└────────┘' // RabbitMQ's output.
-  let drawn = ''
-  const columns = Object.values(LEADER_COLUMNS)
-  const writer = listWriter('pretty_table', { columns, kinds: {}, hasHeader: true }, (text) => {
-    drawn += text
-  })
-  for (const row of rows) writer.row(Object.fromEntries(row))
-  writer.end()
-  return drawn.trimEnd()
+  return prettyTable(rows.map((row) => Object.fromEntries(row))).trimEnd()
 }
 
 /** Each row is a list of pairs, as in RabbitMQ. */
-function leadersJson(value: Json | undefined): Json {
-  return leaderRows(value)
-}
-
 function leaderRows(value: Json | undefined): readonly (readonly [string, Json])[][] {
   const nodes = Array.isArray(value) ? value.filter(isFacts) : []
   return nodes.map((node) => Object.entries(LEADER_COLUMNS).map(([key, column]) => [column, node[key] ?? 0] as const))

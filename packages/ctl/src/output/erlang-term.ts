@@ -41,11 +41,11 @@ export function showTerm(term: Term): string {
 }
 
 /** `name`, or `'a-b'` for a name that would not be read back as an atom. */
-export function showAtom(name: string): string {
+function showAtom(name: string): string {
   return PLAIN_ATOM.test(name) ? name : `'${name.replace(/[\\']/g, '\\$&')}'`
 }
 
-export function showBinary(text: string): string {
+function showBinary(text: string): string {
   return text === '' ? '<<>>' : `<<"${escapeString(text)}">>`
 }
 

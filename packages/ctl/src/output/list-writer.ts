@@ -39,6 +39,17 @@ export function listWriter(formatter: Formatter, shape: ListShape, write: (text:
   }
 }
 
+/** Returns a whole table in the `pretty_table` format; empty without rows. */
+export function prettyTable(rows: readonly Row[], columns: readonly string[] = Object.keys(rows[0] ?? {})): string {
+  let text = ''
+  const writer = prettyTableWriter({ columns, kinds: {}, hasHeader: true }, (part) => {
+    text += part
+  })
+  for (const row of rows) writer.row(row)
+  writer.end()
+  return text
+}
+
 function tableWriter(shape: ListShape, write: (text: string) => void): ListWriter {
   let isFirst = true
   return {

@@ -1,14 +1,13 @@
 /** Virtual hosts. */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { VhostName } from '@warren/kernel'
-import type { QueueType, VhostRecord } from '@warren/model'
+import { isQueueType, type QueueType, type VhostRecord } from '@warren/model'
 import {
   type ActionInput,
   addVhost,
   clusterTotals,
   deleteVhost,
   gatherRows,
-  isQueueType,
   membersOf,
   setPermissions,
   updateVhost,

@@ -1,12 +1,11 @@
 /** The commands for the users, vhosts and permissions of a definitions file. */
 
 import type { UserName, VhostName } from '@warren/kernel'
-import type { Command } from '@warren/model'
+import { isQueueType, type Command } from '@warren/model'
 import { hashingAlgorithm } from '../lists/password-hashes.ts'
 import type { JsonObject } from '../registry/fields.ts'
 import {
   defaultQueueTypeCommand,
-  isQueueType,
   tracingCommand,
   vhostDescriptionCommand,
   vhostFacts,

@@ -9,7 +9,6 @@ import { snapshotsOf } from '../cluster/cluster-nodes.ts'
 import { alarmsOf } from '../cluster/health.ts'
 import { gatherRows } from '../lists/clients.ts'
 import type { AppControl, Place } from '../node/node-control.ts'
-import type { QueueSight } from '../node/node-reports.ts'
 import { deadLetterTargets } from '../queues/dead-letter-sources.ts'
 import { holdersOf } from '../queues/holders.ts'
 import { isQueueDown, messagesIn } from '../queues/queue-view.ts'
@@ -247,7 +246,7 @@ async function nodeFindings(app: AppControl): Promise<readonly Finding[]> {
     const problems = flowFindings(queue, Date.now(), isDeadLetterTarget).filter(({ severity }) => severity !== 'info')
     const unmuted = problems.find((finding) => !isMuted(finding))
     const finding = unmuted ?? problems[0]
-    if (finding !== undefined) found.push({ finding, messages: unmuted === undefined ? -1 : lengthOf(queue) })
+    if (finding !== undefined) found.push({ finding, messages: unmuted === undefined ? -1 : messagesIn(queue.numbers) })
   }
   found.sort((one, other) => other.messages - one.messages)
   const counts = new Map<string, number>()
@@ -337,8 +336,4 @@ async function blockedConnections(place: Place): Promise<number> {
 
 function isError({ severity }: Finding): boolean {
   return severity === 'error'
-}
-
-function lengthOf({ numbers }: QueueSight): number {
-  return messagesIn(numbers)
 }

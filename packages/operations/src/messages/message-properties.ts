@@ -1,5 +1,5 @@
 /** The properties of a message in JSON, under RabbitMQ's names. */
-import { type BasicProperties, exactInteger, tableToPlain } from '@warren/codec'
+import { type BasicProperties, exactInteger, type FieldTable, tableLookup, tableToPlain } from '@warren/codec'
 import type { Json } from '@warren/model'
 
 export const TEXT_PROPERTIES = {
@@ -34,4 +34,10 @@ export function propertiesJson(properties: BasicProperties): Json {
   // Has no bigints.
   if (properties.headers !== undefined) shown['headers'] = tableToPlain(properties.headers, exactInteger) as Json
   return Object.keys(shown).length === 0 ? [] : shown
+}
+
+/** The strings of an array field such as the `CC` header; empty for any other field. */
+export function stringsIn(table: FieldTable, name: string): readonly string[] {
+  const value = tableLookup(table, name)
+  return value?.type === 'array' ? value.value.flatMap((one) => (one.type === 'longstr' ? [one.value] : [])) : []
 }

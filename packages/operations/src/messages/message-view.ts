@@ -96,7 +96,7 @@ export function messageView(message: PeekedMessage, { bytesMax, isBase64 }: Payl
 }
 
 /** The payload is shown as text if it is valid UTF-8, apart from a truncated last character. */
-export function payloadJson(body: Buffer, isBase64: boolean): Pick<MessageView, 'payload' | 'payload_encoding'> {
+function payloadJson(body: Buffer, isBase64: boolean): Pick<MessageView, 'payload' | 'payload_encoding'> {
   for (let cut = 0; !isBase64 && cut < 4 && cut <= body.length; cut += 1) {
     const shown = body.subarray(0, body.length - cut)
     const text = shown.toString()

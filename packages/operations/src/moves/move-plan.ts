@@ -1,4 +1,5 @@
 /** Decides the destination of one message, and records the move in its headers. */
+
 import { type MoveTarget, mayAccess, type PeekedMessage, publishRefusal } from '@warren/broker'
 import {
   contentRoutingKey,
@@ -19,6 +20,7 @@ import {
   type QueueRecord,
   routedHeaders,
 } from '@warren/model'
+import { stringsIn } from '../messages/message-properties.ts'
 import type { MoveDestination, MoveObstacle } from '../node/jobs.ts'
 import type { MoveOrder } from './move-order.ts'
 
@@ -72,7 +74,7 @@ function placeOf(
     case 'exchange': {
       const routingKey = to.routingKey ?? ownKey
       const address = { exchange: to.name, routingKey }
-      const extraKeys = to.routingKey === undefined ? texts(tableLookup(headers, 'CC')) : []
+      const extraKeys = to.routingKey === undefined ? stringsIn(headers, 'CC') : []
       return { exchange: to.name as ExchangeName, routingKey, extraKeys, address }
     }
     case 'origin': {
@@ -81,7 +83,7 @@ function placeOf(
       const death = newest?.type === 'table' ? newest.value : []
       const [queue, exchange] = [textOf(death, 'queue'), textOf(death, 'exchange')]
       if (queue === undefined) return undefined
-      const [key = queue] = texts(tableLookup(death, 'routing-keys'))
+      const [key = queue] = stringsIn(death, 'routing-keys')
       const address = exchange === undefined ? {} : { address: { exchange, routingKey: key } }
       return { exchange: DEFAULT_EXCHANGE, routingKey: queue, extraKeys: [], ...address }
     }
@@ -120,8 +122,4 @@ function withMove(headers: FieldTable, queue: string, user: string | undefined, 
 function textOf(table: FieldTable, name: string): string | undefined {
   const value = tableLookup(table, name)
   return value?.type === 'longstr' ? value.value : undefined
-}
-
-function texts(value: FieldValue | undefined): readonly string[] {
-  return value?.type === 'array' ? value.value.flatMap((one) => (one.type === 'longstr' ? [one.value] : [])) : []
 }

@@ -1,8 +1,9 @@
 /** Shows how a message would be routed, and what each queue would do with it. Nothing is published. */
 
-import { type FieldTable, tableLookup, tableToPlain } from '@warren/codec'
+import { type FieldTable, tableToPlain } from '@warren/codec'
 import type { ExchangeName, VhostName } from '@warren/kernel'
 import { type BindingRecord, isBelowMinimum, type Json, type QueueRecord } from '@warren/model'
+import { stringsIn } from '../messages/message-properties.ts'
 import type { Place } from '../node/node-control.ts'
 import type { StatisticsJson } from '../node/node-reports.ts'
 import { queueNumbers } from '../queues/queue-numbers.ts'
@@ -51,7 +52,7 @@ export async function followRoute(
 ): Promise<FollowedRoute | undefined> {
   const { app } = place
   const { exchange, routingKey, headers, properties } = message
-  const extraKeys = ['CC', 'BCC'].flatMap((name) => keysIn(headers, name))
+  const extraKeys = ['CC', 'BCC'].flatMap((name) => stringsIn(headers, name))
   const route = app.metadata.router.explain(vhost, exchange, { routingKey, extraKeys, headers, properties })
   if (route === undefined) return undefined
   const queues = route.queues.slice(0, QUEUES_MAX)
@@ -97,9 +98,4 @@ function bindingFacts({ destination, routingKey, arguments: table }: BindingReco
     routing_key: routingKey,
     arguments: tableToPlain(table) as Json, // Has no bigints.
   }
-}
-
-function keysIn(headers: FieldTable, name: string): readonly string[] {
-  const value = tableLookup(headers, name)
-  return value?.type === 'array' ? value.value.flatMap((key) => (key.type === 'longstr' ? [key.value] : [])) : []
 }

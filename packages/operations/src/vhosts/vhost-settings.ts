@@ -77,8 +77,6 @@ export function defaultQueueTypeCommand(vhost: VhostName, type: QueueType): Comm
   }
 }
 
-export { isQueueType } from '@warren/model'
-
 /** Replaces all tags. */
 export function vhostTagsCommand(vhost: VhostName, tags: readonly string[]): Command {
   return { kind: 'setParameter', component: VHOST_TAGS, vhost, name: VHOST_TAGS, value: JSON.stringify(tags) }

@@ -1,8 +1,8 @@
 /** The commands on virtual hosts. */
 
 import type { VhostName } from '@warren/kernel'
-import type { QueueType } from '@warren/model'
-import { type ActionInput, addVhost, deleteVhost, isQueueType, updateVhost } from '@warren/operations'
+import { isQueueType, type QueueType } from '@warren/model'
+import { type ActionInput, addVhost, deleteVhost, updateVhost } from '@warren/operations'
 import type { ControlReply, ControlRequest } from '@warren/rpc'
 import { actionCommand } from '../../adapter/action-command.ts'
 import {

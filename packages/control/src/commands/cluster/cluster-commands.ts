@@ -1,10 +1,9 @@
 /** The commands on the cluster's status, name, feature flags and members. */
 
-import { setTimeout as sleep } from 'node:timers/promises'
 import type { ForgetError } from '@warren/cluster'
 import { assertNever, type NodeName, withoutPort } from '@warren/kernel'
 import type { MemberRecord } from '@warren/model'
-import { enableFeatureFlag, type NodeSnapshot, setClusterName, snapshotsOf } from '@warren/operations'
+import { enableFeatureFlag, memberNamed, type NodeSnapshot, setClusterName, snapshotsOf } from '@warren/operations'
 import type { ControlReply, Json } from '@warren/rpc'
 import { actionCommand } from '../../adapter/action-command.ts'
 import {
@@ -16,8 +15,8 @@ import {
   done,
   exactArguments,
   flagOption,
-  numberOption,
   positiveArgument,
+  waitUntil,
 } from '../../adapter/command.ts'
 import {
   badArgument,
@@ -27,7 +26,6 @@ import {
   notClusterNode,
   onlyDiscNode,
   refused,
-  wrongState,
 } from '../../adapter/failures.ts'
 import { featureFlagRows } from '../../lists/list-feature-flags.ts'
 import { alarmFact, listenerFact, quorumLossWarnings } from '../node/status-facts.ts'
@@ -56,7 +54,6 @@ export const CLUSTER_COMMANDS: ControlCommandTable = {
 }
 
 const AWAIT_NODES_SECONDS = 300
-const AWAIT_POLL_MS = 100
 
 /** The value uses the field names of RabbitMQ's JSON output. */
 async function clusterStatus(context: AppContext): Promise<ControlReply> {
@@ -92,7 +89,7 @@ async function forget(context: CommandContext): Promise<ControlReply> {
   if (app === undefined) return forgetFromOffline(context, name as NodeName) // Only looked up.
   if (flagOption(request, 'offline')) return onlineWithOfflineFlag()
   await app.barrier() // The member may have joined through another node a moment ago.
-  const member = [...app.metadata.members()].find((each) => each.name === name)
+  const member = memberNamed({ node, app }, name)
   if (member === undefined) return forgetRefused({ kind: 'notMember' })
   const outcome = await app.forgetMember(member.id)
   return outcome.ok ? DONE : forgetRefused(outcome.error)
@@ -115,19 +112,13 @@ function forgetRefused(refusal: ForgetError): Failure {
   }
 }
 
-async function awaitOnlineNodes({ node, app, request }: AppContext): Promise<ControlReply> {
+async function awaitOnlineNodes(context: AppContext): Promise<ControlReply> {
+  const { node, app, request } = context
   exactArguments(request, 1)
   const wanted = positiveArgument(request, 0)
-  const deadlineMs = performance.now() + (numberOption(request, 'timeout') ?? AWAIT_NODES_SECONDS) * 1000
-  for (;;) {
-    if (node.app() !== app) return wrongState('running')
-    if ([...app.metadata.members()].filter((member) => member.running).length >= wanted) return DONE
-    if (performance.now() >= deadlineMs) {
-      const text = `Error: timed out while waiting. Not enough nodes joined ${node.name}'s cluster.`
-      return refused(text, EXIT_SOFTWARE)
-    }
-    await sleep(AWAIT_POLL_MS)
-  }
+  const isReached = () => [...app.metadata.members()].filter(({ running }) => running).length >= wanted
+  const text = `Error: timed out while waiting. Not enough nodes joined ${node.name}'s cluster.`
+  return waitUntil(context, AWAIT_NODES_SECONDS, isReached, refused(text, EXIT_SOFTWARE))
 }
 
 function maintenanceText({ isDraining }: MemberRecord): string {

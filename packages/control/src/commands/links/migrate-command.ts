@@ -17,6 +17,7 @@ import {
   type ControlCommandTable,
   done,
   flagOption,
+  GENERAL_OPTIONS,
   textOption,
   vhostOption,
 } from '../../adapter/command.ts'
@@ -32,8 +33,6 @@ interface Step {
   run(context: AppContext): Promise<Outcome>
 }
 
-/** ctl adds these to every request. */
-const GENERAL_OPTIONS = ['timeout', 'announce']
 const MOVE_OPTIONS = ['amqp', 'exclude', 'include', 'restart-ttl']
 
 const STEPS: Readonly<Record<string, Step>> = {

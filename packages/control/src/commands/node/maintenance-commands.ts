@@ -1,5 +1,3 @@
-/** The commands for maintenance mode, and the checks before a node is stopped. */
-import { setTimeout as sleep } from 'node:timers/promises'
 import { mirrorCriticalQueues, quorumCriticalQueues } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
 import {
@@ -8,9 +6,9 @@ import {
   DONE,
   done,
   exactArguments,
-  numberOption,
+  waitUntil,
 } from '../../adapter/command.ts'
-import { changeRefused, EXIT_UNAVAILABLE, type Failure, failure, refused, wrongState } from '../../adapter/failures.ts'
+import { changeRefused, EXIT_UNAVAILABLE, type Failure, failure, refused } from '../../adapter/failures.ts'
 
 export const MAINTENANCE_COMMANDS: ControlCommandTable = {
   drain: { needs: 'running', takesNoArguments: true, run: drain },
@@ -22,7 +20,6 @@ export const MAINTENANCE_COMMANDS: ControlCommandTable = {
 }
 
 const AWAIT_SECONDS = 120
-const AWAIT_POLL_MS = 100
 
 /**
  * The node is marked in the metadata first, so queue leaders move to in-sync mirrors before the clients are
@@ -80,8 +77,9 @@ async function awaitMirrors(context: AppContext): Promise<ControlReply> {
   await context.app.barrier() // Best effort.
   return waitUntil(
     context,
+    AWAIT_SECONDS,
     () => mirrorCriticalQueues(context).length === 0,
-    'time is up, no synchronised mirror came online for at least some classic mirrored queues',
+    refused('time is up, no synchronised mirror came online for at least some classic mirrored queues'),
   )
 }
 
@@ -104,24 +102,10 @@ async function awaitQuorum(context: AppContext): Promise<ControlReply> {
   await app.barrier() // Best effort.
   return waitUntil(
     context,
+    AWAIT_SECONDS,
     () => quorumCriticalQueues(app.metadata.queues(), node.id).length === 0,
-    'time is up, no quorum + 1 online replicas came online for at least some quorum queues',
+    refused('time is up, no quorum + 1 online replicas came online for at least some quorum queues'),
   )
-}
-
-/** Polls until the condition holds or the command's timeout expires. */
-async function waitUntil(
-  { app, node, request }: AppContext,
-  isSo: () => boolean,
-  otherwise: string,
-): Promise<ControlReply> {
-  const deadlineMs = performance.now() + (numberOption(request, 'timeout') ?? AWAIT_SECONDS) * 1000
-  for (;;) {
-    if (node.app() !== app) return wrongState('running')
-    if (isSo()) return DONE
-    if (performance.now() >= deadlineMs) return refused(otherwise)
-    await sleep(AWAIT_POLL_MS)
-  }
 }
 
 function alone(name: string): string {

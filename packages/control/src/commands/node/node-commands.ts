@@ -1,5 +1,3 @@
-/** The commands that report a node's status, configuration and version. */
-import type { Metadata } from '@warren/model'
 import type { ControlReply, Json } from '@warren/rpc'
 import {
   type AppContext,
@@ -26,13 +24,8 @@ const AWAIT_STEP_MS = 10_000
 async function status({ node, app }: AppContext): Promise<ControlReply> {
   const isUnderMaintenance = app.metadata.member(node.id)?.isDraining === true
   const { wayOut } = app
-  return done(statusFacts(node.snapshot(), { ...totals(app.metadata), isUnderMaintenance, wayOut }))
-}
-
-function totals(metadata: Metadata): { queues: number; vhosts: number } {
-  let vhosts = 0
-  for (const _ of metadata.vhosts()) vhosts += 1
-  return { queues: metadata.queueCount, vhosts }
+  const totals = { queues: app.metadata.queueCount, vhosts: [...app.metadata.vhosts()].length }
+  return done(statusFacts(node.snapshot(), { ...totals, isUnderMaintenance, wayOut }))
 }
 
 async function version({ node }: CommandContext): Promise<ControlReply> {

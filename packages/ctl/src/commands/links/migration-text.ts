@@ -2,7 +2,7 @@
 
 import type { Json } from '@warren/rpc/client'
 import { type Facts, factList, factNumber, factsBelow, isFacts } from '../../output/facts.ts'
-import { type ListShape, listWriter } from '../../output/list-writer.ts'
+import { prettyTable } from '../../output/list-writer.ts'
 import { EXIT_BAD_DATA, EXIT_UNAVAILABLE } from '../../spec/exit-code.ts'
 
 /** 65 when messages are missing; 69 when the plan has obstacles or a count is unavailable. */
@@ -39,7 +39,7 @@ function planText(plan: Facts, { defined, goal = 'here' }: Facts): string {
     `RabbitMQ ${plan['version']}`,
     plan['cluster'] === '' ? '' : `, cluster ${plan['cluster']}`,
     isFile ? '\n' : `, at ${plan['from']}\n`,
-    goal === 'there' ? '' : table(columns, factList(plan, 'kinds').filter(isFacts)),
+    goal === 'there' ? '' : prettyTable(factList(plan, 'kinds').filter(isFacts), columns),
     differencesText(plan, goal),
     warningsText(plan),
     obstacles.length === 0 ? `Nothing stands in the way. Next: ctl migrate ${next}.\n` : '',
@@ -113,7 +113,7 @@ function statusText(status: Facts): string {
   const left = factList(status, 'left')
   return [
     `Migrating to ${destinationOf(status['goal'])} since ${timeText(status)}; RabbitMQ is ${status['from']}\n`,
-    rows[0] === undefined ? '' : table(Object.keys(rows[0]), rows),
+    prettyTable(rows),
     busy.length === queues.length ? '' : `Empty queues without consumers on RabbitMQ: ${queues.length - busy.length}\n`,
     left.length === 0 ? 'Nothing is left to move. Next: ctl migrate finish.\n' : listed('Remaining:', left),
   ].join('')
@@ -156,15 +156,4 @@ function destinationOf(side: Json | undefined): string {
 
 function timeText({ since }: Facts): string {
   return `${new Date(Number(since)).toISOString().slice(0, 16).replace('T', ' ')} UTC`
-}
-
-function table(columns: readonly string[], rows: readonly Facts[]): string {
-  let text = ''
-  const shape: ListShape = { columns, kinds: {}, hasHeader: true }
-  const writer = listWriter('pretty_table', shape, (part) => {
-    text += part
-  })
-  for (const row of rows) writer.row(row)
-  writer.end()
-  return text
 }

@@ -1,8 +1,8 @@
 /** The quorum queue commands of rabbitmq-queues. */
 
 import type { Json } from '@warren/rpc/client'
-import { type Facts, isFacts } from '../../output/facts.ts'
-import { listWriter } from '../../output/list-writer.ts'
+import { isFacts } from '../../output/facts.ts'
+import { prettyTable } from '../../output/list-writer.ts'
 import { inSection } from '../../spec/command-spec.ts'
 import { EXIT_USAGE } from '../../spec/exit-code.ts'
 import { named } from '../../spec/spec-parts.ts'
@@ -91,29 +91,18 @@ export const QUORUM_SPECS = inSection('Queues', [
 ])
 
 function statusTable(value: Json): string {
-  return drawnTable(Array.isArray(value) ? value.filter(isFacts) : [])
+  return prettyTable(Array.isArray(value) ? value.filter(isFacts) : [])
 }
 
 /** A row for each property. */
 function messageTable(value: Json): string {
   const message = isFacts(value) && isFacts(value['message']) ? value['message'] : {}
-  return drawnTable(
+  return prettyTable(
     Object.entries(message).map(([keys, values]) => ({
       keys,
       values: Array.isArray(values) ? values.join(', ') : values,
     })),
   )
-}
-
-function drawnTable(rows: readonly Facts[]): string {
-  let drawn = ''
-  const options = { columns: Object.keys(rows[0] ?? {}), kinds: {}, hasHeader: true }
-  const writer = listWriter('pretty_table', options, (text) => {
-    drawn += text
-  })
-  for (const row of rows) writer.row(row)
-  writer.end()
-  return drawn
 }
 
 /** A tab-separated table, or nothing if no queue has changed. */
