@@ -21,7 +21,7 @@ export const DEFINITION_SPECS: readonly CommandDeclaration[] = [
     section: 'Configuration and Environment',
     summary: 'Imports definitions in JSON from a file, a folder or standard input. Nothing is deleted',
     usage: '<file_path | "-"> [--format <json>] [--skip-if-unchanged]',
-    arguments: [{ name: 'file_path', text: 'of a file or a folder of files; - is standard input' }],
+    arguments: [{ name: 'file_path', text: 'file or folder to read; - is standard input' }],
     options: [
       FORMAT,
       { flags: '--skip-if-unchanged', text: 'accepted for compatibility: an unchanged object is never written' },

@@ -51,17 +51,23 @@ function clusterText(value: Json): string {
     const facts = [
       ...[String(member['type']), member['running'] === true ? 'running' : 'down'],
       ...(member['maintenance'] === true ? ['in maintenance'] : []),
-      `leads ${member['queues_led']} queues`,
+      `queue leaders: ${member['queues_led']}`,
       `${member['mirrors_in_step']} of ${member['mirrors']} mirrors in sync`,
-      ...(member['running'] === true ? [`hears ${view.join(', ') || 'nobody'}`] : []),
+      ...(member['running'] === true ? [`can reach ${view.join(', ') || 'no other node'}`] : []),
       member['may_be_stopped'] === true
         ? 'may be stopped'
-        : `${member['queues_stopping']} queues would become unavailable if it stopped`,
+        : stopRisk(member['queues_stopping']),
     ]
     return `${member['name']}: ${facts.join('; ')}\n`
   })
   const majorities = `${running} of ${total} disc nodes are running, ${majority} are required`
   return `${majorities}; metadata leader: ${value['metadata_leader'] ?? 'none'}\n${members.join('')}`
+}
+
+/** A node on which no queue depends is needed for the majority of the disc nodes. */
+function stopRisk(queues: Json | undefined): string {
+  if (queues === 0) return 'the cluster would lose its metadata quorum if it stopped'
+  return `${queues} ${queues === 1 ? 'queue' : 'queues'} would become unavailable if it stopped`
 }
 
 function routeText(value: Json): string {

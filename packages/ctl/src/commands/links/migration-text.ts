@@ -32,14 +32,16 @@ function obstaclesOf(value: Facts): readonly Json[] {
 function planText(plan: Facts, { defined, goal = 'here' }: Facts): string {
   const obstacles = factList(plan, 'obstacles')
   const isFile = defined !== undefined
-  const columns = isFile ? ['what', 'count', 'becomes'] : ['what', 'count', 'messages', 'becomes']
+  const columns = isFile ? ['object', 'count', 'on Warren'] : ['object', 'count', 'messages', 'on Warren']
+  const kinds = factList(plan, 'kinds').filter(isFacts)
+  const rows = kinds.map(({ what = '', becomes = '', ...counts }) => ({ ...counts, object: what, 'on Warren': becomes }))
   const next = goal === 'there' ? 'back without --dry-run' : `start with the same ${isFile ? 'file' : 'arguments'}`
   return [
     isFile ? 'Definitions of ' : '',
     `RabbitMQ ${plan['version']}`,
     plan['cluster'] === '' ? '' : `, cluster ${plan['cluster']}`,
     isFile ? '\n' : `, at ${plan['from']}\n`,
-    goal === 'there' ? '' : prettyTable(factList(plan, 'kinds').filter(isFacts), columns),
+    goal === 'there' ? '' : prettyTable(rows, columns),
     differencesText(plan, goal),
     warningsText(plan),
     obstacles.length === 0 ? `Nothing stands in the way. Next: ctl migrate ${next}.\n` : '',

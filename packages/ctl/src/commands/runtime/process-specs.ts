@@ -40,7 +40,7 @@ export const PROCESS_SPECS = inSection(DIAGNOSTICS, [
     summary: 'Exits with a non-zero code if a certificate of the listeners of the node expires soon',
     usage: '[--within <period>] [--unit <unit>]',
     options: [
-      { flags: '--within <period>', text: 'how soon; 4 when absent', isNumber: true },
+      { flags: '--within <period>', text: 'length of the period (default: 4)', isNumber: true },
       { flags: '--unit <unit>', text: `unit of the period: ${CERTIFICATE_UNITS.join(', ')} (default: weeks)` },
     ],
     banner: ({ node }) => [`Checking certificate expiration on node ${node} ...`],
