@@ -8,7 +8,7 @@ import type { Place } from '../node/node-control.ts'
 import { defineAction, defineQueueAction, type Outcome, refusal } from '../registry/action.ts'
 import { QUEUE_UID } from '../registry/fields.ts'
 import { runOnAllNodes, runOnQueue } from '../registry/run-action.ts'
-import { ledMessages, MESSAGES_QUERY, type MessagesPage, type MessagesQuery, seen } from './led-messages.ts'
+import { ledMessages, MESSAGES_QUERY, type MessagesPage, type MessagesQuery, seen } from './scan-messages.ts'
 import { MESSAGE_FILTER, type MessageHolder, type MessageView } from './message-view.ts'
 
 /** Messages in one page. */
