@@ -131,7 +131,7 @@ export class ControlCommands implements ControlHandler {
     switch (command.needs) {
       case 'running': {
         const app = node.app()
-        if (app === undefined) return wrongState('running', node.awaited ?? READYING[node.appState])
+        if (app === undefined) return wrongState('running', node.awaited ?? START_EXPLANATIONS[node.appState])
         begin(command, context)
         return command.run({ ...context, app })
       }
@@ -156,7 +156,7 @@ export class ControlCommands implements ControlHandler {
 }
 
 /** The explanation while a start is not waiting for other nodes. */
-const READYING: { readonly [state in AppState]?: string } = { booting: 'and not ready yet' }
+const START_EXPLANATIONS: { readonly [state in AppState]?: string } = { booting: 'and not ready yet' }
 
 function begin(command: ControlCommand, { request, emitRow }: CommandContext): void {
   if (request.options[ANNOUNCE] === true) emitRow(null)

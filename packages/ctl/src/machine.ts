@@ -19,10 +19,10 @@ export function thisMachine(writeText: (text: string) => void): Machine {
     homeDirectory: homeDirectory(),
     osProcessId: process.pid,
     version: ownVersion(),
-    processes: { readFile: readIfThere, isAlive, sleep: (delayMs) => sleep(delayMs) },
+    processes: { readFile: tryReadText, isAlive, sleep: (delayMs) => sleep(delayMs) },
     definitionFiles: {
-      read: (file) => readIfThere(file === '-' ? STANDARD_INPUT : file),
-      readBytes: (file) => bytesIfThere(file === '-' ? STANDARD_INPUT : file),
+      read: (file) => tryReadText(file === '-' ? STANDARD_INPUT : file),
+      readBytes: (file) => tryReadBytes(file === '-' ? STANDARD_INPUT : file),
       filesIn,
       hasFolder: (folder) => existsSync(folder),
       write: (file, text) => writeDefinitions(file, text, writeText),
@@ -69,11 +69,11 @@ function filesIn(folder: string): readonly string[] | undefined {
   }
 }
 
-function readIfThere(file: string | number): string | undefined {
-  return bytesIfThere(file)?.toString()
+function tryReadText(file: string | number): string | undefined {
+  return tryReadBytes(file)?.toString()
 }
 
-function bytesIfThere(file: string | number): Buffer | undefined {
+function tryReadBytes(file: string | number): Buffer | undefined {
   try {
     return readFileSync(file)
   } catch {

@@ -14,29 +14,29 @@ export interface NodeWait {
 }
 
 /** RabbitMQ's default limit for the file to appear, and for the process to respond. The start itself has no limit. */
-const PATIENCE_SECONDS = 10
+const WAIT_SECONDS = 10
 const STEP_MS = 100
 
 export async function waitForNode(
   invocation: Invocation,
   { processes, askStartup, say }: NodeWait,
 ): Promise<Result<undefined, ControlFailure>> {
-  const { node, timeoutSeconds = PATIENCE_SECONDS } = invocation
+  const { node, timeoutSeconds = WAIT_SECONDS } = invocation
   const timeoutMs = timeoutSeconds * 1000
   const found = await findProcess(invocation, timeoutMs, { processes, say })
   if (!found.ok) return found
   say(`Waiting for erlang distribution on node '${node}' while OS process '${found.value}' is running`)
   let hasAnswered = false
   const timeout: ControlFailure = { kind: 'timeout', timeoutMs }
-  let silence: ControlFailure = timeout
-  for (let silentMs = 0; silentMs <= timeoutMs; ) {
+  let lastFailure: ControlFailure = timeout
+  for (let waitedMs = 0; waitedMs <= timeoutMs; ) {
     // If the process has exited, a response would come from another node, such as the one that kept it from starting.
     if (!processes.isAlive(found.value)) return refused('process_not_running')
     const started = await askStartup()
-    if (!started.ok && isSilent(started.error)) {
-      silence = isDown(started.error) ? timeout : started.error
+    if (!started.ok && isNotReady(started.error)) {
+      lastFailure = isDown(started.error) ? timeout : started.error
       await processes.sleep(STEP_MS)
-      silentMs += STEP_MS
+      waitedMs += STEP_MS
       continue
     }
     if (!hasAnswered) say(`Waiting for applications 'rabbit_and_plugins' to start on node '${node}'`)
@@ -47,10 +47,10 @@ export async function waitForNode(
     }
     if (!isBooting(started.error)) return started
   }
-  return fail(silence)
+  return fail(lastFailure)
 }
 
-function isSilent(failure: ControlFailure): boolean {
+function isNotReady(failure: ControlFailure): boolean {
   const isWithoutCookie = failure.kind === 'commandFailed' && failure.exitCode === EXIT_CONFIG
   // A starting node listens before it publishes the location of its TLS files for local clients.
   return isWithoutCookie || failure.kind === 'tlsMismatch' || isDown(failure)

@@ -29,6 +29,8 @@ export async function listUnresponsiveQueues(context: AppContext): Promise<Liste
   const records = [...app.metadata.queues(vhostOption(request) as VhostName)].filter(isAsked) // Only looked up.
   const answered = await queueNumbers(context, records, { contents: false, warnings: [] })
   // A queue that was deleted or changed meanwhile is not reported.
-  const silent = records.filter((record) => !answered.has(record.uid) && app.metadata.queueByUid(record.uid) === record)
-  return { rows: silent.map((record) => toRow({ record, members }, COLUMNS, columns)), warnings: [] }
+  const unresponsive = records.filter(
+    (record) => !answered.has(record.uid) && app.metadata.queueByUid(record.uid) === record,
+  )
+  return { rows: unresponsive.map((record) => toRow({ record, members }, COLUMNS, columns)), warnings: [] }
 }

@@ -124,7 +124,7 @@ function policyRows(records: Iterable<PolicyRecord>): Listed {
 }
 
 /** The parameter components that other commands show. */
-const INNER: ReadonlySet<string> = new Set([
+const HIDDEN_COMPONENTS: ReadonlySet<string> = new Set([
   DEFAULT_QUEUE_TYPE,
   VHOST_LIMITS,
   TRACING,
@@ -137,7 +137,9 @@ const INNER: ReadonlySet<string> = new Set([
 export function listParameters({ app, request }: AppContext): Listed {
   exactArguments(request, 0)
   const vhost = knownVhost({ app, request })
-  const own = [...app.metadata.parameters()].filter((one) => one.vhost === vhost && !INNER.has(one.component))
+  const own = [...app.metadata.parameters()].filter(
+    (one) => one.vhost === vhost && !HIDDEN_COMPONENTS.has(one.component),
+  )
   return listed(own.map((one) => ({ component: one.component, name: one.name, value: shownParameterValue(one) })))
 }
 

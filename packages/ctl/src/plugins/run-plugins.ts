@@ -47,9 +47,9 @@ export async function runPlugins(
   const unknown = names.filter((name) => !known.has(name))
   switch (spec.name) {
     case 'list':
-      return said(listText(invocation, installed))
+      return success(listText(invocation, installed))
     case 'directories':
-      return said('There are no plugin directories: all plugins are built in')
+      return success('There are no plugin directories: all plugins are built in')
     case 'is_enabled':
       return isEnabled(invocation, unknown, known)
     case 'disable':
@@ -70,17 +70,17 @@ async function setEventExchange(
   const { spec, options, arguments: names, node } = invocation
   const { name } = EVENT_EXCHANGE_PLUGIN
   const isWanted = spec.name !== 'disable'
-  const isMeant = names.includes(name) || (options['all'] === true && installed.isRunning)
-  if (!isMeant) return said(unchanged(invocation, installed))
-  if (!installed.isRunning) return setEventExchangeOffline(isWanted, run) ?? said(unchanged(invocation, installed))
+  const isSelected = names.includes(name) || (options['all'] === true && installed.isRunning)
+  if (!isSelected) return success(unchanged(invocation, installed))
+  if (!installed.isRunning) return setEventExchangeOffline(isWanted, run) ?? success(unchanged(invocation, installed))
   const answer = await run.ask({ 'event-exchange': isWanted })
   if (!answer.ok) return { failure: answer.error }
   const hasEvents = ({ plugins }: Installed): boolean => plugins.includes(EVENT_EXCHANGE_PLUGIN)
   // An older node ignores the option.
   if (hasEvents(installedBy(answer.value, run)) !== isWanted) return notFound([name])
-  if (hasEvents(installed) === isWanted) return said(unchanged(invocation, installed))
+  if (hasEvents(installed) === isWanted) return success(unchanged(invocation, installed))
   const verb = isWanted ? 'enabled' : 'disabled'
-  return said(`Applying plugin configuration to ${node}...\nThe following plugins have been ${verb}:\n  ${name}`)
+  return success(`Applying plugin configuration to ${node}...\nThe following plugins have been ${verb}:\n  ${name}`)
 }
 
 /** Returns undefined if the `enabled_plugins` file needs no change. */
@@ -94,7 +94,7 @@ function setEventExchangeOffline(isWanted: boolean, { environment }: PluginRun):
   const changed = setInPluginsFile(file, name, isWanted)
   if (!changed.ok) return refused(`Error:\n${changed.error}`, EXIT_UNAVAILABLE)
   if (!changed.value) return undefined
-  return said(
+  return success(
     isWanted
       ? `The following plugins have been enabled in ${file}:\n  ${name}\nOffline change; changes will take effect at broker restart.`
       : `The following plugins have been disabled in ${file}:\n  ${name}\nA cluster that already has the event exchange keeps it until this command is run against a running node.`,
@@ -161,7 +161,7 @@ function isEnabled(
     const others = `Enabled plugins and dependencies: ${[...enabled].sort().join(', ')}`
     return refused(`Error:\n${are(unknown, 'not enabled')} on node ${node}. ${others}`, EXIT_UNAVAILABLE)
   }
-  return said(`${are(names, 'enabled')} on node ${node}`)
+  return success(`${are(names, 'enabled')} on node ${node}`)
 }
 
 function refusalToDisable({ arguments: names, options }: Invocation, installed: Installed): PluginOutcome | undefined {
@@ -193,7 +193,7 @@ function notFound(names: readonly string[]): PluginOutcome {
   return refused(`Error:\n{:plugins_not_found, [${terms}]}`, EXIT_SOFTWARE)
 }
 
-function said(text: string): PluginOutcome {
+function success(text: string): PluginOutcome {
   return { exitCode: 0, text, isError: false }
 }
 

@@ -31,7 +31,7 @@ const ITEMS_AT_ONCE = 1_000
 /** Half of the limit on a control request. */
 const REQUEST_BYTES_MAX = 8 * 1024 ** 2
 const TOO_LARGE = 'Error:\nthe file is too large to be compared; import_definitions takes it in parts'
-const HOW = '; the address of a RabbitMQ is http://USER:PASSWORD@HOST:15672'
+const ADDRESS_HINT = '; the address of a RabbitMQ is http://USER:PASSWORD@HOST:15672'
 
 /** Returns the function that executes the command. Only the commands that use a file differ from `executeControl`. */
 export function withDefinitions({ spec, arguments: given }: Invocation, run: CtlRun): Execute {
@@ -79,7 +79,7 @@ async function compareWith(file: string, options: Parameters<Execute>[0], run: C
 
 function definitionsIn(file: string, run: CtlRun, isMigration = false): Result<Json, ControlFailure> {
   const bytes = run.definitionFiles.readBytes(file)
-  const hint = isMigration ? HOW : ''
+  const hint = isMigration ? ADDRESS_HINT : ''
   if (bytes === undefined)
     return refused(EXIT_BAD_DATA, `Error (argument validation): Bad argument: File ${file} does not exist${hint}`)
   const document = parsed(bytes)

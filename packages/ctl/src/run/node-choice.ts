@@ -10,8 +10,8 @@ import type { CtlRun } from './ctl-run.ts'
 export async function withNode(invocation: Invocation, run: CtlRun): Promise<Invocation | number> {
   const { spec, node, givenNode = '' } = invocation
   // A command that works on a stopped node must not be redirected to another node that is running.
-  const asksNobody = invocation.options['offline'] === true && spec.isPlugin === true
-  if (/@./.test(givenNode) || spec.whileDown !== undefined || spec.name === 'wait' || asksNobody) return invocation
+  const isOffline = invocation.options['offline'] === true && spec.isPlugin === true
+  if (/@./.test(givenNode) || spec.whileDown !== undefined || spec.name === 'wait' || isOffline) return invocation
   const head = givenNode === '' ? '' : `${givenNode.replace('@', '')}@`
   const names = (await run.localNodes()).filter((name) => name.startsWith(head))
   const [only] = names

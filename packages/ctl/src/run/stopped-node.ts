@@ -45,13 +45,13 @@ export async function runWhileDown(invocation: Invocation, run: DownRun): Promis
     return EXIT_BAD_DATA
   }
   run.banner()
-  const refusal = await leaveWord(invocation, run)
+  const refusal = await writeIntent(invocation, run)
   if (refusal === undefined) return 0
   run.output.writeError(`Error:\n${refusal.text}\n`)
   return refusal.exitCode
 }
 
-async function leaveWord(invocation: Invocation, run: DownRun): Promise<Refusal | undefined> {
+async function writeIntent(invocation: Invocation, run: DownRun): Promise<Refusal | undefined> {
   const pairs = invocation.spec.name === 'rename_cluster_node' ? inPairs(invocation.arguments) : []
   const bad = invocation.arguments.find((name) => !parseNodeName(name).ok)
   if (bad !== undefined) return { exitCode: EXIT_BAD_DATA, text: `Unsupported node name: ${bad}` }
@@ -103,8 +103,8 @@ async function rename(node: StoppedNode, pairs: Pairs, directory: string, run: D
     return renameFailed("{:rename_in_progress, 'Restart node under old name to roll back'}")
   }
   if (new Set(to).size !== to.length) return renameFailed(`{:duplicate_node, ${atoms(to)}}`)
-  const strangers = from.filter((name) => !members.includes(name))
-  if (strangers.length > 0) return renameFailed(`{:nodes_not_in_cluster, ${atoms(strangers)}}`)
+  const nonMembers = from.filter((name) => !members.includes(name))
+  if (nonMembers.length > 0) return renameFailed(`{:nodes_not_in_cluster, ${atoms(nonMembers)}}`)
   const taken = to.filter((name) => members.includes(name))
   if (taken.length > 0) return renameFailed(`{:nodes_already_in_cluster, ${atoms(taken)}}`)
   await run.stoppedNodes.addIntent(directory, { rename: pairs })

@@ -4,7 +4,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { MessagePeek, PeekedMessage } from '@warren/broker'
 import { contentBodyBytes, contentBodyOffset, contentHeaderOffset } from '@warren/codec'
 import { ok } from '@warren/kernel'
-import { defineQueueAction, firstArrivedFrom, seen } from '@warren/operations'
+import { defineQueueAction, firstArrivedFrom, peekMessage } from '@warren/operations'
 import { type BodySample, fingerprint } from '@warren/shovel'
 import { z } from 'zod'
 
@@ -72,7 +72,7 @@ async function walk(
   for (let from = start; ; ) {
     const indexes = look.near(from, false, INDEXES_AT_ONCE)
     for (const index of indexes) {
-      if (scanned === max || (await seen(look, index, isNext)) === false) return false
+      if (scanned === max || (await peekMessage(look, index, isNext)) === false) return false
       scanned += 1
       if (performance.now() < pauseMs) continue
       await nextTurn() // Lets clients and heartbeats run.

@@ -67,8 +67,8 @@ export async function clusterFacts(place: Place): Promise<ClusterFacts> {
     members: members.map((member) => {
       const { led = 0, mirrors = 0, inSync = 0, stopping = 0 } = counts.get(member.id) ?? {}
       // Without a majority no node is declared down, so only those that respond count as running.
-      const goingOn = disc.filter(({ id }) => id !== member.id && views.has(id)).length
-      const isNeeded = member.role === 'disc' && member.running && goingOn < majority
+      const remaining = disc.filter(({ id }) => id !== member.id && views.has(id)).length
+      const isNeeded = member.role === 'disc' && member.running && remaining < majority
       return {
         name: member.name,
         type: member.role,

@@ -1,7 +1,7 @@
 /** The commands for the users, vhosts and permissions of a definitions file. */
 
 import type { UserName, VhostName } from '@warren/kernel'
-import { isQueueType, type Command } from '@warren/model'
+import { type Command, isQueueType } from '@warren/model'
 import { hashingAlgorithm } from '../lists/password-hashes.ts'
 import type { JsonObject } from '../registry/fields.ts'
 import {

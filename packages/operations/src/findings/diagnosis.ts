@@ -239,10 +239,10 @@ async function nodeFindings(app: AppControl): Promise<readonly Finding[]> {
   const found: { readonly finding: Finding; readonly messages: number }[] = []
   const isMuted = mutedTest(app.metadata)
   const isDeadLetterTarget = deadLetterTargets(app.metadata)
-  let looked = 0
+  let scanned = 0
   for (const queue of app.ledQueues()) {
-    looked += 1
-    if (looked % QUEUES_AT_ONCE === 0) await nextTurn()
+    scanned += 1
+    if (scanned % QUEUES_AT_ONCE === 0) await nextTurn()
     const problems = flowFindings(queue, Date.now(), isDeadLetterTarget).filter(({ severity }) => severity !== 'info')
     const unmuted = problems.find((finding) => !isMuted(finding))
     const finding = unmuted ?? problems[0]

@@ -35,7 +35,7 @@ function findings(
   } = {},
 ) {
   const record = { vhost: '/', name, settings: { messagesMax } } as unknown as QueueRecord // All that is looked at.
-  const sight = {
+  const state = {
     record,
     numbers: { ...IDLE_STATISTICS, ...numbers },
     trend: { ...TREND, latest: { ...TREND, ...trend }, ...trend },
@@ -43,7 +43,7 @@ function findings(
     isOneServed,
     lost,
   }
-  return flowFindings(sight, 1_000_000, () => false).map(({ code, since, facts }) => ({ code, since, facts }))
+  return flowFindings(state, 1_000_000, () => false).map(({ code, since, facts }) => ({ code, since, facts }))
 }
 
 test('nobody consumes: since when, and who was the last', () => {

@@ -2,7 +2,7 @@
 
 import { BURST_FACTOR, type QueueTrend } from '@warren/broker'
 import { isBelowMinimum, isInternalQueue, type QueueRecord, replicasMin } from '@warren/model'
-import type { QueueSight } from '../node/node-reports.ts'
+import type { LeaderQueueState } from '../node/node-reports.ts'
 import { type Members, messagesIn, synchronisedMirrors } from '../queues/queue-view.ts'
 import type { Finding, QueueFindingCode, Severity } from './finding.ts'
 
@@ -38,13 +38,17 @@ function wantedMirrors({ mirrors, settings }: QueueRecord, members: Members): nu
 }
 
 /** Ordered by how much each finding explains. `steady` is returned only if no other check matches. */
-export function flowFindings(sight: QueueSight, wallMs: number, isDeadLetterTarget: QueueTest): readonly Finding[] {
-  const found = CHECKS.flatMap((check) => check(sight, wallMs, isDeadLetterTarget) ?? [])
-  return found.length > 0 ? found : [steady(sight)]
+export function flowFindings(
+  state: LeaderQueueState,
+  wallMs: number,
+  isDeadLetterTarget: QueueTest,
+): readonly Finding[] {
+  const found = CHECKS.flatMap((check) => check(state, wallMs, isDeadLetterTarget) ?? [])
+  return found.length > 0 ? found : [steady(state)]
 }
 
 type QueueTest = (queue: QueueRecord) => boolean
-type Check = (sight: QueueSight, wallMs: number, isDeadLetterTarget: QueueTest) => Finding | undefined
+type Check = (state: LeaderQueueState, wallMs: number, isDeadLetterTarget: QueueTest) => Finding | undefined
 
 const CHECKS: readonly Check[] = [
   ({ record, lost }) => {
@@ -138,7 +142,7 @@ function isGrowing(trend: QueueTrend | undefined): trend is QueueTrend & { reado
 }
 
 /** Estimates when the queue will be empty, or reach its length limit, at the current rate. */
-function steady({ record, numbers, trend }: QueueSight): Finding {
+function steady({ record, numbers, trend }: LeaderQueueState): Finding {
   const messages = messagesIn(numbers)
   const latest = trend?.latest?.growth ?? 0
   // A short spike in a queue that is otherwise level is not growth.

@@ -145,11 +145,11 @@ export const LIST_QUERY = z.object({
 })
 export type ListQuery = z.output<typeof LIST_QUERY>
 
-export async function localRows(here: Place, query: ListQuery): Promise<readonly Row[]> {
-  const { node, app } = here
+export async function localRows(place: Place, query: ListQuery): Promise<readonly Row[]> {
+  const { node, app } = place
   const pid = (serial: number): string => showProcessId({ node: node.name, incarnation: app.incarnation, serial })
   const { columns } = query
-  const serials = query.pids && serialsIn(query.pids, here)
+  const serials = query.pids && serialsIn(query.pids, place)
   switch (query.what) {
     case 'connections':
       return inTurns(app.clients.eachConnection(serials), (facts) =>
@@ -162,7 +162,7 @@ export async function localRows(here: Place, query: ListQuery): Promise<readonly
     case 'consumers': {
       const consumers = app.clients.listConsumers()
       const isWhole = columns.some((column) => column.startsWith('activ'))
-      const waiting = isWhole ? await waitingConsumers(app, consumers) : NOBODY
+      const waiting = isWhole ? await waitingConsumers(app, consumers) : NO_CONSUMERS
       return inTurns(consumers, (facts) => {
         const isActive = !waiting.has(consumerKey(facts.channelName, facts.consumerTag))
         return toRow({ facts, channelPid: pid(facts.channelSerial), isActive }, CONSUMER_COLUMNS, columns)
@@ -204,7 +204,7 @@ function serialsIn(pids: readonly string[], { node, app }: Place): ReadonlySet<n
   return serials
 }
 
-const NOBODY: ReadonlySet<string> = new Set()
+const NO_CONSUMERS: ReadonlySet<string> = new Set()
 
 /** This node's consumers that are on standby at a queue with a single active consumer. Only the leader knows them. */
 async function waitingConsumers(

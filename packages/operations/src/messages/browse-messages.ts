@@ -8,8 +8,8 @@ import type { Place } from '../node/node-control.ts'
 import { defineAction, defineQueueAction, type Outcome, refusal } from '../registry/action.ts'
 import { QUEUE_UID } from '../registry/fields.ts'
 import { runOnAllNodes, runOnQueue } from '../registry/run-action.ts'
-import { ledMessages, MESSAGES_QUERY, type MessagesPage, type MessagesQuery, seen } from './scan-messages.ts'
 import { MESSAGE_FILTER, type MessageHolder, type MessageView } from './message-view.ts'
+import { MESSAGES_QUERY, type MessagesPage, type MessagesQuery, peekMessage, scanMessages } from './scan-messages.ts'
 
 /** Messages in one page. */
 export const MESSAGES_MAX = 500
@@ -40,7 +40,7 @@ export const browseMessages = defineQueueAction({
       from === undefined ? {} : /^\d{1,15}$/.test(from) ? { from: Number(from) } : { fromMs: Date.parse(from) }
     if (Number.isNaN(start.fromMs)) return refusal('invalid', 'from must be a message index or an ISO 8601 time')
     const bytesMax = Math.min(truncate, BODY_BYTES_MAX)
-    return lookAtMessages(place, queue, { ...query, ...start, bytesMax, contains: contains || undefined })
+    return readMessagePage(place, queue, { ...query, ...start, bytesMax, contains: contains || undefined })
   },
 })
 
@@ -52,7 +52,7 @@ export const showMessage = defineQueueAction({
   runsOn: 'thisNode',
   async run(place, { index, truncate = BODY_BYTES_MAX, isBase64 }, queue) {
     const bytesMax = Math.min(truncate, BODY_BYTES_MAX)
-    const page = await lookAtMessages(place, queue, { from: index, isBackwards: false, count: 1, bytesMax, isBase64 })
+    const page = await readMessagePage(place, queue, { from: index, isBackwards: false, count: 1, bytesMax, isBase64 })
     if (!page.ok) return page
     const message = page.value.items.find((item) => item.index === index)
     return message === undefined ? refusal('missing', 'The queue has no such message') : ok(message)
@@ -66,8 +66,8 @@ export const readMessages = defineQueueAction({
   permission: { tag: 'management', queue: 'read' },
   runsOn: 'queueLeader',
   async run({ app }, query, uid) {
-    const look = app.messages(uid)
-    return ok(look === undefined ? EMPTY_PAGE : await ledMessages(look, query))
+    const peek = app.messages(uid)
+    return ok(peek === undefined ? EMPTY_PAGE : await scanMessages(peek, query))
   },
 })
 
@@ -79,9 +79,9 @@ export const readMessageBody = defineQueueAction({
   permission: { tag: 'management', queue: 'read' },
   runsOn: 'queueLeader',
   async run({ app }, { index, ...part }, uid) {
-    const look = app.messages(uid)
-    if (look === undefined) return ok(null)
-    const body = await seen(look, index as LogIndex, ({ source, contentStart, contentEnd }) => ({
+    const peek = app.messages(uid)
+    if (peek === undefined) return ok(null)
+    const body = await peekMessage(peek, index as LogIndex, ({ source, contentStart, contentEnd }) => ({
       bodyBytes: contentBodyBytes(source, contentStart),
       base64: copyBodyPart(source, contentStart, contentEnd, part).toString('base64'),
     }))
@@ -106,7 +106,7 @@ export const findHolders = defineAction({
   },
 })
 
-export async function lookAtMessages(
+export async function readMessagePage(
   place: Place,
   queue: QueueRecord,
   query: MessagesQuery,

@@ -109,7 +109,7 @@ export function isWanted({ source, contentStart, contentEnd }: PeekedMessage, fi
   const { contains, routingKey, headers } = filter
   if (routingKey !== undefined && contentRoutingKey(source, contentStart) !== routingKey) return false
   if (headers !== undefined && !hasHeaders(source, contentStart, headers)) return false
-  return contains === undefined || holdsText(source, contentStart, contentEnd, contains)
+  return contains === undefined || containsText(source, contentStart, contentEnd, contains)
 }
 
 function hasHeaders(source: Buffer, start: number, wanted: { readonly [name: string]: string }): boolean {
@@ -126,7 +126,7 @@ function hasHeader(headers: FieldTable, name: string, text: string): boolean {
 }
 
 /** Searches the wire form first. The body is copied only if it spans several frames, which could split the text. */
-function holdsText(source: Buffer, start: number, end: number, text: string): boolean {
+function containsText(source: Buffer, start: number, end: number, text: string): boolean {
   if (source.subarray(start, Math.min(end, start + SEARCHED_BYTES_MAX)).includes(text)) return true
   const frames = end - contentBodyOffset(source, contentHeaderOffset(source, start))
   if (frames <= contentBodyBytes(source, start) + FRAME_OVERHEAD_BYTES) return false

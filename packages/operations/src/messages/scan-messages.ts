@@ -36,20 +36,20 @@ export type MessagesPage = {
   readonly end: boolean
 }
 
-export async function ledMessages(look: MessagePeek, query: MessagesQuery): Promise<MessagesPage> {
+export async function scanMessages(peek: MessagePeek, query: MessagesQuery): Promise<MessagesPage> {
   const { isBackwards, count } = query
   const endMs = performance.now() + SEARCH_MS
   let pauseMs = performance.now() + SLICE_MS
   const items: MessageView[] = []
   let scanned = 0
   let payloads = 0
-  for (let from = await firstIndex(look, query); ; ) {
-    const indexes = look.near(from, isBackwards, INDEXES_AT_ONCE)
+  for (let from = await firstIndex(peek, query); ; ) {
+    const indexes = peek.near(from, isBackwards, INDEXES_AT_ONCE)
     for (const index of indexes) {
       const isOver = scanned > 0 && performance.now() > endMs
       if (items.length === count || payloads > PAGE_BYTES_MAX || isOver)
         return { items, next: index, scanned, end: false }
-      const view = await seen(look, index, (message) =>
+      const view = await peekMessage(peek, index, (message) =>
         isWanted(message, query) ? messageView(message, query) : undefined,
       )
       scanned += 1
@@ -68,13 +68,13 @@ export async function ledMessages(look: MessagePeek, query: MessagesQuery): Prom
 }
 
 /** Applies `take` to a message while its content is valid. Resolves to undefined if the message is not in the queue. */
-export function seen<Found>(
-  look: MessagePeek,
+export function peekMessage<Found>(
+  peek: MessagePeek,
   index: LogIndex,
   take: (message: PeekedMessage) => Found,
 ): Promise<Found | undefined> {
   return new Promise((resolve, reject) => {
-    look.read(index, (message) => {
+    peek.read(index, (message) => {
       try {
         resolve(message === undefined ? undefined : take(message))
       } catch (error) {
@@ -84,22 +84,22 @@ export function seen<Found>(
   })
 }
 
-async function firstIndex(look: MessagePeek, { from, fromMs, isBackwards }: MessagesQuery): Promise<number> {
+async function firstIndex(peek: MessagePeek, { from, fromMs, isBackwards }: MessagesQuery): Promise<number> {
   if (fromMs === undefined) return from ?? (isBackwards ? Number.POSITIVE_INFINITY : 0)
-  return isBackwards ? (await firstArrivedFrom(look, fromMs + 1)) - 1 : firstArrivedFrom(look, fromMs)
+  return isBackwards ? (await firstArrivedFrom(peek, fromMs + 1)) - 1 : firstArrivedFrom(peek, fromMs)
 }
 
 /**
  * The lowest index of a message that arrived at `timeMs` or later, or an index past the last message. The search is
  * binary, because arrival times ascend with the index.
  */
-export async function firstArrivedFrom(look: MessagePeek, timeMs: number): Promise<number> {
-  let low = look.near(0, false, 1)[0] ?? 0
-  let high = (look.near(Number.POSITIVE_INFINITY, true, 1)[0] ?? 0) + 1
+export async function firstArrivedFrom(peek: MessagePeek, timeMs: number): Promise<number> {
+  let low = peek.near(0, false, 1)[0] ?? 0
+  let high = (peek.near(Number.POSITIVE_INFINITY, true, 1)[0] ?? 0) + 1
   while (low < high) {
     const middle = Math.floor((low + high) / 2)
-    const [index] = look.near(middle, false, 1)
-    const arrivedMs = index === undefined ? undefined : await seen(look, index, (message) => message.arrivedMs)
+    const [index] = peek.near(middle, false, 1)
+    const arrivedMs = index === undefined ? undefined : await peekMessage(peek, index, (message) => message.arrivedMs)
     if (index === undefined || arrivedMs === undefined || arrivedMs >= timeMs) high = middle
     else low = index + 1
   }

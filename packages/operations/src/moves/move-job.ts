@@ -34,7 +34,7 @@ export class MoveJob implements Job {
   #done = 0
   #failed = 0
   readonly #skipped: { [reason in SkipReason]?: number } = {}
-  #underWay = 0
+  #inFlight = 0
   #refusedInRow = 0
   #endPause: (() => void) | undefined = undefined
 
@@ -78,7 +78,7 @@ export class MoveJob implements Job {
   async run(): Promise<void> {
     try {
       await this.#moveAll()
-      while (this.#underWay > 0 && this.#isLed()) await sleep(PAUSE_MS)
+      while (this.#inFlight > 0 && this.#isLed()) await sleep(PAUSE_MS)
       if (!this.#isLed()) this.#reason = 'the queue was deleted or its leader changed'
       else if (this.#failed > 0) this.#reason = `the destination refused ${this.#failed} messages`
     } catch (error) {
@@ -94,7 +94,7 @@ export class MoveJob implements Job {
     if (mover === undefined) return
     let pauseMs = performance.now() + SLICE_MS
     for await (const index of selectedIndexes(this.#app, this.#record, this.#order)) {
-      while (!this.#mayGoOn(mover)) {
+      while (!this.#canContinue(mover)) {
         if (this.#isOver()) return
         await this.#pause()
       }
@@ -117,11 +117,11 @@ export class MoveJob implements Job {
     })
   }
 
-  #mayGoOn(mover: MessageMover): boolean {
+  #canContinue(mover: MessageMover): boolean {
     const { rate, select } = this.#order
-    const moved = this.#done + this.#underWay
+    const moved = this.#done + this.#inFlight
     if (rate !== undefined && moved >= ((Date.now() - this.#startedMs) / 1000) * rate) return false
-    if (select.kind === 'first' && moved >= select.count) return this.#underWay === 0 // Moves in flight may still fail.
+    if (select.kind === 'first' && moved >= select.count) return this.#inFlight === 0 // Moves in flight may still fail.
     return mover.hasRoom()
   }
 
@@ -135,7 +135,7 @@ export class MoveJob implements Job {
     const { isCopy, select } = this.#order
     // A message that a consumer acknowledged meanwhile is only worth reporting if it was selected by its index.
     let reason: SkipReason | undefined = select.kind === 'indexes' ? 'not_found' : undefined
-    this.#underWay += 1
+    this.#inFlight += 1
     mover.move({
       index,
       isCopy,
@@ -150,12 +150,12 @@ export class MoveJob implements Job {
   }
 
   #ended(outcome: MoveOutcome, reason: SkipReason | undefined): void {
-    this.#underWay -= 1
+    this.#inFlight -= 1
     if (outcome === 'moved') this.#done += 1
     else if (outcome === 'refused') this.#failed += 1
     else if (reason !== undefined) this.#skipped[reason] = (this.#skipped[reason] ?? 0) + 1
     this.#refusedInRow = outcome === 'refused' ? this.#refusedInRow + 1 : 0
-    if (outcome === 'skipped' && this.#underWay === 0) this.#endPause?.()
+    if (outcome === 'skipped' && this.#inFlight === 0) this.#endPause?.()
   }
 
   /** False after any change of leader, because the moves that were in flight then never complete. */
@@ -179,14 +179,14 @@ function planOf(
  * Ascends to the message that was last at the start, so that a message that returns to the queue is not moved again.
  */
 async function* selectedIndexes(app: AppControl, record: QueueRecord, { select }: MoveOrder): AsyncGenerator<LogIndex> {
-  const look = (): MessagePeek | undefined => app.messages(record.uid)
+  const peek = (): MessagePeek | undefined => app.messages(record.uid)
   if (select.kind === 'indexes') {
     for (const index of select.indexes) yield index as LogIndex // Only looked up.
     return
   }
-  const [last = 0] = look()?.near(Number.POSITIVE_INFINITY, true, 1) ?? []
+  const [last = 0] = peek()?.near(Number.POSITIVE_INFINITY, true, 1) ?? []
   for (let from = 0; from <= last; ) {
-    const indexes = look()?.near(from, false, INDEXES_AT_ONCE) ?? []
+    const indexes = peek()?.near(from, false, INDEXES_AT_ONCE) ?? []
     for (const index of indexes) {
       if (index > last) return
       yield index
@@ -211,9 +211,9 @@ export async function forecastMove(app: AppControl, record: QueueRecord, order: 
       break
     }
     const plan = await new Promise<MovePlan | MoveObstacle | undefined>((resolve) => {
-      const look = app.messages(record.uid)
-      if (look === undefined) resolve(undefined)
-      look?.read(index, (message) => {
+      const peek = app.messages(record.uid)
+      if (peek === undefined) resolve(undefined)
+      peek?.read(index, (message) => {
         const isHere = message?.state === 'ready' || message?.state === 'delayed'
         const isReady = message !== undefined && (order.isCopy || isHere)
         const planned = isReady ? planOf(app.metadata, record, order, message) : undefined

@@ -46,24 +46,24 @@ export function planMove(
   const { source, contentStart: start } = message
   const read = readContentHeaders(source, start, readAcceptedHeaders)
   const headers = read.ok ? read.value : []
-  const place = placeOf(order.to, headers, contentRoutingKey(source, start))
-  if (place === undefined) return 'no_origin'
+  const route = routeOf(order.to, headers, contentRoutingKey(source, start))
+  if (route === undefined) return 'no_origin'
   const { vhost } = from
   // Only looked up.
-  if (order.to.kind !== 'exchange' && metadata.queue(vhost, place.routingKey as QueueName) === undefined) return 'gone'
-  if (!mayWrite(metadata, vhost, order, place)) return 'refused'
+  if (order.to.kind !== 'exchange' && metadata.queue(vhost, route.routingKey as QueueName) === undefined) return 'gone'
+  if (!mayWrite(metadata, vhost, order, route)) return 'refused'
   // A scheduled message that is moved to its own exchange loses its delay. Otherwise it would only be scheduled again.
-  const isDue = order.to.kind === 'exchange' && from.name === delayQueueName(place.exchange)
-  const told = withMove(isDue ? routedHeaders(headersAfterDelay(headers)) : headers, from.name, order.user, nowMs)
+  const isDue = order.to.kind === 'exchange' && from.name === delayQueueName(route.exchange)
+  const newHeaders = withMove(isDue ? routedHeaders(headersAfterDelay(headers)) : headers, from.name, order.user, nowMs)
   const reached: QueueRecord[] = []
-  metadata.router.routeInternally(vhost, place.exchange, place.routingKey, () => told, reached, place.extraKeys)
+  metadata.router.routeInternally(vhost, route.exchange, route.routingKey, () => newHeaders, reached, route.extraKeys)
   if (reached.length === 0) return 'unroutable'
-  if (reached.some(({ name }) => isDelayQueue(name)) && deliverAtProblem(told) !== undefined)
+  if (reached.some(({ name }) => isDelayQueue(name)) && deliverAtProblem(newHeaders) !== undefined)
     return 'invalid_deliver_at'
-  return { target: { ...place, headers: told }, queues: reached.map(({ name }) => name) }
+  return { target: { ...route, headers: newHeaders }, queues: reached.map(({ name }) => name) }
 }
 
-function placeOf(
+function routeOf(
   to: Exclude<MoveDestination, { kind: 'nowhere' }>,
   headers: FieldTable,
   ownKey: string,

@@ -27,7 +27,7 @@ import type {
 import type { Broker } from '@warren/session'
 import type { CarriedReport, FederationLinkStatus, ShovelStatus } from '@warren/shovel'
 import type { Jobs } from './jobs.ts'
-import type { LeaderStatistics, NodeView, QueueSight } from './node-reports.ts'
+import type { LeaderQueueState, LeaderStatistics, NodeView } from './node-reports.ts'
 import type { NodeSettings } from './node-settings.ts'
 import type { ListenerSnapshot, NodeSnapshot } from './node-snapshot.ts'
 import type { NodeTotals } from './node-totals.ts'
@@ -182,8 +182,8 @@ export interface AppControl {
   queueStatistics(uid: QueueUid, contents: boolean): Promise<LeaderStatistics | undefined>
 
   /** A queue that this node leads, and all such queues that are in use. */
-  ledQueue(uid: QueueUid): QueueSight | undefined
-  ledQueues(): Iterable<QueueSight>
+  ledQueue(uid: QueueUid): LeaderQueueState | undefined
+  ledQueues(): Iterable<LeaderQueueState>
   /** Compares memory and disk space with the current limits now, and blocks or unblocks publishers accordingly. */
   checkResources(): Promise<void>
   readonly jobs: Jobs

@@ -26,7 +26,7 @@ export type NodeView = {
 }
 
 /** The state of a queue on its leader. */
-export interface QueueSight {
+export interface LeaderQueueState {
   readonly record: QueueRecord
   readonly numbers: QueueStatistics
   readonly trend: QueueTrend | undefined

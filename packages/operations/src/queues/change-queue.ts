@@ -60,10 +60,10 @@ function changedArguments({ arguments: declared, settings }: QueueRecord, change
   const given = new Set(Object.keys(wanted))
   const isTyped = type !== settings.type
   const gone = isTyped ? ['x-queue-type', ...(ARGUMENTS_OF_TYPE[settings.type] ?? [])] : []
-  const kept = declared.filter(({ name }) => !given.has(name) && !gone.includes(name))
+  const unchanged = declared.filter(({ name }) => !given.has(name) && !gone.includes(name))
   const values = Object.entries(wanted).filter(([, value]) => value !== null)
   const added = plainToTable(Object.fromEntries(values) as PlainTable) // JSON values are plain values.
-  return [...kept, ...added, ...(isTyped ? [{ name: 'x-queue-type', value: longstr(type) }] : [])]
+  return [...unchanged, ...added, ...(isTyped ? [{ name: 'x-queue-type', value: longstr(type) }] : [])]
 }
 
 const GROUP_KEY = 'x-message-group-key'

@@ -21,7 +21,7 @@ export type Holder = {
 }
 
 /** This node's consumers, those with the most messages first. O(unacknowledged messages). */
-function heldHere(app: AppControl, uid: QueueUid): readonly Holder[] {
+function localHolders(app: AppControl, uid: QueueUid): readonly Holder[] {
   const held = new Map<string, { -readonly [Field in keyof Holder]: Holder[Field] }>()
   let last: { -readonly [Field in keyof Holder]: Holder[Field] } | undefined
   app.clients.tellHeld(uid, ({ channelName, consumerTag, user, heldMs }) => {
@@ -43,7 +43,7 @@ export const heldByConsumer = defineAction({
   input: z.object({ uid: QUEUE_UID }),
   permission: { tag: 'monitoring' },
   runsOn: 'allNodes',
-  run: ({ app }, { uid }) => ok(heldHere(app, uid)),
+  run: ({ app }, { uid }) => ok(localHolders(app, uid)),
 })
 
 /** Without the consumers of a node that does not respond. */

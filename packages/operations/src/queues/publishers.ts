@@ -14,7 +14,7 @@ export async function publishersOf(place: Place, record: QueueRecord): Promise<r
   const { rows } = await gatherRows(place, { what: 'channels', columns: COLUMNS })
   const sources = metadata.router.sourcesOf(record.vhost, record.name)
   const known = new Map<string, boolean>()
-  const leadsHere = (exchange: ExchangeName, routingKey: string): boolean => {
+  const routesToQueue = (exchange: ExchangeName, routingKey: string): boolean => {
     if (exchange === '') return routingKey === record.name
     if (!sources.has(exchange)) return false
     const address = `${exchange.length} ${exchange}${routingKey}`
@@ -34,7 +34,9 @@ export async function publishersOf(place: Place, record: QueueRecord): Promise<r
   }
   const found = rows.filter(({ vhost, last_exchange: exchange, last_routing_key: key }) => {
     // Only looked up.
-    return vhost === record.vhost && typeof exchange === 'string' && leadsHere(exchange as ExchangeName, String(key))
+    return (
+      vhost === record.vhost && typeof exchange === 'string' && routesToQueue(exchange as ExchangeName, String(key))
+    )
   })
   return found.sort((one, other) => Number(other['published']) - Number(one['published']))
 }

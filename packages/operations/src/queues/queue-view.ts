@@ -80,8 +80,8 @@ export function contentPlaces(statistics: StatisticsJson) {
 }
 
 export function queueMemoryBytes(statistics: StatisticsJson): number {
-  const { message_bytes_ram: bytes, messages_ram: here, messages_paged_out: away } = contentPlaces(statistics)
-  return QUEUE_BYTES + bytes + here * MESSAGE_BYTES + away * PAGED_OUT_BYTES
+  const { message_bytes_ram: bytes, messages_ram: inMemory, messages_paged_out: pagedOut } = contentPlaces(statistics)
+  return QUEUE_BYTES + bytes + inMemory * MESSAGE_BYTES + pagedOut * PAGED_OUT_BYTES
 }
 
 /**

@@ -48,9 +48,9 @@ async function rebalance(
   isWanted: (queue: QueueRecord) => boolean,
 ): Promise<Outcome<readonly LeaderCount[]>> {
   await app.barrier() // Best effort.
-  const isMeant = (queue: QueueRecord): boolean =>
+  const isSelected = (queue: QueueRecord): boolean =>
     queue.state === 'running' && queue.settings.mirroring !== undefined && isWanted(queue)
-  const queuesNow = () => [...app.metadata.queues()].filter(isMeant)
+  const queuesNow = () => [...app.metadata.queues()].filter(isSelected)
   const members = [...app.metadata.members()]
   for (const { uid, epoch, to } of balancingMoves(queuesNow(), members)) {
     if (app.metadata.queueByUid(uid)?.epoch !== epoch) continue // The leader has changed meanwhile.

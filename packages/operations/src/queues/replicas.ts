@@ -162,13 +162,13 @@ async function changeReplicas(
   app: AppControl,
   kind: 'addReplica' | 'removeReplica',
   node: NodeId,
-  isMeant: (queue: QueueRecord, replicas: readonly NodeId[]) => boolean,
+  isSelected: (queue: QueueRecord, replicas: readonly NodeId[]) => boolean,
 ): Promise<Outcome<readonly ReplicaChange[]>> {
   await app.barrier() // Best effort.
   const changes: ReplicaChange[] = []
   for (const queue of [...app.metadata.queues()]) {
     const replicas = quorumMembers(queue)
-    if (replicas === undefined || !isMeant(queue, replicas)) continue
+    if (replicas === undefined || !isSelected(queue, replicas)) continue
     const outcome: Result<unknown, DomainError | Unavailable> = await app.propose({ kind, uid: queue.uid, node })
     const now = app.metadata.queueByUid(queue.uid)
     const size = now === undefined ? 0 : 1 + now.mirrors.length

@@ -14,7 +14,7 @@ export type FoundObject = {
   readonly name: string
 }
 
-export interface SearchRights {
+export interface SearchScope {
   readonly sees: (vhost: VhostName) => boolean
   readonly seesNodes: boolean
   readonly seesUsers: boolean
@@ -25,36 +25,36 @@ const FOUND_MAX = 20
 const NAMES_AT_ONCE = 10_000
 
 /** Exact matches come first, then matches at the start of the name, at the start of a word, and anywhere else. */
-export async function findObjects(place: Place, text: string, rights: SearchRights): Promise<readonly FoundObject[]> {
+export async function findObjects(place: Place, text: string, scope: SearchScope): Promise<readonly FoundObject[]> {
   const wanted = text.trim().toLowerCase()
   if (wanted === '') return []
   /** Indexed by rank. */
   const found: FoundObject[][] = [[], [], [], []]
-  let looked = 0
+  let scanned = 0
   const take = async (
     kind: FoundKind,
     vhost: string | null,
     names: Iterable<{ readonly name: string }>,
   ): Promise<void> => {
     for (const { name } of names) {
-      looked += 1
-      if (looked % NAMES_AT_ONCE === 0) await nextTurn()
+      scanned += 1
+      if (scanned % NAMES_AT_ONCE === 0) await nextTurn()
       const ranked = found[rankOf(name.toLowerCase(), wanted)]
       if (ranked !== undefined && ranked.length < FOUND_MAX) ranked.push({ kind, vhost, name })
     }
   }
   const { metadata } = place.app
-  const vhosts = [...metadata.vhosts()].filter(({ name }) => rights.sees(name))
+  const vhosts = [...metadata.vhosts()].filter(({ name }) => scope.sees(name))
   for (const { name: vhost } of vhosts) {
     await take('queue', vhost, [...metadata.queues(vhost)])
     await take('exchange', vhost, [...metadata.exchanges(vhost)])
     await take('policy', vhost, [...metadata.policies(vhost)])
   }
   await take('vhost', null, vhosts)
-  if (rights.seesUsers) await take('user', null, [...metadata.users()])
-  if (rights.seesNodes) await take('node', null, [...metadata.members()])
+  if (scope.seesUsers) await take('user', null, [...metadata.users()])
+  if (scope.seesNodes) await take('node', null, [...metadata.members()])
   const { rows } = await gatherRows(place, { what: 'connections', columns: ['name', 'user', 'vhost'] })
-  const connections = rows.filter(({ user }) => rights.seesConnection(String(user)))
+  const connections = rows.filter(({ user }) => scope.seesConnection(String(user)))
   for (const { name, vhost } of connections) await take('connection', String(vhost), [{ name: String(name) }])
   return found.flat().slice(0, FOUND_MAX)
 }

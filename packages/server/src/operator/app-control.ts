@@ -18,10 +18,10 @@ import {
   type ClientControl,
   type FederationControl,
   Jobs,
+  type LeaderQueueState,
   type LeaderStatistics,
   type NodeTotals,
   type NodeView,
-  type QueueSight,
   type ReplicationFacts,
   type ScrapedFacts,
   type ShovelControl,
@@ -227,12 +227,12 @@ export class RunningApp implements AppControl {
     )
   }
 
-  ledQueue(uid: QueueUid): QueueSight | undefined {
+  ledQueue(uid: QueueUid): LeaderQueueState | undefined {
     const queue = this.leaderQueue(uid)
     return queue && sightOf(queue, this.#application.broker)
   }
 
-  *ledQueues(): Iterable<QueueSight> {
+  *ledQueues(): Iterable<LeaderQueueState> {
     const { broker } = this.#application
     for (const queue of [...broker.directory.localQueues()]) if (!queue.isClosed) yield sightOf(queue, broker)
   }

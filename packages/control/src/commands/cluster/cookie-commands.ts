@@ -14,14 +14,14 @@ export const COOKIE_COMMANDS: ControlCommandTable = {
  */
 async function rotateCookie({ node, app, log }: AppContext): Promise<ControlReply> {
   const members = [...app.metadata.members()]
-  const away = members.filter(({ running }) => !running).map(({ name }) => name)
-  if (away.length > 0) {
+  const stopped = members.filter(({ running }) => !running).map(({ name }) => name)
+  if (stopped.length > 0) {
     return refused(
-      `${away.join(', ')} would not receive the new cookie. Start it, or remove it with forget_cluster_node`,
+      `${stopped.join(', ')} would not receive the new cookie. Start it, or remove it with forget_cluster_node`,
     )
   }
   const sealed = node.cookie.invent()
-  const tell = async (step: CookieStep): Promise<string | undefined> => {
+  const takeStep = async (step: CookieStep): Promise<string | undefined> => {
     const problems = await Promise.all(
       members.map(async ({ id, name }) => {
         const taken = await runOnNode({ node, app }, takeCookieStep, id, { step, sealed })
@@ -31,12 +31,12 @@ async function rotateCookie({ node, app, log }: AppContext): Promise<ControlRepl
     )
     return problems.find((problem) => problem !== undefined)
   }
-  const refusal = await tell('expect')
+  const refusal = await takeStep('expect')
   if (refusal !== undefined) {
-    await tell('giveUp')
+    await takeStep('giveUp')
     return refused(`Nothing was changed: ${refusal}`)
   }
-  const left = (await tell('use')) ?? (await tell('settle'))
+  const left = (await takeStep('use')) ?? (await takeStep('settle'))
   if (left !== undefined) {
     return refused(`Both cookies are accepted until the rotation is repeated: ${left}`)
   }

@@ -40,8 +40,8 @@ export const LIFECYCLE_COMMANDS: ControlCommandTable = {
 }
 
 /** A start that reaches the other members takes a few seconds, so a longer wait deserves a warning. */
-const WAIT_TOLD_MS = 10_000
-const WAY_OUT =
+const WAIT_WARNING_MS = 10_000
+const WAIT_ADVICE =
   "'stop_app' cancels the wait; if the missing nodes are permanently lost, 'force_boot' starts without them."
 
 const RESET_ADVICE = "run 'stop_app', 'reset', 'join_cluster' and 'start_app'."
@@ -84,8 +84,8 @@ async function startApp({ node, log, emitRow }: CommandContext): Promise<Control
     const { awaited } = node
     if (awaited === undefined) return
     clearInterval(waiting)
-    emitRow({ warning: `${awaited}. ${WAY_OUT}` }) // An older ctl ignores this row.
-  }, WAIT_TOLD_MS)
+    emitRow({ warning: `${awaited}. ${WAIT_ADVICE}` }) // An older ctl ignores this row.
+  }, WAIT_WARNING_MS)
   try {
     const outcome = await node.startApp()
     return outcome.ok ? DONE : startRefused(outcome.error, node.name)

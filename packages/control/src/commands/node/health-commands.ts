@@ -139,13 +139,13 @@ async function checkProtocolListener({ node, request }: AppContext): Promise<Con
 async function checkPortConnectivity({ node }: AppContext): Promise<ControlReply> {
   const { listeners: all } = node.snapshot()
   const accepted = await Promise.all(all.map((listener) => node.connects(listener)))
-  const deaf = all.filter((_, i) => accepted[i] !== true)
-  if (deaf.length === 0) {
+  const failed = all.filter((_, i) => accepted[i] !== true)
+  if (failed.length === 0) {
     const ports = inOrder(all.map((listener) => listener.port))
     return done({ message: `Successfully connected to ports ${ports} on node ${node.name}.` })
   }
   return refused(
-    [`Connection to ports of the following listeners on node ${node.name} failed: `, ...deaf.map(listenerLine)].join(
+    [`Connection to ports of the following listeners on node ${node.name} failed: `, ...failed.map(listenerLine)].join(
       '\n',
     ),
   )

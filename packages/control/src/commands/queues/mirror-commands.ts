@@ -15,7 +15,7 @@ export const MIRROR_COMMANDS: ControlCommandTable = {
 
 const POLL_MS = 50
 /** A mirror that has caught up joins the sync set only after a metadata change. This time exceeds that delay. */
-const UNFILLED_MS = 2000
+const SYNC_IDLE_MS = 2000
 
 /**
  * Synchronises the lagging mirrors while the queue keeps serving. Responds once all running mirrors are in sync, or the
@@ -26,30 +26,30 @@ async function syncQueue(context: AppContext): Promise<ControlReply> {
   if (record.mirrors.length === 0) return refused('not_mirrored')
   const { app, node } = context
   let asked: QueueRecord | undefined
-  let filledAtMs = 0
+  let syncingAtMs = 0
   for (;;) {
     if (node.app() !== app) return wrongState('running')
     const now = app.metadata.queueByUid(record.uid)
     if (now === undefined) return refused('not_found')
-    const lagging = laggards(context, now)
+    const lagging = countLagging(context, now)
     if (lagging === 0) return DONE
-    if (!isAsFilled(now, asked)) {
+    if (!isRequestCurrent(now, asked)) {
       // A mirror that is not connected yet cannot start, so the request is repeated.
       if ((await toLeader(context, now, 'sync')) >= lagging) asked = now
-      filledAtMs = performance.now()
-    } else if (await isFilled(context, now)) filledAtMs = performance.now()
-    else if (performance.now() - filledAtMs >= UNFILLED_MS) return DONE
+      syncingAtMs = performance.now()
+    } else if (await isSyncing(context, now)) syncingAtMs = performance.now()
+    else if (performance.now() - syncingAtMs >= SYNC_IDLE_MS) return DONE
     await sleep(POLL_MS)
   }
 }
 
 /** False if the leader or the mirrors have changed since the request, which must then be repeated. */
-function isAsFilled({ epoch, mirrorsChangedAt }: QueueRecord, asked: QueueRecord | undefined): boolean {
+function isRequestCurrent({ epoch, mirrorsChangedAt }: QueueRecord, asked: QueueRecord | undefined): boolean {
   return asked?.epoch === epoch && asked.mirrorsChangedAt === mirrorsChangedAt
 }
 
 /** True if a mirror is synchronising, or if the leader does not respond. */
-async function isFilled(context: AppContext, { leader, uid }: QueueRecord): Promise<boolean> {
+async function isSyncing(context: AppContext, { leader, uid }: QueueRecord): Promise<boolean> {
   const statistics = await runOnNode(context, queueStatistics, leader, { uids: [uid], contents: false })
   return !statistics.ok || statistics.value[0]?.syncing !== undefined
 }
@@ -61,7 +61,7 @@ async function cancelSyncQueue(context: AppContext): Promise<ControlReply> {
   return stopped > 0 ? DONE : done('not_syncing')
 }
 
-function laggards({ app }: AppContext, { mirrors, syncSet }: QueueRecord): number {
+function countLagging({ app }: AppContext, { mirrors, syncSet }: QueueRecord): number {
   return mirrors.filter((node) => !syncSet.includes(node) && app.metadata.member(node)?.running === true).length
 }
 

@@ -9,10 +9,10 @@ import {
   addReplica,
   growQueues,
   listReplicas,
-  lookAtMessages,
   MESSAGES_MAX,
   type MessageView,
   type ReplicaChange,
+  readMessagePage,
   removeReplica,
   shrinkQueues,
 } from '@warren/operations'
@@ -116,7 +116,7 @@ async function peek(context: AppContext): Promise<ControlReply> {
   for (;;) {
     const count = Math.min(position - passed, MESSAGES_MAX)
     const form = { isBackwards: false, bytesMax: PEEKED_BYTES, isBase64: false }
-    const { items, next } = accepted(await lookAtMessages(context, queue, { from, count, ...form }))
+    const { items, next } = accepted(await readMessagePage(context, queue, { from, count, ...form }))
     passed += items.length
     const message = items.at(-1)
     if (passed === position && message !== undefined) return done(peeked(message))

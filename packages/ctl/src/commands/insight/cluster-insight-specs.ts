@@ -54,9 +54,7 @@ function clusterText(value: Json): string {
       `queue leaders: ${member['queues_led']}`,
       `${member['mirrors_in_step']} of ${member['mirrors']} mirrors in sync`,
       ...(member['running'] === true ? [`can reach ${view.join(', ') || 'no other node'}`] : []),
-      member['may_be_stopped'] === true
-        ? 'may be stopped'
-        : stopRisk(member['queues_stopping']),
+      member['may_be_stopped'] === true ? 'may be stopped' : stopRisk(member['queues_stopping']),
     ]
     return `${member['name']}: ${facts.join('; ')}\n`
   })

@@ -34,7 +34,11 @@ function planText(plan: Facts, { defined, goal = 'here' }: Facts): string {
   const isFile = defined !== undefined
   const columns = isFile ? ['object', 'count', 'on Warren'] : ['object', 'count', 'messages', 'on Warren']
   const kinds = factList(plan, 'kinds').filter(isFacts)
-  const rows = kinds.map(({ what = '', becomes = '', ...counts }) => ({ ...counts, object: what, 'on Warren': becomes }))
+  const rows = kinds.map(({ what = '', becomes = '', ...counts }) => ({
+    ...counts,
+    object: what,
+    'on Warren': becomes,
+  }))
   const next = goal === 'there' ? 'back without --dry-run' : `start with the same ${isFile ? 'file' : 'arguments'}`
   return [
     isFile ? 'Definitions of ' : '',

@@ -46,7 +46,7 @@ export const PLUGIN_SPECS: readonly CommandDeclaration[] = [
     name: 'enable',
     summary: 'Enables plugins. All built-in plugins except rabbitmq_event_exchange are always enabled',
     usage: '<plugin1> [ <plugin2>] | --all [--offline] [--online]',
-    check: namesSome,
+    check: requirePlugins,
     options: [ALL, OFFLINE, ONLINE],
     banner: ({ node, arguments: names }) => [`Enabling plugins on node ${node}:`, ...names],
   },
@@ -55,7 +55,7 @@ export const PLUGIN_SPECS: readonly CommandDeclaration[] = [
     name: 'disable',
     summary: 'Disables plugins. Built-in plugins that are always enabled are refused',
     usage: '<plugin>|--all [--offline] [--online]',
-    check: namesSome,
+    check: requirePlugins,
     options: [ALL, OFFLINE, ONLINE],
     banner: ({ node, arguments: names }) => [`Disabling plugins on node ${node}:`, ...names],
   },
@@ -71,7 +71,7 @@ export const PLUGIN_SPECS: readonly CommandDeclaration[] = [
     name: 'is_enabled',
     summary: 'Exits with a non-zero code if a plugin is not enabled',
     usage: '<plugin1> [ <plugin2>] [--offline] [--online]',
-    check: namesSome,
+    check: requirePlugins,
     banner: ({ node, arguments: names }) => [
       names.length === 1
         ? `Asking node ${node} if plugin ${names[0]} is enabled...`
@@ -93,7 +93,7 @@ function onlyOneOf({ options }: Invocation): ArgumentRefusal | undefined {
   return isBoth ? badArgument('Cannot set both online and offline') : undefined
 }
 
-function namesSome(invocation: Invocation): ArgumentRefusal | undefined {
+function requirePlugins(invocation: Invocation): ArgumentRefusal | undefined {
   const { arguments: names, options } = invocation
   if (names.length === 0 && options['all'] !== true) return { exitCode: EXIT_USAGE, text: 'not enough arguments.' }
   return onlyOneOf(invocation)
