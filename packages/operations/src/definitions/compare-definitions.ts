@@ -1,4 +1,4 @@
-/** What importing a definitions file would do, object by object. Nothing is imported. */
+/** Previews the import of a definitions file, object by object. */
 
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { ok, stringifyJson } from '@warren/kernel'

@@ -1,5 +1,5 @@
 /**
- * What actions need of a node; the server implements these ports. The process outlives the application, so metadata,
+ * The ports through which actions use a node. The server implements them. The process outlives the application, so metadata,
  * broker and peers are reached through `app()`, which is undefined while the application is not running.
  */
 

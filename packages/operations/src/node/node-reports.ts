@@ -1,4 +1,4 @@
-/** What a node reports about the cluster, and about the queues that it leads. */
+/** A node's reports on the cluster and on the queues that it leads. */
 
 import type {
   DeduplicationFacts,

@@ -13,7 +13,7 @@ import type { Place } from '../node/node-control.ts'
 export type Outcome<Value> = Result<Value, ActionError>
 type Returned<Value> = Outcome<Value> | Promise<Outcome<Value>>
 
-/** What an HTTP user needs. ctl has proved that it knows the Erlang cookie, and may run every action. */
+/** The requirements for an HTTP user. ctl has proved that it knows the Erlang cookie, and may run every action. */
 export interface Permission {
   readonly tag: 'management' | 'monitoring' | 'policymaker' | 'administrator'
   /** The permission that the user needs on the queue of a queue action. */
