@@ -1,3 +1,4 @@
+/** The commands for maintenance mode, and the checks before a node is stopped. */
 import { mirrorCriticalQueues, quorumCriticalQueues } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
 import {

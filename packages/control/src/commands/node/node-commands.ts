@@ -1,3 +1,4 @@
+/** The commands that report a node's status, configuration and version. */
 import type { ControlReply, Json } from '@warren/rpc'
 import {
   type AppContext,
