@@ -1,4 +1,4 @@
-/** The shared secret of a cluster, kept where RabbitMQ keeps it. */
+/** The Erlang cookie: the shared secret of a cluster, stored in the same file as RabbitMQ's. */
 import { randomInt } from 'node:crypto'
 import { closeSync, fstatSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
@@ -8,7 +8,7 @@ const COOKIE_BYTES_MAX = 255
 const NEW_COOKIE_LETTERS = 20
 const OTHERS = 0o077
 
-/** The secret in `file`; a random one is written there when the file is absent. Fails with a sentence for the operator. */
+/** Reads the cookie, after creating a random one if the file is missing. Fails with a message for the operator. */
 export function readOrCreateCookie(file: string): Result<Buffer, string> {
   const found = readCookie(file)
   if (found !== undefined) return found
@@ -19,13 +19,13 @@ export function readOrCreateCookie(file: string): Result<Buffer, string> {
 interface GivenCookie {
   readonly cookie: string
   readonly file: string
-  /** By the operator: then it counts more, when it is there. */
+  /** The operator named the file. If it exists, it then takes precedence over `cookie`. */
   readonly isFileNamed: boolean
 }
 
 /**
- * The secret that the environment has. It is written into the file for ctl when that is absent; `tell` hears why ctl needs the variable
- * too.
+ * Uses the cookie from the environment, and writes it to a missing cookie file for ctl. If ctl cannot get this cookie
+ * from the file, the callback receives the reason.
  */
 export function useCookie(given: GivenCookie, tell: (text: string) => void): Result<Buffer, string> {
   const { file, isFileNamed } = given
@@ -44,13 +44,13 @@ function writeCookie(file: string, cookie: string): Result<undefined, string> {
     mkdirSync(dirname(file), { recursive: true })
     writeFileSync(file, cookie, { mode: 0o400, flag: 'wx', flush: true })
   } catch (error) {
-    // Another node of this machine may have been faster; then its cookie counts.
+    // If another node on this machine has just created the file, its cookie is used.
     if (errorCode(error) !== 'EEXIST') return fail(`Cookie file ${file} cannot be written: ${errorMessage(error)}`)
   }
   return ok(undefined)
 }
 
-/** Undefined when there is no such file. */
+/** Returns undefined if the file does not exist. */
 function readCookie(file: string): Result<Buffer, string> | undefined {
   let descriptor: number
   try {
@@ -61,7 +61,7 @@ function readCookie(file: string): Result<Buffer, string> | undefined {
       : fail(`Cookie file ${file} cannot be read: ${errorMessage(error)}`)
   }
   try {
-    // Mode and content of the same open file, so that nobody can swap it in between.
+    // The mode and the content come from one descriptor, so that the file cannot be replaced in between.
     if ((fstatSync(descriptor).mode & OTHERS) !== 0) return fail(`Cookie file ${file} must be accessible by owner only`)
     return checkCookie(`Cookie file ${file}`, readFileSync(descriptor, 'utf8').trim())
   } catch (error) {
@@ -79,7 +79,7 @@ function checkCookie(source: string, cookie: string): Result<Buffer, string> {
   return /\s/.test(cookie) ? fail(`${source} has white space inside the cookie`) : ok(bytes)
 }
 
-/** Twenty random capitals, as Erlang makes them. */
+/** Twenty random capital letters, like the cookies that Erlang generates. */
 export function newCookie(): string {
   return Array.from({ length: NEW_COOKIE_LETTERS }, () => String.fromCharCode(65 + randomInt(26))).join('')
 }

@@ -100,7 +100,7 @@ export const HAZARDS: readonly Hazard[] = [
   },
 ]
 
-/** `ignored`: the entries that no setting took. */
+/** `ignored`: the entries that match no setting. */
 export function reportUnsupported(ignored: readonly ConfigEntry[], config: Config, findings: Findings): void {
   const names = new Set<string>()
   for (const { key, value, place, erlangName = key } of ignored) {

@@ -1,4 +1,4 @@
-/** The Clock, Timers, Random and Secrets ports over Node's own. */
+/** The Node.js implementations of `Clock`, `Timers`, `Random` and `Secrets`. */
 import { randomFillSync } from 'node:crypto'
 import type { Clock, Random, Secrets, Timer, Timers } from '@warren/kernel'
 
@@ -20,7 +20,7 @@ export const NODE_TIMERS: Timers = {
   },
 }
 
-/** The process may end before they are due. */
+/** These timers do not keep the process alive. */
 export const BACKGROUND_TIMERS: Timers = {
   ...NODE_TIMERS,
   after(delayMs: number, callback: () => void): Timer {

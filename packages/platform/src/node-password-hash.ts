@@ -1,6 +1,6 @@
 /**
- * RabbitMQ's password form (rabbit_password_hashing_sha256): base64 of a 4 byte salt and sha256(salt + utf8 password). Hashes out of
- * definitions may be of its other algorithms; the length of the digest tells which.
+ * RabbitMQ's password hash (rabbit_password_hashing_sha256): base64 of a 4-byte salt and sha256(salt + UTF-8 password).
+ * Imported hashes may use RabbitMQ's other algorithms, which the length of the digest identifies.
  */
 import { createHash, randomBytes, timingSafeEqual } from 'node:crypto'
 import type { PasswordHash } from '@warren/broker'

@@ -1,4 +1,4 @@
-/** The same request in JSON, as OTLP has it: ids in hexadecimal, 64-bit numbers as text, enumerations as numbers. */
+/** Encodes spans as OTLP JSON: ids in hexadecimal, 64-bit numbers as strings, enumerations as numbers. */
 import type { Attributes, AttributeValue, Span } from '@warren/broker'
 import { KINDS, type Sender, STATUS_ERROR } from './sender.ts'
 
@@ -11,7 +11,7 @@ export function encodeJson(spans: readonly Span[], sender: Sender): Uint8Array {
   return Buffer.from(JSON.stringify(request))
 }
 
-/** JSON leaves out what is undefined. */
+/** `JSON.stringify` omits the fields that are undefined. */
 function plainSpan(span: Span): object {
   const { traceId, spanId, traceState, parentId, name, kind, startMs, endMs, attributes, problem } = span
   return {

@@ -1,4 +1,4 @@
-/** Spans as a request of OTLP (`ExportTraceServiceRequest` of opentelemetry-proto 1.x), in binary. The numbers are those of its fields. */
+/** Encodes spans as an `ExportTraceServiceRequest` of opentelemetry-proto 1.x. The literals are its field numbers. */
 import type { Attributes, AttributeValue, Span } from '@warren/broker'
 import protobuf from 'protobufjs/minimal.js'
 import { KINDS, type Sender, STATUS_ERROR } from './sender.ts'

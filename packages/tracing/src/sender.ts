@@ -1,11 +1,11 @@
-/** Who sends spans, and the numbers that both encodings of OTLP have for words. */
+/** The description of the span source, and the enumeration values that both OTLP encodings share. */
 import type { Attributes, Span } from '@warren/broker'
 
 export interface Sender {
-  /** Of the software that made the spans. */
+  /** The name of the instrumentation scope. */
   readonly name: string
   readonly version: string
-  /** Of the service (OpenTelemetry: resource). */
+  /** The resource attributes, which describe the service. */
   readonly attributes: Attributes
 }
 

@@ -11,7 +11,7 @@ import { encodeJson } from './otlp-json.ts'
 import { encodeProtobuf } from './otlp-protobuf.ts'
 import type { Sender } from './sender.ts'
 
-/** Some 10 MB. */
+/** About 10 MB. */
 const WAITING_MAX = 8_192
 /** A batch of this size is encoded in a few milliseconds, during which clients wait. */
 const BATCH_MAX = 256
@@ -42,7 +42,7 @@ export class SpanExporter implements SpanSink {
   #collector: Collector | undefined = undefined
   #waiting: Span[] = []
   #sending: Promise<void> | undefined = undefined
-  /** Ends the pause under way. */
+  /** Ends the current pause early. */
   #hurry: (() => void) | undefined = undefined
   #isStopping = false
   /** Set when the node stops and the collector does not respond. */
@@ -76,7 +76,7 @@ export class SpanExporter implements SpanSink {
     this.#hurry?.()
     const patience = setTimeout(() => {
       this.#hasGivenUp = true
-      this.#collector?.close() // Ends the request under way.
+      this.#collector?.close() // Aborts the request in progress.
     }, FAREWELL_MS)
     await this.#sending
     clearTimeout(patience)

@@ -1,9 +1,9 @@
-/** How a port speaks TLS: the same options of RabbitMQ in several groups of keys, `ssl_options.*` and `management.ssl.*` among them. */
+/** The TLS options of listeners. `ssl_options.*`, `management.ssl.*` and `prometheus.ssl.*` have the same options. */
 import { getCiphers } from 'node:tls'
 import { type FamilyValue, family, optional, type Setting, single, type ValuesOf } from '../values/setting.ts'
 import { BOOLEAN, oneOf, text, wholeNumber } from '../values/setting-type.ts'
 
-/** The groups by the names that their fields begin with. */
+/** The groups of keys, by the prefix of their fields. */
 const GROUPS = {
   clientTls: { key: 'ssl_options', asked: 'listeners.ssl' },
   https: { key: 'management.ssl', asked: 'management.ssl.port' },
@@ -12,7 +12,7 @@ const GROUPS = {
 export type TlsGroup = keyof typeof GROUPS
 
 const VERIFY = { verify_none: 'verifyNone', verify_peer: 'verifyPeer' } as const
-/** OpenSSL looks at the whole chain or at nothing. */
+/** `peer` means the same as `true`, because Node's OpenSSL checks either the whole chain or nothing. */
 export const REVOCATION = { false: 'none', true: 'all', peer: 'all', best_effort: 'whereKnown' } as const
 export const VERSIONS = {
   'tlsv1.3': 'TLSv1.3',
@@ -22,7 +22,7 @@ export const VERSIONS = {
   'tlsv1.0': 'old',
   sslv3: 'old',
 } as const
-/** Of Docker's older images. */
+/** The environment variables of older Docker images. */
 const VARIABLES: { readonly [name in TlsGroup]?: Readonly<Record<string, readonly string[]>> } = {
   clientTls: {
     certfile: ['RABBITMQ_SSL_CERTFILE', 'RABBITMQ_SSL_CERT_FILE'],
@@ -41,7 +41,7 @@ const VARIABLES: { readonly [name in TlsGroup]?: Readonly<Record<string, readonl
     depth: ['RABBITMQ_MANAGEMENT_SSL_DEPTH'],
   },
 }
-/** Longest chain that is looked at (RabbitMQ's default is Erlang's, 10). */
+/** The largest `depth` that may be configured. The default of 10 is Erlang's. */
 const DEPTH_MAX = 255
 const DEPTH = 10
 
@@ -49,10 +49,10 @@ export type TlsVersion = 'TLSv1.2' | 'TLSv1.3'
 
 export interface TlsConfig {
   readonly certFile: string
-  /** Of the certificate; the same file where there is none of its own. */
+  /** The same as `certFile` unless a separate key file is configured. */
   readonly keyFile: string
   readonly password: string | undefined
-  /** Undefined: what the system trusts. */
+  /** Undefined: the system's CAs are trusted. */
   readonly caCertFile: string | undefined
   readonly asksCertificate: boolean
   readonly needsCertificate: boolean
@@ -60,13 +60,13 @@ export interface TlsConfig {
   readonly depth: number
   readonly minVersion: TlsVersion
   readonly maxVersion: TlsVersion
-  /** Names as OpenSSL has them, the best first; undefined: Node's own choice. */
+  /** OpenSSL names in order of preference. Undefined means Node's defaults. */
   readonly ciphers: readonly string[] | undefined
   readonly honorsCipherOrder: boolean
   readonly refusesRenegotiation?: boolean
-  /** Files and folders; absent or empty: nobody is asked whether a certificate has been taken back. */
+  /** Files and directories. If absent or empty, revocation is not checked. */
   readonly revocationLists?: readonly string[] | undefined
-  /** Of hosts that have certificates of their own, in small letters. */
+  /** The certificates for SNI, by lower-case host name. */
   readonly hosts?: ReadonlyMap<string, HostFiles> | undefined
 }
 
@@ -201,13 +201,13 @@ function ruleSettings(named: (option: string) => Named) {
 }
 
 export interface TlsDependencies {
-  /** Completes a file name. */
+  /** Resolves a relative path. */
   readonly absolute: (file: string) => string
   readonly problems: string[]
   readonly warnings: string[]
 }
 
-/** Of a port that is to be opened. Undefined, with a problem, when it cannot be. */
+/** The TLS configuration of an enabled listener. Reports a problem and returns undefined if it has no certificate. */
 export function tlsOf(group: TlsGroup, values: TlsValues, dependencies: TlsDependencies): TlsConfig | undefined {
   const { absolute, problems } = dependencies
   const { key, asked } = GROUPS[group]
@@ -219,7 +219,8 @@ export function tlsOf(group: TlsGroup, values: TlsValues, dependencies: TlsDepen
   }
   const asksCertificate = values[`${group}Verify`] === 'verifyPeer'
   if (asksCertificate && caCertFile === undefined && group === 'clientTls') {
-    // A certificate may be a login: everybody whom the system trusts would be somebody here.
+    // A certificate can authenticate a user, so trusting the system's CAs would admit any holder of a public
+    // certificate.
     problems.push(`${key}.verify = verify_peer needs ${key}.cacertfile`)
   }
   return Object.freeze({

@@ -1,4 +1,4 @@
-/** Which ports speak TLS: those for clients (`listeners.ssl`), the HTTP API's (`management.ssl`) and that of the metrics (`prometheus.ssl`). */
+/** The TLS listeners for AMQP (`listeners.ssl`), the HTTP API (`management.ssl`) and metrics (`prometheus.ssl`). */
 
 import { type Address, HOST, LISTENER } from '../values/address.ts'
 import { duration } from '../values/amount.ts'
@@ -6,7 +6,7 @@ import { family, optional, single, type ValuesOf } from '../values/setting.ts'
 import { BOOLEAN, PORT } from '../values/setting-type.ts'
 import { type TlsConfig, type TlsGroup, tlsOf, tlsSettings } from './tls-options.ts'
 
-/** RabbitMQ's. */
+/** RabbitMQ's default ports. */
 const AMQPS_PORT = 5671
 const HTTPS_PORT = 15_671
 
@@ -70,7 +70,7 @@ export function tlsPortSettings() {
 }
 
 export interface TlsPorts {
-  /** Undefined: clients have no port with TLS. */
+  /** Undefined if there is no TLS listener for AMQP. */
   readonly clientTls: TlsConfig | undefined
   readonly tlsListeners: readonly Address[]
   readonly https: TlsPort | undefined
@@ -86,7 +86,7 @@ interface Wished {
 
 interface Around {
   readonly absolute: (file: string) => string
-  /** Ports that variables ask for. */
+  /** The ports that environment variables enable. */
   readonly fromVariables: { readonly clients: number | undefined; readonly http: number | undefined }
   readonly problems: string[]
   readonly warnings: string[]

@@ -68,7 +68,8 @@ export function withWords<T>(type: SettingType<T>, words: Readonly<Record<string
   return {
     ...type,
     right: `${type.right}, or ${Object.keys(words).join(' or ')} for no limit`,
-    parse: (text) => (Object.hasOwn(words, text) ? ok(words[text] as T) : type.parse(text)), // Its own property.
+    // The word is an own property.
+    parse: (text) => (Object.hasOwn(words, text) ? ok(words[text] as T) : type.parse(text)),
   }
 }
 

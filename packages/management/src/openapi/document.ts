@@ -168,7 +168,7 @@ function requestBodyOf(body: z.ZodType | 'definitions', type = 'application/json
   return { required: schema.required !== undefined, content: { [type]: { schema } } }
 }
 
-/** The query parameters tell whether the response is a list and whether it comes in pages. */
+/** The query parameters show whether the response is a list and whether it is paged. */
 function responseOf({ response, query = {} }: EndpointInfo): { readonly content: Content } {
   if (response !== undefined) return { content: { [response]: { schema: { type: 'string' } } } }
   if ('page' in query) return { content: jsonContent({ anyOf: [LIST, { $ref: '#/components/schemas/Page' }] }) }

@@ -101,7 +101,7 @@ async function vhostsJson(call: Call, names: readonly VhostName[]): Promise<Json
   }))
 }
 
-/** Processing this many takes a few milliseconds. */
+/** Summing this many queues takes a few milliseconds. */
 const ADDED_AT_ONCE = 2_000
 
 async function messageCounts(call: Call, names: readonly VhostName[]): Promise<ReadonlyMap<VhostName, JsonObject>> {

@@ -11,7 +11,7 @@ import {
   type StatisticsJson,
 } from '@warren/operations'
 
-/** Processing this many takes a few milliseconds. */
+/** Computing the keys of this many queues takes a few milliseconds. */
 const BATCH_SIZE = 1_000
 
 type Key = string | number | undefined

@@ -1,10 +1,10 @@
-/** What a file system refuses, and what whoever reads the node's log can do about it. */
+/** Classifies file system errors, adds advice for the operator, and waits for free space on a full disk. */
 import { constants } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Disk, DiskFullError, errorMessage, type Log, UnreadableError } from '@warren/kernel'
 
 const ROOM_AGAIN_MS = 1000
-/** A disk may stay full for days. */
+/** The full disk is logged again at this interval, because it may stay full for days. */
 const SAY_AGAIN_MS = 60_000
 
 const ADVICE: Readonly<Record<string, string>> = {
@@ -14,14 +14,14 @@ const ADVICE: Readonly<Record<string, string>> = {
   EROFS: 'the file system is read-only, as after an error of its disk: see dmesg, then mount it again',
 }
 
-/** What a failing medium answers, or a file system that has found its own blocks damaged (EUCLEAN, which Node has no name for). */
+/** Errors of a failing medium, or of a file system that found its blocks damaged (117 is EUCLEAN, unnamed in Node). */
 const UNREADABLE: ReadonlySet<unknown> = new Set(
   [constants.errno.EIO, constants.errno.ENODATA, constants.errno.EBADMSG, 117].map((errno) => -errno),
 )
 
 type BootFailed = { readonly kind: 'bootFailed'; readonly text: string }
 
-/** Undefined when it is no trouble that a file system has. Looks at the causes, too. */
+/** Returns undefined unless the error or one of its causes is a known file system error. */
 export function diskAdvice(error: unknown): string | undefined {
   for (let at = error; at instanceof Error; at = at.cause) {
     const advice = 'code' in at ? ADVICE[String(at.code)] : undefined
@@ -41,27 +41,27 @@ export function troubleText(error: unknown): string {
   return `${texts.join(': ')}${advice === undefined ? '' : ` (${advice})`}`
 }
 
-/** Says which file it was; descriptors do not. */
+/** Adds the path, which the errors of operations on a file descriptor lack. */
 export function withPath(path: string, error: unknown): Error {
   const reason = errorMessage(error)
   return new Error(reason.includes(path) ? reason : `${path}: ${reason}`, { cause: error })
 }
 
-/** With its file; a want of room is told from all else. */
+/** Adds the path. Returns a DiskFullError if the disk is full or the quota is exceeded. */
 export function fileError(path: string, error: unknown): Error {
   const named = withPath(path, error)
   const isFull = error instanceof Error && 'code' in error && (error.code === 'ENOSPC' || error.code === 'EDQUOT')
   return isFull ? new DiskFullError(named.message, { cause: error }) : named
 }
 
-/** As `fileError`, of reading or opening a file; what the medium does not give back is told from all else. */
+/** Like `fileError`, for reading or opening a file. Returns an UnreadableError if the medium cannot return the data. */
 export function readError(path: string, error: unknown): Error {
   const isUnreadable = error instanceof Error && 'errno' in error && UNREADABLE.has(error.errno)
   return isUnreadable ? new UnreadableError(withPath(path, error).message, { cause: error }) : fileError(path, error)
 }
 
-/** Makes a change once there is room for it, however long that takes. */
-export async function whenRoom<T>(disk: Pick<Disk, 'waitForSpace'>, change: () => Promise<T>): Promise<T> {
+/** Retries `change` while the disk is full, without a deadline. */
+export async function whenRoom<T>(disk: Pick<Disk, 'roomLater'>, change: () => Promise<T>): Promise<T> {
   for (;;) {
     try {
       return await change()
@@ -72,14 +72,14 @@ export async function whenRoom<T>(disk: Pick<Disk, 'waitForSpace'>, change: () =
   }
 }
 
-/** What a start is refused with on a full disk, after a while; any other error is thrown. */
-export async function noRoomToStart(disk: Pick<Disk, 'waitForSpace'>, error: unknown): Promise<BootFailed> {
+/** Waits for one retry interval, then returns the boot failure for a full disk. Rethrows any other error. */
+export async function noRoomToStart(disk: Pick<Disk, 'roomLater'>, error: unknown): Promise<BootFailed> {
   if (!(error instanceof DiskFullError)) throw error
   await disk.waitForSpace(error)
   return { kind: 'bootFailed', text: troubleText(error) }
 }
 
-/** Waits for room, and says so now and then. */
+/** Waits before a retry on a full disk, and logs the condition at most once a minute. */
 export class RoomWaiter {
   readonly #log: Log | undefined
   #saidAtMs = Number.NEGATIVE_INFINITY

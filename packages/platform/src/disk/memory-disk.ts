@@ -1,4 +1,4 @@
-/** The Disk port without a disk: what is written lives as long as the process wants it. Files are kept in pages, so that room made ahead costs none. */
+/** An in-memory `Disk`. Files are stored as sparse pages, so preallocation uses no memory. */
 import { assert, type Disk, type DiskDone, type DiskFile } from '@warren/kernel'
 
 const PAGE_BYTES = 65_536
@@ -45,11 +45,11 @@ export class MemoryDisk implements Disk {
     return directory
   }
 
-  waitForSpace(): Promise<void> {
-    return Promise.resolve() // It is never full.
+  roomLater(): Promise<void> {
+    return Promise.resolve() // A memory disk is never full.
   }
 
-  /** Whatever is in here but the files of these names. */
+  /** Removes all subdirectories, and all files except the named ones. */
   clear(kept: readonly string[] = []): void {
     this.#directories.clear()
     for (const name of this.#files.keys()) if (!kept.includes(name)) this.#files.delete(name)
@@ -62,7 +62,7 @@ export class MemoryDisk implements Disk {
 
 class MemoryFile implements DiskFile {
   readonly name: string
-  /** Missing ones are zeroes. */
+  /** A missing page reads as zeroes. */
   readonly #pages = new Map<number, Buffer>()
   #bytes = 0
 
@@ -72,7 +72,7 @@ class MemoryFile implements DiskFile {
 
   write(buffers: readonly Uint8Array[], offset: number, done: DiskDone): void {
     this.put(buffers, offset)
-    setImmediate(done, undefined) // As a disk does: whoever writes is done with its own turn first.
+    setImmediate(done, undefined) // As with a real disk, the callback runs after the caller's turn.
   }
 
   sync(done: DiskDone): void {

@@ -1,6 +1,6 @@
 /**
- * The Disk port over node:fs. A write with its sync is one callback from the thread pool, without a promise per batch; the rest is
- * rare and uses promises. A disk is one directory; its files have plain names.
+ * `Disk` on node:fs. A write and its sync take one callback from the thread pool, without a promise per batch. The
+ * other operations are rare and use promises. A disk is one directory, and its files have plain names.
  */
 
 import { constants, fdatasync, writev } from 'node:fs'
@@ -178,7 +178,7 @@ class NodeDiskFile implements DiskFile {
       this.#wrote(startedMs, written)
       if (written === total) return done(undefined)
       if (written === 0) return done(new Error(`${this.name}: nothing of ${total} bytes was written`))
-      // A short write: beyond 2 GiB, or interrupted. The rest follows; the last part to fail says so.
+      // The write was short (beyond 2 GiB, or interrupted). Writing the remainder reports any error.
       this.write(rest(buffers, written), offset + written, done)
     })
   }
@@ -280,7 +280,7 @@ async function syncWhole(handle: FileHandle, counts: DiskCounts): Promise<void> 
   counts.syncs.add(startedMs)
 }
 
-/** What remains of `buffers` behind the first `written` bytes. */
+/** The part of `buffers` after the first `written` bytes. */
 function rest(buffers: readonly Uint8Array[], written: number): Uint8Array[] {
   const remaining: Uint8Array[] = []
   let skipped = written

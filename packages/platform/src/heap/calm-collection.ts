@@ -1,6 +1,7 @@
 /**
- * Gives back what a crowd has left. V8 collects its whole heap once that has grown enough, which the heap of a node at rest does not: what
- * clients took that are gone would stay for hours. So it is collected when it has grown, and next to nothing has happened for some seconds.
+ * Frees memory after a burst of clients. V8 runs a full collection only once the heap has grown enough, so on an idle
+ * node the garbage of closed connections would stay for hours. A collection is forced when the heap has grown and the
+ * node has been nearly idle for two samples.
  */
 
 import { performance } from 'node:perf_hooks'
@@ -10,14 +11,14 @@ import { memoryUsage } from '../resources/process-memory.ts'
 
 const SAMPLE_MS = 5_000
 const GROWN_BYTES = 32 * 1024 * 1024
-/** To collect more takes longer than the few who are still there should wait. */
+/** Collecting a larger heap would stall the remaining clients for too long. */
 const HEAP_BYTES_MAX = 192 * 1024 * 1024
-/** Of the time, in which the event loop has worked. */
+/** The event loop utilisation up to which the node counts as idle. */
 const CALM_SHARE = 0.1
 
-/** When it is worth while; asked once each sample. */
+/** Decides, once per sample, whether a collection is worthwhile. */
 export class CalmHeap {
-  /** The least that was in use since the heap was collected. */
+  /** The lowest memory use since the last collection. */
   #leastBytes = Number.POSITIVE_INFINITY
   #wasCalm = false
 
@@ -28,7 +29,7 @@ export class CalmHeap {
     return wasCalm && this.#wasCalm && heapBytes <= HEAP_BYTES_MAX && usedBytes - this.#leastBytes >= GROWN_BYTES
   }
 
-  /** What is in use now lives. */
+  /** Records the memory that is still in use after a collection. */
   collected(usedBytes: number): void {
     this.#leastBytes = usedBytes
   }
@@ -57,8 +58,8 @@ function usedBytes(): number {
   return heapUsed + external
 }
 
-/** Has V8 collect its whole heap, at once: some 50 ms for 100 MiB. That of Node 24 gives the pages back 8 s later. */
+/** Runs a full collection synchronously: about 50 ms for 100 MiB. Node 24 returns the pages to the system 8 s later. */
 export function collectGarbage(): void {
-  setFlagsFromString('--expose-gc') // For contexts made from now on.
+  setFlagsFromString('--expose-gc') // The flag affects only new contexts.
   runInNewContext('gc')()
 }

@@ -1,18 +1,18 @@
 /**
- * How much the heap may grow between two collections of everything (decision 0012). Batches between nodes are buffers outside of V8's
- * heap. V8 adds what of them is allocated to the heap's growth, and allows a heap of some 20 MiB only 8 MiB of that: a node
- * that forwards 10,000 messages a second then marks its whole heap ten times a second. Here a small heap may grow by 64 MiB,
- * which is also V8's own limit for buffers alone; a large one by as much as V8 thinks.
+ * Sets how much the heap may grow between two full collections (decision 0012). Inter-node batches are buffers outside
+ * V8's heap, but V8 counts them as heap growth, and allows a heap of 20 MiB to grow by only 8 MiB. A node that forwards
+ * 10,000 messages a second would then mark its whole heap ten times a second. A small heap may therefore grow by 64
+ * MiB, which is V8's own limit for buffers alone. A large heap keeps V8's default.
  */
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
 
 const SAMPLE_MS = 1000
 const GROWTH_BYTES = 64 * 1024 * 1024
-/** Of what lives; V8 grows a heap by 10 % to 300 %, as it sees fit. From here on that is enough. */
+/** In percent of the live heap. Below this, V8's own choice of 10 % to 300 % is enough. */
 const PERCENT_MIN = 50
 const PERCENT_MAX = 400
 
-/** In percent of what lives; 0 leaves it to V8. */
+/** Returns the allowed growth in percent of the live heap, or 0 for V8's default. */
 export function growthPercent(liveBytes: number): number {
   const percent = Math.floor((GROWTH_BYTES / liveBytes) * 100)
   return percent < PERCENT_MIN ? 0 : Math.min(percent, PERCENT_MAX)
@@ -36,11 +36,11 @@ export class GrowthAllowance {
     const percent = growthPercent(oldBytes())
     if (percent === this.#percent) return
     this.#percent = percent
-    setFlagsFromString(`--heap-growing-percent=${percent}`) // V8 reads it after each collection.
+    setFlagsFromString(`--heap-growing-percent=${percent}`) // V8 reads the flag after each collection.
   }
 }
 
-/** What has outlived its youth: about what lives, for most garbage dies young. */
+/** The size of the old generation. It approximates the live heap, because most objects die young. */
 function oldBytes(): number {
   let bytes = 0
   for (const { space_name: name, space_used_size: used } of getHeapSpaceStatistics()) {

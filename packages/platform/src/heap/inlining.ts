@@ -1,16 +1,16 @@
 /**
- * Lets V8 put more of what a message goes through into one piece of machine code (decision 0025). Its own limits are for
- * programs that start often and do a little of everything; a broker does the same few things a million times a second.
+ * Lets V8 inline more of the message path (decision 0025). V8's default limits suit programs that start often and run
+ * varied code, whereas a broker runs the same few functions a million times a second.
  */
 import { setFlagsFromString } from 'node:v8'
 
-/** Bytecode that one function may take in from others in all; V8's own limit is 920. */
+/** The total bytecode that may be inlined into one function. V8's default is 920. */
 const CUMULATIVE_BYTES = 3000
-/** And of a single one of them; 460. */
+/** The largest function that may be inlined. V8's default is 460. */
 const FUNCTION_BYTES = 600
 
 export function inlineMore(): void {
-  // V8 reads them whenever it optimises a function.
+  // V8 reads these flags whenever it optimises a function.
   setFlagsFromString(`--max-inlined-bytecode-size-cumulative=${CUMULATIVE_BYTES}`)
   setFlagsFromString(`--max-inlined-bytecode-size=${FUNCTION_BYTES}`)
 }

@@ -1,7 +1,8 @@
 /**
- * Standard output for the log. Whoever reads it may stop to: Ctrl-S in a terminal, `| less`, the stuck log driver of a container. A write
- * would then wait, and the whole node with it. So the descriptor does not block, and what finds no room waits here, up to a bound;
- * lines beyond it are dropped and counted. A line that finds room is with the system before `write` returns: it survives the process.
+ * Writes the log to standard output without blocking. The reader may stall (Ctrl-S in a terminal, `| less`, a
+ * container's log driver), and a blocking write would then stall the node. Lines that cannot be written are buffered up
+ * to a limit, beyond which they are dropped and counted. A line that can be written reaches the operating system before
+ * `write` returns, so it survives a crash of the process.
  */
 import { constants, fstatSync, openSync, writeSync } from 'node:fs'
 import { isatty } from 'node:tty'
@@ -9,21 +10,21 @@ import { isatty } from 'node:tty'
 const STANDARD_OUTPUT = 1
 const WAITING_BYTES_MAX = 1_048_576
 const AGAIN_MS = 25
-/** How long the end of the process waits for a reader that lags behind. */
+/** How long an exiting process waits for a slow reader. */
 const END_WAIT_MS = 500
 const END_STEP_MS = 10
 
 export class LogOutput {
   readonly #file: number
   readonly #onDropped: (lines: number) => void
-  /** What is left of the last attempt, and the lines since. */
+  /** The bytes that the last attempt could not write. `#lines` holds the lines logged since. */
   #rest: Buffer = Buffer.alloc(0)
   #lines: string[] = []
   #waitingBytes = 0
   #dropped = 0
   #timer: NodeJS.Timeout | undefined = undefined
 
-  /** `onDropped` is told how many lines were lost once there is room again: it writes a line that says so. */
+  /** `onDropped` receives the number of dropped lines once the output accepts data again. */
   constructor(onDropped: (lines: number) => void, file = openStandardOutput()) {
     this.#file = file
     this.#onDropped = onDropped
@@ -41,7 +42,7 @@ export class LogOutput {
     if (this.#timer === undefined) this.#flush()
   }
 
-  /** Everything that waits, as far as there is room. Returns why there is none; there is nowhere to say it. */
+  /** Writes as much pending output as possible. Returns the write error, which cannot be logged. */
   #flush(): unknown {
     clearTimeout(this.#timer)
     this.#timer = undefined
@@ -77,25 +78,26 @@ export class LogOutput {
   }
 }
 
-/** The reader has yet to make room. */
+/** True if the reader has not consumed the earlier output yet. */
 function isFull(error: unknown): boolean {
   return error instanceof Error && 'code' in error && error.code === 'EAGAIN'
 }
 
 /**
- * A descriptor that does not block. Of a pipe or a terminal one of its own, for others may hold the one that was inherited: the
- * shell, say. A file never makes one wait.
+ * Returns a non-blocking descriptor. A pipe or terminal is opened again, because other processes such as the shell may
+ * share the inherited descriptor. A regular file never blocks.
  */
 function openStandardOutput(): number {
   if (fstatSync(STANDARD_OUTPUT).isFile()) return STANDARD_OUTPUT
-  // The terminal by its other name: another user's, after su, cannot be opened by the first, and macOS has no /proc.
+  // /dev/tty is the fallback: after `su`, another user's terminal cannot be opened through /proc, and macOS has no
+  // /proc.
   for (const path of ['/proc/self/fd/1', ...(isatty(STANDARD_OUTPUT) ? ['/dev/tty'] : [])]) {
     try {
       return openSync(path, constants.O_WRONLY | constants.O_NONBLOCK | constants.O_NOCTTY)
     } catch {
-      // A socket, as systemd gives one, has no name.
+      // A socket, such as the one that systemd provides, cannot be opened by path.
     }
   }
-  void process.stdout // Its making takes the blocking from a socket or pipe.
+  void process.stdout // Creating the stream makes a socket or pipe non-blocking.
   return STANDARD_OUTPUT
 }

@@ -1,4 +1,7 @@
-/** Log lines about strangers: the first of a kind at once, then one a minute that says how many there were. */
+/**
+ * Rate-limits warnings about unauthenticated peers: each kind is logged at most once a minute, with a count of the
+ * repeats.
+ */
 import type { Log } from '@warren/kernel'
 
 const AGAIN_MS = 60_000

@@ -1,4 +1,4 @@
-/** Files and sockets: how many this process has open, how many it may have, and how many of those clients may take. */
+/** File descriptors: the number in use, the process's limit, and the share that clients may use. */
 
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -6,17 +6,17 @@ import { setTimeout as sleep } from 'node:timers/promises'
 /** For the log, Raft, the other nodes and ctl (RabbitMQ's RESERVED_FOR_OTHERS). */
 const RESERVED = 100
 
-/** 0 where the system does not tell. */
+/** Returns 0 if the system does not report the number. */
 export function openDescriptors(): number {
   try {
-    // The size is their number since Linux 6.2; before, each has to be looked at, which takes milliseconds for thousands.
+    // Since Linux 6.2 the directory's size is the count. Listing thousands of entries takes milliseconds.
     return statSync('/proc/self/fd').size || readdirSync('/proc/self/fd').length
   } catch {
     return 0 // Not Linux.
   }
 }
 
-/** 0 where the system does not tell. */
+/** Returns 0 if the system does not report the limit. */
 export function descriptorLimit(): number {
   try {
     return Number(/Max open files\s+(\d+)/.exec(readFileSync('/proc/self/limits', 'latin1'))?.[1] ?? 0)
@@ -25,7 +25,10 @@ export function descriptorLimit(): number {
   }
 }
 
-/** Connections of clients at most, as RabbitMQ reckons: 829 of 1024 descriptors. Undefined: the limit is not known. */
+/**
+ * The maximum number of client connections, by RabbitMQ's formula: 829 of 1024 descriptors. Undefined if the limit is
+ * unknown.
+ */
 export function clientSocketsMax(limit = descriptorLimit()): number | undefined {
   return limit === 0 ? undefined : Math.trunc((limit - RESERVED) * 0.9 - 2)
 }

@@ -1,36 +1,36 @@
 /**
- * How long the event loop was held up: everything a node does shares one thread, so a turn that is long delays heartbeats,
- * confirms and clients alike. Node's own histogram of it leaves out the callbacks of sockets and files, which do most of a
- * broker's work. So a timer looks how much of the time since its last look the loop did not wait for anything: no turn in it was longer.
- * The processor time that the thread had meanwhile tells a node that had much to do from one whose machine gave it no turn.
+ * Measures event loop stalls. A node runs on one thread, so a long turn delays heartbeats, confirms and clients alike.
+ * Node's own histogram omits socket and file callbacks, which do most of a broker's work. A timer therefore samples how
+ * long the loop was busy since the previous sample, which is an upper bound for any turn in between. The thread's CPU
+ * time in the same period distinguishes a busy node from one that was starved of CPU.
  */
 import { performance } from 'node:perf_hooks'
 import type { Log } from '@warren/kernel'
 
 /**
- * How often it looks: a turn may be charged with what was done in so much time before it. It wakes the process, so that one which has
- * little to do looks less often.
+ * The sampling period, which is also the most by which a stall is overestimated. Each sample wakes the process, so an
+ * idle node samples less often.
  */
 const PERIOD_MS = { busy: 10, idle: 20 }
 const SECOND_MS = 1000
 const SECONDS_KEPT = 60
-/** Worth a line in the log: no single turn of a healthy node takes this long. */
+/** Stalls of this length are logged: no turn of a healthy node takes this long. */
 const STALL_MS = 100
 
 interface LoopDelays {
   /** The longest delay of each second, newest last; at most a minute. */
   readonly maxMsBySecond: readonly number[]
   /**
-   * For how much of it, at most, the loop's thread ran. In the rest of the time it waited for a processor, or for a thread that
-   * collects garbage with it and waited for one.
+   * An upper bound for the CPU time of the loop's thread during that delay. For the remainder, the thread or a garbage
+   * collector thread was waiting for a CPU.
    */
   readonly maxCpuMsBySecond: readonly number[]
 }
 
-/** Of one second: what is longest in it. */
+/** The maxima of one second. */
 type Longest = { readonly delayMs: number; readonly cpuMs: number }
 
-/** Node 22 and older tell it of the whole process only. */
+/** Node 22 and older report CPU time only for the whole process. */
 const CPU_USAGE = (process.threadCpuUsage ?? process.cpuUsage).bind(process)
 const NOTHING: Longest = { delayMs: 0, cpuMs: 0 }
 
@@ -39,7 +39,7 @@ export class LoopMonitor {
   readonly #secondTimer: NodeJS.Timeout
   #timer: NodeJS.Timeout
   #seconds: Longest[] = []
-  /** Of this second, so far. */
+  /** The maxima of the current second. */
   #longest = NOTHING
   #activeMs = activeMs()
   #cpuMs = processorMs()
@@ -50,7 +50,7 @@ export class LoopMonitor {
     this.#timer = this.#lookLater(PERIOD_MS.idle)
   }
 
-  /** The second under way among them. */
+  /** Includes the current second. */
   read(): LoopDelays {
     this.#look()
     const seconds = [...this.#seconds, this.#longest].slice(-SECONDS_KEPT)
@@ -82,7 +82,7 @@ export class LoopMonitor {
     }, periodMs).unref()
   }
 
-  /** For how many milliseconds the loop was busy since the last look. */
+  /** Returns the milliseconds for which the loop was busy since the previous sample. */
   #look(): number {
     const [active, cpu] = [activeMs(), processorMs()]
     const delayMs = active - this.#activeMs
@@ -95,7 +95,7 @@ export class LoopMonitor {
   }
 }
 
-/** In which the loop did not wait for sockets, files or timers, since the process began. */
+/** The time since the process started in which the loop was not waiting for sockets, files or timers. */
 function activeMs(): number {
   return performance.eventLoopUtilization().active
 }

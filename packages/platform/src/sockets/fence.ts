@@ -1,30 +1,32 @@
 /**
- * Keeps a node that did not run for a while (suspended, a machine that slept, a very long turn) from answering as if nothing had
- * happened: the others may have declared it down. Looked at before each octet from a client is processed and before each one is
- * sent; the clock tells, for the sockets' callbacks come before any timer. What comes meanwhile waits until the cluster has been
- * asked; if it has declared this node down, it is dropped when the application stops.
+ * Keeps a node that was stalled (a suspended process, a sleeping machine, a very long turn) from serving clients with
+ * stale state, because the other nodes may have declared it down.
  *
- * What clients send waits besides while this node may not know what others have answered (it has lost its leader, or lags).
+ * The fence is checked before client input is processed and before output is sent. It reads the clocks itself, because
+ * socket callbacks run before any timer. After a stall, input and output wait until the cluster has confirmed this
+ * node. If the node was declared down, they are dropped when the application stops.
+ *
+ * Input also waits while this node's metadata may be stale, because it has lost the Raft leader or lags behind.
  */
 import type { Log } from '@warren/kernel'
 
 interface FenceOptions {
-  /** Milliseconds. Several, for a machine that sleeps stops one and not the other; a false alarm costs a question. */
+  /** In milliseconds. A sleeping machine stops some clocks but not others, and a false alarm costs only one check. */
   readonly clocks: readonly (() => number)[]
-  /** Not running for longer than this may have gone unnoticed here, and noticed elsewhere. */
+  /** After a stall of this length, other nodes may have declared this node down. */
   readonly staleMs: number
-  /** Resolves to whether this node still is who it was. */
+  /** Resolves to true if the cluster still accepts this incarnation of the node. */
   readonly verify: () => Promise<boolean>
-  /** Whether requests of clients may be carried out now. Cheap. */
+  /** Whether client requests may be processed now. Called for every input, so it must be cheap. */
   readonly mayServe: () => boolean
   readonly log: Log
 }
 
 type Held = { readonly go: () => void; readonly drop: () => void }
 
-const BEATS = 8 // In `staleMs`: an idle loop must not look like a stopped one.
+const BEATS = 8 // Clock readings per `staleMs`, so that an idle loop does not look stalled.
 const ASK_AGAIN_MS = 200
-/** Most waits for a new leader's word end with an election. */
+/** Short, because most waits for a Raft leader end with the next election. */
 const LOOK_AGAIN_MS = 10
 
 export class Fence {
@@ -35,7 +37,7 @@ export class Fence {
   #inputs: Held[] = []
   #inputTimer: NodeJS.Timeout | undefined = undefined
   #isShut = false
-  /** How often it was found that this node had not run, shut or not. */
+  /** The number of stalls detected, including those while the fence was already shut. */
   #gaps = 0
   #isStopped = false
 
@@ -46,18 +48,18 @@ export class Fence {
     this.#timer.unref()
   }
 
-  /** Whether to hold back what is to be sent: then hand over what to do later to `wait`. */
+  /** True if output must be deferred with `wait`. */
   get isShut(): boolean {
     if (!this.#isShut) this.#look()
     return this.#isShut
   }
 
-  /** `go` is called once the node may go on, in the order of the calls; else `drop`. */
+  /** Calls `go` once the node may continue, in the order of the calls, or else `drop`. */
   wait(go: () => void, drop: () => void): void {
     this.#waiting.push({ go, drop })
   }
 
-  /** As `isShut`, for what clients have sent; then `waitWithInput`. Who waits already comes first. */
+  /** True if client input must be deferred with `waitWithInput`. New input never overtakes waiting input. */
   get holdsInput(): boolean {
     return this.isShut || this.#inputs.length > 0 || !(this.#isStopped || this.#options.mayServe())
   }
@@ -67,12 +69,12 @@ export class Fence {
     this.#lookAgain()
   }
 
-  /** Clients are sent away anyway: what waits is dropped, and their farewell may go out. */
+  /** For when all clients are disconnected: drops everything that waits, and opens the fence for the close frames. */
   dropAll(): void {
     this.#release('drop')
   }
 
-  /** Holds nothing back any more. */
+  /** Drops everything that waits, and disables the fence. */
   stop(): void {
     this.#isStopped = true
     clearInterval(this.#timer)
@@ -104,17 +106,17 @@ export class Fence {
     while (this.#isShut) {
       const gaps = this.#gaps
       const isWell = await this.#options.verify()
-      this.#look() // The answer may have lain in the socket while this node did not run again: then it is old.
+      this.#look() // A response that waited in the socket during another stall is stale.
       if (isWell && this.#gaps !== gaps) continue
       if (isWell) return this.#release('go')
       await new Promise((resolve) => setTimeout(resolve, ASK_AGAIN_MS))
     }
   }
 
-  /** What this leads to (an answer to what was held) finds the fence shut still, and goes behind what waited before. */
+  /** The fence stays shut during the callbacks, so output that they cause is queued behind the earlier output. */
   #release(how: 'go' | 'drop'): void {
     this.#beatsAtMs = this.#options.clocks.map((clock) => clock())
-    for (const held of this.#waiting) held[how]() // It may grow meanwhile.
+    for (const held of this.#waiting) held[how]() // The list may grow during the loop.
     this.#waiting = []
     this.#isShut = false
     if (how === 'drop' || this.#options.mayServe()) this.#releaseInputs(how)

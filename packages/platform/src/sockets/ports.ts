@@ -23,7 +23,7 @@ interface PortWait {
   readonly accepts?: typeof accepts
 }
 
-/** Rejects as `open` does, at once where another process listens. */
+/** Rejects with the error of `open`, without waiting if another process listens on the port. */
 export async function openWhenFree<T>(wait: PortWait, open: () => Promise<T>): Promise<T> {
   const { host = '::', port, log, isWanted = () => true } = wait
   const deadlineMs = performance.now() + PATIENCE_MS
@@ -78,6 +78,6 @@ export async function resolves(host: string): Promise<boolean> {
     await lookup(host)
     return true
   } catch {
-    return false // Unknown, or no name server answers: either way nothing can be dialled.
+    return false // The name is unknown, or no name server responds.
   }
 }

@@ -109,7 +109,7 @@ const CERTIFICATE_FAILURES: Readonly<Record<string, string>> = {
 
 /** Explains why the TLS handshake with a client failed, based on the error codes of OpenSSL and Node. */
 function brokenHandshakeText(error: NodeJS.ErrnoException, socket: TLSSocket): string {
-  const judged: unknown = socket.authorizationError // A code, whatever the type says.
+  const judged: unknown = socket.authorizationError // Node sets an error code, although the declared type is Error.
   if (typeof judged === 'string') return certificateText(judged)
   const code = error.code ?? error.message
   return `${FAILURES.find(([pattern]) => pattern.test(code))?.[1] ?? 'the handshake failed'} (${code})`

@@ -58,7 +58,7 @@ export const FINDING_ROUTES: Resources = {
   },
 }
 
-/** An alarm blocks the publishers of every user, so that each may know of it; the figures behind it are for those who monitor. */
+/** Every user may list alarms, because they block all publishers. The figures behind them need the monitoring tag. */
 async function alarms(call: Call): Promise<Reply> {
   const found = await clusterAlarms(call)
   return list(found.alarms.map(({ node, resource, sinceMs = null }) => ({ node, resource, since: sinceMs })))
