@@ -63,3 +63,16 @@ test('a client that does not follow redirects returns them', async () => {
   const response = await new HttpClient(undefined, { ...OPTIONS, followsRedirects: false }).request(`${url}/302?/next`)
   expect(response.status).toBe(302)
 })
+
+test('closing the client aborts a request on a reused connection instead of repeating it', async () => {
+  const keeping = new HttpClient(undefined, { ...OPTIONS, keepAlive: true })
+  let requests = 0
+  const url = await serve((_, response) => {
+    requests += 1
+    if (requests === 2) keeping.close()
+    else response.end()
+  })
+  await keeping.request(url)
+  await expect(keeping.request(url)).rejects.toMatchObject({ isTimeout: false })
+  expect(requests).toBe(2)
+})

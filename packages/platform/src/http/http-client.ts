@@ -69,6 +69,7 @@ export class HttpClient {
   readonly #options: HttpOptions
   readonly #plain: HttpAgent
   #secure: HttpsAgent | undefined
+  #isClosed = false
 
   /**
    * Without `tls`, servers are verified against the system's CAs, which are loaded at the first HTTPS request. Throws an
@@ -104,7 +105,9 @@ export class HttpClient {
     }
   }
 
+  /** Aborts the requests in progress. */
   close(): void {
+    this.#isClosed = true
     this.#plain.destroy()
     this.#secure?.destroy()
   }
@@ -135,7 +138,8 @@ export class HttpClient {
       })
     } catch (error) {
       // The server may have closed the kept-alive connection just before it was reused.
-      if (sent.reusedSocket && !isRetry && !signal.aborted) return this.#send(url, request, signal, true)
+      const mayRetry = sent.reusedSocket && !isRetry && !signal.aborted && !this.#isClosed
+      if (mayRetry) return this.#send(url, request, signal, true)
       throw error
     }
   }
