@@ -43,3 +43,9 @@ test('a warning says which of several resource servers the console uses', () => 
 test('an invalid option prevents the start', () => {
   expect(problems(resources('1.disabled = maybe'))).toEqual([expect.stringContaining('resource_servers.1.disabled')])
 })
+
+test('a misspelt option prevents the start', () => {
+  expect(problems(resources('production.disable = true'))).toEqual([
+    expect.stringContaining('resource_servers.production.disable: unknown key'),
+  ])
+})

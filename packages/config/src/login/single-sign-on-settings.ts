@@ -1,5 +1,6 @@
 /** Single sign-on for the console: RabbitMQ's keys `management.oauth_*`. */
 
+import { isKnownKey } from '../rabbitmq/known-keys.ts'
 import type { OutgoingTls } from '../tls/outgoing-tls.ts'
 import { family, optional, single, type ValuesOf } from '../values/setting.ts'
 import { BOOLEAN, text } from '../values/setting-type.ts'
@@ -147,6 +148,11 @@ function chosenResource(
   values: ValuesOf<typeof singleSignOnSettings>,
   { oauth2, problems, warnings }: Dependencies,
 ): { readonly id: string | undefined; readonly options: KeyGroup } | undefined {
+  for (const member of values.signOnResources?.keys() ?? []) {
+    // Only `advanced.config` has `index`, which orders the servers in RabbitMQ's sign-in form.
+    const isKnown = isKnownKey(`${RESOURCES}.${member.replace(/(_params)\..+/, '$1.name')}`) || member.endsWith('.index')
+    if (!isKnown) problems.push(`${RESOURCES}.${member}: unknown key. CONFIG.md lists all keys.`)
+  }
   const groups = KeyGroup.byName(RESOURCES, values.signOnResources, problems)
   const resources = new Map([...groups].map(([name, options]) => [options.get('id', ANY) ?? name, options]))
   for (const { id } of oauth2.resourceServers) if (!resources.has(id)) resources.set(id, KeyGroup.EMPTY)
