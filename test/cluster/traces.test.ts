@@ -109,5 +109,5 @@ test('a collector that refuses costs spans, not messages, and the metrics tell',
   )
   const metrics = async () => (await fetch(`http://127.0.0.1:${port?.[1] ?? port?.[2]}/metrics`)).text()
   await until('they are counted', async () => /trace_spans_lost_total [1-9]/.test(await metrics()))
-  expect(node.logTail()).toContain('the collector takes no spans')
+  expect(node.logTail()).toContain('trace export failed')
 })

@@ -80,5 +80,5 @@ test('a node that was frozen answers nothing before it knows what became of it',
   expect(await answer).toBe('not answered')
   expect((await closed).message).toContain('CONNECTION_FORCED')
   await until('it is back', async () => (await clusterStatus(one)).running.includes(TWO))
-  expect(readFileSync(two.logFile, 'utf8')).toContain('this node did not run for a while')
+  expect(readFileSync(two.logFile, 'utf8')).toContain('node was stalled')
 })

@@ -66,7 +66,7 @@ test('a cookie that is given is written for ctl where there is none, and counts 
   expect(readOrCreateCookie(file)).toEqual(use('SHARED'))
   expect(told).toEqual([])
   expect(use('OTHER')).toEqual({ ok: true, value: Buffer.from('OTHER') })
-  expect(told).toEqual([`Cookie file ${file} has another cookie`])
+  expect(told).toEqual([`Cookie file ${file} contains a different cookie`])
   expect(use('OTHER', true)).toEqual(use('SHARED'))
   expect(use('two words')).toEqual({ ok: false, error: 'RABBITMQ_ERLANG_COOKIE has white space inside the cookie' })
 })

@@ -35,7 +35,7 @@ export function useCookie(given: GivenCookie, tell: (text: string) => void): Res
   if (found !== undefined && isFileNamed) return found
   const kept = found ?? writeCookie(file, cookie.value.toString())
   if (!kept.ok) tell(kept.error)
-  else if (kept.value !== undefined && !cookie.value.equals(kept.value)) tell(`Cookie file ${file} has another cookie`)
+  else if (kept.value !== undefined && !cookie.value.equals(kept.value)) tell(`Cookie file ${file} contains a different cookie`)
   return cookie
 }
 

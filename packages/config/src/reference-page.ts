@@ -13,7 +13,7 @@ export const REFERENCE_FILE = resolve(join(import.meta.dirname, '../CONFIG.md'))
 
 const INTRODUCTION = `# Configuration reference
 
-This page is generated from \`src/config\`. To update it, run \`node packages/config/src/reference-page.ts\`.
+This page is generated from \`src/schema.ts\`. To update it, run \`node packages/config/src/reference-page.ts\`.
 
 Flags override environment variables, which override configuration files. The main file is given with \`--config\` or
 \`RABBITMQ_CONFIG_FILE\` and has the format of \`rabbitmq.conf\`: one \`key = value\` per line, \`#\` for comments, and quotes

@@ -52,7 +52,7 @@ export class Collector {
   #answerOf({ status, headers, body }: HttpResponse): CollectorAnswer {
     const isJson = headers['content-type']?.includes('json') ?? this.#config.isJson
     if (status >= 200 && status < 300) return { kind: 'taken', ...readPartialSuccess(body, isJson) }
-    const reason = `it answered with status ${status}`
+    const reason = `the collector responded with status ${status}`
     if (!BUSY.has(status)) return { kind: 'refused', reason }
     const seconds = Number(headers['retry-after'] ?? 0)
     return { kind: 'again', reason, afterMs: Math.min(RETRY_AFTER_MS_MAX, Math.max(0, seconds * 1000) || 0) }

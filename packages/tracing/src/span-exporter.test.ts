@@ -105,8 +105,8 @@ test('a collector that is busy gets the same spans again, and the log says so on
   await until('it has them', () => exporter.counts.sent === 1)
   expect([receiver.spans.length, exporter.counts.lost]).toEqual([1, 0])
   expect(lines).toEqual([
-    'the collector takes no spans; messages go on as before it answered with status 503',
-    'the collector takes spans again ',
+    'trace export failed: spans may be dropped the collector responded with status 503',
+    'trace export resumed ',
   ])
 })
 
@@ -129,7 +129,7 @@ test('a collector that never answers costs spans, not memory', async () => {
   await exporter.stop()
   expect(performance.now() - stoppedMs).toBeLessThan(2_000) // Not as long for each batch.
   expect(exporter.counts).toEqual({ sent: 0, lost: 20_000 })
-  expect(lines).toEqual(['the collector takes no spans; messages go on as before more spans come than it takes'])
+  expect(lines).toEqual(['trace export failed: spans may be dropped the span buffer is full'])
 })
 
 test('what is left when the node stops is sent', async () => {

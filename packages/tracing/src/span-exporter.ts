@@ -57,7 +57,7 @@ export class SpanExporter implements SpanSink {
 
   take(span: Span): void {
     const isFull = this.#waiting.length >= WAITING_MAX
-    if (isFull) this.#trouble('more spans come than it takes')
+    if (isFull) this.#trouble('the span buffer is full')
     if (isFull || this.#isStopping) {
       this.#lose(1)
       return
@@ -112,7 +112,7 @@ export class SpanExporter implements SpanSink {
         if (rejected === 0) this.#troubleOver()
         else
           this.#trouble(
-            `it rejected ${rejected} of ${batch.length} spans: ${answer.errorMessage.slice(0, QUOTED_LENGTH_MAX)}`,
+            `the collector rejected ${rejected} of ${batch.length} spans: ${answer.errorMessage.slice(0, QUOTED_LENGTH_MAX)}`,
           )
         this.#lose(rejected)
         return
@@ -160,12 +160,12 @@ export class SpanExporter implements SpanSink {
     if (this.#lostInTrouble !== undefined) return
     this.#lostInTrouble = 0
     const { config, log } = this.#options
-    log.warn('the collector takes no spans; messages go on as before', { address: config.shownAddress, reason })
+    log.warn('trace export failed: spans may be dropped', { address: config.shownAddress, reason })
   }
 
   #troubleOver(): void {
     if (this.#lostInTrouble === undefined || this.#waiting.length > WAITING_MAX / 2) return
-    this.#options.log.info('the collector takes spans again', { lost: this.#lostInTrouble })
+    this.#options.log.info('trace export resumed', { lost: this.#lostInTrouble })
     this.#lostInTrouble = undefined
   }
 }
@@ -199,7 +199,7 @@ class NoCollector implements SpanOutlet {
   }
 
   lost(): void {
-    if (this.counts.lost === 0) this.#log.warn('a queue is traced, but otlp.endpoint names no collector for its spans')
+    if (this.counts.lost === 0) this.#log.warn('tracing is enabled for a queue, but otlp.endpoint is not set: spans are dropped')
     this.counts.lost += 1
   }
 

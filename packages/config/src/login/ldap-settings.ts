@@ -21,7 +21,7 @@ const DN = text('a distinguished name', 'ou=people,dc=example,dc=org')
 const BIND: SettingType<'as_user' | 'anon'> = {
   right: 'as_user or anon',
   example: 'as_user',
-  parse: (value) => (value === 'as_user' || value === 'anon' ? ok(value) : fail('not one of the words')),
+  parse: (value) => (value === 'as_user' || value === 'anon' ? ok(value) : fail('unknown value')),
 }
 const QUERY: SettingType<ErlangTerm> = {
   right: 'an LDAP query, written as an Erlang term',

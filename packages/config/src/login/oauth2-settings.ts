@@ -10,7 +10,7 @@ import { KeyGroup } from './key-group.ts'
 export const ADDRESS: SettingType<string> = {
   right: 'a URL that begins with https:// or http://',
   example: 'https://login.example.org/keys',
-  parse: (value) => (/^https?:$/.test(URL.parse(value)?.protocol ?? '') ? ok(value) : fail('not such a URL')),
+  parse: (value) => (/^https?:$/.test(URL.parse(value)?.protocol ?? '') ? ok(value) : fail('invalid URL')),
 }
 /** RabbitMQ's documentation writes the empty prefix as two quotes. */
 const PREFIX: SettingType<string> = {

@@ -8,10 +8,10 @@ const ROOM_AGAIN_MS = 1000
 const SAY_AGAIN_MS = 60_000
 
 const ADVICE: Readonly<Record<string, string>> = {
-  ENOSPC: 'the file system is full: make room on it',
-  EDQUOT: "the quota of the node's user is used up: raise it, or make room",
-  EIO: "the disk fails: see the system's log (dmesg), and replace it",
-  EROFS: 'the file system is read-only, as after an error of its disk: see dmesg, then mount it again',
+  ENOSPC: 'the file system is full: free up disk space',
+  EDQUOT: "the disk quota of the node's user is exceeded: raise it, or free up disk space",
+  EIO: "disk I/O error: check the system log (dmesg) and replace the disk",
+  EROFS: 'the file system is read-only, possibly after a disk error: check dmesg and remount it',
 }
 
 /** Errors of a failing medium, or of a file system that found its blocks damaged (117 is EUCLEAN, unnamed in Node). */
@@ -92,7 +92,7 @@ export class RoomWaiter {
     const nowMs = performance.now()
     if (nowMs - this.#saidAtMs > SAY_AGAIN_MS) {
       this.#saidAtMs = nowMs
-      this.#log?.error('the disk is full, and the node waits for room', { reason: troubleText(missing) })
+      this.#log?.error('disk is full: waiting for free space', { reason: troubleText(missing) })
     }
     await sleep(ROOM_AGAIN_MS)
   }

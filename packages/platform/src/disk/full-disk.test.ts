@@ -46,7 +46,7 @@ describe.runIf(isMounted)('a full disk', () => {
     const error: unknown = await disk.replaceFile('kept', Buffer.alloc(2_000_000)).catch((reason: unknown) => reason)
     expect(error).toBeInstanceOf(DiskFullError)
     expect(troubleText(error)).toContain(join(path, 'kept'))
-    expect(troubleText(error)).toMatch(/ENOSPC.*make room/)
+    expect(troubleText(error)).toMatch(/ENOSPC.*free up disk space/)
     expect((await disk.readFile('kept'))?.length).toBe(100_000)
     expect(await readdir(path)).not.toContain('kept.tmp')
   })

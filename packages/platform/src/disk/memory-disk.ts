@@ -13,7 +13,7 @@ export class MemoryDisk implements Disk {
 
   async open(name: string, mode: 'create' | 'existing'): Promise<DiskFile> {
     const found = mode === 'existing' ? this.#files.get(name) : undefined
-    if (found === undefined && mode === 'existing') throw new Error(`${name}: there is no such file`)
+    if (found === undefined && mode === 'existing') throw new Error(`${name}: no such file`)
     const file = found ?? new MemoryFile(name)
     this.#files.set(name, file)
     return file
@@ -34,7 +34,7 @@ export class MemoryDisk implements Disk {
   }
 
   async remove(name: string): Promise<void> {
-    if (!this.#files.delete(name)) throw new Error(`${name}: there is no such file`)
+    if (!this.#files.delete(name)) throw new Error(`${name}: no such file`)
   }
 
   async syncDirectory(): Promise<void> {}

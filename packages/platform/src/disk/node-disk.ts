@@ -177,7 +177,7 @@ class NodeDiskFile implements DiskFile {
       if (error !== null) return done(fileError(this.#path, error))
       this.#wrote(startedMs, written)
       if (written === total) return done(undefined)
-      if (written === 0) return done(new Error(`${this.name}: nothing of ${total} bytes was written`))
+      if (written === 0) return done(new Error(`${this.name}: wrote 0 of ${total} bytes`))
       // The write was short (beyond 2 GiB, or interrupted). Writing the remainder reports any error.
       this.write(rest(buffers, written), offset + written, done)
     })
@@ -221,7 +221,7 @@ class NodeDiskFile implements DiskFile {
     const from = await this.size()
     // Finding out by filling the disk would take the remaining space from this log's last blocks and from Raft's log.
     if (bytes - from > ZERO_BYTES && bytes - from > (await freeBytes(this.#path))) {
-      throw new DiskFullError(`${this.#path}: no room for ${bytes - from} more bytes`, { cause: NO_SPACE })
+      throw new DiskFullError(`${this.#path}: not enough disk space for ${bytes - from} more bytes`, { cause: NO_SPACE })
     }
     this.#soiled += 1
     try {

@@ -73,7 +73,7 @@ export class LoopMonitor {
     if (this.#seconds.length > SECONDS_KEPT) this.#seconds.shift()
     const { delayMs, cpuMs } = longest
     if (delayMs < STALL_MS) return
-    this.#log.warn('the event loop was held up', { delayMs: Math.round(delayMs), cpuMs: Math.round(cpuMs) })
+    this.#log.warn('event loop stalled', { delayMs: Math.round(delayMs), cpuMs: Math.round(cpuMs) })
   }
 
   #lookLater(periodMs: number): NodeJS.Timeout {

@@ -98,7 +98,7 @@ export class Fence {
     this.#beatsAtMs = clocks.map((clock) => clock())
     if (this.#isShut) return
     this.#isShut = true
-    log.warn('this node did not run for a while; it asks the cluster before it goes on', { missedMs })
+    log.warn('node was stalled: pausing clients until the cluster confirms its membership', { missedMs })
     void this.#verify()
   }
 

@@ -35,8 +35,8 @@ export async function openWhenFree<T>(wait: PortWait, open: () => Promise<T>): P
       if (!isTaken || !isWanted() || performance.now() > deadlineMs) throw error
       if (await (wait.accepts ?? accepts)(port, host)) throw error
       if (!isTold) {
-        const advice = `keep it out of their range, with net.ipv4.ip_local_reserved_ports=${port} on Linux`
-        log.warn('an outgoing connection of this machine has the port; waiting for it', { port, advice })
+        const advice = `reserve the port with net.ipv4.ip_local_reserved_ports=${port} on Linux`
+        log.warn('listener port is in use by an outgoing connection: waiting for it to become free', { port, advice })
       }
       await sleep(TRY_AGAIN_MS)
     }
