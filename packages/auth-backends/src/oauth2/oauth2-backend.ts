@@ -6,7 +6,7 @@ import { decodeJwt } from 'jose'
 import type { BackendDependencies } from '../contract/backend-dependencies.ts'
 import { grantedBy, SCOPES_MAX } from './scopes.ts'
 import { TokenIssuer } from './token-issuer.ts'
-import { type TokenFacts, TokenRights, type TokenSource } from './token-rights.ts'
+import { type TokenFacts, TokenRights, type TokenSource } from './token-permissions.ts'
 
 const TOKEN_BYTES_MAX = 65_536
 /** Tried after the preferred claims. RabbitMQ calls the user of a token without any of them `unknown`. */

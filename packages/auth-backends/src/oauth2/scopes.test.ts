@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { grantedBy, type ScopeRules } from './scopes.ts'
-import { TokenRights } from './token-rights.ts'
+import { TokenRights } from './token-permissions.ts'
 import type { Claims } from './wildcard.ts'
 
 const RULES: ScopeRules = {

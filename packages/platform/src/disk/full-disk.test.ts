@@ -8,7 +8,7 @@ import { crc32 } from 'node:zlib'
 import { DiskFullError, type LogFields, SILENT_LOG } from '@warren/kernel'
 import { RaftLog } from '@warren/storage'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
-import { diskAdvice, troubleText } from './disk-trouble.ts'
+import { diskAdvice, troubleText } from './disk-errors.ts'
 import { NodeDisk } from './node-disk.ts'
 
 const path = mkdtempSync(join(tmpdir(), 'full-disk-'))

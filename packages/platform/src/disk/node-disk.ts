@@ -9,7 +9,7 @@ import { basename, join } from 'node:path'
 import { assert, type Disk, type DiskDone, type DiskFile, DiskFullError, type Log } from '@warren/kernel'
 import { whenDescriptorFree } from '../resources/file-descriptors.ts'
 import { freeDiskSpace } from '../resources/free-disk-space.ts'
-import { fileError, RoomWaiter, readError } from './disk-trouble.ts'
+import { fileError, RoomWaiter, readError } from './disk-errors.ts'
 
 /**
  * Zeroes are written and synced in pieces of this size, so that a sync of messages waits behind one piece and not a

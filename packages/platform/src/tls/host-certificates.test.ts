@@ -7,7 +7,7 @@ import { SILENT_LOG } from '@warren/kernel'
 import { Authority } from '@warren/testkit/certificates'
 import { until } from '@warren/testkit/nodes'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { CertificateKeeper } from './certificate-keeper.ts'
+import { CertificateKeeper } from './certificate-reloader.ts'
 import { guardedOptions, guardTls } from './tls-guard.ts'
 
 const AUTHORITY_CONF = `[ca]

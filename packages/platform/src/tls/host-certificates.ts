@@ -1,7 +1,7 @@
 /** Certificates selected by server name (SNI). A client that names no configured host gets the listener's default. */
 import { createSecureContext, type SecureContext } from 'node:tls'
-import type { KeeperOptions } from './certificate-keeper.ts'
-import { CertificateKeeper } from './certificate-keeper.ts'
+import type { KeeperOptions } from './certificate-reloader.ts'
+import { CertificateKeeper } from './certificate-reloader.ts'
 
 export class HostCertificates {
   readonly #keepers = new Map<string, CertificateKeeper>()

@@ -8,7 +8,7 @@ import type { TlsConfig } from '@warren/config'
 import type { Log } from '@warren/kernel'
 import { nameLine } from '@warren/rpc'
 import { RepeatedLines } from '../logging/repeated-lines.ts'
-import type { CertificateKeeper } from './certificate-keeper.ts'
+import type { CertificateKeeper } from './certificate-reloader.ts'
 import { intermediateCount } from './trust.ts'
 
 /** For the constructor of the server that `guardTls` is given. */

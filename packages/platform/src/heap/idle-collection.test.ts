@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { CalmHeap } from './calm-collection.ts'
+import { CalmHeap } from './idle-collection.ts'
 
 const MIB = 1024 * 1024
 

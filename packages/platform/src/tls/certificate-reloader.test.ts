@@ -4,7 +4,7 @@ import { createServer } from 'node:tls'
 import { SILENT_LOG } from '@warren/kernel'
 import { Authority } from '@warren/testkit/certificates'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { CertificateKeeper } from './certificate-keeper.ts'
+import { CertificateKeeper } from './certificate-reloader.ts'
 
 const authority = new Authority()
 const [certFile, keyFile, listFile] = [authority.file('server'), authority.file('server-key'), authority.file('list')]
