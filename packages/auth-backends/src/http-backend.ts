@@ -29,7 +29,7 @@ export class HttpBackend implements AuthBackend {
       const [word, ...tags] = answer?.split(/\s+/) ?? []
       if (answer === undefined) done({ kind: 'refused', reason: 'the request to the HTTP service failed' })
       else if (word !== 'allow') done({ kind: 'refused', reason: 'denied by the HTTP service' })
-      else done({ kind: 'accepted', name: user, tags, rights: this.#rights({ user, tags, peerHost }) })
+      else done({ kind: 'accepted', name: user, tags, rights: this.#permissions({ user, tags, peerHost }) })
     })
   }
 
@@ -37,7 +37,7 @@ export class HttpBackend implements AuthBackend {
     this.#client.close()
   }
 
-  #rights(who: Who): CachedPermissions {
+  #permissions(who: Requester): CachedPermissions {
     return new CachedPermissions({
       ...this.#dependencies,
       ask: (question, answer) => {
@@ -66,14 +66,14 @@ export class HttpBackend implements AuthBackend {
   }
 }
 
-interface Who {
+interface Requester {
   readonly user: string
   readonly tags: readonly string[]
   readonly peerHost: string
 }
 
 /** The parameters that RabbitMQ sends, in its order. */
-function parametersOf(question: Question, { user, tags, peerHost }: Who): Parameters {
+function parametersOf(question: Question, { user, tags, peerHost }: Requester): Parameters {
   const { vhost } = question
   const who = [
     ['username', user],

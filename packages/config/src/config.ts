@@ -52,8 +52,8 @@ type Derived =
   | keyof ReturnType<typeof oauth2Settings>
   | keyof ReturnType<typeof singleSignOnSettings>
   | keyof ReturnType<typeof ldapSettings>
-  | 'strangersMax'
-  | 'strangersPerAddressMax'
+  | 'unauthenticatedMax'
+  | 'unauthenticatedPerAddressMax'
   | Exclude<keyof ReturnType<typeof logSettings>, 'logLevel' | 'logFormat' | 'auditDirectory'>
   | Exclude<keyof ReturnType<typeof partitionSettings>, 'salvage'>
 
@@ -159,7 +159,10 @@ export function assembleConfig(values: SettingValues, dependencies: Dependencies
     amqpListeners: Object.freeze(amqpListeners),
     clusterPort: values.clusterPort ?? clusterPortBeside(amqpListeners, problems),
     loopbackUsers: Object.freeze(namesOf(values.loopbackUsers) ?? [GUEST]),
-    preLoginLimits: Object.freeze({ inAll: values.strangersMax, perAddress: values.strangersPerAddressMax }),
+    preLoginLimits: Object.freeze({
+      inAll: values.unauthenticatedMax,
+      perAddress: values.unauthenticatedPerAddressMax,
+    }),
     backends,
     httpBackend: httpBackendOf(values, { absolute, problems, warnings }),
     ldap: ldapOf(values, { absolute, isUsed: uses(backends, 'ldap'), problems, warnings }),

@@ -27,15 +27,16 @@ interface GivenCookie {
  * Uses the cookie from the environment, and writes it to a missing cookie file for ctl. If ctl cannot get this cookie
  * from the file, the callback receives the reason.
  */
-export function useCookie(given: GivenCookie, tell: (text: string) => void): Result<Buffer, string> {
+export function useCookie(given: GivenCookie, warn: (text: string) => void): Result<Buffer, string> {
   const { file, isFileNamed } = given
   const cookie = checkCookie('RABBITMQ_ERLANG_COOKIE', given.cookie.trim())
   if (!cookie.ok) return cookie
   const found = readCookie(file)
   if (found !== undefined && isFileNamed) return found
   const kept = found ?? writeCookie(file, cookie.value.toString())
-  if (!kept.ok) tell(kept.error)
-  else if (kept.value !== undefined && !cookie.value.equals(kept.value)) tell(`Cookie file ${file} contains a different cookie`)
+  if (!kept.ok) warn(kept.error)
+  else if (kept.value !== undefined && !cookie.value.equals(kept.value))
+    warn(`Cookie file ${file} contains a different cookie`)
   return cookie
 }
 

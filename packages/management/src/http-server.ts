@@ -75,8 +75,8 @@ export class HttpServer {
     this.#server.setTimeout(idleMs, (socket: Socket) => {
       const [first] = pending.get(socket) ?? []
       // The client is not idle while it waits for the node, for example during a long import.
-      const isOurTurn = first?.req.complete === true && !first.headersSent
-      if (!isOurTurn) socket.destroy()
+      const awaitsResponse = first?.req.complete === true && !first.headersSent
+      if (!awaitsResponse) socket.destroy()
     })
   }
 

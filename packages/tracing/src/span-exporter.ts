@@ -20,7 +20,7 @@ const ATTEMPTS_MAX = 5
 const PAUSE_MS = 1_000
 const QUOTED_LENGTH_MAX = 200
 /** How long a stopping node tries to send the remaining spans. */
-const FAREWELL_MS = 2_000
+const STOP_TIMEOUT_MS = 2_000
 
 interface SpanCounts {
   readonly sent: number
@@ -43,12 +43,12 @@ export class SpanExporter implements SpanSink {
   #waiting: Span[] = []
   #sending: Promise<void> | undefined = undefined
   /** Ends the current pause early. */
-  #hurry: (() => void) | undefined = undefined
+  #endPause: (() => void) | undefined = undefined
   #isStopping = false
   /** Set when the node stops and the collector does not respond. */
   #hasGivenUp = false
   /** Spans lost since the outage was logged, or undefined while there is no outage. */
-  #lostInTrouble: number | undefined = undefined
+  #lostInOutage: number | undefined = undefined
 
   constructor(options: SpanExporterOptions) {
     this.#options = options
@@ -57,7 +57,7 @@ export class SpanExporter implements SpanSink {
 
   take(span: Span): void {
     const isFull = this.#waiting.length >= WAITING_MAX
-    if (isFull) this.#trouble('the span buffer is full')
+    if (isFull) this.#outageBegan('the span buffer is full')
     if (isFull || this.#isStopping) {
       this.#lose(1)
       return
@@ -73,13 +73,13 @@ export class SpanExporter implements SpanSink {
   /** Sends the remaining spans, if that is quick. */
   async stop(): Promise<void> {
     this.#isStopping = true
-    this.#hurry?.()
-    const patience = setTimeout(() => {
+    this.#endPause?.()
+    const deadline = setTimeout(() => {
       this.#hasGivenUp = true
       this.#collector?.close() // Aborts the request in progress.
-    }, FAREWELL_MS)
+    }, STOP_TIMEOUT_MS)
     await this.#sending
-    clearTimeout(patience)
+    clearTimeout(deadline)
     this.#collector?.close()
   }
 
@@ -90,7 +90,7 @@ export class SpanExporter implements SpanSink {
       this.#waiting = this.#waiting.slice(BATCH_MAX)
       await this.#sendBatch(batch).catch((error: unknown) => {
         // Spans contain text from clients, and a failure to encode them must not stop the node.
-        this.#trouble(errorMessage(error))
+        this.#outageBegan(errorMessage(error))
         this.#lose(batch.length)
       })
       if (this.#waiting.length < BATCH_MAX) await this.#pause(Math.min(GATHERING_MS, this.#pauseMs))
@@ -109,15 +109,15 @@ export class SpanExporter implements SpanSink {
         // OTLP forbids sending the rejected spans of a partial success again.
         const rejected = Math.min(batch.length, Math.max(0, answer.rejectedSpans))
         this.counts.sent += batch.length - rejected
-        if (rejected === 0) this.#troubleOver()
+        if (rejected === 0) this.#outageEnded()
         else
-          this.#trouble(
+          this.#outageBegan(
             `the collector rejected ${rejected} of ${batch.length} spans: ${answer.errorMessage.slice(0, QUOTED_LENGTH_MAX)}`,
           )
         this.#lose(rejected)
         return
       }
-      this.#trouble(answer.reason)
+      this.#outageBegan(answer.reason)
       if (answer.kind === 'refused' || attempt === ATTEMPTS_MAX || this.#isStopping) {
         this.#hasGivenUp = this.#isStopping
         this.#lose(batch.length)
@@ -143,30 +143,30 @@ export class SpanExporter implements SpanSink {
     return new Promise((resolve) => {
       const over = (): void => {
         clearTimeout(timer)
-        this.#hurry = undefined
+        this.#endPause = undefined
         resolve()
       }
       const timer = setTimeout(over, ms)
-      this.#hurry = over
+      this.#endPause = over
     })
   }
 
   #lose(spans: number): void {
     this.counts.lost += spans
-    if (this.#lostInTrouble !== undefined) this.#lostInTrouble += spans
+    if (this.#lostInOutage !== undefined) this.#lostInOutage += spans
   }
 
-  #trouble(reason: string): void {
-    if (this.#lostInTrouble !== undefined) return
-    this.#lostInTrouble = 0
+  #outageBegan(reason: string): void {
+    if (this.#lostInOutage !== undefined) return
+    this.#lostInOutage = 0
     const { config, log } = this.#options
     log.warn('trace export failed: spans may be dropped', { address: config.shownAddress, reason })
   }
 
-  #troubleOver(): void {
-    if (this.#lostInTrouble === undefined || this.#waiting.length > WAITING_MAX / 2) return
-    this.#options.log.info('trace export resumed', { lost: this.#lostInTrouble })
-    this.#lostInTrouble = undefined
+  #outageEnded(): void {
+    if (this.#lostInOutage === undefined || this.#waiting.length > WAITING_MAX / 2) return
+    this.#options.log.info('trace export resumed', { lost: this.#lostInOutage })
+    this.#lostInOutage = undefined
   }
 }
 
@@ -199,7 +199,8 @@ class NoCollector implements SpanOutlet {
   }
 
   lost(): void {
-    if (this.counts.lost === 0) this.#log.warn('tracing is enabled for a queue, but otlp.endpoint is not set: spans are dropped')
+    if (this.counts.lost === 0)
+      this.#log.warn('tracing is enabled for a queue, but otlp.endpoint is not set: spans are dropped')
     this.counts.lost += 1
   }
 

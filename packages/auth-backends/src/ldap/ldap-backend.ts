@@ -68,7 +68,7 @@ export class LdapBackend implements AuthBackend {
         return query !== undefined && (await allows(`tag ${at}`, query, {})) ? [String(tag)] : []
       }),
     )
-    return { kind: 'accepted', name, tags: tags.flat(), rights: this.#rights(allows) }
+    return { kind: 'accepted', name, tags: tags.flat(), rights: this.#permissions(allows) }
   }
 
   /** The password is checked by the server at every login; it is never cached here. */
@@ -127,7 +127,7 @@ export class LdapBackend implements AuthBackend {
     }
   }
 
-  #rights(allows: Allows): CachedPermissions {
+  #permissions(allows: Allows): CachedPermissions {
     return new CachedPermissions({
       ...this.#dependencies,
       ask: (question, answer) => {

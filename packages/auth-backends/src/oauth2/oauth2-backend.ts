@@ -6,7 +6,7 @@ import { decodeJwt } from 'jose'
 import type { BackendDependencies } from '../contract/backend-dependencies.ts'
 import { grantedBy, SCOPES_MAX } from './scopes.ts'
 import { TokenIssuer } from './token-issuer.ts'
-import { type TokenFacts, TokenRights, type TokenSource } from './token-permissions.ts'
+import { type TokenFacts, TokenPermissions, type TokenSource } from './token-permissions.ts'
 
 const TOKEN_BYTES_MAX = 65_536
 /** Tried after the preferred claims. RabbitMQ calls the user of a token without any of them `unknown`. */
@@ -35,7 +35,8 @@ export class Oauth2Backend implements AuthBackend, TokenSource {
       return
     }
     this.read(password).then(
-      (facts) => done({ kind: 'accepted', name: facts.name, tags: facts.tags, rights: new TokenRights(facts, this) }),
+      (facts) =>
+        done({ kind: 'accepted', name: facts.name, tags: facts.tags, rights: new TokenPermissions(facts, this) }),
       (error: unknown) => done({ kind: 'refused', reason: `the token was refused: ${errorMessage(error)}` }),
     )
   }

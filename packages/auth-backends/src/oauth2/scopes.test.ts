@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { grantedBy, type ScopeRules } from './scopes.ts'
-import { TokenRights } from './token-permissions.ts'
+import { TokenPermissions } from './token-permissions.ts'
 import type { Claims } from './wildcard.ts'
 
 const RULES: ScopeRules = {
@@ -11,9 +11,9 @@ const RULES: ScopeRules = {
   scopeAliases: new Map([['developer', ['rabbitmq.tag:management', 'rabbitmq.read:*/*']]]),
 }
 
-function rightsOf(claims: Claims): TokenRights {
+function rightsOf(claims: Claims): TokenPermissions {
   const facts = { tags: [], grants: [], ...grantedBy(claims, RULES), name: 'ann', expiresAtMs: 1 }
-  return new TokenRights(facts, { read: async () => facts, wallMs: () => 0, changed() {}, changesAt() {} })
+  return new TokenPermissions(facts, { read: async () => facts, wallMs: () => 0, changed() {}, changesAt() {} })
 }
 
 test.each([

@@ -19,7 +19,7 @@ export interface TokenSource {
   changesAt(wallMs: number): void
 }
 
-export class TokenRights implements BackendPermissions {
+export class TokenPermissions implements BackendPermissions {
   readonly isUnsettled = false
   readonly #source: TokenSource
   #facts: TokenFacts

@@ -150,7 +150,8 @@ function chosenResource(
 ): { readonly id: string | undefined; readonly options: KeyGroup } | undefined {
   for (const member of values.signOnResources?.keys() ?? []) {
     // Only `advanced.config` has `index`, which orders the servers in RabbitMQ's sign-in form.
-    const isKnown = isKnownKey(`${RESOURCES}.${member.replace(/(_params)\..+/, '$1.name')}`) || member.endsWith('.index')
+    const isKnown =
+      isKnownKey(`${RESOURCES}.${member.replace(/(_params)\..+/, '$1.name')}`) || member.endsWith('.index')
     if (!isKnown) problems.push(`${RESOURCES}.${member}: unknown key. CONFIG.md lists all keys.`)
   }
   const groups = KeyGroup.byName(RESOURCES, values.signOnResources, problems)

@@ -24,13 +24,13 @@ function connectionLimitSettings() {
       aliases: ['max_connections', 'ranch_connection_max'],
       defaultText: "as many as the process's open file limit allows",
     },
-    strangersMax: single({
+    unauthenticatedMax: single({
       key: 'connections_without_login_max',
       type: wholeNumber(10, 1e6, 10_000),
       default: 10_000,
       text: 'Maximum number of unauthenticated connections on all AMQP listeners. Further connections are closed at once.',
     }),
-    strangersPerAddressMax: single({
+    unauthenticatedPerAddressMax: single({
       key: 'connections_without_login_per_address_max',
       type: wholeNumber(1, 1e6, 2_000),
       default: 2_000,

@@ -291,13 +291,13 @@ export function versionsOf(
   asked: readonly (TlsVersion | 'old')[],
   { problems, warnings }: TlsDependencies,
 ): Pick<TlsConfig, 'minVersion' | 'maxVersion'> {
-  const spoken = asked.filter((version) => version !== 'old').toSorted()
-  if (asked.length > 0 && spoken.length === 0) {
+  const supported = asked.filter((version) => version !== 'old').toSorted()
+  if (asked.length > 0 && supported.length === 0) {
     problems.push(`${key}.versions: none of these versions is supported. Use tlsv1.3, tlsv1.2 or both`)
-  } else if (spoken.length < asked.length) {
+  } else if (supported.length < asked.length) {
     warnings.push(`${key}.versions: TLS versions before 1.2 are not supported; peers that need them cannot connect`)
   }
-  return { minVersion: spoken[0] ?? 'TLSv1.2', maxVersion: spoken.at(-1) ?? 'TLSv1.3' }
+  return { minVersion: supported[0] ?? 'TLSv1.2', maxVersion: supported.at(-1) ?? 'TLSv1.3' }
 }
 
 export function ciphersOf(

@@ -79,12 +79,12 @@ export interface TlsPorts {
 
 export type TlsPort = Address & { readonly tls: TlsConfig }
 
-interface Wished {
+interface OptionalAddress {
   readonly host?: string | undefined
   readonly port?: number | undefined
 }
 
-interface Around {
+interface TlsPortDependencies {
   readonly absolute: (file: string) => string
   /** The ports that environment variables enable. */
   readonly fromVariables: { readonly clients: number | undefined; readonly http: number | undefined }
@@ -92,7 +92,7 @@ interface Around {
   readonly warnings: string[]
 }
 
-export function tlsPortsOf(values: TlsPortValues, dependencies: Around): TlsPorts {
+export function tlsPortsOf(values: TlsPortValues, dependencies: TlsPortDependencies): TlsPorts {
   const named = [...(values.tlsListeners?.values() ?? [])]
   const isAsked = values.tlsListeners === undefined && dependencies.fromVariables.clients !== undefined
   const tlsListeners = isAsked
@@ -103,7 +103,7 @@ export function tlsPortsOf(values: TlsPortValues, dependencies: Around): TlsPort
       'ssl_options are set, but there is no TLS listener: listeners.ssl.default = 5671 opens one',
     )
   }
-  const port = (group: TlsGroup, address: Wished): TlsPort | undefined => {
+  const port = (group: TlsGroup, address: OptionalAddress): TlsPort | undefined => {
     if (address.port === undefined) return undefined
     const tls = tlsOf(group, values, dependencies)
     return tls && Object.freeze({ host: address.host, port: address.port, tls })

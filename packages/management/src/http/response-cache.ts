@@ -5,7 +5,7 @@ import { gzip } from 'node:zlib'
 import { chunksOf, type Reply } from './reply.ts'
 
 const compress = promisify(gzip)
-const ANSWERS_MAX = 200
+const RESPONSES_MAX = 200
 
 interface Shared {
   readonly requestedAtMs: number
@@ -13,21 +13,21 @@ interface Shared {
 }
 
 export class ResponseCache {
-  readonly #answers = new Map<string, Shared>()
+  readonly #responses = new Map<string, Shared>()
 
   /** Returns the response that was requested less than `ageMs` ago, or a new one. Rejects if `make` does. */
   get(key: string, ageMs: number, make: () => Promise<Reply>): Promise<Reply> {
     const nowMs = performance.now()
-    const known = this.#answers.get(key)
+    const known = this.#responses.get(key)
     if (known !== undefined && nowMs - known.requestedAtMs < ageMs) return known.reply
     const reply = make().then(compressed)
-    this.#answers.delete(key) // Keeps the map ordered by age.
-    this.#answers.set(key, { requestedAtMs: nowMs, reply })
-    for (const oldest of this.#answers.keys()) {
-      if (this.#answers.size <= ANSWERS_MAX) break
-      this.#answers.delete(oldest)
+    this.#responses.delete(key) // Keeps the map ordered by age.
+    this.#responses.set(key, { requestedAtMs: nowMs, reply })
+    for (const oldest of this.#responses.keys()) {
+      if (this.#responses.size <= RESPONSES_MAX) break
+      this.#responses.delete(oldest)
     }
-    reply.catch(() => this.#answers.delete(key))
+    reply.catch(() => this.#responses.delete(key))
     return reply
   }
 }

@@ -3,14 +3,14 @@ import { constants } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Disk, DiskFullError, errorMessage, type Log, UnreadableError } from '@warren/kernel'
 
-const ROOM_AGAIN_MS = 1000
+const RETRY_MS = 1000
 /** The full disk is logged again at this interval, because it may stay full for days. */
-const SAY_AGAIN_MS = 60_000
+const LOG_INTERVAL_MS = 60_000
 
 const ADVICE: Readonly<Record<string, string>> = {
   ENOSPC: 'the file system is full: free up disk space',
   EDQUOT: "the disk quota of the node's user is exceeded: raise it, or free up disk space",
-  EIO: "disk I/O error: check the system log (dmesg) and replace the disk",
+  EIO: 'disk I/O error: check the system log (dmesg) and replace the disk',
   EROFS: 'the file system is read-only, possibly after a disk error: check dmesg and remount it',
 }
 
@@ -31,7 +31,7 @@ export function diskAdvice(error: unknown): string | undefined {
 }
 
 /** An error and its causes on one line, with the advice. */
-export function troubleText(error: unknown): string {
+export function errorWithAdvice(error: unknown): string {
   const texts: string[] = []
   for (let at = error; at !== undefined; at = at instanceof Error ? at.cause : undefined) {
     const text = errorMessage(at)
@@ -61,7 +61,7 @@ export function readError(path: string, error: unknown): Error {
 }
 
 /** Retries `change` while the disk is full, without a deadline. */
-export async function whenRoom<T>(disk: Pick<Disk, 'roomLater'>, change: () => Promise<T>): Promise<T> {
+export async function retryWhileFull<T>(disk: Pick<Disk, 'roomLater'>, change: () => Promise<T>): Promise<T> {
   for (;;) {
     try {
       return await change()
@@ -73,16 +73,16 @@ export async function whenRoom<T>(disk: Pick<Disk, 'roomLater'>, change: () => P
 }
 
 /** Waits for one retry interval, then returns the boot failure for a full disk. Rethrows any other error. */
-export async function noRoomToStart(disk: Pick<Disk, 'roomLater'>, error: unknown): Promise<BootFailed> {
+export async function fullDiskBootFailure(disk: Pick<Disk, 'roomLater'>, error: unknown): Promise<BootFailed> {
   if (!(error instanceof DiskFullError)) throw error
-  await disk.waitForSpace(error)
-  return { kind: 'bootFailed', text: troubleText(error) }
+  await disk.roomLater(error)
+  return { kind: 'bootFailed', text: errorWithAdvice(error) }
 }
 
 /** Waits before a retry on a full disk, and logs the condition at most once a minute. */
-export class RoomWaiter {
+export class DiskSpaceWaiter {
   readonly #log: Log | undefined
-  #saidAtMs = Number.NEGATIVE_INFINITY
+  #loggedAtMs = Number.NEGATIVE_INFINITY
 
   constructor(log: Log | undefined) {
     this.#log = log
@@ -90,10 +90,10 @@ export class RoomWaiter {
 
   async wait(missing: DiskFullError): Promise<void> {
     const nowMs = performance.now()
-    if (nowMs - this.#saidAtMs > SAY_AGAIN_MS) {
-      this.#saidAtMs = nowMs
-      this.#log?.error('disk is full: waiting for free space', { reason: troubleText(missing) })
+    if (nowMs - this.#loggedAtMs > LOG_INTERVAL_MS) {
+      this.#loggedAtMs = nowMs
+      this.#log?.error('disk is full: waiting for free space', { reason: errorWithAdvice(missing) })
     }
-    await sleep(ROOM_AGAIN_MS)
+    await sleep(RETRY_MS)
   }
 }

@@ -8,7 +8,7 @@ import { crc32 } from 'node:zlib'
 import { DiskFullError, type LogFields, SILENT_LOG } from '@warren/kernel'
 import { RaftLog } from '@warren/storage'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
-import { diskAdvice, troubleText } from './disk-errors.ts'
+import { diskAdvice, errorWithAdvice } from './disk-errors.ts'
 import { NodeDisk } from './node-disk.ts'
 
 const path = mkdtempSync(join(tmpdir(), 'full-disk-'))
@@ -45,8 +45,8 @@ describe.runIf(isMounted)('a full disk', () => {
     const disk = await NodeDisk.open(path)
     const error: unknown = await disk.replaceFile('kept', Buffer.alloc(2_000_000)).catch((reason: unknown) => reason)
     expect(error).toBeInstanceOf(DiskFullError)
-    expect(troubleText(error)).toContain(join(path, 'kept'))
-    expect(troubleText(error)).toMatch(/ENOSPC.*free up disk space/)
+    expect(errorWithAdvice(error)).toContain(join(path, 'kept'))
+    expect(errorWithAdvice(error)).toMatch(/ENOSPC.*free up disk space/)
     expect((await disk.readFile('kept'))?.length).toBe(100_000)
     expect(await readdir(path)).not.toContain('kept.tmp')
   })
@@ -73,7 +73,7 @@ describe.runIf(isMounted)('a full disk', () => {
 test('advice is found behind the causes of an error', () => {
   const cause = Object.assign(new Error('EIO: i/o error, write'), { code: 'EIO' })
   const error = new Error('writing the log failed', { cause: new Error('/data/a: EIO: i/o error, write', { cause }) })
-  expect(troubleText(error)).toBe(`writing the log failed: /data/a: EIO: i/o error, write (${diskAdvice(error)})`)
+  expect(errorWithAdvice(error)).toBe(`writing the log failed: /data/a: EIO: i/o error, write (${diskAdvice(error)})`)
   expect(diskAdvice(error)).toContain('dmesg')
   expect(diskAdvice(new Error('another'))).toBeUndefined()
 })

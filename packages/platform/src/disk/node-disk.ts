@@ -9,7 +9,7 @@ import { basename, join } from 'node:path'
 import { assert, type Disk, type DiskDone, type DiskFile, DiskFullError, type Log } from '@warren/kernel'
 import { whenDescriptorFree } from '../resources/file-descriptors.ts'
 import { freeDiskSpace } from '../resources/free-disk-space.ts'
-import { fileError, RoomWaiter, readError } from './disk-errors.ts'
+import { DiskSpaceWaiter, fileError, readError } from './disk-errors.ts'
 
 /**
  * Zeroes are written and synced in pieces of this size, so that a sync of messages waits behind one piece and not a
@@ -29,7 +29,7 @@ export class NodeDisk implements Disk {
   /** Covers this directory and all directories below it. */
   readonly counts: DiskCounts
   readonly #path: string
-  readonly #room: RoomWaiter
+  readonly #spaceWaiter: DiskSpaceWaiter
 
   /**
    * Creates the directory if it is absent, and removes the temporary files that a crash left. Afterwards its entries
@@ -37,22 +37,22 @@ export class NodeDisk implements Disk {
    * reported to `log`.
    */
   static open(path: string, log?: Log): Promise<NodeDisk> {
-    return NodeDisk.#open(path, new RoomWaiter(log), new DiskCounts())
+    return NodeDisk.#open(path, new DiskSpaceWaiter(log), new DiskCounts())
   }
 
-  static async #open(path: string, room: RoomWaiter, counts: DiskCounts): Promise<NodeDisk> {
+  static async #open(path: string, spaceWaiter: DiskSpaceWaiter, counts: DiskCounts): Promise<NodeDisk> {
     await mkdir(path, { recursive: true, mode: 0o700 })
     for (const { name } of await listEntries(path))
       if (name.endsWith(TEMPORARY)) await rm(join(path, name), { force: true })
     await syncDirectoryAt(path, counts)
     await syncDirectoryAt(join(path, '..'), counts)
-    return new NodeDisk(path, room, counts)
+    return new NodeDisk(path, spaceWaiter, counts)
   }
 
-  private constructor(path: string, room: RoomWaiter, counts: DiskCounts) {
+  private constructor(path: string, spaceWaiter: DiskSpaceWaiter, counts: DiskCounts) {
     this.counts = counts
     this.#path = path
-    this.#room = room
+    this.#spaceWaiter = spaceWaiter
   }
 
   async list(): Promise<readonly string[]> {
@@ -117,11 +117,11 @@ export class NodeDisk implements Disk {
   }
 
   async subdirectory(name: string): Promise<Disk> {
-    return NodeDisk.#open(this.#pathOf(name), this.#room, this.counts)
+    return NodeDisk.#open(this.#pathOf(name), this.#spaceWaiter, this.counts)
   }
 
-  waitForSpace(missing: DiskFullError): Promise<void> {
-    return this.#room.wait(missing)
+  roomLater(missing: DiskFullError): Promise<void> {
+    return this.#spaceWaiter.wait(missing)
   }
 
   #pathOf(name: string): string {
@@ -154,9 +154,9 @@ class NodeDiskFile implements DiskFile {
    * Counts the operations that may have left data that is not durable, starting with the writes of the previous
    * process.
    */
-  #soiled = 1
+  #dirtyCount = 1
   /** How many of those operations have been synced. */
-  #cleaned = 0
+  #syncedCount = 0
   #writesUnderWay = 0
 
   constructor({ path, handle, writing, counts }: OpenFile) {
@@ -173,7 +173,7 @@ class NodeDiskFile implements DiskFile {
     this.#writesUnderWay += 1
     writev(this.#writing.fd, buffers, offset, (error, written) => {
       this.#writesUnderWay -= 1
-      if (error !== null || written < total || SYNCED_WRITES === 0) this.#soiled += 1
+      if (error !== null || written < total || SYNCED_WRITES === 0) this.#dirtyCount += 1
       if (error !== null) return done(fileError(this.#path, error))
       this.#wrote(startedMs, written)
       if (written === total) return done(undefined)
@@ -184,15 +184,15 @@ class NodeDiskFile implements DiskFile {
   }
 
   sync(done: DiskDone): void {
-    const soiled = this.#soiled
-    if (this.#cleaned === soiled && this.#writesUnderWay === 0) {
+    const dirtyCount = this.#dirtyCount
+    if (this.#syncedCount === dirtyCount && this.#writesUnderWay === 0) {
       done(undefined)
       return
     }
     const startedMs = performance.now()
     fdatasync(this.#handle.fd, (error) => {
       if (error !== null) return done(fileError(this.#path, error))
-      this.#cleaned = Math.max(this.#cleaned, soiled)
+      this.#syncedCount = Math.max(this.#syncedCount, dirtyCount)
       this.#counts.syncs.add(startedMs)
       done(undefined)
     })
@@ -221,9 +221,11 @@ class NodeDiskFile implements DiskFile {
     const from = await this.size()
     // Finding out by filling the disk would take the remaining space from this log's last blocks and from Raft's log.
     if (bytes - from > ZERO_BYTES && bytes - from > (await freeBytes(this.#path))) {
-      throw new DiskFullError(`${this.#path}: not enough disk space for ${bytes - from} more bytes`, { cause: NO_SPACE })
+      throw new DiskFullError(`${this.#path}: not enough disk space for ${bytes - from} more bytes`, {
+        cause: NO_SPACE,
+      })
     }
-    this.#soiled += 1
+    this.#dirtyCount += 1
     try {
       await this.#fillWithZeroes(from, bytes)
     } catch (error) {

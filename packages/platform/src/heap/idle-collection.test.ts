@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
-import { CalmHeap } from './idle-collection.ts'
+import { IdleHeap } from './idle-collection.ts'
 
 const MIB = 1024 * 1024
 
 test('a heap that has grown is collected once the node is at rest, and once only', () => {
-  const heap = new CalmHeap()
+  const heap = new IdleHeap()
   expect(heap.isDue(50 * MIB, 50 * MIB, 0.01)).toBe(false)
   expect(heap.isDue(90 * MIB, 90 * MIB, 0.9)).toBe(false)
   expect(heap.isDue(90 * MIB, 90 * MIB, 0.01)).toBe(false) // It may be between two crowds.
@@ -14,7 +14,7 @@ test('a heap that has grown is collected once the node is at rest, and once only
 })
 
 test('nobody waits for the collection of a large heap', () => {
-  const heap = new CalmHeap()
+  const heap = new IdleHeap()
   heap.isDue(50 * MIB, 50 * MIB, 0)
   expect(heap.isDue(500 * MIB, 500 * MIB, 0)).toBe(false)
 })

@@ -14,19 +14,19 @@ const GROWN_BYTES = 32 * 1024 * 1024
 /** Collecting a larger heap would stall the remaining clients for too long. */
 const HEAP_BYTES_MAX = 192 * 1024 * 1024
 /** The event loop utilisation up to which the node counts as idle. */
-const CALM_SHARE = 0.1
+const IDLE_SHARE = 0.1
 
 /** Decides, once per sample, whether a collection is worthwhile. */
-export class CalmHeap {
+export class IdleHeap {
   /** The lowest memory use since the last collection. */
   #leastBytes = Number.POSITIVE_INFINITY
-  #wasCalm = false
+  #wasIdle = false
 
   isDue(heapBytes: number, usedBytes: number, busyShare: number): boolean {
-    const wasCalm = this.#wasCalm
-    this.#wasCalm = busyShare <= CALM_SHARE
+    const wasIdle = this.#wasIdle
+    this.#wasIdle = busyShare <= IDLE_SHARE
     this.#leastBytes = Math.min(this.#leastBytes, usedBytes)
-    return wasCalm && this.#wasCalm && heapBytes <= HEAP_BYTES_MAX && usedBytes - this.#leastBytes >= GROWN_BYTES
+    return wasIdle && this.#wasIdle && heapBytes <= HEAP_BYTES_MAX && usedBytes - this.#leastBytes >= GROWN_BYTES
   }
 
   /** Records the memory that is still in use after a collection. */
@@ -35,15 +35,15 @@ export class CalmHeap {
   }
 }
 
-export class CalmCollection {
-  readonly #heap = new CalmHeap()
+export class IdleCollection {
+  readonly #heap = new IdleHeap()
   #loop = performance.eventLoopUtilization()
 
   constructor() {
-    setInterval(() => this.#look(), SAMPLE_MS).unref()
+    setInterval(() => this.#sample(), SAMPLE_MS).unref()
   }
 
-  #look(): void {
+  #sample(): void {
     const loop = performance.eventLoopUtilization()
     const { utilization } = performance.eventLoopUtilization(loop, this.#loop)
     this.#loop = loop

@@ -113,22 +113,22 @@ class PinoLog implements Log {
   }
 
   debug(text: string, fields?: LogFields): void {
-    if (this.#lets('debug')) this.#logger.debug(this.#plain(fields), text)
+    if (this.#isEnabled('debug')) this.#logger.debug(this.#plain(fields), text)
   }
   info(text: string, fields?: LogFields): void {
-    if (this.#lets('info')) this.#logger.info(this.#plain(fields), text)
+    if (this.#isEnabled('info')) this.#logger.info(this.#plain(fields), text)
   }
   warn(text: string, fields?: LogFields): void {
-    if (this.#lets('warn')) this.#logger.warn(this.#plain(fields), text)
+    if (this.#isEnabled('warn')) this.#logger.warn(this.#plain(fields), text)
   }
   error(text: string, fields?: LogFields): void {
-    if (this.#lets('error')) this.#logger.error(this.#plain(fields), text)
+    if (this.#isEnabled('error')) this.#logger.error(this.#plain(fields), text)
   }
   scope(name: string): Log {
     return new PinoLog(this.#root, this.#root.child({ scope: name }), { ...this.#options, scope: name })
   }
 
-  #lets(level: LogLevel): boolean {
+  #isEnabled(level: LogLevel): boolean {
     const { scopeLevels, scope, control } = this.#options
     return WEIGHTS[level] >= WEIGHTS[scopeLevels[scope] ?? control.level]
   }

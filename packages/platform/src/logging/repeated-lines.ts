@@ -7,7 +7,7 @@ import type { Log } from '@warren/kernel'
 const AGAIN_MS = 60_000
 const KINDS_MAX = 1_000
 
-type Kind = { loggedAtMs: number; unsaid: number }
+type Kind = { loggedAtMs: number; suppressed: number }
 
 export class RepeatedLines {
   readonly #log: Log
@@ -25,12 +25,12 @@ export class RepeatedLines {
     const key = `${text} ${peer.replace(/:\d+$/, '')} ${reason}`
     const kind = this.#kinds.get(key)
     if (kind !== undefined && nowMs < kind.loggedAtMs + AGAIN_MS) {
-      kind.unsaid += 1
+      kind.suppressed += 1
       return
     }
     if (kind === undefined && this.#kinds.size >= KINDS_MAX) this.#kinds.clear()
-    this.#kinds.set(key, { loggedAtMs: nowMs, unsaid: 0 })
-    const times = kind === undefined || kind.unsaid === 0 ? {} : { alsoBefore: kind.unsaid }
+    this.#kinds.set(key, { loggedAtMs: nowMs, suppressed: 0 })
+    const times = kind === undefined || kind.suppressed === 0 ? {} : { alsoBefore: kind.suppressed }
     this.#log.warn(text, { peer, reason, ...times })
   }
 }

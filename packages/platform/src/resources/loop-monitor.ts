@@ -42,17 +42,17 @@ export class LoopMonitor {
   /** The maxima of the current second. */
   #longest = NOTHING
   #activeMs = activeMs()
-  #cpuMs = processorMs()
+  #cpuMs = threadCpuMs()
 
   constructor(log: Log) {
     this.#log = log
     this.#secondTimer = setInterval(() => this.#endSecond(), SECOND_MS).unref()
-    this.#timer = this.#lookLater(PERIOD_MS.idle)
+    this.#timer = this.#sampleLater(PERIOD_MS.idle)
   }
 
   /** Includes the current second. */
   read(): LoopDelays {
-    this.#look()
+    this.#sample()
     const seconds = [...this.#seconds, this.#longest].slice(-SECONDS_KEPT)
     return {
       maxMsBySecond: seconds.map(({ delayMs }) => Math.round(delayMs)),
@@ -66,7 +66,7 @@ export class LoopMonitor {
   }
 
   #endSecond(): void {
-    this.#look()
+    this.#sample()
     const longest = this.#longest
     this.#longest = NOTHING
     this.#seconds.push(longest)
@@ -76,15 +76,15 @@ export class LoopMonitor {
     this.#log.warn('event loop stalled', { delayMs: Math.round(delayMs), cpuMs: Math.round(cpuMs) })
   }
 
-  #lookLater(periodMs: number): NodeJS.Timeout {
+  #sampleLater(periodMs: number): NodeJS.Timeout {
     return setTimeout(() => {
-      this.#timer = this.#lookLater(this.#look() > periodMs / 2 ? PERIOD_MS.busy : PERIOD_MS.idle)
+      this.#timer = this.#sampleLater(this.#sample() > periodMs / 2 ? PERIOD_MS.busy : PERIOD_MS.idle)
     }, periodMs).unref()
   }
 
   /** Returns the milliseconds for which the loop was busy since the previous sample. */
-  #look(): number {
-    const [active, cpu] = [activeMs(), processorMs()]
+  #sample(): number {
+    const [active, cpu] = [activeMs(), threadCpuMs()]
     const delayMs = active - this.#activeMs
     const cpuMs = Math.min(delayMs, cpu - this.#cpuMs)
     this.#activeMs = active
@@ -100,7 +100,7 @@ function activeMs(): number {
   return performance.eventLoopUtilization().active
 }
 
-function processorMs(): number {
+function threadCpuMs(): number {
   const { user, system } = CPU_USAGE()
   return (user + system) / 1000
 }

@@ -22,23 +22,23 @@ interface FenceOptions {
   readonly log: Log
 }
 
-type Held = { readonly go: () => void; readonly drop: () => void }
+type Deferred = { readonly go: () => void; readonly drop: () => void }
 
 const BEATS = 8 // Clock readings per `staleMs`, so that an idle loop does not look stalled.
-const ASK_AGAIN_MS = 200
+const VERIFY_RETRY_MS = 200
 /** Short, because most waits for a Raft leader end with the next election. */
-const LOOK_AGAIN_MS = 10
+const INPUT_POLL_MS = 10
 
 export class Fence {
   readonly #options: FenceOptions
   readonly #timer: NodeJS.Timeout
   #beatsAtMs: readonly number[]
-  #waiting: Held[] = []
-  #inputs: Held[] = []
+  #waiting: Deferred[] = []
+  #inputs: Deferred[] = []
   #inputTimer: NodeJS.Timeout | undefined = undefined
   #isShut = false
   /** The number of stalls detected, including those while the fence was already shut. */
-  #gaps = 0
+  #stalls = 0
   #isStopped = false
 
   constructor(options: FenceOptions) {
@@ -50,7 +50,7 @@ export class Fence {
 
   /** True if output must be deferred with `wait`. */
   get isShut(): boolean {
-    if (!this.#isShut) this.#look()
+    if (!this.#isShut) this.#detectStall()
     return this.#isShut
   }
 
@@ -66,7 +66,7 @@ export class Fence {
 
   waitWithInput(go: () => void, drop: () => void): void {
     this.#inputs.push({ go, drop })
-    this.#lookAgain()
+    this.#pollInputs()
   }
 
   /** For when all clients are disconnected: drops everything that waits, and opens the fence for the close frames. */
@@ -82,11 +82,11 @@ export class Fence {
   }
 
   #beat(): void {
-    this.#look()
+    this.#detectStall()
     this.#beatsAtMs = this.#options.clocks.map((clock) => clock())
   }
 
-  #look(): void {
+  #detectStall(): void {
     const { clocks, staleMs, log } = this.#options
     if (this.#isStopped) return
     let missedMs = 0
@@ -94,7 +94,7 @@ export class Fence {
       missedMs = Math.max(missedMs, (clocks[i]?.() ?? 0) - (this.#beatsAtMs[i] ?? 0))
     }
     if (missedMs < staleMs) return
-    this.#gaps += 1
+    this.#stalls += 1
     this.#beatsAtMs = clocks.map((clock) => clock())
     if (this.#isShut) return
     this.#isShut = true
@@ -104,36 +104,36 @@ export class Fence {
 
   async #verify(): Promise<void> {
     while (this.#isShut) {
-      const gaps = this.#gaps
-      const isWell = await this.#options.verify()
-      this.#look() // A response that waited in the socket during another stall is stale.
-      if (isWell && this.#gaps !== gaps) continue
-      if (isWell) return this.#release('go')
-      await new Promise((resolve) => setTimeout(resolve, ASK_AGAIN_MS))
+      const stalls = this.#stalls
+      const isConfirmed = await this.#options.verify()
+      this.#detectStall() // A response that waited in the socket during another stall is stale.
+      if (isConfirmed && this.#stalls !== stalls) continue
+      if (isConfirmed) return this.#release('go')
+      await new Promise((resolve) => setTimeout(resolve, VERIFY_RETRY_MS))
     }
   }
 
   /** The fence stays shut during the callbacks, so output that they cause is queued behind the earlier output. */
   #release(how: 'go' | 'drop'): void {
     this.#beatsAtMs = this.#options.clocks.map((clock) => clock())
-    for (const held of this.#waiting) held[how]() // The list may grow during the loop.
+    for (const deferred of this.#waiting) deferred[how]() // The list may grow during the loop.
     this.#waiting = []
     this.#isShut = false
     if (how === 'drop' || this.#options.mayServe()) this.#releaseInputs(how)
   }
 
-  #lookAgain(): void {
+  #pollInputs(): void {
     this.#inputTimer ??= setTimeout(() => {
       this.#inputTimer = undefined
       if (this.#inputs.length === 0) return
-      if (this.isShut || !this.#options.mayServe()) this.#lookAgain()
+      if (this.isShut || !this.#options.mayServe()) this.#pollInputs()
       else this.#releaseInputs('go')
-    }, LOOK_AGAIN_MS)
+    }, INPUT_POLL_MS)
   }
 
   #releaseInputs(how: 'go' | 'drop'): void {
     const inputs = this.#inputs
     this.#inputs = []
-    for (const held of inputs) held[how]()
+    for (const deferred of inputs) deferred[how]()
   }
 }

@@ -9,7 +9,7 @@ import { connect } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Log } from '@warren/kernel'
 
-const PATIENCE_MS = 70_000
+const WAIT_MS_MAX = 70_000
 const TRY_AGAIN_MS = 500
 
 interface PortWait {
@@ -26,15 +26,15 @@ interface PortWait {
 /** Rejects with the error of `open`, without waiting if another process listens on the port. */
 export async function openWhenFree<T>(wait: PortWait, open: () => Promise<T>): Promise<T> {
   const { host = '::', port, log, isWanted = () => true } = wait
-  const deadlineMs = performance.now() + PATIENCE_MS
-  for (let isTold = false; ; isTold = true) {
+  const deadlineMs = performance.now() + WAIT_MS_MAX
+  for (let isLogged = false; ; isLogged = true) {
     try {
       return await open()
     } catch (error) {
       const isTaken = error instanceof Error && 'code' in error && error.code === 'EADDRINUSE'
       if (!isTaken || !isWanted() || performance.now() > deadlineMs) throw error
       if (await (wait.accepts ?? accepts)(port, host)) throw error
-      if (!isTold) {
+      if (!isLogged) {
         const advice = `reserve the port with net.ipv4.ip_local_reserved_ports=${port} on Linux`
         log.warn('listener port is in use by an outgoing connection: waiting for it to become free', { port, advice })
       }

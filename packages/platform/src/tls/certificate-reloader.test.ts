@@ -4,7 +4,7 @@ import { createServer } from 'node:tls'
 import { SILENT_LOG } from '@warren/kernel'
 import { Authority } from '@warren/testkit/certificates'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { CertificateKeeper } from './certificate-reloader.ts'
+import { CertificateReloader } from './certificate-reloader.ts'
 
 const authority = new Authority()
 const [certFile, keyFile, listFile] = [authority.file('server'), authority.file('server-key'), authority.file('list')]
@@ -40,7 +40,7 @@ test.each<[string, () => void, string]>([
 ])('after %s the previous certificate stays in use until the files are fixed', (_, damage, reason) => {
   writeFiles('/CN=first')
   const errors: unknown[] = []
-  const keeper = new CertificateKeeper({
+  const reloader = new CertificateReloader({
     purpose: 'AMQP listener',
     log: { ...SILENT_LOG, error: (_text, fields) => void errors.push(fields?.['reason']) },
     config: {
@@ -58,13 +58,13 @@ test.each<[string, () => void, string]>([
       revocationLists: [listFile],
     },
   })
-  onTestFinished(() => keeper.close())
-  const server = createServer(keeper.current.options)
-  keeper.onRenewed(({ options }) => server.setSecureContext(options))
+  onTestFinished(() => reloader.close())
+  const server = createServer(reloader.current.options)
+  reloader.onRenewed(({ options }) => server.setSecureContext(options))
   damage()
-  for (let i = 0; i < 3; i += 1) keeper.look()
-  expect([keeper.current.subject, errors]).toEqual(['CN=first', [expect.stringContaining(reason)]])
+  for (let i = 0; i < 3; i += 1) reloader.poll()
+  expect([reloader.current.subject, errors]).toEqual(['CN=first', [expect.stringContaining(reason)]])
   writeFiles('/CN=second')
-  keeper.look()
-  expect(keeper.current.subject).toBe('CN=second')
+  reloader.poll()
+  expect(reloader.current.subject).toBe('CN=second')
 })

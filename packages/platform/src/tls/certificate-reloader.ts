@@ -10,21 +10,21 @@ import { HostCertificates } from './host-certificates.ts'
 import { filesOf } from './revocation-lists.ts'
 import { readServerCertificate, type ServerCertificate } from './server-certificate.ts'
 
-const LOOK_MS = 5_000
+const POLL_MS = 5_000
 const DAY_MS = 86_400_000
 const EXPIRES_SOON_MS = 30 * DAY_MS
 
-export interface KeeperOptions {
+export interface ReloaderOptions {
   readonly config: TlsConfig
   /** Names the listener in log lines. */
   readonly purpose: string
   readonly log: Log
-  readonly lookMs?: number
+  readonly pollMs?: number
 }
 
 type Use = (certificate: ServerCertificate) => void
 
-export class CertificateKeeper {
+export class CertificateReloader {
   readonly config: TlsConfig
   readonly hosts: HostCertificates
   readonly #purpose: string
@@ -35,12 +35,12 @@ export class CertificateKeeper {
   /** The version of the files that was last loaded or reported as unusable. */
   #version: string
   /** The version of unusable files. They may be half written, so the error is logged only when it is seen twice. */
-  #unfit: string | undefined = undefined
+  #unusableVersion: string | undefined = undefined
   #warnedAtMs = Number.NEGATIVE_INFINITY
 
   /** Throws an error with one line per problem in the files. */
-  constructor({ config, purpose, log, lookMs = LOOK_MS }: KeeperOptions) {
-    this.hosts = new HostCertificates({ config, purpose, log, lookMs })
+  constructor({ config, purpose, log, pollMs = POLL_MS }: ReloaderOptions) {
+    this.hosts = new HostCertificates({ config, purpose, log, pollMs })
     this.config = config
     this.#purpose = purpose
     this.#log = log
@@ -48,7 +48,7 @@ export class CertificateKeeper {
     const read = readServerCertificate(config)
     if (!read.ok) throw new Error(read.error.map((text) => `TLS of the ${purpose}: ${text}`).join('\n'))
     this.#current = read.value
-    this.#timer = setInterval(() => this.look(), lookMs).unref()
+    this.#timer = setInterval(() => this.poll(), pollMs).unref()
     this.#logInUse('certificate in use')
   }
 
@@ -63,18 +63,18 @@ export class CertificateKeeper {
   }
 
   /** Reloads the files if they have changed. */
-  look(): void {
-    this.#warnOfEnd()
+  poll(): void {
+    this.#warnOfExpiry()
     const version = versionOf(this.config)
     if (version === this.#version) return
     const read = readServerCertificate(this.config)
     if (!read.ok) {
-      if (this.#unfit === version) {
+      if (this.#unusableVersion === version) {
         this.#version = version
         const fields = { port: this.#purpose, reason: read.error.join('; ') }
         this.#log.error('new certificate files are unusable: keeping the previous ones', fields)
       }
-      this.#unfit = version
+      this.#unusableVersion = version
       return
     }
     this.#version = version
@@ -94,11 +94,11 @@ export class CertificateKeeper {
     const { subject, expiresAtMs } = this.#current
     const expires = new Date(expiresAtMs).toISOString()
     this.#log.info(text, { port: this.#purpose, certificate: this.config.certFile, subject, expires })
-    this.#warnOfEnd()
+    this.#warnOfExpiry()
   }
 
   /** Warns at most once a day. */
-  #warnOfEnd(): void {
+  #warnOfExpiry(): void {
     const nowMs = Date.now()
     const { expiresAtMs } = this.#current
     if (expiresAtMs > nowMs + EXPIRES_SOON_MS || nowMs < this.#warnedAtMs + DAY_MS) return

@@ -7,7 +7,7 @@ import { SILENT_LOG } from '@warren/kernel'
 import { Authority } from '@warren/testkit/certificates'
 import { until } from '@warren/testkit/nodes'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { CertificateKeeper } from './certificate-reloader.ts'
+import { CertificateReloader } from './certificate-reloader.ts'
 import { guardedOptions, guardTls } from './tls-guard.ts'
 
 const AUTHORITY_CONF = `[ca]
@@ -21,7 +21,7 @@ default_md = sha256
 default_crl_days = 30
 `
 let authority: Authority
-let keeper: CertificateKeeper
+let reloader: CertificateReloader
 let server: Server
 const warnings: string[] = []
 
@@ -36,10 +36,10 @@ beforeAll(async () => {
     ...SILENT_LOG,
     warn: (text: string, fields?: object) => void warnings.push(`${text} ${JSON.stringify(fields)}`),
   }
-  keeper = new CertificateKeeper({
+  reloader = new CertificateReloader({
     purpose: 'test',
     log,
-    lookMs: 3_600_000,
+    pollMs: 3_600_000,
     config: {
       certFile: authority.file('server'),
       keyFile: authority.file('server-key'),
@@ -57,8 +57,8 @@ beforeAll(async () => {
       hosts: new Map([['mq.example.org', { certFile: authority.file('other'), keyFile: authority.file('other-key') }]]),
     },
   })
-  server = createServer(guardedOptions(keeper, 5_000))
-  guardTls(server, keeper, log)
+  server = createServer(guardedOptions(reloader, 5_000))
+  guardTls(server, reloader, log)
   server.on('secureConnection', (socket) => {
     if (!socket.destroyed) socket.end('welcome')
   })
@@ -66,7 +66,7 @@ beforeAll(async () => {
 })
 afterAll(() => {
   server?.close()
-  keeper?.close()
+  reloader?.close()
   authority?.remove()
 })
 
@@ -109,13 +109,15 @@ test('a certificate that was taken back lets nobody in, under any name of the ho
 test('a new list counts without a restart', async () => {
   expect((await visit('late')).said).toBe('welcome')
   revoke('late')
-  keeper.look()
+  reloader.poll()
   expect((await visit('late')).said).toBe('')
   expect((await visit('good')).said).toBe('welcome')
 })
 
 test('with client_renegotiation = false a TLS 1.2 client cannot renegotiate', async () => {
-  const listener = createServer(guardedOptions(keeper, 5_000), (socket) => socket.on('error', () => undefined).resume())
+  const listener = createServer(guardedOptions(reloader, 5_000), (socket) =>
+    socket.on('error', () => undefined).resume(),
+  )
   await new Promise<void>((listening) => listener.listen(0, '127.0.0.1', listening))
   const outcome = await new Promise((done) => {
     const address = { host: '127.0.0.1', port: (listener.address() as AddressInfo).port }

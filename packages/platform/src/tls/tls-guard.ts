@@ -8,11 +8,11 @@ import type { TlsConfig } from '@warren/config'
 import type { Log } from '@warren/kernel'
 import { nameLine } from '@warren/rpc'
 import { RepeatedLines } from '../logging/repeated-lines.ts'
-import type { CertificateKeeper } from './certificate-reloader.ts'
+import type { CertificateReloader } from './certificate-reloader.ts'
 import { intermediateCount } from './trust.ts'
 
 /** For the constructor of the server that `guardTls` is given. */
-export function guardedOptions({ current, config, hosts }: CertificateKeeper, handshakeMs: number): TlsOptions {
+export function guardedOptions({ current, config, hosts }: CertificateReloader, handshakeMs: number): TlsOptions {
   const { asksCertificate, needsCertificate } = config
   // With `rejectUnauthorized`, a client without a certificate gets the specific TLS alert for that.
   const asked = { requestCert: asksCertificate, rejectUnauthorized: needsCertificate }
@@ -34,7 +34,7 @@ interface Accepted {
  */
 export function guardTls(
   server: TlsServer,
-  keeper: CertificateKeeper,
+  reloader: CertificateReloader,
   log: Log,
   factsOf: (accepted: Socket) => Accepted = factsOfSocket,
 ): () => void {
@@ -50,7 +50,7 @@ export function guardTls(
   })
   server.prependListener('secureConnection', (socket) => {
     try {
-      const refusal = clientRefusal(socket, keeper.config)
+      const refusal = clientRefusal(socket, reloader.config)
       if (refusal !== undefined) failed(socket, refusal)
     } catch (error) {
       // Node parses the certificate only now, and any client can send a malformed one.
@@ -68,7 +68,7 @@ export function guardTls(
     log.debug('connection closed before a byte was sent', { address: addressOf(socket) })
     socket.destroy()
   })
-  return keeper.onRenewed(({ options }) => server.setSecureContext(options))
+  return reloader.onRenewed(({ options }) => server.setSecureContext(options))
 }
 
 function factsOfSocket({ remoteAddress, remotePort }: Socket): Accepted {
@@ -109,8 +109,8 @@ const CERTIFICATE_FAILURES: Readonly<Record<string, string>> = {
 
 /** Explains why the TLS handshake with a client failed, based on the error codes of OpenSSL and Node. */
 function brokenHandshakeText(error: NodeJS.ErrnoException, socket: TLSSocket): string {
-  const judged: unknown = socket.authorizationError // Node sets an error code, although the declared type is Error.
-  if (typeof judged === 'string') return certificateText(judged)
+  const verificationCode: unknown = socket.authorizationError // Node sets an error code, although the declared type is Error.
+  if (typeof verificationCode === 'string') return certificateText(verificationCode)
   const code = error.code ?? error.message
   return `${FAILURES.find(([pattern]) => pattern.test(code))?.[1] ?? 'the handshake failed'} (${code})`
 }

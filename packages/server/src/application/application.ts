@@ -25,14 +25,14 @@ import { type Disk, errorMessage, fail, type Lineage, type Log, type NodeId, ok,
 import type { MemberRecord, Metadata } from '@warren/model'
 import type { StartRefusal } from '@warren/operations'
 import {
-  type CertificateKeeper,
+  type CertificateReloader,
+  errorWithAdvice,
   hashPassword,
   NODE_CLOCK,
   NODE_PASSWORD_HASH,
   NODE_RANDOM,
   NODE_SECRETS,
   NODE_TIMERS,
-  troubleText,
 } from '@warren/platform'
 import { Broker, type BrokerOptions } from '@warren/session'
 import { MessageLog } from '@warren/storage'
@@ -67,7 +67,7 @@ export interface ApplicationOptions {
   readonly self: LocalMember
   readonly contacts: readonly Peer[]
   /** Undefined if no client listener uses TLS. */
-  readonly clientTls: CertificateKeeper | undefined
+  readonly clientTls: CertificateReloader | undefined
   readonly noteLogin: BrokerOptions['noteLogin']
   readonly lineage: Lineage | undefined
   /** Set for a forced start, which continues without the other members and removes those in `forget`. */
@@ -127,7 +127,7 @@ export class Application {
       return started.ok ? ok(new Application(started.value, undo)) : started
     } catch (error) {
       await unwind(undo, options.log)
-      return fail({ kind: 'bootFailed', text: troubleText(error) })
+      return fail({ kind: 'bootFailed', text: errorWithAdvice(error) })
     }
   }
 

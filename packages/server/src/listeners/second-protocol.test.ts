@@ -5,7 +5,7 @@ import { connect, type Socket } from 'node:net'
 import { connect as connectTls } from 'node:tls'
 import { AMQP_0_9_1 } from '@warren/amqp'
 import { SILENT_LOG } from '@warren/kernel'
-import { CertificateKeeper, Fence } from '@warren/platform'
+import { CertificateReloader, Fence } from '@warren/platform'
 import type { Protocol } from '@warren/session'
 import { Authority } from '@warren/testkit/certificates'
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
@@ -57,7 +57,7 @@ const HELLO: Protocol = {
 
 const authority = new Authority()
 authority.issue('server')
-const keeper = new CertificateKeeper({
+const keeper = new CertificateReloader({
   purpose: 'test listener',
   log: SILENT_LOG,
   config: {

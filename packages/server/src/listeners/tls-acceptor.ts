@@ -4,12 +4,12 @@ import { createServer, type Server, type TLSSocket } from 'node:tls'
 import type { TlsFacts } from '@warren/broker'
 import type { CertificateName } from '@warren/config'
 import type { Log } from '@warren/kernel'
-import type { CertificateKeeper } from '@warren/platform'
+import type { CertificateReloader } from '@warren/platform'
 import { acceptedSocket, awaitHello, guardedOptions, guardTls, HandshakeQueue, tlsFacts } from '@warren/platform'
 import type { Newcomer } from './tcp-listener.ts'
 
 export interface ListenerTls {
-  readonly keeper: CertificateKeeper
+  readonly keeper: CertificateReloader
   readonly handshakeMs: number
   /** The certificate field that holds the user name. */
   readonly userName: CertificateName

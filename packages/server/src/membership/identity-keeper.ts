@@ -3,7 +3,7 @@ import { type PartedMirror, rememberHistory } from '@warren/broker'
 import type { MetadataService, Peer, Superseded } from '@warren/cluster'
 import { type Disk, DiskFullError, type Incarnation, type NodeId, type QueueUid } from '@warren/kernel'
 import { FOUNDING_LINEAGE, type Metadata } from '@warren/model'
-import { whenRoom } from '@warren/platform'
+import { retryWhileFull } from '@warren/platform'
 import { rememberDefinitions } from '../partitions/lost-definitions.ts'
 import { type Identity, writeIdentity } from './identity.ts'
 
@@ -89,7 +89,7 @@ export class IdentityKeeper {
       const isSame = isOnlyDisc === wasOnlyDisc && lineage === followed && sameContacts(contacts, known)
       if (isSame && lacksMetadata !== true) return
       this.#now = { ...this.#now, contacts, isOnlyDisc, lineage, lacksMetadata: false }
-      void whenRoom(this.#files.disk, () => this.keep(this.#now)).catch(onFailure)
+      void retryWhileFull(this.#files.disk, () => this.keep(this.#now)).catch(onFailure)
     })
   }
 

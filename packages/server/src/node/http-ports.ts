@@ -5,7 +5,14 @@ import type { Config, TlsPort } from '@warren/config'
 import { errorMessage, type Log } from '@warren/kernel'
 import { HttpServer, type HttpsOptions, type RequestFact, type SetupLink, StatisticsSampler } from '@warren/management'
 import type { ListenerSnapshot, NodeControl } from '@warren/operations'
-import { CertificateKeeper, guardedOptions, guardTls, httpSocketsMax, NODE_CLOCK, openWhenFree } from '@warren/platform'
+import {
+  CertificateReloader,
+  guardedOptions,
+  guardTls,
+  httpSocketsMax,
+  NODE_CLOCK,
+  openWhenFree,
+} from '@warren/platform'
 import { LineFiles } from '../auditing/line-files.ts'
 
 /** As in RabbitMQ, there is one file per hour, named by UTC. */
@@ -31,7 +38,7 @@ interface Wish {
   readonly asked: number | 'none' | undefined
   readonly preset: number
   readonly host: string | undefined
-  readonly certificates?: CertificateKeeper
+  readonly certificates?: CertificateReloader
   readonly listen: (place: Place) => Promise<HttpServer>
 }
 
@@ -139,7 +146,7 @@ function secured(
 ): readonly Wish[] {
   if (port === undefined) return []
   const { purpose, protocol, listen } = plain
-  const certificates = new CertificateKeeper({ config: port.tls, purpose, log })
+  const certificates = new CertificateReloader({ config: port.tls, purpose, log })
   const names = { purpose: `${purpose} over TLS (HTTPS)`, protocol: protocol.replace('http', 'https') }
   return [{ ...names, listen, flag, asked: port.port, preset: 0, host: port.host, certificates }]
 }
@@ -183,7 +190,7 @@ async function open(
   }
 }
 
-function httpsOptions(certificates: CertificateKeeper, handshakeMs: number, log: Log): HttpsOptions {
+function httpsOptions(certificates: CertificateReloader, handshakeMs: number, log: Log): HttpsOptions {
   return {
     options: guardedOptions(certificates, handshakeMs),
     guard: (server) => void guardTls(server, certificates, log),
@@ -191,7 +198,7 @@ function httpsOptions(certificates: CertificateKeeper, handshakeMs: number, log:
 }
 
 /** The expiry is a getter, because certificates are renewed while the port is open. */
-function withExpiry(listener: ListenerSnapshot, certificates: CertificateKeeper): ListenerSnapshot {
+function withExpiry(listener: ListenerSnapshot, certificates: CertificateReloader): ListenerSnapshot {
   return Object.defineProperty({ ...listener }, 'expiresAtMs', {
     enumerable: true,
     get: () => certificates.current.expiresAtMs,

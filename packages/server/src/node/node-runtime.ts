@@ -27,12 +27,12 @@ import type {
 } from '@warren/operations'
 import {
   accepts,
+  errorWithAdvice,
+  fullDiskBootFailure,
   hashPassword,
   type LoopMonitor,
   NODE_PASSWORD_HASH,
-  noRoomToStart,
-  troubleText,
-  whenRoom,
+  retryWhileFull,
 } from '@warren/platform'
 import type { Json } from '@warren/rpc/client'
 import { Application, type ApplicationOptions } from '../application/application.ts'
@@ -148,7 +148,7 @@ export class NodeRuntime implements NodeControl {
         return await this.#start()
       } catch (error) {
         this.#state = { kind: 'stopped' }
-        return fail(await noRoomToStart(this.#options.disk, error))
+        return fail(await fullDiskBootFailure(this.#options.disk, error))
       }
     })
   }
@@ -347,7 +347,7 @@ export class NodeRuntime implements NodeControl {
     })
     const { metadata } = service // The final state of the losing side.
     const partedOf = this.#partedMirrors()
-    const follow = () => whenRoom(this.#options.disk, () => this.#identity.follow(event, { metadata, partedOf }))
+    const follow = () => retryWhileFull(this.#options.disk, () => this.#identity.follow(event, { metadata, partedOf }))
     void this.#startAgain(follow).catch((error: unknown) => this.#failed(error))
   }
 
@@ -363,7 +363,7 @@ export class NodeRuntime implements NodeControl {
   #failed(error: unknown): void {
     if (this.#hasFailed) return
     this.#hasFailed = true
-    this.#options.log.error('a disk failed; the node stops', { reason: troubleText(error) })
+    this.#options.log.error('a disk failed; the node stops', { reason: errorWithAdvice(error) })
     this.#options.onEnd(1)
   }
 

@@ -9,7 +9,7 @@ import { type Disk, errorMessage, type Log, type NodeName, nodeHost, type Result
 import { needsAdministrator, SETUP_PATH, SetupLink } from '@warren/management'
 import { MigrationSupervisor } from '@warren/migration'
 import type { ListenerSnapshot, NodeControl, StartRefusal } from '@warren/operations'
-import { CertificateKeeper, type LogControl, type LoopMonitor, type NodeNames, openWhenFree } from '@warren/platform'
+import { CertificateReloader, type LogControl, type LoopMonitor, type NodeNames, openWhenFree } from '@warren/platform'
 import { type ControlHandler, Cookie, type Json, PeerEndpoint, type TlsIdentity } from '@warren/rpc'
 import { AuditLog } from '../auditing/audit-log.ts'
 import { probePeer } from '../formation/peer-probe.ts'
@@ -109,8 +109,8 @@ export async function openNode(dependencies: NodeDependencies): Promise<OpenNode
   }
 }
 
-function keeperOf({ clientTls: config }: Config, log: Log): CertificateKeeper | undefined {
-  return config && new CertificateKeeper({ config, purpose: 'AMQP listener', log })
+function keeperOf({ clientTls: config }: Config, log: Log): CertificateReloader | undefined {
+  return config && new CertificateReloader({ config, purpose: 'AMQP listener', log })
 }
 
 async function ownIdentity(disk: Disk, config: Config): Promise<Identity> {

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process'
 import { closeSync, createReadStream, fstatSync, mkdirSync, openSync } from 'node:fs'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
-import { troubleText } from '@warren/platform'
+import { errorWithAdvice } from '@warren/platform'
 import { DETACHED_LOG_FILE } from '../node/data-removal.ts'
 import { EXIT_UNAVAILABLE } from '../node/start-error.ts'
 
@@ -41,7 +41,7 @@ export async function startDetached(argv: readonly string[], dataDirectory: stri
     console.log(`Warren runs in the background as process ${child.pid}. Log: ${logFile}`)
     return 0
   } catch (error) {
-    console.error(`warren: cannot start in the background: ${troubleText(error)}`)
+    console.error(`warren: cannot start in the background: ${errorWithAdvice(error)}`)
     return EXIT_UNAVAILABLE
   }
 }

@@ -3,7 +3,7 @@ import { mkdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'no
 import { basename, dirname } from 'node:path'
 import type { Log } from '@warren/kernel'
 import { LOCK_FILE } from '@warren/node-files'
-import { troubleText } from '@warren/platform'
+import { errorWithAdvice } from '@warren/platform'
 
 interface PidFileOptions {
   readonly dataDirectory: string
@@ -20,7 +20,7 @@ export function writePidFile(path: string, { dataDirectory, isKept, log }: PidFi
     if (basename(path) === LOCK_FILE && realpathSync(dirname(path)) === realpathSync(dataDirectory)) return
     writeFileSync(path, pid)
   } catch (error) {
-    log.warn('PID file not written', { path, reason: troubleText(error) })
+    log.warn('PID file not written', { path, reason: errorWithAdvice(error) })
     return
   }
   if (isKept) return

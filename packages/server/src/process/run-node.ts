@@ -16,9 +16,10 @@ import {
   startOf,
 } from '@warren/node-files'
 import {
-  CalmCollection,
   diskAdvice,
+  errorWithAdvice,
   GrowthAllowance,
+  IdleCollection,
   inlineMore,
   keepYoungGenerationSmall,
   LogControl,
@@ -26,7 +27,6 @@ import {
   NodeDisk,
   NodeNames,
   openLog,
-  troubleText,
   withPath,
 } from '@warren/platform'
 import { readTlsFiles, type TlsFiles, type TlsIdentity } from '@warren/rpc'
@@ -61,7 +61,7 @@ export async function runNode(config: Config): Promise<void> {
     await start(config, log, names, logControl)
   } catch (error) {
     if (!(error instanceof Error)) throw error
-    for (const line of troubleText(error).split('\n')) console.error(`warren: ${line}`)
+    for (const line of errorWithAdvice(error).split('\n')) console.error(`warren: ${line}`)
     process.exit(error instanceof StartError ? error.exitCode : EXIT_UNAVAILABLE)
   }
 }
@@ -118,7 +118,7 @@ async function start(config: Config, log: Log, names: NodeNames, logControl: Log
   process.on('uncaughtException', (error) => crash(log, error))
   process.on('unhandledRejection', (reason) => crash(log, reason))
   new GrowthAllowance()
-  new CalmCollection()
+  new IdleCollection()
   reportReachable()
   const started = await node.start()
   if (isEnding) return
@@ -155,7 +155,7 @@ async function takeDirectory(config: Config): Promise<DirectoryLock> {
     mkdirSync(config.dataDirectory, { recursive: true, mode: 0o700 })
   } catch (error) {
     const exitCode = diskAdvice(error) === undefined ? EXIT_CONFIG : EXIT_UNAVAILABLE
-    throw new StartError(`the data directory cannot be made: ${troubleText(error)}`, exitCode)
+    throw new StartError(`the data directory cannot be made: ${errorWithAdvice(error)}`, exitCode)
   }
   const lock = await lockDirectory(config.dataDirectory, config.nodeName).catch((error: unknown) => {
     throw withPath(config.dataDirectory, error)

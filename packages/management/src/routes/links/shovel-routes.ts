@@ -113,8 +113,8 @@ async function listLinks(call: Call, isShown: (link: ListedLink) => boolean): Pr
 
 async function restartLink(call: Call): Promise<Reply> {
   const id = parameter(call, 'id')
-  const isIts = (await listFederationLinks(call)).some((link) => link.id === id && link.vhost === call.vhost)
-  if (!isIts) throw notFound()
+  const isInVhost = (await listFederationLinks(call)).some((link) => link.id === id && link.vhost === call.vhost)
+  if (!isInVhost) throw notFound()
   const { answers } = await runOnAllNodes(call, restartFederationLink, { id })
   if (!answers.some(({ value }) => value)) throw notFound()
   return NO_CONTENT
