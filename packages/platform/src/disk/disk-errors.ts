@@ -61,7 +61,7 @@ export function readError(path: string, error: unknown): Error {
 }
 
 /** Retries `change` while the disk is full, without a deadline. */
-export async function retryWhileFull<T>(disk: Pick<Disk, 'roomLater'>, change: () => Promise<T>): Promise<T> {
+export async function retryWhileFull<T>(disk: Pick<Disk, 'waitForSpace'>, change: () => Promise<T>): Promise<T> {
   for (;;) {
     try {
       return await change()
@@ -73,9 +73,9 @@ export async function retryWhileFull<T>(disk: Pick<Disk, 'roomLater'>, change: (
 }
 
 /** Waits for one retry interval, then returns the boot failure for a full disk. Rethrows any other error. */
-export async function fullDiskBootFailure(disk: Pick<Disk, 'roomLater'>, error: unknown): Promise<BootFailed> {
+export async function fullDiskBootFailure(disk: Pick<Disk, 'waitForSpace'>, error: unknown): Promise<BootFailed> {
   if (!(error instanceof DiskFullError)) throw error
-  await disk.roomLater(error)
+  await disk.waitForSpace(error)
   return { kind: 'bootFailed', text: errorWithAdvice(error) }
 }
 

@@ -45,7 +45,7 @@ export class MemoryDisk implements Disk {
     return directory
   }
 
-  roomLater(): Promise<void> {
+  waitForSpace(): Promise<void> {
     return Promise.resolve() // A memory disk is never full.
   }
 

@@ -120,7 +120,7 @@ export class NodeDisk implements Disk {
     return NodeDisk.#open(this.#pathOf(name), this.#spaceWaiter, this.counts)
   }
 
-  roomLater(missing: DiskFullError): Promise<void> {
+  waitForSpace(missing: DiskFullError): Promise<void> {
     return this.#spaceWaiter.wait(missing)
   }
 
