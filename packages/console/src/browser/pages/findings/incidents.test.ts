@@ -36,3 +36,8 @@ test('a node that is down is one incident that contains the queues it affects', 
 test('queues are grouped by node for a user who gets no node findings', () => {
   expect(summary(QUEUES)).toEqual(summary([...QUEUES, DOWN]))
 })
+
+test('a queue that is missing several nodes appears under each of them', () => {
+  const findings = [ofQueue('orders', 'not_served', { missing: ['b', 'c'] })]
+  expect(summary(findings)).toEqual(['b error orders', 'c error orders'])
+})

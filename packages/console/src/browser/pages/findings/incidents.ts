@@ -9,10 +9,9 @@ export interface Incident {
 /** Keeps the order of `findings`, with the nodes first. An incident is as severe as its worst consequence. */
 export function incidentsOf(findings: readonly Finding[]): readonly Incident[] {
   const downs = new Map(findings.filter(({ code }) => code === 'node_down').map((one) => [one.object.name, one]))
-  const byNode = Map.groupBy(findings, (finding) => missingNodes(finding)[0])
-  const nodes = new Set([...downs.keys(), ...byNode.keys()].filter((name) => name !== undefined))
+  const nodes = new Set([...downs.keys(), ...findings.flatMap(missingNodes)])
   const outages = [...nodes].map((name): Incident => {
-    const consequences = byNode.get(name) ?? []
+    const consequences = findings.filter((finding) => missingNodes(finding).includes(name))
     // Users without the monitoring tag get no node findings, but their queues' findings name the node.
     const down = downs.get(name) ?? {
       code: 'node_down',
@@ -24,11 +23,11 @@ export function incidentsOf(findings: readonly Finding[]): readonly Incident[] {
     const hasError = consequences.some(({ severity }) => severity === 'error')
     return { cause: hasError ? { ...down, severity: 'error' } : down, consequences }
   })
-  const others = (byNode.get(undefined) ?? []).filter(({ code }) => code !== 'node_down')
+  const others = findings.filter((finding) => finding.code !== 'node_down' && missingNodes(finding).length === 0)
   return [...outages, ...others.map((cause) => ({ cause, consequences: [] }))]
 }
 
-/** The stopped nodes that explain a queue's finding, the leader of an unavailable queue first. */
+/** The stopped nodes that explain a queue's finding. */
 function missingNodes({ facts: { missing } }: Finding): readonly string[] {
   return Array.isArray(missing) ? missing.map(String) : []
 }
