@@ -6,6 +6,7 @@ import type { Queue } from '../../state/api-types.ts'
 import { countStored } from '../../state/storage-queue.ts'
 import { hashOf } from '../../text/address.ts'
 import { counted } from '../../text/amounts.ts'
+import { lostMessages, lostText } from './message-loss.ts'
 
 type Asked = Pick<Queue, 'name' | 'vhost' | 'messages' | 'messages_unacknowledged' | 'consumers'>
 
@@ -13,11 +14,6 @@ type Asked = Pick<Queue, 'name' | 'vhost' | 'messages' | 'messages_unacknowledge
 function deletion({ vhost, name, messages, consumers }: Asked): () => Promise<unknown> {
   const query = { 'if-empty': messages === 0 ? true : undefined, 'if-unused': consumers === 0 ? true : undefined }
   return () => callApi(withQuery(apiPath('queues', vhost, name), query), { method: 'DELETE' })
-}
-
-/** A purge includes delayed messages but not unacknowledged ones. */
-function purgedOf({ messages = 0, messages_unacknowledged: held = 0 }: Asked): number {
-  return messages - held
 }
 
 function purging({ vhost, name }: Asked): () => Promise<unknown> {
@@ -31,17 +27,18 @@ export async function confirmDelete({ vhost, name }: Asked): Promise<void> {
     callApi<readonly unknown[]>(apiPath('queues', vhost, name, 'bindings'), { query: { columns: 'source' } }),
     countStored(vhost, { kind: 'dropped', owner: name }),
   ])
-  const { messages = 0, consumers = 0 } = queue
+  const { messages, consumers = 0 } = queue
   confirmAction({
     title: `Delete queue ${name}?`,
     vhost,
     lines: [
-      ...(messages > 0 ? [`${counted(messages, 'message')} will be lost`] : ['The queue is empty']),
+      messages === 0 ? 'The queue is empty' : `${lostText(messages)} will be lost`,
       ...(kept > 0 ? [`${counted(kept, 'message')} retained after being dropped will be lost`] : []),
-      ...(consumers > 0 ? [`${counted(consumers, 'consumer')} will be cancelled`] : ['The queue has no consumers']),
+      ...(consumers > 0 ? [`${counted(consumers, 'consumer')} will be cancelled`] : []),
+      ...(queue.consumers === 0 ? ['The queue has no consumers'] : []),
       ...(bindings.length > 1 ? [`${counted(bindings.length - 1, 'binding')} will be deleted`] : []),
     ],
-    typed: messages + kept + consumers > 0 ? name : undefined,
+    typed: messages !== 0 || kept + consumers > 0 ? name : undefined,
     button: `Delete queue ${name}`,
     steps: [{ name, run: deletion(queue) }],
     onDone: (failed) => {
@@ -54,12 +51,12 @@ export async function confirmDelete({ vhost, name }: Asked): Promise<void> {
 
 export function confirmPurge(queue: Asked): void {
   const { vhost, name } = queue
-  const ready = purgedOf(queue)
+  const lost = lostMessages('Purge', [queue])
   confirmAction({
     title: `Purge queue ${name}?`,
     vhost,
-    lines: [`${counted(ready, 'message')} will be lost`, 'Unacknowledged messages are not purged'],
-    typed: ready > 0 ? name : undefined,
+    lines: [`${lostText(lost)} will be lost`, 'Unacknowledged messages are not purged'],
+    typed: lost !== 0 ? name : undefined,
     button: `Purge queue ${name}`,
     steps: [{ name, run: purging(queue) }],
   })
@@ -74,19 +71,18 @@ export function confirmBulkAction<One extends Asked>(
   keep: (failed: readonly One[]) => void,
 ): void {
   const run = action === 'Delete' ? deletion : purging
-  const lostOf = (queue: One): number => (action === 'Delete' ? (queue.messages ?? 0) : purgedOf(queue))
   const placeOf = ({ name, vhost }: One): string => `${name} in ${vhost}`
-  const messages = queues.reduce((sum, queue) => sum + lostOf(queue), 0)
+  const messages = lostMessages(action, queues)
   const consumers = action === 'Delete' ? queues.reduce((sum, queue) => sum + (queue.consumers ?? 0), 0) : 0
   const count = counted(queues.length, 'queue')
   confirmAction({
     title: `${action} ${count}?`,
     lines: [
-      `${counted(messages, 'message')} will be lost`,
+      `${lostText(messages)} will be lost`,
       ...(consumers > 0 ? [`${counted(consumers, 'consumer')} will be cancelled`] : []),
-      ...queues.slice(0, LISTED_MAX).map((queue) => `${placeOf(queue)}: ${counted(lostOf(queue), 'message')}`),
+      ...queues.slice(0, LISTED_MAX).map((queue) => `${placeOf(queue)}: ${lostText(lostMessages(action, [queue]))}`),
     ],
-    typed: queues.length > 1 ? String(queues.length) : messages + consumers > 0 ? queues[0]?.name : undefined,
+    typed: queues.length > 1 ? String(queues.length) : messages !== 0 || consumers > 0 ? queues[0]?.name : undefined,
     button: `${action} ${count}`,
     steps: queues.map((queue) => ({ name: placeOf(queue), run: run(queue) })),
     onDone: (failed) => keep(queues.filter((queue) => failed.includes(placeOf(queue)))),
