@@ -10,7 +10,7 @@ import { apiPath } from '../../state/api.ts'
 import type { Table } from '../../state/api-types.ts'
 import { exactText } from '../../text/exact-json.ts'
 import { ctlWords } from '../../text/shell.ts'
-import type { Parameter } from './shovel.ts'
+import { type Parameter, withNumericCount } from './shovel.ts'
 
 type End = 'src' | 'dest'
 type Kind = 'queue' | 'exchange'
@@ -77,7 +77,7 @@ export function ShovelForm({ shovel }: { readonly shovel: Parameter | undefined 
   )
   const where = shovel?.vhost ?? vhost
   const table = argumentTable(rows)
-  const value = { ...endTable('src', from), ...endTable('dest', to), ...(table.ok ? table.table : {}) }
+  const value = { ...endTable('src', from), ...endTable('dest', to), ...withNumericCount(table.ok ? table.table : {}) }
   return (
     <Panel title={shovel === undefined ? 'Add a shovel' : `Edit ${shovel.name}`}>
       <Form

@@ -48,3 +48,9 @@ export interface Parameter {
   readonly name: string
   readonly value: Table
 }
+
+/** `src-delete-after` is a keyword or a count. The form edits it as text, but the API requires a count to be a number. */
+export function withNumericCount(options: Table): Table {
+  const text = options['src-delete-after']
+  return typeof text === 'string' && /^\d+$/.test(text) ? { ...options, 'src-delete-after': Number(text) } : options
+}
