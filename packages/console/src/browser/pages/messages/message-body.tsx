@@ -32,6 +32,8 @@ export function Body({ vhost, message, rawPath, onWhole }: BodyProps): JSX.Eleme
   const bytes = unpacked ?? given
   // The page re-renders on every refresh, and a body can be megabytes long.
   const text = useMemo(() => textOf(bytes, isWhole), [bytes])
+  // A republished message keeps its `content_encoding`, so it needs the original bytes.
+  const originalText = unpacked === undefined ? text : undefined
   const json = useMemo(() => (text === undefined || !isWhole ? undefined : indentedJson(text)), [text, isWhole])
   const forms: readonly Form[] = [
     ...(json === undefined ? [] : ['json' as const]),
@@ -100,11 +102,11 @@ export function Body({ vhost, message, rawPath, onWhole }: BodyProps): JSX.Eleme
           </button>
         )}
         {isWhole ? (
-          <button type="button" onClick={() => publishAgain(vhost, message, text)}>
+          <button type="button" onClick={() => publishAgain(vhost, message, originalText)}>
             Republish …
           </button>
         ) : null}
-        <button type="button" onClick={() => copy(wholeText(message, text))}>
+        <button type="button" onClick={() => copy(wholeText(message, originalText))}>
           Copy with headers
         </button>
         <span class="quiet" aria-live="polite">
