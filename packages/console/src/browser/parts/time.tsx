@@ -5,7 +5,8 @@ import { UNKNOWN } from '../text/amounts.ts'
 import { clockText } from '../text/times.ts'
 
 export function At({ ms }: { readonly ms: number | undefined }): JSX.Element {
-  if (ms === undefined || !Number.isFinite(ms)) return <span>{UNKNOWN}</span>
+  // A time from a message header can be outside the range of a date, and `toISOString` would throw.
+  if (ms === undefined || Number.isNaN(new Date(ms).getTime())) return <span>{UNKNOWN}</span>
   const exact = new Date(ms).toISOString()
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: keyboard users get the exact time on focus.

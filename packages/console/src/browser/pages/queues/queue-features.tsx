@@ -47,7 +47,7 @@ export function Features({ queue }: { readonly queue: Queue }): JSX.Element {
         .map((name) => (
           <Tag
             key={name}
-            text={ARGUMENTS[name] ?? name}
+            text={(Object.hasOwn(ARGUMENTS, name) ? ARGUMENTS[name] : undefined) ?? name}
             tone="quiet"
             title={`${name}: ${JSON.stringify(table[name])}`}
           />
