@@ -111,8 +111,10 @@ const ALL: readonly Column<Application>[] = [
 ]
 
 async function closeAll({ name, user: of }: Named): Promise<void> {
+  const { vhost } = address.value.query
+  const path = vhost === undefined ? apiPath('connections') : apiPath('vhosts', vhost, 'connections')
   const query = { application: name, user: of, page: 1, page_size: CLOSED_MAX, columns: 'name,user_provided_name,user' }
-  const { items } = await callApi<Page<Connection>>(withQuery(apiPath('connections'), query))
+  const { items } = await callApi<Page<Connection>>(withQuery(path, query))
   if (items.length > 0) confirmClose(items, () => undefined)
 }
 
