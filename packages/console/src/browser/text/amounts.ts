@@ -41,7 +41,7 @@ export function bytesText(value: unknown): string {
   return `${unit === 0 || Math.abs(rest) >= 100 ? WHOLE.format(rest) : SHORT.format(rest)} ${UNITS[unit]}`
 }
 
-/** `12/s`; below ten with a digit more. */
+/** `12/s`; rates below ten have one decimal. */
 export function rateText(value: unknown): string {
   if (!isKnown(value)) return UNKNOWN
   return `${Math.abs(value) < 10 ? SHORT.format(value) : WHOLE.format(value)}/s`

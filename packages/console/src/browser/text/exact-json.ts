@@ -42,7 +42,7 @@ export class ExactNumber {
 
 type Reviver = (this: unknown, key: string, value: unknown, context?: { readonly source?: string }) => unknown
 
-/** As JSON.parse, but numbers that would change come as `ExactNumber`. Throws SyntaxError. */
+/** As JSON.parse, but numbers that would change are returned as `ExactNumber`. Throws SyntaxError. */
 export function parseExact(text: string): unknown {
   const keep: Reviver = (_key, value, context) => {
     const source = context?.source

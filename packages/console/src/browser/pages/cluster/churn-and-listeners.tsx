@@ -24,7 +24,7 @@ export function Churn({ overview: { churn_rates: churn } }: { readonly overview:
     cell: text,
   })
   const columns: readonly Column<ChurnRow>[] = [
-    { id: 'what', title: 'Operation', isHead: true, cell: ({ title }) => title },
+    { id: 'what', title: 'Object', isHead: true, cell: ({ title }) => title },
     { ...number('came', 'Opened', ({ came }) => countText(churn?.[came])), isMain: true },
     number('coming', 'Rate', ({ came }) => <PerSecond of={rateOrZero(churn, came)} />),
     { ...number('went', 'Closed', ({ went }) => countText(churn?.[went])), isMain: true },

@@ -72,7 +72,7 @@ function Export(): JSX.Element {
   )
 }
 
-/** The node gets the bytes of the file, so that it reads them exactly as it does for every other entry point. */
+/** The file is uploaded unchanged, so that the node parses it exactly as for any other import. */
 interface ChosenFile {
   readonly name: string
   readonly content: Blob

@@ -124,7 +124,7 @@ const MESSAGE_PROPERTIES: readonly KnownArgument[] = [
   { name: 'priority', title: 'Priority', kind: 'count', help: '0 to 255. Applies to priority queues.' },
   { name: 'expiration', title: 'Expiration', kind: 'duration', help: 'For example 30 s.' },
   text('correlation_id', 'Correlation ID', 'Identifies the request that this message replies to.'),
-  text('reply_to', 'Reply to', 'Queue'),
+  text('reply_to', 'Reply to', 'The name of the reply queue.'),
   text('message_id', 'Message ID', ''),
   { name: 'timestamp', title: 'Timestamp', kind: 'count', help: 'Unix time in seconds.' },
   text('type', 'Type', 'Application-specific message type.'),

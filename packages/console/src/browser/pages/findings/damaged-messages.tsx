@@ -27,7 +27,7 @@ const COLUMNS: readonly Column<DamagedRow>[] = [
   },
   { id: 'node', title: 'Node', isMain: true, cell: ({ node }) => node },
   { id: 'file', title: 'File', cell: ({ file }) => <code>{file}</code> },
-  { id: 'found', title: 'Results', cell: ({ found }) => <At ms={found} /> },
+  { id: 'found', title: 'Detected', cell: ({ found }) => <At ms={found} /> },
 ]
 
 export function DamagedMessages({

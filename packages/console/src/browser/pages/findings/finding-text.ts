@@ -133,7 +133,6 @@ const LABELS = new Map<string, string>([
   ['in_circles', 'redelivery loop'],
   ['lacks_replicas', 'replica missing'],
   ['too_slow', 'slow consumers'],
-
   ['dead_letters_blocked', 'DLX blocked'],
 ])
 

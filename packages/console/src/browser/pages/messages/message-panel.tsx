@@ -96,7 +96,7 @@ function Origin({ queue: { vhost, name }, message }: Pick<PanelProps, 'queue'> &
                   : 'ready',
         ],
         state === 'delayed' ? ['Retry at', <At key="d" ms={message.due ?? undefined} />] : undefined,
-        count === null || count === undefined || count === 0 ? undefined : ['Requeued', counted(count, 'Time')],
+        count === null || count === undefined || count === 0 ? undefined : ['Requeued', counted(count, 'time')],
         ['Size', bytesText(message.payload_bytes)],
       ]}
     />

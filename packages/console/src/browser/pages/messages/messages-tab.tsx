@@ -110,7 +110,7 @@ function List({ queue, found, wanted, picked, select }: ListProps): JSX.Element 
           <span class="quiet">End of queue.</span>
         ) : (
           <button type="button" aria-disabled={found.isBusy} onClick={found.isBusy ? undefined : found.more}>
-            {found.isBusy ? 'Planning …' : 'Load more'}
+            {found.isBusy ? 'Loading …' : 'Load more'}
           </button>
         )}
       </div>

@@ -56,7 +56,7 @@ export function PolicyPreview({
   )
 }
 
-/** Asks again instead of using the displayed preview, which may be out of date or still loading. */
+/** Requests a new preview, because the displayed one may be out of date or still loading. */
 export async function policyLosses(vhost: string, policy: { readonly definition: object }): Promise<readonly string[]> {
   const { items, changed = 0 } = await callApi<PolicyEffects>(apiPath('policy-preview', vhost), {
     method: 'POST',
