@@ -52,7 +52,7 @@ import type { MetadataServiceOptions } from './service-options.ts'
 import { Ticker } from './ticker.ts'
 
 const CUT_OFF_TEXT = 'no majority of the disc nodes can be reached'
-const PARTED = { kind: 'unavailable', text: 'the other side of a partition may know of it' } as const
+const PARTED = { kind: 'unavailable', text: 'the object may exist on the other side of a partition' } as const
 const NO_VITALS: OwnVitals = { connections: 0, alarms: [] }
 const TICKS_OWED_MAX = 20 // The longest election timeout. A leader that was suspended for this long has been replaced.
 
@@ -365,7 +365,7 @@ export class MetadataService implements MetadataAccess {
     const log = this.#options.log.scope('cluster')
     const obstacle = whyNotForced(this.#replica.node.lastIndex > 0 && this.#replica.isWhole, this.#options.recovery)
     if (obstacle === undefined) {
-      log.warn('this node goes on alone, as it was told', { from: this.#replica.lineage, to: lineage, forgotten })
+      log.warn('forced start: continuing without the other nodes', { from: this.#replica.lineage, to: lineage, forgotten })
       this.#goAlone(lineage, { forgotten, takesOver: true })
     } else log.error('the start cannot be forced', { reason: obstacle })
   }

@@ -31,7 +31,7 @@ export async function readBootIntent(directory: string): Promise<BootIntent> {
     throw error
   }
   const stored = parse(text)
-  if (stored === undefined) throw new Error(`${file} cannot be read; remove it, and give the command again`)
+  if (stored === undefined) throw new Error(`${file} cannot be read; remove it and run the command again`)
   return stored
 }
 

@@ -64,7 +64,7 @@ test('a holder on another host counts as alive, and the lock file is named', asy
   await leave({})
   const result = await lockDirectory(path, 'new@hare')
   if (result.ok) throw new Error('locked')
-  expect(directoryLockErrorText(result.error)).toMatch(/on elsewhere\).*node\.pid\. If that process is no more, remove/)
+  expect(directoryLockErrorText(result.error)).toMatch(/on elsewhere\).*node\.pid\. If that process has exited, remove/)
 })
 
 describe.runIf(process.platform === 'linux')('a container that comes back under another host name', () => {

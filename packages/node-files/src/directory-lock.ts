@@ -79,7 +79,7 @@ export function directoryLockErrorText(error: DirectoryLockError): string {
     case 'held': {
       const { name, pid, host } = error.holder
       const text = `the data directory is in use by node ${name} (process ${pid} on ${host}); lock file ${error.path}`
-      return error.life === 'alive' ? text : `${text}. If that process is no more, remove the file`
+      return error.life === 'alive' ? text : `${text}. If that process has exited, remove the file`
     }
     case 'unreadable':
       return `the lock file ${error.path} names no process; remove it if no node uses the directory`

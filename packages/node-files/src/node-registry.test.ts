@@ -128,7 +128,7 @@ test('a name that was lost for a while and taken by another node is told', async
   await rm(directory, { recursive: true })
   await register({ ...hare, pid: process.ppid, started: await startOf(process.ppid) })
   vi.advanceTimersByTime(5000)
-  await expect.poll(() => missing).toEqual([`another node has taken the name meanwhile: process ${process.ppid}`])
+  await expect.poll(() => missing).toEqual([`another node has registered the same name: process ${process.ppid}`])
 })
 
 test('an old process does not take out the entry of its successor', async () => {

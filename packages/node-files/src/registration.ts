@@ -79,7 +79,7 @@ class Entry {
     this.#isLooking = true
     if (!(await keepFresh(this.#options.node, this.#directory))) {
       const other = await this.claim()
-      if (other !== undefined) this.#miss(`another node has taken the name meanwhile: process ${other.pid}`)
+      if (other !== undefined) this.#miss(`another node has registered the same name: process ${other.pid}`)
     }
     this.#isLooking = false
   }
@@ -102,7 +102,7 @@ async function claimName(node: RegisteredNode, directory: string): Promise<Regis
       return other !== undefined && other.pid !== node.pid && (await isRunning(other))
     },
   })
-  if (claim.kind === 'contended') throw new Error(`${path} is being replaced all the time`)
+  if (claim.kind === 'contended') throw new Error(`cannot claim ${path}: other processes keep replacing it`)
   return claim.kind === 'held' ? parseEntry(claim.text) : undefined
 }
 

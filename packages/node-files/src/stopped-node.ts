@@ -31,7 +31,7 @@ export async function readStoppedNode(directory: string): Promise<Result<Stopped
     if (text === undefined) return fail({ kind: 'notThere' })
     const { name, role, contacts, lacksMetadata } = JSON.parse(text) as Record<string, unknown>
     if (typeof name !== 'string' || (role !== 'disc' && role !== 'ram') || !Array.isArray(contacts)) {
-      return fail({ kind: 'unreadable', text: `${IDENTITY_FILE} is not what a node writes` })
+      return fail({ kind: 'unreadable', text: `${IDENTITY_FILE} has an invalid format` })
     }
     const others = contacts.map((contact: Record<string, unknown>) => `${contact['name']}:${contact['clusterPort']}`)
     return ok({ name, role, others, lacksMetadata: lacksMetadata === true })

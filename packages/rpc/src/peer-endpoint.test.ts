@@ -66,7 +66,7 @@ test('a node that matches patterns by another version of the library is named, o
     other.endpoint.control.setPeers([a.peer])
     await until(() => a.endpoint.data.isUp(other.peer.id), 'they meet')
   }
-  const text = 'a node matches patterns by another version of the library; install the same release on both'
+  const text = 'node uses a different version of the pattern library: install the same release on all nodes'
   expect([a, b, c, old].map(({ log }) => log.count(text))).toEqual([1, 0, 1, 0])
   expect(a.log.count(`${text} {"node":"rabbit@c","there":"library 2","here":"library 1"}`)).toBe(1)
 })

@@ -166,7 +166,7 @@ class PatternCheck {
     if (patterns === this.#own) return
     if (this.#told.size >= TOLD_MAX) this.#told.clear()
     this.#told.set(name, patterns)
-    this.#log.warn('a node matches patterns by another version of the library; install the same release on both', {
+    this.#log.warn('node uses a different version of the pattern library: install the same release on all nodes', {
       node: name,
       there: patterns,
       here: this.#own,

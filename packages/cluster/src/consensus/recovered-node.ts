@@ -38,7 +38,7 @@ export function lineagesOf({ entries }: RaftRecovery, metadata: Metadata): reado
 
 /** Why a start cannot be forced (force_boot, forget_cluster_node --offline), or undefined if it can. */
 export function whyNotForced(hasMetadata: boolean, recovery: RaftRecovery): string | undefined {
-  if (!hasMetadata) return 'this node holds no metadata to go on from'
+  if (!hasMetadata) return 'this node has no metadata to start from'
   const { snapshot } = recovery
   // A forced start commits the whole log.
   const restored = snapshot === undefined ? new Metadata() : Metadata.restore(snapshot.state)

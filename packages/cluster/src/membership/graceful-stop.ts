@@ -27,7 +27,7 @@ export function stopGracefully(host: ClusterHost, done: () => void): void {
     leave(host, done)
     return
   }
-  host.log.info('raft leadership is handed over', { to: heir })
+  host.log.info('transferring raft leadership before stopping', { to: heir })
   node.transferLeadership(heir)
   host.wake()
   waitUntil(

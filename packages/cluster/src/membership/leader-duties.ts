@@ -71,7 +71,7 @@ export class LeaderDuties {
     const { node, metadata, log, isStopping } = this.#host
     const peer = voterToRestore(node.configuration, metadata.members(), isStopping)
     if (peer === undefined || !this.#host.changeVoters({ kind: 'promoteVoter', peer, isAway: true })) return
-    log.info('disc node that was stopped votes again from its next start on', { node: metadata.member(peer)?.name })
+    log.info('stopped disc node restored as a voter', { node: metadata.member(peer)?.name })
   }
 
   #judge(member: MemberRecord): void {
@@ -115,7 +115,7 @@ export class LeaderDuties {
     const claimedMs = nowMs - claim.sinceMs
     if (claimedMs >= CLAIM_MS && !claim.isHanding) {
       claim.isHanding = true
-      log.info('raft leadership goes to one who hears more', { to: heir, unheard: id })
+      log.info('partial partition: transferring raft leadership', { to: heir, unreachable: id })
       node.transferLeadership(heir)
       this.#host.wake()
     }
@@ -138,5 +138,5 @@ export class LeaderDuties {
 
 function reasonOf(isSuccessorHeard: boolean, isElsewhere: boolean): string {
   if (isSuccessorHeard) return 'restarted'
-  return isElsewhere ? 'follows another side' : 'silent'
+  return isElsewhere ? 'on another side of a partition' : 'missed heartbeats'
 }

@@ -106,7 +106,7 @@ export function leaveCluster(
       if (answer.value.kind === 'unavailable') return askFrom(i + 1, answer.value.text)
       if (answer.value.refusal.kind === 'notMember') {
         if (response.value.from.id === contact.id) return done(ok(undefined))
-        return askFrom(i + 1, 'no other member of this cluster answers')
+        return askFrom(i + 1, 'no other member of this cluster responds')
       }
       done(fail({ kind: 'leaveRefused', refusal: answer.value.refusal }))
     })
@@ -141,7 +141,7 @@ export function askMembers(
       case 'stranger':
         return done(fail({ kind: 'notMember' }))
       case 'unknown':
-        return done(fail({ kind: 'unavailable', text: 'no majority answers there, or a partition has not healed' }))
+        return done(fail({ kind: 'unavailable', text: 'that node has no metadata quorum, or a partition has not healed' }))
     }
   })
 }

@@ -35,8 +35,8 @@ type Job = { readonly deadlineMs: number; readonly attempt: () => 'again' | 'don
 const JOB_TIMEOUT_MS = 8000 // Shorter than the requester's timeout.
 const FORWARD_TIMEOUT_MS = 9000
 const JOBS_MAX = 100
-const GIVEN_UP_TEXT = 'this side of a partition is about to join the other'
-const PARTED_TEXT = 'two sides of a partition have yet to decide who belongs to the cluster'
+const GIVEN_UP_TEXT = 'this side of a partition has lost and is rejoining the other: retry on another node'
+const PARTED_TEXT = 'membership is unknown until the partition has healed'
 
 export class MembershipCoordinator {
   readonly #host: ClusterHost
@@ -171,7 +171,7 @@ export class MembershipCoordinator {
       if (!node.configuration.voters.includes(id)) {
         return this.#reply<RejoinAnswer>(answer, { kind: 'come', ...this.#whereTo() })
       }
-      if (this.#host.changeVoters({ kind: 'demoteVoter', peer: id })) log.info('voter comes with a blank log', { id })
+      if (this.#host.changeVoters({ kind: 'demoteVoter', peer: id })) log.info('rejoining voter demoted', { id })
       return 'again'
     })
   }

@@ -37,7 +37,7 @@ function decodeLostDefinitions(bytes: Uint8Array): Result<readonly MergeDefiniti
     const end = at + LENGTH_BYTES + (at + LENGTH_BYTES <= buffer.length ? buffer.readUInt32BE(at) : buffer.length)
     const proposal = end > buffer.length ? undefined : decodeProposal(buffer.subarray(at + LENGTH_BYTES, end))
     if (proposal?.ok !== true || proposal.value.command.kind !== 'mergeDefinition') {
-      return { ok: false, error: `there is no definition at ${at}` }
+      return { ok: false, error: `invalid definition at offset ${at}` }
     }
     definitions.push(proposal.value.command)
     at = end

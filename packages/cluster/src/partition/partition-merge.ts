@@ -182,7 +182,7 @@ export class PartitionMerge {
     // There is nothing to decide within one lineage, and the members of a leaderless side join by themselves.
     if (theirs.lineage === ours.lineage || theirs.leader === null) return
     const weWin = winsOver(ours, theirs)
-    host.log.warn('two sides of a partition meet', { ours, theirs, winner: weWin ? ours.lineage : theirs.lineage })
+    host.log.warn('partition healed: choosing the winning side', { ours, theirs, winner: weWin ? ours.lineage : theirs.lineage })
     if (!weWin) {
       this.#mustYield(theirs.lineage)
       return
@@ -236,7 +236,7 @@ export class PartitionMerge {
   #follow({ lineage, members }: Superseded): void {
     const host = this.#host
     this.#isOver = true
-    host.log.warn('this node joins the other side of a partition', { from: host.lineage, to: lineage })
+    host.log.warn('partition healed: rejoining the winning side', { from: host.lineage, to: lineage })
     this.#events.superseded({ lineage, members: members.filter(({ id }) => id !== host.self.id) })
   }
 
@@ -249,7 +249,7 @@ export class PartitionMerge {
     const joined = host.metadata.recentJoinOf(host.self.id)
     if (joined === undefined) {
       this.#isOver = true
-      host.log.warn('the other side of a partition has taken this node out', { from: host.lineage })
+      host.log.warn('the other side of a partition has removed this node: stopping', { from: host.lineage })
       this.#events.expelled()
       return
     }
@@ -266,7 +266,7 @@ export class PartitionMerge {
         return
       }
       this.#isOver = true
-      host.log.warn('the other side of a partition does not take this node in', { ...answer.refusal })
+      host.log.warn('the other side of a partition refused this node: stopping', { ...answer.refusal })
       this.#events.expelled()
     })
   }

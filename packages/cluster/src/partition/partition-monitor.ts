@@ -98,11 +98,11 @@ export class PartitionMonitor {
   #noteCutOff(nowMs: number): void {
     const { log } = this.#host
     if (!this.#policy.isCutOff) {
-      if (this.#cutOffSinceMs !== undefined) log.info('a majority of the disc nodes is heard again')
+      if (this.#cutOffSinceMs !== undefined) log.info('a majority of the disc nodes is reachable again')
       this.#cutOffSinceMs = undefined
     } else if (this.#cutOffSinceMs === undefined) {
       this.#cutOffSinceMs = nowMs
-      log.warn('no majority of the disc nodes is heard', { heard: [...this.#heard()] })
+      log.warn('no majority of the disc nodes is reachable', { reachable: [...this.#heard()] })
     }
     const mustRefuse = this.#cutOffSinceMs !== undefined && nowMs - this.#cutOffSinceMs >= REFUSE_MS
     const { reachesDisc } = this
@@ -117,7 +117,7 @@ export class PartitionMonitor {
     // Members that lack the feature flag could not decode the start of a lineage.
     if (!this.#policy.isCutOff || !host.metadata.featureFlags.has(FORCED_LINEAGE_FLAG)) return
     const lineage = drawLineage(host.random)
-    host.log.warn('this side of a partition goes on by itself', { from: host.lineage, to: lineage })
+    host.log.warn('partition detected: continuing without the other side', { from: host.lineage, to: lineage })
     host.goAlone(lineage, this.#apart())
   }
 

@@ -223,7 +223,7 @@ export class PeerWatch {
       this.requests.dispatch(from.id, name, payload, answer)
       return
     }
-    answer(fail(`${name} is answered to members only`))
+    answer(fail(`${name} is accepted only from cluster members`))
   }
 
   /** Whether the node is running an incompatible release. */
@@ -257,8 +257,8 @@ export class PeerWatch {
       const { node } = effect
       const name = this.#book.peers.get(node)?.name
       const isUp = effect.kind === 'peerUp'
-      if (isUp) log.info('peer is heard', { node: name, incarnation: effect.incarnation })
-      else log.warn('peer is not heard', { node: name, silentMs: Math.round(effect.silentMs) })
+      if (isUp) log.info('node reachable', { node: name, incarnation: effect.incarnation })
+      else log.warn('node unreachable', { node: name, silentMs: Math.round(effect.silentMs) })
       for (const listener of this.#reachableListeners) listener(node, isUp)
     }
     return effects.length > 0

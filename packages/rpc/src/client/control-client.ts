@@ -79,7 +79,7 @@ export function executeControl(options: ExecuteOptions): Promise<Result<Json | u
         onOpen: (opened, peer) => {
           stream = opened
           if (!isMeant(peer.name, options.nodeName)) {
-            const text = `another node answers there: ${peer.name}`
+            const text = `a different node is listening at that address: ${peer.name}`
             return finish(fail({ kind: 'unreachable', host, port, reason: 'otherNode', text }))
           }
           opened.listener = {
@@ -113,7 +113,7 @@ function receive(
       else finish(fail({ kind: 'commandFailed', exitCode: frame.reply.exitCode, text: frame.reply.text }))
       return
     default:
-      finish(fail({ kind: 'connectionLost', text: 'the node sent something that is no answer' }))
+      finish(fail({ kind: 'connectionLost', text: 'the node sent an invalid response' }))
   }
 }
 

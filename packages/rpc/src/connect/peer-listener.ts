@@ -124,7 +124,7 @@ export class PeerListener {
   #accept(stream: ServerStream, purposes: readonly Purpose[]): void {
     const { cookie, identity } = this.#options
     if (this.#unprovenStreams >= UNPROVEN_MAX) {
-      stream.abort(status.RESOURCE_EXHAUSTED, 'too many streams without a proven cookie')
+      stream.abort(status.RESOURCE_EXHAUSTED, 'too many unauthenticated streams')
       return
     }
     this.#unprovenStreams += 1
@@ -163,7 +163,7 @@ export class PeerListener {
   #opened(stream: ServerStream, opened: ListenerStep & { readonly kind: 'open' }, purposes: readonly Purpose[]): void {
     const { peer, purpose, id, message } = opened
     if (!purposes.includes(purpose)) {
-      stream.abort(status.INVALID_ARGUMENT, `${purpose} has another method`)
+      stream.abort(status.INVALID_ARGUMENT, `wrong gRPC method for a ${purpose} stream`)
       return
     }
     this.#gate.proven(stream.remoteAddress)

@@ -110,7 +110,7 @@ export class Redial {
           clearTimeout(this.#timer)
           this.#timer = undefined
           this.#dialing?.cancel()
-          this.#options.log?.info('node was found at another port than before', {
+          this.#options.log?.info('node found at a new port', {
             node: this.#options.peerName,
             port: address.clusterPort,
           })

@@ -12,7 +12,7 @@ const RECORDS_TAG = 0x0a // Field 1, length-delimited.
 export function encodeBatch(batch: Uint8Array): Uint8Array {
   const bytes = batch.length - LANE_ROOM_BYTES
   assert(bytes > 0, 'an empty batch')
-  assert(bytes <= LANE_BATCH_BYTES_MAX, 'a batch beyond what a lane takes') // The length then fits in three bytes.
+  assert(bytes <= LANE_BATCH_BYTES_MAX, 'a batch exceeds the lane limit') // The length then fits in three bytes.
   const lengthBytes = bytes < 0x80 ? 1 : bytes < 0x4000 ? 2 : 3
   const start = LANE_ROOM_BYTES - 1 - lengthBytes
   batch[start] = RECORDS_TAG

@@ -87,7 +87,7 @@ export class DataLink {
     if (sender === undefined) return true
     if (sender.outstandingBytes > UNSENT_BYTES_MAX) {
       // The caller ignores the window and the peer is not reading, so the session is closed to protect memory.
-      setImmediate(() => this.close('too much is waiting for the peer'))
+      setImmediate(() => this.close('the send buffer limit was exceeded'))
       return false
     }
     return sender.send(batch)

@@ -155,7 +155,7 @@ export class GrpcControlLanes implements ControlLanes {
   /** Accepts a stream for a single request. */
   acceptAsk(stream: ByteStream, from: PeerIdentity): void {
     if (this.#askStreams >= ASK_STREAMS_MAX) {
-      stream.abort(status.RESOURCE_EXHAUSTED, 'too many questions at a time')
+      stream.abort(status.RESOURCE_EXHAUSTED, 'too many concurrent requests')
       return
     }
     this.#askStreams += 1

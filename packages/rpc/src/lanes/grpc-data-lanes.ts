@@ -34,7 +34,7 @@ export class GrpcDataLanes implements DataLanes {
    * peers stop sending batches that would be dropped.
    */
   set listener(listener: DataLaneListener | undefined) {
-    if (listener === undefined) for (const link of this.#links.values()) link.close('nobody listens here')
+    if (listener === undefined) for (const link of this.#links.values()) link.close('the application has stopped')
     this.#listener = listener
     if (listener === undefined) return
     for (const [peer, link] of this.#links) {
@@ -57,7 +57,7 @@ export class GrpcDataLanes implements DataLanes {
       if (next !== undefined && next.host === peer.host && next.clusterPort === peer.clusterPort) continue
       this.#dialers.delete(id)
       redial.stop()
-      this.#links.get(id)?.close('no peer any more')
+      this.#links.get(id)?.close('the node is no longer a peer')
     }
     for (const [id, peer] of wanted) {
       if (!this.#dialers.has(id)) this.#dialers.set(id, { peer, redial: this.#dial(peer) })

@@ -53,7 +53,7 @@ test('a message beyond the limit is refused by its prefix, before any of it is k
   expect(reader.read(framed(Buffer.from('four')))).toEqual({ ok: true, value: undefined })
   expect(reader.read(framed(Buffer.from('5five')).subarray(0, PREFIX_BYTES))).toEqual({
     ok: false,
-    error: { kind: 'tooLarge', text: 'a message of 5 bytes, 4 are taken' },
+    error: { kind: 'tooLarge', text: 'a message of 5 bytes exceeds the limit of 4' },
   })
   expect(read.map(String)).toEqual(['four'])
 })

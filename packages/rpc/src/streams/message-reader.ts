@@ -66,9 +66,9 @@ export class MessageReader {
 
   #begin(): Result<undefined, FramingError> {
     const bytes = this.#prefix.readUInt32BE(1)
-    if (this.#prefix[0] !== 0) return fail({ kind: 'compressed', text: 'a compressed message, which nobody asked for' })
+    if (this.#prefix[0] !== 0) return fail({ kind: 'compressed', text: 'compressed messages are not supported' })
     if (bytes > this.messageBytesMax) {
-      return fail({ kind: 'tooLarge', text: `a message of ${bytes} bytes, ${this.messageBytesMax} are taken` })
+      return fail({ kind: 'tooLarge', text: `a message of ${bytes} bytes exceeds the limit of ${this.messageBytesMax}` })
     }
     this.#prefixBytes = 0
     this.#message = this.#room(bytes)

@@ -23,19 +23,19 @@ export function certificateProblems(parts: CheckedParts): readonly string[] {
   if (own === undefined) return []
   const problems: string[] = []
   if (!own.checkPrivateKey(key)) {
-    problems.push(`${files.keyFile}: not the key of the certificate in ${files.certFile}. Right: the pair of both`)
+    problems.push(`${files.keyFile}: not the key of the certificate in ${files.certFile}. Configure the key that belongs to the certificate`)
   }
   for (const certificate of chain) problems.push(...dateProblems(files.certFile, certificate, nowMs))
   const issuer = issuerOf(chain, authorities)
   if (issuer === undefined) {
     problems.push(
-      `${files.certFile}: not issued by an authority in ${files.caCertFile} (issuer: ${nameLine(own.issuer)}). Right: the certificates of all authorities between, and of the authority that all nodes trust`,
+      `${files.certFile}: not issued by a CA in ${files.caCertFile} (issuer: ${nameLine(own.issuer)}). Add the intermediate certificates, or the CA that all nodes trust`,
     )
   } else problems.push(...dateProblems(files.caCertFile, issuer, nowMs))
   problems.push(...useProblems(files.certFile, own, ownHost !== undefined))
   const host = ownHost === undefined ? undefined : hostMismatch(ownHost, own)
   if (host !== undefined) {
-    problems.push(`${files.certFile}: ${host}. Right: subjectAltName has the host in this node's name`)
+    problems.push(`${files.certFile}: ${host}. Add the host of this node's name to subjectAltName`)
   }
   return problems
 }
@@ -48,9 +48,9 @@ function hostMismatch(host: string, certificate: X509Certificate): string | unde
 function dateProblems(file: string, certificate: X509Certificate, nowMs: number): readonly string[] {
   const { validFrom, validTo, subject } = certificate
   const whose = `${file}: the certificate of ${nameLine(subject)}`
-  if (nowMs > Date.parse(validTo)) return [`${whose} expired on ${dateOf(validTo)}. Right: one that is valid now`]
+  if (nowMs > Date.parse(validTo)) return [`${whose} expired on ${dateOf(validTo)}. Renew the certificate`]
   if (nowMs >= Date.parse(validFrom)) return []
-  return [`${whose} is valid only from ${dateOf(validFrom)}. Right: one that is valid now, and a right clock`]
+  return [`${whose} is valid only from ${dateOf(validFrom)}. Check the system clock, or use a certificate that is valid now`]
 }
 
 function useProblems(file: string, own: X509Certificate, isDialled: boolean): readonly string[] {
@@ -62,7 +62,7 @@ function useProblems(file: string, own: X509Certificate, isDialled: boolean): re
   ]
   if (missing.length === 0) return []
   return [
-    `${file}: its extendedKeyUsage lacks ${missing.join(' and ')}. Right: ${isDialled ? 'serverAuth, clientAuth, for nodes dial each other' : 'clientAuth'}`,
+    `${file}: its extendedKeyUsage lacks ${missing.join(' and ')}. It needs ${isDialled ? 'serverAuth and clientAuth, because nodes connect to each other' : 'clientAuth'}`,
   ]
 }
 

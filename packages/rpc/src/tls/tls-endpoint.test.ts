@@ -108,7 +108,7 @@ test('nodes of different authorities refuse one another, and both say why', asyn
     [b, a],
   ] as const) {
     const [dialled, accepted] = rejections(of, other)
-    expect(dialled).toMatch(/^the node's certificate is not from an authority trusted here \(/)
+    expect(dialled).toMatch(/^the node's certificate is not from a trusted CA \(/)
     expect(accepted).toMatch(/^the other side ended the TLS handshake; it may not accept this node's certificate/)
   }
 })
@@ -167,7 +167,7 @@ test('a client without a certificate gets no further than the handshake', async 
     await new Promise<void>((closed) => socket.once('close', () => closed()))
     expect(bytes, 'nothing of HTTP/2').toBe(0)
   }
-  expect(a.log.count('"reason":"the other side shows no certificate"')).toBe(1)
+  expect(a.log.count('"reason":"the other side sent no certificate"')).toBe(1)
 })
 
 test.each(['TLSv1.2', 'TLSv1.3'] as const)(
@@ -190,7 +190,7 @@ test.each(['TLSv1.2', 'TLSv1.3'] as const)(
     again.write('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n')
     await new Promise<void>((closed) => again.once('close', () => closed()))
     expect(bytes, 'nothing of HTTP/2').toBe(0)
-    expect(a.log.count('the other side shows no certificate')).toBe(1)
+    expect(a.log.count('the other side sent no certificate')).toBe(1)
   },
 )
 

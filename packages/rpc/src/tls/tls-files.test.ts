@@ -34,7 +34,7 @@ test('files that fit have no problems, and tell when they expire', () => {
 test('every file that is missing is named, with what belongs there', () => {
   const [first = '', ...rest] = problems(tlsFiles({ ca: 'no-ca', certificate: 'no-node', key: 'no-key' }))
   expect(first).toMatch(
-    /^no-ca\.pem: cannot be read: ENOENT.*\. Expected a file with certificates of authorities in PEM format$/,
+    /^no-ca\.pem: cannot be read: ENOENT.*\. Expected a file with CA certificates in PEM format$/,
   )
   expect(rest).toHaveLength(2)
 })
@@ -55,25 +55,25 @@ test('a file with something else in it is told from a damaged one', () => {
 
 test('files that do not belong together', () => {
   expect(problems(tlsFiles({ key: 'other-key' }))).toEqual([
-    'other-key.pem: not the key of the certificate in node.pem. Right: the pair of both',
+    'other-key.pem: not the key of the certificate in node.pem. Configure the key that belongs to the certificate',
   ])
   expect(problems(tlsFiles({ ca: 'other-ca' }))).toEqual([
-    'node.pem: not issued by an authority in other-ca.pem (issuer: CN=Warren test ca). Right: the certificates of all authorities between, and of the authority that all nodes trust',
+    'node.pem: not issued by a CA in other-ca.pem (issuer: CN=Warren test ca). Add the intermediate certificates, or the CA that all nodes trust',
   ])
 })
 
 test('a certificate that expired, or is not valid yet', () => {
   expect(problems(tlsFiles({ certificate: 'expired' }), { nowMs: Date.UTC(2020, 0) })).toEqual([
-    'expired.pem: the certificate of CN=expired expired on 2001-01-01. Right: one that is valid now',
+    'expired.pem: the certificate of CN=expired expired on 2001-01-01. Renew the certificate',
   ])
   expect(problems(tlsFiles({}), { nowMs: Date.UTC(1999, 0) })[0]).toBe(
-    'node.pem: the certificate of CN=node is valid only from 2000-01-01. Right: one that is valid now, and a right clock',
+    'node.pem: the certificate of CN=node is valid only from 2000-01-01. Check the system clock, or use a certificate that is valid now',
   )
 })
 
 test("a certificate for another host is a problem for a node, unless hosts are not looked at, and none for ctl's", () => {
   expect(problems(tlsFiles({ certificate: 'elsewhere' }))).toEqual([
-    "elsewhere.pem: the certificate is for DNS:elsewhere.example.org, not for localhost. Right: subjectAltName has the host in this node's name",
+    "elsewhere.pem: the certificate is for DNS:elsewhere.example.org, not for localhost. Add the host of this node's name to subjectAltName",
   ])
   expect(problems(tlsFiles({ certificate: 'elsewhere', checksHost: false }))).toEqual([])
   expect(readTlsFiles(tlsFiles({ certificate: 'elsewhere' }), { nowMs: WHEN_ALL_ARE_VALID_MS }).ok).toBe(true)
@@ -81,7 +81,7 @@ test("a certificate for another host is a problem for a node, unless hosts are n
 
 test('a certificate that may not be used by both sides', () => {
   expect(problems(tlsFiles({ certificate: 'server-only' }))).toEqual([
-    'server-only.pem: its extendedKeyUsage lacks clientAuth. Right: serverAuth, clientAuth, for nodes dial each other',
+    'server-only.pem: its extendedKeyUsage lacks clientAuth. It needs serverAuth and clientAuth, because nodes connect to each other',
   ])
 })
 

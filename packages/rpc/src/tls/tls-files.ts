@@ -24,7 +24,7 @@ interface TlsFilesUse {
 
 /** Fails with one message per problem. Each names the file, the problem and the fix. */
 export function readTlsFiles(files: TlsFiles, use: TlsFilesUse): Result<TlsIdentity, readonly string[]> {
-  const authorities = readCertificates(files.caCertFile, 'certificates of authorities')
+  const authorities = readCertificates(files.caCertFile, 'CA certificates')
   const chain = readCertificates(files.certFile, "this side's certificate")
   const key = readPrivateKey(files.keyFile, files.password)
   const problems: string[] = []

@@ -4,7 +4,7 @@ import { status } from '@grpc/grpc-js'
 import { errorMessage } from '@warren/kernel'
 
 export const ENDED_HANDSHAKE_TEXT =
-  "the other side ended the TLS handshake; it may not accept this node's certificate, which its log would say"
+  "the other side ended the TLS handshake; it may not accept this node's certificate: check its log"
 export const NO_TLS_TEXT = 'the other side does not use TLS, and this node requires it'
 export const UNWANTED_TLS_TEXT = 'the other side uses TLS, and this node does not'
 
@@ -19,11 +19,11 @@ const CERTIFICATE_ERRORS: Readonly<Record<string, string>> = {
 export function refusedDialerText(socket: TLSSocket): string {
   if (socket.alpnProtocol !== 'h2') return 'the other side does not ask for HTTP/2'
   const certificate = socket.getPeerX509Certificate()
-  if (certificate === undefined) return 'the other side shows no certificate'
+  if (certificate === undefined) return 'the other side sent no certificate'
   const error: unknown = socket.authorizationError // Despite its type, this is an error code.
   const code = errorMessage(error)
   const subject = nameLine(certificate.subject)
-  return `${CERTIFICATE_ERRORS[code] ?? 'its certificate is not from an authority trusted here'} (${subject}; ${code})`
+  return `${CERTIFICATE_ERRORS[code] ?? 'its certificate is not from a trusted CA'} (${subject}; ${code})`
 }
 
 export function hostMismatchText(host: string, names: string): string {
@@ -39,7 +39,7 @@ const DIAL_TEXTS: readonly (readonly [RegExp, (said: string) => string])[] = [
   [/the certificate is for .*?, not for \S*[^\s.]/, (said) => said.replace(/^the/, "the node's")],
   [
     /self-signed certificate(?: in certificate chain)?|unable to (?:verify|get)[^.]*/,
-    (said) => `the node's certificate is not from an authority trusted here (${said})`,
+    (said) => `the node's certificate is not from a trusted CA (${said})`,
   ],
   [/(?:ssl\/tls|sslv3|tlsv1|tlsv13) alert [a-z ]+/, (said) => `the node refused the TLS handshake (${said})`],
 ]
@@ -68,7 +68,7 @@ export function tlsDialText(
   // In TLS 1.3 the dialer finishes its handshake first, so a rejected certificate appears only as a closed connection.
   if (own.expiresAtMs < Date.now())
     return `this side's certificate expired on ${new Date(own.expiresAtMs).toISOString()}`
-  return "the node ended the connection after the TLS handshake; it may not accept this side's certificate, which its log would say"
+  return "the node ended the connection after the TLS handshake; it may not accept this side's certificate: check its log"
 }
 
 /** Joins the lines of a subject or issuer. Older versions of Node report an empty name as undefined. */

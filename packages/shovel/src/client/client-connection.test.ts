@@ -97,7 +97,7 @@ test.each([
 ])('%s ends the connection', (_, bytes) => {
   const { source, events } = shovel()
   source.send(bytes)
-  expect(events).toEqual([expect.stringContaining('the broker cannot be understood')])
+  expect(events).toEqual([expect.stringContaining('protocol error from the broker')])
 })
 
 test('a confirm of more messages than were published is ignored', () => {

@@ -59,7 +59,7 @@ export class FrameReader {
       let problem: string | undefined
       if (type === FRAME_METHOD) problem = this.#method()
       else if (!this.#isReturn && (type === FRAME_HEADER || type === FRAME_BODY)) problem = this.#content(type)
-      if (problem !== undefined) return `the broker cannot be understood: ${problem}`
+      if (problem !== undefined) return `protocol error from the broker: ${problem}`
     }
     return scanner.error?.amqpError.text
   }

@@ -69,7 +69,7 @@ export function upstreamFaults(
 }
 
 export function upstreamSetFaults(name: string, value: Json): readonly string[] {
-  if (!Array.isArray(value)) return [`${name} has to be a list of objects with the name of an upstream each`]
+  if (!Array.isArray(value)) return [`${name} must be a list of objects that each name an upstream`]
   const isMember: Check = (set, member) => faultsOf(set, { upstream: { needed: isText }, ...SHARED }, member)
   return value.flatMap((member: Json) => isMember(name, member))
 }

@@ -82,7 +82,7 @@ async function detect(cluster: NetworkCluster, failure: Failure, victim: number)
     await repair(cluster, failure, victim)
   }
   const visibleMs = Math.max(...watches.map(({ goneMs }) => goneMs)) - sinceMs
-  const suspicions = others.flatMap((other) => timesOf(other, says('peer is not heard', node), sinceMs).slice(0, 1))
+  const suspicions = others.flatMap((other) => timesOf(other, says('node unreachable', node), sinceMs).slice(0, 1))
   const decisions = others.flatMap((other) => timesOf(other, says('node is down', node), sinceMs))
   return {
     failure,

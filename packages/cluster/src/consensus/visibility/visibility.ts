@@ -326,7 +326,7 @@ class HeldAnswers {
     const late = this.#held.filter(({ deadlineMs }) => deadlineMs <= nowMs)
     if (late.length === 0) return
     this.#held = this.#held.filter(({ deadlineMs }) => deadlineMs > nowMs)
-    fail(late, 'the change was made, but not every node is known to show it')
+    fail(late, 'the change was committed, but some nodes have not confirmed that they applied it')
   }
 
   failAll(text: string): void {
