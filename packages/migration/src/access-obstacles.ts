@@ -3,7 +3,7 @@ import { mayAccess, type Principal } from '@warren/broker'
 import { grouped, type QueueName, type VhostName } from '@warren/kernel'
 import { type Access, compilePattern, type Metadata } from '@warren/model'
 import type { JsonObject } from '@warren/operations'
-import { type NamedQueue, wayExchange } from './state/way-exchanges.ts'
+import { type NamedQueue, wayExchange } from './state/migration-exchanges.ts'
 
 type MayAccess = (access: Access, kind: 'queue' | 'exchange', name: string) => boolean
 

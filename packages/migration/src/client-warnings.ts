@@ -1,9 +1,9 @@
 /** Names each queue whose clients will notice the migration, with the consequence and the remedy. */
 import { gatherRows, isOwnConsumer, type Place, queueNumbers } from '@warren/operations'
 import { isOwnRow, isWaitQueue } from './carrying/carried-queue.ts'
-import type { OldConsumer, OldQueue } from './rabbitmq/old-broker.ts'
+import type { OldConsumer, OldQueue } from './rabbitmq/rabbitmq-api.ts'
 import { keyOf } from './state/name-key.ts'
-import type { NamedQueue } from './state/way-exchanges.ts'
+import type { NamedQueue } from './state/migration-exchanges.ts'
 
 export type ClientWarning = {
   readonly kind: string

@@ -11,7 +11,7 @@ import {
   sectionOf,
 } from '@warren/operations'
 import { carriedQueues } from './carrying/carried-queue.ts'
-import { clearWays } from './carrying/clear-ways.ts'
+import { clearWays } from './carrying/clean-up.ts'
 import { tryLogin } from './carrying/login-trial.ts'
 import { clearShovels, setShovels } from './carrying/migration-shovels.ts'
 import { stateOfFile } from './definitions/definitions-file.ts'
@@ -19,7 +19,7 @@ import { newDefinitions, ownDefinitions } from './definitions/new-definitions.ts
 import { type MigrationPlan, type PlannedMigration, planDefinitions, planMigration } from './migration-plan.ts'
 import { migrationStatus } from './migration-status.ts'
 import type { ApiAddress } from './rabbitmq/api-address.ts'
-import { OldBroker } from './rabbitmq/old-broker.ts'
+import { OldBroker } from './rabbitmq/rabbitmq-api.ts'
 import {
   type MigrationRecord,
   migrationOf,
@@ -29,7 +29,7 @@ import {
   storeMigration,
 } from './state/migration-record.ts'
 import { amqpAddressProblem, exclusionBy, type MigrationRequest, queueRules } from './state/migration-request.ts'
-import { wayDefinitions } from './state/way-exchanges.ts'
+import { wayDefinitions } from './state/migration-exchanges.ts'
 import { DELAYED_MESSAGES, verifyMigration } from './verify-migration.ts'
 
 /** `queues`: the number of queues whose messages are moved from now on; 0 when the plan has obstacles. */

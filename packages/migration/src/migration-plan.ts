@@ -12,12 +12,12 @@ import { typeOf } from './definitions/definitions-file.ts'
 import { newDefinitions, ownDefinitions } from './definitions/new-definitions.ts'
 import { lostFeatures, returnedDefinitions } from './definitions/returned-definitions.ts'
 import { parseApiAddress } from './rabbitmq/api-address.ts'
-import type { OldBroker, OldConsumer, OldOverview, OldQueue, OldState } from './rabbitmq/old-broker.ts'
+import type { OldBroker, OldConsumer, OldOverview, OldQueue, OldState } from './rabbitmq/rabbitmq-api.ts'
 import { isRelease4 } from './rabbitmq/release.ts'
 import { type MigrationRecord, migrationOf } from './state/migration-record.ts'
 import { type MigrationRequest, unmatchedPatterns } from './state/migration-request.ts'
 import { keyOf } from './state/name-key.ts'
-import { UNROUTED, withoutWays } from './state/way-exchanges.ts'
+import { UNROUTED, withoutWays } from './state/migration-exchanges.ts'
 
 type PlannedKind = {
   readonly what: string

@@ -6,11 +6,11 @@ import type { Row } from '@warren/operations'
 import { gatherRows, listShovels, messagesIn, type Place, queueNumbers } from '@warren/operations'
 import { carriedQueues, isWaitQueue, shovelName } from './carrying/carried-queue.ts'
 import { type ConsumerCounts, countConsumers } from './carrying/consumer-counts.ts'
-import { OldBroker, type OldQueue } from './rabbitmq/old-broker.ts'
+import { OldBroker, type OldQueue } from './rabbitmq/rabbitmq-api.ts'
 import { type MigrationRecord, migrationOf, NO_MIGRATION, type Side } from './state/migration-record.ts'
 import { exclusionBy } from './state/migration-request.ts'
 import { keyOf } from './state/name-key.ts'
-import { type NamedQueue, UNROUTED } from './state/way-exchanges.ts'
+import { type NamedQueue, UNROUTED } from './state/migration-exchanges.ts'
 
 export type MigratedQueue = {
   readonly vhost: string

@@ -9,7 +9,7 @@
 import { ok, type Result } from '@warren/kernel'
 import type { Place } from '@warren/operations'
 import { type MigratedQueue, type MigrationStatus, migrationAt, migrationStatus } from './migration-status.ts'
-import type { OldBroker } from './rabbitmq/old-broker.ts'
+import type { OldBroker } from './rabbitmq/rabbitmq-api.ts'
 import type { Side } from './state/migration-record.ts'
 import { keyOf } from './state/name-key.ts'
 import { type Arrivals, arrivalsOf } from './verifying/arrivals.ts'

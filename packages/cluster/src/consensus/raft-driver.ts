@@ -14,8 +14,8 @@
 import type { Clock, Timers } from '@warren/kernel'
 import type { Entry, HardState, Message, RaftNode, Ready, Snapshot } from '@warren/raft'
 import type { RaftStore } from '../interfaces/raft-store.ts'
-import { CommitPace } from './commit-pace.ts'
-import { DiskPace } from './disk-pace.ts'
+import { CommitPace } from './commit-latency.ts'
+import { DiskPace } from './disk-latency.ts'
 import { SnapshotMaker, type SnapshotParts } from './snapshot-maker.ts'
 
 export interface RaftDriverHost {

@@ -5,7 +5,7 @@
  */
 import { ok, type Result } from '@warren/kernel'
 import { type Place, queueNumbers } from '@warren/operations'
-import type { OldBroker } from '../rabbitmq/old-broker.ts'
+import type { OldBroker } from '../rabbitmq/rabbitmq-api.ts'
 import { keyOf } from '../state/name-key.ts'
 
 export interface Backlog {

@@ -15,7 +15,7 @@ import {
 } from '@warren/operations'
 import { ON_DEMAND } from '@warren/shovel'
 import type { MigrationRecord, Side } from '../state/migration-record.ts'
-import { UNROUTED, wayExchange } from '../state/way-exchanges.ts'
+import { UNROUTED, wayExchange } from '../state/migration-exchanges.ts'
 
 export interface CarriedQueue {
   readonly vhost: VhostName

@@ -1,7 +1,7 @@
 /** Counts a queue's consumers on each broker, excluding the migration's shovels. */
 import { ok, type Result } from '@warren/kernel'
 import { gatherRows, isOwnConsumer, type Place } from '@warren/operations'
-import type { OldBroker } from '../rabbitmq/old-broker.ts'
+import type { OldBroker } from '../rabbitmq/rabbitmq-api.ts'
 import { keyOf } from '../state/name-key.ts'
 import { isOwnRow } from './carried-queue.ts'
 

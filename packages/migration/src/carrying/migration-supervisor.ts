@@ -8,7 +8,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { errorMessage, type Log } from '@warren/kernel'
 import type { NodeControl, Place } from '@warren/operations'
-import { OldBroker } from '../rabbitmq/old-broker.ts'
+import { OldBroker } from '../rabbitmq/rabbitmq-api.ts'
 import { type MigrationRecord, migrationOf } from '../state/migration-record.ts'
 import { BacklogTurns } from './backlog-turns.ts'
 import { bothSides, consumersHere, consumersThere, type SideConsumers } from './consumer-counts.ts'

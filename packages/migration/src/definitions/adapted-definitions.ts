@@ -21,10 +21,10 @@ import {
   translatePolicy,
   withObjects,
 } from '@warren/operations'
-import type { OldState } from '../rabbitmq/old-broker.ts'
+import type { OldState } from '../rabbitmq/rabbitmq-api.ts'
 import { isRefusedArgument } from '../rabbitmq/release.ts'
 import { keyOf } from '../state/name-key.ts'
-import { withoutWays } from '../state/way-exchanges.ts'
+import { withoutWays } from '../state/migration-exchanges.ts'
 import { argumentsOf, typeOf } from './definitions-file.ts'
 
 export type Difference = {

@@ -1,7 +1,7 @@
 /** Reads an exported definitions file of RabbitMQ 3.8 to 4.x in place of a running broker. It has no message counts. */
 import { compilePattern, type Json } from '@warren/model'
 import { isJsonObject, type JsonObject, SECTIONS, sectionOf } from '@warren/operations'
-import type { OldQueue, OldState } from '../rabbitmq/old-broker.ts'
+import type { OldQueue, OldState } from '../rabbitmq/rabbitmq-api.ts'
 
 /** The sections whose objects belong to a vhost. The export of a single vhost omits that field. */
 const IN_VHOST = ['permissions', 'topic_permissions', 'parameters', 'policies', 'queues', 'exchanges', 'bindings']

@@ -1,7 +1,7 @@
 /** Warren's definitions in the form that a given RabbitMQ accepts, with a report of everything that it cannot do. */
 import type { Json, QueueRecord } from '@warren/model'
 import { definitionOf, type JsonObject, sectionOf } from '@warren/operations'
-import type { OldOverview } from '../rabbitmq/old-broker.ts'
+import type { OldOverview } from '../rabbitmq/rabbitmq-api.ts'
 import { isRefusedArgument, isRelease4, isStrictRelease } from '../rabbitmq/release.ts'
 import { keyOf } from '../state/name-key.ts'
 import { type AdaptedDefinitions, bindingName, type Difference } from './adapted-definitions.ts'

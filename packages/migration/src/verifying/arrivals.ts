@@ -2,10 +2,10 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { gatherRows, type Place } from '@warren/operations'
-import type { OldBroker } from '../rabbitmq/old-broker.ts'
+import type { OldBroker } from '../rabbitmq/rabbitmq-api.ts'
 import type { Side } from '../state/migration-record.ts'
 import { keyOf } from '../state/name-key.ts'
-import { wayExchange } from '../state/way-exchanges.ts'
+import { wayExchange } from '../state/migration-exchanges.ts'
 import type { CarriedSum } from './carried-sums.ts'
 
 export interface Arrivals {

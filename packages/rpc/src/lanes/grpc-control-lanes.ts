@@ -17,7 +17,7 @@ import type {
 import { fail, type Log, type NodeId, nodeHost, ok, type Result } from '@warren/kernel'
 import { type DialError, type DialOptions, dial, NOT_RUNNING_TEXT } from '../connect/dial.ts'
 import { Redial } from '../connect/redial.ts'
-import { Whereabouts } from '../connect/whereabouts.ts'
+import { Whereabouts } from '../connect/address-search.ts'
 import { type ByteStream, CONTROL_PATH, MESSAGE_BYTES_MAX } from '../streams/byte-stream.ts'
 import { decodeControl, encodeControl } from '../wire/control-wire.ts'
 

@@ -1,7 +1,7 @@
 import { type BasicProperties, ByteWriter, encodeContentHeader, FRAME_BYTES_DEFAULT, longstr } from '@warren/codec'
 import { expect, test } from 'vitest'
 import { CARRYING } from '../client/client-connection.ts'
-import { withField } from '../shovels/way-headers.ts'
+import { withField } from '../shovels/forward-headers.ts'
 import { Publisher, type PublishRules } from './publisher.ts'
 
 const ADDRESS = Buffer.from([0, 1, 0x6b])

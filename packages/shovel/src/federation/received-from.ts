@@ -8,7 +8,7 @@ import {
   longstr,
   tableLookup,
 } from '@warren/codec'
-import { textTable, withField, withFirst } from '../shovels/way-headers.ts'
+import { textTable, withField, withFirst } from '../shovels/forward-headers.ts'
 
 const RECEIVED_FROM = 'x-received-from'
 const BOUND_FROM = 'x-bound-from'

@@ -21,7 +21,7 @@ import type { JsonObject } from '../parameters/field-rules.ts'
 import type { ShovelSettings } from '../parameters/shovel-parameter.ts'
 import { DemandConsumer } from './demand-consumer.ts'
 import type { LinkParts } from './link-parts.ts'
-import { propertiesRewriter } from './way-headers.ts'
+import { propertiesRewriter } from './forward-headers.ts'
 
 export interface ShovelIdentity {
   readonly vhost: string

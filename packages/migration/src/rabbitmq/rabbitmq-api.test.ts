@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net'
 import { getCACertificates, setDefaultCACertificates } from 'node:tls'
 import { pemFile } from '@warren/testkit/certificates'
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
-import { OldBroker } from './old-broker.ts'
+import { OldBroker } from './rabbitmq-api.ts'
 
 function pem(name: string): string {
   return readFileSync(pemFile(name), 'utf8')

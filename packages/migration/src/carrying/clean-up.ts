@@ -3,10 +3,10 @@ import { type ExchangeName, fail, ok, type QueueName, type Result, type VhostNam
 import type { Place } from '@warren/operations'
 import { sectionOf } from '@warren/operations'
 import { ownDefinitions } from '../definitions/new-definitions.ts'
-import { OldBroker } from '../rabbitmq/old-broker.ts'
+import { OldBroker } from '../rabbitmq/rabbitmq-api.ts'
 import { type MigrationRecord, NO_QUORUM } from '../state/migration-record.ts'
 import { keyOf } from '../state/name-key.ts'
-import { isWay, type NamedQueue, UNROUTED } from '../state/way-exchanges.ts'
+import { isWay, type NamedQueue, UNROUTED } from '../state/migration-exchanges.ts'
 import { clearShovels } from './migration-shovels.ts'
 
 const AT_ONCE = 16

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { DiskPace } from './disk-pace.ts'
+import { DiskPace } from './disk-latency.ts'
 
 /** After writes that took so long, one after the other. */
 function paceOf(...writesMs: readonly number[]): { readonly pace: DiskPace; readonly nowMs: number } {

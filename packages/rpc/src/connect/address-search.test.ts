@@ -1,7 +1,7 @@
 import type { Peer } from '@warren/cluster'
 import type { NodeId, NodeName } from '@warren/kernel'
 import { expect, test } from 'vitest'
-import { Whereabouts } from './whereabouts.ts'
+import { Whereabouts } from './address-search.ts'
 
 const hop = (host: string): Peer => ({
   id: 'id-hop' as NodeId,

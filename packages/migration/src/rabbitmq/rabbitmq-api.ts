@@ -5,7 +5,7 @@ import type { Json } from '@warren/model'
 import { isJsonObject, type JsonObject } from '@warren/operations'
 import { HttpClient, HttpError, NETWORK_ERRORS } from '@warren/platform'
 import { keyOf } from '../state/name-key.ts'
-import type { NamedQueue } from '../state/way-exchanges.ts'
+import type { NamedQueue } from '../state/migration-exchanges.ts'
 import { type ApiAddress, parseApiAddress } from './api-address.ts'
 
 export interface OldQueue {

@@ -1,6 +1,6 @@
 import type { Entry } from '@warren/raft'
 import { expect, test } from 'vitest'
-import { CommitPace } from './commit-pace.ts'
+import { CommitPace } from './commit-latency.ts'
 
 const upTo = (index: number): readonly Entry[] => [{ index, term: 1, kind: 'noop' } as unknown as Entry]
 
