@@ -20,7 +20,7 @@
  */
 import { fail, type Lineage, type NodeId, type Result } from '@warren/kernel'
 import { type Command, drawLineage, FEATURE_FLAG_NAMES, FOUNDING_LINEAGE, type Metadata } from '@warren/model'
-import { type LoneStart, MetadataReplica } from './consensus/metadata-replica.ts'
+import { type LineageStart, MetadataReplica } from './consensus/metadata-replica.ts'
 import { whyNotForced } from './consensus/recovered-node.ts'
 import { type ClusterHost, makeClusterHost } from './host/cluster-host.ts'
 import type { Alarm, OwnVitals, Peer, PeerVitals } from './interfaces/control.ts'
@@ -38,21 +38,21 @@ import {
 import { subscribe, type Unsubscribe } from './interfaces/subscription.ts'
 import { stopGracefully } from './membership/graceful-stop.ts'
 import { LeaderDuties } from './membership/leader-duties.ts'
+import { MembershipCheck } from './membership/membership-check.ts'
 import { type ForgetError, forgetMember } from './membership/membership-client.ts'
 import { MembershipCoordinator } from './membership/membership-coordinator.ts'
-import { MembershipDoubt } from './membership/membership-check.ts'
 import { type DeclaredDown, OwnStanding } from './membership/own-standing.ts'
 import { type StartRefusal, StartUp } from './membership/start-up.ts'
 import { IsolationDetector } from './partition/isolation-detector.ts'
 import { PartitionMonitor } from './partition/partition-monitor.ts'
-import { type PartitionEvent, PartitionNews } from './partition/partition-notifier.ts'
+import { type PartitionEvent, PartitionNotifier } from './partition/partition-notifier.ts'
 import { fullDisk } from './peers/full-disk.ts'
 import { PeerWatch } from './peers/peer-watch.ts'
 import type { MetadataServiceOptions } from './service-options.ts'
 import { Ticker } from './ticker.ts'
 
 const CUT_OFF_TEXT = 'no majority of the disc nodes can be reached'
-const PARTED = { kind: 'unavailable', text: 'the object may exist on the other side of a partition' } as const
+const PARTITIONED = { kind: 'unavailable', text: 'the object may exist on the other side of a partition' } as const
 const NO_VITALS: OwnVitals = { connections: 0, alarms: [] }
 const TICKS_OWED_MAX = 20 // The longest election timeout. A leader that was suspended for this long has been replaced.
 
@@ -64,13 +64,13 @@ export class MetadataService implements MetadataAccess {
   readonly #host: ClusterHost
   readonly #coordinator: MembershipCoordinator
   readonly #duties: LeaderDuties
-  readonly #doubt: MembershipDoubt
+  readonly #doubt: MembershipCheck
   readonly #standing: OwnStanding
   readonly #partition: PartitionMonitor
   readonly #isolation: IsolationDetector
   readonly #ticker: Ticker
   readonly #leaderListeners = new Set<(leader: NodeId | undefined) => void>()
-  readonly #partitionNews: PartitionNews
+  readonly #partitionNotifier: PartitionNotifier
   #startUp: StartUp | undefined = undefined
   #state: 'new' | 'started' | 'stopping' | 'stopped' = 'new'
 
@@ -104,7 +104,7 @@ export class MetadataService implements MetadataAccess {
       goAlone: (lineage, apart) => this.#goAlone(lineage, { forgotten: [], apart }),
       isStopping: (node, incarnation) => this.#coordinator.isStopping(node, incarnation),
       isYielding: () => this.#partition.isYielding,
-      isParted: () => this.#partition.others().length > 0,
+      isPartitioned: () => this.#partition.others().length > 0,
     })
     this.#watch.onReachable((node, isReachable) => {
       if (isReachable || node !== this.leaderId) return
@@ -117,8 +117,8 @@ export class MetadataService implements MetadataAccess {
     this.#coordinator = new MembershipCoordinator(this.#host)
     this.#isolation = new IsolationDetector(self.id, this.#watch.detector, this.#settings.heartbeatMs)
     this.#duties = new LeaderDuties(this.#host)
-    this.#doubt = new MembershipDoubt(this.#host, () => this.#standing.declareDown('removed'))
-    this.#partitionNews = new PartitionNews({
+    this.#doubt = new MembershipCheck(this.#host, () => this.#standing.declareDown('removed'))
+    this.#partitionNotifier = new PartitionNotifier({
       self,
       standing: this.#standing,
       startUp: () => this.#startUp,
@@ -127,7 +127,7 @@ export class MetadataService implements MetadataAccess {
     this.#partition = new PartitionMonitor(
       this.#host,
       options.partitionHandling ?? { kind: 'auto' },
-      this.#partitionNews,
+      this.#partitionNotifier,
     )
   }
 
@@ -144,7 +144,7 @@ export class MetadataService implements MetadataAccess {
       log: log.scope('raft'),
       settings: this.#settings,
       lineage: lineage ?? FOUNDING_LINEAGE,
-      isOfOurs: (node) => this.#watch.isReachable(node),
+      isSameLineage: (node) => this.#watch.isReachable(node),
       fullDisk: () => fullDisk(this.#replica.metadata, (node) => this.#alarmsOf(node)),
       send: (message) => lanes.send(message.to as NodeId, { kind: 'raft', lineage: this.#replica.lineage, message }),
       tell: (node, message) => lanes.send(node, message),
@@ -222,7 +222,7 @@ export class MetadataService implements MetadataAccess {
   }
 
   propose(command: Command, done: ProposeDone): void {
-    if (this.#partitionNews.isRefusing)
+    if (this.#partitionNotifier.isRefusing)
       this.#options.timers.soon(() => done(fail({ kind: 'unavailable', text: CUT_OFF_TEXT })))
     else this.#filter(0, command, done)
   }
@@ -234,7 +234,7 @@ export class MetadataService implements MetadataAccess {
   }
 
   barrier(done: BarrierDone): void {
-    if (this.#partitionNews.isRefusing)
+    if (this.#partitionNotifier.isRefusing)
       this.#options.timers.soon(() => done({ kind: 'unavailable', text: CUT_OFF_TEXT }))
     else this.#replica.barrier(done)
   }
@@ -257,7 +257,7 @@ export class MetadataService implements MetadataAccess {
   }
 
   confirmAbsence(done: BarrierDone): void {
-    this.barrier((error) => done(error ?? (this.metadata.apart.length > 0 ? PARTED : undefined)))
+    this.barrier((error) => done(error ?? (this.metadata.apart.length > 0 ? PARTITIONED : undefined)))
   }
 
   onEvents(listener: EventsListener): Unsubscribe {
@@ -287,7 +287,7 @@ export class MetadataService implements MetadataAccess {
   }
 
   onPartition(listener: (event: PartitionEvent) => void): Unsubscribe {
-    return this.#partitionNews.listen(listener)
+    return this.#partitionNotifier.listen(listener)
   }
 
   /** Whether this node is a disc node or can reach one. Otherwise nothing durable may be confirmed. */
@@ -365,12 +365,16 @@ export class MetadataService implements MetadataAccess {
     const log = this.#options.log.scope('cluster')
     const obstacle = whyNotForced(this.#replica.node.lastIndex > 0 && this.#replica.isWhole, this.#options.recovery)
     if (obstacle === undefined) {
-      log.warn('forced start: continuing without the other nodes', { from: this.#replica.lineage, to: lineage, forgotten })
+      log.warn('forced start: continuing without the other nodes', {
+        from: this.#replica.lineage,
+        to: lineage,
+        forgotten,
+      })
       this.#goAlone(lineage, { forgotten, takesOver: true })
     } else log.error('the start cannot be forced', { reason: obstacle })
   }
 
-  #goAlone(lineage: Lineage, how: LoneStart): void {
+  #goAlone(lineage: Lineage, how: LineageStart): void {
     this.#replica.goAlone(lineage, how)
     this.#watch.beat() // Peers must learn the new lineage before its first Raft message.
   }

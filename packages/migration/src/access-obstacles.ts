@@ -3,7 +3,7 @@ import { mayAccess, type Principal } from '@warren/broker'
 import { grouped, type QueueName, type VhostName } from '@warren/kernel'
 import { type Access, compilePattern, type Metadata } from '@warren/model'
 import type { JsonObject } from '@warren/operations'
-import { type NamedQueue, wayExchange } from './state/migration-exchanges.ts'
+import { migrationExchange, type NamedQueue } from './state/migration-exchanges.ts'
 
 type MayAccess = (access: Access, kind: 'queue' | 'exchange', name: string) => boolean
 
@@ -54,7 +54,7 @@ function lackingAccess(queues: readonly NamedQueue[], may: MayAccess): string | 
   const unreadable = queues.find(({ name }) => !may('read', 'queue', name))
   if (unreadable !== undefined) return `read queue "${unreadable.name}"`
   const unwritable = queues
-    .map(({ name }) => wayExchange(name) ?? 'amq.default')
+    .map(({ name }) => migrationExchange(name) ?? 'amq.default')
     .find((name) => !may('write', 'exchange', name))
   return unwritable && `write to exchange "${unwritable}"`
 }

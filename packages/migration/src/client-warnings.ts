@@ -1,9 +1,9 @@
 /** Names each queue whose clients will notice the migration, with the consequence and the remedy. */
 import { gatherRows, isOwnConsumer, type Place, queueNumbers } from '@warren/operations'
 import { isOwnRow, isWaitQueue } from './carrying/carried-queue.ts'
-import type { OldConsumer, OldQueue } from './rabbitmq/rabbitmq-api.ts'
-import { keyOf } from './state/name-key.ts'
+import type { RabbitmqConsumer, RabbitmqQueue } from './rabbitmq/rabbitmq-api.ts'
 import type { NamedQueue } from './state/migration-exchanges.ts'
+import { keyOf } from './state/name-key.ts'
 
 export type ClientWarning = {
   readonly kind: string
@@ -53,9 +53,9 @@ export function clientWarnings(
   })
 }
 
-export function usesOnRabbitmq(queues: readonly OldQueue[], consumers: readonly OldConsumer[]): QueueUses {
+export function usesOnRabbitmq(queues: readonly RabbitmqQueue[], consumers: readonly RabbitmqConsumer[]): QueueUses {
   const clients = consumers.filter((consumer) => !isOwnConsumer(consumer.arguments['x-priority']))
-  const keys = (some: readonly OldConsumer[]): ReadonlySet<string> =>
+  const keys = (some: readonly RabbitmqConsumer[]): ReadonlySet<string> =>
     new Set(some.map(({ vhost, queue }) => keyOf(vhost, queue)))
   const consumed = keys(clients)
   const exclusive = keys(clients.filter(({ isExclusive }) => isExclusive))

@@ -11,7 +11,7 @@ import {
   sectionOf,
 } from '@warren/operations'
 import { carriedQueues } from './carrying/carried-queue.ts'
-import { clearWays } from './carrying/clean-up.ts'
+import { cleanUp } from './carrying/clean-up.ts'
 import { tryLogin } from './carrying/login-trial.ts'
 import { clearShovels, setShovels } from './carrying/migration-shovels.ts'
 import { stateOfFile } from './definitions/definitions-file.ts'
@@ -19,7 +19,8 @@ import { newDefinitions, ownDefinitions } from './definitions/new-definitions.ts
 import { type MigrationPlan, type PlannedMigration, planDefinitions, planMigration } from './migration-plan.ts'
 import { migrationStatus } from './migration-status.ts'
 import type { ApiAddress } from './rabbitmq/api-address.ts'
-import { OldBroker } from './rabbitmq/rabbitmq-api.ts'
+import { RabbitmqApi } from './rabbitmq/rabbitmq-api.ts'
+import { migrationDefinitions } from './state/migration-exchanges.ts'
 import {
   type MigrationRecord,
   migrationOf,
@@ -29,7 +30,6 @@ import {
   storeMigration,
 } from './state/migration-record.ts'
 import { amqpAddressProblem, exclusionBy, type MigrationRequest, queueRules } from './state/migration-request.ts'
-import { wayDefinitions } from './state/migration-exchanges.ts'
 import { DELAYED_MESSAGES, verifyMigration } from './verify-migration.ts'
 
 /** `queues`: the number of queues whose messages are moved from now on; 0 when the plan has obstacles. */
@@ -44,7 +44,7 @@ type FinishedMigration = {
 }
 
 interface Prepared extends PlannedMigration {
-  readonly old: OldBroker
+  readonly rabbitmq: RabbitmqApi
   readonly record: MigrationRecord
   readonly isKnown: boolean
 }
@@ -58,24 +58,24 @@ export async function prepareMigration(place: Place, request: MigrationRequest):
   const known = migrationOf(place.app.metadata)
   const api = request.api ?? known?.api
   if (api === undefined) return fail(`${NO_MIGRATION}: give RabbitMQ's address as http://USER:PASSWORD@HOST:15672`)
-  const found = OldBroker.at(api)
+  const found = RabbitmqApi.at(api)
   if (!found.ok) return found
-  const old = found.value
+  const rabbitmq = found.value
   const rules = queueRules(known, request)
   if (!rules.ok) return rules
   // The stored password goes only to addresses that have had it before.
   const isNew = (one: string): boolean => !request.amqp.includes(one) && known?.amqp.includes(one) !== true
-  if (request.api === undefined && amqpAddresses(old.address, request.amqp, undefined).some(isNew))
+  if (request.api === undefined && amqpAddresses(rabbitmq.address, request.amqp, undefined).some(isNew))
     return fail(
       "a new AMQP address needs credentials: use amqp://USER:PASSWORD@HOST:PORT, or give RabbitMQ's address again",
     )
   const { goal } = request
   const restartsTtl = request.restartsTtl ?? (known?.goal === goal && known.restartsTtl === true)
-  const planned = await planMigration(place, old, { ...request, restartsTtl }, exclusionBy(rules.value))
+  const planned = await planMigration(place, rabbitmq, { ...request, restartsTtl }, exclusionBy(rules.value))
   if (!planned.ok) return planned
   const { plan, overview, known: first } = planned.value
   const isAsBefore = request.amqp.length === 0 && known?.api === api
-  const amqp = isAsBefore ? known.amqp : amqpAddresses(old.address, request.amqp, overview.amqpPort)
+  const amqp = isAsBefore ? known.amqp : amqpAddresses(rabbitmq.address, request.amqp, overview.amqpPort)
   const obstacles = [...plan.obstacles]
   if (amqp.length === 0) obstacles.push('RabbitMQ has no plain AMQP listener: use --amqp amqps://HOST:5671')
   else if (obstacles.length === 0) {
@@ -83,7 +83,7 @@ export async function prepareMigration(place: Place, request: MigrationRequest):
     if (problem !== undefined) obstacles.push(`AMQP: ${problem} (--amqp sets another address)`)
   }
   const record = { api, amqp, goal, sinceMs: known?.sinceMs ?? Date.now(), rules: rules.value, restartsTtl }
-  return ok({ ...planned.value, plan: { ...plan, obstacles }, old, record, isKnown: known !== undefined })
+  return ok({ ...planned.value, plan: { ...plan, obstacles }, rabbitmq, record, isKnown: known !== undefined })
 }
 
 /** `start` and `back`. Changes nothing when the plan has obstacles. */
@@ -94,7 +94,7 @@ export async function startMigration(
   const { goal } = request
   const prepared = await prepareMigration(place, request)
   if (!prepared.ok) return prepared
-  const { plan, document, returned, record, old, carried, isKnown } = prepared.value
+  const { plan, document, returned, record, rabbitmq, carried, isKnown } = prepared.value
   if (plan.obstacles.length > 0) return ok({ plan, goal, queues: 0 })
   const { app } = place
   // A repeated step adds new definitions only, so that it does not undo changes made on Warren since.
@@ -102,10 +102,10 @@ export async function startMigration(
   const definitions = isFirst ? document : newDefinitions(document, ownDefinitions(app.metadata))
   const invalid = await checkDefinitions(place, definitions, { isCopy: true, refusalOf: request.refusalOf })
   if (invalid !== undefined) return fail(`${invalid.text}; nothing was changed`)
-  const ways = wayDefinitions(carried)
+  const ways = migrationDefinitions(carried)
   // RabbitMQ comes first: if it refuses a definition, Warren is unchanged and messages keep their direction.
   const sections = SECTIONS.map((section) => [section, [...sectionOf(returned, section), ...sectionOf(ways, section)]])
-  const there = await old.define(Object.fromEntries(sections))
+  const there = await rabbitmq.define(Object.fromEntries(sections))
   if (!there.ok) return fail(`${there.error}\nWarren was not changed; RabbitMQ may have created some definitions`)
   // Once the record is stored, the migration can be resumed or finished whatever fails below.
   if (!(await storeMigration(app, record)).ok) return fail(`${NO_QUORUM}; run the command again`)
@@ -114,7 +114,7 @@ export async function startMigration(
   const here = await define(place, ways)
   if (!here.ok) return here
   if (!(await clearShovels(app, exclusionBy(record.rules)))) return fail(`${NO_QUORUM}; run the command again`)
-  const set = await setShovels(place, { record, old }, carried)
+  const set = await setShovels(place, { record, rabbitmq }, carried)
   if (!set.ok) return set
   return ok({ plan, goal, queues: carriedQueues(app.metadata).length })
 }
@@ -161,7 +161,7 @@ export async function finishMigration(place: Place, isForced: boolean): Promise<
   const uncounted = unknown.filter((text) => text.startsWith(DELAYED_MESSAGES))
   if (uncounted.length > 0) return fail([...uncounted.map((text) => `could not verify ${text}`), FORCE_HINT].join('\n'))
   const queues = carriedQueues(app.metadata).length
-  const warnings = await clearWays(place, record)
+  const warnings = await cleanUp(place, record)
   if (!warnings.ok) return warnings
   if (!(await storeMigration(app, undefined)).ok) return fail(`${NO_QUORUM}; run finish again`)
   const unverified = unknown.map((text) => `could not verify ${text}`)

@@ -12,12 +12,18 @@ import { typeOf } from './definitions/definitions-file.ts'
 import { newDefinitions, ownDefinitions } from './definitions/new-definitions.ts'
 import { lostFeatures, returnedDefinitions } from './definitions/returned-definitions.ts'
 import { parseApiAddress } from './rabbitmq/api-address.ts'
-import type { OldBroker, OldConsumer, OldOverview, OldQueue, OldState } from './rabbitmq/rabbitmq-api.ts'
+import type {
+  RabbitmqApi,
+  RabbitmqConsumer,
+  RabbitmqOverview,
+  RabbitmqQueue,
+  SourceState,
+} from './rabbitmq/rabbitmq-api.ts'
 import { isRelease4 } from './rabbitmq/release.ts'
+import { UNROUTED, withoutMigrationObjects } from './state/migration-exchanges.ts'
 import { type MigrationRecord, migrationOf } from './state/migration-record.ts'
 import { type MigrationRequest, unmatchedPatterns } from './state/migration-request.ts'
 import { keyOf } from './state/name-key.ts'
-import { UNROUTED, withoutWays } from './state/migration-exchanges.ts'
 
 type PlannedKind = {
   readonly what: string
@@ -44,7 +50,7 @@ export interface PlannedMigration {
   readonly document: JsonObject
   /** The definitions that `back` imports into RabbitMQ. */
   readonly returned: JsonObject
-  readonly overview: OldOverview
+  readonly overview: RabbitmqOverview
   /** The queues whose messages are moved. */
   readonly carried: readonly { readonly vhost: VhostName; readonly name: string }[]
   /** One of those queues that exists on RabbitMQ, for the login test. */
@@ -55,9 +61,9 @@ interface PlannedReturn extends Pick<PlannedMigration, 'carried'>, AdaptedDefini
   readonly warnings: readonly ClientWarning[]
 }
 
-interface RabbitmqState extends Pick<OldState, 'definitions' | 'queues'> {
-  readonly overview: OldOverview
-  readonly consumers: readonly OldConsumer[]
+interface RabbitmqState extends Pick<SourceState, 'definitions' | 'queues'> {
+  readonly overview: RabbitmqOverview
+  readonly consumers: readonly RabbitmqConsumer[]
 }
 
 /** Each queue's shovel has a connection to RabbitMQ. */
@@ -73,15 +79,21 @@ const DEFAULT_LIMIT =
 /** Fails when RabbitMQ cannot be queried. The differences are those that the destination broker will have. */
 export async function planMigration(
   place: Place,
-  old: OldBroker,
+  rabbitmq: RabbitmqApi,
   request: MigrationRequest,
   isExcluded: (queue: string) => boolean,
 ): Promise<Result<PlannedMigration, string>> {
-  const read = await readRabbitmq(old)
+  const read = await readRabbitmq(rabbitmq)
   if (!read.ok) return read
   const { overview, definitions, queues, consumers } = read.value
   const { version, clusterName } = overview
-  const taken = await planDefinitions(place, { from: old.address.shown, version, clusterName, definitions, queues })
+  const taken = await planDefinitions(place, {
+    from: rabbitmq.address.shown,
+    version,
+    clusterName,
+    definitions,
+    queues,
+  })
   const theirs = sectionOf(taken.document, 'queues')
     .filter((queue) => queue['auto_delete'] !== true)
     // The names are only looked up, or validated by the import.
@@ -96,7 +108,7 @@ export async function planMigration(
   const permissions = [...sectionOf(definitions, 'permissions'), ...sectionOf(returned, 'permissions')]
   const obstacles = [
     ...flagObstacles(metadata),
-    ...otherMigration(migrationOf(metadata), old),
+    ...otherMigration(migrationOf(metadata), rabbitmq),
     ...taken.plan.obstacles,
     ...unmatchedPatterns(
       request,
@@ -129,19 +141,19 @@ export async function planMigration(
   return ok({ document: taken.document, returned, plan, overview, carried, known })
 }
 
-async function readRabbitmq(old: OldBroker): Promise<Result<RabbitmqState, string>> {
-  const overview = await old.overview()
+async function readRabbitmq(rabbitmq: RabbitmqApi): Promise<Result<RabbitmqState, string>> {
+  const overview = await rabbitmq.overview()
   if (!overview.ok) return overview
   const { user, isAdministrator } = overview.value
   if (!isAdministrator)
     return fail(
-      `${old.address.shown}: user "${user}" needs the tag administrator: rabbitmqctl set_user_tags ${shellWord(user)} administrator impersonator`,
+      `${rabbitmq.address.shown}: user "${user}" needs the tag administrator: rabbitmqctl set_user_tags ${shellWord(user)} administrator impersonator`,
     )
-  const definitions = await old.definitions()
+  const definitions = await rabbitmq.definitions()
   if (!definitions.ok) return definitions
-  const queues = await old.queues()
+  const queues = await rabbitmq.queues()
   if (!queues.ok) return queues
-  const consumers = await old.consumers()
+  const consumers = await rabbitmq.consumers()
   if (!consumers.ok) return consumers
   return ok({
     overview: overview.value,
@@ -158,7 +170,7 @@ function delayedExchangeWarnings(definitions: JsonObject): readonly ClientWarnin
 }
 
 /** Messages go to RabbitMQ in either direction of a migration: whenever their consumers are still connected to it. */
-function userIdWarnings({ user, tags }: OldOverview): readonly ClientWarning[] {
+function userIdWarnings({ user, tags }: RabbitmqOverview): readonly ClientWarning[] {
   if (tags.includes('impersonator')) return []
   const command = ['rabbitmqctl set_user_tags', ...[user, ...tags, 'impersonator'].map(shellWord)].join(' ')
   const means = `lacks the tag impersonator. RabbitMQ will refuse a message with another user's user_id, and its queue will stop moving until you run: ${command}`
@@ -168,7 +180,7 @@ function userIdWarnings({ user, tags }: OldOverview): readonly ClientWarning[] {
 /** Plans the import of the definitions, without messages. */
 export async function planDefinitions(
   place: Place,
-  { from, version, clusterName, definitions, queues }: OldState,
+  { from, version, clusterName, definitions, queues }: SourceState,
 ): Promise<Pick<PlannedMigration, 'plan' | 'document'>> {
   const { document, differences } = adaptDefinitions(place, { definitions, version })
   const compared = await compareDefinitions(place, document, { isCopy: from !== 'a file' })
@@ -208,8 +220,8 @@ function deliveryLimits(document: JsonObject, version: string): readonly Differe
 }
 
 /** Plans `back`: the definitions that RabbitMQ lacks, what it cannot do, and the queues whose messages can be moved. */
-function planReturn(metadata: Metadata, theirs: JsonObject, overview: OldOverview): PlannedReturn {
-  const own = withoutWays(ownDefinitions(metadata))
+function planReturn(metadata: Metadata, theirs: JsonObject, overview: RabbitmqOverview): PlannedReturn {
+  const own = withoutMigrationObjects(ownDefinitions(metadata))
   const { document, differences } = returnedDefinitions(newDefinitions(own, theirs), overview)
   const skipped = differences.filter(({ kind, isLeftOut }) => kind === 'queue' && isLeftOut)
   const stays = new Set(skipped.map(({ vhost, name }) => keyOf(vhost, name)))
@@ -232,18 +244,18 @@ function flagObstacles(metadata: Metadata): readonly string[] {
   return [`the feature flag ${SHOVELS.name} is not enabled on Warren: ctl enable_feature_flag ${SHOVELS.name}`]
 }
 
-function otherMigration(record: MigrationRecord | undefined, old: OldBroker): readonly string[] {
-  if (record === undefined || isSameBroker(record, old)) return []
+function otherMigration(record: MigrationRecord | undefined, rabbitmq: RabbitmqApi): readonly string[] {
+  if (record === undefined || isSameBroker(record, rabbitmq)) return []
   return ['a migration from another broker is in progress: see ctl migrate status, or end it with ctl migrate finish']
 }
 
 /** Ignores the credentials. */
-function isSameBroker({ api }: MigrationRecord, { address }: OldBroker): boolean {
+function isSameBroker({ api }: MigrationRecord, { address }: RabbitmqApi): boolean {
   const known = parseApiAddress(api)
   return known.ok && known.value.shown === address.shown
 }
 
-function diskObstacles({ node }: Place, queues: readonly OldQueue[]): readonly string[] {
+function diskObstacles({ node }: Place, queues: readonly RabbitmqQueue[]): readonly string[] {
   const needed = queues
     .filter(({ name, type }) => name !== UNROUTED && type !== 'stream')
     .reduce((sum, { messageBytes }) => sum + messageBytes, 0)
@@ -259,7 +271,11 @@ function inMebibytes(bytes: number): number {
   return Math.max(0, Math.round(bytes / 1024 ** 2))
 }
 
-function queueKinds(document: JsonObject, original: JsonObject, live: readonly OldQueue[]): readonly PlannedKind[] {
+function queueKinds(
+  document: JsonObject,
+  original: JsonObject,
+  live: readonly RabbitmqQueue[],
+): readonly PlannedKind[] {
   const kept = new Map(sectionOf(document, 'queues').map((one) => [keyOf(one['vhost'], one['name']), one]))
   const defined = new Set(sectionOf(original, 'queues').map((one) => keyOf(one['vhost'], one['name'])))
   const kinds = new Map<string, { count: number; messages: number; becomes: string }>()
@@ -273,7 +289,7 @@ function queueKinds(document: JsonObject, original: JsonObject, live: readonly O
 }
 
 function kindOf(
-  { type, isMirrored }: OldQueue,
+  { type, isMirrored }: RabbitmqQueue,
   kept: JsonObject | undefined,
   isDefined: boolean,
 ): readonly [what: string, becomes: string] {

@@ -6,11 +6,11 @@ import type { Row } from '@warren/operations'
 import { gatherRows, listShovels, messagesIn, type Place, queueNumbers } from '@warren/operations'
 import { carriedQueues, isWaitQueue, shovelName } from './carrying/carried-queue.ts'
 import { type ConsumerCounts, countConsumers } from './carrying/consumer-counts.ts'
-import { OldBroker, type OldQueue } from './rabbitmq/rabbitmq-api.ts'
+import { RabbitmqApi, type RabbitmqQueue } from './rabbitmq/rabbitmq-api.ts'
+import { type NamedQueue, UNROUTED } from './state/migration-exchanges.ts'
 import { type MigrationRecord, migrationOf, NO_MIGRATION, type Side } from './state/migration-record.ts'
 import { exclusionBy } from './state/migration-request.ts'
 import { keyOf } from './state/name-key.ts'
-import { type NamedQueue, UNROUTED } from './state/migration-exchanges.ts'
 
 export type MigratedQueue = {
   readonly vhost: string
@@ -51,26 +51,26 @@ const SHOVEL_CLIENT = `Shovel ${shovelName('')}`
 /** The migration in progress. */
 export function migrationAt({
   app,
-}: Place): Result<{ readonly record: MigrationRecord; readonly old: OldBroker }, string> {
+}: Place): Result<{ readonly record: MigrationRecord; readonly rabbitmq: RabbitmqApi }, string> {
   const record = migrationOf(app.metadata)
   if (record === undefined) return fail(NO_MIGRATION)
-  const old = OldBroker.at(record.api)
-  return old.ok ? ok({ record, old: old.value }) : old
+  const rabbitmq = RabbitmqApi.at(record.api)
+  return rabbitmq.ok ? ok({ record, rabbitmq: rabbitmq.value }) : rabbitmq
 }
 
 export async function migrationStatus(place: Place): Promise<Result<MigrationStatus, string>> {
   const migration = migrationAt(place)
   if (!migration.ok) return migration
-  const { record, old } = migration.value
+  const { record, rabbitmq } = migration.value
   const { goal } = record
   // Before the queues: a message that becomes due between the two requests is then counted at least once.
-  const delayed = goal === 'here' ? await old.delayedExchanges() : ok([])
+  const delayed = goal === 'here' ? await rabbitmq.delayedExchanges() : ok([])
   if (!delayed.ok) return delayed
-  const theirs = await old.queues()
+  const theirs = await rabbitmq.queues()
   if (!theirs.ok) return theirs
-  const consumers = await countConsumers(place, old)
+  const consumers = await countConsumers(place, rabbitmq)
   if (!consumers.ok) return consumers
-  const clients = await clientsOn(goal === 'here' ? 'there' : 'here', place, old)
+  const clients = await clientsOn(goal === 'here' ? 'there' : 'here', place, rabbitmq)
   if (!clients.ok) return clients
   const warnings: string[] = []
   const uncounted = theirs.value.filter(
@@ -81,7 +81,7 @@ export async function migrationStatus(place: Place): Promise<Result<MigrationSta
       `RabbitMQ reports no message count for these queues (is their node down, or rabbitmq_management_agent disabled?): ${namesOf(uncounted)}`,
     )
   const status = {
-    from: old.address.shown,
+    from: rabbitmq.address.shown,
     goal,
     since: record.sinceMs,
     queues: await queueRows(place, record, { theirs: theirs.value, consumers: consumers.value, warnings }),
@@ -98,7 +98,7 @@ export async function migrationStatus(place: Place): Promise<Result<MigrationSta
 async function queueRows(
   place: Place,
   record: MigrationRecord,
-  { theirs, consumers, warnings }: { theirs: readonly OldQueue[]; consumers: ConsumerCounts; warnings: string[] },
+  { theirs, consumers, warnings }: { theirs: readonly RabbitmqQueue[]; consumers: ConsumerCounts; warnings: string[] },
 ): Promise<readonly MigratedQueue[]> {
   const { metadata } = place.app
   const records = [...metadata.queues()]
@@ -109,7 +109,7 @@ async function queueRows(
   const carried = new Map(carriedQueues(metadata).map(({ vhost, name, to }) => [keyOf(vhost, name), to]))
   const problems = new Map((await listShovels(place)).map(({ vhost, name, reason }) => [keyOf(vhost, name), reason]))
   const isExcluded = exclusionBy(record.rules)
-  const row = (vhost: string, name: string, queue: OldQueue | undefined): MigratedQueue => {
+  const row = (vhost: string, name: string, queue: RabbitmqQueue | undefined): MigratedQueue => {
     const { here, there } = consumers(vhost, name)
     const own = metadata.queue(vhost as VhostName, name as QueueName) // The casts are only for a lookup.
     const counts = own && numbers.get(own.uid)
@@ -195,9 +195,9 @@ function someOf(names: readonly string[]): string {
 async function clientsOn(
   side: Side,
   place: Place,
-  old: OldBroker,
+  rabbitmq: RabbitmqApi,
 ): Promise<Result<MigrationStatus['clients'], string>> {
-  const found = side === 'there' ? await old.connections() : ok(await connectionsHere(place))
+  const found = side === 'there' ? await rabbitmq.connections() : ok(await connectionsOnWarren(place))
   if (!found.ok) return found
   const counts: Record<string, number> = {}
   for (const { client, name } of found.value)
@@ -205,7 +205,9 @@ async function clientsOn(
   return ok(counts)
 }
 
-async function connectionsHere(place: Place): Promise<readonly { readonly client: string; readonly name: string }[]> {
+async function connectionsOnWarren(
+  place: Place,
+): Promise<readonly { readonly client: string; readonly name: string }[]> {
   const columns = ['user', 'peer_host', 'client_properties']
   const { rows } = await gatherRows(place, { what: 'connections', columns })
   return rows.map((row) => ({ client: `${row['user']} from ${row['peer_host']}`, name: connectionName(row) }))

@@ -9,7 +9,7 @@
 import { ok, type Result } from '@warren/kernel'
 import type { Place } from '@warren/operations'
 import { type MigratedQueue, type MigrationStatus, migrationAt, migrationStatus } from './migration-status.ts'
-import type { OldBroker } from './rabbitmq/rabbitmq-api.ts'
+import type { RabbitmqApi } from './rabbitmq/rabbitmq-api.ts'
 import type { Side } from './state/migration-record.ts'
 import { keyOf } from './state/name-key.ts'
 import { type Arrivals, arrivalsOf } from './verifying/arrivals.ts'
@@ -62,9 +62,9 @@ const SIDES: Readonly<Record<Side, string>> = { here: 'Warren', there: 'RabbitMQ
 export async function verifyMigration(place: Place): Promise<Result<MigrationProof, string>> {
   const migration = migrationAt(place)
   if (!migration.ok) return migration
-  const { old, record } = migration.value
+  const { rabbitmq, record } = migration.value
   const carried = await carriedSums(place, record.sinceMs)
-  const arrivals = await arrivalsOf(place, old, carried)
+  const arrivals = await arrivalsOf(place, rabbitmq, carried)
   const samples = await soughtSamples(place, carried.sums)
   const status = await migrationStatus(place)
   if (!status.ok) return status
@@ -120,16 +120,16 @@ export async function verifyMigration(place: Place): Promise<Result<MigrationPro
       ...Object.entries(arrivals.problems).map(
         ([side, problem]) => `messages moved to ${SIDES[side as Side]}: ${problem}`,
       ),
-      ...(goal === 'here' ? await uncountedDelays(old) : []),
+      ...(goal === 'here' ? await uncountedDelays(rabbitmq) : []),
     ],
   })
 }
 
 /** The delayed-message plugin stores messages per node, and the HTTP API counts only those of the node that answers. */
-async function uncountedDelays(old: OldBroker): Promise<readonly string[]> {
-  const exchanges = await old.delayedExchanges()
+async function uncountedDelays(rabbitmq: RabbitmqApi): Promise<readonly string[]> {
+  const exchanges = await rabbitmq.delayedExchanges()
   if (exchanges.ok && exchanges.value.length === 0) return []
-  const nodes = exchanges.ok ? await old.nodeCount() : exchanges
+  const nodes = exchanges.ok ? await rabbitmq.nodeCount() : exchanges
   if (!nodes.ok) return [`${DELAYED_MESSAGES}: ${nodes.error}`]
   if (nodes.value <= 1) return []
   return [

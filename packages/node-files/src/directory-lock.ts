@@ -15,7 +15,7 @@ import {
   lifeOf,
   lifeSocketOf,
   parseHolder,
-  processesHere,
+  pidNamespace,
 } from './lock-holder.ts'
 import { openLifeSocket, startOf } from './process-life.ts'
 
@@ -44,7 +44,7 @@ export async function lockDirectory(
     name,
     started: await startOf(process.pid),
     token,
-    processes: socket === undefined ? undefined : await processesHere(),
+    processes: socket === undefined ? undefined : await pidNamespace(),
   }
   let life: HolderLife = 'unknown'
   const claim = await claimFile({

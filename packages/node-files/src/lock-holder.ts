@@ -18,7 +18,7 @@ export interface LockHolder {
 }
 
 /** The statfs(2) types of local file systems: ext, XFS, Btrfs, F2FS, ZFS, Bcachefs, tmpfs and overlayfs. */
-const OF_ONE_MACHINE: ReadonlySet<number> = new Set([
+const LOCAL_FILE_SYSTEMS: ReadonlySet<number> = new Set([
   ...[0xef53, 0x58465342, 0x9123683e, 0xf2f52010, 0x2fc12fc1, 0xca451a4e, 0x01021994, 0x794c7630],
 ])
 
@@ -47,7 +47,7 @@ export function lifeSocketOf({ token }: Pick<LockHolder, 'token'>): string {
 }
 
 /** The PID namespace of this process, or undefined if the system does not report it. */
-export async function processesHere(): Promise<string | undefined> {
+export async function pidNamespace(): Promise<string | undefined> {
   try {
     return await readlink('/proc/self/ns/pid')
   } catch {
@@ -64,9 +64,10 @@ export async function lifeOf(holder: LockHolder, directory: string): Promise<Hol
   const [boot, ownBoot] = [holder.started, await startOf(process.pid)].map((started) => started?.split('/')[0])
   // A different boot id means an earlier boot or another machine. Only a shared file system allows the holder to be
   // alive.
-  if (boot && ownBoot && boot !== ownBoot) return isSameHost || (await isOfOneMachine(directory)) ? 'dead' : 'unknown'
+  if (boot && ownBoot && boot !== ownBoot)
+    return isSameHost || (await isOnLocalFileSystem(directory)) ? 'dead' : 'unknown'
   const { processes } = holder
-  const isVisible = processes === undefined ? isSameHost : processes === (await processesHere())
+  const isVisible = processes === undefined ? isSameHost : processes === (await pidNamespace())
   if (!isVisible && processes === undefined) return 'unknown'
   if (!isVisible) return (await isAnswered(directory, lifeSocketOf(holder))) ? 'alive' : 'dead'
   if (!isAlive(holder.pid)) return 'dead'
@@ -75,7 +76,7 @@ export async function lifeOf(holder: LockHolder, directory: string): Promise<Hol
   return isSame ? 'alive' : 'dead' // A different start time means that the pid was reused.
 }
 
-async function isOfOneMachine(directory: string): Promise<boolean> {
+async function isOnLocalFileSystem(directory: string): Promise<boolean> {
   const { type } = await statfs(directory)
-  return OF_ONE_MACHINE.has(type)
+  return LOCAL_FILE_SYSTEMS.has(type)
 }

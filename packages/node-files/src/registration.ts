@@ -18,7 +18,7 @@ import {
 } from './node-registry.ts'
 
 /** How often the entry is checked. After its removal, ctl cannot find the node for up to this long. */
-const LOOK_MS = 5000
+const CHECK_INTERVAL_MS = 5000
 /** Cleanup jobs remove temporary files by age, usually after several days. */
 const TOUCH_AFTER_MS = 24 * 3_600_000
 const PROBE_MS = 2000
@@ -41,7 +41,7 @@ export async function registerNode(options: RegistrationOptions): Promise<Result
   const entry = new Entry(options, directory)
   const other = await entry.claim()
   if (other !== undefined) return fail(other)
-  const timer = setInterval(() => void entry.look(), LOOK_MS).unref()
+  const timer = setInterval(() => void entry.check(), CHECK_INTERVAL_MS).unref()
   return ok({
     async close() {
       clearInterval(timer)
@@ -53,9 +53,9 @@ export async function registerNode(options: RegistrationOptions): Promise<Result
 class Entry {
   readonly #options: RegistrationOptions
   readonly #directory: string
-  #isLooking = false
+  #isChecking = false
   /** The last reason passed to `onMissing`. */
-  #told = ''
+  #lastReason = ''
 
   constructor(options: RegistrationOptions, directory: string) {
     this.#options = options
@@ -66,7 +66,7 @@ class Entry {
   async claim(): Promise<RegisteredNode | undefined> {
     try {
       const other = await claimName(this.#options.node, this.#directory)
-      if (other === undefined) this.#told = ''
+      if (other === undefined) this.#lastReason = ''
       return other
     } catch (error) {
       this.#miss(errorMessage(error))
@@ -74,19 +74,19 @@ class Entry {
     }
   }
 
-  async look(): Promise<void> {
-    if (this.#isLooking) return
-    this.#isLooking = true
+  async check(): Promise<void> {
+    if (this.#isChecking) return
+    this.#isChecking = true
     if (!(await keepFresh(this.#options.node, this.#directory))) {
       const other = await this.claim()
       if (other !== undefined) this.#miss(`another node has registered the same name: process ${other.pid}`)
     }
-    this.#isLooking = false
+    this.#isChecking = false
   }
 
   #miss(reason: string): void {
-    if (reason !== this.#told) this.#options.onMissing(reason)
-    this.#told = reason
+    if (reason !== this.#lastReason) this.#options.onMissing(reason)
+    this.#lastReason = reason
   }
 }
 

@@ -143,7 +143,7 @@ function refusalOf(purpose: Purpose, controlLanes: ControlLanes, dataLanes: Data
   return purpose === 'data' && dataLanes.listener === undefined ? NOT_RUNNING_TEXT : undefined
 }
 
-const TOLD_MAX = 100
+const LOGGED_MAX = 100
 
 /**
  * Warns about peers with another version of the pattern library. Each node matches policies and permissions by itself,
@@ -164,7 +164,7 @@ class PatternCheck {
     if (patterns === undefined || this.#own === undefined || patterns === this.#told.get(name)) return
     this.#told.delete(name)
     if (patterns === this.#own) return
-    if (this.#told.size >= TOLD_MAX) this.#told.clear()
+    if (this.#told.size >= LOGGED_MAX) this.#told.clear()
     this.#told.set(name, patterns)
     this.#log.warn('node uses a different version of the pattern library: install the same release on all nodes', {
       node: name,

@@ -1,11 +1,11 @@
 import type { Entry } from '@warren/raft'
 import { expect, test } from 'vitest'
-import { CommitPace } from './commit-latency.ts'
+import { CommitLatency } from './commit-latency.ts'
 
 const upTo = (index: number): readonly Entry[] => [{ index, term: 1, kind: 'noop' } as unknown as Entry]
 
 test('the time from the log to the majority is that of one entry after the other', () => {
-  const pace = new CommitPace()
+  const pace = new CommitLatency()
   pace.note({ entries: upTo(5), committed: [] }, 100)
   pace.note({ entries: upTo(7), committed: upTo(4) }, 103)
   expect(pace.latencyMs).toBe(0)

@@ -1,7 +1,7 @@
 /** Measures commit latency, from the local append to the commit, by sampling one entry at a time. */
 import type { Ready } from '@warren/raft'
 
-export class CommitPace {
+export class CommitLatency {
   /** The latency of the last sampled entry, or 0 before the first sample. */
   latencyMs = 0
   #index = 0

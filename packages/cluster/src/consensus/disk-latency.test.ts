@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
-import { DiskPace } from './disk-latency.ts'
+import { DiskLatency } from './disk-latency.ts'
 
 /** After writes that took so long, one after the other. */
-function paceOf(...writesMs: readonly number[]): { readonly pace: DiskPace; readonly nowMs: number } {
-  const pace = new DiskPace()
+function paceOf(...writesMs: readonly number[]): { readonly pace: DiskLatency; readonly nowMs: number } {
+  const pace = new DiskLatency()
   let nowMs = 0
   for (const tookMs of writesMs) {
     pace.began(nowMs)

@@ -11,7 +11,7 @@ const REMEMBERED = 32
 /** After this long the leader stops waiting for its own disk: two followers can commit without it. */
 const HANGING_MS = 50
 
-export class DiskPace {
+export class DiskLatency {
   #quickestMs = QUICK_MS
   #begunMs: number | undefined = undefined
 

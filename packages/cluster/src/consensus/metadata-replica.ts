@@ -48,7 +48,7 @@ interface MetadataReplicaOptions {
   readonly settings: ClusterSettings
   /** The lineage that a blank node follows. */
   readonly lineage: Lineage
-  readonly isOfOurs: (node: NodeId) => boolean
+  readonly isSameLineage: (node: NodeId) => boolean
   /** Returns the name of a disc node whose disk is full, if any. */
   readonly fullDisk: () => string | undefined
   readonly send: (message: Message) => void
@@ -63,7 +63,7 @@ interface MetadataReplicaOptions {
  * Why a node starts a lineage alone: an operator forced it and removes the `forgotten` members, or a partition
  * separated it from the `apart` members, which may continue in another lineage.
  */
-export type LoneStart = Pick<StartLineage, 'forgotten' | 'takesOver' | 'apart'>
+export type LineageStart = Pick<StartLineage, 'forgotten' | 'takesOver' | 'apart'>
 
 const STOPPING_TEXT = 'this node is stopping'
 const RETRY_MS = 100
@@ -114,7 +114,7 @@ export class MetadataReplica {
       book: this.#book,
       requests,
       clock,
-      isOfOurs: (from) => options.isOfOurs(from),
+      isSameLineage: (from) => options.isSameLineage(from),
       supported: self.featureFlags,
       wake: () => this.#driver.wake(),
       hurry: () => this.#driver.hurry(),
@@ -220,7 +220,7 @@ export class MetadataReplica {
   }
 
   /** Unsafe: starts a new lineage in which this node is the only voter and the other members are learners. */
-  goAlone(lineage: Lineage, how: LoneStart): void {
+  goAlone(lineage: Lineage, how: LineageStart): void {
     const { self, clock, settings } = this.#options
     this.#copy.begins(lineage)
     const { forgotten } = how
@@ -287,7 +287,7 @@ export class MetadataReplica {
   #flushSoon(): void {
     if (this.#isFlushScheduled) return
     this.#isFlushScheduled = true
-    if (this.#driver.isCalm) {
+    if (this.#driver.isLoadLow) {
       this.#forwarder.flush()
       this.#driver.begin()
     }

@@ -14,8 +14,8 @@
 import type { Clock, Timers } from '@warren/kernel'
 import type { Entry, HardState, Message, RaftNode, Ready, Snapshot } from '@warren/raft'
 import type { RaftStore } from '../interfaces/raft-store.ts'
-import { CommitPace } from './commit-latency.ts'
-import { DiskPace } from './disk-latency.ts'
+import { CommitLatency } from './commit-latency.ts'
+import { DiskLatency } from './disk-latency.ts'
 import { SnapshotMaker, type SnapshotParts } from './snapshot-maker.ts'
 
 export interface RaftDriverHost {
@@ -49,7 +49,7 @@ interface RaftDriverOptions {
 }
 
 /** The load counts as low while non-empty Readys have fewer entries than this on average. */
-const CALM_ENTRIES = 2
+const LOW_LOAD_ENTRIES = 2
 
 export class RaftDriver {
   readonly #node: RaftNode
@@ -57,8 +57,8 @@ export class RaftDriver {
   readonly #host: RaftDriverHost
   readonly #clock: Clock
   readonly #timers: Timers
-  readonly #pace = new DiskPace()
-  readonly commits = new CommitPace()
+  readonly #pace = new DiskLatency()
+  readonly commits = new CommitLatency()
   readonly #snapshots: SnapshotMaker
   readonly #turnChangesMax: number
   /** The newest hard state, if its commit index has not been persisted yet. */
@@ -109,12 +109,12 @@ export class RaftDriver {
   hurry(): void {
     if (this.#isScheduled || this.#isStopped) return
     this.wake()
-    if (this.isCalm) this.#turn()
+    if (this.isLoadLow) this.#turn()
   }
 
   /** Whether entries usually arrive one at a time, so that waiting to batch them gains nothing. */
-  get isCalm(): boolean {
-    return this.#averageEntries < CALM_ENTRIES
+  get isLoadLow(): boolean {
+    return this.#averageEntries < LOW_LOAD_ENTRIES
   }
 
   /** Starts sending and persisting now, but applies entries later, so that no callback runs inside this call. */
@@ -138,7 +138,7 @@ export class RaftDriver {
 
   /** Takes the next Ready and starts to send and persist it. The caller applies it. */
   #next(): Ready | undefined {
-    this.#node.setDiskFirst(!this.isCalm && this.#pace.isQuick(this.#clock.nowMs()))
+    this.#node.setDiskFirst(!this.isLoadLow && this.#pace.isQuick(this.#clock.nowMs()))
     if (this.#partsUnderWay > 0) {
       for (const message of this.#node.takeMessagesNow()) this.#host.send(message)
       return undefined
@@ -215,7 +215,7 @@ export class RaftDriver {
       this.#send(ready.messages)
       if (ready.snapshot === undefined) {
         this.#finishPart(ready)
-        if (this.isCalm) this.#turn()
+        if (this.isLoadLow) this.#turn()
         return
       }
       this.#snapshots.abandon() // A local snapshot in progress is older than the received one.

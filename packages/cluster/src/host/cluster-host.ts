@@ -23,7 +23,7 @@ interface HostParts {
   /** Whether this lineage is about to be abandoned, so that no node may join it. */
   isYielding(): boolean
   /** Whether members of another lineage are reachable. A node that is unknown here may belong to that lineage. */
-  isParted(): boolean
+  isPartitioned(): boolean
 }
 
 interface Query<Answer> {
@@ -69,9 +69,9 @@ export function makeClusterHost({ replica, watch, ...parts }: HostParts) {
     /** Whether the peer is reachable and follows the same lineage. */
     hears: (node: NodeId): boolean => node !== self.id && watch.isReachable(node),
     /** Whether the peer is reachable and follows another lineage. */
-    hearsElsewhere: (node: NodeId): boolean => watch.vitals(node) !== undefined && !watch.isReachable(node),
+    isInOtherLineage: (node: NodeId): boolean => watch.vitals(node) !== undefined && !watch.isReachable(node),
     /** The members that the peer reports as reachable. */
-    heardBy: (node: NodeId): readonly NodeId[] => watch.vitals(node)?.hears ?? [],
+    reachableFrom: (node: NodeId): readonly NodeId[] => watch.vitals(node)?.hears ?? [],
     isMember: (): boolean => replica.metadata.member(self.id) !== undefined,
     /** Whether a leader is known and reachable. */
     hasLeader(): boolean {

@@ -13,22 +13,22 @@ const POLL_MS = 20
  * Three Raft heartbeats. The last disc node leads until it stops, so only it can tell the ram nodes that its nodeDown
  * is committed. Otherwise they would wait for it instead of taking over the queues that they mirror.
  */
-const TOLD_MS = 300
+const COMMIT_NOTICE_MS = 300
 
 export function stopGracefully(host: ClusterHost, done: () => void): void {
   const { node, self } = host
-  const heir = mostAdvancedVoter(host)
+  const successor = mostAdvancedVoter(host)
   const isAlone = ![...host.metadata.members()].some(({ id, running }) => id !== self.id && running && host.runs(id))
   if (isAlone) {
     done() // The last node to stop keeps its vote and stays recorded as running.
     return
   }
-  if (node.role !== 'leader' || heir === undefined) {
+  if (node.role !== 'leader' || successor === undefined) {
     leave(host, done)
     return
   }
-  host.log.info('transferring raft leadership before stopping', { to: heir })
-  node.transferLeadership(heir)
+  host.log.info('transferring raft leadership before stopping', { to: successor })
+  node.transferLeadership(successor)
   host.wake()
   waitUntil(
     host,
@@ -40,7 +40,7 @@ export function stopGracefully(host: ClusterHost, done: () => void): void {
 function leave(host: ClusterHost, done: () => void): void {
   const { node, self, requests } = host
   const declareDown = () => {
-    const declared = () => (node.role === 'leader' ? host.timers.after(TOLD_MS, done) : done())
+    const declared = () => (node.role === 'leader' ? host.timers.after(COMMIT_NOTICE_MS, done) : done())
     withDeadline(host, declared, (finished) => {
       host.propose({ kind: 'nodeDown', node: self.id, incarnation: self.incarnation, planned: true }, finished)
     })
@@ -56,15 +56,15 @@ function leave(host: ClusterHost, done: () => void): void {
 
 /** The running voter that lags least. */
 function mostAdvancedVoter(host: ClusterHost): NodeId | undefined {
-  let heir: NodeId | undefined
+  let successor: NodeId | undefined
   let match = -1
   for (const voter of host.node.configuration.voters) {
     const progress = host.node.progress(voter)
     if (progress === undefined || !host.runs(voter as NodeId) || progress.matchIndex <= match) continue
-    heir = voter as NodeId
+    successor = voter as NodeId
     match = progress.matchIndex
   }
-  return heir
+  return successor
 }
 
 function waitUntil(host: ClusterHost, condition: () => boolean, then: () => void): void {

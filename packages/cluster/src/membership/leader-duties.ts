@@ -78,16 +78,17 @@ export class LeaderDuties {
     const { detector, log } = this.#host
     const { id, incarnation, running } = member
     if (!running || this.#proposed.has(id)) return
-    const isSuccessorHeard = detector.incarnation(id) > incarnation
-    const isElsewhere = this.#host.hearsElsewhere(id)
-    const isSilentOnly = !isSuccessorHeard && !isElsewhere
-    if (isSilentOnly && !detector.isSuspected(id)) {
+    const hasRestarted = detector.incarnation(id) > incarnation
+    const isElsewhere = this.#host.isInOtherLineage(id)
+    const isOnlyUnreachable = !hasRestarted && !isElsewhere
+    if (isOnlyUnreachable && !detector.isSuspected(id)) {
       this.#heardElsewhere.delete(id)
       return
     }
-    if (isSilentOnly && !detector.isGone(id, incarnation) && (this.#host.isLeased(id) || this.#handOver(id))) return
+    if (isOnlyUnreachable && !detector.isGone(id, incarnation) && (this.#host.isLeased(id) || this.#handOver(id)))
+      return
     this.#proposed.add(id)
-    log.warn('node is down', { node: member.name, incarnation, reason: reasonOf(isSuccessorHeard, isElsewhere) })
+    log.warn('node is down', { node: member.name, incarnation, reason: reasonOf(hasRestarted, isElsewhere) })
     this.#host.propose({ kind: 'nodeDown', node: id, incarnation }, () => this.#proposed.delete(id))
   }
 
@@ -100,13 +101,13 @@ export class LeaderDuties {
     const { node, metadata, clock, log } = this.#host
     let heard = 0
     for (const member of metadata.members()) if (this.#host.hears(member.id)) heard += 1
-    const heir = node.configuration.voters.find((voter) => {
+    const successor = node.configuration.voters.find((voter) => {
       if (voter === node.id || !this.#host.hears(voter as NodeId)) return false
-      const hears = this.#host.heardBy(voter as NodeId)
+      const hears = this.#host.reachableFrom(voter as NodeId)
       return hears.includes(id) && hears.length > heard
     })
     const nowMs = clock.nowMs()
-    if (heir === undefined) {
+    if (successor === undefined) {
       this.#heardElsewhere.delete(id)
       return false
     }
@@ -115,8 +116,8 @@ export class LeaderDuties {
     const claimedMs = nowMs - claim.sinceMs
     if (claimedMs >= CLAIM_MS && !claim.isHanding) {
       claim.isHanding = true
-      log.info('partial partition: transferring raft leadership', { to: heir, unreachable: id })
-      node.transferLeadership(heir)
+      log.info('partial partition: transferring raft leadership', { to: successor, unreachable: id })
+      node.transferLeadership(successor)
       this.#host.wake()
     }
     return claimedMs < CLAIM_MS + HANDING_MS
@@ -136,7 +137,7 @@ export class LeaderDuties {
   }
 }
 
-function reasonOf(isSuccessorHeard: boolean, isElsewhere: boolean): string {
-  if (isSuccessorHeard) return 'restarted'
+function reasonOf(hasRestarted: boolean, isElsewhere: boolean): string {
+  if (hasRestarted) return 'restarted'
   return isElsewhere ? 'on another side of a partition' : 'missed heartbeats'
 }

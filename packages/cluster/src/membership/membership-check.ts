@@ -11,22 +11,22 @@ import { decodeMembershipAnswer, encodeJson, MEMBERSHIP } from '../protocol/memb
 const ASK_AGAIN_MS = 2000
 const ASK_TIMEOUT_MS = 5000
 
-export class MembershipDoubt {
+export class MembershipCheck {
   readonly #host: ClusterHost
-  readonly #onStranger: () => void
+  readonly #onRemoved: () => void
   /** Stays set when the leader is reachable again, because a removed learner still regards it as its leader. */
-  #isInDoubt = false
+  #isUnconfirmed = false
   #askAtMs = 0
 
-  constructor(host: ClusterHost, onStranger: () => void) {
+  constructor(host: ClusterHost, onRemoved: () => void) {
     this.#host = host
-    this.#onStranger = onStranger
+    this.#onRemoved = onRemoved
   }
 
   tick(nowMs: number): void {
-    if (!this.#isInDoubt) {
+    if (!this.#isUnconfirmed) {
       if (this.#host.hasLeader()) return
-      this.#isInDoubt = true
+      this.#isUnconfirmed = true
       this.#askAtMs = nowMs + ASK_AGAIN_MS // Most elections are over by then.
     }
     if (nowMs < this.#askAtMs) return
@@ -39,11 +39,11 @@ export class MembershipDoubt {
     const payload = encodeJson({ id: self.id })
     lanes.ask(peer, { name: MEMBERSHIP, payload, timeoutMs: ASK_TIMEOUT_MS }, (response) => {
       // A different node at the member's address cannot speak for this cluster.
-      if (!this.#isInDoubt || !response.ok || response.value.from.id !== peer.id) return
+      if (!this.#isUnconfirmed || !response.ok || response.value.from.id !== peer.id) return
       const answer = decodeMembershipAnswer(response.value.payload)
       if (!answer.ok || answer.value.kind === 'unknown') return
-      this.#isInDoubt = false
-      if (answer.value.kind === 'stranger') this.#onStranger()
+      this.#isUnconfirmed = false
+      if (answer.value.kind === 'stranger') this.#onRemoved()
     })
   }
 }

@@ -141,7 +141,9 @@ export function askMembers(
       case 'stranger':
         return done(fail({ kind: 'notMember' }))
       case 'unknown':
-        return done(fail({ kind: 'unavailable', text: 'that node has no metadata quorum, or a partition has not healed' }))
+        return done(
+          fail({ kind: 'unavailable', text: 'that node has no metadata quorum, or a partition has not healed' }),
+        )
     }
   })
 }

@@ -26,7 +26,7 @@ import {
   type StoppingQuestion,
 } from '../protocol/membership-messages.ts'
 import { decodeRejoinQuestion, REJOIN, type RejoinAnswer, type RejoinQuestion } from '../protocol/partition-messages.ts'
-import { canGoOnWithout, checkJoin, checkLeave, demotionsBeforeStop } from './membership-rules.ts'
+import { checkJoin, checkLeave, demotionsBeforeStop, hasQuorumWithout } from './membership-rules.ts'
 
 type Answer = (response: Result<Uint8Array, string>) => void
 /** A job whose attempt returns 'again' is retried at the next tick. */
@@ -35,8 +35,8 @@ type Job = { readonly deadlineMs: number; readonly attempt: () => 'again' | 'don
 const JOB_TIMEOUT_MS = 8000 // Shorter than the requester's timeout.
 const FORWARD_TIMEOUT_MS = 9000
 const JOBS_MAX = 100
-const GIVEN_UP_TEXT = 'this side of a partition has lost and is rejoining the other: retry on another node'
-const PARTED_TEXT = 'membership is unknown until the partition has healed'
+const YIELDING_TEXT = 'this side of a partition has lost and is rejoining the other: retry on another node'
+const PARTITIONED_TEXT = 'membership is unknown until the partition has healed'
 
 export class MembershipCoordinator {
   readonly #host: ClusterHost
@@ -91,7 +91,7 @@ export class MembershipCoordinator {
     const { id, name, role, host, clusterPort, featureFlags = [], joined } = question
     this.#enqueue(answer, () => {
       const { self, metadata } = this.#host
-      if (this.#host.isYielding()) return unavailable(answer, GIVEN_UP_TEXT)
+      if (this.#host.isYielding()) return unavailable(answer, YIELDING_TEXT)
       const refusal = checkJoin(metadata.members(), question, self.name)
       if (refusal === 'member') return this.#reply<JoinAnswer>(answer, { kind: 'alreadyMember', ...this.#whereTo() })
       if (refusal !== undefined) return this.#reply<JoinAnswer>(answer, { kind: 'refused', refusal })
@@ -122,7 +122,7 @@ export class MembershipCoordinator {
       const refusal = checkLeave(metadata.members(), id, isForget)
       if (refusal !== undefined) return this.#reply<LeaveAnswer>(answer, { kind: 'refused', refusal })
       const runs = (other: NodeId) => this.#host.runs(other)
-      if (!canGoOnWithout(node.configuration, id, runs)) {
+      if (!hasQuorumWithout(node.configuration, id, runs)) {
         // Demote a stopped voter first. It can be promoted again later.
         const away = demotionsBeforeStop(node.configuration, id, runs).find((voter) => voter !== id)
         if (away !== undefined) this.#host.changeVoters({ kind: 'demoteVoter', peer: away })
@@ -163,10 +163,10 @@ export class MembershipCoordinator {
   #rejoin({ id }: RejoinQuestion, answer: Answer): void {
     this.#enqueue(answer, () => {
       const { node, metadata, log } = this.#host
-      if (this.#host.isYielding()) return unavailable(answer, GIVEN_UP_TEXT)
+      if (this.#host.isYielding()) return unavailable(answer, YIELDING_TEXT)
       if (node.commitIndex < node.configurationIndex || metadata.lineage !== this.#host.lineage) return 'again'
       const kind = this.#kindOf(id)
-      if (kind === 'unknown') return unavailable(answer, PARTED_TEXT)
+      if (kind === 'unknown') return unavailable(answer, PARTITIONED_TEXT)
       if (kind === 'stranger') return this.#reply<RejoinAnswer>(answer, { kind })
       if (!node.configuration.voters.includes(id)) {
         return this.#reply<RejoinAnswer>(answer, { kind: 'come', ...this.#whereTo() })
@@ -191,7 +191,7 @@ export class MembershipCoordinator {
   /** Requires a current replica: an outdated one may list a removed member or miss a new one. */
   #kindOf(id: NodeId): MembershipAnswer['kind'] {
     if (this.#host.metadata.member(id) !== undefined) return 'member'
-    return this.#host.isParted() ? 'unknown' : 'stranger'
+    return this.#host.isPartitioned() ? 'unknown' : 'stranger'
   }
 
   #whereTo(): { readonly members: readonly Peer[]; readonly lineage: Lineage } {

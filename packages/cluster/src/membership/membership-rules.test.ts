@@ -1,7 +1,7 @@
 import type { Incarnation, NodeId, NodeName } from '@warren/kernel'
 import type { MemberRecord } from '@warren/model'
 import { expect, test } from 'vitest'
-import { canGoOnWithout, checkJoin, checkLeave, demotionsBeforeStop, voterToRestore } from './membership-rules.ts'
+import { checkJoin, checkLeave, demotionsBeforeStop, hasQuorumWithout, voterToRestore } from './membership-rules.ts'
 
 function member(name: string, role: 'disc' | 'ram', running = true): MemberRecord {
   return {
@@ -74,8 +74,8 @@ test.each([
 })
 
 test('a voter may leave where the others can decide so', () => {
-  expect(canGoOnWithout(three, 'c' as NodeId, running('a', 'b'))).toBe(true)
-  expect(canGoOnWithout(three, 'c' as NodeId, running('a', 'c'))).toBe(false)
-  expect(canGoOnWithout(three, 'r' as NodeId, running('a'))).toBe(true)
-  expect(canGoOnWithout({ voters: ['a', 'b'], learners: [] }, 'b' as NodeId, running('a'))).toBe(true)
+  expect(hasQuorumWithout(three, 'c' as NodeId, running('a', 'b'))).toBe(true)
+  expect(hasQuorumWithout(three, 'c' as NodeId, running('a', 'c'))).toBe(false)
+  expect(hasQuorumWithout(three, 'r' as NodeId, running('a'))).toBe(true)
+  expect(hasQuorumWithout({ voters: ['a', 'b'], learners: [] }, 'b' as NodeId, running('a'))).toBe(true)
 })

@@ -41,7 +41,11 @@ export function checkLeave(
  * Whether the remaining voters have a running majority to commit the removal of `leaver`. Otherwise the entry would
  * stay uncommitted, and the nodes that have it would refuse to vote for those that do not.
  */
-export function canGoOnWithout(configuration: Configuration, leaver: NodeId, runs: (node: NodeId) => boolean): boolean {
+export function hasQuorumWithout(
+  configuration: Configuration,
+  leaver: NodeId,
+  runs: (node: NodeId) => boolean,
+): boolean {
   const left = configuration.voters.filter((voter) => voter !== leaver)
   const running = left.filter((voter) => runs(voter as NodeId))
   return left.length === configuration.voters.length || running.length > left.length / 2

@@ -47,11 +47,11 @@ const ROUND_MS = 500
 /** How long a losing side tries to join the winner. */
 const YIELD_MS = 10_000
 /** A losing side gives up sooner if no node of the winning lineage is reachable: that side may have yielded too. */
-const NOBODY_THERE_MS = 700
+const WINNER_UNREACHABLE_MS = 700
 /** How long a node must be in a minority before it joins another side. A briefly unreachable voter is back by then. */
 const MINORITY_MS = 500
 /** How long a leader waits for the other leader to compare the sides. It allows for one lost attempt. */
-const PASSED_OVER_MS = 10_000
+const COMPARISON_WAIT_MS = 10_000
 const ASK_TIMEOUT_MS = 3000
 const REJOIN_TIMEOUT_MS = 9000
 
@@ -63,7 +63,7 @@ export class PartitionMerge {
   /** Set when this side has lost the comparison: the lineage to join, although this side has a leader. */
   #yield: { readonly to: Lineage; untilMs: number } | undefined = undefined
   /** Since when this leader has been waiting for the other side's leader to compare the sides. */
-  #passedOverSinceMs: number | undefined = undefined
+  #awaitsComparisonSinceMs: number | undefined = undefined
   #isAsking = false
   #isOver = false
 
@@ -109,7 +109,7 @@ export class PartitionMerge {
   /** `isRunning` is true once this node has announced itself. */
   tick(nowMs: number, isRunning: boolean): void {
     const host = this.#host
-    this.#minoritySinceMs = hearsMajority(host) ? undefined : (this.#minoritySinceMs ?? nowMs)
+    this.#minoritySinceMs = reachesMajority(host) ? undefined : (this.#minoritySinceMs ?? nowMs)
     if (this.#yield !== undefined && nowMs >= this.#yield.untilMs) this.#yield = undefined
     if (this.#isOver || this.#isAsking || nowMs < this.#roundAtMs) return
     this.#roundAtMs = nowMs + ROUND_MS
@@ -117,12 +117,12 @@ export class PartitionMerge {
       const { to, untilMs } = this.#yield
       // Any node of the winning lineage can be asked, even if it is not a member of this one.
       const winners = host.peers().filter(({ id }) => host.vitals(id)?.lineage === to)
-      if (winners.length === 0) this.#yield.untilMs = Math.min(untilMs, nowMs + NOBODY_THERE_MS)
+      if (winners.length === 0) this.#yield.untilMs = Math.min(untilMs, nowMs + WINNER_UNREACHABLE_MS)
       this.#askToJoin(winners)
       return
     }
     const others = this.others()
-    if (others.length === 0) this.#passedOverSinceMs = undefined
+    if (others.length === 0) this.#awaitsComparisonSinceMs = undefined
     if (!isRunning && this.#isLeftBehind(others)) {
       this.#askToJoin(others.filter(({ id }) => isAhead(host, id)))
     } else if (!host.hasLeader()) {
@@ -150,10 +150,10 @@ export class PartitionMerge {
   /** Checks the membership if the other leader has not compared for too long: it may have removed this whole side. */
   #doubt(others: readonly Peer[], nowMs: number): void {
     const host = this.#host
-    this.#passedOverSinceMs ??= nowMs
+    this.#awaitsComparisonSinceMs ??= nowMs
     const other = others[host.random.below(others.length)]
-    if (other === undefined || nowMs - this.#passedOverSinceMs < PASSED_OVER_MS) return
-    this.#passedOverSinceMs = undefined
+    if (other === undefined || nowMs - this.#awaitsComparisonSinceMs < COMPARISON_WAIT_MS) return
+    this.#awaitsComparisonSinceMs = undefined
     const question: MembershipQuestion = { id: host.self.id }
     const query = { name: MEMBERSHIP, payload: encodeJson(question), decode: decodeMembershipAnswer }
     host.query(other.id, query, (answer) => {
@@ -182,7 +182,11 @@ export class PartitionMerge {
     // There is nothing to decide within one lineage, and the members of a leaderless side join by themselves.
     if (theirs.lineage === ours.lineage || theirs.leader === null) return
     const weWin = winsOver(ours, theirs)
-    host.log.warn('partition healed: choosing the winning side', { ours, theirs, winner: weWin ? ours.lineage : theirs.lineage })
+    host.log.warn('partition healed: choosing the winning side', {
+      ours,
+      theirs,
+      winner: weWin ? ours.lineage : theirs.lineage,
+    })
     if (!weWin) {
       this.#mustYield(theirs.lineage)
       return
@@ -290,7 +294,7 @@ export class PartitionMerge {
 }
 
 /** Whether this lineage can elect a leader from the reachable voters. */
-function hearsMajority(host: ClusterHost): boolean {
+function reachesMajority(host: ClusterHost): boolean {
   const { voters } = host.node.configuration
   const heard = voters.filter((id) => id === host.self.id || host.hears(id as NodeId))
   return heard.length * 2 > voters.length

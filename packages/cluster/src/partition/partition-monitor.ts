@@ -142,16 +142,16 @@ export class PartitionMonitor {
       if (role === 'disc') discNodes += 1
     }
     const { voters } = node.configuration
-    const votersHeard = voters.filter((id) => id === self.id || this.#host.hears(id as NodeId)).length
+    const votersReachable = voters.filter((id) => id === self.id || this.#host.hears(id as NodeId)).length
     return {
       isDisc: self.role === 'disc',
       discNodes,
       voters: voters.length,
-      votersHeard,
+      votersReachable,
       hasLeader: this.#isLed(),
       members,
       heard: this.#heard(),
-      hearsOthers: this.#partitionMerge.others().length > 0,
+      reachesOtherLineage: this.#partitionMerge.others().length > 0,
     }
   }
 

@@ -9,7 +9,7 @@ import type { StartUp } from '../membership/start-up.ts'
 import type { Superseded } from '../protocol/partition-messages.ts'
 import type { PartitionEvents } from './partition-monitor.ts'
 
-interface PartitionNewsOptions {
+interface PartitionNotifierOptions {
   readonly self: LocalMember
   readonly standing: OwnStanding
   readonly startUp: () => StartUp | undefined
@@ -17,12 +17,12 @@ interface PartitionNewsOptions {
   readonly refusing: () => void
 }
 
-export class PartitionNews implements PartitionEvents {
-  readonly #options: PartitionNewsOptions
+export class PartitionNotifier implements PartitionEvents {
+  readonly #options: PartitionNotifierOptions
   readonly #listeners = new Set<(event: PartitionEvent) => void>()
   #isRefusing = false
 
-  constructor(options: PartitionNewsOptions) {
+  constructor(options: PartitionNotifierOptions) {
     this.#options = options
   }
 

@@ -10,14 +10,14 @@ export interface PartitionView {
   readonly discNodes: number
   readonly voters: number
   /** The reachable voters of this lineage, including this node. */
-  readonly votersHeard: number
+  readonly votersReachable: number
   /** Whether a leader is known and reachable. */
   readonly hasLeader: boolean
   readonly members: ReadonlySet<NodeName>
   /** The reachable members, including this node. */
   readonly heard: ReadonlySet<NodeName>
   /** Whether members of another lineage are reachable. Joining them is preferred to continuing alone. */
-  readonly hearsOthers: boolean
+  readonly reachesOtherLineage: boolean
 }
 
 type PartitionAction = 'pause' | 'resume' | 'goAlone'
@@ -66,21 +66,21 @@ export class PartitionPolicy {
     const heals =
       handling.kind === 'autoheal' || (handling.kind === 'pauseIfAllDown' && handling.recover === 'autoheal')
     if (!heals || !view.isDisc || !isOver(this.#minoritySinceMs, SETTLE_MS, nowMs)) return undefined
-    if (view.hearsOthers && !isOver(this.#minoritySinceMs, OTHERS_FIRST_MS, nowMs)) return undefined
+    if (view.reachesOtherLineage && !isOver(this.#minoritySinceMs, OTHERS_FIRST_MS, nowMs)) return undefined
     return 'goAlone'
   }
 
   #observe(view: PartitionView, nowMs: number): void {
-    const isMinority = !view.hasLeader && view.votersHeard * 2 <= view.voters
+    const isMinority = !view.hasLeader && view.votersReachable * 2 <= view.voters
     this.#minoritySinceMs = isMinority ? (this.#minoritySinceMs ?? nowMs) : undefined
     this.#leaderlessSinceMs = view.hasLeader ? undefined : (this.#leaderlessSinceMs ?? nowMs)
-    this.#unlistedSinceMs = this.#hearsListed(view) ? undefined : (this.#unlistedSinceMs ?? nowMs)
+    this.#unlistedSinceMs = this.#reachesListed(view) ? undefined : (this.#unlistedSinceMs ?? nowMs)
     this.#isCutOff =
       isOver(this.#minoritySinceMs, SETTLE_MS, nowMs) || isOver(this.#leaderlessSinceMs, LEADERLESS_MS, nowMs)
   }
 
   /** Listed nodes that are not members are ignored, as in RabbitMQ, because they could never be reached. */
-  #hearsListed({ members, heard }: PartitionView): boolean {
+  #reachesListed({ members, heard }: PartitionView): boolean {
     const handling = this.#handling
     if (handling.kind !== 'pauseIfAllDown') return true
     return handling.nodes.some((name) => heard.has(name)) || !handling.nodes.some((name) => members.has(name))

@@ -73,7 +73,8 @@ export class QuorumLossAdvice {
     const others = silent.filter((id) => this.#host.isOfOtherVersion(id)).map((id) => metadata.member(id)?.name ?? id)
     const help = others.length > 0 ? sameVersionText(others) : quorumLossAdviceText(names, needed, survivor?.name)
     const text = needed > 0 ? help : undefined
-    if (text !== undefined && text !== this.#text) log.warn('no metadata quorum: declarations and other changes will fail', { help: text })
+    if (text !== undefined && text !== this.#text)
+      log.warn('no metadata quorum: declarations and other changes will fail', { help: text })
     this.#text = text
   }
 }

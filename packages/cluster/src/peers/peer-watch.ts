@@ -27,7 +27,7 @@ import type {
 } from '../interfaces/control.ts'
 import type { LocalMember } from '../interfaces/metadata-access.ts'
 import { subscribe, type Unsubscribe } from '../interfaces/subscription.ts'
-import { ASKED_BY_STRANGERS } from '../protocol/membership-messages.ts'
+import { NON_MEMBER_REQUESTS } from '../protocol/membership-messages.ts'
 import { FailureDetector, type PeerInput } from './failure-detector.ts'
 import { PeerBook } from './peer-book.ts'
 import { PeerRequests } from './peer-requests.ts'
@@ -219,7 +219,7 @@ export class PeerWatch {
   }
 
   #onAsk(from: PeerIdentity, name: string, payload: Uint8Array, answer: (response: ControlResponse) => void): void {
-    if (ASKED_BY_STRANGERS.includes(name)) {
+    if (NON_MEMBER_REQUESTS.includes(name)) {
       this.requests.dispatch(from.id, name, payload, answer)
       return
     }

@@ -9,7 +9,7 @@ export const MEMBERSHIP = 'cluster.membership'
 export const STOPPING = 'cluster.stopping'
 
 /** The requests that a non-member may send. */
-export const ASKED_BY_STRANGERS: readonly string[] = [JOIN, LEAVE, MEMBERSHIP]
+export const NON_MEMBER_REQUESTS: readonly string[] = [JOIN, LEAVE, MEMBERSHIP]
 
 export interface JoinQuestion {
   readonly id: NodeId

@@ -5,7 +5,7 @@
  */
 import { ok, type Result } from '@warren/kernel'
 import { type Place, queueNumbers } from '@warren/operations'
-import type { OldBroker } from '../rabbitmq/rabbitmq-api.ts'
+import type { RabbitmqApi } from '../rabbitmq/rabbitmq-api.ts'
 import { keyOf } from '../state/name-key.ts'
 
 export interface Backlog {
@@ -66,13 +66,13 @@ export function backlogShares(idle: Backlogs): ReadonlyMap<string, number> {
   return new Map(long.map(([key, count]) => [key, Math.min(SHORT_MAX, Math.max(PREFETCH_MIN, shareOf(count)))]))
 }
 
-export async function backlogsHere(place: Place): Promise<Backlogs> {
+export async function backlogsOnWarren(place: Place): Promise<Backlogs> {
   const records = [...place.app.metadata.queues()]
   const numbers = await queueNumbers(place, records, { contents: false, warnings: [] })
   return new Map(records.map(({ vhost, name, uid }) => [keyOf(vhost, name), numbers.get(uid)?.messagesReady ?? 0]))
 }
 
-export async function backlogsThere(old: OldBroker): Promise<Result<Backlogs, string>> {
-  const queues = await old.queues()
+export async function backlogsOnRabbitmq(rabbitmq: RabbitmqApi): Promise<Result<Backlogs, string>> {
+  const queues = await rabbitmq.queues()
   return queues.ok ? ok(new Map(queues.value.map((one) => [keyOf(one.vhost, one.name), one.messages]))) : queues
 }

@@ -14,8 +14,8 @@ import {
   migrationShovel,
 } from '@warren/operations'
 import { ON_DEMAND } from '@warren/shovel'
+import { migrationExchange, UNROUTED } from '../state/migration-exchanges.ts'
 import type { MigrationRecord, Side } from '../state/migration-record.ts'
-import { UNROUTED, wayExchange } from '../state/migration-exchanges.ts'
 
 export interface CarriedQueue {
   readonly vhost: VhostName
@@ -90,7 +90,7 @@ export function shovelOf(
   { amqp, prefetch }: Pick<MigrationRecord, 'amqp'> & { readonly prefetch: number | undefined },
 ): JsonObject {
   const here = innerAddress(queue.vhost)
-  const exchange = wayExchange(queue.name)
+  const exchange = migrationExchange(queue.name)
   const there = amqp.map((address) => addressWithin(address, queue.vhost))
   const made = Object.fromEntries(
     Object.entries(tableToPlain(queue.arguments)).filter(([name]) => name.startsWith('x-')),

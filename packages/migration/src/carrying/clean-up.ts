@@ -3,10 +3,10 @@ import { type ExchangeName, fail, ok, type QueueName, type Result, type VhostNam
 import type { Place } from '@warren/operations'
 import { sectionOf } from '@warren/operations'
 import { ownDefinitions } from '../definitions/new-definitions.ts'
-import { OldBroker } from '../rabbitmq/rabbitmq-api.ts'
+import { RabbitmqApi } from '../rabbitmq/rabbitmq-api.ts'
+import { isMigrationObject, type NamedQueue, UNROUTED } from '../state/migration-exchanges.ts'
 import { type MigrationRecord, NO_QUORUM } from '../state/migration-record.ts'
 import { keyOf } from '../state/name-key.ts'
-import { isWay, type NamedQueue, UNROUTED } from '../state/migration-exchanges.ts'
 import { clearShovels } from './migration-shovels.ts'
 
 const AT_ONCE = 16
@@ -17,17 +17,17 @@ const ROUNDS_MAX = 3
  */
 const KINDS = ['exchanges', 'queues'] as const
 
-type Way = NamedQueue & { readonly kind: (typeof KINDS)[number] }
+type MigrationObject = NamedQueue & { readonly kind: (typeof KINDS)[number] }
 
 /** Resolves to a warning for each object that could not be deleted. Such objects are harmless. */
-export async function clearWays(place: Place, record: MigrationRecord): Promise<Result<readonly string[], string>> {
+export async function cleanUp(place: Place, record: MigrationRecord): Promise<Result<readonly string[], string>> {
   if (!(await clearShovels(place.app))) return fail(`${NO_QUORUM}; run finish again`)
-  return ok([...(await clearHere(place)), ...(await clearThere(record))])
+  return ok([...(await cleanUpWarren(place)), ...(await cleanUpRabbitmq(record))])
 }
 
-async function clearHere({ app }: Place): Promise<readonly string[]> {
+async function cleanUpWarren({ app }: Place): Promise<readonly string[]> {
   const kept: string[] = []
-  for (const { vhost, name } of sectionOf(ownDefinitions(app.metadata), 'exchanges').filter(isWay)) {
+  for (const { vhost, name } of sectionOf(ownDefinitions(app.metadata), 'exchanges').filter(isMigrationObject)) {
     // The names come from the metadata.
     const place = { vhost: String(vhost) as VhostName, name: String(name) as ExchangeName }
     const outcome = await app.propose({ kind: 'deleteExchange', ...place, ifUnused: false })
@@ -46,17 +46,17 @@ async function clearHere({ app }: Place): Promise<readonly string[]> {
  * Checks the result in the definitions instead of trusting the responses. RabbitMQ 3.10 reports a queue as deleted even
  * if its process crashed and was restarted, and the response to a successful deletion can be lost.
  */
-async function clearThere({ api }: MigrationRecord): Promise<readonly string[]> {
-  const found = OldBroker.at(api)
+async function cleanUpRabbitmq({ api }: MigrationRecord): Promise<readonly string[]> {
+  const found = RabbitmqApi.at(api)
   if (!found.ok) return [found.error]
-  const old = found.value
+  const rabbitmq = found.value
   const refusals = new Map<string, string>()
   for (let round = 0; ; round += 1) {
-    const definitions = await old.definitions()
+    const definitions = await rabbitmq.definitions()
     if (!definitions.ok) return [`the migration's exchanges and queues may remain on RabbitMQ: ${definitions.error}`]
     const left = KINDS.flatMap((kind) =>
       sectionOf(definitions.value, kind)
-        .filter(isWay)
+        .filter(isMigrationObject)
         .map(({ vhost, name }) => ({ kind, vhost: String(vhost), name: String(name) })),
     )
     if (left.length === 0 || round === ROUNDS_MAX)
@@ -66,7 +66,7 @@ async function clearThere({ api }: MigrationRecord): Promise<readonly string[]> 
       })
     for (const kind of KINDS)
       await removeAll(
-        old,
+        rabbitmq,
         left.filter((way) => way.kind === kind),
         refusals,
       )
@@ -74,9 +74,13 @@ async function clearThere({ api }: MigrationRecord): Promise<readonly string[]> 
 }
 
 /** Records the last error of each object in `refusals`, by `keyOf` kind, vhost and name. */
-async function removeAll(old: OldBroker, ways: readonly Way[], refusals: Map<string, string>): Promise<void> {
-  const remove = async ({ kind, vhost, name }: Way): Promise<void> => {
-    const removed = await old.remove(kind, { vhost, name })
+async function removeAll(
+  rabbitmq: RabbitmqApi,
+  ways: readonly MigrationObject[],
+  refusals: Map<string, string>,
+): Promise<void> {
+  const remove = async ({ kind, vhost, name }: MigrationObject): Promise<void> => {
+    const removed = await rabbitmq.remove(kind, { vhost, name })
     if (!removed.ok) refusals.set(keyOf(kind, vhost, name), removed.error)
   }
   for (let at = 0; at < ways.length; at += AT_ONCE) await Promise.all(ways.slice(at, at + AT_ONCE).map(remove))

@@ -8,7 +8,7 @@ import { NO_QUORUM } from '../state/migration-record.ts'
 import { addressWithin } from './carried-queue.ts'
 
 const TRIAL_MS = 15_000
-const LOOK_MS = 50
+const POLL_MS = 50
 
 /** Returns the failure, or undefined. `queue` must exist on RabbitMQ. */
 export async function tryLogin(
@@ -34,7 +34,7 @@ export async function tryLogin(
   const made = await app.propose(command.value)
   if (!made.ok) return NO_QUORUM
   const isDone = (): boolean => ![...app.metadata.parameters()].some(({ name }) => name === where.name)
-  for (const deadlineMs = Date.now() + TRIAL_MS; Date.now() < deadlineMs; await sleep(LOOK_MS)) {
+  for (const deadlineMs = Date.now() + TRIAL_MS; Date.now() < deadlineMs; await sleep(POLL_MS)) {
     if (isDone()) return undefined
     const shovel = (await listShovels(place)).find(({ name }) => name === where.name)
     if (shovel?.state !== 'terminated') continue

@@ -4,10 +4,10 @@ import { fail, ok, type QueueName, type Result } from '@warren/kernel'
 import type { AppControl, Place } from '@warren/operations'
 import { componentCommand } from '@warren/operations'
 import { SHOVEL } from '@warren/shovel'
-import type { OldBroker } from '../rabbitmq/rabbitmq-api.ts'
+import type { RabbitmqApi } from '../rabbitmq/rabbitmq-api.ts'
 import { type MigrationRecord, migrationOf } from '../state/migration-record.ts'
 import { keyOf } from '../state/name-key.ts'
-import { BacklogTurns, backlogShares, backlogsHere, backlogsThere } from './backlog-turns.ts'
+import { BacklogTurns, backlogShares, backlogsOnRabbitmq, backlogsOnWarren } from './backlog-turns.ts'
 import { type CarriedQueue, carriedQueues, demandSetting, directionOf, shovelName, shovelOf } from './carried-queue.ts'
 import { type ConsumerCounts, countConsumers } from './consumer-counts.ts'
 
@@ -24,12 +24,12 @@ const CHANGES_AT_ONCE = 64
 /** Sets the shovel of every queue, because the addresses may have changed. An unchanged shovel keeps running. */
 export async function setShovels(
   place: Place,
-  { record, old }: { readonly record: MigrationRecord; readonly old: OldBroker },
+  { record, rabbitmq }: { readonly record: MigrationRecord; readonly rabbitmq: RabbitmqApi },
   queues: readonly Queue[],
 ): Promise<Result<void, string>> {
-  const backlogs = record.goal === 'here' ? await backlogsThere(old) : ok(new Map<string, number>())
+  const backlogs = record.goal === 'here' ? await backlogsOnRabbitmq(rabbitmq) : ok(new Map<string, number>())
   if (!backlogs.ok) return backlogs
-  const counted = await countConsumers(place, old)
+  const counted = await countConsumers(place, rabbitmq)
   if (!counted.ok) return counted
   const consumers = counted.value
   const idle = queues.filter((queue) => !isConsumed(consumers, queue))
@@ -37,7 +37,7 @@ export async function setShovels(
   const shares = backlogShares(new Map(keys.map((key) => [key, backlogs.value.get(key) ?? 0])))
   // Shovels of queues with consumers connect first.
   const ordered = [...queues.filter((queue) => isConsumed(consumers, queue)), ...idle]
-  const ways = await waysOf(place, ordered, { record, consumers, turns: new BacklogTurns() })
+  const ways = await directionsOf(place, ordered, { record, consumers, turns: new BacklogTurns() })
   return setAll(place.app, ways, { record, shares, total: queues.length })
 }
 
@@ -46,7 +46,7 @@ export async function turnShovels(place: Place, situation: Situation): Promise<R
   const { metadata } = place.app
   // The cast is only for a lookup.
   const carried = carriedQueues(metadata).filter(({ vhost, name }) => metadata.queue(vhost, name as QueueName))
-  const ways = (await waysOf(place, carried, situation)).filter(({ to }, at) => to !== carried[at]?.to)
+  const ways = (await directionsOf(place, carried, situation)).filter(({ to }, at) => to !== carried[at]?.to)
   // An operator may have changed the goal or excluded queues meanwhile.
   if (!isDeepStrictEqual(migrationOf(place.app.metadata), situation.record)) return ok(0)
   const set = await setAll(place.app, ways, { record: situation.record, shares: new Map(), total: carried.length })
@@ -71,9 +71,13 @@ function isConsumed(consumers: ConsumerCounts, { vhost, name }: Queue): boolean 
 }
 
 /** Decides the direction for each of `queues`, in their order. */
-async function waysOf(place: Place, queues: readonly Queue[], situation: Situation): Promise<readonly CarriedQueue[]> {
+async function directionsOf(
+  place: Place,
+  queues: readonly Queue[],
+  situation: Situation,
+): Promise<readonly CarriedQueue[]> {
   const { record, consumers } = situation
-  const waiting = record.goal === 'there' ? await waitingHere(place, queues, situation) : new Set<string>()
+  const waiting = record.goal === 'there' ? await waitingOnWarren(place, queues, situation) : new Set<string>()
   return queues.map(({ vhost, name }) => {
     return {
       vhost,
@@ -83,12 +87,12 @@ async function waysOf(place: Place, queues: readonly Queue[], situation: Situati
   })
 }
 
-async function waitingHere(
+async function waitingOnWarren(
   place: Place,
   queues: readonly Queue[],
   { consumers, turns }: Situation,
 ): Promise<ReadonlySet<string>> {
-  const backlogs = await backlogsHere(place)
+  const backlogs = await backlogsOnWarren(place)
   const ways = new Map(carriedQueues(place.app.metadata).map(({ vhost, name, to }) => [keyOf(vhost, name), to]))
   const all = queues.map((queue) => {
     const key = keyOf(queue.vhost, queue.name)

@@ -8,34 +8,34 @@
 import { isDeepStrictEqual } from 'node:util'
 import { errorMessage, type Log } from '@warren/kernel'
 import type { NodeControl, Place } from '@warren/operations'
-import { OldBroker } from '../rabbitmq/rabbitmq-api.ts'
+import { RabbitmqApi } from '../rabbitmq/rabbitmq-api.ts'
 import { type MigrationRecord, migrationOf } from '../state/migration-record.ts'
 import { BacklogTurns } from './backlog-turns.ts'
-import { bothSides, consumersHere, consumersThere, type SideConsumers } from './consumer-counts.ts'
+import { bothSides, consumersOnRabbitmq, consumersOnWarren, type SideConsumers } from './consumer-counts.ts'
 import { clearShovels, turnShovels } from './migration-shovels.ts'
 
-const GLANCE_MS = 250
+const WARREN_POLL_MS = 250
 /** The pause after a poll is this many times its duration. */
-const REST_SHARE = 10
-const GLANCE_MS_MAX = 1_000
-const LOOK_MS = 2_000
-const LOOK_MS_MAX = 5_000
+const PAUSE_FACTOR = 10
+const WARREN_POLL_MS_MAX = 1_000
+const POLL_MS = 2_000
+const POLL_MS_MAX = 5_000
 /** A client that has left one broker is expected on the other within this time. */
 const MOVING_MS = 15_000
-const MOVING_LOOK_MS = 500
-const MOVING_REST_SHARE = 2
+const MOVING_POLL_MS = 500
+const MOVING_PAUSE_FACTOR = 2
 
 /** The state that this node keeps while it supervises one migration. */
-interface Sight {
+interface Supervision {
   readonly record: MigrationRecord
   readonly turns: BacklogTurns
   here: SideConsumers | undefined
   /** Undefined until RabbitMQ has responded, and after a failed poll. */
   there: SideConsumers | undefined
-  isNews: boolean
-  isLooking: boolean
+  hasChanged: boolean
+  isPolling: boolean
   changedMs: number
-  nextLookMs: number
+  nextPollMs: number
 }
 
 export class MigrationSupervisor {
@@ -44,13 +44,13 @@ export class MigrationSupervisor {
   #timer: NodeJS.Timeout | undefined
   #problem: string | undefined
   #isOver = false
-  #sight: Sight | undefined
+  #supervision: Supervision | undefined
 
   /** The supervisor is idle while the application is stopped or paused. */
   constructor(node: NodeControl, log: Log) {
     this.#node = node
     this.#log = log.scope('migration')
-    this.#rest(LOOK_MS)
+    this.#schedule(POLL_MS)
   }
 
   stop(): void {
@@ -58,15 +58,15 @@ export class MigrationSupervisor {
     clearTimeout(this.#timer)
   }
 
-  #rest(forMs: number): void {
+  #schedule(forMs: number): void {
     if (this.#isOver) return
     this.#timer = setTimeout(() => {
       // Polling continues after any error.
       this.#attend().then(
-        (restMs) => this.#rest(restMs),
+        (pauseMs) => this.#schedule(pauseMs),
         (error: unknown) => {
-          this.#tell(errorMessage(error))
-          this.#rest(LOOK_MS)
+          this.#logProblem(errorMessage(error))
+          this.#schedule(POLL_MS)
         },
       )
     }, forMs).unref()
@@ -76,66 +76,76 @@ export class MigrationSupervisor {
   async #attend(): Promise<number> {
     const node = this.#node
     const app = node.appState === 'running' ? node.app() : undefined
-    const before = this.#sight
-    this.#sight = undefined
+    const before = this.#supervision
+    this.#supervision = undefined
     // The first running member supervises. If two overlap briefly, they make the same changes.
-    if (app === undefined || [...app.metadata.members()].find(({ running }) => running)?.id !== node.id) return LOOK_MS
+    if (app === undefined || [...app.metadata.members()].find(({ running }) => running)?.id !== node.id) return POLL_MS
     const record = migrationOf(app.metadata)
     if (record === undefined) {
       // Reversing a shovel may have recreated it while the migration was being finished.
       if (before !== undefined) await clearShovels(app)
-      return LOOK_MS
+      return POLL_MS
     }
-    const blank = { here: undefined, there: undefined, isNews: false, isLooking: false, changedMs: 0, nextLookMs: 0 }
-    this.#sight =
+    const blank = {
+      here: undefined,
+      there: undefined,
+      hasChanged: false,
+      isPolling: false,
+      changedMs: 0,
+      nextPollMs: 0,
+    }
+    this.#supervision =
       before !== undefined && isDeepStrictEqual(before.record, record)
         ? before
         : { record, turns: new BacklogTurns(), ...blank }
-    return this.#glance({ node, app }, this.#sight)
+    return this.#pollWarren({ node, app }, this.#supervision)
   }
 
-  async #glance(place: Place, sight: Sight): Promise<number> {
+  async #pollWarren(place: Place, supervision: Supervision): Promise<number> {
     const startedMs = performance.now()
-    const here = await consumersHere(place)
-    if (!isDeepStrictEqual(here, sight.here)) {
-      sight.here = here
-      sight.isNews = true
-      sight.changedMs = startedMs
-      sight.nextLookMs = startedMs
+    const here = await consumersOnWarren(place)
+    if (!isDeepStrictEqual(here, supervision.here)) {
+      supervision.here = here
+      supervision.hasChanged = true
+      supervision.changedMs = startedMs
+      supervision.nextPollMs = startedMs
     }
-    if (!sight.isLooking && startedMs >= sight.nextLookMs) void this.#look(sight)
+    if (!supervision.isPolling && startedMs >= supervision.nextPollMs) void this.#pollRabbitmq(supervision)
     // When moving back, a backlog may have finished, which lets the next one start.
-    if ((sight.isNews || sight.record.goal === 'there') && sight.there !== undefined) {
-      sight.isNews = false
-      const turned = await turnShovels(place, { ...sight, consumers: bothSides({ here, there: sight.there }) })
+    if ((supervision.hasChanged || supervision.record.goal === 'there') && supervision.there !== undefined) {
+      supervision.hasChanged = false
+      const turned = await turnShovels(place, {
+        ...supervision,
+        consumers: bothSides({ here, there: supervision.there }),
+      })
       if (turned.ok && turned.value > 0) this.#log.info('migration shovels changed direction', { queues: turned.value })
-      this.#tell(turned.ok ? undefined : turned.error)
+      this.#logProblem(turned.ok ? undefined : turned.error)
     }
-    const glanceMs = performance.now() - startedMs
-    return Math.max(GLANCE_MS, Math.min(GLANCE_MS_MAX, glanceMs * REST_SHARE), glanceMs)
+    const pollMs = performance.now() - startedMs
+    return Math.max(WARREN_POLL_MS, Math.min(WARREN_POLL_MS_MAX, pollMs * PAUSE_FACTOR), pollMs)
   }
 
   /** Never rejects, whatever RabbitMQ responds. */
-  async #look(sight: Sight): Promise<void> {
-    sight.isLooking = true
+  async #pollRabbitmq(supervision: Supervision): Promise<void> {
+    supervision.isPolling = true
     const startedMs = performance.now()
-    const old = OldBroker.at(sight.record.api)
-    const there = old.ok ? await consumersThere(old.value).catch(unexpectedResponse) : old
-    if (!there.ok) this.#tell(there.error)
+    const rabbitmq = RabbitmqApi.at(supervision.record.api)
+    const there = rabbitmq.ok ? await consumersOnRabbitmq(rabbitmq.value).catch(unexpectedResponse) : rabbitmq
+    if (!there.ok) this.#logProblem(there.error)
     const endedMs = performance.now()
     const tookMs = endedMs - startedMs
-    const isMoving = endedMs - sight.changedMs < MOVING_MS
-    const restMs = isMoving
-      ? Math.max(MOVING_LOOK_MS, tookMs * MOVING_REST_SHARE)
-      : Math.max(LOOK_MS, tookMs * REST_SHARE)
-    sight.there = there.ok ? there.value : undefined
-    sight.isNews = true
-    sight.isLooking = false
-    sight.nextLookMs = endedMs + Math.min(restMs, LOOK_MS_MAX)
+    const isMoving = endedMs - supervision.changedMs < MOVING_MS
+    const pauseMs = isMoving
+      ? Math.max(MOVING_POLL_MS, tookMs * MOVING_PAUSE_FACTOR)
+      : Math.max(POLL_MS, tookMs * PAUSE_FACTOR)
+    supervision.there = there.ok ? there.value : undefined
+    supervision.hasChanged = true
+    supervision.isPolling = false
+    supervision.nextPollMs = endedMs + Math.min(pauseMs, POLL_MS_MAX)
   }
 
   /** Logs a problem once, until it changes. */
-  #tell(problem: string | undefined): void {
+  #logProblem(problem: string | undefined): void {
     if (problem !== undefined && problem !== this.#problem)
       this.#log.warn('migration cannot list consumers: shovels keep their direction', { reason: problem })
     this.#problem = problem

@@ -21,10 +21,10 @@ import {
   translatePolicy,
   withObjects,
 } from '@warren/operations'
-import type { OldState } from '../rabbitmq/rabbitmq-api.ts'
+import type { SourceState } from '../rabbitmq/rabbitmq-api.ts'
 import { isRefusedArgument } from '../rabbitmq/release.ts'
+import { withoutMigrationObjects } from '../state/migration-exchanges.ts'
 import { keyOf } from '../state/name-key.ts'
-import { withoutWays } from '../state/migration-exchanges.ts'
 import { argumentsOf, typeOf } from './definitions-file.ts'
 
 export type Difference = {
@@ -51,9 +51,9 @@ const PLUGIN_PARAMETER = 'keeps running on RabbitMQ: create it on Warren once it
 
 export function adaptDefinitions(
   place: Place,
-  { definitions, version }: Pick<OldState, 'definitions' | 'version'>,
+  { definitions, version }: Pick<SourceState, 'definitions' | 'version'>,
 ): AdaptedDefinitions {
-  const original = withoutWays(definitions)
+  const original = withoutMigrationObjects(definitions)
   const { metadata } = place.app
   const policyVersion = original['product_name'] === PRODUCT_NAME ? undefined : version
   const adaption: Adaption = { place, metadata, version, policyVersion, differences: [], gone: new Set() }

@@ -1,13 +1,13 @@
 /** Reads an exported definitions file of RabbitMQ 3.8 to 4.x in place of a running broker. It has no message counts. */
 import { compilePattern, type Json } from '@warren/model'
 import { isJsonObject, type JsonObject, SECTIONS, sectionOf } from '@warren/operations'
-import type { OldQueue, OldState } from '../rabbitmq/rabbitmq-api.ts'
+import type { RabbitmqQueue, SourceState } from '../rabbitmq/rabbitmq-api.ts'
 
 /** The sections whose objects belong to a vhost. The export of a single vhost omits that field. */
 const IN_VHOST = ['permissions', 'topic_permissions', 'parameters', 'policies', 'queues', 'exchanges', 'bindings']
 
 /** Returns undefined if the file has no definitions. `vhost` applies to a file that names none. */
-export function stateOfFile(file: JsonObject, vhost: string): OldState | undefined {
+export function stateOfFile(file: JsonObject, vhost: string): SourceState | undefined {
   if (!SECTIONS.some((section) => Array.isArray(file[section]))) return undefined
   const definitions = withVhost(file, vhost)
   const version = file['rabbitmq_version'] ?? file['rabbit_version']
@@ -32,7 +32,7 @@ function withVhost(file: JsonObject, vhost: string): JsonObject {
   return { ...file, ...Object.fromEntries(own), vhosts }
 }
 
-function queuesOf(definitions: JsonObject): readonly OldQueue[] {
+function queuesOf(definitions: JsonObject): readonly RabbitmqQueue[] {
   const policies = sectionOf(definitions, 'policies').flatMap((policy) => {
     const { vhost, priority, definition } = policy
     const pattern = compilePattern(text(policy['pattern'], ''))

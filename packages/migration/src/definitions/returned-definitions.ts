@@ -1,7 +1,7 @@
 /** Warren's definitions in the form that a given RabbitMQ accepts, with a report of everything that it cannot do. */
 import type { Json, QueueRecord } from '@warren/model'
 import { definitionOf, type JsonObject, sectionOf } from '@warren/operations'
-import type { OldOverview } from '../rabbitmq/rabbitmq-api.ts'
+import type { RabbitmqOverview } from '../rabbitmq/rabbitmq-api.ts'
 import { isRefusedArgument, isRelease4, isStrictRelease } from '../rabbitmq/release.ts'
 import { keyOf } from '../state/name-key.ts'
 import { type AdaptedDefinitions, bindingName, type Difference } from './adapted-definitions.ts'
@@ -13,7 +13,7 @@ const NOT_COPIED = 'created on Warren and not copied: set it on RabbitMQ if it i
 const NO_MIRRORS = 'RabbitMQ 4 has no mirrored queues: the queues of this policy will have one replica'
 
 /** `own`: the definitions that Warren has and RabbitMQ lacks. */
-export function returnedDefinitions(own: JsonObject, { version, exchangeTypes }: OldOverview): AdaptedDefinitions {
+export function returnedDefinitions(own: JsonObject, { version, exchangeTypes }: RabbitmqOverview): AdaptedDefinitions {
   const differences: Difference[] = []
   const skipped = new Set<string>()
   const skip = (kind: string, { vhost, name }: JsonObject, means: string): readonly JsonObject[] => {
@@ -66,7 +66,7 @@ function returnedQueue(queue: JsonObject, version: string, differences: Differen
 /** Features that the queue has on Warren, by argument or policy, and that this RabbitMQ lacks. */
 export function lostFeatures(
   { settings, former }: QueueRecord,
-  { version, exchangeTypes }: OldOverview,
+  { version, exchangeTypes }: RabbitmqOverview,
 ): readonly string[] {
   const isQuorum = settings.type === 'quorum'
   const hasDeduplicationPlugin = exchangeTypes?.includes('x-message-deduplication') === true

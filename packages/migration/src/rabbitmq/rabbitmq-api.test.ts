@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net'
 import { getCACertificates, setDefaultCACertificates } from 'node:tls'
 import { pemFile } from '@warren/testkit/certificates'
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
-import { OldBroker } from './rabbitmq-api.ts'
+import { RabbitmqApi } from './rabbitmq-api.ts'
 
 function pem(name: string): string {
   return readFileSync(pemFile(name), 'utf8')
@@ -26,7 +26,7 @@ async function fetchDefinitions(certificate: string, key: string) {
   })
   onTestFinished(() => void server.close())
   await once(server.listen(0, '127.0.0.1'), 'listening')
-  const broker = OldBroker.at(`https://admin:secret@127.0.0.1:${(server.address() as AddressInfo).port}`)
+  const broker = RabbitmqApi.at(`https://admin:secret@127.0.0.1:${(server.address() as AddressInfo).port}`)
   return { definitions: broker.ok ? await broker.value.definitions() : broker, logins }
 }
 

@@ -4,11 +4,11 @@ import { errorMessage, fail, ok, parseTrustedJson, type Result, stringifyJson } 
 import type { Json } from '@warren/model'
 import { isJsonObject, type JsonObject } from '@warren/operations'
 import { HttpClient, HttpError, NETWORK_ERRORS } from '@warren/platform'
-import { keyOf } from '../state/name-key.ts'
 import type { NamedQueue } from '../state/migration-exchanges.ts'
+import { keyOf } from '../state/name-key.ts'
 import { type ApiAddress, parseApiAddress } from './api-address.ts'
 
-export interface OldQueue {
+export interface RabbitmqQueue {
   readonly vhost: string
   readonly name: string
   readonly type: string
@@ -26,15 +26,15 @@ export interface OldQueue {
 }
 
 /** The state of RabbitMQ, from its API or from a definitions file. */
-export interface OldState {
+export interface SourceState {
   readonly from: string
   readonly version: string
   readonly clusterName: string
   readonly definitions: JsonObject
-  readonly queues: readonly OldQueue[]
+  readonly queues: readonly RabbitmqQueue[]
 }
 
-export interface OldConsumer {
+export interface RabbitmqConsumer {
   readonly vhost: string
   readonly queue: string
   readonly arguments: JsonObject
@@ -46,7 +46,7 @@ interface DelayedExchange extends NamedQueue {
   readonly messages: number
 }
 
-export interface OldOverview {
+export interface RabbitmqOverview {
   readonly version: string
   readonly clusterName: string
   readonly user: string
@@ -70,7 +70,7 @@ const NOT_RABBITMQ = "the response is not from RabbitMQ's HTTP API"
 const NO_STATISTICS =
   'statistics are disabled, so consumers cannot be listed: set management.disable_stats and management_agent.disable_metrics_collector to false on RabbitMQ during the migration'
 
-export class OldBroker {
+export class RabbitmqApi {
   readonly address: ApiAddress
   readonly #client = new HttpClient(undefined, {
     timeoutMs: ANSWER_MS,
@@ -83,12 +83,12 @@ export class OldBroker {
   }
 
   /** `api` is the address as an operator typed it. */
-  static at(api: string): Result<OldBroker, string> {
+  static at(api: string): Result<RabbitmqApi, string> {
     const address = parseApiAddress(api)
-    return address.ok ? ok(new OldBroker(address.value)) : address
+    return address.ok ? ok(new RabbitmqApi(address.value)) : address
   }
 
-  async overview(): Promise<Result<OldOverview, string>> {
+  async overview(): Promise<Result<RabbitmqOverview, string>> {
     const who = await this.#get('/whoami')
     if (!who.ok) return who
     const overview = await this.#get('/overview')
@@ -131,7 +131,7 @@ export class OldBroker {
   }
 
   /** The counts are up to five seconds old. */
-  async queues(): Promise<Result<readonly OldQueue[], string>> {
+  async queues(): Promise<Result<readonly RabbitmqQueue[], string>> {
     const answer = await this.#get(`/queues?columns=${QUEUE_COLUMNS}`)
     if (!answer.ok) return answer
     return ok(
@@ -157,7 +157,7 @@ export class OldBroker {
     )
   }
 
-  async consumers(): Promise<Result<readonly OldConsumer[], string>> {
+  async consumers(): Promise<Result<readonly RabbitmqConsumer[], string>> {
     const answer = await this.#get('/consumers?columns=queue.name,queue.vhost,arguments,exclusive')
     if (!answer.ok) return answer
     return ok(

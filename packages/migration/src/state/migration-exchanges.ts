@@ -20,15 +20,15 @@ const CLASSIC = { 'x-queue-type': 'classic' } as const
 const FANOUT = { type: 'fanout', durable: true, auto_delete: false, internal: false } as const
 
 /** Returns undefined if the name would be too long. That queue's messages then get its name as their routing key. */
-export function wayExchange(queue: string): string | undefined {
+export function migrationExchange(queue: string): string | undefined {
   const name = `${PREFIX}${queue}`
   return Buffer.byteLength(name) > NAME_BYTES_MAX ? undefined : name
 }
 
-export function wayDefinitions(carried: readonly NamedQueue[]): JsonObject {
+export function migrationDefinitions(carried: readonly NamedQueue[]): JsonObject {
   const vhosts = [...new Set(carried.map(({ vhost }) => vhost))]
   const ways = carried.flatMap(({ vhost, name }) => {
-    const exchange = wayExchange(name)
+    const exchange = migrationExchange(name)
     return exchange === undefined ? [] : [{ vhost, name, exchange }]
   })
   const bind = (vhost: string, source: string, destination: string): JsonObject => {
@@ -50,17 +50,17 @@ export function wayDefinitions(carried: readonly NamedQueue[]): JsonObject {
 }
 
 /** Removes the migration's own exchanges, queues and bindings from the definitions. */
-export function withoutWays(document: JsonObject): JsonObject {
+export function withoutMigrationObjects(document: JsonObject): JsonObject {
   const exchanges = sectionOf(document, 'exchanges')
-  const own = new Set(exchanges.filter(isWay).map(({ vhost, name }) => keyOf(vhost, name)))
+  const own = new Set(exchanges.filter(isMigrationObject).map(({ vhost, name }) => keyOf(vhost, name)))
   return {
     ...document,
     queues: sectionOf(document, 'queues').filter(({ name }) => name !== UNROUTED),
-    exchanges: exchanges.filter((exchange) => !isWay(exchange)),
+    exchanges: exchanges.filter((exchange) => !isMigrationObject(exchange)),
     bindings: sectionOf(document, 'bindings').filter(({ vhost, source }) => !own.has(keyOf(vhost, source))),
   }
 }
 
-export function isWay({ name, arguments: given }: JsonObject): boolean {
+export function isMigrationObject({ name, arguments: given }: JsonObject): boolean {
   return name === UNROUTED || (isJsonObject(given) && given['alternate-exchange'] === UNROUTED)
 }

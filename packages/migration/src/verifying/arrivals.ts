@@ -2,10 +2,10 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { gatherRows, type Place } from '@warren/operations'
-import type { OldBroker } from '../rabbitmq/rabbitmq-api.ts'
+import type { RabbitmqApi } from '../rabbitmq/rabbitmq-api.ts'
+import { migrationExchange } from '../state/migration-exchanges.ts'
 import type { Side } from '../state/migration-record.ts'
 import { keyOf } from '../state/name-key.ts'
-import { wayExchange } from '../state/migration-exchanges.ts'
 import type { CarriedSum } from './carried-sums.ts'
 
 export interface Arrivals {
@@ -17,23 +17,23 @@ export interface Arrivals {
 
 /** RabbitMQ updates its counts every five seconds, and later under load. */
 const CATCH_UP_MS = 30_000
-const LOOK_MS = 1_000
+const POLL_MS = 1_000
 const HOW_COUNTS = 'no publish counts; check management_agent.disable_metrics_collector and management.disable_stats'
 
 /** Polls until the counts have caught up with `sums`, which must have been read earlier, or until the deadline. */
 export async function arrivalsOf(
   place: Place,
-  old: OldBroker,
+  rabbitmq: RabbitmqApi,
   { sums, sinceMs }: { readonly sums: readonly CarriedSum[]; readonly sinceMs: number },
 ): Promise<Arrivals> {
-  const wanted = sums.filter(({ queue, confirmed }) => confirmed > 0 && wayExchange(queue) !== undefined)
+  const wanted = sums.filter(({ queue, confirmed }) => confirmed > 0 && migrationExchange(queue) !== undefined)
   const isThereAsked = wanted.some(({ to }) => to === 'there')
-  for (const endMs = Date.now() + CATCH_UP_MS; ; await sleep(LOOK_MS)) {
-    const here = await countsHere(place)
-    const there = isThereAsked ? await countsThere(old, sinceMs) : NOTHING
+  for (const endMs = Date.now() + CATCH_UP_MS; ; await sleep(POLL_MS)) {
+    const here = await countsOnWarren(place)
+    const there = isThereAsked ? await countsOnRabbitmq(rabbitmq, sinceMs) : NOTHING
     const sides = { here, there }
     const countOf = ({ vhost, queue, to }: Parameters<Arrivals['of']>[0]): number =>
-      sides[to].counts.get(keyOf(vhost, wayExchange(queue))) ?? 0
+      sides[to].counts.get(keyOf(vhost, migrationExchange(queue))) ?? 0
     const behind = wanted.filter((sum) => countOf(sum) < sum.confirmed)
     if (behind.length > 0 && Date.now() < endMs) continue
     // Incomplete counts are too low, never too high, so they matter only if a queue is behind.
@@ -44,7 +44,7 @@ export async function arrivalsOf(
       }),
     ) as Arrivals['problems'] // The keys are sides.
     const isCounted = ({ queue, to }: Parameters<Arrivals['of']>[0]): boolean =>
-      wayExchange(queue) !== undefined && problems[to] === undefined
+      migrationExchange(queue) !== undefined && problems[to] === undefined
     return { of: (sum) => (isCounted(sum) ? countOf(sum) : undefined), problems }
   }
 }
@@ -56,7 +56,7 @@ interface Counts {
 
 const NOTHING: Counts = { counts: new Map() }
 
-async function countsHere(place: Place): Promise<Counts> {
+async function countsOnWarren(place: Place): Promise<Counts> {
   const query = { what: 'exchanges', columns: ['vhost', 'name', 'published'] } as const
   const { rows, warnings } = await gatherRows(place, query)
   const counts = new Map<string, number>()
@@ -67,15 +67,15 @@ async function countsHere(place: Place): Promise<Counts> {
   return warnings[0] === undefined ? { counts } : { counts, problem: warnings[0] }
 }
 
-async function countsThere(old: OldBroker, sinceMs: number): Promise<Counts> {
-  const counts = await old.publishedThrough()
+async function countsOnRabbitmq(rabbitmq: RabbitmqApi, sinceMs: number): Promise<Counts> {
+  const counts = await rabbitmq.publishedThrough()
   if (!counts.ok) return { counts: new Map(), problem: counts.error }
-  if (counts.value.size === 0) return { counts: counts.value, problem: `${old.address.shown}: ${HOW_COUNTS}` }
-  const started = await old.startedMs()
+  if (counts.value.size === 0) return { counts: counts.value, problem: `${rabbitmq.address.shown}: ${HOW_COUNTS}` }
+  const started = await rabbitmq.startedMs()
   if (!started.ok) return { counts: counts.value, problem: started.error }
   if (started.value <= sinceMs) return { counts: counts.value }
   return {
     counts: counts.value,
-    problem: `${old.address.shown}: publish counts are incomplete: a node has restarted, or rabbitmq_management_agent is disabled on it`,
+    problem: `${rabbitmq.address.shown}: publish counts are incomplete: a node has restarted, or rabbitmq_management_agent is disabled on it`,
   }
 }

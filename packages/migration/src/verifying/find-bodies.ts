@@ -30,18 +30,18 @@ export const findBodies = defineQueueAction({
   permission: { tag: 'administrator' },
   runsOn: 'queueLeader',
   async run({ app }, { samples, isThorough }, uid) {
-    const look = app.messages(uid)
-    return ok(look === undefined ? null : await ledBodies(look, samples, isThorough))
+    const peek = app.messages(uid)
+    return ok(peek === undefined ? null : await ledBodies(peek, samples, isThorough))
   },
 })
 
-async function ledBodies(look: MessagePeek, samples: readonly BodySample[], isThorough: boolean): Promise<FoundBodies> {
-  if (isThorough) return findAll(look, samples)
+async function ledBodies(peek: MessagePeek, samples: readonly BodySample[], isThorough: boolean): Promise<FoundBodies> {
+  if (isThorough) return findAll(peek, samples)
   const found: boolean[] = []
   for (const sample of samples) {
-    const from = await firstArrivedFrom(look, sample.atMs - CLOCK_MS)
+    const from = await firstArrivedFrom(peek, sample.atMs - CLOCK_MS)
     const isThere = { value: false }
-    await walk(look, from, NEAR_MAX, (message) => {
+    await walk(peek, from, NEAR_MAX, (message) => {
       isThere.value = isLike(message, sample)
       return !isThere.value
     })
@@ -50,10 +50,10 @@ async function ledBodies(look: MessagePeek, samples: readonly BodySample[], isTh
   return found
 }
 
-async function findAll(look: MessagePeek, samples: readonly BodySample[]): Promise<FoundBodies> {
+async function findAll(peek: MessagePeek, samples: readonly BodySample[]): Promise<FoundBodies> {
   const left = new Set(samples)
   const endMs = performance.now() + THOROUGH_MS
-  const isWhole = await walk(look, 0, Number.POSITIVE_INFINITY, (message) => {
+  const isWhole = await walk(peek, 0, Number.POSITIVE_INFINITY, (message) => {
     for (const sample of left) if (isLike(message, sample)) left.delete(sample)
     return left.size > 0 && performance.now() < endMs
   })
@@ -62,7 +62,7 @@ async function findAll(look: MessagePeek, samples: readonly BodySample[]): Promi
 
 /** Visits messages while `isNext` returns true. Returns true if it reached the end of the queue. */
 async function walk(
-  look: MessagePeek,
+  peek: MessagePeek,
   start: number,
   max: number,
   isNext: (message: PeekedMessage) => boolean,
@@ -70,9 +70,9 @@ async function walk(
   let pauseMs = performance.now() + SLICE_MS
   let scanned = 0
   for (let from = start; ; ) {
-    const indexes = look.near(from, false, INDEXES_AT_ONCE)
+    const indexes = peek.near(from, false, INDEXES_AT_ONCE)
     for (const index of indexes) {
-      if (scanned === max || (await peekMessage(look, index, isNext)) === false) return false
+      if (scanned === max || (await peekMessage(peek, index, isNext)) === false) return false
       scanned += 1
       if (performance.now() < pauseMs) continue
       await nextTurn() // Lets clients and heartbeats run.

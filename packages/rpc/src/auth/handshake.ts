@@ -87,7 +87,10 @@ export class DialerHandshake {
     if (!isSpoken(challenge, purpose)) return fail({ kind: 'versionMismatch', text: versionText(challenge) })
     const peer = identityOf(challenge.from)
     if (expectedId !== undefined && peer.id !== expectedId) {
-      return fail({ kind: 'wrongNode', text: `node ${peer.name} at that address has a different id: it was reset or replaced` })
+      return fail({
+        kind: 'wrongNode',
+        text: `node ${peer.name} at that address has a different id: it was reset or replaced`,
+      })
     }
     this.#challenge = { bytes: message, peer }
     const hmac = cookie.prove('dialer', this.hello, message)
@@ -149,7 +152,10 @@ export class ListenerHandshake {
     if (!isSpoken(hello, purpose)) return fail({ kind: 'versionMismatch', text: versionText(hello) })
     if (purpose === undefined) return fail({ kind: 'malformed', text: 'unknown purpose' })
     if (hello.expectedId && hello.expectedId !== self.id) {
-      return fail({ kind: 'wrongNode', text: `node ${self.name} at that address has a different id: it was reset or replaced` })
+      return fail({
+        kind: 'wrongNode',
+        text: `node ${self.name} at that address has a different id: it was reset or replaced`,
+      })
     }
     this.#hello = { bytes: message, peer: identityOf(hello.from), purpose, id: streamId(hello.nonce) }
     this.#challenge = encode({ challenge: { ...versionsFor(purpose), from: self, nonce } })

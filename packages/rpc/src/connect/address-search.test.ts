@@ -1,7 +1,7 @@
 import type { Peer } from '@warren/cluster'
 import type { NodeId, NodeName } from '@warren/kernel'
 import { expect, test } from 'vitest'
-import { Whereabouts } from './address-search.ts'
+import { AddressSearch } from './address-search.ts'
 
 const hop = (host: string): Peer => ({
   id: 'id-hop' as NodeId,
@@ -12,12 +12,12 @@ const hop = (host: string): Peer => ({
 
 async function places(host: string, own: { host: string; clusterPort: number }, local?: number) {
   const registered = local === undefined ? undefined : { host: '127.0.0.1', clusterPort: local }
-  const whereabouts = new Whereabouts(
+  const addressSearch = new AddressSearch(
     hop(host),
     () => own,
     async () => registered,
   )
-  return [await whereabouts.next(), await whereabouts.next()]
+  return [await addressSearch.next(), await addressSearch.next()]
 }
 
 test('a member on another machine is looked for at the port that is ours now', async () => {

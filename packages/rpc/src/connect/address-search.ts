@@ -8,22 +8,22 @@ import { findRegisteredNode } from '@warren/node-files'
 /** The hosts by which the members of a single-machine cluster refer to each other. */
 const LOOPBACK = /^(?:localhost|127\.[\d.]+|::1)$/
 
-interface OwnPlace {
+interface OwnAddress {
   /** The host part of this node's name. */
   readonly host: string
   readonly clusterPort: number
 }
 
 /** Alternates between the address in the local registry and this node's own port on the peer's host. */
-export class Whereabouts {
+export class AddressSearch {
   readonly #peer: Peer
-  readonly #own: () => OwnPlace
+  readonly #own: () => OwnAddress
   readonly #findLocal: (name: string) => Promise<PeerAddress | undefined>
   #tries = 0
 
   constructor(
     peer: Peer,
-    own: () => OwnPlace,
+    own: () => OwnAddress,
     findLocal: (name: string) => Promise<PeerAddress | undefined> = findLocally,
   ) {
     this.#peer = peer

@@ -129,8 +129,8 @@ function open(options: DialOptions): ByteStream {
     case 'control':
     case 'data':
     case 'ask': {
-      const isPassing = purpose === 'data' // Listeners never retain a batch (`DataLaneListener`).
-      return new LaneStream(connectSession(connection), { host: address.host, path, messageBytesMax, isPassing })
+      const isBorrowed = purpose === 'data' // Listeners never retain a batch (`DataLaneListener`).
+      return new LaneStream(connectSession(connection), { host: address.host, path, messageBytesMax, isBorrowed })
     }
     case 'ctl':
       return new CallStream({ ...connection, path, messageBytesMax })

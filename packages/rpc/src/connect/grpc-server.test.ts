@@ -106,7 +106,7 @@ function ourStream(port: number, keepaliveMs = KEEPALIVE_MS): { readonly stream:
     host: '127.0.0.1',
     path: PATH,
     messageBytesMax: MESSAGE_BYTES_MAX,
-    isPassing: false,
+    isBorrowed: false,
   })
   const heard: Ended = { messages: [], end: undefined }
   stream.listener = {

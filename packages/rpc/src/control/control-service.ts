@@ -28,7 +28,10 @@ export class ControlService {
     this.#commands += 1
     let isGone = false
     let isBusy = false
-    const timer = setTimeout(() => stream.abort(status.DEADLINE_EXCEEDED, 'timed out waiting for the request'), REQUEST_MS)
+    const timer = setTimeout(
+      () => stream.abort(status.DEADLINE_EXCEEDED, 'timed out waiting for the request'),
+      REQUEST_MS,
+    )
     stream.listener = {
       onEnd: () => {
         isGone = true

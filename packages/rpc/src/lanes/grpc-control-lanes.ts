@@ -15,9 +15,9 @@ import type {
   Question,
 } from '@warren/cluster'
 import { fail, type Log, type NodeId, nodeHost, ok, type Result } from '@warren/kernel'
+import { AddressSearch } from '../connect/address-search.ts'
 import { type DialError, type DialOptions, dial, NOT_RUNNING_TEXT } from '../connect/dial.ts'
 import { Redial } from '../connect/redial.ts'
-import { Whereabouts } from '../connect/address-search.ts'
 import { type ByteStream, CONTROL_PATH, MESSAGE_BYTES_MAX } from '../streams/byte-stream.ts'
 import { decodeControl, encodeControl } from '../wire/control-wire.ts'
 
@@ -58,8 +58,8 @@ export class GrpcControlLanes implements ControlLanes {
 
   send(peer: NodeId, message: ControlMessage): void {
     // After a partition one direction reconnects first, so a response may have to use the stream of its request.
-    const wayBack = message.kind === 'response' ? this.#incoming.get(peer)?.stream : undefined
-    const stream = this.#outgoing.get(peer)?.stream ?? wayBack
+    const returnStream = message.kind === 'response' ? this.#incoming.get(peer)?.stream : undefined
+    const stream = this.#outgoing.get(peer)?.stream ?? returnStream
     if (stream === undefined) return
     const bytes = encodeControl(message)
     if (bytes.length <= MESSAGE_BYTES_MAX) {
@@ -184,7 +184,7 @@ export class GrpcControlLanes implements ControlLanes {
 
   #dial(id: NodeId, peer: Peer): void {
     const { dialOptions, port } = this.#options
-    const whereabouts = new Whereabouts(peer, () => {
+    const addressSearch = new AddressSearch(peer, () => {
       return { host: nodeHost(dialOptions().self.name), clusterPort: port() }
     })
     const outgoing: Outgoing = {
@@ -193,7 +193,7 @@ export class GrpcControlLanes implements ControlLanes {
       redial: new Redial({
         peerName: peer.name,
         log: this.#options.log,
-        elsewhere: () => whereabouts.next(),
+        elsewhere: () => addressSearch.next(),
         dialOptions: () => ({
           ...dialOptions(),
           address: peer,

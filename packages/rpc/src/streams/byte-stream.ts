@@ -12,7 +12,7 @@ export interface StreamEnd {
 }
 
 export interface ByteStreamListener {
-  /** The listener may retain `message`, unless the stream was opened with `isPassing`. */
+  /** The listener may retain `message`, unless the stream was opened with `isBorrowed`. */
   onMessage(message: Buffer): void
   onEnd(end: StreamEnd): void
 }

@@ -26,7 +26,7 @@ export class LaneStream implements ByteStream {
       readonly path: string
       readonly messageBytesMax: number
       /** See `MessageReaderOptions`. */
-      readonly isPassing: boolean
+      readonly isBorrowed: boolean
     },
   ) {
     this.#session = session
@@ -51,7 +51,7 @@ export class LaneStream implements ByteStream {
     stream.on('trailers', (headers) => this.#heard(headers))
     readMessages(stream, {
       messageBytesMax: options.messageBytesMax,
-      isPassing: options.isPassing,
+      isBorrowed: options.isBorrowed,
       onMessage: (message) => {
         if (!this.#isOver) this.listener?.onMessage(message)
       },

@@ -38,7 +38,7 @@ test('messages that nobody keeps are whole too, whatever their sizes', () => {
   const messages = [3_000, 4_096, 100_000, 262_144, 262_145, 5_000].map((bytes, i) => Buffer.alloc(bytes, i + 1))
   const reader = new MessageReader({
     messageBytesMax: 1_000_000,
-    isPassing: true,
+    isBorrowed: true,
     onMessage: (message) => read.push(Buffer.from(message)),
   })
   const bytes = Buffer.concat(messages.map(framed))

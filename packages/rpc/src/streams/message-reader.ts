@@ -6,7 +6,7 @@ import { fail, ok, type Result } from '@warren/kernel'
 
 export const PREFIX_BYTES = 5
 /**
- * With `isPassing`, messages in this size range reuse one buffer, because V8 runs a full garbage collection after every
+ * With `isBorrowed`, messages in this size range reuse one buffer, because V8 runs a full garbage collection after every
  * 64 MiB of allocated buffers.
  */
 const SHARED_BYTES_MIN = 4 * 1024
@@ -26,7 +26,7 @@ export interface MessageReaderOptions {
   /** Called inside `read`. The callee may retain `message`, which is not a view of the chunk. */
   readonly onMessage: (message: Buffer) => void
   /** If true, a message is valid only during the `onMessage` call. */
-  readonly isPassing?: boolean | undefined
+  readonly isBorrowed?: boolean | undefined
 }
 
 /** Reassembles messages from arbitrarily split chunks. */
@@ -38,13 +38,13 @@ export class MessageReader {
   #prefixBytes = 0
   #message: Buffer | undefined = undefined
   #messageBytes = 0
-  readonly #isPassing: boolean
+  readonly #isBorrowed: boolean
   #shared: Buffer | undefined = undefined
 
-  constructor({ messageBytesMax, onMessage, isPassing = false }: MessageReaderOptions) {
+  constructor({ messageBytesMax, onMessage, isBorrowed = false }: MessageReaderOptions) {
     this.messageBytesMax = messageBytesMax
     this.#onMessage = onMessage
-    this.#isPassing = isPassing
+    this.#isBorrowed = isBorrowed
   }
 
   /** After a failure the stream must end, because the start of the next message is unknown. */
@@ -68,7 +68,10 @@ export class MessageReader {
     const bytes = this.#prefix.readUInt32BE(1)
     if (this.#prefix[0] !== 0) return fail({ kind: 'compressed', text: 'compressed messages are not supported' })
     if (bytes > this.messageBytesMax) {
-      return fail({ kind: 'tooLarge', text: `a message of ${bytes} bytes exceeds the limit of ${this.messageBytesMax}` })
+      return fail({
+        kind: 'tooLarge',
+        text: `a message of ${bytes} bytes exceeds the limit of ${this.messageBytesMax}`,
+      })
     }
     this.#prefixBytes = 0
     this.#message = this.#room(bytes)
@@ -77,7 +80,7 @@ export class MessageReader {
   }
 
   #room(bytes: number): Buffer {
-    if (!this.#isPassing || bytes < SHARED_BYTES_MIN || bytes > SHARED_BYTES_MAX) return Buffer.allocUnsafe(bytes)
+    if (!this.#isBorrowed || bytes < SHARED_BYTES_MIN || bytes > SHARED_BYTES_MAX) return Buffer.allocUnsafe(bytes)
     this.#shared ??= Buffer.allocUnsafeSlow(SHARED_BYTES_MAX)
     return this.#shared.subarray(0, bytes)
   }

@@ -23,7 +23,9 @@ export function certificateProblems(parts: CheckedParts): readonly string[] {
   if (own === undefined) return []
   const problems: string[] = []
   if (!own.checkPrivateKey(key)) {
-    problems.push(`${files.keyFile}: not the key of the certificate in ${files.certFile}. Configure the key that belongs to the certificate`)
+    problems.push(
+      `${files.keyFile}: not the key of the certificate in ${files.certFile}. Configure the key that belongs to the certificate`,
+    )
   }
   for (const certificate of chain) problems.push(...dateProblems(files.certFile, certificate, nowMs))
   const issuer = issuerOf(chain, authorities)
@@ -50,7 +52,9 @@ function dateProblems(file: string, certificate: X509Certificate, nowMs: number)
   const whose = `${file}: the certificate of ${nameLine(subject)}`
   if (nowMs > Date.parse(validTo)) return [`${whose} expired on ${dateOf(validTo)}. Renew the certificate`]
   if (nowMs >= Date.parse(validFrom)) return []
-  return [`${whose} is valid only from ${dateOf(validFrom)}. Check the system clock, or use a certificate that is valid now`]
+  return [
+    `${whose} is valid only from ${dateOf(validFrom)}. Check the system clock, or use a certificate that is valid now`,
+  ]
 }
 
 function useProblems(file: string, own: X509Certificate, isDialled: boolean): readonly string[] {

@@ -33,9 +33,7 @@ test('files that fit have no problems, and tell when they expire', () => {
 
 test('every file that is missing is named, with what belongs there', () => {
   const [first = '', ...rest] = problems(tlsFiles({ ca: 'no-ca', certificate: 'no-node', key: 'no-key' }))
-  expect(first).toMatch(
-    /^no-ca\.pem: cannot be read: ENOENT.*\. Expected a file with CA certificates in PEM format$/,
-  )
+  expect(first).toMatch(/^no-ca\.pem: cannot be read: ENOENT.*\. Expected a file with CA certificates in PEM format$/)
   expect(rest).toHaveLength(2)
 })
 

@@ -69,7 +69,7 @@ export class TlsIdentity {
   acceptor(onSecure: (socket: TLSSocket) => void, onRefused: (address: string, reason: string) => void): TlsAcceptor {
     const { authorities, chain, key } = this.#parts
     /** For each unfinished handshake, the reason to report if its connection closes. */
-    const shaking = new Map<string, string>()
+    const handshaking = new Map<string, string>()
     // `rejectUnauthorized` is off so that the reason can be logged. Unauthorised sockets are destroyed below.
     const server = createServer({
       ca: [...authorities],
@@ -82,7 +82,7 @@ export class TlsIdentity {
     })
     server.on('secureConnection', (socket) => {
       const address = addressOf(socket)
-      shaking.delete(address)
+      handshaking.delete(address)
       socket.on('error', () => {
         // 'close' follows and notifies the connection's streams.
       })
@@ -92,16 +92,16 @@ export class TlsIdentity {
     })
     server.on('tlsClientError', (error, socket) => {
       const address = addressOf(socket)
-      if (shaking.has(address)) shaking.set(address, error.message)
+      if (handshaking.has(address)) handshaking.set(address, error.message)
       socket.destroy()
     })
     return {
       accept(socket) {
         const address = addressOf(socket)
-        shaking.set(address, ENDED_HANDSHAKE_TEXT)
+        handshaking.set(address, ENDED_HANDSHAKE_TEXT)
         socket.once('close', () => {
-          const reason = shaking.get(address)
-          if (shaking.delete(address) && reason !== undefined) onRefused(address, reason)
+          const reason = handshaking.get(address)
+          if (handshaking.delete(address) && reason !== undefined) onRefused(address, reason)
         })
         server.emit('connection', socket)
       },

@@ -146,7 +146,7 @@ export class Carrier {
     this.#destination = destination
     this.#repeat()
     destination.listen(this.#destinationOwner())
-    this.#keepPace()
+    this.#applyBackPressure()
   }
 
   /** The number of unsettled deliveries. */
@@ -189,14 +189,14 @@ export class Carrier {
       turnEnded: () => {
         this.#destination.flush()
         if (this.#options.ackMode !== 'on-confirm') this.#settleSent()
-        this.#keepPace()
+        this.#applyBackPressure()
       },
       settled: () => undefined,
       returned: () => undefined,
       blocked: () => undefined,
       drained: () => undefined,
       lost: (reason) => {
-        this.#doubtAcknowledged()
+        this.#countUncertainAcks()
         this.#end(`source: ${reason}`)
       },
     }
@@ -213,16 +213,16 @@ export class Carrier {
       turnEnded: () => {
         if (this.#isOver) return
         this.#options.source.flush()
-        this.#keepPace()
+        this.#applyBackPressure()
         this.#checkLimit()
         if (this.#wary !== undefined) this.#checkPassed(this.#wary)
         if (this.#drained !== undefined && this.#open.size === 0) this.stop()
       },
       blocked: (isBlocked) => {
         this.#isBlocked = isBlocked
-        this.#keepPace()
+        this.#applyBackPressure()
       },
-      drained: () => this.#keepPace(),
+      drained: () => this.#applyBackPressure(),
       lost: (reason) => this.#destinationLost(`destination: ${reason}`),
     }
   }
@@ -269,7 +269,7 @@ export class Carrier {
       for (let one = first; one <= number; one += 1) this.#settleOne(one, positive)
       repeats.forget(this.#open.low)
     }
-    if (!positive) this.#giveTime()
+    if (!positive) this.#backOff()
   }
 
   #settleOne(number: number, positive: boolean): void {
@@ -332,7 +332,7 @@ export class Carrier {
    * Counts acknowledgements that the lost source may not have received. It has certainly received all but the last
    * `prefetch`, or it would not have sent the later deliveries.
    */
-  #doubtAcknowledged(): void {
+  #countUncertainAcks(): void {
     if (this.#isOver) return
     const { prefetch } = this.#options
     const handedOut = prefetch === 0 ? this.#lastTag : Math.min(prefetch, this.#lastTag)
@@ -343,14 +343,14 @@ export class Carrier {
     if (this.#lastTag === this.#options.limit && this.#unsettled === 0) this.#end(undefined)
   }
 
-  #giveTime(): void {
+  #backOff(): void {
     this.#wasRefused = true
     this.#rest ??= this.#options.timers.after(REFUSED_MS, () => {
       this.#rest = undefined
       if (this.#drained === undefined) this.#repeat()
-      this.#keepPace()
+      this.#applyBackPressure()
     })
-    this.#keepPace()
+    this.#applyBackPressure()
   }
 
   #repeat(): void {
@@ -363,7 +363,7 @@ export class Carrier {
   }
 
   /** Pauses or resumes reading from the source (C3). */
-  #keepPace(): void {
+  #applyBackPressure(): void {
     if (this.#isOver) return
     const { source } = this.#options
     const hasRoom = Math.max(this.#destination.unsentBytes, this.#repeats.bytes) <= UNSENT_BYTES_MAX

@@ -32,7 +32,7 @@ export interface PublishRules {
 
 const FLAGS_OFFSET = 12 // Within a content header's payload, after the class, weight and body size.
 /** A publish that is confirmed but never routed, because no queue has an empty name. */
-const TO_NOBODY = emptyPublish()
+const UNROUTABLE_PUBLISH = emptyPublish()
 
 export class Publisher {
   readonly #rules: PublishRules
@@ -74,7 +74,7 @@ export class Publisher {
     const routingKey = source.toString('utf8', keyStart + 1, addressEnd)
     const changed = rewrite(editor.original, exchange, routingKey)
     if (changed === null) {
-      writer.range(TO_NOBODY, 0, TO_NOBODY.length)
+      writer.range(UNROUTABLE_PUBLISH, 0, UNROUTABLE_PUBLISH.length)
       return true
     }
     const start = writer.length
@@ -117,7 +117,7 @@ export class Publisher {
 /** Replaces everything from `start` with a publish that reaches no queue. */
 function skip(writer: ByteWriter, start: number): false {
   writer.length = start
-  writer.range(TO_NOBODY, 0, TO_NOBODY.length)
+  writer.range(UNROUTABLE_PUBLISH, 0, UNROUTABLE_PUBLISH.length)
   return false
 }
 

@@ -25,7 +25,7 @@ export const CARRYING = 1
 /** The channel for calls that may fail, because an error closes it. */
 const ASKING = 2
 const CALL_MS = 30_000
-const GOODBYE_MS = 5_000
+const CLOSE_TIMEOUT_MS = 5_000
 const WRITER_BYTES = 16_384
 
 /** Receives the events of a connection. */
@@ -187,7 +187,7 @@ export class ClientConnection {
     }
     this.resume()
     const close = { kind: 'connection.close', replyCode: 200, replyText: 'Goodbye', classId: 0, methodId: 0 } as const
-    const goodbye = this.#expect(0, 'connection.close-ok', GOODBYE_MS, () => this.#send(close, 0))
+    const goodbye = this.#expect(0, 'connection.close-ok', CLOSE_TIMEOUT_MS, () => this.#send(close, 0))
     // The stream is destroyed whether or not the broker responds.
     const end = (): void => this.#end()
     goodbye.then(end, end)

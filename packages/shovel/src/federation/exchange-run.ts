@@ -8,7 +8,7 @@ import type { BindingRecord, ExchangeRecord } from '@warren/model'
 import { consume, isExchange } from '../client/channel-calls.ts'
 import type { ClientConnection } from '../client/client-connection.ts'
 import { Refused } from '../client/refused.ts'
-import type { Run, RunNews } from '../shovels/recurring-run.ts'
+import type { Run, RunEvents } from '../shovels/recurring-run.ts'
 import { type LinkEnds, LinkRun } from './link-run.ts'
 import type { FederationParts, LinkSubject } from './link-subject.ts'
 import { boundFrom, type Cluster, receivedFromExchange } from './received-from.ts'
@@ -34,11 +34,11 @@ export class ExchangeRun implements Run {
   #source: ClientConnection | undefined
   #binding: Promise<void> = Promise.resolve()
 
-  constructor(subject: LinkSubject, parts: FederationParts, read: ReadExchange, news: RunNews<string>) {
+  constructor(subject: LinkSubject, parts: FederationParts, read: ReadExchange, events: RunEvents<string>) {
     this.#subject = subject
     this.#parts = parts
     this.#read = read
-    this.#link = new LinkRun(subject, parts, news)
+    this.#link = new LinkRun(subject, parts, events)
     this.#link.watch(this.#begin())
   }
 
@@ -70,7 +70,7 @@ export class ExchangeRun implements Run {
     this.#carry(ends, outer)
     const { ackMode, prefetch } = upstream
     await consume(source, { queue, ackMode, prefetch, consumerTag: '', arguments: [] })
-    this.#link.tellRunning(source)
+    this.#link.reportRunning(source)
     await this.#check(source)
   }
 

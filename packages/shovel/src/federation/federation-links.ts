@@ -106,7 +106,7 @@ export class FederationLinks {
       clock,
       pauseMs: upstream.reconnectMs,
       begin: ({ running, interrupted }) => {
-        const news = {
+        const events = {
           running: (uri: string): void => {
             log.info('federation link started', { ...place, uri })
             running(uri)
@@ -116,8 +116,8 @@ export class FederationLinks {
             interrupted(reason)
           },
         }
-        if (kind === 'queue') return new QueueRun(subject, this.#options, () => queueOf(metadata(), subject), news)
-        return new ExchangeRun(subject, this.#options, () => exchangeOf(metadata(), subject), news)
+        if (kind === 'queue') return new QueueRun(subject, this.#options, () => queueOf(metadata(), subject), events)
+        return new ExchangeRun(subject, this.#options, () => exchangeOf(metadata(), subject), events)
       },
     })
   }

@@ -6,7 +6,7 @@ import { Publisher, type PublishRules } from '../carrying/publisher.ts'
 import { askForConfirms } from '../client/channel-calls.ts'
 import type { ClientConnection } from '../client/client-connection.ts'
 import { RunConnections } from '../client/run-connections.ts'
-import type { RunNews } from '../shovels/recurring-run.ts'
+import type { RunEvents } from '../shovels/recurring-run.ts'
 import type { FederationParts, LinkSubject } from './link-subject.ts'
 
 export interface LinkEnds {
@@ -17,16 +17,16 @@ export interface LinkEnds {
 export class LinkRun {
   readonly #subject: LinkSubject
   readonly #parts: FederationParts
-  readonly #news: RunNews<string>
+  readonly #events: RunEvents<string>
   readonly #connections: RunConnections
   #carrier: Carrier | undefined
   #rest: Timer | undefined
   #isOver = false
 
-  constructor(subject: LinkSubject, parts: FederationParts, news: RunNews<string>) {
+  constructor(subject: LinkSubject, parts: FederationParts, events: RunEvents<string>) {
     this.#subject = subject
     this.#parts = parts
-    this.#news = news
+    this.#events = events
     const name = `Federation link (upstream: ${subject.upstream.name}, policy: ${subject.policy})`
     this.#connections = new RunConnections(name, parts)
   }
@@ -71,8 +71,8 @@ export class LinkRun {
     })
   }
 
-  tellRunning(source: ClientConnection): void {
-    if (!this.#isOver) this.#news.running(source.address.shown)
+  reportRunning(source: ClientConnection): void {
+    if (!this.#isOver) this.#events.running(source.address.shown)
   }
 
   /** The run ends if `work` fails. */
@@ -97,6 +97,6 @@ export class LinkRun {
   #end(reason: string): void {
     if (this.#isOver) return
     this.stop()
-    this.#news.interrupted(reason)
+    this.#events.interrupted(reason)
   }
 }

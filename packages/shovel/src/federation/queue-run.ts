@@ -3,13 +3,13 @@ import { plainToTable } from '@warren/codec'
 import type { QueueRecord } from '@warren/model'
 import { cancel, consume, ensureQueue } from '../client/channel-calls.ts'
 import type { ClientConnection } from '../client/client-connection.ts'
-import type { Run, RunNews } from '../shovels/recurring-run.ts'
+import type { Run, RunEvents } from '../shovels/recurring-run.ts'
 import { LinkRun } from './link-run.ts'
 import { type FederationParts, type LinkSubject, upstreamNameOf } from './link-subject.ts'
 import { receivedFromQueue } from './received-from.ts'
 
 /** How often the link checks for idle local consumers. */
-const LOOK_MS = 250
+const POLL_MS = 250
 /** As in RabbitMQ, the upstream's own consumers have priority. */
 const LAST = plainToTable({ 'x-priority': -1 })
 
@@ -23,12 +23,12 @@ export class QueueRun implements Run {
     subject: LinkSubject,
     parts: FederationParts,
     read: () => QueueRecord | undefined,
-    news: RunNews<string>,
+    events: RunEvents<string>,
   ) {
     this.#subject = subject
     this.#parts = parts
     this.#read = read
-    this.#link = new LinkRun(subject, parts, news)
+    this.#link = new LinkRun(subject, parts, events)
     this.#link.watch(this.#begin())
   }
 
@@ -53,7 +53,7 @@ export class QueueRun implements Run {
       rewrite: (properties, exchange, routingKey) =>
         receivedFromQueue(properties, station, { exchange, routingKey }, source.isRedelivered),
     })
-    this.#link.tellRunning(source)
+    this.#link.reportRunning(source)
     await this.#attend(source, queue)
   }
 
@@ -67,7 +67,7 @@ export class QueueRun implements Run {
       if (isHungry && !isConsuming) await consume(source, { queue, ackMode, prefetch, consumerTag, arguments: LAST })
       else if (!isHungry && isConsuming) await cancel(source, consumerTag)
       isConsuming = isHungry
-      await this.#link.rest(LOOK_MS)
+      await this.#link.rest(POLL_MS)
     }
   }
 }

@@ -20,7 +20,7 @@ export interface Cluster {
   readonly vhost: string
 }
 
-interface ExchangeStation {
+interface ExchangeHop {
   readonly uri: string
   readonly exchange: string
   readonly from: Cluster
@@ -31,7 +31,7 @@ interface ExchangeStation {
 /** Returns null if the message has already visited this cluster or has reached max-hops. */
 export function receivedFromExchange(
   properties: BasicProperties,
-  { uri, exchange, from, to, maxHops }: ExchangeStation,
+  { uri, exchange, from, to, maxHops }: ExchangeHop,
   isRedelivered: boolean,
 ): BasicProperties | null {
   const headers = properties.headers ?? []
@@ -45,7 +45,7 @@ export function receivedFromExchange(
   return { ...properties, headers: withFirst(headers, RECEIVED_FROM, entry) }
 }
 
-interface QueueStation {
+interface QueueHop {
   readonly uri: string
   readonly queue: string
 }
@@ -53,7 +53,7 @@ interface QueueStation {
 /** A message may move back and forth between federated queues, so its visits are counted instead of limited. */
 export function receivedFromQueue(
   properties: BasicProperties,
-  { uri, queue }: QueueStation,
+  { uri, queue }: QueueHop,
   address: { readonly exchange: string; readonly routingKey: string },
   isRedelivered: boolean,
 ): BasicProperties {

@@ -5,7 +5,7 @@ import type { ShovelSettings } from '../parameters/shovel-parameter.ts'
 const WAY = 'x-shovelled'
 const TIME = 'x-shovelled-timestamp'
 
-interface WayStation {
+interface ShovelHop {
   readonly clusterName: string
   readonly vhost: string
   readonly name: string
@@ -16,7 +16,7 @@ interface WayStation {
 /** Returns undefined if the shovel changes no property. */
 export function propertiesRewriter(
   { source, destination, static: staticOptions }: ShovelSettings,
-  station: WayStation,
+  station: ShovelHop,
   wallMs: () => number,
 ): ((properties: BasicProperties) => BasicProperties) | undefined {
   const { properties: fixed, tellsWay, tellsTime } = destination

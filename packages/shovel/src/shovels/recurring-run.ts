@@ -10,7 +10,7 @@ export interface Run {
   stop(): void
 }
 
-export interface RunNews<Facts> {
+export interface RunEvents<Facts> {
   running(facts: Facts): void
   /** Called at most once per run. */
   interrupted(reason: string): void
@@ -22,7 +22,7 @@ interface RecurringOptions<Facts, Begun extends Run> {
   /** The delay before a restart. 0 disables restarts. */
   readonly pauseMs: number
   /** Starts a run, which must not report before this call returns. It reports `waiting` while it retries by itself. */
-  begin(news: RunNews<Facts> & { waiting(reason: string): void }): Begun
+  begin(events: RunEvents<Facts> & { waiting(reason: string): void }): Begun
 }
 
 export class RecurringRun<Facts, Begun extends Run> {

@@ -20,8 +20,8 @@ import { RunConnections } from '../client/run-connections.ts'
 import type { JsonObject } from '../parameters/field-rules.ts'
 import type { ShovelSettings } from '../parameters/shovel-parameter.ts'
 import { DemandConsumer } from './demand-consumer.ts'
-import type { LinkParts } from './link-parts.ts'
 import { propertiesRewriter } from './forward-headers.ts'
+import type { LinkParts } from './link-parts.ts'
 
 export interface ShovelIdentity {
   readonly vhost: string

@@ -18,7 +18,7 @@ interface ProposalForwarderOptions {
   readonly requests: PeerRequests
   readonly clock: Clock
   /** Whether the node follows the same lineage. Proposals of another lineage are decided there. */
-  readonly isOfOurs: (node: NodeId) => boolean
+  readonly isSameLineage: (node: NodeId) => boolean
   /** Feature flags of this node's software; undefined: all. */
   readonly supported: readonly string[] | undefined
   /** Called when entries have been appended. */
@@ -41,7 +41,7 @@ export class ProposalForwarder {
   constructor(options: ProposalForwarderOptions) {
     this.#options = options
     options.requests.handle(PROPOSE_REQUEST, (from, payload, answer) => {
-      const { appended, isAll } = options.isOfOurs(from) ? this.#append(payload) : NOTHING_APPENDED
+      const { appended, isAll } = options.isSameLineage(from) ? this.#append(payload) : NOTHING_APPENDED
       const tell = () => answer({ ok: true, value: encodeBatchAnswer(appended) })
       if (isAll) this.#unanswered.push({ lastIndex: options.node.lastIndex, takenAtMs: options.clock.nowMs(), tell })
       else tell() // The sender must send the rest again.

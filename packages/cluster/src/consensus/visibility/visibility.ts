@@ -28,7 +28,7 @@ import type { BarrierDone, Unavailable } from '../../interfaces/metadata-access.
 import { LeaseBook, type Stamp } from './lease-book.ts'
 
 /** The local replica. */
-interface SeenReplica {
+interface LocalReplica {
   readonly node: RaftNode
   readonly metadata: Metadata
   readonly lineage: Lineage
@@ -40,7 +40,7 @@ interface SeenReplica {
 
 interface VisibilityOptions {
   readonly self: { readonly id: NodeId; readonly incarnation: Incarnation }
-  readonly replica: SeenReplica
+  readonly replica: LocalReplica
   readonly clock: Clock
   readonly timers: Timers
   readonly tell: (node: NodeId, message: AppliedMessage | SeenMessage) => void
@@ -59,7 +59,7 @@ export interface Answer {
 /** How many times a lease is renewed within its duration. */
 const RENEWALS = 8
 /** The cluster's own bookkeeping commands. No client waits for them, and some must not wait for an unreachable node. */
-const OWN_NOTES: ReadonlySet<Command['kind']> = new Set([
+const INTERNAL_COMMANDS: ReadonlySet<Command['kind']> = new Set([
   'nodeUp',
   'nodeDown',
   'growSyncSet',
@@ -69,8 +69,8 @@ const OWN_NOTES: ReadonlySet<Command['kind']> = new Set([
 
 export class Visibility {
   readonly #options: VisibilityOptions
-  readonly #replica: SeenReplica
-  readonly #held = new HeldAnswers()
+  readonly #replica: LocalReplica
+  readonly #held = new PendingAnswers()
   #leaseUntilMs = Number.NEGATIVE_INFINITY
   #seenIndex = 0
   #reportedAtMs = Number.NEGATIVE_INFINITY
@@ -93,10 +93,10 @@ export class Visibility {
 
   /** Called when the command at `index` has been applied. `answer` responds to its proposer, if that is this node. */
   applied(index: number, kind: Command['kind'], answer: Answer | undefined): void {
-    const isOwnNote = OWN_NOTES.has(kind)
-    if (!isOwnNote) this.#isReportDue = true
+    const isInternal = INTERNAL_COMMANDS.has(kind)
+    if (!isInternal) this.#isReportDue = true
     if (answer === undefined) return
-    if (isOwnNote || !this.#isOn) answer.done()
+    if (isInternal || !this.#isOn) answer.done()
     else this.#held.add(index, answer.deadlineMs, answer.done)
   }
 
@@ -297,7 +297,7 @@ type SeenDone = (error?: Unavailable) => void
 type Held = { readonly index: number; readonly deadlineMs: number; readonly done: SeenDone }
 
 /** Responses that wait until their change is visible on every node, in log order. */
-class HeldAnswers {
+class PendingAnswers {
   #held: Held[] = []
 
   /** The lowest and the highest index that is awaited, or 0 if there is none. */
