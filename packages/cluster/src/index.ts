@@ -16,7 +16,7 @@ export type {
   PeerIdentity,
   Question,
 } from './interfaces/control.ts'
-export { type DataLaneListener, type DataLanes, LANE_BATCH_BYTES_MAX, LANE_ROOM_BYTES } from './interfaces/lane.ts'
+export { type DataLaneListener, type DataLanes, LANE_BATCH_BYTES_MAX, LANE_PREFIX_BYTES } from './interfaces/lane.ts'
 export {
   type ClusterStatus,
   DEFAULT_CLUSTER_SETTINGS,

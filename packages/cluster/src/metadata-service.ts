@@ -351,7 +351,7 @@ export class MetadataService implements MetadataAccess {
       isPaused: partition.isPaused,
       servesAlone: partition.servesAlone,
       partitioned: partition.others().map(({ id }) => id),
-      wayOut: partition.wayOut,
+      quorumAdvice: partition.quorumAdvice,
       members,
     }
   }

@@ -67,7 +67,7 @@ export class FakeApp implements AppControl {
   forgotten: NodeId[] = []
   forgetError: ForgetError | undefined
   partitionList: ReturnType<AppControl['partitions']> = []
-  wayOut: string | undefined = undefined
+  quorumAdvice: string | undefined = undefined
   view(): ReturnType<AppControl['view']> {
     return { leader: NAMES.a, reaches: [NAMES.a, NAMES.b], partition: null, way_out: null }
   }

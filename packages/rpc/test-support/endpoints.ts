@@ -3,7 +3,7 @@ import {
   type ControlListener,
   type ControlMessage,
   type DataLaneListener,
-  LANE_ROOM_BYTES,
+  LANE_PREFIX_BYTES,
   type Peer,
   type PeerIdentity,
 } from '@warren/cluster'
@@ -25,7 +25,7 @@ export async function until(condition: () => boolean, what: string): Promise<voi
 
 /** A batch of these records, with the room that a lane wants. */
 export function batchOf(records: Uint8Array | string): Buffer {
-  return Buffer.concat([Buffer.alloc(LANE_ROOM_BYTES), Buffer.from(records)])
+  return Buffer.concat([Buffer.alloc(LANE_PREFIX_BYTES), Buffer.from(records)])
 }
 
 /** Everything that was logged, as text. */

@@ -11,7 +11,7 @@
 import type { NodeId } from '@warren/kernel'
 
 /** The bytes at the front of every batch that are reserved for the lane's framing, so that records need no copy. */
-export const LANE_ROOM_BYTES = 4
+export const LANE_PREFIX_BYTES = 4
 /** The maximum size of a batch's records. On a shared network link, a heartbeat waits behind at most this much. */
 export const LANE_BATCH_BYTES_MAX = 1024 * 1024
 
@@ -30,7 +30,7 @@ export interface DataLanes {
   /** Must be set once, before any peer is set. */
   listener: DataLaneListener | undefined
   /**
-   * Queues a batch: `LANE_ROOM_BYTES` of reserved space, then 1 to `LANE_BATCH_BYTES_MAX` bytes of records. The lane
+   * Queues a batch: `LANE_PREFIX_BYTES` of reserved space, then 1 to `LANE_BATCH_BYTES_MAX` bytes of records. The lane
    * takes ownership of the memory. Returns false if the batch was accepted but the window is full; the caller should
    * wait for `onWritable`. If the peer is down, drops the batch and returns true; the sender learns that from `onDown`.
    */

@@ -62,7 +62,7 @@ export interface ClusterStatus {
   /** Reachable members that follow another lineage, because a partition has not healed yet. */
   readonly partitioned: readonly NodeId[]
   /** Advice for the operator, with commands, if the metadata quorum is lost and will not return by itself. */
-  readonly wayOut: string | undefined
+  readonly quorumAdvice: string | undefined
   readonly members: readonly MemberStatus[]
 }
 

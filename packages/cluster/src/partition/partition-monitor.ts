@@ -32,7 +32,7 @@ export class PartitionMonitor {
   readonly #policy: PartitionPolicy
   readonly #election: SideElection
   readonly #partitionMerge: PartitionMerge
-  readonly #wayOut: QuorumLossAdvice
+  readonly #quorumAdvice: QuorumLossAdvice
   #cutOffSinceMs: number | undefined = undefined
   #isRefusing = false
   /** The value of `reachesDisc` at the last `refusing` event. */
@@ -43,7 +43,7 @@ export class PartitionMonitor {
     this.#events = events
     this.#policy = new PartitionPolicy(handling)
     this.#partitionMerge = new PartitionMerge(host, events)
-    this.#wayOut = new QuorumLossAdvice(host)
+    this.#quorumAdvice = new QuorumLossAdvice(host)
     const isCutOff = () => this.#policy.isCutOff
     this.#election = new SideElection(host, isCutOff, () => this.#goAlone())
   }
@@ -79,14 +79,14 @@ export class PartitionMonitor {
   }
 
   /** Advice for the operator if the quorum is lost. */
-  get wayOut(): string | undefined {
-    return this.#wayOut.text
+  get quorumAdvice(): string | undefined {
+    return this.#quorumAdvice.text
   }
 
   /** `isRunning` is true once the node has announced itself. Until then it only looks for a lineage to join. */
   tick(nowMs: number, isRunning: boolean): void {
     this.#partitionMerge.tick(nowMs, isRunning)
-    this.#wayOut.tick(nowMs, () => this.#election.position())
+    this.#quorumAdvice.tick(nowMs, () => this.#election.position())
     if (!isRunning) return
     const action = this.#policy.step(this.#view(), nowMs)
     this.#noteCutOff(nowMs)

@@ -26,15 +26,16 @@ test('those who start without the last to stop name it, and which of them knows 
   b.stop()
   cluster.until(() => a.service.status().voters.length === 1, 'a decides alone')
   expect(a.commit(addVhost('without b')).ok).toBe(true)
-  expect(a.service.status().wayOut).toBeUndefined()
+  expect(a.service.status().quorumAdvice).toBeUndefined()
   a.crash()
   const starts = [b, third].map((node) => node.boot())
   const text = "start rabbit@a, or, if it is gone for good, run 'ctl -n rabbit@b force_boot'"
-  for (const { service } of [b, third]) cluster.until(() => service.status().wayOut === text, 'it says what helps')
+  for (const { service } of [b, third])
+    cluster.until(() => service.status().quorumAdvice === text, 'it says what helps')
   a.start()
   cluster.until(() => starts.every((started) => started()?.ok === true), 'they have started')
   cluster.run(1000)
-  for (const { service } of [b, third]) expect(service.status().wayOut).toBeUndefined()
+  for (const { service } of [b, third]) expect(service.status().quorumAdvice).toBeUndefined()
 })
 
 test('of a node that runs with another version nobody is told to go on without it', () => {
@@ -43,7 +44,7 @@ test('of a node that runs with another version nobody is told to go on without i
   for (const node of [a, b]) node.crash()
   const helpAfter = (reason: 'otherVersion' | 'refused') => (): string | undefined => {
     third.lanes?.listener?.onDisconnected(a.id, reason)
-    return third.service.status().wayOut
+    return third.service.status().quorumAdvice
   }
   const text = 'rabbit@a runs with another version of Warren: stop all nodes, then start all of them with the same one'
   cluster.until(() => helpAfter('otherVersion')() === text, 'it says what helps')

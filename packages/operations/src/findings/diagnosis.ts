@@ -293,21 +293,21 @@ async function ofCluster(place: Place): Promise<readonly Finding[]> {
   })
   const alarms = alarmsOf(snapshots)
   const blocked = alarms.length === 0 ? 0 : await blockedConnections(place)
-  const { wayOut } = app
+  const { quorumAdvice } = app
   const missed = new Map(Object.entries(app.view().misses_since ?? {}))
   const firstMissed = (names: readonly string[]): number | null => {
     const times = names.flatMap((name) => missed.get(name) ?? [])
     return times.length === 0 ? null : Math.min(...times)
   }
   const undecided: readonly Finding[] =
-    wayOut === undefined
+    quorumAdvice === undefined
       ? []
       : [
           {
             code: 'no_majority',
             severity: 'error',
             since: null,
-            facts: { way_out: wayOut },
+            facts: { way_out: quorumAdvice },
             object: { kind: 'cluster', name: app.metadata.clusterName },
           },
         ]

@@ -148,7 +148,7 @@ export interface AppControl {
   partitions(): readonly { readonly node: NodeName; readonly cannotReach: readonly NodeName[] }[]
   view(): NodeView
   /** Advice for the operator while there is no metadata quorum. */
-  readonly wayOut: string | undefined
+  readonly quorumAdvice: string | undefined
   /** The transport of `run-action.ts`: the other node responds with `answerPeer`. Fails after `timeoutMs`. */
   askPeer(id: NodeId, query: { readonly kind: string }, timeoutMs: number): Promise<Result<Json, Unavailable>>
   /** Removes a member whose application is stopped; durable queues that only it holds are deleted. */

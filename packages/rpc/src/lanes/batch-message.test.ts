@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import { LANE_BATCH_BYTES_MAX, LANE_ROOM_BYTES } from '@warren/cluster'
+import { LANE_BATCH_BYTES_MAX, LANE_PREFIX_BYTES } from '@warren/cluster'
 import { expect, test } from 'vitest'
 import { batchOf } from '../../test-support/endpoints.ts'
 import { warren } from '../generated/peer.js'
@@ -26,7 +26,7 @@ test('neither end copies the records', () => {
   const batch = batchOf(Buffer.alloc(1000, 'a'))
   const message = encodeBatch(batch)
   const decoded = decodeBatch(Buffer.from(message.buffer, message.byteOffset, message.length))
-  batch.fill('b', LANE_ROOM_BYTES)
+  batch.fill('b', LANE_PREFIX_BYTES)
   expect(decoded.ok && decoded.value.toString()).toBe('b'.repeat(1000))
 })
 

@@ -1,8 +1,8 @@
 /**
  * Encodes and decodes the protobuf message `Batch` (proto/peer.proto) without copying the records. The tag and length
- * of its only field are written into the space that each batch reserves at its front (`LANE_ROOM_BYTES`).
+ * of its only field are written into the space that each batch reserves at its front (`LANE_PREFIX_BYTES`).
  */
-import { LANE_BATCH_BYTES_MAX, LANE_ROOM_BYTES } from '@warren/cluster'
+import { LANE_BATCH_BYTES_MAX, LANE_PREFIX_BYTES } from '@warren/cluster'
 import { assert, errorMessage, fail, ok, type Result } from '@warren/kernel'
 import { warren } from '../generated/peer.js'
 
@@ -10,18 +10,18 @@ const RECORDS_TAG = 0x0a // Field 1, length-delimited.
 
 /** Returns the message as a view of `batch`, whose reserved space it overwrites. */
 export function encodeBatch(batch: Uint8Array): Uint8Array {
-  const bytes = batch.length - LANE_ROOM_BYTES
+  const bytes = batch.length - LANE_PREFIX_BYTES
   assert(bytes > 0, 'an empty batch')
   assert(bytes <= LANE_BATCH_BYTES_MAX, 'a batch exceeds the lane limit') // The length then fits in three bytes.
   const lengthBytes = bytes < 0x80 ? 1 : bytes < 0x4000 ? 2 : 3
-  const start = LANE_ROOM_BYTES - 1 - lengthBytes
+  const start = LANE_PREFIX_BYTES - 1 - lengthBytes
   batch[start] = RECORDS_TAG
   let rest = bytes
-  for (let at = start + 1; at < LANE_ROOM_BYTES - 1; at += 1) {
+  for (let at = start + 1; at < LANE_PREFIX_BYTES - 1; at += 1) {
     batch[at] = (rest & 0x7f) | 0x80
     rest >>>= 7
   }
-  batch[LANE_ROOM_BYTES - 1] = rest
+  batch[LANE_PREFIX_BYTES - 1] = rest
   return batch.subarray(start)
 }
 

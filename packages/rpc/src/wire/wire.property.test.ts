@@ -1,5 +1,5 @@
 /** Whatever bytes arrive on a lane or a control stream, the decoders return an error or a value. */
-import { LANE_ROOM_BYTES } from '@warren/cluster'
+import { LANE_PREFIX_BYTES } from '@warren/cluster'
 import type { Lineage } from '@warren/kernel'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
@@ -74,7 +74,7 @@ test('a damaged ctl frame is refused, or decodes to a frame that can be encoded 
 })
 
 test('a damaged batch is refused, or yields records from within the message', () => {
-  const valid = [1, 200].map((bytes) => encodeBatch(Buffer.alloc(LANE_ROOM_BYTES + bytes, 1)))
+  const valid = [1, 200].map((bytes) => encodeBatch(Buffer.alloc(LANE_PREFIX_BYTES + bytes, 1)))
   const check = (bytes: Buffer): void => {
     const records = decodeBatch(bytes)
     if (records.ok) expect(bytes.includes(records.value)).toBe(true)

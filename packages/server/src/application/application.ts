@@ -346,8 +346,8 @@ function storesOf(messages: MessageLog, raft: RaftSource): Stores {
 /** Describes why a start is waiting. Undefined if it is not waiting for other nodes. */
 export function awaited(service: MetadataService | undefined, contacts: readonly Peer[]): string | undefined {
   if (service === undefined || service.status().leader !== undefined) return undefined
-  const { wayOut } = service.status()
-  return `${WAITING_TEXT} (${membersHeard(service, contacts).join(', ')})${wayOut === undefined ? '' : `: ${wayOut}`}`
+  const { quorumAdvice } = service.status()
+  return `${WAITING_TEXT} (${membersHeard(service, contacts).join(', ')})${quorumAdvice === undefined ? '' : `: ${quorumAdvice}`}`
 }
 
 function membersHeard(service: MetadataService, contacts: readonly Peer[]): readonly string[] {

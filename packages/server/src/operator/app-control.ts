@@ -103,7 +103,7 @@ export class RunningApp implements AppControl {
   }
 
   view(): NodeView {
-    const { leader, members, isPaused, servesAlone, wayOut } = this.#application.metadata.status()
+    const { leader, members, isPaused, servesAlone, quorumAdvice } = this.#application.metadata.status()
     const missed = members.flatMap(({ record, reachable }) => {
       const sinceMs = reachable ? undefined : this.#silences.sinceMs(record.id)
       return sinceMs === undefined ? [] : [[record.name, sinceMs] as const]
@@ -113,12 +113,12 @@ export class RunningApp implements AppControl {
       reaches: members.filter(({ reachable }) => reachable).map(({ record }) => record.name),
       misses_since: Object.fromEntries(missed),
       partition: isPaused ? 'paused' : servesAlone ? 'alone' : null,
-      way_out: wayOut ?? null,
+      way_out: quorumAdvice ?? null,
     }
   }
 
-  get wayOut(): string | undefined {
-    return this.#application.metadata.status().wayOut
+  get quorumAdvice(): string | undefined {
+    return this.#application.metadata.status().quorumAdvice
   }
 
   askPeer(id: NodeId, query: { readonly kind: string }, timeoutMs: number): Promise<Result<Json, Unavailable>> {

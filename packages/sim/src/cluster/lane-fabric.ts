@@ -2,7 +2,7 @@
  * Simulates cluster's `DataLanes` (L1 to L4). Batches arrive in order and late. Cuts and stopped processes stall a lane
  * and fill its window. A lane breaks at one or both ends, at once or later, and reconnects.
  */
-import { type DataLaneListener, type DataLanes, LANE_ROOM_BYTES } from '@warren/cluster'
+import { type DataLaneListener, type DataLanes, LANE_PREFIX_BYTES } from '@warren/cluster'
 import type { NodeId } from '@warren/kernel'
 import type { SimNetwork } from '../network/sim-network.ts'
 import type { SimProcess } from '../process/sim-process.ts'
@@ -110,7 +110,7 @@ export class LaneFabric {
       const batch = out.batches.shift()
       if (batch === undefined) break
       out.bytes -= batch.length
-      const lent = Buffer.from(batch.subarray(LANE_ROOM_BYTES))
+      const lent = Buffer.from(batch.subarray(LANE_PREFIX_BYTES))
       receiver.port.process.run(() => receiver.port.listener?.onBatch(from, lent))
       lent.fill(0xee) // Overwriting the buffer exposes a receiver that keeps a view of it.
       batch.fill(0xee)

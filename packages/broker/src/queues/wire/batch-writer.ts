@@ -1,10 +1,10 @@
 /**
  * Writes records into batches. A batch is a slice of a slab and belongs to the lane once it is emitted, so nothing is
- * copied twice. Each batch starts with `LANE_ROOM_BYTES` that the lane uses for its own header.
+ * copied twice. Each batch starts with `LANE_PREFIX_BYTES` that the lane uses for its own header.
  *
  * Hot: call `begin`, write exactly the announced bytes to `buffer` at `offset`, then call `end`.
  */
-import { LANE_ROOM_BYTES } from '@warren/cluster'
+import { LANE_PREFIX_BYTES } from '@warren/cluster'
 import { writeU32, writeU64 } from '@warren/codec'
 import { assert, type Lineage } from '@warren/kernel'
 import type { BatchSlab, BatchSlabs } from './batch-slabs.ts'
@@ -100,7 +100,7 @@ export class BatchWriter {
 
   #reserve(bytes: number): void {
     const isEmpty = this.#end === this.#start
-    const needed = bytes + (isEmpty ? LANE_ROOM_BYTES + BATCH_HEADER_BYTES : 0)
+    const needed = bytes + (isEmpty ? LANE_PREFIX_BYTES + BATCH_HEADER_BYTES : 0)
     if (this.#end + needed > this.#slab.length) {
       this.seal()
       if (this.#lent !== undefined) this.#slabs.full(this.#lent)
@@ -111,7 +111,7 @@ export class BatchWriter {
     } else if (!isEmpty) {
       return
     }
-    const at = this.#end + LANE_ROOM_BYTES
+    const at = this.#end + LANE_PREFIX_BYTES
     this.#slab[at] = PEER_PROTOCOL_VERSION
     writeU32(this.#slab, at + 1, this.#session)
     writeU32(this.#slab, at + 5, this.#peerSession)

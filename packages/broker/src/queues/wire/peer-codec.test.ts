@@ -1,4 +1,4 @@
-import { LANE_ROOM_BYTES } from '@warren/cluster'
+import { LANE_PREFIX_BYTES } from '@warren/cluster'
 import { ByteReader, ByteWriter, readU32 } from '@warren/codec'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
@@ -121,7 +121,7 @@ test('records of any size come out of their batches as they went in', () => {
   fc.assert(
     fc.property(fc.array(fc.record({ bytes: size, seal: fc.boolean() }), { maxLength: 30 }), (steps) => {
       const batches: Buffer[] = []
-      const writer = new BatchWriter(new BatchSlabs(), (batch) => batches.push(batch.subarray(LANE_ROOM_BYTES)))
+      const writer = new BatchWriter(new BatchSlabs(), (batch) => batches.push(batch.subarray(LANE_PREFIX_BYTES)))
       writer.setSessions(7, 8)
       for (const [i, { bytes, seal }] of steps.entries()) {
         writer.begin(100 + i, bytes)

@@ -1,4 +1,4 @@
-import { LANE_ROOM_BYTES } from '@warren/cluster'
+import { LANE_PREFIX_BYTES } from '@warren/cluster'
 import { readU32, readU64 } from '@warren/codec'
 import type { Epoch, QueueUid } from '@warren/kernel'
 import { IndexRuns, type Producer, ProducerTable, SettleRanges } from '@warren/queue'
@@ -12,7 +12,7 @@ import { BATCH_HEADER_BYTES, RECORD_HEADER_BYTES } from './peer-codec.ts'
 import { PRODUCE_HEADER_BYTES, readProduced, writeProduce, writeProduced } from './resend-codec.ts'
 
 const UID = 7 as QueueUid
-const BODY = LANE_ROOM_BYTES + BATCH_HEADER_BYTES + RECORD_HEADER_BYTES
+const BODY = LANE_PREFIX_BYTES + BATCH_HEADER_BYTES + RECORD_HEADER_BYTES
 
 /** The one record that `write` wrote: its body. */
 function written(write: (writer: BatchWriter) => void): Buffer {

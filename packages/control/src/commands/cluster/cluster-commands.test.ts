@@ -67,7 +67,7 @@ test('a member that is down is known but not running, and nobody asks it', async
 })
 
 test('where the cluster decides nothing, status and cluster_status say what helps', async () => {
-  node.running.wayOut = 'start rabbit@b'
+  node.running.quorumAdvice = 'start rabbit@b'
   for (const command of ['status', 'cluster_status']) {
     const warnings = ['no metadata quorum: start rabbit@b']
     expect((await run(node, command)).reply).toMatchObject({ value: { warnings } })

@@ -63,7 +63,7 @@ async function clusterStatus(context: AppContext): Promise<ControlReply> {
   const members = [...app.metadata.members()]
   const running = members.filter((member) => member.running)
   const warnings: string[] = barrier.ok ? [] : [`this may be out of date: ${barrier.error.text}`]
-  warnings.push(...quorumLossWarnings(app.wayOut))
+  warnings.push(...quorumLossWarnings(app.quorumAdvice))
   const snapshots = await snapshotsOf(context, warnings)
   return done({
     alarms: snapshots.flatMap((node) => node.alarms.map((alarm) => alarmFact(alarm, node.name))),

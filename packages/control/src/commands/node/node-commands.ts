@@ -24,9 +24,9 @@ const AWAIT_STEP_MS = 10_000
 
 async function status({ node, app }: AppContext): Promise<ControlReply> {
   const isUnderMaintenance = app.metadata.member(node.id)?.isDraining === true
-  const { wayOut } = app
+  const { quorumAdvice } = app
   const totals = { queues: app.metadata.queueCount, vhosts: [...app.metadata.vhosts()].length }
-  return done(statusFacts(node.snapshot(), { ...totals, isUnderMaintenance, wayOut }))
+  return done(statusFacts(node.snapshot(), { ...totals, isUnderMaintenance, quorumAdvice }))
 }
 
 async function version({ node }: CommandContext): Promise<ControlReply> {

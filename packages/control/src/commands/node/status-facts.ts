@@ -8,12 +8,12 @@ export interface ClusterFacts {
   readonly vhosts: number
   readonly isUnderMaintenance: boolean
   /** Advice for the operator while there is no metadata quorum. */
-  readonly wayOut: string | undefined
+  readonly quorumAdvice: string | undefined
 }
 
 export function statusFacts(snapshot: NodeSnapshot, totals: ClusterFacts): Json {
   const { fileDescriptors, memory } = snapshot
-  const warnings = quorumLossWarnings(totals.wayOut)
+  const warnings = quorumLossWarnings(totals.quorumAdvice)
   return {
     active_plugins: BUILT_IN_PLUGINS.map(({ name }) => name),
     alarms: snapshot.alarms.map((alarm) => alarmFact(alarm, snapshot.name)),
@@ -55,8 +55,8 @@ export function statusFacts(snapshot: NodeSnapshot, totals: ClusterFacts): Json 
   }
 }
 
-export function quorumLossWarnings(wayOut: string | undefined): readonly string[] {
-  return wayOut === undefined ? [] : [`no metadata quorum: ${wayOut}`]
+export function quorumLossWarnings(quorumAdvice: string | undefined): readonly string[] {
+  return quorumAdvice === undefined ? [] : [`no metadata quorum: ${quorumAdvice}`]
 }
 
 export function alarmFact(alarm: string, node: string): Json {
