@@ -1,7 +1,9 @@
 import {
   type BasicProperties,
   ByteWriter,
+  contentBodyOffset,
   contentExchange,
+  contentHeaderOffset,
   contentRoutingKey,
   copyBody,
   encodeContent,
@@ -13,7 +15,7 @@ import {
 } from '@warren/codec'
 import type { ExchangeName, QueueName, RoutingKey } from '@warren/kernel'
 import { expect, test } from 'vitest'
-import { type DeadLetterFacts, writeDeadLetter, writeDueMessage } from './dead-letter.ts'
+import { type DeadLetterFacts, writeDeadLetter, writeDueMessage, writeWithDeliveryCount } from './dead-letter.ts'
 import { type DeathHistory, isCycle } from './death-record.ts'
 
 /** As measured on RabbitMQ 3.10.8, where nothing else is said. */
@@ -185,4 +187,25 @@ test('a delayed message whose x-delay has hundreds of digits can be released', (
   encodeContent({ exchange: 'x', routingKey: 'key', properties, body: Buffer.from('body') }, content)
   const due = writeDueMessage(content.buffer, 0, content.length, { hiddenKeys: [], recentDeaths: 0 }, new ByteWriter())
   expect(tableToPlain(due.headers)).toEqual({ 'x-delay': -Number.MAX_SAFE_INTEGER })
+})
+
+test('a stored message whose flags announce a missing flag word is dead-lettered and redelivered with its body', () => {
+  const content = new ByteWriter()
+  encodeContent({ exchange: 'x', routingKey: 'key', properties: {}, body: Buffer.from('body') }, content)
+  const source = Buffer.from(content.buffer.subarray(0, content.length))
+  source[contentBodyOffset(source, contentHeaderOffset(source, 0)) - 2] = 1 // The low byte of the property flags.
+  expect(readContentProperties(source, 0).ok).toBe(false)
+
+  const facts = { queue: 'q', ending: 'rejected', timeSeconds: 1, exchange: 'dlx', hiddenKeys: [], recentDeaths: 0 }
+  const writers = {
+    'x-death': (writer: ByteWriter) => writeDeadLetter(source, 0, source.length, facts as never, writer),
+    'x-delivery-count': (writer: ByteWriter) => writeWithDeliveryCount(source, 0, source.length, 2, writer),
+  }
+  for (const [header, write] of Object.entries(writers)) {
+    const writer = new ByteWriter()
+    write(writer)
+    const read = readContentProperties(writer.buffer, 0)
+    expect(read.ok && tableToPlain(read.value.headers ?? [])).toHaveProperty(header)
+    expect(copyBody(writer.buffer, 0, writer.length).toString()).toBe('body')
+  }
 })

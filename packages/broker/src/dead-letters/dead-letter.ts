@@ -12,7 +12,7 @@ import {
   rewriteContent,
   tableLookup,
 } from '@warren/codec'
-import { assert, type ExchangeName, type QueueName, type RoutingKey } from '@warren/kernel'
+import type { ExchangeName, QueueName, RoutingKey } from '@warren/kernel'
 import { headersAfterDelay, type QueueRecord, routedHeaders } from '@warren/model'
 import type { DeadEnding } from '@warren/queue'
 import { type DeathHistory, type DeathReason, withDeath } from './death-record.ts'
@@ -63,8 +63,8 @@ export function writeDeadLetter(
   writer: ByteWriter,
 ): DeadLetter {
   const properties = readContentProperties(source, start, readAcceptedHeaders)
-  assert(properties.ok, 'only well-formed publishes become content')
-  const { headers = [], expiration } = properties.value
+  // Older versions accepted some malformed properties. Such a message counts as having none.
+  const { headers = [], expiration } = properties.ok ? properties.value : {}
   const extraKeys = keysOf(headers, 'CC')
   const before = { headers, recentDeaths: facts.recentDeaths }
   const { headers: known, recentDeaths } = withDeath(before, {
@@ -110,8 +110,7 @@ export function writeWithDeliveryCount(
   writer: ByteWriter,
 ): void {
   const headers = readContentHeaders(source, start, readAcceptedHeaders)
-  assert(headers.ok, 'only well-formed publishes become content')
-  const others = headers.value.filter(({ name }) => name !== DELIVERY_COUNT)
+  const others = (headers.ok ? headers.value : []).filter(({ name }) => name !== DELIVERY_COUNT)
   const counted = [...others, { name: DELIVERY_COUNT, value: { type: 'long', value: count } as const }]
   rewriteContent(source, start, end, { headers: counted }, writer)
 }
@@ -125,8 +124,7 @@ export function writeDueMessage(
   writer: ByteWriter,
 ): DeadLetter {
   const read = readContentHeaders(source, start, readAcceptedHeaders)
-  assert(read.ok, 'only well-formed publishes become content')
-  const headers = headersAfterDelay(read.value)
+  const headers = headersAfterDelay(read.ok ? read.value : [])
   rewriteContent(source, start, end, { headers }, writer)
   const extraKeys = [...keysOf(headers, 'CC'), ...hiddenKeys]
   return {

@@ -1,5 +1,4 @@
 /** Copies a content with a few changes. All other fields keep their exact bytes, even if they are not valid text. */
-import { assert } from '@warren/kernel'
 import type { ByteWriter } from '../bytes/byte-writer.ts'
 import { readU32 } from '../bytes/integers.ts'
 import { FRAME_HEAD_BYTES } from '../frames/frame.ts'
@@ -52,10 +51,15 @@ function writeHeaderPayload(
 ): void {
   const { headers, replyTo, isWithoutExpiration = false } = changes
   const scan = new PropertyScan()
-  assert(scan.scan(source, payload, end), 'only well-formed publishes become content')
   const flagsAt = payload + 12 // The flags follow the class, weight and body size.
   writer.range(source, payload, flagsAt)
   const added = headers === undefined ? 0 : FLAG_HEADERS
+  if (!scan.scan(source, payload, end)) {
+    // Older versions stored messages whose flags announce a missing flag word. These have no properties to keep.
+    writer.u16(added)
+    if (headers !== undefined) encodeTable(headers, writer)
+    return
+  }
   writer.u16((scan.flags | added) & (isWithoutExpiration ? ~FLAG_EXPIRATION : 0xffff))
   let copied = flagsAt + 2
   if (headers !== undefined) {
