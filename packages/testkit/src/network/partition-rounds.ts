@@ -29,8 +29,7 @@ const QUIET_MS = 20_000
 const UP_MS = 20_000
 const CALM_MS = 1_500
 /** Logged errors that the faults are expected to cause. */
-const EXPECTED_ERRORS =
-  /(?:connection|channel) error|handshake timeout|declared down|connection to node rejected|partition/i
+const EXPECTED_ERRORS = /(?:connection|channel) error|handshake timeout|declared down|connection to node rejected/i
 
 export interface RoundsOptions {
   readonly mode: Mode
