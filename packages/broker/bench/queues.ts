@@ -42,7 +42,6 @@ class NullDisk implements Disk {
       read: async () => 0,
       size: async () => files.get(name) ?? 0,
       preallocate: async (bytes) => void files.set(name, bytes),
-      truncate: async (bytes) => void files.set(name, bytes),
       close: async () => {},
     }
   }
