@@ -36,7 +36,7 @@ const REPLIES: { readonly [Kind in OwnError['kind']]: Reply<OwnError & { kind: K
   ],
   bufferLimit: [
     ReplyCode.resourceError,
-    ({ max }) => `unfinished messages of a connection take more than ${max} octets`,
+    ({ max }) => `unfinished messages of a connection take more than ${max} bytes`,
   ],
   internal: [ReplyCode.internalError, () => undefined],
 

@@ -25,7 +25,7 @@ export class ConnectionJournal {
   }
 
   foreignProtocol(bytes: Buffer): void {
-    this.#log.error('client of another protocol', { connection: this.#connection, protocol: foreignProtocol(bytes) })
+    this.#log.error('connection refused: unsupported protocol', { connection: this.#connection, protocol: foreignProtocol(bytes) })
   }
 
   handshakeFailed(reason: string): void {

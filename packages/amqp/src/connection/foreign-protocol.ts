@@ -14,5 +14,5 @@ export function foreignProtocol(bytes: Buffer): string {
   // "AMQP" is followed by a protocol id, then major, minor and revision. Before 0-9-1, id and class came first (AMQP
   // 1.0 part 2 §2.2, AMQP 0-8 §4.2.2).
   const [id, major, minor, revision] = bytes.subarray(AMQP.length)
-  return major === 1 && minor === 0 ? 'AMQP 1.0' : `AMQP with version octets ${id} ${major} ${minor} ${revision}`
+  return major === 1 && minor === 0 ? 'AMQP 1.0' : `AMQP with version bytes ${id} ${major} ${minor} ${revision}`
 }

@@ -237,7 +237,7 @@ test.each([
   ['HTTP', Buffer.from('OPTIONS * HTTP/1.1\r\n\r\n')],
   ['AMQP 1.0', Buffer.from('AMQP\x03\x01\0\0')],
   ['AMQP 1.0', Buffer.from('AMQP\0\x01\0\0')],
-  ['AMQP with version octets 1 1 8 0', Buffer.from('AMQP\x01\x01\x08\0')],
+  ['AMQP with version bytes 1 1 8 0', Buffer.from('AMQP\x01\x01\x08\0')],
   ['unknown, begins with 48454c4f206d6521', Buffer.from('HELO me!')],
 ])(
   'a client that speaks %s is answered with our header, and one line in the log says what it was',
@@ -249,7 +249,7 @@ test.each([
     expect([client.greeting, client.isClosed]).toEqual(['AMQP\0\0\x09\x01', true])
     const connection = '127.0.0.1:40000 -> 127.0.0.1:5672'
     expect(cluster.node().logLines.filter((line) => !line.startsWith('debug'))).toEqual([
-      `error client of another protocol connection=${connection} protocol=${what}`,
+      `error connection refused: unsupported protocol connection=${connection} protocol=${what}`,
     ])
   },
 )

@@ -305,7 +305,7 @@ export class Deliveries {
     unacked.remove(place)
     const source = present(this.#sources[slot], 'an unacknowledged delivery has a source')
     source.unacked -= 1
-    assert(source.unacked >= 0, 'a source has as many unacknowledged as were delivered')
+    assert(source.unacked >= 0, 'a source never settles more deliveries than it made')
     const consumer = source.consumer
     if (outcome === 'ack') {
       this.acknowledged += 1
