@@ -6,7 +6,6 @@ import type { Transport } from '../../session/src/transport/transport.ts'
 
 export class TestTransport implements Transport {
   readonly facts: TransportFacts
-  writableBytes = 0
   isPaused = false
   isEnded = false
   isDestroyed = false
@@ -27,10 +26,8 @@ export class TestTransport implements Transport {
 
   write(buffer: Buffer, done: () => void): void {
     this.writes += 1
-    this.writableBytes += buffer.length
     this.#waiting.push(() => {
       this.#sent.push(Buffer.from(buffer)) // As late as it may be: who touches it before `done` is found out.
-      this.writableBytes -= buffer.length
       done()
     })
     if (!this.isStuck) this.#time.soon(() => this.unstick())

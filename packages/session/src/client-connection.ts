@@ -33,7 +33,7 @@ export interface ProtocolNames {
   readonly metricsLabel: string
 }
 
-/** `password` is undefined if a certificate or the process itself has established the user's identity. */
+/** `password` is undefined if a certificate has established the user's identity. */
 type Claim = { readonly user: string; readonly password: string | undefined }
 type Login = Result<Principal, LoginError>
 
@@ -99,10 +99,10 @@ export class OpenConnection implements SessionHost {
 
   /** Logs in with a password. `mechanism` appears in lists and logs. */
   authenticate(mechanism: string, { user, password }: Credentials, done: () => void): void {
-    const { insider, vouchedUser } = this.#transport
+    const { insider } = this.#transport
     this.#mechanism = mechanism
     if (insider?.name === user) this.#decided({ ok: true, value: insider }, done)
-    else this.#logIn({ user, password: vouchedUser === user ? undefined : password }, false, done)
+    else this.#logIn({ user, password }, false, done)
   }
 
   /** Logs in as the user of the client's certificate, which the listener has verified. */
@@ -210,8 +210,7 @@ export class OpenConnection implements SessionHost {
     const { authenticator, metadata, logins } = this.#broker
     const { peerHost } = this.#transport.facts
     const { user, password } = claim
-    // A user that the process vouches for is an internal user, even if a backend knows the same name.
-    if (logins !== undefined && this.#transport.vouchedUser === undefined) {
+    if (logins !== undefined) {
       this.wait<Login>(
         (resume) => logins.logIn({ user, password, peerHost }, resume),
         (login) => this.#decided(login, done),

@@ -30,7 +30,6 @@ export function connectInside(broker: Broker, address: BrokerAddress, owner: Str
 class InnerTransport implements Transport {
   readonly facts: TransportFacts = { peerHost: '127.0.0.1', peerPort: 0, host: '127.0.0.1', port: 0 }
   readonly insider: Principal | undefined
-  writableBytes = 0
   readonly #toBroker: Buffer[] = []
   readonly #toClient: { readonly buffer: Buffer; readonly done: () => void }[] = []
   readonly #connection: ReturnType<typeof AMQP_0_9_1.accept>
@@ -73,7 +72,6 @@ class InnerTransport implements Transport {
   }
 
   write(buffer: Buffer, done: () => void): void {
-    this.writableBytes += buffer.length
     this.#toClient.push({ buffer, done })
     NODE_TIMERS.soon(() => this.#deliverToClient())
   }
@@ -117,7 +115,6 @@ class InnerTransport implements Transport {
     while (!this.#isClientPaused || this.#isClosed) {
       const written = this.#toClient.shift()
       if (written === undefined) return
-      this.writableBytes -= written.buffer.length
       if (!this.#isClosed) this.#owner?.received(written.buffer, written.buffer.length)
       written.done()
     }

@@ -29,10 +29,6 @@ export class SocketTransport implements Transport {
     this.loggedIn = loggedIn
   }
 
-  get writableBytes(): number {
-    return this.#socket.writableLength
-  }
-
   write(buffer: Buffer, done: () => void): void {
     if (this.#fence.isShut) this.#fence.wait(() => this.#socket.write(buffer, done), done)
     else this.#socket.write(buffer, done)

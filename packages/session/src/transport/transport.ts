@@ -4,8 +4,6 @@ import type { Principal, TransportFacts } from '@warren/broker'
 /** What the node needs of any client's connection, including one that carries no bytes. */
 export interface ClientTransport {
   readonly facts: TransportFacts
-  /** For clients inside the process: a login as this internal user needs no password. */
-  readonly vouchedUser?: string | undefined
   /** For clients inside the process: a login under this name needs no password and has these permissions. */
   readonly insider?: Principal | undefined
   /** Called when the client has opened a session and no longer counts as unauthenticated. */
@@ -22,8 +20,6 @@ export interface ClientTransport {
  * after `end` and `destroy`. It calls neither from inside a method of the transport.
  */
 export interface Transport extends ClientTransport {
-  /** Bytes given to `write` that the operating system has not taken yet. */
-  readonly writableBytes: number
   /** Sends `buffer` in order. Its bytes belong to the transport until `done`, which is called even after a failure. */
   write(buffer: Buffer, done: () => void): void
   /** Sends the queued output, then closes. */

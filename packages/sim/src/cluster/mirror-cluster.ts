@@ -42,7 +42,7 @@ export class MirrorCluster {
   /** Forms a cluster of two to five nodes. */
   found(hooks: MemberHooks): void {
     const { featureFlags } = hooks
-    this.consensus.decide({ kind: 'bootstrap', clusterName: 'sim', guestPasswordHash: '', featureFlags })
+    this.consensus.decide({ kind: 'bootstrap', clusterName: 'sim', guestPasswordHash: 'none', featureFlags })
     const count = this.#world.pick([2, 3, 3, 3, 4, 5]) ?? 3
     for (let i = 0; i < count; i += 1) this.join(hooks)
   }

@@ -49,8 +49,6 @@ interface PartialContent {
 
 export class AmqpClient implements Transport {
   readonly facts = { peerHost: '127.0.0.1', peerPort: 0, host: '127.0.0.1', port: 5672 }
-  readonly vouchedUser = 'guest'
-  writableBytes = 0
   readonly #timers: Timers
   readonly #listener: ClientListener
   readonly #connection: ProtocolConnection
@@ -84,10 +82,8 @@ export class AmqpClient implements Transport {
   }
 
   write(buffer: Buffer, done: () => void): void {
-    this.writableBytes += buffer.length
     this.#timers.soon(() => {
       const bytes = Buffer.from(buffer)
-      this.writableBytes -= buffer.length
       done()
       if (this.#isDestroyed) return
       this.#scanner.feed(bytes, bytes.length)

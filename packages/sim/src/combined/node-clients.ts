@@ -41,7 +41,7 @@ export class NodeClients implements BrokerHost {
       nodeName: `rabbit@${id}` as NodeName,
       config: { ...DEFAULT_BROKER_CONFIG, unsyncedBytesMax },
       secrets: { fill: (bytes) => bytes.set(bytes.map(() => random.below(256))) },
-      hash: { verify: () => false },
+      hash: { verify: (_hash, password) => password === 'guest' },
     })
   }
 
