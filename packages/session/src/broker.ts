@@ -109,7 +109,7 @@ export class Broker {
   readonly #connections = new Map<number, OpenConnection>()
   #state: 'accepting' | 'stopped' = 'accepting'
   readonly #connectionTimer: ConnectionTimer
-  #allGone: (() => void) | undefined = undefined
+  #allClosed: (() => void) | undefined = undefined
 
   /** Queues are open when this returns; the metadata must be caught up by then. */
   constructor(options: BrokerOptions) {
@@ -364,9 +364,9 @@ export class Broker {
     const waiting = this.#timers.after(STOP_WAIT_MS, () => {
       for (const connection of this.#connections.values()) connection.destroy()
     })
-    const giveUp = this.#timers.after(STOP_WAIT_MS * 2, () => this.#allGone?.())
-    this.#allGone = (): void => {
-      this.#allGone = undefined
+    const giveUp = this.#timers.after(STOP_WAIT_MS * 2, () => this.#allClosed?.())
+    this.#allClosed = (): void => {
+      this.#allClosed = undefined
       waiting.cancel()
       giveUp.cancel()
       this.#connectionTimer.end()
@@ -378,7 +378,7 @@ export class Broker {
     }
     this.closeConnections("broker forced connection closure with reason 'shutdown'")
     this.turn.run()
-    if (this.#connections.size === 0) this.#allGone?.()
+    if (this.#connections.size === 0) this.#allClosed?.()
   }
 
   *#channels(): Iterable<OpenChannel> {
@@ -393,7 +393,7 @@ export class Broker {
     if (vhost !== undefined && this.#context.metadata.metadata.vhost(vhost) !== undefined)
       this.counters.vhostConnectionClosed(facts)
     if (connection.session !== undefined) this.#context.events.connection('closed', connection)
-    if (this.#connections.size === 0) this.#allGone?.()
+    if (this.#connections.size === 0) this.#allClosed?.()
   }
 
   #onEvent(event: MetadataEvent): void {

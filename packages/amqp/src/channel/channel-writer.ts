@@ -22,7 +22,7 @@ export interface FrameOutput {
   readonly outbox: Outbox
   readonly frameBytesMax: number
   /** The client understands basic.cancel from the server. */
-  readonly takesConsumerCancel: boolean
+  readonly supportsConsumerCancel: boolean
   write(channelNumber: number, method: Method): void
 }
 
@@ -113,7 +113,7 @@ class ConsumerWriter implements DeliverySink {
   }
 
   cancelled(): void {
-    if (this.#output.takesConsumerCancel)
+    if (this.#output.supportsConsumerCancel)
       this.#output.write(this.#number, { kind: 'basic.cancel', consumerTag: this.#consumerTag, noWait: true })
   }
 }

@@ -113,13 +113,13 @@ export class Channel implements ChannelSink {
   }
 
   /** Adds the current method to the error. */
-  blame(error: AmqpError): AmqpError {
+  withCurrentMethod(error: AmqpError): AmqpError {
     return error.withMethod(this.#methodId >>> 16, this.#methodId & 0xffff)
   }
 
   /** Ends the channel with channel.close. */
   fail(error: AmqpError): void {
-    const { code, text, classId, methodId } = this.blame(error)
+    const { code, text, classId, methodId } = this.withCurrentMethod(error)
     const { services, client } = this.#host
     services.channelLog.error('channel error', { connection: client.name, channel: this.number, reason: text })
     this.#leave('awaitingCloseOk')
@@ -172,7 +172,7 @@ export class Channel implements ChannelSink {
       throw undecodableMethod(decoded.error, buffer, payloadStart, payloadEnd)
     }
     if (decoded.value.kind === 'channel.close') this.#closeForClient()
-    else this.#methods.carryOut(decoded.value)
+    else this.#methods.execute(decoded.value)
   }
 
   #closeForClient(): void {
@@ -181,7 +181,7 @@ export class Channel implements ChannelSink {
       this.#state = 'closed'
       this.#writer.method({ kind: 'channel.close-ok' })
       this.#host.remove(this.number)
-      this.#tellIfIdle()
+      this.#notifyIfIdle()
     })
   }
 
@@ -227,10 +227,10 @@ export class Channel implements ChannelSink {
     }
     this.#isDraining = false
     this.#updateLimit()
-    if (this.#whenIdle.length > 0) this.#tellIfIdle()
+    if (this.#whenIdle.length > 0) this.#notifyIfIdle()
   }
 
-  #tellIfIdle(): void {
+  #notifyIfIdle(): void {
     if (this.#channel.isBusy || this.#state === 'closing' || !this.#backlog.isEmpty) return
     for (const done of this.#whenIdle.splice(0)) done()
   }

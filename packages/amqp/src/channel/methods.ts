@@ -36,7 +36,7 @@ export class Methods {
   }
 
   /** Executes any method except a publish or a settlement. Throws protocol errors; session errors go to the sink. */
-  carryOut(method: Method): void {
+  execute(method: Method): void {
     const channel = this.#channel
     const reply = (response: Method): void => {
       if (!('noWait' in method && method.noWait)) this.#writer.method(response)
@@ -79,11 +79,11 @@ export class Methods {
         break
       }
       default:
-        this.#carryOutBasic(method, reply)
+        this.#executeBasic(method, reply)
     }
   }
 
-  #carryOutBasic(method: Method, reply: Reply): void {
+  #executeBasic(method: Method, reply: Reply): void {
     const channel = this.#channel
     switch (method.kind) {
       case 'basic.qos':

@@ -7,7 +7,7 @@ export interface ConnectionEnd {
   /** The client did not send connection.close. */
   readonly wasRunning: boolean
   /** The client has sent at least one byte. */
-  readonly hasSpoken: boolean
+  readonly hasSentBytes: boolean
   /** The handshake was completed. */
   readonly wasOpen: boolean
   readonly error: Error | undefined
@@ -25,7 +25,10 @@ export class ConnectionJournal {
   }
 
   foreignProtocol(bytes: Buffer): void {
-    this.#log.error('connection refused: unsupported protocol', { connection: this.#connection, protocol: foreignProtocol(bytes) })
+    this.#log.error('connection refused: unsupported protocol', {
+      connection: this.#connection,
+      protocol: foreignProtocol(bytes),
+    })
   }
 
   handshakeFailed(reason: string): void {
@@ -54,9 +57,9 @@ export class ConnectionJournal {
     this.#log.error('connection crashed', { connection: this.#connection, error })
   }
 
-  ended({ wasRunning, hasSpoken, wasOpen, error }: ConnectionEnd): void {
+  ended({ wasRunning, hasSentBytes, wasOpen, error }: ConnectionEnd): void {
     const fields = { ...this.#names(), ...(error === undefined ? {} : { reason: error.message }) }
-    if (!hasSpoken) this.#log.debug('connection closed before a byte was sent', fields)
+    if (!hasSentBytes) this.#log.debug('connection closed before a byte was sent', fields)
     else if (wasRunning) this.#log.warn('client closed the TCP connection unexpectedly', fields)
     else if (wasOpen) this.#log.info('connection closed', fields)
     else this.#log.debug('connection closed during the handshake', fields)

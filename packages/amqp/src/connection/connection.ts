@@ -88,7 +88,7 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
     this.#intake = new FrameIntake({
       loginFrameBytesMax: config.initialFrameMax,
       frameBytesMax: Math.max(config.initialFrameMax, config.frameMax),
-      greeted: (outcome, bytes) => this.#greeted(outcome, bytes),
+      headerReceived: (outcome, bytes) => this.#headerReceived(outcome, bytes),
       dispatch: (scanner) => this.#dispatch(scanner),
     })
   }
@@ -108,7 +108,7 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
   transportClosed(error?: Error): void {
     this.#journal.ended({
       wasRunning: this.#state === 'running',
-      hasSpoken: this.#intake.receivedBytes > 0,
+      hasSentBytes: this.#intake.receivedBytes > 0,
       wasOpen: this.#channels !== undefined,
       error,
     })
@@ -216,7 +216,7 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
         session,
         outbox: this.output,
         frameBytesMax: this.#intake.frameBytesMax,
-        takesConsumerCancel: this.#handshake.isCapable('consumer_cancel_notify'),
+        supportsConsumerCancel: this.#handshake.isCapable('consumer_cancel_notify'),
         write: (channelNumber, method) => this.write(channelNumber, method),
         raise: (error, channelNumber) => this.#raise(error, channelNumber),
       },
@@ -233,7 +233,7 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
     this.#liveness.setDeadline(this.#services.clock.nowMs() + this.#services.config.silentCloseDelayMs)
   }
 
-  #greeted(outcome: ProtocolHeaderOutcome, bytes: Buffer): void {
+  #headerReceived(outcome: ProtocolHeaderOutcome, bytes: Buffer): void {
     if (outcome === 'accepted') {
       this.#state = 'handshake'
       this.#handshake.begin()
@@ -344,15 +344,15 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
     const channel = channelNumber === 0 ? undefined : this.#channels?.get(channelNumber)
     if (channel === undefined) this.#fail(error.asConnectionError())
     else if (error.scope === 'channel') channel.fail(error)
-    else this.#fail(channel.blame(error))
+    else this.#fail(channel.withCurrentMethod(error))
   }
 
   /** Sends connection.close. As in RabbitMQ, most errors before the login close without a response. */
   #fail(error: AmqpError): void {
     const { code, text, classId, methodId } = error
     const { state } = this.#handshake
-    const isTold = code === ReplyCode.accessRefused || code === ReplyCode.notAllowed
-    if ((state === 'starting' || state === 'tuning') && !isTold) {
+    const hasResponse = code === ReplyCode.accessRefused || code === ReplyCode.notAllowed
+    if ((state === 'starting' || state === 'tuning') && !hasResponse) {
       this.#refuseSilently(text)
       return
     }

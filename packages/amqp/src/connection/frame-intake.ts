@@ -11,7 +11,7 @@ export interface FrameIntakeOptions {
   /** The largest frame that the server offers to accept. */
   readonly frameBytesMax: number
   /** Called once the protocol header is complete. */
-  readonly greeted: (outcome: ProtocolHeaderOutcome, bytes: Buffer) => void
+  readonly headerReceived: (outcome: ProtocolHeaderOutcome, bytes: Buffer) => void
   readonly dispatch: (scanner: FrameScanner) => void
 }
 
@@ -23,14 +23,14 @@ export class FrameIntake {
   readonly #header = new ProtocolHeaderReader()
   readonly #scanner: FrameScanner
   readonly #backlog: Backlog
-  readonly #greeted: FrameIntakeOptions['greeted']
+  readonly #headerReceived: FrameIntakeOptions['headerReceived']
   readonly #dispatch: (scanner: FrameScanner) => void
   #holds = 0
 
   constructor(options: FrameIntakeOptions) {
     this.#scanner = new FrameScanner(options.loginFrameBytesMax)
     this.#backlog = new Backlog(options.frameBytesMax)
-    this.#greeted = options.greeted
+    this.#headerReceived = options.headerReceived
     this.#dispatch = options.dispatch
   }
 
@@ -86,7 +86,7 @@ export class FrameIntake {
   #receiveHeader(chunk: Buffer, length: number): number {
     const taken = this.#header.feed(chunk, length)
     const { outcome, bytes } = this.#header
-    if (outcome !== 'incomplete') this.#greeted(outcome, bytes)
+    if (outcome !== 'incomplete') this.#headerReceived(outcome, bytes)
     return taken
   }
 }

@@ -6,7 +6,7 @@ import { closeText, startOk, type TestClient } from '../../test-support/test-cli
 
 const HEADER = Buffer.from('AMQP\0\0\x09\x01', 'latin1')
 
-async function greeted(peerHost?: string): Promise<{ cluster: BrokerCluster; client: TestClient }> {
+async function headerReceived(peerHost?: string): Promise<{ cluster: BrokerCluster; client: TestClient }> {
   const cluster = await BrokerCluster.open()
   const client = cluster.connect('a', peerHost)
   client.bytes(HEADER)
@@ -15,7 +15,7 @@ async function greeted(peerHost?: string): Promise<{ cluster: BrokerCluster; cli
 }
 
 async function tuning(): Promise<{ cluster: BrokerCluster; client: TestClient }> {
-  const both = await greeted()
+  const both = await headerReceived()
   await both.client.call(0, startOk())
   return both
 }
@@ -70,7 +70,7 @@ test('all capabilities that clients look for are announced', async () => {
 })
 
 test('AMQPLAIN takes a table without its length', async () => {
-  const { client } = await greeted()
+  const { client } = await headerReceived()
   const writer = new ByteWriter()
   encodeTable(
     [
@@ -91,7 +91,7 @@ test('AMQPLAIN takes a table without its length', async () => {
 })
 
 test('AMQPLAIN with another type than longstr is refused like a wrong password', async () => {
-  const { client } = await greeted()
+  const { client } = await headerReceived()
   const writer = new ByteWriter()
   const login = { name: 'LOGIN', value: longstr('guest') }
   encodeTable([login, { name: 'PASSWORD', value: { type: 'byte', value: 1 } }], writer)
@@ -100,7 +100,7 @@ test('AMQPLAIN with another type than longstr is refused like a wrong password',
 })
 
 test('another method where open is due is told', async () => {
-  const { client } = await greeted()
+  const { client } = await headerReceived()
   client.send(0, startOk(), { kind: 'connection.tune-ok', channelMax: 1, frameMax: 4096, heartbeat: 0 })
   await client.all()
   const tuneOk: Method = { kind: 'connection.tune-ok', channelMax: 1, frameMax: 4096, heartbeat: 0 }
@@ -125,7 +125,7 @@ test('after many wrong passwords an address is told nothing, and the right one l
 })
 
 test('a wrong password is refused at once when the client understands, and the log tells why', async () => {
-  const { cluster, client } = await greeted()
+  const { cluster, client } = await headerReceived()
   expect(await client.refusal(0, startOk({ user: 'guest', password: 'wrong' }))).toBe(
     'connection 0/0: 403 ACCESS_REFUSED - Login was refused using authentication mechanism PLAIN. For details see the broker logfile.',
   )
@@ -141,7 +141,7 @@ test.each<[string, Method]>([
   ['a malformed response', { ...startOk(), response: Buffer.from('guest') } as Method],
   ['a method that is not due', { kind: 'connection.open', virtualHost: '/' }],
 ])('%s costs three silent seconds', async (_case, method) => {
-  const { cluster, client } = await greeted()
+  const { cluster, client } = await headerReceived()
   client.send(0, method)
   await cluster.pass(2_500)
   expect(await client.all()).toEqual([])
@@ -151,7 +151,7 @@ test.each<[string, Method]>([
 })
 
 test('an empty password is refused, and so is any password of a user without one', async () => {
-  const { cluster, client } = await greeted()
+  const { cluster, client } = await headerReceived()
   await cluster.addUser('locked', { configure: '', write: '', read: '' })
   await cluster.commit({ kind: 'changePassword', name: 'locked' as UserName, passwordHash: '' })
   expect(await client.refusal(0, startOk({ user: 'locked', password: '' }))).toContain('403 ACCESS_REFUSED')
@@ -162,7 +162,7 @@ test('an empty password is refused, and so is any password of a user without one
 })
 
 test('guest logs in over loopback only', async () => {
-  const { cluster, client } = await greeted('10.0.0.7')
+  const { cluster, client } = await headerReceived('10.0.0.7')
   expect(await client.refusal(0, startOk())).toContain('403 ACCESS_REFUSED')
   expect(cluster.node().logLines.join('\n')).toContain("user 'guest' can only connect via localhost")
 })
@@ -279,7 +279,7 @@ test('a client may send everything up to channel.open and a publish in one go', 
 })
 
 test('a frame before tune-ok is limited', async () => {
-  const { cluster, client } = await greeted()
+  const { cluster, client } = await headerReceived()
   const head = Buffer.from([1, 0, 0, 0, 2, 0, 0])
   client.bytes(head)
   await cluster.pass(3_500)

@@ -141,8 +141,8 @@ export class HeldBatch implements TakenBatch {
 
   async #settle({ ack, requeue, reject }: TakenAnswer): Promise<number | string> {
     const named = [ack, requeue, reject].flatMap((tags) => (tags === 'all' ? [] : tags))
-    const strange = named.find((tag, at) => !this.#left.has(tag) || named.indexOf(tag) !== at)
-    if (strange !== undefined) return `message tag ${strange} is unknown, already settled or given twice`
+    const invalid = named.find((tag, at) => !this.#left.has(tag) || named.indexOf(tag) !== at)
+    if (invalid !== undefined) return `message tag ${invalid} is unknown, already settled or given twice`
     await this.#session.request({}, (channel, done) => {
       this.#each(ack, named, (tag) => channel.settle(tag, false, 'ack'))
       this.#each(requeue, named, (tag) => channel.settle(tag, false, 'requeue'))

@@ -152,7 +152,7 @@ export class Consumers {
     const consumers = Array.from(this.byTag.values())
     const requeue = (): void => {
       this.#removeAll()
-      this.deliveries.giveBackAll()
+      this.deliveries.requeueAll()
       for (const consumer of consumers) consumer.handOver()
       done()
     }
@@ -178,7 +178,7 @@ export class Consumers {
       })
     const cancelAll = (ended: () => void): void => whenAll(consumers, cancel, ended)
     const requeue = (ended: () => void): void => {
-      for (const { deliveries } of channels) deliveries.giveBackAll()
+      for (const { deliveries } of channels) deliveries.requeueAll()
       isRequeued = true
       for (const consumer of cancelled) consumer.handOver()
       ended()

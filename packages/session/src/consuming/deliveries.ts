@@ -44,7 +44,7 @@ export class Deliveries {
   getsEmpty = 0
   redelivered = 0
   /** Deliveries that were rejected or requeued. */
-  #givenBack = 0
+  #rejectedOrRequeued = 0
   readonly #output: Backpressure
   readonly #ofQuorum: DeliveryCounts
   readonly #unacked = new Unacked()
@@ -83,7 +83,7 @@ export class Deliveries {
 
   /** The deliveries that needed no acknowledgement. */
   get deliveredNoAck(): number {
-    return this.delivered - this.#unacked.count - this.acknowledged - this.#givenBack
+    return this.delivered - this.#unacked.count - this.acknowledged - this.#rejectedOrRequeued
   }
 
   /** The tag of the last delivery; 0 before the first. */
@@ -96,16 +96,16 @@ export class Deliveries {
     return this.#unacked.count === 0 ? 0 : this.#unacked.tagAt(0)
   }
 
-  /** Returns the first defined result of `look` for the unacknowledged deliveries, oldest first. */
+  /** Returns the first defined result of `visit` for the unacknowledged deliveries, oldest first. */
   findUnacked<Found>(
-    look: (tag: number, queue: QueueHandle, index: LogIndex, consumer: Consumer | undefined) => Found | undefined,
+    visit: (tag: number, queue: QueueHandle, index: LogIndex, consumer: Consumer | undefined) => Found | undefined,
   ): Found | undefined {
     const unacked = this.#unacked
     for (let place = 0; place < unacked.span; place += 1) {
       const source = this.#sources[unacked.sourceAt(place)] // Undefined for a hole.
       if (source === undefined) continue
       const index = unacked.indexAt(place) as LogIndex // `nextTag` was given a LogIndex.
-      const found = look(unacked.tagAt(place), source.queue, index, source.consumer)
+      const found = visit(unacked.tagAt(place), source.queue, index, source.consumer)
       if (found !== undefined) return found
     }
     return undefined
@@ -219,7 +219,7 @@ export class Deliveries {
   settle(tag: number, isMultiple: boolean, outcome: SettleOutcome): void {
     const unacked = this.#unacked
     if (outcome === 'requeue' || outcome === 'release') {
-      this.#giveBack(tag, isMultiple, outcome)
+      this.#requeue(tag, isMultiple, outcome)
       return
     }
     if (isMultiple && tag === 0) {
@@ -252,11 +252,11 @@ export class Deliveries {
   }
 
   /** Requeues everything when the channel ends, including deliveries that the client has not received yet. */
-  giveBackAll(): void {
-    this.#handOutBefore()
+  requeueAll(): void {
+    this.#deliverPending()
     const unacked = this.#unacked
     const returned = unackedByQueue(unacked, this.#sources)
-    this.#givenBack += unacked.count
+    this.#rejectedOrRequeued += unacked.count
     this.#consumed = 0
     unacked.clear()
     this.#ids.clear()
@@ -268,14 +268,14 @@ export class Deliveries {
    * Earlier requeued messages are delivered first, because a queue with a length limit drops its excess at each requeue
    * (RabbitMQ). Deliveries that this causes are not part of the settlement.
    */
-  #giveBack(tag: number, isMultiple: boolean, outcome: SettleOutcome): void {
+  #requeue(tag: number, isMultiple: boolean, outcome: SettleOutcome): void {
     const unacked = this.#unacked
     if (isMultiple && tag === 0 && unacked.count === 0) return
     const last = isMultiple && tag === 0 ? unacked.lastTag : tag
     const place = unacked.find(last)
     if (place < 0) throw unknownTag(tag)
     if (isMultiple) {
-      this.#handOutBefore()
+      this.#deliverPending()
       this.#settleUpTo(unacked.find(last), outcome)
       return
     }
@@ -285,7 +285,7 @@ export class Deliveries {
     if (this.#isHeldBack) this.#wakeAll()
   }
 
-  #handOutBefore(): void {
+  #deliverPending(): void {
     for (const source of [...this.#sources]) source?.queue.deliverNow()
   }
 
@@ -311,7 +311,7 @@ export class Deliveries {
       this.acknowledged += 1
       if (consumer !== undefined) consumer.acknowledged += 1
       if (source.typeCounts !== undefined) source.typeCounts.acknowledged += 1
-    } else this.#givenBack += 1
+    } else this.#rejectedOrRequeued += 1
     if (!source.isMoved || outcome === 'ack' || outcome === 'discard') source.queue.settle(index, outcome)
     if (consumer !== undefined) {
       consumer.unacked -= 1

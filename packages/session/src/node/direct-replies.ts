@@ -44,8 +44,8 @@ export class DirectReplies {
       answer({ ok: true, value: NO_BYTES })
     })
     this.#metadata.handle(EXISTS_REQUEST, (_from, payload, answer) => {
-      const isThere = this.#sinks.has(Buffer.from(payload).toString())
-      answer(isThere ? { ok: true, value: NO_BYTES } : { ok: false, error: 'gone' })
+      const exists = this.#sinks.has(Buffer.from(payload).toString())
+      answer(exists ? { ok: true, value: NO_BYTES } : { ok: false, error: 'gone' })
     })
   }
 
@@ -84,7 +84,7 @@ export class DirectReplies {
   }
 
   /** Whether the requester with that name is still connected. */
-  ask(name: string, done: (isThere: boolean) => void): void {
+  ask(name: string, done: (exists: boolean) => void): void {
     const node = nodeOf(name)
     if (this.#sinks.has(name) || node === undefined || node === this.#nodeId) done(this.#sinks.has(name))
     else this.#metadata.request(node, EXISTS_REQUEST, Buffer.from(name), (response) => done(response.ok))

@@ -29,7 +29,7 @@ export class ExchangeTally {
   readonly #unconfirmed: Run[] = []
 
   /**
-   * Adds the publishes since the last report to `exchange`. Each reached `queues` queues; `routedBesides` corrects that
+   * Adds the publishes since the last report to `exchange`. Each reached `queues` queues; `routedCorrection` corrects that
    * total for messages routed by their headers.
    */
   report(
@@ -38,13 +38,13 @@ export class ExchangeTally {
     exchange: ExchangeName,
     totals: PublishTotals,
     queues: number,
-    routedBesides: number,
+    routedCorrection: number,
   ): void {
     const published = totals.published - this.#published
     const count = published === 0 ? undefined : counts.of(vhost, exchange)
     if (count !== undefined) {
       count.published += published
-      count.routed += published * queues + routedBesides
+      count.routed += published * queues + routedCorrection
       count.returned += totals.returned - this.#returned
       count.dropped += totals.dropped - this.#dropped
     }

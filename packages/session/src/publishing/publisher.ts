@@ -75,7 +75,7 @@ export class ChannelPublisher implements Publisher {
   #lastSeqNo = 0
   readonly #tally = new ExchangeTally()
   /** The difference to the route's number of queues, summed over messages that were routed by their headers. */
-  #routedBesides = 0
+  #routedCorrection = 0
   /** True while a message is retried after a read barrier. */
   #isFresh = false
   /** Until then the last barrier also covers further unroutable messages, so that they do not need one each. */
@@ -108,9 +108,9 @@ export class ChannelPublisher implements Publisher {
       route.exchange,
       this,
       route.targets.length,
-      this.#routedBesides,
+      this.#routedCorrection,
     )
-    this.#routedBesides = 0
+    this.#routedCorrection = 0
   }
 
   enableConfirms(sink: ConfirmSink): void {
@@ -194,7 +194,7 @@ export class ChannelPublisher implements Publisher {
     const { isPersistent, bodyBytes, priority } = scan
     this.#message.begin(message.source, message.start, message.end, isPersistent, bodyBytes, priority, ttlMs)
     if (message.hiddenKeys.length > 0) this.#message.hideKeys(message.hiddenKeys)
-    this.#routedBesides += message.targets.length - route.targets.length
+    this.#routedCorrection += message.targets.length - route.targets.length
     const { trace, targets, delayMs } = message
     const confirms = trace === undefined ? this.#confirms : trace.before(this.#confirms)
     this.#send(targets, contentBitsOffset(message.source, message.start), delayMs, confirms, isReply)

@@ -12,7 +12,7 @@ function open() {
   const turn = new Turn(time)
   const transport = new TestTransport(time)
   const outbox = new Outbox(transport, turn, new OutboxPool(), () => {})
-  const output = { outbox, frameBytesMax: 4_096, takesConsumerCancel: false, write() {} }
+  const output = { outbox, frameBytesMax: 4_096, supportsConsumerCancel: false, write() {} }
   const tracker = new ConfirmTracker(turn, new ChannelWriter(output, 1))
   /** The announcements of a turn: `ack 3+` is multiple. */
   const announced = (): string[] => {
