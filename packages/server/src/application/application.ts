@@ -326,7 +326,7 @@ async function startMetadata(
     case 'timeout':
       return self.role === 'ram'
         ? fail({ kind: 'noDiscNodeReachable', tried: started.error.tried })
-        : fail({ kind: 'bootFailed', text: 'no majority of the disc nodes answered' })
+        : fail({ kind: 'bootFailed', text: 'timed out waiting for a majority of the disc nodes' })
     case 'stopped':
       return fail({ kind: 'bootFailed', text: 'the start was stopped' })
   }
@@ -353,7 +353,7 @@ export function awaited(service: MetadataService | undefined, contacts: readonly
 function membersHeard(service: MetadataService, contacts: readonly Peer[]): readonly string[] {
   const known = service.status().members
   if (known.length === 0) return contacts.map(({ name }) => name)
-  return known.map(({ record, reachable }) => `${record.name} ${reachable ? 'heard' : 'silent'}`)
+  return known.map(({ record, reachable }) => `${record.name} ${reachable ? 'reachable' : 'unreachable'}`)
 }
 
 /** Whether the node is reachable in the incarnation that the metadata lists as running. */
@@ -411,7 +411,7 @@ async function announce(service: MetadataService): Promise<void> {
     if (outcome.ok) return
     text = outcome.error.kind === 'unavailable' ? outcome.error.text : outcome.error.kind
   }
-  throw new Error(`the cluster could not be told that this node is up: ${text}`)
+  throw new Error(`cannot announce this node to the cluster: ${text}`)
 }
 
 /**
@@ -435,7 +435,7 @@ async function unwind(undo: Undo[], log: Log): Promise<void> {
       await step.run()
     } catch (error) {
       // The remaining steps must still release their ports, files and peers.
-      log.error('a step of the stop failed', { step: step.name, reason: errorMessage(error) })
+      log.error('application stop step failed', { step: step.name, reason: errorMessage(error) })
     }
   }
 }

@@ -62,7 +62,7 @@ export async function startBroker(options: BrokerOptions = {}): Promise<Broker> 
   const inOrder = nodes.toSorted((a, b) => a.index - b.index)
   const shown = inOrder.map(({ url, port, httpUrl }): BrokerNode => ({ url, port, httpUrl }))
   const [first] = shown
-  if (first === undefined) throw new Error('a broker has a node')
+  if (first === undefined) throw new Error('no node was started')
   return { ...first, nodes: shown, stop }
 }
 
@@ -74,7 +74,7 @@ async function placesOf({
   directory,
 }: BrokerOptions): Promise<Place[]> {
   if (!Number.isInteger(nodes) || nodes < 1 || nodes > NODES_MAX) {
-    throw new Error(`nodes has to be a whole number from 1 to ${NODES_MAX}, not ${nodes}`)
+    throw new Error(`nodes must be a whole number from 1 to ${NODES_MAX}, not ${nodes}`)
   }
   const folder = resolve(directory ?? '/')
   const names = Array.from({ length: nodes }, (_, index) => `warren${index + 1}@${host}`)
@@ -98,7 +98,9 @@ async function clusterPorts(folder: string, names: readonly string[]): Promise<R
   }
   const left = [...ports.keys()].filter((name) => !names.includes(name))
   if (left.length === 0) return ports
-  throw new Error(`${folder} holds a cluster of ${names.length + left.length} nodes: start it with as many`)
+  throw new Error(
+    `${folder} holds a cluster of ${names.length + left.length} nodes: start it with that number of nodes`,
+  )
 }
 
 /** Waits for the others when one has failed, so that all that have started can be stopped. */
@@ -207,6 +209,6 @@ function embeddedConfig(
     readFile: (file) => (file.endsWith(FILE) ? ok(lines.join('')) : fail('there is no such file')),
   })
   if (!loaded.ok) throw new Error(loaded.error.problems.join('\n'))
-  if (loaded.value.kind !== 'config') throw new Error('settings ask for no help')
+  if (loaded.value.kind !== 'config') throw new Error('the settings did not produce a configuration')
   return loaded.value.config
 }

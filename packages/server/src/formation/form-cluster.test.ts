@@ -47,16 +47,16 @@ function form(self = A, nodeType: 'disc' | 'ram' = 'disc') {
 test('a blank list of two is founded by its first', async () => {
   probes = [{ kind: 'blank' }]
   expect(await form()).toEqual(ok({ kind: 'founder' }))
-  expect(logged).toEqual(['this node founds the cluster {"node":"rabbit@a","peers":["rabbit@b blank"]}'])
+  expect(logged).toEqual(['forming a new cluster {"node":"rabbit@a","peers":["rabbit@b blank"]}'])
 })
 
 test('a founder without word of the others says so, and that it is no ram node', async () => {
   expect(await form(A, 'ram')).toEqual(ok({ kind: 'founder' }))
   expect(logged).toEqual([
-    'cluster formation waits {"waitsFor":"word of the others, which may have a cluster already: rabbit@b","peers":["rabbit@b refused"]}',
-    'this node founds the cluster {"node":"rabbit@a","peers":["rabbit@b refused"]}',
-    'founded without word of some nodes of the list {"nodes":["rabbit@b"]}',
-    'a node that founds a cluster is a disc node {"node":"rabbit@a"}',
+    'cluster formation is waiting {"waitsFor":"unreachable peers, which may already have a cluster: rabbit@b","peers":["rabbit@b refused"]}',
+    'forming a new cluster {"node":"rabbit@a","peers":["rabbit@b refused"]}',
+    'formed a new cluster: some configured peers did not respond {"nodes":["rabbit@b"]}',
+    'node type ram ignored: the node that forms a cluster is a disc node {"node":"rabbit@a"}',
   ])
 })
 
@@ -93,9 +93,9 @@ test('it waits while the list cannot be had or the first is away, and stops when
   stop.abort()
   expect(await waiting).toEqual(fail({ kind: 'bootFailed', text: 'the start was stopped' }))
   expect(logged).toEqual([
-    'cluster formation waits {"waitsFor":"no name server","peers":[]}',
-    'cluster formation waits {"waitsFor":"rabbit@a, the first of the list, to found the cluster","peers":["rabbit@a refused"]}',
+    'cluster formation is waiting {"waitsFor":"no name server","peers":[]}',
+    'cluster formation is waiting {"waitsFor":"rabbit@a, the first configured peer, to form the cluster","peers":["rabbit@a refused"]}',
   ])
   expect(waits).toContain('no name server')
-  expect(waits.at(-1)).toBe('rabbit@a, the first of the list, to found the cluster (rabbit@a refused)')
+  expect(waits.at(-1)).toBe('rabbit@a, the first configured peer, to form the cluster (rabbit@a refused)')
 })

@@ -64,9 +64,11 @@ async function attemptOnce(
     case 'wait':
       return waiting.say(step.text, describe(peers))
     case 'found':
-      log.info('this node founds the cluster', { node: self, peers: describe(peers) })
-      if (step.without.length > 0) log.warn('founded without word of some nodes of the list', { nodes: step.without })
-      if (config.nodeType === 'ram') log.warn('a node that founds a cluster is a disc node', { node: self })
+      log.info('forming a new cluster', { node: self, peers: describe(peers) })
+      if (step.without.length > 0)
+        log.warn('formed a new cluster: some configured peers did not respond', { nodes: step.without })
+      if (config.nodeType === 'ram')
+        log.warn('node type ram ignored: the node that forms a cluster is a disc node', { node: self })
       return ok({ kind: 'founder' })
     case 'join':
       return joinThrough(host, step.through, waiting)
@@ -90,7 +92,7 @@ async function joinThrough(
     }
     reason = 'text' in joined.error ? joined.error.text : joined.error.kind
   }
-  return waiting.say(`the cluster to let this node in: ${reason}`, [])
+  return waiting.say(`the cluster to accept this node: ${reason}`, [])
 }
 
 /** Logs the reason for waiting when it changes, and periodically. */
@@ -110,7 +112,7 @@ class WaitingLog {
     if (line !== this.#said || nowMs - this.#saidAtMs >= WAITING_LOG_MS) {
       this.#said = line
       this.#saidAtMs = nowMs
-      this.#host.log.warn('cluster formation waits', { waitsFor, peers })
+      this.#host.log.warn('cluster formation is waiting', { waitsFor, peers })
     }
     return ok('wait')
   }

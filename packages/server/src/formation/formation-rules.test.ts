@@ -7,7 +7,7 @@ const B = 'rabbit@b' as NodeName
 const C = 'rabbit@c' as NodeName
 const BLANK: PeerState = { kind: 'blank' }
 const GONE: PeerState = { kind: 'silent', reason: 'refused', isThere: false }
-const STRANGE: PeerState = { kind: 'silent', reason: 'another cookie', isThere: true }
+const STRANGE: PeerState = { kind: 'silent', reason: 'cookie mismatch', isThere: true }
 const member = (host: string, isRunning = true): PeerState => {
   return { kind: 'member', address: { host, clusterPort: 25672 }, isRunning }
 }
@@ -26,13 +26,13 @@ test('nobody else founds one, however long it takes', () => {
   const facts = { attempt: 1_000_000 }
   expect(step(B, { [A]: GONE, [C]: BLANK }, facts)).toEqual({
     kind: 'wait',
-    text: 'rabbit@a, the first of the list, to found the cluster',
+    text: 'rabbit@a, the first configured peer, to form the cluster',
   })
   expect(step(C, { [A]: BLANK, [B]: BLANK }, facts)).toMatchObject({ kind: 'wait' })
   expect(step(A, { [B]: BLANK }, { ...facts, isListed: false })).toMatchObject({ kind: 'wait' })
   expect(step(A, {}, { ...facts, isListed: false })).toEqual({
     kind: 'wait',
-    text: 'a list of nodes that is not empty',
+    text: 'peer discovery to return a node',
   })
 })
 
@@ -40,7 +40,7 @@ test('the first waits for word of those that do not answer, so many attempts or 
   const peers = { [B]: GONE, [C]: BLANK }
   expect(step(A, peers, { attempt: 9 })).toEqual({
     kind: 'wait',
-    text: 'word of the others, which may have a cluster already: rabbit@b',
+    text: 'unreachable peers, which may already have a cluster: rabbit@b',
   })
   expect(step(A, peers, { attempt: 10 })).toEqual({ kind: 'found', without: [B] })
   expect(step(A, peers, { attempt: 1_000_000, retryLimit: Number.POSITIVE_INFINITY })).toMatchObject({ kind: 'wait' })
@@ -49,7 +49,7 @@ test('the first waits for word of those that do not answer, so many attempts or 
 test('a node that answers and cannot be understood holds the first up for ever', () => {
   expect(step(A, { [B]: STRANGE, [C]: GONE }, { attempt: 99 })).toEqual({
     kind: 'wait',
-    text: 'an answer that can be understood: rabbit@b',
+    text: 'peers with an incompatible cookie or protocol: rabbit@b',
   })
 })
 
@@ -62,11 +62,11 @@ test('whoever hears of a cluster joins it, the first too, through a member that 
   expect(step(A, { [B]: member('b', false), [C]: member('c') })).toEqual({ kind: 'join', through: [address] })
   expect(step(A, { [B]: member('b', false), [C]: BLANK }, { attempt: 99 })).toEqual({
     kind: 'wait',
-    text: 'a member of the cluster to run: rabbit@b',
+    text: 'a cluster member to start: rabbit@b',
   })
 })
 
 test('names that come into DNS one by one: the first gives them time', () => {
-  expect(step(A, {}, { mayGrow: true })).toEqual({ kind: 'wait', text: 'further names in the list' })
+  expect(step(A, {}, { mayGrow: true })).toEqual({ kind: 'wait', text: 'peer discovery to return more nodes' })
   expect(step(A, {}, { mayGrow: true, attempt: 10 })).toEqual({ kind: 'found', without: [] })
 })

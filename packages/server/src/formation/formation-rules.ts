@@ -41,17 +41,17 @@ export function nextStep(facts: FormationFacts): FormationStep {
   const members = [...peers].flatMap(([name, peer]) => (peer.kind === 'member' ? [{ name, ...peer }] : []))
   const running = members.filter((member) => member.isRunning)
   if (running.length > 0) return { kind: 'join', through: running.map(({ address }) => address) }
-  if (members.length > 0) return wait(`a member of the cluster to run: ${namesOf(members)}`)
+  if (members.length > 0) return wait(`a cluster member to start: ${namesOf(members)}`)
   const first = [...peers.keys(), ...(isListed ? [self] : [])].sort()[0]
-  if (first === undefined) return wait('a list of nodes that is not empty')
-  if (first !== self) return wait(`${first}, the first of the list, to found the cluster`)
+  if (first === undefined) return wait('peer discovery to return a node')
+  if (first !== self) return wait(`${first}, the first configured peer, to form the cluster`)
   const silent = [...peers].flatMap(([name, peer]) => (peer.kind === 'silent' ? [{ name, ...peer }] : []))
   const unreadable = silent.filter((peer) => peer.isThere)
-  if (unreadable.length > 0) return wait(`an answer that can be understood: ${namesOf(unreadable)}`)
+  if (unreadable.length > 0) return wait(`peers with an incompatible cookie or protocol: ${namesOf(unreadable)}`)
   const isSettled = silent.length === 0 && !(mayGrow && peers.size === 0)
   if (isSettled || attempt >= retryLimit) return { kind: 'found', without: silent.map(({ name }) => name) }
-  if (silent.length === 0) return wait('further names in the list')
-  return wait(`word of the others, which may have a cluster already: ${namesOf(silent)}`)
+  if (silent.length === 0) return wait('peer discovery to return more nodes')
+  return wait(`unreachable peers, which may already have a cluster: ${namesOf(silent)}`)
 }
 
 function wait(text: string): FormationStep {

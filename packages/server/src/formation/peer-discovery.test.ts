@@ -37,7 +37,7 @@ test('a name service that fails or makes no sense is told, and asked again later
   const broken: NameService = { ...NAMES, addresses: () => Promise.reject(new Error('ENOTFOUND')) }
   expect(await discover('hare@one', broken)).toEqual({
     ok: false,
-    error: 'warren.example.com cannot be looked up: ENOTFOUND',
+    error: 'warren.example.com cannot be resolved: ENOTFOUND',
   })
   expect(await discover('hare@one', { ...NAMES, hostNames: async () => ['a b'] })).toMatchObject({ ok: false })
   expect(await discover('hare@one', { ...NAMES, hostNames: async () => [] })).toMatchObject({ ok: false })

@@ -30,11 +30,11 @@ export async function discoverPeers(
       const [hostName = ''] = await names.hostNames(address)
       // Node names of one cluster are all short or all long (RabbitMQ, Clustering Guide: node names).
       const name = parseNodeName(`${prefix}@${isShort ? hostName.split('.')[0] : hostName}`)
-      if (!name.ok) return fail(`${address} has no host name that could be in a node name: ${hostName}`)
+      if (!name.ok) return fail(`${address} has no host name that is valid in a node name: ${hostName}`)
       found.add(name.value)
     }
   } catch (error) {
-    return fail(`${config.hostname} cannot be looked up: ${errorMessage(error)}`)
+    return fail(`${config.hostname} cannot be resolved: ${errorMessage(error)}`)
   }
   return ok([...found])
 }

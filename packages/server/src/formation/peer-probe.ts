@@ -31,7 +31,7 @@ export async function probePeer({ cookie, tls, self }: ProbeOptions, peer: NodeN
   if (!answer.ok) return silent(answer.error)
   const facts = (answer.value ?? {}) as { readonly [name: string]: Json } // This command returns an object.
   if (facts['name'] !== name) {
-    return { kind: 'silent', reason: `${String(facts['name'])} answers there`, isThere: false }
+    return { kind: 'silent', reason: `the port belongs to ${String(facts['name'])}`, isThere: false }
   }
   if (facts['state'] === 'blank') return { kind: 'blank' }
   return { kind: 'member', address: { host, clusterPort: port }, isRunning: facts['running'] === true }
@@ -40,7 +40,7 @@ export async function probePeer({ cookie, tls, self }: ProbeOptions, peer: NodeN
 function silent(failure: ControlFailure): PeerState {
   switch (failure.kind) {
     case 'cookieMismatch':
-      return { kind: 'silent', reason: 'another cookie', isThere: true }
+      return { kind: 'silent', reason: 'cookie mismatch', isThere: true }
     case 'versionMismatch':
     case 'tlsMismatch':
     case 'commandFailed':

@@ -78,7 +78,7 @@ async function listen(options: ListenerOptions, isWanted: () => boolean): Promis
     const where = `${options.protocol.name.toUpperCase()} ${host === undefined ? `port ${port}` : `${host}:${port}`}`
     const problem =
       code === 'EADDRINUSE'
-        ? `is in use; stop what listens there or choose another with ${options.setting}`
+        ? `is in use; stop the process that uses it or choose another port with ${options.setting}`
         : `cannot be opened: ${error instanceof Error ? error.message : String(error)}`
     throw new Error(`${where} ${problem}`, { cause: error })
   }

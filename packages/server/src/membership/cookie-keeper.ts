@@ -30,10 +30,10 @@ export class CookieKeeper implements CookieControl {
 
   take(step: CookieStep, sealed: string): string | undefined {
     const next = this.#cookie.unseal(sealed)
-    if (next === undefined) return 'it has another cookie'
+    if (next === undefined) return 'its cookie does not match'
     switch (step) {
       case 'expect':
-        if (this.#isGiven) return 'its cookie comes from RABBITMQ_ERLANG_COOKIE; that has to be changed'
+        if (this.#isGiven) return 'its cookie is set by RABBITMQ_ERLANG_COOKIE: change that variable instead'
         try {
           accessSync(dirname(this.#file), constants.W_OK)
         } catch {

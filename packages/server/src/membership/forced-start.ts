@@ -49,10 +49,10 @@ export async function takeForcedStart(
   if (identity.role === 'ram' || identity.contacts.length === 0) return undefined
   const running = await runningContacts(identity, probe)
   if (running.length > 0) {
-    log.warn('the start is not forced, for there are members that run', { running })
+    log.warn('forced start cancelled: other members are running', { running })
     return undefined
   }
-  log.warn('this start is forced: the cluster goes on from what this node has', { forget: intent.forget })
+  log.warn('forced start: the cluster continues from the metadata of this node', { forget: intent.forget })
   return { forget: identity.contacts.filter(({ name }) => intent.forget.includes(name)).map(({ id }) => id) }
 }
 

@@ -43,7 +43,7 @@ export class OwnMembership {
 
   async forceReset(): Promise<void> {
     await this.#become(newIdentity(this.#name))
-    this.#options.log.warn('node was reset without telling its cluster', {
+    this.#options.log.warn('node was force-reset without notifying its cluster', {
       node: this.#name,
       id: this.#id,
     })

@@ -18,7 +18,7 @@ export async function applyRename(directory: string, disk: Disk, self: NodeName,
     await writeIdentity(disk, renamedIdentity(identity, intent.rename))
     log.info('node was renamed', { from: identity.name, to: self })
   } else if (identity?.name === self && intent.rename.some(([from]) => from === self)) {
-    log.warn('the rename is given up: the node was started under its old name', { node: self })
+    log.warn('node rename cancelled: the node was started under its old name', { node: self })
   }
   await writeBootIntent(directory, { ...intent, rename: [] })
 }
@@ -40,9 +40,9 @@ export function takeOwnName(service: MetadataService, name: NodeName, log: Log):
   const record = service.metadata.member(id)
   if (record === undefined || record.name === name) return
   service.propose({ kind: 'renameMember', id, name }, (outcome) => {
-    if (outcome.ok) log.info('the cluster knows this node by its new name', { from: record.name, to: name })
+    if (outcome.ok) log.info('node name updated in the cluster metadata', { from: record.name, to: name })
     // The next start retries.
-    else log.error('the cluster goes on with the old name of this node', { old: record.name, reason: outcome.error })
+    else log.error('node name not updated in the cluster metadata', { old: record.name, reason: outcome.error })
   })
 }
 

@@ -182,10 +182,10 @@ async function open(
   } catch (error) {
     const reason = errorMessage(error)
     if (asked === undefined) {
-      log.warn(`there is no ${purpose}: its port is in use, and ${flag} names another`, { port, reason })
+      log.warn(`${purpose} not started: its port is in use; choose another with ${flag}`, { port, reason })
       return undefined
     }
-    const text = `the port ${port} of the ${purpose} cannot be opened: ${reason}; stop what listens there or choose another with ${flag}`
+    const text = `the port ${port} of the ${purpose} cannot be opened: ${reason}; stop the process that uses it or choose another port with ${flag}`
     throw new Error(text, { cause: error })
   }
 }

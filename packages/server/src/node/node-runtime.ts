@@ -322,7 +322,7 @@ export class NodeRuntime implements NodeControl {
       void this.stopApp()
       return
     }
-    log.warn('the cluster has declared this node down; the application starts anew', { node: this.name })
+    log.warn('node declared down by the cluster: restarting the application', { node: this.name })
     void this.#startAgain().catch((error: unknown) => this.#failed(error))
   }
 
@@ -342,7 +342,7 @@ export class NodeRuntime implements NodeControl {
   #onPartition(event: PartitionEvent, service: MetadataService): void {
     if (event.kind === 'resumed') this.#told.emit(RUNNING)
     if (event.kind !== 'superseded') return
-    this.#options.log.warn('the cluster goes on without this side of the partition; the application starts anew', {
+    this.#options.log.warn('node is on the losing side of a partition: restarting the application', {
       node: this.name,
     })
     const { metadata } = service // The final state of the losing side.
@@ -363,7 +363,7 @@ export class NodeRuntime implements NodeControl {
   #failed(error: unknown): void {
     if (this.#hasFailed) return
     this.#hasFailed = true
-    this.#options.log.error('a disk failed; the node stops', { reason: errorWithAdvice(error) })
+    this.#options.log.error('disk failure: stopping the node', { reason: errorWithAdvice(error) })
     this.#options.onEnd(1)
   }
 

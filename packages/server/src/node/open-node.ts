@@ -152,7 +152,7 @@ async function openEndpoint(
     )
   } catch (error) {
     const reason = errorMessage(error)
-    const text = `the inter-node port ${config.clusterPort} cannot be opened: ${reason}; stop what listens there or choose another with --cluster-port`
+    const text = `the inter-node port ${config.clusterPort} cannot be opened: ${reason}; stop the process that uses it or choose another port with --cluster-port`
     throw new StartError(text, EXIT_UNAVAILABLE)
   }
 }
@@ -181,8 +181,11 @@ function invite(
   const host = everywhere.includes(port.interface) ? nodeHost(config.nodeName) : port.interface
   const shownHost = host.includes(':') ? `[${host}]` : host
   const path = `${config.httpAnswers.pathPrefix}${SETUP_PATH}?key=${setupLink.key}`
-  log.info('guest may log in from this machine only; this link makes an administrator, once, within half an hour', {
-    link: `${port.protocol}://${shownHost}:${port.port}${path}`,
-  })
+  log.info(
+    'guest can log in only from localhost: use this one-time link within 30 minutes to create an administrator',
+    {
+      link: `${port.protocol}://${shownHost}:${port.port}${path}`,
+    },
+  )
   return setupLink
 }

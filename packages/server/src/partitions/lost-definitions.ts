@@ -27,10 +27,11 @@ export async function makeDefinitionsAgain(disk: Disk, access: MetadataService, 
       mergeLostDefinitions(options, resolve)
     })
     if (result.kind === 'unavailable') continue
-    if (result.changed > 0) log.info('definitions of a lost history are made again', { changed: result.changed })
+    if (result.changed > 0)
+      log.info('definitions from the losing side of a partition restored', { changed: result.changed })
     await disk.remove(FILE)
     await disk.syncDirectory()
     return
   }
-  throw new Error('the cluster could not be told what was defined on the side of a partition that has lost')
+  throw new Error('cannot restore the definitions from the losing side of a partition: the cluster is unavailable')
 }

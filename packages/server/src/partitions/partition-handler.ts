@@ -51,7 +51,7 @@ export class PartitionHandler {
 
   #pause(): void {
     const { broker, clientListeners, fence, log } = this.#options
-    log.warn('clients are turned away until the cluster can be reached')
+    log.warn('node paused: refusing client connections until the cluster is reachable')
     clearTimeout(this.#retry)
     clientListeners.close('paused')
     fence.dropAll()
@@ -62,9 +62,9 @@ export class PartitionHandler {
     const { clientListeners, log, metadata } = this.#options
     try {
       await clientListeners.open('paused')
-      if (!clientListeners.isClosed) log.info('clients are let in again')
+      if (!clientListeners.isClosed) log.info('node resumed: accepting client connections')
     } catch (error) {
-      log.error('clients cannot be let in again yet', { reason: errorMessage(error) })
+      log.error('client listeners not reopened: retrying', { reason: errorMessage(error) })
       if (this.#isOver || metadata.status().isPaused) return
       this.#retry = setTimeout(() => void this.#resume(), OPEN_AGAIN_MS)
     }

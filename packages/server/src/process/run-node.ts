@@ -54,9 +54,7 @@ export async function runNode(config: Config): Promise<void> {
     base: { node: config.nodeName },
   })
   // Node would write warnings to standard error, which blocks if its reader stalls.
-  process
-    .removeAllListeners('warning')
-    .on('warning', ({ message }) => log.warn('the runtime warns', { reason: message }))
+  process.removeAllListeners('warning').on('warning', ({ message }) => log.warn('Node.js warning', { reason: message }))
   try {
     await start(config, log, names, logControl)
   } catch (error) {
@@ -155,7 +153,7 @@ async function takeDirectory(config: Config): Promise<DirectoryLock> {
     mkdirSync(config.dataDirectory, { recursive: true, mode: 0o700 })
   } catch (error) {
     const exitCode = diskAdvice(error) === undefined ? EXIT_CONFIG : EXIT_UNAVAILABLE
-    throw new StartError(`the data directory cannot be made: ${errorWithAdvice(error)}`, exitCode)
+    throw new StartError(`the data directory cannot be created: ${errorWithAdvice(error)}`, exitCode)
   }
   const lock = await lockDirectory(config.dataDirectory, config.nodeName).catch((error: unknown) => {
     throw withPath(config.dataDirectory, error)
@@ -188,7 +186,8 @@ async function register(config: Config, clusterPort: number, log: Log): Promise<
   const entry = { name, pid: process.pid, started, dataDirectory, host: loopbackHost(config), clusterPort, cookieFile }
   const registration = await registerNode({
     node: interNodeTls === undefined ? entry : { ...entry, tls: withoutPassword(interNodeTls) },
-    onMissing: (reason) => log.warn('ctl finds this node by its port only', { port: clusterPort, reason }),
+    onMissing: (reason) =>
+      log.warn('node not registered: ctl can reach it only by its port', { port: clusterPort, reason }),
   })
   if (!registration.ok) throw nameTaken(registration.error)
   return registration.value
