@@ -40,7 +40,7 @@ import { openExporter, type SpanOutlet } from '@warren/tracing'
 import { type NodeShovels, startShovels } from '../links/node-shovels.ts'
 import type { ClientListeners } from '../listeners/client-listeners.ts'
 import type { TcpListener } from '../listeners/tcp-listener.ts'
-import { makeDefinitionsAgain } from '../partitions/lost-definitions.ts'
+import { restoreLostDefinitions } from '../partitions/lost-definitions.ts'
 import { openFence, PartitionHandler } from '../partitions/partition-handler.ts'
 import { brokerConfig } from '../settings/broker-settings.ts'
 import { declarationLimitsFilter } from '../settings/declaration-limits.ts'
@@ -186,7 +186,7 @@ async function startSteps(
   const started = await startMetadata(options, source, vitals, undo, onMetadata)
   if (!started.ok) return started
   const metadata = started.value
-  await makeDefinitionsAgain(disk, metadata, log.scope('cluster'))
+  await restoreLostDefinitions(disk, metadata, log.scope('cluster'))
   const { messageLog, recovered } = await openMessageLog(options, metadata, undo)
   const routes = { forget: (): void => undefined }
   const backends = openBackends(config, {
@@ -309,7 +309,7 @@ async function startMetadata(
   await nextTurn()
   onMetadata(service) // The service starts in this same turn, so any later stop finds it started.
   const waiting = setInterval(() => {
-    log.warn(WAITING_TEXT, { members: membersHeard(service, contacts) })
+    log.warn(WAITING_TEXT, { members: memberStates(service, contacts) })
   }, WAITING_LOG_MS)
   const started = await new Promise<Result<undefined, ClusterRefusal>>((resolve) => {
     service.start(START_TIMEOUT_MS, resolve)
@@ -347,10 +347,10 @@ function storesOf(messages: MessageLog, raft: RaftSource): Stores {
 export function awaited(service: MetadataService | undefined, contacts: readonly Peer[]): string | undefined {
   if (service === undefined || service.status().leader !== undefined) return undefined
   const { quorumAdvice } = service.status()
-  return `${WAITING_TEXT} (${membersHeard(service, contacts).join(', ')})${quorumAdvice === undefined ? '' : `: ${quorumAdvice}`}`
+  return `${WAITING_TEXT} (${memberStates(service, contacts).join(', ')})${quorumAdvice === undefined ? '' : `: ${quorumAdvice}`}`
 }
 
-function membersHeard(service: MetadataService, contacts: readonly Peer[]): readonly string[] {
+function memberStates(service: MetadataService, contacts: readonly Peer[]): readonly string[] {
   const known = service.status().members
   if (known.length === 0) return contacts.map(({ name }) => name)
   return known.map(({ record, reachable }) => `${record.name} ${reachable ? 'reachable' : 'unreachable'}`)

@@ -74,11 +74,11 @@ test('who waits for room on a disk that is not full has a quota: publishers are 
   const stores = { memoryBytes: 0, isDiskFull: true }
   const monitor = new ResourceMonitor({ limits: PLENTY, broker: DEAF, stores })
   await monitor.sample()
-  expect([monitor.alarms, monitor.told]).toEqual([['disk'], ['disk', 'diskFull']])
+  expect([monitor.alarms, monitor.reportedAlarms]).toEqual([['disk'], ['disk', 'diskFull']])
   stores.isDiskFull = false
   await monitor.sample()
   monitor.stop()
-  expect(monitor.told).toEqual([])
+  expect(monitor.reportedAlarms).toEqual([])
 })
 
 test('publishers are blocked while there still is room for a segment of the log', () => {

@@ -91,7 +91,7 @@ export class ResourceMonitor {
   }
 
   /** The alarms that are reported to the other nodes, including whether the disk is full. */
-  get told(): readonly Alarm[] {
+  get reportedAlarms(): readonly Alarm[] {
     return [...this.#raised.keys()]
   }
 
@@ -144,12 +144,12 @@ export class ResourceMonitor {
     const { isDiskFull } = this.#stores
     this.#set('disk', isDiskFull || (free !== undefined && free < diskFreeLimitBytes(this.#limits)))
     const isFull = isDiskFull || (free !== undefined && free < DISK_MARGIN_BYTES)
-    if (isFull !== this.#raised.has('diskFull')) this.#sayDisk(isFull, free)
+    if (isFull !== this.#raised.has('diskFull')) this.#logDiskState(isFull, free)
     this.#set('diskFull', isFull)
     this.#blockAll()
   }
 
-  #sayDisk(isFull: boolean, freeBytes: number | undefined): void {
+  #logDiskState(isFull: boolean, freeBytes: number | undefined): void {
     const { dataDirectory: directory } = this.#limits
     if (!isFull) this.#log.info('disk space is available again', { directory, freeBytes })
     else
@@ -234,8 +234,8 @@ function alarmsOfOthers(service: MetadataService, self: NodeId): ReadonlySet<Ala
 export class Vitals {
   #now: () => OwnVitals = () => NOTHING
 
-  watch(broker: Pick<Broker, 'connectionCount'>, resources: Pick<ResourceMonitor, 'told'>): void {
-    this.#now = () => ({ connections: broker.connectionCount, alarms: resources.told })
+  watch(broker: Pick<Broker, 'connectionCount'>, resources: Pick<ResourceMonitor, 'reportedAlarms'>): void {
+    this.#now = () => ({ connections: broker.connectionCount, alarms: resources.reportedAlarms })
   }
 
   now(): OwnVitals {

@@ -35,7 +35,7 @@ function form(self = A, nodeType: 'disc' | 'ram' = 'disc') {
     config: { ...config, retryIntervalMs: 1 },
     onWait: (waitsFor) => waits.push(waitsFor),
     discover: async () => list,
-    probe: async () => probes.shift() ?? { kind: 'silent', reason: 'refused', isThere: false },
+    probe: async () => probes.shift() ?? { kind: 'silent', reason: 'refused', responds: false },
     join: async (address) => {
       asked.push(address)
       return joins.shift() ?? fail({ kind: 'unavailable', text: 'no leader' })

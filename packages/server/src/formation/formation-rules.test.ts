@@ -6,8 +6,8 @@ const A = 'rabbit@a' as NodeName
 const B = 'rabbit@b' as NodeName
 const C = 'rabbit@c' as NodeName
 const BLANK: PeerState = { kind: 'blank' }
-const GONE: PeerState = { kind: 'silent', reason: 'refused', isThere: false }
-const STRANGE: PeerState = { kind: 'silent', reason: 'cookie mismatch', isThere: true }
+const GONE: PeerState = { kind: 'silent', reason: 'refused', responds: false }
+const STRANGE: PeerState = { kind: 'silent', reason: 'cookie mismatch', responds: true }
 const member = (host: string, isRunning = true): PeerState => {
   return { kind: 'member', address: { host, clusterPort: 25672 }, isRunning }
 }

@@ -14,8 +14,8 @@ export type PeerState =
   /** The peer belongs to a cluster, possibly as its only member. */
   | { readonly kind: 'member'; readonly address: PeerAddress; readonly isRunning: boolean }
   | { readonly kind: 'blank' }
-  /** `isThere`: the peer responds, but its state cannot be read. */
-  | { readonly kind: 'silent'; readonly reason: string; readonly isThere: boolean }
+  /** `responds`: the peer responds, but its state cannot be read. */
+  | { readonly kind: 'silent'; readonly reason: string; readonly responds: boolean }
 
 export interface FormationFacts {
   readonly self: NodeName
@@ -46,7 +46,7 @@ export function nextStep(facts: FormationFacts): FormationStep {
   if (first === undefined) return wait('peer discovery to return a node')
   if (first !== self) return wait(`${first}, the first configured peer, to form the cluster`)
   const silent = [...peers].flatMap(([name, peer]) => (peer.kind === 'silent' ? [{ name, ...peer }] : []))
-  const unreadable = silent.filter((peer) => peer.isThere)
+  const unreadable = silent.filter((peer) => peer.responds)
   if (unreadable.length > 0) return wait(`peers with an incompatible cookie or protocol: ${namesOf(unreadable)}`)
   const isSettled = silent.length === 0 && !(mayGrow && peers.size === 0)
   if (isSettled || attempt >= retryLimit) return { kind: 'found', without: silent.map(({ name }) => name) }

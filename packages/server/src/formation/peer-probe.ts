@@ -16,7 +16,7 @@ interface ProbeOptions {
 /** Never rejects. `peer` may include a port. */
 export async function probePeer({ cookie, tls, self }: ProbeOptions, peer: NodeName): Promise<PeerState> {
   const location = await findNode(peer)
-  if (!location.ok) return { kind: 'silent', reason: location.error.text, isThere: false }
+  if (!location.ok) return { kind: 'silent', reason: location.error.text, responds: false }
   const { name, host, port, tlsHost } = location.value
   const answer = await executeControl({
     address: { host, port },
@@ -31,7 +31,7 @@ export async function probePeer({ cookie, tls, self }: ProbeOptions, peer: NodeN
   if (!answer.ok) return silent(answer.error)
   const facts = (answer.value ?? {}) as { readonly [name: string]: Json } // This command returns an object.
   if (facts['name'] !== name) {
-    return { kind: 'silent', reason: `the port belongs to ${String(facts['name'])}`, isThere: false }
+    return { kind: 'silent', reason: `the port belongs to ${String(facts['name'])}`, responds: false }
   }
   if (facts['state'] === 'blank') return { kind: 'blank' }
   return { kind: 'member', address: { host, clusterPort: port }, isRunning: facts['running'] === true }
@@ -40,15 +40,15 @@ export async function probePeer({ cookie, tls, self }: ProbeOptions, peer: NodeN
 function silent(failure: ControlFailure): PeerState {
   switch (failure.kind) {
     case 'cookieMismatch':
-      return { kind: 'silent', reason: 'cookie mismatch', isThere: true }
+      return { kind: 'silent', reason: 'cookie mismatch', responds: true }
     case 'versionMismatch':
     case 'tlsMismatch':
     case 'commandFailed':
-      return { kind: 'silent', reason: failure.text, isThere: true }
+      return { kind: 'silent', reason: failure.text, responds: true }
     case 'unreachable':
-      return { kind: 'silent', reason: failure.reason, isThere: false }
+      return { kind: 'silent', reason: failure.reason, responds: false }
     case 'timeout':
     case 'connectionLost':
-      return { kind: 'silent', reason: 'noAnswer', isThere: false }
+      return { kind: 'silent', reason: 'noAnswer', responds: false }
   }
 }

@@ -70,15 +70,15 @@ export function startShovels({ metadata, broker, self, staticShovels, log }: Nod
     log: log.scope('federation'),
     isHungry: (vhost, queue) => isHungry(broker, metadata.metadata, vhost, queue),
   })
-  const dueTurn = new DueTurn(() => {
+  const refresh = new CoalescedTask(() => {
     shovels.follow()
     federationLinks.follow()
   })
-  const follow = (): void => dueTurn.within(0)
+  const follow = (): void => refresh.within(0)
   const unsubscribe = [
     metadata.onEvents((events) => {
       if (events.some(isConcerned)) follow()
-      else if (federationLinks.isNeeded && events.some(isTopology)) dueTurn.within(TOPOLOGY_MS)
+      else if (federationLinks.isNeeded && events.some(isTopology)) refresh.within(TOPOLOGY_MS)
     }),
     metadata.onRestored(follow),
     metadata.onPartition(follow),
@@ -150,7 +150,7 @@ function dialed(owner: StreamOwner, dial: () => ByteStream): ByteStream {
 }
 
 /** Runs a task once for many requests. */
-class DueTurn {
+class CoalescedTask {
   readonly #work: () => void
   #timer: NodeJS.Timeout | undefined
   #dueMs = Number.POSITIVE_INFINITY

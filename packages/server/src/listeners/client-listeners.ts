@@ -1,13 +1,13 @@
 /** The listeners of all client protocols: closed while the node may not serve, and opened again on the same ports. */
 import { openWhenFree } from '@warren/platform'
-import { type ListenerOptions, type ListenerSpec, type Reception, TcpListener } from './tcp-listener.ts'
+import { type ListenerDependencies, type ListenerOptions, type ListenerSpec, TcpListener } from './tcp-listener.ts'
 
 /** The reasons for which the node accepts no connections. */
 export type Closure = 'paused' | 'drained' | 'suspended' | 'stopped'
 
 export class ClientListeners {
   readonly #table: readonly ListenerSpec[]
-  readonly #reception: Reception
+  readonly #dependencies: ListenerDependencies
   #listeners: readonly TcpListener[] = []
   /** The listeners opened so far by an opening that is in progress. */
   #underWay: TcpListener[] | undefined = undefined
@@ -15,9 +15,9 @@ export class ClientListeners {
   /** The last opening. Openings run one at a time. */
   #opening: Promise<void> = Promise.resolve()
 
-  constructor(table: readonly ListenerSpec[], reception: Reception) {
+  constructor(table: readonly ListenerSpec[], dependencies: ListenerDependencies) {
     this.#table = table
-    this.#reception = reception
+    this.#dependencies = dependencies
   }
 
   get listeners(): readonly TcpListener[] {
@@ -53,7 +53,7 @@ export class ClientListeners {
     this.#underWay = opened
     try {
       for (const spec of this.#table) {
-        const options = { ...spec, ...this.#reception }
+        const options = { ...spec, ...this.#dependencies }
         const listener = await listen(options, () => this.#underWay === opened)
         // `close` was called meanwhile. The next opening waits until this one returns.
         if (this.#underWay !== opened) return listener.close()

@@ -18,7 +18,7 @@ export class SocketTransport implements Transport {
   /** Paused by the broker. The per-turn limit and the fence pause the socket independently. */
   #isPaused = false
   #readBytes = 0
-  #isResting = false
+  #isThrottled = false
   #isHeld = false
 
   /** `loggedIn` is called when the client has opened a session. */
@@ -50,7 +50,7 @@ export class SocketTransport implements Transport {
     this.#socket.pause()
   }
 
-  goOnReading(): void {
+  releaseReading(): void {
     this.#isHeld = false
     this.#readAgain()
   }
@@ -59,20 +59,20 @@ export class SocketTransport implements Transport {
   countRead(bytes: number): void {
     if (this.#readBytes === 0) setImmediate(() => this.#nextTurn())
     this.#readBytes += bytes
-    if (this.#readBytes < READ_BYTES_PER_TURN || this.#isResting) return
-    this.#isResting = true
+    if (this.#readBytes < READ_BYTES_PER_TURN || this.#isThrottled) return
+    this.#isThrottled = true
     this.#socket.pause()
   }
 
   #nextTurn(): void {
     this.#readBytes = 0
-    if (!this.#isResting) return
-    this.#isResting = false
+    if (!this.#isThrottled) return
+    this.#isThrottled = false
     this.#readAgain()
   }
 
   #readAgain(): void {
-    if (!this.#isPaused && !this.#isResting && !this.#isHeld && !this.#socket.destroyed) this.#socket.resume()
+    if (!this.#isPaused && !this.#isThrottled && !this.#isHeld && !this.#socket.destroyed) this.#socket.resume()
   }
 
   end(): void {

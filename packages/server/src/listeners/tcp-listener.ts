@@ -26,7 +26,7 @@ const BACKLOG = 65_535
 const NO_BYTES = Buffer.alloc(0)
 
 /** The dependencies that the listeners of all protocols share. */
-export interface Reception {
+export interface ListenerDependencies {
   readonly broker: Broker
   readonly log: Log
   readonly fence: Fence
@@ -45,10 +45,10 @@ export interface ListenerSpec {
   readonly setting: string
 }
 
-export type ListenerOptions = Reception & ListenerSpec
+export type ListenerOptions = ListenerDependencies & ListenerSpec
 
 /** An accepted client before the protocol takes it. */
-export interface Newcomer {
+export interface AcceptedClient {
   readonly endpoints: Endpoints
   /** Called when the client has logged in or disconnected. */
   readonly settled: () => void
@@ -60,7 +60,7 @@ type Client = { connection: ProtocolConnection | undefined; transport: SocketTra
 export class TcpListener {
   readonly #spec: ListenerSpec
   readonly #server: Server
-  readonly #reception: Reception
+  readonly #dependencies: ListenerDependencies
   readonly #refusals: RepeatedLines
   readonly #readBuffer = Buffer.allocUnsafeSlow(READ_BYTES)
   readonly #tls: TlsAcceptor | undefined
@@ -68,12 +68,13 @@ export class TcpListener {
   private constructor(options: ListenerOptions) {
     const { log, tls } = options
     this.#spec = options
-    this.#reception = options
+    this.#dependencies = options
     this.#refusals = new RepeatedLines(log)
     this.#server = createServer({ pauseOnConnect: true, noDelay: true, allowHalfOpen: false })
     this.#server.on('connection', (accepted) => this.#arrive(accepted))
     this.#server.on('drop', (facts) => log.warn('connection dropped at the listener', { peer: facts?.remoteAddress }))
-    this.#tls = tls && new TlsAcceptor(tls, log, (socket, newcomer, facts) => this.#begin(socket, newcomer, facts))
+    this.#tls =
+      tls && new TlsAcceptor(tls, log, (socket, acceptedClient, facts) => this.#begin(socket, acceptedClient, facts))
   }
 
   /** Resolves once the port accepts; rejects with the system's error (EADDRINUSE, EACCES, ...). */
@@ -113,7 +114,7 @@ export class TcpListener {
   }
 
   #arrive(accepted: Socket): void {
-    const { proxyTimeoutMs, preLoginLimiter } = this.#reception
+    const { proxyTimeoutMs, preLoginLimiter } = this.#dependencies
     const own = endpointsOf(accepted)
     if (own === undefined) {
       accepted.destroy() // The client has already disconnected.
@@ -125,7 +126,7 @@ export class TcpListener {
     }
     const settled = preLoginLimiter.admit(undefined)
     if (settled === undefined) {
-      this.#turnAway(accepted, own)
+      this.#refuse(accepted, own)
       return
     }
     accepted.once('close', settled)
@@ -140,42 +141,42 @@ export class TcpListener {
 
   /** `rest` is the input that was read together with the PROXY header. */
   #enter(accepted: Socket, endpoints: Endpoints, rest: Buffer): void {
-    const settled = this.#reception.preLoginLimiter.admit(endpoints.peerHost)
+    const settled = this.#dependencies.preLoginLimiter.admit(endpoints.peerHost)
     if (settled === undefined) {
-      this.#turnAway(accepted, endpoints)
+      this.#refuse(accepted, endpoints)
       return
     }
     accepted.once('close', settled)
-    const newcomer = { endpoints, settled }
-    if (this.#tls === undefined) this.#accept(accepted, newcomer, rest)
-    else this.#tls.accept(accepted, newcomer, rest)
+    const acceptedClient = { endpoints, settled }
+    if (this.#tls === undefined) this.#accept(accepted, acceptedClient, rest)
+    else this.#tls.accept(accepted, acceptedClient, rest)
   }
 
-  #turnAway(accepted: Socket, { peerHost, peerPort }: Endpoints): void {
+  #refuse(accepted: Socket, { peerHost, peerPort }: Endpoints): void {
     accepted.destroy()
     this.#refusals.warn('connection refused', `${peerHost}:${peerPort}`, 'too many unauthenticated connections')
   }
 
-  #accept(accepted: Socket, newcomer: Newcomer, rest: Buffer): void {
+  #accept(accepted: Socket, acceptedClient: AcceptedClient, rest: Buffer): void {
     const client: Client = { connection: undefined, transport: undefined }
     const socket = this.#withSharedBuffer(accepted, client)
     // The server counts `accepted` until it is closed.
     if (socket !== accepted) socket.once('close', () => accepted.destroy())
-    this.#connect(socket, client, newcomer, undefined)
+    this.#connect(socket, client, acceptedClient, undefined)
     if (rest.length > 0 && !socket.destroyed) this.#received(client, rest, rest.length)
     if (socket === accepted) this.#listenTo(socket, client)
     socket.resume()
   }
 
   /** Starts a connection after its TLS handshake. */
-  #begin(socket: Socket, newcomer: Newcomer, tls: TlsFacts): void {
+  #begin(socket: Socket, acceptedClient: AcceptedClient, tls: TlsFacts): void {
     const client: Client = { connection: undefined, transport: undefined }
-    this.#connect(socket, client, newcomer, tls)
+    this.#connect(socket, client, acceptedClient, tls)
     this.#listenTo(socket, client)
     socket.resume()
   }
 
-  #connect(socket: Socket, client: Client, { endpoints, settled }: Newcomer, tls: TlsFacts | undefined): void {
+  #connect(socket: Socket, client: Client, { endpoints, settled }: AcceptedClient, tls: TlsFacts | undefined): void {
     socket.setNoDelay(true)
     let failure: Error | undefined
     socket.on('error', (error) => {
@@ -183,8 +184,8 @@ export class TcpListener {
     })
     socket.on('close', () => client.connection?.transportClosed(failure))
     const facts = Object.freeze(tls === undefined ? endpoints : { ...endpoints, tls })
-    client.transport = new SocketTransport(socket, this.#reception.fence, facts, settled)
-    client.connection = this.#spec.protocol.accept(client.transport, this.#reception.broker)
+    client.transport = new SocketTransport(socket, this.#dependencies.fence, facts, settled)
+    client.connection = this.#spec.protocol.accept(client.transport, this.#dependencies.broker)
   }
 
   #listenTo(socket: Socket, client: Client): void {
@@ -192,7 +193,7 @@ export class TcpListener {
   }
 
   #received({ connection, transport }: Client, chunk: Buffer, bytes: number): void {
-    const { fence } = this.#reception
+    const { fence } = this.#dependencies
     transport?.countRead(bytes)
     if (!fence.holdsInput) {
       connection?.receive(chunk, bytes)
@@ -200,7 +201,7 @@ export class TcpListener {
     }
     const held = Buffer.from(chunk.subarray(0, bytes)) // The shared buffer is filled again after this call.
     transport?.holdReading()
-    const goOn = () => transport?.goOnReading()
+    const goOn = () => transport?.releaseReading()
     fence.waitWithInput(() => {
       connection?.receive(held, held.length)
       goOn()
@@ -230,7 +231,7 @@ export class TcpListener {
       Reflect.set(accepted, '_handle', null) // The new socket owns the handle now.
       return socket
     } catch (error) {
-      this.#reception.log.debug('shared read buffer unavailable: using data events', { reason: String(error) })
+      this.#dependencies.log.debug('shared read buffer unavailable: using data events', { reason: String(error) })
       return accepted
     }
   }

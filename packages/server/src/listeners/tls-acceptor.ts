@@ -6,7 +6,7 @@ import type { CertificateName } from '@warren/config'
 import type { Log } from '@warren/kernel'
 import type { CertificateReloader } from '@warren/platform'
 import { acceptedSocket, awaitHello, guardedOptions, guardTls, HandshakeQueue, tlsFacts } from '@warren/platform'
-import type { Newcomer } from './tcp-listener.ts'
+import type { AcceptedClient } from './tcp-listener.ts'
 
 export interface ListenerTls {
   readonly keeper: CertificateReloader
@@ -20,7 +20,7 @@ export class TlsAcceptor {
   readonly #handshakeMs: number
   readonly #log: Log
   readonly #unguard: () => void
-  readonly #newcomers = new WeakMap<Socket, Newcomer>()
+  readonly #acceptedClients = new WeakMap<Socket, AcceptedClient>()
   readonly #handshakes = new HandshakeQueue((accepted: Socket) => {
     if (!accepted.destroyed) this.#server.emit('connection', accepted)
   })
@@ -29,27 +29,27 @@ export class TlsAcceptor {
   constructor(
     { keeper, handshakeMs, userName }: ListenerTls,
     log: Log,
-    secured: (socket: TLSSocket, newcomer: Newcomer, facts: TlsFacts) => void,
+    secured: (socket: TLSSocket, acceptedClient: AcceptedClient, facts: TlsFacts) => void,
   ) {
     this.#handshakeMs = handshakeMs
     this.#log = log
     this.#server = createServer(guardedOptions(keeper, handshakeMs))
     this.#unguard = guardTls(this.#server, keeper, log, (accepted) => {
-      const { peerHost, peerPort } = this.#newcomers.get(accepted)?.endpoints ?? {}
+      const { peerHost, peerPort } = this.#acceptedClients.get(accepted)?.endpoints ?? {}
       return { address: `${peerHost}:${peerPort}`, headerBytes: accepted.bytesRead - accepted.readableLength }
     })
     this.#server.on('secureConnection', (socket) => {
       const accepted = acceptedSocket(socket)
-      const newcomer = accepted && this.#newcomers.get(accepted)
+      const acceptedClient = accepted && this.#acceptedClients.get(accepted)
       if (socket.destroyed) return
-      if (newcomer === undefined) socket.destroy()
-      else secured(socket, newcomer, tlsFacts(socket, userName))
+      if (acceptedClient === undefined) socket.destroy()
+      else secured(socket, acceptedClient, tlsFacts(socket, userName))
     })
   }
 
   /** `rest` is the input that was read together with the PROXY header. */
-  accept(accepted: Socket, newcomer: Newcomer, rest: Buffer): void {
-    this.#newcomers.set(accepted, newcomer)
+  accept(accepted: Socket, acceptedClient: AcceptedClient, rest: Buffer): void {
+    this.#acceptedClients.set(accepted, acceptedClient)
     // The socket has no other error listener until its handshake begins, and an unhandled error would end the process.
     accepted.on('error', () => undefined)
     if (rest.length > 0) {
@@ -58,7 +58,7 @@ export class TlsAcceptor {
       return
     }
     const silent = (): void => {
-      const { peerHost, peerPort } = newcomer.endpoints
+      const { peerHost, peerPort } = acceptedClient.endpoints
       this.#log.debug('connection closed before a byte was sent', { address: `${peerHost}:${peerPort}` })
     }
     awaitHello(accepted, this.#handshakeMs, { spoken: () => this.#handshakes.add(accepted), silent })

@@ -17,7 +17,7 @@ const contacts = ['b', 'c'].map((host) => ({
 }))
 const disc = newIdentity('rabbit@a' as NodeName, 'disc', contacts)
 const ram = newIdentity('rabbit@a' as NodeName, 'ram', contacts)
-const GONE: PeerState = { kind: 'silent', reason: 'refused', isThere: false }
+const GONE: PeerState = { kind: 'silent', reason: 'refused', responds: false }
 const RUNS: PeerState = { kind: 'member', address: { host: 'c', clusterPort: 25672 }, isRunning: true }
 let files: ForcedStartFiles
 let running: string[]

@@ -7,12 +7,12 @@ import { formCluster } from '../formation/form-cluster.ts'
 import type { PeerState } from '../formation/formation-rules.ts'
 import { discoverPeers } from '../formation/peer-discovery.ts'
 import { type Identity, isBlank } from './identity.ts'
-import type { IdentityKeeper } from './identity-keeper.ts'
+import type { IdentityStore } from './identity-store.ts'
 import { askToJoin } from './membership-requests.ts'
 
 interface FormingNode {
   readonly config: Config
-  readonly identity: IdentityKeeper
+  readonly identity: IdentityStore
   readonly member: (identity: Identity) => LocalMember
   readonly interNode: { readonly control: ControlLanes }
   /** Never rejects. */

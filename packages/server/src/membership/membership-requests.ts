@@ -16,7 +16,7 @@ import { fail, type NodeId, type NodeName, ok, type Result } from '@warren/kerne
 import type { JoinRefusal, ResetRefusal, UpdateContactsRefusal } from '@warren/operations'
 import { findNode } from '@warren/rpc/client'
 import { type Identity, newIdentity } from './identity.ts'
-import type { IdentityKeeper } from './identity-keeper.ts'
+import type { IdentityStore } from './identity-store.ts'
 
 type Lanes = Pick<ControlLanes, 'ask'>
 
@@ -36,7 +36,7 @@ export async function leave(lanes: Lanes, identity: Identity): Promise<Result<vo
 /** Replaces the stored contacts with the members that `seed` lists. */
 export async function updateContacts(
   lanes: Lanes,
-  identity: IdentityKeeper,
+  identity: IdentityStore,
   seed: NodeName,
 ): Promise<Result<void, UpdateContactsRefusal>> {
   const location = await findNode(seed)

@@ -10,7 +10,7 @@ import type { ChangeRoleRefusal, JoinRefusal, ResetRefusal, UpdateContactsRefusa
 import { resolves } from '@warren/platform'
 import { findNode } from '@warren/rpc/client'
 import { type Identity, newIdentity } from './identity.ts'
-import type { IdentityKeeper } from './identity-keeper.ts'
+import type { IdentityStore } from './identity-store.ts'
 import { type InterNode, localMember } from './inter-node.ts'
 import { join, joinAny, leave, updateContacts } from './membership-requests.ts'
 
@@ -23,11 +23,11 @@ interface OwnMembershipOptions {
 export class OwnMembership {
   readonly #options: OwnMembershipOptions
   readonly #name: NodeName
-  readonly #identity: IdentityKeeper
+  readonly #identity: IdentityStore
   /** The identity and seeds of the last join attempt, which may have succeeded although its response was lost. */
   #joining: { readonly seeds: readonly string[]; readonly identity: Identity } | undefined = undefined
 
-  constructor(options: OwnMembershipOptions, identity: IdentityKeeper) {
+  constructor(options: OwnMembershipOptions, identity: IdentityStore) {
     this.#options = options
     this.#name = options.config.nodeName
     this.#identity = identity

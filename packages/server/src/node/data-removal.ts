@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { LOCK_FILE } from '@warren/node-files'
 import type { NodeDisk } from '@warren/platform'
 import { IDENTITY_FILE } from '../membership/identity.ts'
-import type { IdentityFiles } from '../membership/identity-keeper.ts'
+import type { IdentityFiles } from '../membership/identity-store.ts'
 
 /** In the data directory. A detached node has no terminal to log to. */
 export const DETACHED_LOG_FILE = 'warren.log'

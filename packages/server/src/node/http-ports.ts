@@ -28,7 +28,7 @@ interface HttpPorts {
   close(): void
 }
 
-interface Wish {
+interface PortSpec {
   /** The description in listener lists and errors. */
   readonly purpose: string
   readonly protocol: string
@@ -102,8 +102,9 @@ export async function openHttpPorts(
       }),
   }
   // As in RabbitMQ, configuring only a TLS port disables the plain one, so that passwords are not sent in clear.
-  const plain = (port: Wish['asked'], secured: TlsPort | undefined) => (secured === undefined ? port : (port ?? 'none'))
-  const wishes: Wish[] = [
+  const plain = (port: PortSpec['asked'], secured: TlsPort | undefined) =>
+    secured === undefined ? port : (port ?? 'none')
+  const specs: PortSpec[] = [
     {
       ...api,
       flag: '--http-port',
@@ -123,9 +124,9 @@ export async function openHttpPorts(
     ...secured(metrics, metricsTls, 'prometheus.ssl.port', log),
   ]
   const closings: (() => void)[] = []
-  const connectionsMax = httpSocketsMax(wishes.filter(({ asked }) => asked !== 'none').length)
-  for (const wish of wishes) {
-    const opened = await open(wish, log, { handshakeMs: config.tlsHandshakeMs, connectionsMax })
+  const connectionsMax = httpSocketsMax(specs.filter(({ asked }) => asked !== 'none').length)
+  for (const spec of specs) {
+    const opened = await open(spec, log, { handshakeMs: config.tlsHandshakeMs, connectionsMax })
     if (opened === undefined) continue
     closings.push(opened.close)
     listeners.push(opened.listener)
@@ -139,11 +140,11 @@ export async function openHttpPorts(
 
 /** The TLS variant of a listener, if configured. Throws with a text for the operator if its files are unusable. */
 function secured(
-  plain: Pick<Wish, 'purpose' | 'protocol' | 'listen'>,
+  plain: Pick<PortSpec, 'purpose' | 'protocol' | 'listen'>,
   port: TlsPort | undefined,
   flag: string,
   log: Log,
-): readonly Wish[] {
+): readonly PortSpec[] {
   if (port === undefined) return []
   const { purpose, protocol, listen } = plain
   const certificates = new CertificateReloader({ config: port.tls, purpose, log })
@@ -158,11 +159,11 @@ interface Opened {
 
 /** Undefined if the listener is disabled, or if its default port is in use. */
 async function open(
-  wish: Wish,
+  spec: PortSpec,
   log: Log,
   { handshakeMs, connectionsMax }: { readonly handshakeMs: number; readonly connectionsMax: number },
 ): Promise<Opened | undefined> {
-  const { purpose, protocol, flag, asked, preset, host, certificates } = wish
+  const { purpose, protocol, flag, asked, preset, host, certificates } = spec
   if (asked === 'none') return undefined
   const port = asked ?? preset
   const place = {
@@ -172,7 +173,7 @@ async function open(
     ...(certificates === undefined ? {} : { tls: httpsOptions(certificates, handshakeMs, log) }),
   }
   try {
-    const server = await openWhenFree({ host, port, log }, () => wish.listen(place))
+    const server = await openWhenFree({ host, port, log }, () => spec.listen(place))
     const close = () => {
       server.close()
       certificates?.close()

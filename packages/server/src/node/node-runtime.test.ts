@@ -90,7 +90,7 @@ async function open(settings = '', contacts: readonly Peer[] = []): Promise<void
       await rm(join(directory, 'raft'), { recursive: true, force: true })
     },
     onMembers: () => undefined,
-    probePeer: async () => ({ kind: 'silent', reason: '', isThere: false }),
+    probePeer: async () => ({ kind: 'silent', reason: '', responds: false }),
     interNode: {
       control: endpoint.control,
       data: endpoint.data,

@@ -40,7 +40,7 @@ import type { PeerState } from '../formation/formation-rules.ts'
 import { askForcedStart, type ForcedStartFiles, takeForcedStart } from '../membership/forced-start.ts'
 import { formNode } from '../membership/form-node.ts'
 import { type Identity, isBlank } from '../membership/identity.ts'
-import { type IdentityFiles, IdentityKeeper, type LeftHistory } from '../membership/identity-keeper.ts'
+import { type IdentityFiles, IdentityStore, type LeftHistory } from '../membership/identity-store.ts'
 import { type InterNode, localMember } from '../membership/inter-node.ts'
 import { OwnMembership } from '../membership/own-membership.ts'
 import { takeOwnName } from '../membership/rename.ts'
@@ -79,12 +79,12 @@ export class NodeRuntime implements NodeControl {
   readonly settings: RunningSettings
   readonly hashPassword = hashPassword
   readonly #options: NodeRuntimeOptions
-  readonly #identity: IdentityKeeper
+  readonly #identity: IdentityStore
   readonly #membership: OwnMembership
   #state: AppLife = { kind: 'stopped' }
   /** The last queued state change. */
   #last: Promise<unknown> = Promise.resolve()
-  readonly #told = new EventEmitter().setMaxListeners(0)
+  readonly #events = new EventEmitter().setMaxListeners(0)
   #hasFailed = false
   #hasRun = false
   /** The number of stop requests so far. */
@@ -92,7 +92,7 @@ export class NodeRuntime implements NodeControl {
 
   constructor(options: NodeRuntimeOptions) {
     this.#options = options
-    this.#identity = new IdentityKeeper(options, options.identity)
+    this.#identity = new IdentityStore(options, options.identity)
     this.#membership = new OwnMembership(options, this.#identity)
     this.name = options.config.nodeName
     this.cookie = options.cookie
@@ -212,7 +212,7 @@ export class NodeRuntime implements NodeControl {
 
   awaitRunning(timeoutMs: number): Promise<AppState> {
     if (this.appState === 'running') return Promise.resolve('running')
-    const running = once(this.#told, RUNNING, { signal: AbortSignal.timeout(timeoutMs) })
+    const running = once(this.#events, RUNNING, { signal: AbortSignal.timeout(timeoutMs) })
     return running.then(
       () => 'running',
       () => this.appState,
@@ -296,7 +296,7 @@ export class NodeRuntime implements NodeControl {
     const application = started.value
     const control = new RunningApp({ application, incarnation, self: this.id, answerPeer: this.#options.answerPeer })
     this.#state = { kind: 'running', application, control }
-    this.#told.emit(RUNNING)
+    this.#events.emit(RUNNING)
     takeOwnName(application.metadata, this.name, log)
     return ok(undefined)
   }
@@ -340,7 +340,7 @@ export class NodeRuntime implements NodeControl {
 
   /** `PartitionHandler` handles the other partition events. */
   #onPartition(event: PartitionEvent, service: MetadataService): void {
-    if (event.kind === 'resumed') this.#told.emit(RUNNING)
+    if (event.kind === 'resumed') this.#events.emit(RUNNING)
     if (event.kind !== 'superseded') return
     this.#options.log.warn('node is on the losing side of a partition: restarting the application', {
       node: this.name,

@@ -13,10 +13,10 @@ import { CertificateReloader, type LogControl, type LoopMonitor, type NodeNames,
 import { type ControlHandler, Cookie, type Json, PeerEndpoint, type TlsIdentity } from '@warren/rpc'
 import { AuditLog } from '../auditing/audit-log.ts'
 import { probePeer } from '../formation/peer-probe.ts'
-import { CookieKeeper } from '../membership/cookie-keeper.ts'
 import { type Identity, newIdentity, readIdentity, writeIdentity } from '../membership/identity.ts'
-import type { IdentityFiles } from '../membership/identity-keeper.ts'
+import type { IdentityFiles } from '../membership/identity-store.ts'
 import type { InterNode } from '../membership/inter-node.ts'
+import { NodeCookie } from '../membership/node-cookie.ts'
 import { RunningSettings } from '../operator/running-settings.ts'
 import { openHttpPorts } from './http-ports.ts'
 import { applyConfiguredTopology } from './load-definitions.ts'
@@ -69,7 +69,7 @@ export async function openNode(dependencies: NodeDependencies): Promise<OpenNode
     environment: describeConfig(config),
     loopMonitor,
     otherListeners,
-    cookie: new CookieKeeper(cookie, keeper),
+    cookie: new NodeCookie(cookie, keeper),
     wipe,
     forgetRaft,
     onEnd,
@@ -157,7 +157,7 @@ async function openEndpoint(
   }
 }
 
-type Wishes = Pick<Config, 'nodeName' | 'backends' | 'defaultPassword' | 'definitionsFile' | 'httpAnswers'>
+type SetupConfig = Pick<Config, 'nodeName' | 'backends' | 'defaultPassword' | 'definitionsFile' | 'httpAnswers'>
 
 const GUEST_PASSWORD = 'guest'
 
@@ -167,7 +167,7 @@ const GUEST_PASSWORD = 'guest'
  */
 function invite(
   node: NodeControl,
-  config: Wishes,
+  config: SetupConfig,
   { listeners, log }: { readonly listeners: readonly ListenerSnapshot[]; readonly log: Log },
 ): SetupLink | undefined {
   const app = node.app()

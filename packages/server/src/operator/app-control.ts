@@ -31,9 +31,9 @@ import { BACKGROUND_TIMERS } from '@warren/platform'
 import type { Json } from '@warren/rpc'
 import { type Application, awaited } from '../application/application.ts'
 import { nodeTotals } from './node-totals.ts'
-import { PeerSilences } from './peer-silences.ts'
 import { sightOf } from './queue-sight.ts'
 import { scrapedFacts } from './scraped-facts.ts'
+import { UnreachablePeers } from './unreachable-peers.ts'
 
 /** The request type of ctl queries between members. */
 const CTL_REQUEST = 'ctl'
@@ -53,13 +53,13 @@ export class RunningApp implements AppControl {
   readonly taken = new TakenMessages(this.timers)
   readonly #application: Application
   readonly #self: NodeId
-  readonly #silences: PeerSilences
+  readonly #unreachablePeers: UnreachablePeers
 
   constructor({ application, incarnation, self, answerPeer }: RunningAppOptions) {
     this.incarnation = incarnation
     this.#application = application
     this.#self = self
-    this.#silences = new PeerSilences(application.metadata, Date.now)
+    this.#unreachablePeers = new UnreachablePeers(application.metadata, Date.now)
     application.metadata.handle(CTL_REQUEST, (_from, payload, answer) => {
       // Parsing the query, answering it and encoding a very large answer may all throw.
       const asked = async () => JSON.stringify(await answerPeer(JSON.parse(Buffer.from(payload).toString()) as Json))
@@ -105,7 +105,7 @@ export class RunningApp implements AppControl {
   view(): NodeView {
     const { leader, members, isPaused, servesAlone, quorumAdvice } = this.#application.metadata.status()
     const missed = members.flatMap(({ record, reachable }) => {
-      const sinceMs = reachable ? undefined : this.#silences.sinceMs(record.id)
+      const sinceMs = reachable ? undefined : this.#unreachablePeers.sinceMs(record.id)
       return sinceMs === undefined ? [] : [[record.name, sinceMs] as const]
     })
     return {

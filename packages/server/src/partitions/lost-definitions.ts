@@ -18,7 +18,7 @@ export async function rememberDefinitions(disk: Disk, metadata: Metadata): Promi
 }
 
 /** Runs before the node is announced. Rejects with a text for the operator if the cluster is unavailable. */
-export async function makeDefinitionsAgain(disk: Disk, access: MetadataService, log: Log): Promise<void> {
+export async function restoreLostDefinitions(disk: Disk, access: MetadataService, log: Log): Promise<void> {
   const bytes = await disk.readFile(FILE)
   if (bytes === undefined) return
   const options = { access, bytes, log, timers: NODE_TIMERS, isOver: () => false }

@@ -72,7 +72,7 @@ export class PartitionHandler {
 }
 
 /** After a freeze, the other nodes are reconnected within this time. */
-const HEARD_MS = 3_000
+const RECONNECT_MS = 3_000
 
 interface FenceOptions {
   readonly self: LocalMember
@@ -93,9 +93,9 @@ export function openFence(metadata: MetadataService, { self, config, log }: Fenc
       new Promise((resolve) => {
         metadata.barrier((error) => {
           const record = metadata.metadata.member(self.id)
-          const isWhoItWas = record?.running === true && record.incarnation === self.incarnation
-          if (error === undefined) resolve(isWhoItWas)
-          else setTimeout(() => resolve(isWhoItWas && metadata.status().servesAlone), HEARD_MS) // There is no majority to ask.
+          const isSameIncarnation = record?.running === true && record.incarnation === self.incarnation
+          if (error === undefined) resolve(isSameIncarnation)
+          else setTimeout(() => resolve(isSameIncarnation && metadata.status().servesAlone), RECONNECT_MS) // There is no majority to ask.
         })
       }),
     log: log.scope('cluster'),

@@ -205,7 +205,7 @@ export class Application {
     })
   }
 
-  /** As the server's IdentityKeeper. */
+  /** As the server's IdentityStore. */
   #remember(members: readonly Peer[]): void {
     const { identity } = this.#options
     const { now } = identity

@@ -21,7 +21,7 @@ export interface LeftHistory {
   readonly partedOf: (uid: QueueUid) => readonly PartedMirror[]
 }
 
-export class IdentityKeeper {
+export class IdentityStore {
   readonly #files: IdentityFiles
   #now: Identity
   #write: Promise<void> = Promise.resolve()

@@ -8,7 +8,7 @@ import type { Cookie } from '@warren/rpc'
 
 const OWNER_ONLY = 0o400
 
-export class CookieKeeper implements CookieControl {
+export class NodeCookie implements CookieControl {
   readonly #cookie: Cookie
   readonly #file: string
   readonly #isGiven: boolean

@@ -2,7 +2,7 @@
 import type { MetadataAccess } from '@warren/cluster'
 import type { NodeId } from '@warren/kernel'
 
-export class PeerSilences {
+export class UnreachablePeers {
   readonly #sinceMs = new Map<NodeId, number>()
 
   /** Listens for as long as `service` runs. */
