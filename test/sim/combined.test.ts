@@ -5,7 +5,7 @@ import { seedsFrom } from './seeds.ts'
 test.each([...seedsFrom(1, 16)])(
   'combined queue features keep every confirmed message and its order: seed %i',
   async (seed) => {
-    await new CombinedRun(seed).run()
+    expect((await new CombinedRun(seed).run())['confirmed']).toBeGreaterThan(0)
   },
 )
 
