@@ -1,5 +1,6 @@
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
+import { createServer as createHttpServer } from 'node:http'
 import { createServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { getCACertificates, setDefaultCACertificates } from 'node:tls'
@@ -46,4 +47,29 @@ test.each([
     definitions: { ok: false, error: expect.stringContaining(reason) },
     logins: [],
   })
+})
+
+/** Imports definitions through a redirect with this status, and records the methods that reached its target. */
+async function defineThrough(status: number) {
+  const methods: (string | undefined)[] = []
+  const server = createHttpServer((request, response) => {
+    if (request.url === '/moved') methods.push(request.method)
+    else response.writeHead(status, { location: '/moved' })
+    response.end('{}')
+  })
+  onTestFinished(() => void server.close())
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const broker = RabbitmqApi.at(`http://127.0.0.1:${(server.address() as AddressInfo).port}`)
+  return { result: broker.ok ? await broker.value.define({ queues: [] }) : broker, methods }
+}
+
+test.each([301, 302, 303])('an import fails if a redirect with status %d would turn it into a GET', async (status) => {
+  expect(await defineThrough(status)).toEqual({
+    result: { ok: false, error: expect.stringContaining(`refused a redirect (status ${status})`) },
+    methods: [],
+  })
+})
+
+test('an import follows a redirect that keeps the method', async () => {
+  expect(await defineThrough(308)).toEqual({ result: { ok: true, value: undefined }, methods: ['POST'] })
 })

@@ -76,6 +76,7 @@ export class RabbitmqApi {
     timeoutMs: ANSWER_MS,
     bodyBytesMax: ANSWER_BYTES_MAX,
     keepAlive: false,
+    requiresSameMethod: true,
   })
 
   constructor(address: ApiAddress) {

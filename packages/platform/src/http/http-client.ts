@@ -24,6 +24,8 @@ interface HttpOptions {
   readonly bodyBytesMax: number
   /** Default: true. Otherwise a redirect is returned like any other response. */
   readonly followsRedirects?: boolean
+  /** Default: false. If true, a redirect that would turn a request with a body into a GET is an error. */
+  readonly requiresSameMethod?: boolean
   /** Default: true. Otherwise the client holds no connection between requests and need not be closed. */
   readonly keepAlive?: boolean
 }
@@ -83,7 +85,7 @@ export class HttpClient {
 
   /** Rejects with an HttpError. Its message never contains the URL, which may hold credentials. */
   async request(address: string, first: HttpRequest = {}): Promise<HttpResponse> {
-    const { timeoutMs, followsRedirects = true } = this.#options
+    const { timeoutMs, followsRedirects = true, requiresSameMethod = false } = this.#options
     const signal = AbortSignal.timeout(timeoutMs)
     let unread: IncomingMessage | undefined
     try {
@@ -95,6 +97,10 @@ export class HttpClient {
         unread = undefined
         const { status, headers } = response
         if (!followsRedirects || !REDIRECTS.includes(status) || headers.location === undefined) return response
+        if (requiresSameMethod && request.body !== undefined && REDIRECTS_TO_GET.includes(status))
+          throw new Error(
+            `refused a redirect (status ${status}) that would turn a write into a GET: use the final address`,
+          )
         const next = redirectTarget(url, headers.location)
         request = redirectedRequest(request, status, url, next)
         url = next
