@@ -23,6 +23,8 @@ test.each<[string, Given | string]>([
   ],
   ['amqp_client.ssl_options.cacertfile', 'amqp_client.ssl_options.cacertfile = /ca.pem'],
   ['amqp_client.ssl_options.versions.1', 'amqp_client.ssl_options.versions.1 = tlsv1.3'],
+  ['amqp_client.ssl_options.verify_fun', advanced('{amqp_client, [{ssl_options, [{verify_fun, {fun m:f/3, []}}]}]}')],
+  ['amqp_client.ssl_options.partial_chain', advanced('{amqp_client, [{ssl_options, [{partial_chain, fun m:f/1}]}]}')],
   ['ssl_options.peer_verification', `${TLS_LINES}\nssl_options.peer_verification = verify_peer`],
   ['-proto_dist', flags('-pa /ssl -proto_dist inet_tls')],
   ['-config', flags('-config /etc/other')],

@@ -45,9 +45,10 @@ export const HAZARDS: readonly Hazard[] = [
     consequence: 'accept clients without checking their certificates. Set verify instead',
   },
   {
-    key: /^amqp_client\.ssl_options\.(?:cacertfile|cacerts|crl_check|versions|ciphers)(?:\.|$)/,
+    key: /^amqp_client\.ssl_options\.(?:cacertfile|cacerts|verify_fun|partial_chain|crl_check|versions|ciphers)(?:\.|$)/,
     harmless: OFF,
-    settings: '`cacertfile`, `crl_check`, `versions` and `ciphers` in `amqp_client.ssl_options`',
+    settings:
+      '`cacertfile`, `verify_fun`, `partial_chain`, `crl_check`, `versions` and `ciphers` in `amqp_client.ssl_options`',
     consequence: 'let shovels and federation links connect to brokers that it rejects. Give cacertfile in their URIs',
   },
   {
