@@ -50,3 +50,13 @@ test('a limit in a policy that may match the new name or type is reported as a l
   expect(losses({ type: 'quorum' }, policy('.*', 'quorum_queues'), policy('.*', 'classic_queues'))).toHaveLength(1)
   expect(losses({ forgets: true }, policy('.*', 'all'))).toEqual([])
 })
+
+test('a new or shorter expiry is reported as a loss, unless the queue is empty', () => {
+  const draft: Draft = { ...before, rows: [priorities, { id: 1, name: 'x-expires', kind: 'count', text: '5000' }] }
+  const losses = (facts: Partial<Queue>) => change({ ...queue, ...facts }, before, draft).losses
+  expect(losses({})).toEqual(['The queue will be deleted with its messages after 5000 ms without use'])
+  expect(losses({ arguments: { 'x-expires': 9000 } })).toHaveLength(1)
+  expect(losses({ arguments: { 'x-expires': 5000 } })).toEqual([])
+  expect(losses({ effective_policy_definition: { expires: 1000 } })).toEqual([])
+  expect(losses({ messages: 0 })).toEqual([])
+})

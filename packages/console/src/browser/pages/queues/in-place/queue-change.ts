@@ -18,7 +18,7 @@ export interface QueueChange {
   readonly ctl: readonly string[]
   /** A validation error that blocks submitting. */
   readonly problem: string | undefined
-  /** Describes the messages that the change would drop immediately. */
+  /** Describes the messages that the change would drop, immediately or when the queue expires. */
   readonly losses: readonly string[]
 }
 
@@ -82,12 +82,21 @@ function lossesOf(queue: Queue, rules: Table): readonly string[] {
     'max-length': rules['x-max-length'],
     'max-length-bytes': rules['x-max-length-bytes'],
   }
-  return excessOf(queue, limits).map((what) => `${what} will be dropped, oldest first`)
+  const dropped = excessOf(queue, limits).map((what) => `${what} will be dropped, oldest first`)
+  return [...dropped, ...expiryOf(queue, rules['x-expires'])]
 }
 
 function lossesBy({ name, definition }: Policy, queue: Queue, rules: Table): readonly string[] {
   const limits = { ...definition, overflow: rules['x-overflow'] ?? definition['overflow'] }
-  return excessOf(queue, limits).map((what) => `${what} will be dropped if the policy ${name} applies`)
+  const dropped = excessOf(queue, limits).map((what) => `${what} will be dropped`)
+  return [...dropped, ...expiryOf(queue, definition['expires'])].map((loss) => `${loss} if the policy ${name} applies`)
+}
+
+/** As for a policy, only a queue that may hold messages and that expires sooner than before is reported. */
+function expiryOf(queue: Queue, expiresMs: Table[string] | undefined): readonly string[] {
+  const current = [queue.arguments?.['x-expires'], queue.effective_policy_definition?.['expires']]
+  if (!isKnown(expiresMs) || queue.messages === 0 || current.some((ms) => isKnown(ms) && ms <= expiresMs)) return []
+  return [`The queue will be deleted with its messages after ${expiresMs} ms without use`]
 }
 
 /**
