@@ -28,9 +28,10 @@ interface FindingProps {
   /** Omits the object's name, on the object's own page. */
   readonly isOwn?: boolean
   readonly consequences?: readonly Finding[]
+  readonly canMute?: boolean
 }
 
-function FindingNotice({ finding, isOwn = false, consequences = [] }: FindingProps): JSX.Element {
+function FindingNotice({ finding, isOwn = false, consequences = [], canMute = true }: FindingProps): JSX.Element {
   const { severity, object, since } = finding
   const { title, advice } = findingText(finding)
   const place = pathOf(finding)
@@ -63,7 +64,7 @@ function FindingNotice({ finding, isOwn = false, consequences = [] }: FindingPro
       {advice === '' ? undefined : (
         <>
           <Name text={advice} /> <Offer finding={finding} place={place} />
-          <MuteButton finding={finding} />
+          {canMute ? <MuteButton finding={finding} /> : null}
           <Consequences findings={consequences} />
         </>
       )}
@@ -170,8 +171,8 @@ export function Attention(): JSX.Element | null {
 
 function Group({ incidents }: { readonly incidents: readonly Incident[] }): JSX.Element {
   const rest = incidents.slice(SHOWN_MAX)
-  const all = incidents.map(({ cause, consequences }) => (
-    <FindingNotice key={JSON.stringify([cause.code, cause.object])} finding={cause} consequences={consequences} />
+  const all = incidents.map(({ cause, ...details }) => (
+    <FindingNotice key={JSON.stringify([cause.code, cause.object])} finding={cause} {...details} />
   ))
   return (
     <>

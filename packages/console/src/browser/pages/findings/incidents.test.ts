@@ -41,3 +41,9 @@ test('a queue that is missing several nodes appears under each of them', () => {
   const findings = [ofQueue('orders', 'not_served', { missing: ['b', 'c'] })]
   expect(summary(findings)).toEqual(['b error orders', 'c error orders'])
 })
+
+test('a muted node that makes queues unavailable cannot be muted again', () => {
+  const unavailable = ofQueue('single', 'not_served', { missing: ['b'] })
+  expect(incidentsOf([unavailable, DOWN])).toMatchObject([{ canMute: true }])
+  expect(incidentsOf([unavailable])).toMatchObject([{ cause: { severity: 'error' }, canMute: false }])
+})

@@ -4,6 +4,8 @@ import type { Finding } from '@warren/operations/types'
 export interface Incident {
   readonly cause: Finding
   readonly consequences: readonly Finding[]
+  /** False if muting the cause would not hide the incident. Default: true. */
+  readonly canMute?: boolean
 }
 
 /** Keeps the order of `findings`, with the nodes first. An incident is as severe as its worst consequence. */
@@ -21,7 +23,9 @@ export function incidentsOf(findings: readonly Finding[]): readonly Incident[] {
       facts: {},
     }
     const hasError = consequences.some(({ severity }) => severity === 'error')
-    return { cause: hasError ? { ...down, severity: 'error' } : down, consequences }
+    // A muted node is still inferred from its unavailable queues, because its mute does not cover them.
+    const canMute = downs.has(name) || !hasError
+    return { cause: hasError ? { ...down, severity: 'error' } : down, consequences, canMute }
   })
   const others = findings.filter((finding) => finding.code !== 'node_down' && missingNodes(finding).length === 0)
   return [...outages, ...others.map((cause) => ({ cause, consequences: [] }))]
