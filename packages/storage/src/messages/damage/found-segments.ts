@@ -1,11 +1,12 @@
 /** Maps the files of a message log to segments. Segments are retired oldest first, so their ids have no gap. */
-import type { Log } from '@warren/kernel'
+import type { DiskFile, Log } from '@warren/kernel'
 import type { Crc32 } from '../../block.ts'
 import { CorruptLogError } from '../../corrupt-log-error.ts'
 import { encodeFileHeader, FILE_HEADER_BYTES, type FileHeader, parseFileHeader } from '../../file-header.ts'
 import { type Segment, segmentOf } from '../segments/segment.ts'
 import { type SegmentFile, type SegmentFiles, sync, write } from '../segments/segment-files.ts'
 import { findLostHeader } from './lost-header.ts'
+import { logGap, readAround } from './unreadable-sectors.ts'
 
 interface SegmentSearch {
   readonly files: SegmentFiles
@@ -44,15 +45,21 @@ export async function findSegments(search: SegmentSearch): Promise<Segment[]> {
 }
 
 async function readHeaders(search: SegmentSearch) {
-  const { files, nodeId, crc32 } = search
+  const { files, nodeId, crc32, log } = search
   const headers = new Map<SegmentFile, FileHeader>()
   const unused: SegmentFile[] = []
   /** The value is the reason why the header is invalid, or undefined if it is all zero. */
   const headerless = new Map<SegmentFile, string | undefined>()
+  const unreadable = new Set<SegmentFile>()
   for (const name of await files.list()) {
     const file = await files.openFile(name)
     const sector = Buffer.alloc(FILE_HEADER_BYTES)
-    const parsed = parseFileHeader('segment', sector.subarray(0, (await file.handle?.read(sector, 0)) ?? 0), crc32)
+    // The file has just been opened.
+    const bytes = await readAround(file.handle as DiskFile, sector, 0, (...gap) => {
+      unreadable.add(file)
+      logGap(log, name)(...gap)
+    })
+    const parsed = parseFileHeader('segment', sector.subarray(0, bytes), crc32)
     if (parsed.kind !== 'valid') headerless.set(file, parsed.kind === 'invalid' ? parsed.reason : undefined)
     else if (parsed.header.isSpill) unused.push(file)
     else if (parsed.header.nodeId === nodeId) headers.set(file, parsed.header)
@@ -61,7 +68,12 @@ async function readHeaders(search: SegmentSearch) {
   for (const [file, reason] of headerless) {
     const facts = { file, isZeroed: reason === undefined, hasSummary: files.hasSummary(file) }
     const header = await findLostHeader(facts, { whole: [...headers.values()], nodeId, crc32 })
-    if (header !== undefined) headers.set(file, await writeAgain(file, header, search))
+    if (unreadable.has(file)) {
+      // The file may be in use, so it must not be recycled like one whose header is really zero.
+      if (header === undefined) throw new CorruptLogError(file.name, 0, 'the header cannot be read or rebuilt')
+      // The header is not written again: a write to part of an unreadable OS page fails too.
+      headers.set(file, header)
+    } else if (header !== undefined) headers.set(file, await writeAgain(file, header, search))
     else if (reason === undefined) unused.push(file)
     else throw new CorruptLogError(file.name, 0, reason)
   }

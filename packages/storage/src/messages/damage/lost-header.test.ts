@@ -114,3 +114,31 @@ test('the oldest file is missed when somebody has removed it', async () => {
   expect(start.lines).toEqual([`message log segment missing: its messages are lost ${names[0]}`])
   expect(start.indexes.at(-1)).toBe(COUNT)
 })
+
+test.each([0, 1, 3])('an unreadable first page of segment %d costs only the messages in it', async (place) => {
+  const { disk, log, names } = await filled()
+  await log.close()
+  const name = names[place] as string
+  disk.isUnreadable = (file, from) => file === name && from < 4096
+  const start = await open(disk, 99)
+  expect(start.indexes.length).toBeGreaterThanOrEqual(COUNT - 4)
+  expect(start.lines).toContain(`message log read failed: treating the unreadable range as damaged ${name}`)
+})
+
+test('a file whose header can be neither read nor rebuilt is not recycled', async () => {
+  const { disk, log } = await filled(10)
+  await log.close()
+  disk.isUnreadable = (file, from) => file.endsWith('segment') && from < 4096
+  await expect(open(disk, 99)).rejects.toThrow('the header cannot be read or rebuilt')
+  disk.isUnreadable = () => false
+  expect((await open(disk, 99)).indexes).toHaveLength(10)
+})
+
+test('a bad sector in a spare file does not stop the start', async () => {
+  const { disk, log } = await filled(10)
+  await log.close()
+  const spare = 'messages-000099.segment'
+  disk.files.set(spare, Buffer.alloc(SIZES.segmentBytes))
+  disk.isUnreadable = (file, from, to) => file === spare && from < 12_288 && to > 8192
+  expect((await open(disk, 99)).indexes).toHaveLength(10)
+})

@@ -12,6 +12,7 @@ import { claimedSalt, FILE_HEADER_BYTES, type FileHeader } from '../../file-head
 import { NO_PAUSE } from '../../pause.ts'
 import { segmentOf } from '../segments/segment.ts'
 import type { SegmentFile } from '../segments/segment-files.ts'
+import { readAround } from './unreadable-sectors.ts'
 
 /** Every start searches this much of each spare file too, which takes a millisecond or two. */
 const SEARCH_BYTES = 4 * 1024 * 1024
@@ -37,7 +38,8 @@ export async function findLostHeader(
 ): Promise<FileHeader | undefined> {
   if (file.handle === undefined || file.bytes <= FILE_HEADER_BYTES) return undefined
   const buffer = Buffer.allocUnsafeSlow(Math.min(file.bytes, SEARCH_BYTES))
-  const bytes = buffer.subarray(0, await file.handle.read(buffer, 0))
+  // Unreadable ranges are logged later, if the file turns out to be a segment.
+  const bytes = buffer.subarray(0, await readAround(file.handle, buffer, 0, () => {}))
   const ids = new Set(whole.map(({ id }) => id))
   const oldest = whole.reduce((least, { id }) => Math.min(least, id), Number.POSITIVE_INFINITY)
   const salts = new Set(whole.map(({ salt }) => salt))
