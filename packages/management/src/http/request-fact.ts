@@ -19,5 +19,9 @@ export function requestFact(
   user: string,
 ): RequestFact | undefined {
   if (['GET', 'HEAD', 'OPTIONS'].includes(method)) return undefined
-  return { user, peer: socket.remoteAddress ?? '', method, path: loggedTarget(url).replace(/\?.*/, ''), status }
+  const sent = loggedTarget(url).replace(/\?.*/, '')
+  // With `escaped_dots`, the client has appended two dots to each name that consists only of dots.
+  const isEscaped = new URLSearchParams(/\?[^#]*/.exec(url)?.[0]).get('escaped_dots') === 'true'
+  const path = isEscaped ? sent.replace(/(?<=\/)\.\.(?=\.+(?:\/|$))/g, '') : sent
+  return { user, peer: socket.remoteAddress ?? '', method, path, status }
 }
