@@ -191,7 +191,8 @@ export class Api {
     const call: Call = {
       node: this.#node,
       app,
-      growthOf: (key: string, counters: Counters) => this.#rates.of(key, counters, query),
+      growthOf: (key: string, counters: Counters, isPartial?: boolean) =>
+        this.#rates.of(key, counters, query, isPartial),
       log: this.#log,
       caller,
       restrictions: this.#options.restrictions,

@@ -115,14 +115,20 @@ async function overview(call: Call): Promise<Reply> {
   const vhosts = vhostsOf(call)
   const exchanges = vhosts.reduce((count, vhost) => count + [...app.metadata.exchanges(vhost)].length, 0)
   const queues = vhosts.reduce((count, vhost) => count + app.metadata.queueCountIn(vhost), 0)
-  const totals = [...(await clusterTotals(call)).values()]
+  const totalsByNode = await clusterTotals(call)
+  const isPartial = [...app.metadata.members()].some(({ name, running }) => running && !totalsByNode.has(name))
+  const totals = [...totalsByNode.values()]
   const sum = (pick: (one: NodeTotals) => number): number => totals.reduce((count, one) => count + pick(one), 0)
   const { lengths, messages, consumers } = isWhole
     ? { lengths: lengthsOf(sum), messages: messageCounters(sum), consumers: sum((one) => one.consumers) }
     : await visibleNumbers(call)
   const churned = sumOf(totals.map(churn))
   const part = call.vhost === '' ? `of ${caller.user.name}` : `in ${call.vhost}`
-  const growth = growthOf(isWhole ? OVERVIEW : `${OVERVIEW} ${part}`, { ...lengths, ...messages, ...churned })
+  const growth = growthOf(
+    isWhole ? OVERVIEW : `${OVERVIEW} ${part}`,
+    { ...lengths, ...messages, ...churned },
+    isPartial,
+  )
   const clients = isWhole
     ? { channels: sum((one) => one.channels), connections: sum((one) => one.connections) }
     : { channels: await visibleCount(call, 'channels'), connections: await visibleCount(call, 'connections') }

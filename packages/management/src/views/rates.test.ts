@@ -129,3 +129,25 @@ test('a burst after a long idle period is not spread over that period', () => {
     messages_details: { rate: 0, samples: [900, 900, 0, 0, 0, 0].map((sample) => ({ sample })) },
   })
 })
+
+test('rates continue after the clock steps back', () => {
+  let nowMs = DAY_MS
+  const rates = new Rates(() => nowMs)
+  rate(rates, 0)
+  nowMs += 5_000
+  expect(rate(rates, 500)).toEqual({ rate: 100 })
+  nowMs -= HOUR_MS
+  expect(rate(rates, 500)).toEqual({ rate: 100 })
+  nowMs += 5_000
+  expect(rate(rates, 550)).toEqual({ rate: 10 })
+})
+
+test('partial counters cause no false peak', () => {
+  let nowMs = 0
+  const rates = new Rates(() => nowMs)
+  rate(rates, 1_000)
+  nowMs = 5_000
+  rates.of('q', { publish: 300 }, undefined, true)
+  nowMs = 10_000
+  expect(rate(rates, 1_100)).toEqual({ rate: 10 })
+})

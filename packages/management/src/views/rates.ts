@@ -50,10 +50,14 @@ export class Rates {
     this.#now = now
   }
 
-  /** Records the counters and returns their rates, with the history that `query` selects. */
-  of(key: string, counters: Counters, query?: URLSearchParams): Growth {
+  /**
+   * Records the counters and returns their rates, with the history that `query` selects. Partial counters are not
+   * recorded, because they would show as a dip followed by a false peak.
+   */
+  of(key: string, counters: Counters, query?: URLSearchParams, isPartial = false): Growth {
     const nowMs = this.#now()
-    return new Growth({ subject: this.#record(key, counters, nowMs, RECENT_MS), counters, nowMs, query })
+    const subject = isPartial ? this.#subject(key, nowMs) : this.#record(key, counters, nowMs, RECENT_MS)
+    return new Growth({ subject, counters, nowMs, query })
   }
 
   /** Records the counters, and keeps the subject's history for at least `retentionMs`. */
@@ -74,7 +78,7 @@ export class Rates {
   }
 
   #record(key: string, counters: Counters, nowMs: number, retentionMs: number): Subject {
-    const subject = this.#subjects.get(key) ?? this.#enter(key, nowMs)
+    const subject = this.#subject(key, nowMs)
     subject.retentionMs = Math.max(subject.retentionMs, retentionMs)
     const { samples } = subject
     const last = samples.at(-1)
@@ -86,6 +90,15 @@ export class Rates {
     if (hasSameValues(sample, last) && hasSameValues(sample, samples.at(-2))) samples.pop()
     samples.push(sample)
     thin(subject, nowMs)
+    return subject
+  }
+
+  #subject(key: string, nowMs: number): Subject {
+    const subject = this.#subjects.get(key) ?? this.#enter(key, nowMs)
+    const { samples } = subject
+    // After the clock steps back, the history moves with it. Otherwise nothing is recorded until the clock catches up.
+    const aheadMs = (samples.at(-1)?.[0] ?? nowMs) - nowMs
+    if (aheadMs > 0) for (const [i, [atMs, ...values]] of samples.entries()) samples[i] = [atMs - aheadMs, ...values]
     return subject
   }
 
@@ -140,7 +153,7 @@ interface GrowthFacts {
 }
 
 /** Bound to one request, whose query may select history. */
-export type GrowthOf = (key: string, counters: Counters) => Growth
+export type GrowthOf = (key: string, counters: Counters, isPartial?: boolean) => Growth
 
 /** The rates and history of one subject at one moment. */
 class Growth {
