@@ -101,6 +101,18 @@ test.each(['x-consistent-hash', 'x-modulus-hash'])('%s chooses alike on a node t
   for (const key of KEYS.slice(0, 200)) expect(destination(key, [], other)).toBe(destination(key))
 })
 
+test('x-modulus-hash chooses the same queues in whatever order they were bound', () => {
+  const chosen = ['abc', 'acb', 'bac', 'bca', 'cab', 'cba'].map((names) => {
+    exchange('x-modulus-hash')
+    for (const name of names) replica.bind('x', toQueue(name))
+    const queues = KEYS.slice(0, 50).map((key) => destination(key))
+    replica.do({ kind: 'deleteExchange', vhost, name: exchangeName('x'), ifUnused: false })
+    return queues
+  })
+  expect(new Set(chosen[0])).toEqual(new Set('abc'))
+  for (const queues of chosen) expect(queues).toEqual(chosen[0])
+})
+
 test('a random exchange gives each message to one queue, and every queue some', () => {
   exchange('x-random')
   for (const name of ['a', 'b', 'c']) replica.bind('x', toQueue(name))

@@ -13,8 +13,15 @@ export class ModulusHashMatcher implements Matcher {
   #bindings: BindingNode[] = []
 
   add(binding: BindingNode): void {
-    this.#bindings.push(binding)
-    this.#bindings.sort((left, right) => (orderOf(left) < orderOf(right) ? -1 : 1))
+    const order = orderOf(binding)
+    let [low, high] = [0, this.#bindings.length]
+    while (low < high) {
+      const middle = (low + high) >>> 1
+      if (orderOf(this.#bindings[middle] as BindingNode) < order)
+        low = middle + 1 // Within bounds.
+      else high = middle
+    }
+    this.#bindings.splice(low, 0, binding)
   }
 
   remove(binding: BindingNode): void {
