@@ -312,6 +312,10 @@ export class Metadata {
     return this.#state.parameters.values()
   }
 
+  parameter(place: Pick<ParameterRecord, 'component' | 'vhost' | 'name'>): ParameterRecord | undefined {
+    return this.#state.parameters.get(parameterKey(place))
+  }
+
   /** Returns the vhost's type for queues that are declared without one, if it has set one. */
   defaultQueueType(vhost: VhostName): QueueType | undefined {
     const place = { component: DEFAULT_QUEUE_TYPE, vhost, name: DEFAULT_QUEUE_TYPE }

@@ -68,8 +68,9 @@ export function definitionSections(metadata: Metadata, vhost?: VhostName): reado
   }
   const bindings = names.flatMap((name) => [...metadata.bindings(name)].filter(isLasting))
   const operatorPolicies = names.flatMap((name) => [...metadata.operatorPolicies(name)])
+  const included: ReadonlySet<string> = new Set(names)
   const limits = [...metadata.parameters()]
-    .filter((one) => LISTED.has(one.component) && names.some((name) => name === one.vhost))
+    .filter((one) => LISTED.has(one.component) && included.has(one.vhost))
     // The shovels of a migration are temporary, and hold the password of RabbitMQ's administrator.
     .filter((one) => migrationShovel(one) === undefined)
     .map(({ component, vhost: of, name, value }) => ({

@@ -33,10 +33,8 @@ export function limitsParameter({ kind, name }: LimitOwner) {
 
 export function limitsOf(metadata: Metadata, owner: LimitOwner): JsonObject {
   const { component, vhost, name } = limitsParameter(owner)
-  for (const one of metadata.parameters()) {
-    if (one.component === component && one.vhost === vhost && one.name === name) return parsedLimits(one.value)
-  }
-  return {}
+  const parameter = metadata.parameter({ component, vhost: vhost as VhostName, name }) // Only looked up.
+  return parameter === undefined ? {} : parsedLimits(parameter.value)
 }
 
 export function parsedLimits(value: string): JsonObject {
