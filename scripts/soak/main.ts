@@ -41,7 +41,10 @@ const RUNS: Readonly<Record<string, Run>> = {
   faults: {
     syntax: '[--sample COUNT] [NAME...]',
     purpose: 'plants known faults and names the test that catches each',
-    start: async (args) => process.exit((await runPlantedFaults(args)) ? 0 : 1),
+    async start(args) {
+      exitOnSignals()
+      process.exit((await runPlantedFaults(args)) ? 0 : 1)
+    },
   },
   sim: program('packages/sim/src/main.ts', 'the simulator over many seeds'),
   partitions: program('scripts/partitions/main.ts', 'network partitions of real processes (Linux, root)'),
@@ -79,11 +82,15 @@ function counted(syntax: string, defaultCount: number, purpose: string, run: (nu
     syntax,
     purpose: `${purpose} (default ${defaultCount})`,
     start([count = String(defaultCount), seed = '1', rate = '5000']) {
-      // The exit handlers stop the nodes.
-      for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, () => process.exit(130))
+      exitOnSignals()
       return run({ count: parse(count, 1), seed: parse(seed, Number.MIN_SAFE_INTEGER), rate: parse(rate, 1) })
     },
   }
+}
+
+/** A signal would otherwise skip the exit handlers, which stop nodes and remove temporary files. */
+function exitOnSignals(): void {
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, () => process.exit(130))
 }
 
 /** A run that is a program with a command line of its own. */
