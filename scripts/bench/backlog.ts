@@ -1,8 +1,6 @@
-// `npm run backlog`: what messages cost that wait for consumers that are down.
-//   npm run backlog -- [--messages 1000000] [--size 1024] [--limit 256MiB] [--rabbitmq]
-// Persistent, confirmed messages go into one queue of one node, a lazy one; when the node has come to rest, its memory and its disk are
-// looked at, and how fast another queue is. Then it is killed and started again, until the first message can be had; at last one consumer
-// takes them all, and acknowledges them.
+// Measures the cost of a backlog. Persistent messages are published with confirms to one lazy queue on one node. When
+// the node is idle, the script reads its memory and disk use and the confirm latency of another queue. It then kills
+// the node, times the restart until the first delivery, and drains the queue.
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -14,12 +12,12 @@ import { connect } from 'amqplib'
 import { readFlags, wholeNumber } from '../command-line.ts'
 
 const QUEUE = 'backlog'
-/** Through another queue, before and while the messages wait. */
+/** The load on another queue, without and with the backlog. */
 const BESIDE = ['--queue', 'beside', '--durable', '--persistent', '--confirm', '200', '--rate', '2000', '--time', '5']
 const REST_MS = 15_000
 const START_MS_MAX = 300_000
 
-const USAGE = `Usage: npm run backlog -- [--messages N] [--size BYTES] [--limit AMOUNT] [--rabbitmq]
+const USAGE = `Usage: npm run bench -- backlog [--messages N] [--size BYTES] [--limit AMOUNT] [--rabbitmq]
 Each N is 1 to 100,000,000; default 1,000,000 messages of 1,024 bytes. --limit: message_memory_limit, if not its default.
 --rabbitmq measures RabbitMQ as well`
 
@@ -37,7 +35,7 @@ interface Measured {
   readonly uri: string
   readonly folder: string
   processId(): number | undefined
-  /** Kills it, and starts it again. */
+  /** Kills the node and restarts it. */
   killAndStart(): Promise<void>
   stop(): Promise<void>
 }
@@ -61,24 +59,24 @@ async function measure({ name, uri, folder, processId, killAndStart }: Measured)
   const publishing = [...load, '--consumers', '0', '--size', flags.size, '--persistent', '--confirm', '2000']
   const { confirmRate } = await runPerf(publishing).done
   print(`${name}: ${messages} messages of ${flags.size} bytes`, '')
-  print('taken in, confirmed', `${confirmRate} msg/s`)
+  print('published with confirms', `${confirmRate} msg/s`)
   const highestMib = residentMib(processId() ?? 0)
   await sleep(REST_MS)
-  print('memory, at the end of that and at rest', `${mib(highestMib)}, ${mib(residentMib(processId() ?? 0))}`)
+  print('memory after publishing, and when idle', `${mib(highestMib)}, ${mib(residentMib(processId() ?? 0))}`)
   print('2,000/s through another queue, before', before)
   print('2,000/s through another queue, now', await confirmsBeside(uri))
   print('disk', mib(Number(spawnSync('du', ['-sm', folder], { encoding: 'utf8' }).stdout.split('\t')[0])))
   print(
-    'killed, until the first message is had',
+    'restart after kill -9, to first delivery',
     `${((await took(() => restart(uri, killAndStart))) / 1000).toFixed(1)} s`,
   )
   const startedMib = residentMib(processId() ?? 0)
   await sleep(REST_MS)
-  print('memory after the start, and at rest', `${mib(startedMib)}, ${mib(residentMib(processId() ?? 0))}`)
+  print('memory after the start, and when idle', `${mib(startedMib)}, ${mib(residentMib(processId() ?? 0))}`)
   const { deliverRate } = await runPerf([...load, '--publishers', '0', '--consumers', '1', '--multiple-ack', '50']).done
   print('consumed and acknowledged', `${deliverRate} msg/s`)
   await sleep(REST_MS)
-  print('memory at rest', mib(residentMib(processId() ?? 0)))
+  print('memory when idle', mib(residentMib(processId() ?? 0)))
 }
 
 async function confirmsBeside(uri: string): Promise<string> {
@@ -96,7 +94,7 @@ async function restart(uri: string, killAndStart: () => Promise<void>): Promise<
       await connection.close()
       if (got !== false) return
     } catch {
-      // It does not listen yet.
+      // The node is not listening yet.
     }
     await sleep(20)
   }

@@ -1,7 +1,6 @@
-// What `mirrored-latency` could come to at best on this machine, and `mirrored-latency-at-leader` with --at-leader: three bare Node
-// processes that pass the same messages on and write them as durably, without AMQP, queues or clusters; one unconfirmed message at a time.
-// With --rate 2000 the same for `mirrored-steady`: so many a second, whether those before are confirmed or not.
-//   node scripts/bench/floor.ts [--seconds 6] [--at-leader] [--rate N]
+// Measures the best replicated confirm latency that this machine allows. Three bare Node processes forward and sync the
+// same messages as the `mirrored-latency` row, without AMQP, queues or a cluster. `--at-leader` corresponds to
+// `mirrored-latency-at-leader`, and `--rate 2000` to `mirrored-steady`.
 import { type ChildProcess, fork } from 'node:child_process'
 import { constants, fsyncSync, mkdtempSync, openSync, rmSync, writeFileSync, writev } from 'node:fs'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
@@ -15,7 +14,7 @@ const NODE_FLAG = '--node'
 const LOOPBACK = '127.0.0.1'
 const DISK_BYTES = 16 * 1024 * 1024
 
-/** A frame is a u16 with its length, a u8 with its place here, and zeroes. */
+/** A frame is its length (u16), its index in `KINDS` (u8), and zeros. */
 const KINDS = ['publish', 'replicate', 'deliver', 'stored', 'confirm', 'ack', 'settle', 'join'] as const
 type Kind = (typeof KINDS)[number]
 const FRAMES = Object.fromEntries(KINDS.map((kind) => [kind, frameOf(kind)])) as Readonly<Record<Kind, Buffer>>
@@ -24,7 +23,8 @@ if (process.argv[2] === NODE_FLAG) await runNode(process.argv[3] ?? '', Number(p
 else await measure()
 
 function frameOf(kind: Kind): Buffer {
-  const frame = Buffer.alloc(KINDS.indexOf(kind) <= KINDS.indexOf('deliver') ? 1100 : 30) // 1 KiB and what a broker adds.
+  // 1 KiB and a broker's overhead.
+  const frame = Buffer.alloc(KINDS.indexOf(kind) <= KINDS.indexOf('deliver') ? 1100 : 30)
   frame.writeUInt16BE(frame.length)
   frame[2] = KINDS.indexOf(kind)
   return frame
@@ -43,7 +43,7 @@ function onFrames(socket: Socket, listener: (kind: Kind) => void): void {
   })
 }
 
-/** What is sent in one turn goes in one write. */
+/** All frames of one turn are sent in one write. */
 function send(socket: Socket | undefined, frame: Buffer): void {
   if (socket === undefined) return
   if (socket.writableCorked === 0) {
@@ -53,7 +53,7 @@ function send(socket: Socket | undefined, frame: Buffer): void {
   socket.write(frame)
 }
 
-/** The leader when `leaderPort` is 0; else a mirror. */
+/** Runs the leader if `leaderPort` is 0, and otherwise a mirror. */
 async function runNode(folder: string, leaderPort: number): Promise<void> {
   const path = join(folder, String(process.pid))
   writeFileSync(path, Buffer.alloc(DISK_BYTES))
@@ -62,7 +62,7 @@ async function runNode(folder: string, leaderPort: number): Promise<void> {
   let at = 0
   let waiting: (() => void)[] = []
   let isWriting = false
-  /** One write at a time, of all that came during the one before. */
+  /** One write is in progress at a time. It contains everything that arrived during the previous one. */
   const write = (): void => {
     if (isWriting || waiting.length === 0) return
     const stored = waiting
@@ -84,17 +84,17 @@ async function runNode(folder: string, leaderPort: number): Promise<void> {
     if (waiting.length === 1) process.nextTick(write)
   }
   const accept = leaderPort === 0 ? lead(store) : mirror(await open(leaderPort), store)
-  // The publisher leaves with answers under way. In the middle of a measurement the end of a node ends it.
+  // The publisher disconnects with confirms in flight. A node that exits during a measurement ends the run.
   const server = createServer((socket) => accept(socket.on('error', () => process.exit(1)))).listen(0, LOOPBACK, () =>
     process.send?.((server.address() as AddressInfo).port),
   )
 }
 
-/** For connections from mirrors, which join, and perhaps from the publisher. The consumer is on the second mirror. */
+/** Accepts the mirrors, and the publisher with `--at-leader`. The consumer connects to the second mirror. */
 function lead(store: (done: () => void) => void): (socket: Socket) => void {
   const mirrors: Socket[] = []
   let publisher: Socket | undefined
-  /** Messages that the leader has stored, and each mirror. */
+  /** The number of messages that the leader and each mirror have stored. */
   const counts = [0, 0, 0]
   let confirmed = 0
   const stored = (place: number): void => {
@@ -162,7 +162,7 @@ async function measure(): Promise<void> {
     const published =
       rate === undefined ? publishInTurn(publisher, milliseconds) : publishAt(rate, publisher, milliseconds)
     const latenciesMs = await Promise.race([published, ended.promise])
-    const settled = latenciesMs.slice(latenciesMs.length / 2).sort((a, b) => a - b) // V8 has compiled it all by then.
+    const settled = latenciesMs.slice(latenciesMs.length / 2).sort((a, b) => a - b) // The first half is the warm-up.
     const at = (share: number): string => (settled[Math.floor(settled.length * share)] ?? 0).toFixed(3)
     console.log(`confirm p50 ${at(0.5)} ms, p99 ${at(0.99)} ms, of ${settled.length} messages`)
     for (const socket of [publisher, consumer]) socket.destroy()
@@ -172,7 +172,7 @@ async function measure(): Promise<void> {
   }
 }
 
-/** Each message when the one before it has been confirmed. */
+/** Publishes each message when the previous one is confirmed. */
 function publishInTurn(publisher: Socket, milliseconds: number): Promise<readonly number[]> {
   const latenciesMs: number[] = []
   const startMs = performance.now()
@@ -189,7 +189,7 @@ function publishInTurn(publisher: Socket, milliseconds: number): Promise<readonl
   })
 }
 
-/** Each when it is due. They are confirmed in order. */
+/** Publishes at a fixed rate. Confirms arrive in order. */
 function publishAt(rate: number, publisher: Socket, milliseconds: number): Promise<readonly number[]> {
   const latenciesMs: number[] = []
   const sentMs: number[] = []

@@ -1,8 +1,5 @@
-// `npm run live-sync`: what a flow of messages notices of it when its queue gets a mirror.
-//   npm run live-sync -- [--messages 1000000] [--size 1024] [--rate 20000] [--seconds 10]
-// A queue of so many messages lies on A. A publisher on B goes on publishing to it, persistent and confirmed; then B becomes
-// its mirror by policy. The time from publish to confirm before, from the policy until the mirror is in step, and afterwards,
-// when each confirm waits for the mirror.
+// Measures confirm latency before, during and after the synchronisation of a new mirror. Node A leads a queue with a
+// backlog, a client publishes to it through node B, and a policy then makes B its mirror.
 
 import { type PerfSummary, type ProcessCluster, queueFacts, runPerf, startCluster } from '@warren/testkit/nodes'
 import { connect } from 'amqplib'
@@ -10,10 +7,10 @@ import { readFlags, wholeNumber } from '../command-line.ts'
 
 const QUEUE = 'live-sync'
 const SYNC_MS_MAX = 600_000
-/** Publishes that may wait for their confirm: twice what flows in a tenth of a second. */
+/** The limit on unconfirmed publishes: 0.2 s at the default rate. */
 const WINDOW = '4000'
 
-const USAGE = `Usage: npm run live-sync -- [--messages N] [--size BYTES] [--rate N] [--seconds N]
+const USAGE = `Usage: npm run bench -- live-sync [--messages N] [--size BYTES] [--rate N] [--seconds N]
 Each N is 1 to 100,000,000; default 1,000,000 messages of 1,024 bytes, 20,000 a second, 10 seconds before and afterwards`
 
 const flags = readFlags(USAGE, {
@@ -41,7 +38,7 @@ async function measure({ nodes, node }: ProcessCluster): Promise<void> {
   ]
   const sized = [...load, '--size', flags.size]
   const flowing = [...sized, '--uri', node(2).uri, '--rate', flags.rate]
-  await runPerf([...flowing, '--time', '3']).done // Warms up.
+  await runPerf([...flowing, '--time', '3']).done // The warm-up.
   await runPerf([...sized, '--uri', node(1).uri, '--messages', flags.messages]).done
   const before = await runPerf([...flowing, '--time', flags.seconds]).done
   const flow = runPerf(flowing)
@@ -52,7 +49,7 @@ async function measure({ nodes, node }: ProcessCluster): Promise<void> {
   const after = await runPerf([...flowing, '--time', flags.seconds]).done
   await connection.close()
   const facts = `${flags.messages} messages of ${flags.size} bytes, ${nodes.length} nodes`
-  console.log(`live sync: ${facts}; ${messageCount} when it was in step, after ${(tookMs / 1000).toFixed(1)} s`)
+  console.log(`live sync: ${facts}; ${messageCount} when it was in sync, after ${(tookMs / 1000).toFixed(1)} s`)
   print('before', before)
   print('during', during)
   print('after ', after)
@@ -68,9 +65,9 @@ function p99({ confirmLatencyMs }: PerfSummary): number {
   return confirmLatencyMs?.p99 ?? 0
 }
 
-/** Resolves once it is in step. */
+/** Resolves when the mirror is in sync. */
 async function addMirror(node: ReturnType<ProcessCluster['node']>): Promise<void> {
-  // Not by the command line: on a small machine the start of its process would be felt more than the mirror.
+  // Avoids ctl, whose process start would disturb a small machine more than the synchronisation does.
   const mirrored = '{"ha-mode":"all","ha-sync-mode":"automatic"}'
   const answer = await node.control('set_policy', ['two', `^${QUEUE}$`, mirrored])
   if (answer === undefined) throw new Error('the policy was not set')
@@ -80,5 +77,5 @@ async function addMirror(node: ReturnType<ProcessCluster['node']>): Promise<void
     if (Array.isArray(facts?.synchronised_mirrors) && facts.synchronised_mirrors.length === 1) return
     await new Promise((wake) => setTimeout(wake, 100))
   }
-  throw new Error('the mirror did not come in step')
+  throw new Error('the mirror did not synchronise')
 }

@@ -1,7 +1,5 @@
-// `npm run pressure`: what clients and peers that misbehave cost a node with a backlog.
-//   npm run pressure -- [--messages 10000000] [--size 256] [--only consumers|replicas]
-// Two nodes. For each phase: how long their event loops were held up, the most memory that each had, and what 2,000 messages a second
-// through another queue have noticed.
+// Measures how misbehaving clients and peers affect two nodes with a backlog. For each phase it prints the longest
+// event loop stall, the peak memory, and the confirm latency of 2,000 messages per second through another queue.
 import { once } from 'node:events'
 import { createConnection, type Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -13,12 +11,12 @@ import { StallWatch } from '../scale/stall-watch.ts'
 const HELD = 1_000_000
 const MIRRORED = 2_000_000
 const STOPPED_MS = 8_000
-/** A deletion is answered before its messages have been let go of. */
+/** A deletion is confirmed before its messages have been released. */
 const LET_GO_MS = 3_000
 const PHASE_MS_MAX = 300_000
 const BESIDE = ['--queue', 'beside', '--durable', '--persistent', '--confirm', '200', '--rate', '2000']
 
-const USAGE = `Usage: npm run pressure -- [--messages N] [--size BYTES] [--only consumers|replicas]
+const USAGE = `Usage: npm run bench -- pressure [--messages N] [--size BYTES] [--only consumers|replicas]
 Default 10,000,000 messages, at least ${2 * HELD}, of 256 bytes`
 
 const flags = readFlags(USAGE, {
@@ -89,7 +87,7 @@ async function replicas(): Promise<void> {
   })
 }
 
-/** `beside`: the node that has the other queue meanwhile. */
+/** `beside` is the node that serves the other queue during the phase. */
 async function phase(name: string, beside: LocalNode | undefined, action: () => Promise<unknown>): Promise<void> {
   const highestMib = cluster.nodes.map(() => 0)
   const sampler = setInterval(() => {
@@ -119,7 +117,7 @@ function on({ uri }: LocalNode, queue: string): readonly string[] {
   return ['--uri', uri, '--queue', queue, '--durable', '--no-delete']
 }
 
-/** Its socket is paused; what it reads is thrown away. */
+/** Returns the consumer's paused socket. Data read from it is discarded. */
 async function consumeWithoutLimit({ options }: LocalNode, queue: string): Promise<Socket> {
   const socket = createConnection({ port: options.amqpPort, host: '127.0.0.1' })
   await once(socket, 'connect')

@@ -1,5 +1,4 @@
-// `npm run shovels`: persistent messages of 1 KiB through a shovel between two brokers of one node each; Warren's, then RabbitMQ's.
-//   npm run shovels -- [--messages 200000]
+// Measures the throughput of Warren's shovel and RabbitMQ's, with persistent 1 KiB messages between two single nodes.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -8,9 +7,9 @@ import { RabbitmqNode, rabbitmqInstalled } from '@warren/testkit/rabbitmq'
 import { connect } from 'amqplib'
 import { readFlags, wholeNumber } from '../command-line.ts'
 
-const USAGE = 'Usage: npm run shovels -- [--messages N]'
+const USAGE = 'Usage: npm run bench -- shovels [--messages N]'
 const BODY_BYTES = 1024
-/** Without the first ones: shovels take a moment to begin. */
+/** This share of the messages is not timed, because a shovel takes a moment to start. */
 const FIRST_SHARE = 0.1
 
 const flags = readFlags(USAGE, { messages: { type: 'string', default: '200000' } })

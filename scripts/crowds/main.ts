@@ -15,7 +15,7 @@ import { readFlags, wholeNumber } from '../command-line.ts'
 import { StallWatch } from '../scale/stall-watch.ts'
 import type { CrowdOrder, CrowdReport, ProbeReport } from './crowd-process.ts'
 
-const USAGE = 'Usage: npm run crowds -- [--tls N] [--strangers N]'
+const USAGE = 'Usage: npm run bench -- crowds [--tls N] [--strangers N]'
 const PROGRAM = join(import.meta.dirname, 'crowd-process.ts')
 const LOW = 5
 const CALM_MS = 5_000
@@ -49,10 +49,10 @@ const watch = new StallWatch([node])
 const probe = begin({ kind: 'probe', uri: node.uri })
 try {
   await once(probe, 'message') // It has logged in.
-  await phase('nobody else', () => sleep(CALM_MS))
+  await phase('no other clients', () => sleep(CALM_MS))
   await phase(`${tls} clients log in over TLS`, () => crowd(clientOrders(`amqps://guest:guest@localhost:${port}`)))
-  await phase('nobody else', () => sleep(CALM_MS))
-  await phase(`${strangers} come and say nothing`, () => crowd(strangerOrders(node.options.amqpPort)))
+  await phase('no other clients', () => sleep(CALM_MS))
+  await phase(`${strangers} connect and send nothing`, () => crowd(strangerOrders(node.options.amqpPort)))
   probe.kill() // The node is idle from here on.
   await memoryAfter(node)
 } finally {

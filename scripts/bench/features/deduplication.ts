@@ -1,6 +1,5 @@
-// `npm run deduplication`: what it costs a queue to take each id once. Persistent messages with an id each, all of them new, go to a queue that looks
-// at ids and to one that does not, in turn.
-//   npm run deduplication -- [--messages 50000] [--pairs 4]
+// Measures the cost of deduplication. Persistent messages with unique ids are published in turn to a queue that
+// deduplicates and to a plain queue.
 import { once } from 'node:events'
 import { createConnection, type Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -9,10 +8,10 @@ import { type LocalNode, startCluster } from '@warren/testkit/nodes'
 import { connect } from 'amqplib'
 import { readFlags, wholeNumber } from '../../command-line.ts'
 
-const USAGE = 'Usage: npm run deduplication -- [--messages N] [--pairs N]'
+const USAGE = 'Usage: npm run bench -- deduplication [--messages N] [--pairs N]'
 const BODY_BYTES = 1024
 const AT_ONCE = 500
-/** In place of the number in an id. */
+/** The placeholder for the number in an id. */
 const MARK = '##########'
 const QUEUES = [
   ['without', {}],

@@ -1,7 +1,6 @@
-// `npm run delayed`: many messages with random delays through an exchange of type x-delayed-message, on one node.
-//   npm run delayed -- [--messages 1000000] [--rate 5000]
-// First they are published as fast as they go, confirmed; then `rate` of them a second are due. Says how fast they went in, and how late they came.
-// Each names its time by `x-deliver-at`: an `x-delay` begins when the broker reads it, which is up to 0.3 s after this publisher has written it.
+// Measures the publish rate and the lateness of delayed messages on one node. All messages are published with confirms,
+// and then `--rate` of them are due per second. They use `x-deliver-at`, because an `x-delay` starts when the broker
+// reads the message, up to 0.3 s after the publisher wrote it.
 import { once } from 'node:events'
 import { createConnection } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -10,12 +9,12 @@ import { type LocalNode, startCluster, until } from '@warren/testkit/nodes'
 import { connect } from 'amqplib'
 import { readFlags, wholeNumber } from '../../command-line.ts'
 
-const USAGE = 'Usage: npm run delayed -- [--messages N] [--rate N]'
+const USAGE = 'Usage: npm run bench -- delayed [--messages N] [--rate N]'
 const BODY_BYTES = 1024
 const PUBLISHES_AT_ONCE = 500
-/** In place of a time. */
+/** The placeholder for the due time. */
 const MARK = 0x7a7b7c7d
-/** Time to publish all of them before the first is due. */
+/** The time allowed for publishing before the first message is due. */
 const START_MS = 30_000
 
 const flags = readFlags(USAGE, {
@@ -50,7 +49,7 @@ async function measure(node: LocalNode): Promise<void> {
   console.log(`in: ${messages} messages of ${BODY_BYTES} octets, ${Math.round((messages / tookMs) * 1000)} a second`)
   if (tookMs > START_MS) console.log(`  the first were due ${tookMs - START_MS} ms before the last was in`)
   await until('all have come', () => latenessMs.length >= messages, START_MS + (messages / rate) * 1000 + 60_000)
-  await sleep(500) // Whether one comes twice.
+  await sleep(500) // Waits for duplicates.
   latenessMs.sort((one, other) => one - other)
   const at = (share: number): number => latenessMs[Math.floor((latenessMs.length - 1) * share)] ?? 0
   console.log(
@@ -60,7 +59,7 @@ async function measure(node: LocalNode): Promise<void> {
   await reader.close()
 }
 
-/** Each is due at a random moment between `fromMs` and the time in which `rate` a second are. */
+/** The due times are random, start at `fromMs` and average `rate` per second. */
 async function publishAll(port: number, fromMs: number): Promise<void> {
   const socket = createConnection({ port, host: '127.0.0.1' })
   await once(socket, 'connect')

@@ -1,16 +1,15 @@
-// `npm run redrive`: dead letters go back to the queue that they died in, on a cluster of its own. Each has a number: none may be lost, none come twice.
-//   npm run redrive -- [--messages 100000] [--nodes 1]
+// Times the move of dead-lettered messages back to their queue, and checks that none is lost or duplicated.
 
 import type { LocalNode } from '@warren/testkit/nodes'
 import { queueFacts, startCluster, until } from '@warren/testkit/nodes'
 import { connect } from 'amqplib'
 import { readFlags, wholeNumber } from '../../command-line.ts'
 
-const USAGE = 'Usage: npm run redrive -- [--messages N] [--nodes N]'
+const USAGE = 'Usage: npm run bench -- redrive [--messages N] [--nodes N]'
 const BODY_BYTES = 1024
 const CONFIRMS_MAX = 2_000
 const WAIT_MS = 120_000
-/** Of all nodes: the second holds mirrors, if there is one. */
+/** In a cluster of several nodes, the second has the mirrors. */
 const POLICY = { 'ha-mode': 'all', 'ha-sync-mode': 'automatic' }
 
 const flags = readFlags(USAGE, {
@@ -30,7 +29,7 @@ try {
 async function measure(node: LocalNode): Promise<void> {
   const client = await connect(node.uri)
   const channel = await client.createConfirmChannel()
-  // What comes to `jobs` is dead at once, until the policy says otherwise.
+  // Messages in `jobs` expire immediately, until the policy is changed.
   const deadly = { ...POLICY, 'max-length': 0, 'dead-letter-exchange': '', 'dead-letter-routing-key': 'dead' }
   await node.mustCtl('set_policy', 'all', '^(jobs|dead)$', JSON.stringify(POLICY), '--apply-to', 'queues')
   await node.mustCtl('set_policy', 'deadly', '^jobs$', JSON.stringify(deadly), '--priority', '1')

@@ -1,7 +1,7 @@
 /**
  * Reads the paged-out messages that are about to be dead-lettered. Neighbours in the log are paged in together.
  * Scattered messages, such as those of a delayed exchange, are read individually and ahead of the writer, because
- * paging in their surroundings would take a hundred times as long.
+ * paging in the neighbouring messages would take a hundred times as long.
  */
 import type { LogIndex, Position } from '@warren/kernel'
 import type { Endings } from '@warren/queue'

@@ -207,7 +207,7 @@ export class DeadLetterWriter {
     })
   }
 
-  /** Whether to skip a target with which the message would cycle, or wait in this queue, for ever. */
+  /** Whether to skip a target with which the message would cycle, or wait in this queue, forever. */
   #isSkipped(deadLetter: DeadLetter, bodyBytes: number, { name, settings }: QueueRecord): boolean {
     if (!isDelayQueue(this.#source.record.name) && isCycle(deadLetter, name)) {
       this.#warnOnce('dead-letter cycle detected: messages are not sent to this target', name)

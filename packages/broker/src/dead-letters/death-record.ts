@@ -56,7 +56,7 @@ export function withDeath({ headers, recentDeaths }: DeathHistory, death: Death)
 
 /**
  * Whether the message has died in the queue since it was last published or moved, and no consumer has rejected it since
- * then: it would be dead-lettered in a cycle for ever. The history includes the present death.
+ * then: it would be dead-lettered in a cycle forever. The history includes the present death.
  */
 export function isCycle({ headers, recentDeaths }: DeathHistory, queue: QueueName): boolean {
   const deaths = tableLookup(headers, DEATHS)

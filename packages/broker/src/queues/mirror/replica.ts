@@ -1,6 +1,6 @@
 /**
  * A mirror's copy of a queue: a set of messages by index, in memory and, if they are persistent, in the log. A replica
- * has no order and no consumers; a promotion sorts it once. An index names one message for ever, because its high part
+ * has no order and no consumers; a promotion sorts it once. An index names one message forever, because its high part
  * is the epoch in which it was assigned. So a message from before a restart, or from an earlier epoch, is valid as long
  * as the leader has that index.
  *
