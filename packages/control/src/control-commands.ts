@@ -1,6 +1,6 @@
 /** Executes ctl's requests: looks up the command, checks the state of the application and runs the command. */
 
-import { assertNever, type Log } from '@warren/kernel'
+import type { Log } from '@warren/kernel'
 import { carriedByNode, findBodies } from '@warren/migration'
 import { type AppState, answerPeer, type NodeControl } from '@warren/operations'
 import type { ControlHandler, ControlReply, ControlRequest, Json } from '@warren/rpc'
@@ -128,37 +128,29 @@ export class ControlCommands implements ControlHandler {
 
   async #run(command: ControlCommand, context: CommandContext): Promise<ControlReply> {
     const { node, request } = context
-    switch (command.needs) {
-      case 'running': {
-        const app = node.app()
-        if (app === undefined) return wrongState('running', node.awaited ?? START_EXPLANATIONS[node.appState])
-        begin(command, context)
-        return command.run({ ...context, app })
-      }
-      case 'stopped':
-        if (node.appState !== 'stopped') return wrongState('stopped')
-        begin(command, context)
-        this.#log.info('control command', { command: request.command, arguments: request.arguments })
-        return command.run(context)
-      case 'notRunning':
-        if (!['stopped', 'booting', 'paused'].includes(node.appState)) return wrongState('stopped')
-        begin(command, context)
-        return command.run(context)
-      case 'noProcess':
-        return processRuns()
-      case 'anything':
-        begin(command, context)
-        return command.run(context)
-      default:
-        return assertNever(command)
+    if (command.needs === 'noProcess') return processRuns()
+    if (command.needs === 'running') {
+      const app = node.app()
+      if (app === undefined) return wrongState('running', node.awaited ?? START_EXPLANATIONS[node.appState])
+      return command.run({ ...context, app }, ...begin(command, context))
     }
+    if (command.needs === 'stopped' && node.appState !== 'stopped') return wrongState('stopped')
+    if (command.needs === 'notRunning' && !['stopped', 'booting', 'paused'].includes(node.appState)) {
+      return wrongState('stopped')
+    }
+    const values = begin(command, context)
+    if (command.needs === 'stopped') {
+      this.#log.info('control command', { command: request.command, arguments: request.arguments })
+    }
+    return command.run(context, ...values)
   }
 }
 
 /** The explanation while a start is not waiting for other nodes. */
 const START_EXPLANATIONS: { readonly [state in AppState]?: string } = { booting: 'and not ready yet' }
 
-function begin(command: ControlCommand, { request, emitRow }: CommandContext): void {
+/** Announces the command and returns its declared arguments. Throws CommandRefusal. */
+function begin(command: ControlCommand, { request, emitRow }: CommandContext): readonly string[] {
   if (request.options[ANNOUNCE] === true) emitRow(null)
-  if (command.takesNoArguments) exactArguments(request, 0)
+  return command.arguments === undefined ? [] : exactArguments(request, command.arguments)
 }

@@ -17,11 +17,16 @@ export interface AppContext extends CommandContext {
   readonly app: AppControl
 }
 
-/** `needs` is the state of the application in which the command can run. */
-export type ControlCommand = { readonly takesNoArguments?: true } & (
-  | { readonly needs: 'running'; run(context: AppContext): Promise<ControlReply> }
+type Run<Context> = (context: Context, ...values: string[]) => Promise<ControlReply>
+
+/**
+ * `needs` is the state of the application in which the command can run. With `arguments`, the request must have exactly
+ * that many, and `run` receives them.
+ */
+export type ControlCommand = { readonly arguments?: number } & (
+  | { readonly needs: 'running'; readonly run: Run<AppContext> }
   /** `notRunning`: stopped, or waiting for other nodes during the start or a partition. */
-  | { readonly needs: 'stopped' | 'notRunning' | 'anything'; run(context: CommandContext): Promise<ControlReply> }
+  | { readonly needs: 'stopped' | 'notRunning' | 'anything'; readonly run: Run<CommandContext> }
   /** The process must be down, so a node that receives the command refuses it. */
   | { readonly needs: 'noProcess' }
 )

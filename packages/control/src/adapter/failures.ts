@@ -126,10 +126,9 @@ export function changeRefused(error: ActionError): Failure {
       return refused(`{:invalid_regexp, '${error.pattern}', '${error.reason}'}`)
     case 'invalidCommand':
       return refused(domainErrorText(error).text, EXIT_BAD_DATA)
-    case 'invalidPolicy':
-      return refused(domainErrorText(error).text)
     case 'noSuchPolicy':
       return refused('Parameter does not exist')
+    case 'invalidPolicy':
     case 'notSynchronised':
     case 'nodeDraining':
     case 'homeNodeDown':

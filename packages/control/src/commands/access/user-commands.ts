@@ -5,12 +5,10 @@ import type { ControlReply } from '@warren/rpc'
 import { actionCommand } from '../../adapter/action-command.ts'
 import {
   type AppContext,
-  argument,
   type CommandContext,
   type ControlCommandTable,
   DONE,
   done,
-  exactArguments,
   nameArgument,
 } from '../../adapter/command.ts'
 import { noSuchUserTerm, notAuthenticated } from '../../adapter/failures.ts'
@@ -19,9 +17,9 @@ import { noSuchUserTerm, notAuthenticated } from '../../adapter/failures.ts'
 const LOOPBACK = '127.0.0.1'
 
 export const USER_COMMANDS: ControlCommandTable = {
-  list_node_auth_attempt_stats: { needs: 'running', takesNoArguments: true, run: listLogins },
-  reset_node_auth_attempt_metrics: { needs: 'running', takesNoArguments: true, run: forgetLogins },
-  hash_password: { needs: 'anything', run: hashPassword },
+  list_node_auth_attempt_stats: { needs: 'running', arguments: 0, run: listLogins },
+  reset_node_auth_attempt_metrics: { needs: 'running', arguments: 0, run: forgetLogins },
+  hash_password: { needs: 'anything', arguments: 1, run: hashPassword },
   add_user: actionCommand(addUser, {
     arguments: 2,
     input: (context, _name, password) => ({ name: userName(context), password, tags: [] }),
@@ -36,15 +34,14 @@ export const USER_COMMANDS: ControlCommandTable = {
     input: (context) => ({ name: userName(context), passwordHash: '' }),
     refused: (error) => (error.kind === 'noSuchUser' ? noSuchUserTerm(error.user) : undefined),
   }),
-  authenticate_user: { needs: 'running', run: authenticateUser },
+  authenticate_user: { needs: 'running', arguments: 2, run: authenticateUser },
   set_user_tags: actionCommand(updateUser, {
     arguments: undefined,
     input: (context, _name, ...tags) => ({ name: userName(context), tags }),
   }),
 }
 
-async function authenticateUser({ app, request }: AppContext): Promise<ControlReply> {
-  const [name = '', password = ''] = exactArguments(request, 2)
+async function authenticateUser({ app }: AppContext, name: string, password: string): Promise<ControlReply> {
   // The user may just have been added on another node. Without a leader, the local metadata decides, as it does for
   // clients.
   await app.barrier()
@@ -67,7 +64,6 @@ async function forgetLogins({ app }: AppContext): Promise<ControlReply> {
 }
 
 /** For definitions files. */
-async function hashPassword({ node, request }: CommandContext): Promise<ControlReply> {
-  exactArguments(request, 1)
-  return done({ value: node.hashPassword(argument(request, 0)) })
+async function hashPassword({ node }: CommandContext, password: string): Promise<ControlReply> {
+  return done({ value: node.hashPassword(password) })
 }

@@ -46,7 +46,7 @@ export const VHOST_COMMANDS: ControlCommandTable = {
       error.kind === 'noSuchVhost' ? refused(`Virtual host "${error.vhost}" does not exist`, EXIT_BAD_DATA) : undefined,
   }),
   update_vhost_metadata: actionCommand(updateVhost, { arguments: 1, input: metadataOptions }),
-  restart_vhost: { needs: 'running', takesNoArguments: true, run: restartVhost },
+  restart_vhost: { needs: 'running', arguments: 0, run: restartVhost },
   trace_on: tracing(true),
   trace_off: tracing(false),
 }

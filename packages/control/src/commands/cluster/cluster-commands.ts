@@ -13,7 +13,6 @@ import {
   type ControlCommandTable,
   DONE,
   done,
-  exactArguments,
   flagOption,
   positiveArgument,
   waitUntil,
@@ -32,7 +31,7 @@ import { alarmFact, listenerFact, quorumLossWarnings } from '../node/status-fact
 import { forgetFromOffline, onlineWithOfflineFlag } from './recovery-commands.ts'
 
 export const CLUSTER_COMMANDS: ControlCommandTable = {
-  cluster_status: { needs: 'running', run: clusterStatus },
+  cluster_status: { needs: 'running', arguments: 0, run: clusterStatus },
   set_cluster_name: actionCommand(setClusterName, { arguments: 1, input: (_, name) => ({ name }) }),
   enable_feature_flag: actionCommand(enableFeatureFlag, {
     arguments: 1,
@@ -49,16 +48,15 @@ export const CLUSTER_COMMANDS: ControlCommandTable = {
     },
   }),
   // This command has its own error for a stopped application.
-  forget_cluster_node: { needs: 'anything', run: forget },
-  await_online_nodes: { needs: 'running', run: awaitOnlineNodes },
+  forget_cluster_node: { needs: 'anything', arguments: 1, run: forget },
+  await_online_nodes: { needs: 'running', arguments: 1, run: awaitOnlineNodes },
 }
 
 const AWAIT_NODES_SECONDS = 300
 
 /** The value uses the field names of RabbitMQ's JSON output. */
 async function clusterStatus(context: AppContext): Promise<ControlReply> {
-  const { app, request } = context
-  exactArguments(request, 0)
+  const { app } = context
   const barrier = await app.barrier()
   const members = [...app.metadata.members()]
   const running = members.filter((member) => member.running)
@@ -81,9 +79,8 @@ async function clusterStatus(context: AppContext): Promise<ControlReply> {
   })
 }
 
-async function forget(context: CommandContext): Promise<ControlReply> {
+async function forget(context: CommandContext, text: string): Promise<ControlReply> {
   const { node, request } = context
-  const [text = ''] = exactArguments(request, 1)
   const name = withoutPort(text)
   const app = node.app()
   if (app === undefined) return forgetFromOffline(context, name as NodeName) // Only looked up.
@@ -114,7 +111,6 @@ function forgetRefused(refusal: ForgetError): Failure {
 
 async function awaitOnlineNodes(context: AppContext): Promise<ControlReply> {
   const { node, app, request } = context
-  exactArguments(request, 1)
   const wanted = positiveArgument(request, 0)
   const isReached = () => [...app.metadata.members()].filter(({ running }) => running).length >= wanted
   const text = `Error: timed out while waiting. Not enough nodes joined ${node.name}'s cluster.`

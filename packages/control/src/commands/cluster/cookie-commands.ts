@@ -5,7 +5,7 @@ import { type AppContext, type ControlCommandTable, DONE } from '../../adapter/c
 import { refused } from '../../adapter/failures.ts'
 
 export const COOKIE_COMMANDS: ControlCommandTable = {
-  rotate_cookie: { needs: 'running', takesNoArguments: true, run: rotateCookie },
+  rotate_cookie: { needs: 'running', arguments: 0, run: rotateCookie },
 }
 
 /**

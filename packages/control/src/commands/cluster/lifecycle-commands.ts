@@ -28,14 +28,14 @@ import { describeLocalData } from './local-data.ts'
 export const FORMATION_STATE = 'formation_state'
 
 export const LIFECYCLE_COMMANDS: ControlCommandTable = {
-  [FORMATION_STATE]: { needs: 'anything', takesNoArguments: true, run: formationState },
+  [FORMATION_STATE]: { needs: 'anything', arguments: 0, run: formationState },
   stop: { needs: 'anything', run: stop },
   shutdown: { needs: 'anything', run: shutdown },
-  stop_app: { needs: 'anything', takesNoArguments: true, run: stopApp },
-  start_app: { needs: 'anything', takesNoArguments: true, run: startApp },
-  reset: { needs: 'stopped', takesNoArguments: true, run: reset },
-  force_reset: { needs: 'stopped', takesNoArguments: true, run: forceReset },
-  join_cluster: { needs: 'anything', run: joinCluster },
+  stop_app: { needs: 'anything', arguments: 0, run: stopApp },
+  start_app: { needs: 'anything', arguments: 0, run: startApp },
+  reset: { needs: 'stopped', arguments: 0, run: reset },
+  force_reset: { needs: 'stopped', arguments: 0, run: forceReset },
+  join_cluster: { needs: 'anything', arguments: 1, run: joinCluster },
   change_cluster_node_type: { needs: 'stopped', run: changeType },
 }
 
@@ -118,8 +118,7 @@ async function changeType({ node, request }: CommandContext): Promise<ControlRep
   return outcome.ok ? done({ outcome: outcome.value, type: role }) : changeTypeRefused(outcome.error)
 }
 
-async function joinCluster({ node, request, log }: CommandContext): Promise<ControlReply> {
-  const [text = ''] = exactArguments(request, 1)
+async function joinCluster({ node, request, log }: CommandContext, text: string): Promise<ControlReply> {
   const role = roleOption(request)
   const seed = parseNodeName(text)
   if (!seed.ok) throw new CommandRefusal(unsupportedName(seed.error.kind))
@@ -177,7 +176,7 @@ function roleOption(request: CommandContext['request']): MemberRole {
 function startRefused(refusal: StartRefusal, self: string): Failure {
   switch (refusal.kind) {
     case 'inconsistentCluster':
-      return inconsistent(self, refusal.remote, refusal.remote)
+      return inconsistent(self, refusal.remote)
     case 'noDiscNodeReachable':
       return refused(
         `{:rabbit, {:failed_to_cluster_with, [${refusal.tried.map((name) => `:"${name}"`).join(', ')}], 'Could not connect to any disc node.'}}`,
@@ -187,7 +186,7 @@ function startRefused(refusal: StartRefusal, self: string): Failure {
     case 'stopped':
       return refused('BOOT FAILED\nthe start was cancelled')
     case 'nameTaken':
-      return inconsistent(refusal.thinks, refusal.clusteredWith, refusal.clusteredWith)
+      return inconsistent(refusal.thinks, refusal.clusteredWith)
     default:
       return assertNever(refusal)
   }
@@ -241,7 +240,7 @@ function joinRefused(refusal: Exclude<JoinRefusal, { kind: 'unreachable' }>, see
         `The application on node ${seed} is not running. Start it with 'start_app' first.`,
       )
     case 'inconsistentCluster':
-      return inconsistent(refusal.thinks, refusal.clusteredWith, refusal.clusteredWith)
+      return inconsistent(refusal.thinks, refusal.clusteredWith)
     case 'incompatible':
       return refusedTerm('inconsistent_cluster', refusal.text)
     case 'featureFlagsMissing':
@@ -256,9 +255,9 @@ function joinRefused(refusal: Exclude<JoinRefusal, { kind: 'unreachable' }>, see
   }
 }
 
-function inconsistent(thinks: string, clusteredWith: string, disagrees: string): Failure {
+function inconsistent(thinks: string, clusteredWith: string): Failure {
   return refusedTerm(
     'inconsistent_cluster',
-    `Node ${thinks} thinks it's clustered with node ${clusteredWith}, but ${disagrees} disagrees`,
+    `Node ${thinks} thinks it's clustered with node ${clusteredWith}, but ${clusteredWith} disagrees`,
   )
 }

@@ -26,7 +26,7 @@ import {
 export const RECOVERY_COMMANDS: ControlCommandTable = {
   update_cluster_nodes: { needs: 'stopped', run: updateClusterNodes },
   // This includes a node whose start is waiting for the other members.
-  force_boot: { needs: 'notRunning', takesNoArguments: true, run: forceBoot },
+  force_boot: { needs: 'notRunning', arguments: 0, run: forceBoot },
   rename_cluster_node: { needs: 'noProcess' },
 }
 

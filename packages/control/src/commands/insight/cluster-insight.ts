@@ -7,7 +7,6 @@ import {
   type AppContext,
   type ControlCommandTable,
   done,
-  exactArguments,
   numberOption,
   textOption,
   vhostOption,
@@ -15,20 +14,17 @@ import {
 import { refused } from '../../adapter/failures.ts'
 
 export const CLUSTER_INSIGHT: ControlCommandTable = {
-  cluster: {
-    needs: 'running',
-    async run(context) {
-      exactArguments(context.request, 0)
-      await context.app.barrier()
-      return done(await clusterFacts(context))
-    },
-  },
-  route: { needs: 'running', run: route },
+  cluster: { needs: 'running', arguments: 0, run: showCluster },
+  route: { needs: 'running', arguments: 2, run: route },
 }
 
-async function route(context: AppContext): Promise<ControlReply> {
+async function showCluster(context: AppContext): Promise<ControlReply> {
+  await context.app.barrier()
+  return done(await clusterFacts(context))
+}
+
+async function route(context: AppContext, exchange: string, routingKey: string): Promise<ControlReply> {
   const { app, request } = context
-  const [exchange = '', routingKey = ''] = exactArguments(request, 2)
   await app.barrier()
   const header = textOption(request, 'header') ?? ''
   const at = header.indexOf('=')

@@ -1,12 +1,12 @@
 /** The commands on federation links. */
 import { type ListedLink, listFederationLinks, restartFederationLink, runOnAllNodes } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
-import { type AppContext, type ControlCommandTable, DONE, exactArguments, flagOption } from '../../adapter/command.ts'
+import { type AppContext, type ControlCommandTable, DONE, flagOption } from '../../adapter/command.ts'
 import { refused } from '../../adapter/failures.ts'
 
 export const FEDERATION_COMMANDS: ControlCommandTable = {
-  federation_status: { needs: 'running', takesNoArguments: true, run: showLinks },
-  restart_federation_link: { needs: 'running', run: restart },
+  federation_status: { needs: 'running', arguments: 0, run: showLinks },
+  restart_federation_link: { needs: 'running', arguments: 1, run: restart },
 }
 
 async function showLinks(context: AppContext): Promise<ControlReply> {
@@ -38,8 +38,7 @@ function rowOf(link: ListedLink) {
   }
 }
 
-async function restart(context: AppContext): Promise<ControlReply> {
-  const [id = ''] = exactArguments(context.request, 1)
+async function restart(context: AppContext, id: string): Promise<ControlReply> {
   const { answers } = await runOnAllNodes(context, restartFederationLink, { id })
   return answers.some(({ value }) => value) ? DONE : refused('Link with the given ID was not found')
 }

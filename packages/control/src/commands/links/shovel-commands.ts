@@ -4,12 +4,12 @@ import { clearParameter, type ListedShovel, listShovels, restartShovel, runOnAll
 import type { ControlReply } from '@warren/rpc'
 import { SHOVEL } from '@warren/shovel'
 import { actionCommand } from '../../adapter/action-command.ts'
-import { type AppContext, type ControlCommandTable, DONE, exactArguments, vhostOption } from '../../adapter/command.ts'
+import { type AppContext, type ControlCommandTable, DONE, vhostOption } from '../../adapter/command.ts'
 import { refused } from '../../adapter/failures.ts'
 
 export const SHOVEL_COMMANDS: ControlCommandTable = {
-  shovel_status: { needs: 'running', takesNoArguments: true, run: showShovels },
-  restart_shovel: { needs: 'running', run: restart },
+  shovel_status: { needs: 'running', arguments: 0, run: showShovels },
+  restart_shovel: { needs: 'running', arguments: 1, run: restart },
   delete_shovel: actionCommand(clearParameter, {
     arguments: 1,
     input: ({ request }, name) => ({ component: SHOVEL, vhost: vhostOption(request), name }),
@@ -47,8 +47,7 @@ function rowOf(shovel: ListedShovel) {
   }
 }
 
-async function restart(context: AppContext): Promise<ControlReply> {
-  const [name = ''] = exactArguments(context.request, 1)
+async function restart(context: AppContext, name: string): Promise<ControlReply> {
   const { answers } = await runOnAllNodes(context, restartShovel, { vhost: vhostOption(context.request), name })
   return answers.some(({ value }) => value) ? DONE : absent(context)
 }

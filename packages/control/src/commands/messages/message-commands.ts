@@ -18,7 +18,6 @@ import {
   type ControlCommand,
   type ControlCommandTable,
   done,
-  exactArguments,
   flagOption,
   nameArgument,
   numberOption,
@@ -38,8 +37,8 @@ export const MESSAGE_COMMANDS: ControlCommandTable = {
   }),
   list_damaged_messages: {
     needs: 'running',
+    arguments: 0,
     async run(context) {
-      exactArguments(context.request, 0)
       const { rows, warnings } = await listDamaged(context)
       for (const row of rows) context.emitRow(row)
       return done({ warnings })

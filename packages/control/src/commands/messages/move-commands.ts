@@ -24,7 +24,6 @@ import {
   type ControlCommandTable,
   DONE,
   done,
-  exactArguments,
   flagOption,
   numberOption,
   textOption,
@@ -60,17 +59,11 @@ export const MOVE_COMMANDS: ControlCommandTable = {
     input: ({ request }) => ({ ...jobOptions(request, 'refuse'), to: { kind: 'nowhere' } as const, isCopy: false }),
     reply: jobReply,
   }),
-  list_jobs: {
-    needs: 'running',
-    async run(context) {
-      exactArguments(context.request, 0)
-      return rowsReply(context, await listJobs(context))
-    },
-  },
+  list_jobs: { needs: 'running', arguments: 0, run: async (context) => rowsReply(context, await listJobs(context)) },
   stop_job: {
     needs: 'running',
-    async run(context) {
-      const [id = ''] = exactArguments(context.request, 1)
+    arguments: 1,
+    async run(context, id) {
       return accepted(await stopJob(context, id)) === null ? refused(`Job ${id} not found`) : DONE
     },
   },

@@ -14,7 +14,6 @@ import {
   type ControlCommandTable,
   DONE,
   done,
-  exactArguments,
   flagOption,
   numberOption,
   vhostOption,
@@ -22,15 +21,14 @@ import {
 import { refused } from '../../adapter/failures.ts'
 
 export const CONNECTION_COMMANDS: ControlCommandTable = {
-  close_connection: { needs: 'running', run: closeOne },
-  close_all_connections: { needs: 'running', run: closeAll },
-  close_all_user_connections: { needs: 'running', run: closeAllOfUser },
+  close_connection: { needs: 'running', arguments: 2, run: closeOne },
+  close_all_connections: { needs: 'running', arguments: 1, run: closeAll },
+  close_all_user_connections: { needs: 'running', arguments: 2, run: closeAllOfUser },
 }
 
 const DELAY_MS_MAX = 60_000
 
-async function closeOne(context: AppContext): Promise<ControlReply> {
-  const [text = '', reason = ''] = exactArguments(context.request, 2)
+async function closeOne(context: AppContext, text: string, reason: string): Promise<ControlReply> {
   const parsed = parseProcessId(text)
   if (parsed === undefined) return refused(`Error:\n{:invalid_pid_syntax, ${JSON.stringify(text)}}`)
   // As in RabbitMQ, an unknown connection is not an error.
@@ -38,9 +36,8 @@ async function closeOne(context: AppContext): Promise<ControlReply> {
   return DONE
 }
 
-async function closeAll(context: AppContext): Promise<ControlReply> {
+async function closeAll(context: AppContext, reason: string): Promise<ControlReply> {
   const { request } = context
-  const [reason = ''] = exactArguments(request, 1)
   const limit = numberOption(request, 'limit') ?? 0
   const delayMs = Math.min(numberOption(request, 'per-connection-delay') ?? 0, DELAY_MS_MAX)
   const pids = await chosenPids(context)
@@ -56,8 +53,7 @@ async function closeAll(context: AppContext): Promise<ControlReply> {
 }
 
 /** Closes the user's connections on all nodes. */
-async function closeAllOfUser(context: AppContext): Promise<ControlReply> {
-  const [user = '', reason = ''] = exactArguments(context.request, 2)
+async function closeAllOfUser(context: AppContext, user: string, reason: string): Promise<ControlReply> {
   const { rows } = await gatherRows(context, { what: 'connections', columns: ['pid', 'user'] })
   for (const row of rows) {
     const parsed = parseProcessId(String(row['pid']))

@@ -4,10 +4,10 @@
  */
 import type { MemberRecord } from '@warren/model'
 import type { ControlReply } from '@warren/rpc'
-import { type AppContext, argument, type ControlCommandTable, done, exactArguments } from '../../adapter/command.ts'
+import { type AppContext, type ControlCommandTable, done } from '../../adapter/command.ts'
 import { EXIT_BAD_DATA, refused } from '../../adapter/failures.ts'
 
-export const EVAL_COMMANDS: ControlCommandTable = { eval: { needs: 'running', run: evaluate } }
+export const EVAL_COMMANDS: ControlCommandTable = { eval: { needs: 'running', arguments: 1, run: evaluate } }
 
 type Answer = (context: AppContext) => string
 type Choice = (member: MemberRecord, context: AppContext) => boolean
@@ -66,10 +66,9 @@ const INSTEAD: readonly (readonly [RegExp, string])[] = [
   [/garbage_collect/, 'force_gc does that.'],
 ]
 
-async function evaluate(context: AppContext): Promise<ControlReply> {
-  exactArguments(context.request, 1)
+async function evaluate(context: AppContext, given: string): Promise<ControlReply> {
   await context.app.barrier() // Best effort.
-  const expression = argument(context.request, 0).replace(/\s+/g, '').replace(/\.$/, '')
+  const expression = given.replace(/\s+/g, '').replace(/\.$/, '')
   if (HEALTH_CHECK.test(expression)) return healthCheck(context)
   const answer = answerTo(expression, context)
   if (answer !== undefined) return done({ term: answer })

@@ -3,33 +3,31 @@ import { alarmsOf, clusterAlarms, type ListenerSnapshot, type NodeAlarm, protoco
 import type { ControlReply, Json } from '@warren/rpc'
 import {
   type AppContext,
-  argument,
   type CommandContext,
   type ControlCommandTable,
   DONE,
   done,
-  exactArguments,
   positiveArgument,
 } from '../../adapter/command.ts'
 import { EXIT_UNAVAILABLE, failure, refused } from '../../adapter/failures.ts'
 import { listenerFact } from './status-facts.ts'
 
 export const HEALTH_COMMANDS: ControlCommandTable = {
-  check_running: { needs: 'anything', takesNoArguments: true, run: checkRunning },
-  is_running: { needs: 'anything', takesNoArguments: true, run: isRunning },
-  is_booting: { needs: 'anything', takesNoArguments: true, run: isBooting },
-  check_local_alarms: { needs: 'running', takesNoArguments: true, run: checkLocalAlarms },
-  check_alarms: { needs: 'running', run: checkAlarms },
-  alarms: { needs: 'running', run: async (context) => done(alarmValue(await askAlarms(context))) },
-  listeners: { needs: 'running', takesNoArguments: true, run: listeners },
-  check_port_listener: { needs: 'running', run: checkPortListener },
-  check_protocol_listener: { needs: 'running', run: checkProtocolListener },
-  check_port_connectivity: { needs: 'running', takesNoArguments: true, run: checkPortConnectivity },
-  check_virtual_hosts: { needs: 'running', takesNoArguments: true, run: checkVirtualHosts },
+  check_running: { needs: 'anything', arguments: 0, run: checkRunning },
+  is_running: { needs: 'anything', arguments: 0, run: isRunning },
+  is_booting: { needs: 'anything', arguments: 0, run: isBooting },
+  check_local_alarms: { needs: 'running', arguments: 0, run: checkLocalAlarms },
+  check_alarms: { needs: 'running', arguments: 0, run: checkAlarms },
+  alarms: { needs: 'running', arguments: 0, run: async (context) => done(alarmValue(await askAlarms(context))) },
+  listeners: { needs: 'running', arguments: 0, run: listeners },
+  check_port_listener: { needs: 'running', arguments: 1, run: checkPortListener },
+  check_protocol_listener: { needs: 'running', arguments: 1, run: checkProtocolListener },
+  check_port_connectivity: { needs: 'running', arguments: 0, run: checkPortConnectivity },
+  check_virtual_hosts: { needs: 'running', arguments: 0, run: checkVirtualHosts },
   erlang_cookie_hash: { needs: 'anything', run: async ({ node }) => done({ result: 'ok', value: node.cookie.hash }) },
   // This command is deprecated in RabbitMQ, and only checks that the application is running.
   node_health_check: { needs: 'running', run: async () => DONE },
-  report: { needs: 'running', takesNoArguments: true, run: report },
+  report: { needs: 'running', arguments: 0, run: report },
 }
 
 const ALARM_NAMES: Readonly<Record<string, string>> = {
@@ -68,7 +66,6 @@ interface Alarms {
 }
 
 async function askAlarms(context: AppContext): Promise<Alarms> {
-  exactArguments(context.request, 0)
   const { node } = context
   const { alarms, warnings } = await clusterAlarms(context)
   return {
@@ -112,7 +109,6 @@ async function listeners({ node }: AppContext): Promise<ControlReply> {
 }
 
 async function checkPortListener({ node, request }: AppContext): Promise<ControlReply> {
-  exactArguments(request, 1)
   const port = positiveArgument(request, 0)
   const ports = node.snapshot().listeners.map((listener) => listener.port)
   if (ports.includes(port)) return done({ message: `A listener for port ${port} is running on node ${node.name}.` })
@@ -122,9 +118,7 @@ async function checkPortListener({ node, request }: AppContext): Promise<Control
   )
 }
 
-async function checkProtocolListener({ node, request }: AppContext): Promise<ControlReply> {
-  exactArguments(request, 1)
-  const given = argument(request, 0)
+async function checkProtocolListener({ node }: AppContext, given: string): Promise<ControlReply> {
   const protocol = protocolName(given)
   const protocols = node.snapshot().listeners.map((listener) => listener.protocol)
   if (protocols.includes(protocol)) {

@@ -4,9 +4,9 @@ import type { ControlReply } from '@warren/rpc'
 import { type CommandContext, type ControlCommandTable, DONE, done, numberOption } from '../../adapter/command.ts'
 
 export const LOG_COMMANDS: ControlCommandTable = {
-  log_tail: { needs: 'anything', takesNoArguments: true, run: logTail },
-  log_tail_stream: { needs: 'anything', takesNoArguments: true, run: streamLog },
-  log_location: { needs: 'anything', takesNoArguments: true, run: logLocation },
+  log_tail: { needs: 'anything', arguments: 0, run: logTail },
+  log_tail_stream: { needs: 'anything', arguments: 0, run: streamLog },
+  log_location: { needs: 'anything', arguments: 0, run: logLocation },
 }
 
 const TAIL_LINES = 50

@@ -6,33 +6,30 @@ import { REDACTED, redact } from '@warren/kernel'
 import type { ControlReply } from '@warren/rpc'
 import {
   type CommandContext,
+  type ControlCommand,
   type ControlCommandTable,
   DONE,
   done,
-  exactArguments,
   nameArgument,
   textOption,
 } from '../../adapter/command.ts'
 import { refused } from '../../adapter/failures.ts'
 
 export const MACHINE_COMMANDS: ControlCommandTable = {
-  os_env: { needs: 'anything', run: lines(ownVariables) },
-  command_line_arguments: { needs: 'anything', run: lines(() => withoutSecrets(process.argv.slice(2))) },
-  tls_versions: { needs: 'anything', run: lines(tlsVersions) },
-  cipher_suites: { needs: 'anything', run: lines(() => getCiphers().map((name) => name.toUpperCase())) },
-  list_network_interfaces: { needs: 'anything', run: lines(interfaces) },
-  resolve_hostname: { needs: 'anything', run: resolveHostname },
+  os_env: lines(ownVariables),
+  command_line_arguments: lines(() => withoutSecrets(process.argv.slice(2))),
+  tls_versions: lines(tlsVersions),
+  cipher_suites: lines(() => getCiphers().map((name) => name.toUpperCase())),
+  list_network_interfaces: lines(interfaces),
+  resolve_hostname: { needs: 'anything', arguments: 1, run: resolveHostname },
   hipe_compile: { needs: 'anything', run: async () => DONE },
 }
 
 const SECRET = /pass|cookie|secret|token|key|headers/i
 const TLS_VERSIONS = ['TLSv1.3', 'TLSv1.2', 'TLSv1.1', 'TLSv1']
 
-function lines(read: () => readonly string[]): (context: CommandContext) => Promise<ControlReply> {
-  return async ({ request }) => {
-    exactArguments(request, 0)
-    return done({ lines: [...read()] })
-  }
+function lines(read: () => readonly string[]): ControlCommand {
+  return { needs: 'anything', arguments: 0, run: async () => done({ lines: [...read()] }) }
 }
 
 /** The WARREN_ and RABBITMQ_ variables. Erlang arguments may hold a cookie or a password among other settings. */
@@ -68,7 +65,6 @@ function interfaces(): readonly string[] {
 }
 
 async function resolveHostname({ request }: CommandContext): Promise<ControlReply> {
-  exactArguments(request, 1)
   const name = nameArgument(request, 0, 'hostname')
   const family = textOption(request, 'address-family')?.toLowerCase() === 'ipv6' ? 6 : 4
   try {

@@ -1,23 +1,16 @@
 /** The commands for maintenance mode, and the checks before a node is stopped. */
 import { mirrorCriticalQueues, quorumCriticalQueues } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
-import {
-  type AppContext,
-  type ControlCommandTable,
-  DONE,
-  done,
-  exactArguments,
-  waitUntil,
-} from '../../adapter/command.ts'
+import { type AppContext, type ControlCommandTable, DONE, done, waitUntil } from '../../adapter/command.ts'
 import { changeRefused, EXIT_UNAVAILABLE, type Failure, failure, refused } from '../../adapter/failures.ts'
 
 export const MAINTENANCE_COMMANDS: ControlCommandTable = {
-  drain: { needs: 'running', takesNoArguments: true, run: drain },
-  revive: { needs: 'running', takesNoArguments: true, run: revive },
-  check_if_node_is_mirror_sync_critical: { needs: 'running', run: checkCritical },
-  await_online_synchronized_mirror: { needs: 'running', takesNoArguments: true, run: awaitMirrors },
-  check_if_node_is_quorum_critical: { needs: 'running', takesNoArguments: true, run: checkQuorum },
-  await_online_quorum_plus_one: { needs: 'running', run: awaitQuorum },
+  drain: { needs: 'running', arguments: 0, run: drain },
+  revive: { needs: 'running', arguments: 0, run: revive },
+  check_if_node_is_mirror_sync_critical: { needs: 'running', arguments: 0, run: checkCritical },
+  await_online_synchronized_mirror: { needs: 'running', arguments: 0, run: awaitMirrors },
+  check_if_node_is_quorum_critical: { needs: 'running', arguments: 0, run: checkQuorum },
+  await_online_quorum_plus_one: { needs: 'running', arguments: 0, run: awaitQuorum },
 }
 
 const AWAIT_SECONDS = 120
@@ -55,8 +48,7 @@ async function mark({ app, node }: AppContext, isDraining: boolean): Promise<Fai
 }
 
 async function checkCritical(context: AppContext): Promise<ControlReply> {
-  const { app, node, request } = context
-  exactArguments(request, 0)
+  const { app, node } = context
   await app.barrier() // Best effort.
   if ([...app.metadata.members()].length === 1) {
     return done({ message: alone(node.name) })
@@ -98,8 +90,7 @@ async function checkQuorum({ app, node }: AppContext): Promise<ControlReply> {
 }
 
 async function awaitQuorum(context: AppContext): Promise<ControlReply> {
-  const { app, node, request } = context
-  exactArguments(request, 0)
+  const { app, node } = context
   await app.barrier() // Best effort.
   return waitUntil(
     context,

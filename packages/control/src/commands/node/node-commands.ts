@@ -13,10 +13,10 @@ import { statusFacts } from './status-facts.ts'
 
 export const NODE_COMMANDS: ControlCommandTable = {
   ping: { needs: 'anything', run: async ({ node }) => done({ node: node.name }) },
-  status: { needs: 'running', takesNoArguments: true, run: status },
+  status: { needs: 'running', arguments: 0, run: status },
   environment: { needs: 'anything', run: async ({ node }) => done({ warren: node.environment() }) },
   version: { needs: 'anything', run: version },
-  await_startup: { needs: 'anything', takesNoArguments: true, run: awaitStartup },
+  await_startup: { needs: 'anything', arguments: 0, run: awaitStartup },
 }
 
 const AWAIT_STARTUP_SECONDS = 300

@@ -31,9 +31,9 @@ export const PROCESS_COMMANDS: ControlCommandTable = {
     run: async ({ node }) => done({ result: 'ok', value: node.snapshot().rabbitmqVersion }),
   },
   plugins: { needs: 'anything', run: plugins },
-  memory_breakdown: { needs: 'running', takesNoArguments: true, run: memoryBreakdown },
-  certificates: { needs: 'running', takesNoArguments: true, run: certificates },
-  check_certificate_expiration: { needs: 'running', takesNoArguments: true, run: checkCertificates },
+  memory_breakdown: { needs: 'running', arguments: 0, run: memoryBreakdown },
+  certificates: { needs: 'running', arguments: 0, run: certificates },
+  check_certificate_expiration: { needs: 'running', arguments: 0, run: checkCertificates },
 }
 
 const WITHIN = 4

@@ -8,25 +8,24 @@ import {
   type ControlCommandTable,
   DONE,
   done,
-  exactArguments,
   flagOption,
   vhostOption,
 } from '../../adapter/command.ts'
 import { badArgument, refused } from '../../adapter/failures.ts'
 
 export const READINESS_COMMANDS: ControlCommandTable = {
-  check_if_metadata_store_is_initialized: { needs: 'anything', takesNoArguments: true, run: checkMetadataStore },
+  check_if_metadata_store_is_initialized: { needs: 'anything', arguments: 0, run: checkMetadataStore },
   check_if_metadata_store_is_initialized_with_data: {
     needs: 'anything',
-    takesNoArguments: true,
+    arguments: 0,
     run: checkMetadataStore,
   },
   check_if_new_quorum_queue_replicas_have_finished_initial_sync: {
     needs: 'running',
-    takesNoArguments: true,
+    arguments: 0,
     run: checkInitialSync,
   },
-  check_for_quorum_queues_without_an_elected_leader: { needs: 'running', run: checkLeaders },
+  check_for_quorum_queues_without_an_elected_leader: { needs: 'running', arguments: 1, run: checkLeaders },
   // Warren keeps everything that RabbitMQ has deprecated, and its virtual hosts have no process that could be missing.
   check_if_any_deprecated_features_are_used: {
     needs: 'running',
@@ -53,8 +52,7 @@ async function checkInitialSync({ node, app }: AppContext): Promise<ControlReply
   )
 }
 
-async function checkLeaders({ node, app, request }: AppContext): Promise<ControlReply> {
-  const [text = ''] = exactArguments(request, 1)
+async function checkLeaders({ node, app, request }: AppContext, text: string): Promise<ControlReply> {
   const pattern = compilePattern(text)
   if (!pattern.ok) return badArgument(`invalid pattern '${text}': ${pattern.error.reason}`)
   const vhost = flagOption(request, 'across-all-vhosts') ? undefined : vhostOption(request)

@@ -3,25 +3,18 @@
 import { byteCount } from '@warren/config'
 import { type Amount, enforceResourceLimits, type LogLevelName } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
-import {
-  type AppContext,
-  argument,
-  CommandRefusal,
-  type ControlCommandTable,
-  DONE,
-  exactArguments,
-} from '../../adapter/command.ts'
+import { type AppContext, CommandRefusal, type ControlCommandTable, DONE } from '../../adapter/command.ts'
 import { badArgument, refused } from '../../adapter/failures.ts'
 
 export const SETTING_COMMANDS: ControlCommandTable = {
   set_vm_memory_high_watermark: { needs: 'running', run: setMemoryWatermark },
   set_disk_free_limit: { needs: 'running', run: setDiskFreeLimit },
-  set_log_level: { needs: 'running', run: setLogLevel },
-  force_gc: { needs: 'running', takesNoArguments: true, run: forceCollection },
+  set_log_level: { needs: 'running', arguments: 1, run: setLogLevel },
+  force_gc: { needs: 'running', arguments: 0, run: forceCollection },
   // The log goes to standard output, so the log collector rotates it. RabbitMQ refuses this command too.
   rotate_logs: { needs: 'running', run: async () => refused('This command does not rotate logs anymore [deprecated]') },
-  suspend_listeners: { needs: 'running', takesNoArguments: true, run: suspendListeners },
-  resume_listeners: { needs: 'running', takesNoArguments: true, run: resumeListeners },
+  suspend_listeners: { needs: 'running', arguments: 0, run: suspendListeners },
+  resume_listeners: { needs: 'running', arguments: 0, run: resumeListeners },
 }
 
 const BYTES = byteCount(0, Number.MAX_SAFE_INTEGER, '2GB')
@@ -70,9 +63,7 @@ function amountOf(given: readonly string[], word: 'absolute' | 'mem_relative', f
   return { kind: 'absolute', bytes: bytes.value }
 }
 
-async function setLogLevel({ node, request, log }: AppContext): Promise<ControlReply> {
-  exactArguments(request, 1)
-  const name = argument(request, 0)
+async function setLogLevel({ node, log }: AppContext, name: string): Promise<ControlReply> {
   const level = Object.hasOwn(LOG_LEVELS, name) ? LOG_LEVELS[name] : undefined
   if (level === undefined) {
     return refused(`level ${name} is not supported. Try one of debug, info, warning, error, critical, none`)

@@ -17,7 +17,6 @@ import {
   CommandRefusal,
   type ControlCommandTable,
   done,
-  exactArguments,
   flagOption,
   textOption,
   vhostOption,
@@ -54,7 +53,7 @@ export const PARAMETER_COMMANDS: ControlCommandTable = {
     arguments: undefined,
     input: (context) => ({ owner: vhostOwner(context) }),
   }),
-  list_vhost_limits: { needs: 'running', run: (context) => listLimits(context, 'vhost') },
+  list_vhost_limits: { needs: 'running', arguments: 0, run: (context) => listLimits(context, 'vhost') },
   set_user_limits: actionCommand(setLimits, {
     arguments: 2,
     input: ({ app }, user, text) => ({ owner: userOwner(app, user), limits: parsed(text) }),
@@ -63,7 +62,7 @@ export const PARAMETER_COMMANDS: ControlCommandTable = {
     arguments: 2,
     input: ({ app }, user, limit) => ({ owner: userOwner(app, user), limit: limit === 'all' ? undefined : limit }),
   }),
-  list_user_limits: { needs: 'running', run: (context) => listLimits(context, 'user') },
+  list_user_limits: { needs: 'running', arguments: 0, run: (context) => listLimits(context, 'user') },
 }
 
 function vhostOwner({ app, request }: AppContext): LimitOwner {
@@ -81,7 +80,6 @@ function userOwner({ metadata }: AppContext['app'], user: string): LimitOwner {
 /** The value has the limits of one owner, or a row for each owner that has limits. */
 async function listLimits(context: AppContext, kind: LimitOwner['kind']): Promise<ControlReply> {
   const { app, request } = context
-  exactArguments(request, 0)
   await app.barrier() // Best effort.
   const user = textOption(request, 'user')
   if (kind === 'user' ? user !== undefined : !flagOption(request, 'global')) {

@@ -25,7 +25,6 @@ import {
   type ControlCommandTable,
   DONE,
   done,
-  exactArguments,
   flagOption,
   positiveArgument,
   vhostOption,
@@ -54,8 +53,8 @@ export const QUORUM_COMMANDS: ControlCommandTable = {
     reply: changeRows,
     refused: noRowsWithoutNode,
   }),
-  peek: { needs: 'running', run: peek },
-  reclaim_quorum_memory: { needs: 'running', run: reclaimMemory },
+  peek: { needs: 'running', arguments: 2, run: peek },
+  reclaim_quorum_memory: { needs: 'running', arguments: 1, run: reclaimMemory },
 }
 
 /** RabbitMQ truncates the payload to this size. */
@@ -108,7 +107,6 @@ function resultText(error: ReplicaChange['error']): string {
 
 /** Positions include unacknowledged messages, which are still in the queue. */
 async function peek(context: AppContext): Promise<ControlReply> {
-  exactArguments(context.request, 2)
   const position = positiveArgument(context.request, 1)
   const missing = `Target queue was not found in virtual host '${vhostOption(context.request)}'`
   const queue = await quorumQueue(context, 'Cannot peek into a classic queue', missing)
@@ -142,7 +140,6 @@ function peeked({ exchange, routing_key, payload, properties, delivery_count }: 
 
 /** Only checks that the quorum queue exists, because Warren frees memory automatically. */
 async function reclaimMemory(context: AppContext): Promise<ControlReply> {
-  exactArguments(context.request, 1)
   await quorumQueue(context, 'This operation is not applicable to classic queues')
   return DONE
 }
