@@ -29,7 +29,7 @@ export async function findContact(invocation: Invocation, run: CtlRun): Promise<
   })
 }
 
-function refused(exitCode: number, text: string): Result<never, CommandFailure> {
+export function refused(exitCode: number, text: string): Result<never, CommandFailure> {
   return fail({ kind: 'commandFailed', exitCode, text })
 }
 

@@ -84,7 +84,7 @@ async function runPluginCommand(invocation: Invocation, run: CtlRun): Promise<nu
     const ending = { invocation, run, caller: await callerWith(cookie, run), watched: undefined }
     return showFailure(outcome.failure, { ...ending, isAccepted: true })
   }
-  if (outcome.isError) output.writeError(`${outcome.text}\n`)
+  if (outcome.exitCode !== 0) output.writeError(`${outcome.text}\n`)
   else output.write(`${outcome.text}\n`)
   return outcome.exitCode
 }

@@ -1,7 +1,7 @@
 /** Computes the candidates for shell completion. */
 
 import { commandsOf, findCommand } from '../commands/command-table.ts'
-import { programOf } from '../invocation/program.ts'
+import { type Program, programOf } from '../invocation/program.ts'
 import { FORMATTERS } from '../output/list-writer.ts'
 import type { CommandSpec } from '../spec/command-spec.ts'
 
@@ -35,30 +35,28 @@ export function completions(words: readonly string[], localNodes: readonly strin
   const { program, argv: given } = link === 'ctl' ? programOf(rest) : { program: link, argv: rest }
   const begun = given.at(-1) ?? ''
   const before = given.slice(0, -1)
-  const candidates = candidatesAfter(before, { localNodes, program, begun })
+  const candidates = candidatesAfter(before, begun, program, localNodes)
   return [...new Set(candidates)].filter((word) => word.startsWith(begun)).sort()
 }
 
-interface Place {
-  readonly localNodes: readonly string[]
-  readonly program: ReturnType<typeof programOf>['program']
-  readonly begun: string
-}
-
-function candidatesAfter(before: readonly string[], { localNodes, program, begun }: Place): readonly string[] {
+function candidatesAfter(
+  before: readonly string[],
+  begun: string,
+  program: Program,
+  localNodes: readonly string[],
+): readonly string[] {
   const last = before.at(-1) ?? ''
   if (last === '-n' || last === '--node') return localNodes
   if (last === '--formatter') return FORMATTERS
   if (GENERAL_OPTIONS.get(last) === true) return [] // The value is free text.
   const spec = commandIn(before, program)
   if (begun.startsWith('-')) return [...GENERAL_OPTIONS.keys(), ...optionsOf(spec)].filter((name) => name.length > 2)
-  if (spec === undefined) return [...commandsOf(program).keys()]
-  if (spec.name === 'help') return [...commandsOf(program).keys()]
+  if (spec === undefined || spec.name === 'help') return [...commandsOf(program).keys()]
   return spec.result.kind === 'list' ? (spec.result.columns ?? []) : []
 }
 
 /** The first word that is neither an option nor the value of one. */
-function commandIn(before: readonly string[], program: Place['program']): CommandSpec | undefined {
+function commandIn(before: readonly string[], program: Program): CommandSpec | undefined {
   const at = before.findIndex((word, i) => !word.startsWith('-') && GENERAL_OPTIONS.get(before[i - 1] ?? '') !== true)
   return at < 0 ? undefined : findCommand(before[at] ?? '', program)
 }

@@ -2,8 +2,8 @@
 
 import { withoutPort } from '@warren/kernel'
 import { factText, isFacts } from '../output/facts.ts'
-import { inSection, type OptionSpec, quoted } from '../spec/command-spec.ts'
-import { EXIT_BAD_DATA, EXIT_USAGE } from '../spec/exit-code.ts'
+import { badArgument, inSection, type OptionSpec, quoted } from '../spec/command-spec.ts'
+import { EXIT_USAGE } from '../spec/exit-code.ts'
 import { positiveInteger } from '../spec/spec-parts.ts'
 
 const AWAIT_NODES_SECONDS = 300
@@ -21,9 +21,8 @@ export const CLUSTER_SPECS = inSection('Cluster', [
     arguments: [{ name: 'count', text: 'how many nodes must be up for this command to exit. 1 returns at once' }],
     timeoutSeconds: AWAIT_NODES_SECONDS,
     keepsOwnTimeout: true,
-    banner: ({ node, arguments: [count], timeoutSeconds = AWAIT_NODES_SECONDS }) => [
+    banner: ({ node, arguments: [count], timeoutSeconds = AWAIT_NODES_SECONDS }) =>
       `Will wait for at least ${count} nodes to join the cluster of ${node}. Timeout: ${timeoutSeconds} seconds.`,
-    ],
     check: positiveInteger,
   },
   {
@@ -31,11 +30,9 @@ export const CLUSTER_SPECS = inSection('Cluster', [
     aliases: ['changeclusternode_type', 'cluster_node_type'],
     summary: 'Changes the type of the cluster node. The node leaves, is reset and joins again',
     arguments: [{ name: 'disc | ram', text: 'disc (or disk): metadata on disk; ram: in memory only' }],
-    banner: ({ node, arguments: [type] }) => [`Turning ${node} into a ${type} node`],
+    banner: ({ node, arguments: [type] }) => `Turning ${node} into a ${type} node`,
     check: ({ arguments: [type = ''] }) =>
-      ['disc', 'disk', 'ram'].includes(type)
-        ? undefined
-        : { exitCode: EXIT_BAD_DATA, text: 'Bad argument: The node type must be either disc or ram.' },
+      ['disc', 'disk', 'ram'].includes(type) ? undefined : badArgument('The node type must be either disc or ram.'),
     result: {
       kind: 'done',
       text: (value) =>
@@ -46,7 +43,7 @@ export const CLUSTER_SPECS = inSection('Cluster', [
     name: 'force_reset',
     section: 'Nodes',
     summary: 'Resets a node without notifying its cluster; the other nodes list it until forget_cluster_node is run',
-    banner: ({ node }) => [`Forcefully resetting node ${node} ...`],
+    banner: ({ node }) => `Forcefully resetting node ${node} ...`,
   },
   {
     name: 'forget_cluster_node',
@@ -60,7 +57,7 @@ export const CLUSTER_SPECS = inSection('Cluster', [
       },
       DATA_DIRECTORY,
     ],
-    banner: ({ arguments: [member = ''] }) => [`Removing node ${withoutPort(member)} from the cluster`],
+    banner: ({ arguments: [member = ''] }) => `Removing node ${withoutPort(member)} from the cluster`,
     whileDown: ({ options }) => options['offline'] === true,
   },
   {
@@ -91,13 +88,10 @@ export const CLUSTER_SPECS = inSection('Cluster', [
     arguments: [
       { name: 'feature_flag', text: 'name of the feature flag to enable, or "all" to enable all supported flags' },
     ],
-    banner: ({ arguments: [name = ''] }) => [
+    banner: ({ arguments: [name = ''] }) =>
       name === 'all' ? 'Enabling all feature flags ...' : `Enabling feature flag ${quoted(name)} ...`,
-    ],
     check: ({ arguments: [name] }) =>
-      name === ''
-        ? { exitCode: EXIT_BAD_DATA, text: 'Bad argument: feature_flag cannot be an empty string.' }
-        : undefined,
+      name === '' ? badArgument('feature_flag cannot be an empty string.') : undefined,
   },
   {
     name: 'update_cluster_nodes',
@@ -109,7 +103,7 @@ export const CLUSTER_SPECS = inSection('Cluster', [
         isNode: true,
       },
     ],
-    banner: ({ node, arguments: [seed = ''] }) => [`Will seed ${node} from ${withoutPort(seed)} on next start`],
+    banner: ({ node, arguments: [seed = ''] }) => `Will seed ${node} from ${withoutPort(seed)} on next start`,
   },
 ])
 

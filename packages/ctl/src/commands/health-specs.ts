@@ -2,13 +2,13 @@
 
 import { listenerText } from '../output/cluster-status-text.ts'
 import { type Facts, factList, factText, isFacts } from '../output/facts.ts'
-import type { CommandDeclaration, CommandSpec, Invocation } from '../spec/command-spec.ts'
+import { inSection, MONITORING, type SectionEntry } from '../spec/command-spec.ts'
 import { list, positiveInteger } from '../spec/spec-parts.ts'
 
 const CHECK_TIMEOUT_SECONDS = 60
 const HEALTH_CHECK_TIMEOUT_SECONDS = 70
 
-export const HEALTH_SPECS: readonly CommandDeclaration[] = [
+export const HEALTH_SPECS = inSection(MONITORING, [
   facts({
     name: 'alarms',
     summary: 'Lists resource alarms (local or cluster-wide) in effect on the target node',
@@ -33,14 +33,14 @@ export const HEALTH_SPECS: readonly CommandDeclaration[] = [
   check({
     name: 'check_port_listener',
     summary: 'Exits with a non-zero code if the target node does not listen on that port',
-    argument: { name: 'port', text: 'TCP port' },
+    arguments: [{ name: 'port', text: 'TCP port' }],
     banner: ({ node, arguments: [port] }) => `Asking node ${node} if there's an active listener on port ${port} ...`,
     check: positiveInteger,
   }),
   check({
     name: 'check_protocol_listener',
     summary: 'Exits with a non-zero code if the target node has no listener of that protocol',
-    argument: { name: 'protocol', text: 'amqp, clustering, http' },
+    arguments: [{ name: 'protocol', text: 'amqp, clustering, http' }],
     banner: ({ node, arguments: [protocol] }) =>
       `Asking node ${node} if there's an active listener for protocol ${protocol} ...`,
   }),
@@ -68,16 +68,14 @@ export const HEALTH_SPECS: readonly CommandDeclaration[] = [
     summary: 'Exits with a non-zero code if the target node has quorum queue replicas that are not in sync',
     banner: ({ node }) => `Checking if node ${node} runs promotable replicas of any queues ...`,
   }),
-  {
-    ...check({
-      name: 'check_for_quorum_queues_without_an_elected_leader',
-      summary: 'Exits with a non-zero code if a matching quorum queue has no running leader',
-      argument: { name: 'pattern', text: 'regular expression to match queue names' },
-      banner: ({ vhost, arguments: [pattern], options }) =>
-        `Checking leader replicas of quorum queues matching '${pattern}' in ${options['across-all-vhosts'] === true ? 'all vhosts' : `vhost ${vhost}`} ...`,
-    }),
+  check({
+    name: 'check_for_quorum_queues_without_an_elected_leader',
+    summary: 'Exits with a non-zero code if a matching quorum queue has no running leader',
+    arguments: [{ name: 'pattern', text: 'regular expression to match queue names' }],
+    banner: ({ vhost, arguments: [pattern], options }) =>
+      `Checking leader replicas of quorum queues matching '${pattern}' in ${options['across-all-vhosts'] === true ? 'all vhosts' : `vhost ${vhost}`} ...`,
     options: [{ flags: '--across-all-vhosts', text: 'checks the queues of all virtual hosts' }],
-  },
+  }),
   check({
     name: 'check_if_any_deprecated_features_are_used',
     summary: 'Always succeeds: Warren has no deprecated features',
@@ -88,7 +86,7 @@ export const HEALTH_SPECS: readonly CommandDeclaration[] = [
     section: 'Feature flags',
     summary: 'Prints an empty list: Warren has no deprecated features',
     usage: '[--used] [<column> ...]',
-    banner: () => ['Listing deprecated features ...'],
+    banner: () => 'Listing deprecated features ...',
     preset: 'name deprecation_phase state',
     columns: 'name deprecation_phase state provided_by desc doc_url',
     options: [{ flags: '--used', text: 'only features that are in use' }],
@@ -97,7 +95,7 @@ export const HEALTH_SPECS: readonly CommandDeclaration[] = [
     name: 'reconcile_vhosts',
     section: 'Virtual hosts',
     summary: 'Has no effect: every virtual host runs on every running node',
-    banner: () => ['Will try to initiate virtual host reconciliation on all reachable cluster nodes...'],
+    banner: () => 'Will try to initiate virtual host reconciliation on all reachable cluster nodes...',
   },
   facts({
     name: 'erlang_cookie_hash',
@@ -130,7 +128,6 @@ export const HEALTH_SPECS: readonly CommandDeclaration[] = [
   }),
   {
     name: 'node_health_check',
-    section: 'Monitoring, observability and health checks',
     summary: 'DEPRECATED. Use the check_* commands instead',
     usage: '[--timeout <timeout>]',
     timeoutSeconds: HEALTH_CHECK_TIMEOUT_SECONDS,
@@ -145,44 +142,27 @@ export const HEALTH_SPECS: readonly CommandDeclaration[] = [
   },
   {
     name: 'report',
-    section: 'Monitoring, observability and health checks',
     summary: 'Displays status, cluster_status, environment and all lists, for a support request',
-    banner: ({ node }) => [`Reporting server status of node ${node} ...`],
+    banner: ({ node }) => `Reporting server status of node ${node} ...`,
   },
-]
+])
 
-interface HealthFacts {
-  readonly name: string
-  readonly summary: string
-  readonly banner: (invocation: Invocation) => string
-  readonly needs?: 'node'
-  readonly argument?: CommandSpec['arguments'][number]
-  readonly check?: NonNullable<CommandSpec['check']>
-}
-
-function spec({ name, summary, banner, needs, argument, check: refuses }: HealthFacts): CommandDeclaration {
-  return {
-    name,
-    section: 'Monitoring, observability and health checks',
-    summary,
-    usage: `${argument === undefined ? '' : `<${argument.name}> `}[--timeout <timeout>]`,
-    arguments: argument === undefined ? [] : [argument],
-    needs: needs ?? 'app',
-    timeoutSeconds: CHECK_TIMEOUT_SECONDS,
-    banner: (invocation) => [banner(invocation)],
-    ...(refuses === undefined ? {} : { check: refuses }),
-    hasJsonErrors: true,
-  }
+function spec(entry: SectionEntry): SectionEntry {
+  const words = entry.arguments?.map(({ name }) => `<${name}>`) ?? []
+  const usage = [...words, '[--timeout <timeout>]'].join(' ')
+  return { ...entry, usage, timeoutSeconds: CHECK_TIMEOUT_SECONDS, hasJsonErrors: true }
 }
 
 /** Declares a command that prints a success message or fails. */
-function check(given: HealthFacts): CommandDeclaration {
+function check(given: SectionEntry): SectionEntry {
   return { ...spec(given), result: { kind: 'done', text: (value) => (isFacts(value) ? message(value) : '') } }
 }
 
 /** Declares a command that prints its value; by default the `message` field. */
-function facts(given: HealthFacts & { readonly text?: (value: Facts) => string }): CommandDeclaration {
-  const { text = message } = given
+function facts({
+  text = message,
+  ...given
+}: SectionEntry & { readonly text?: (value: Facts) => string }): SectionEntry {
   return { ...spec(given), result: { kind: 'facts', text: (value) => (isFacts(value) ? `${text(value)}\n` : '') } }
 }
 

@@ -1,6 +1,7 @@
 /** The list_* commands, with RabbitMQ's columns. */
 
-import type { CommandDeclaration, OptionSpec } from '../spec/command-spec.ts'
+import type { OptionSpec } from '../spec/command-spec.ts'
+import { inSection, MONITORING } from '../spec/command-spec.ts'
 import { LIST_TIMEOUT_SECONDS, list } from '../spec/spec-parts.ts'
 
 const LOCAL: OptionSpec = { flags: '--local', text: 'lists only objects on the target node' }
@@ -16,7 +17,7 @@ const CHANNEL_COLUMNS =
 const CONSUMER_PRESET = 'queue_name channel_pid consumer_tag ack_required prefetch_count active arguments'
 const BINDING_COLUMNS = 'source_name source_kind destination_name destination_kind routing_key arguments'
 
-export const LIST_SPECS: readonly CommandDeclaration[] = [
+export const LIST_SPECS = inSection(MONITORING, [
   list({
     name: 'list_queues',
     summary: 'Lists queues and their properties',
@@ -53,7 +54,7 @@ export const LIST_SPECS: readonly CommandDeclaration[] = [
     name: 'list_unresponsive_queues',
     summary: 'Lists queues whose leader does not respond',
     usage: `[--vhost <vhost>] [--local] [--queue-timeout <queue-timeout>] ${HEADERS} [<column>, ...] ${TIMEOUT}`,
-    banner: ({ vhost }) => [`Listing unresponsive queues for vhost ${vhost} ...`],
+    banner: ({ vhost }) => `Listing unresponsive queues for vhost ${vhost} ...`,
     preset: 'name',
     columns: 'name durable auto_delete arguments pid recoverable_slaves',
     kinds: { arguments: 'table', pid: 'pid', recoverable_slaves: 'pids' },
@@ -66,7 +67,7 @@ export const LIST_SPECS: readonly CommandDeclaration[] = [
     name: 'list_exchanges',
     summary: 'Lists exchanges',
     usage: `[--vhost <vhost>] ${HEADERS} [<column> ...] ${TIMEOUT}`,
-    banner: ({ vhost }) => [`Listing exchanges for vhost ${vhost} ...`],
+    banner: ({ vhost }) => `Listing exchanges for vhost ${vhost} ...`,
     preset: 'name type',
     columns: 'name type durable auto_delete internal arguments policy',
     kinds: { type: 'atom', arguments: 'table' },
@@ -75,7 +76,7 @@ export const LIST_SPECS: readonly CommandDeclaration[] = [
     name: 'list_bindings',
     summary: 'Lists all bindings on a vhost',
     usage: `[--vhost <vhost>] ${HEADERS} [<column> ...] ${TIMEOUT}`,
-    banner: ({ vhost }) => [`Listing bindings for vhost ${vhost}...`],
+    banner: ({ vhost }) => `Listing bindings for vhost ${vhost}...`,
     preset: BINDING_COLUMNS,
     columns: BINDING_COLUMNS,
     kinds: { source_kind: 'atom', destination_kind: 'atom', arguments: 'table' },
@@ -84,7 +85,7 @@ export const LIST_SPECS: readonly CommandDeclaration[] = [
     name: 'list_connections',
     summary: 'Lists AMQP 0.9.1 connections of all nodes',
     usage: `[--local] ${HEADERS} [<column> ...] ${TIMEOUT}`,
-    banner: () => ['Listing connections ...'],
+    banner: () => 'Listing connections ...',
     preset: 'user peer_host peer_port state',
     columns: CONNECTION_COLUMNS,
     kinds: { pid: 'pid', state: 'atom', protocol: 'version', client_properties: 'table' },
@@ -94,7 +95,7 @@ export const LIST_SPECS: readonly CommandDeclaration[] = [
     name: 'list_channels',
     summary: 'Lists all channels of all nodes',
     usage: `[--local] ${HEADERS} [<column> ...] ${TIMEOUT}`,
-    banner: () => ['Listing channels ...'],
+    banner: () => 'Listing channels ...',
     preset: 'pid user consumer_count messages_unacknowledged',
     columns: CHANNEL_COLUMNS,
     kinds: { pid: 'pid', connection: 'pid' },
@@ -104,7 +105,7 @@ export const LIST_SPECS: readonly CommandDeclaration[] = [
     name: 'list_consumers',
     summary: 'Lists all consumers for a vhost',
     usage: `[--vhost <vhost>] ${HEADERS} [<column> ...] ${TIMEOUT}`,
-    banner: ({ vhost }) => [`Listing consumers in vhost ${vhost} ...`],
+    banner: ({ vhost }) => `Listing consumers in vhost ${vhost} ...`,
     preset: CONSUMER_PRESET,
     columns: `${CONSUMER_PRESET} activity_status messages_unacknowledged delivered acknowledged`,
     kinds: { channel_pid: 'pid', activity_status: 'atom', arguments: 'table' },
@@ -114,7 +115,7 @@ export const LIST_SPECS: readonly CommandDeclaration[] = [
     section: 'Policies',
     summary: 'Lists all policies in a virtual host',
     usage: `[--vhost <vhost>] ${HEADERS} ${TIMEOUT}`,
-    banner: ({ vhost }) => [`Listing policies for vhost "${vhost}" ...`],
+    banner: ({ vhost }) => `Listing policies for vhost "${vhost}" ...`,
     preset: 'vhost name pattern apply-to definition priority',
   }),
   list({
@@ -122,7 +123,7 @@ export const LIST_SPECS: readonly CommandDeclaration[] = [
     section: 'Policies',
     summary: 'Lists operator policy overrides for a virtual host',
     usage: `[--vhost <vhost>] ${HEADERS} ${TIMEOUT}`,
-    banner: ({ vhost }) => [`Listing operator policy overrides for vhost "${vhost}" ...`],
+    banner: ({ vhost }) => `Listing operator policy overrides for vhost "${vhost}" ...`,
     preset: 'vhost name pattern apply-to definition priority',
   }),
   list({
@@ -130,7 +131,7 @@ export const LIST_SPECS: readonly CommandDeclaration[] = [
     section: 'Configuration and Environment',
     summary: 'Lists runtime parameters for a virtual host',
     usage: `[--vhost <vhost>] ${HEADERS} ${TIMEOUT}`,
-    banner: ({ vhost }) => [`Listing runtime parameters for vhost "${vhost}" ...`],
+    banner: ({ vhost }) => `Listing runtime parameters for vhost "${vhost}" ...`,
     preset: 'component name value',
   }),
   list({
@@ -138,7 +139,7 @@ export const LIST_SPECS: readonly CommandDeclaration[] = [
     section: 'Configuration and Environment',
     summary: 'Lists global runtime parameters',
     usage: `${HEADERS} ${TIMEOUT}`,
-    banner: () => ['Listing global runtime parameters ...'],
+    banner: () => 'Listing global runtime parameters ...',
     preset: 'name value',
   }),
   list({
@@ -146,7 +147,7 @@ export const LIST_SPECS: readonly CommandDeclaration[] = [
     section: 'Access Control',
     summary: 'Lists virtual hosts',
     usage: `${HEADERS} [<column> ...] ${TIMEOUT}`,
-    banner: () => ['Listing vhosts ...'],
+    banner: () => 'Listing vhosts ...',
     preset: 'name',
     columns: 'name description tags default_queue_type protected_from_deletion tracing cluster_state',
     kinds: { tags: 'words', cluster_state: 'states' },
@@ -156,7 +157,7 @@ export const LIST_SPECS: readonly CommandDeclaration[] = [
     section: 'Users',
     summary: 'List user names and tags',
     usage: `${HEADERS} ${TIMEOUT}`,
-    banner: () => ['Listing users ...'],
+    banner: () => 'Listing users ...',
     preset: 'user tags',
     kinds: { tags: 'words' },
   }),
@@ -165,7 +166,7 @@ export const LIST_SPECS: readonly CommandDeclaration[] = [
     section: 'Access Control',
     summary: 'Lists user permissions in a virtual host',
     usage: `[--vhost <vhost>] ${HEADERS} ${TIMEOUT}`,
-    banner: ({ vhost }) => [`Listing permissions for vhost "${vhost}" ...`],
+    banner: ({ vhost }) => `Listing permissions for vhost "${vhost}" ...`,
     preset: 'user configure write read',
   }),
   list({
@@ -173,7 +174,7 @@ export const LIST_SPECS: readonly CommandDeclaration[] = [
     section: 'Access Control',
     summary: 'Lists permissions of a user across all virtual hosts',
     usage: `${HEADERS} <username> ${TIMEOUT}`,
-    banner: (invocation) => [`Listing permissions for user "${invocation.arguments[0]}" ...`],
+    banner: (invocation) => `Listing permissions for user "${invocation.arguments[0]}" ...`,
     preset: 'vhost configure write read',
     arguments: [{ name: 'username', text: 'Name of the user' }],
   }),
@@ -182,7 +183,7 @@ export const LIST_SPECS: readonly CommandDeclaration[] = [
     section: 'Access Control',
     summary: 'Lists topic permissions in a virtual host',
     usage: `[--vhost <vhost>] ${HEADERS} ${TIMEOUT}`,
-    banner: ({ vhost }) => [`Listing topic permissions for vhost "${vhost}" ...`],
+    banner: ({ vhost }) => `Listing topic permissions for vhost "${vhost}" ...`,
     preset: 'user exchange write read',
   }),
   list({
@@ -190,7 +191,7 @@ export const LIST_SPECS: readonly CommandDeclaration[] = [
     section: 'Access Control',
     summary: 'Lists user topic permissions',
     usage: `${HEADERS} <username> ${TIMEOUT}`,
-    banner: (invocation) => [`Listing topic permissions for user "${invocation.arguments[0]}" ...`],
+    banner: (invocation) => `Listing topic permissions for user "${invocation.arguments[0]}" ...`,
     preset: 'vhost exchange write read',
     arguments: [{ name: 'username', text: 'Name of the user' }],
     isHeaderless: true,
@@ -200,9 +201,9 @@ export const LIST_SPECS: readonly CommandDeclaration[] = [
     section: 'Feature flags',
     summary: 'Lists feature flags',
     usage: `[<column> ...] ${TIMEOUT}`,
-    banner: () => ['Listing feature flags ...'],
+    banner: () => 'Listing feature flags ...',
     preset: 'name state',
     columns: 'name state stability provided_by desc doc_url',
     kinds: { state: 'atom', stability: 'atom', provided_by: 'atom' },
   }),
-]
+])

@@ -23,5 +23,5 @@ test.each([
   ['check_if_node_is_quorum_critical', 'Checking if node rabbit@a is critical for quorum of any quorum queues ...'],
 ])('%s says what it does as in RabbitMQ', (command, banner) => {
   const invocation = { node: 'rabbit@a', timeoutSeconds: 5 } as Partial<Invocation> as Invocation // All that banners need.
-  expect(findCommand(command)?.banner?.(invocation)).toEqual([banner])
+  expect([findCommand(command)?.banner?.(invocation)].flat()).toEqual([banner])
 })

@@ -1,6 +1,6 @@
 /** The maintenance commands of rabbitmq-upgrade and rabbitmq-queues. */
 import { factText, isFacts } from '../output/facts.ts'
-import { type CommandDeclaration, type CommandSpec, inSection } from '../spec/command-spec.ts'
+import { type CommandSpec, inSection, type SectionEntry } from '../spec/command-spec.ts'
 
 const AWAIT_SECONDS = 120
 const CHECK_TIMEOUT_SECONDS = 60
@@ -10,21 +10,19 @@ export const MAINTENANCE_SPECS = inSection('Maintenance', [
     name: 'drain',
     summary:
       'Puts the node in maintenance mode: closes client connections and moves queue leaders to synchronised replicas',
-    banner: ({ node }) => [
+    banner: ({ node }) =>
       `Will put node ${node} into maintenance mode. The node will no longer serve any client traffic!`,
-    ],
   },
   {
     name: 'revive',
     summary: 'Puts the node out of maintenance and into regular operating mode',
-    banner: ({ node }) => [
+    banner: ({ node }) =>
       `Will put node ${node} back into regular operating mode. The node will again serve client traffic and host primary queue replicas.`,
-    ],
   },
   {
     name: 'post_upgrade',
     summary: 'Runs post-upgrade tasks: spreads the leaders of replicated queues evenly over the nodes',
-    banner: () => ['Executing post upgrade tasks...'],
+    banner: () => 'Executing post upgrade tasks...',
     result: { kind: 'done', text: () => 'Rebalancing queue masters...\n' }, // RabbitMQ's text.
   },
   waiting({
@@ -52,26 +50,24 @@ export const MAINTENANCE_SPECS = inSection('Maintenance', [
 
 type Words = Pick<CommandSpec, 'name' | 'summary'>
 
-function waiting({ name, summary, awaited }: Words & { readonly awaited: string }): CommandDeclaration {
+function waiting({ name, summary, awaited }: Words & { readonly awaited: string }): SectionEntry {
   return {
     name,
-    section: 'Maintenance',
     summary,
     usage: '[--timeout <timeout>]',
     timeoutSeconds: AWAIT_SECONDS,
     keepsOwnTimeout: true,
-    banner: ({ timeoutSeconds = AWAIT_SECONDS }) => [`Will wait for ${awaited} for ${timeoutSeconds} seconds...`],
+    banner: ({ timeoutSeconds = AWAIT_SECONDS }) => `Will wait for ${awaited} for ${timeoutSeconds} seconds...`,
   }
 }
 
-function check({ name, summary, risk }: Words & { readonly risk: string }): CommandDeclaration {
+function check({ name, summary, risk }: Words & { readonly risk: string }): SectionEntry {
   return {
     name,
-    section: 'Maintenance',
     summary,
     usage: '[--timeout <timeout>]',
     timeoutSeconds: CHECK_TIMEOUT_SECONDS,
-    banner: ({ node }) => [`Checking if node ${node} is critical for ${risk} ...`],
+    banner: ({ node }) => `Checking if node ${node} is critical for ${risk} ...`,
     hasJsonErrors: true,
     result: { kind: 'done', text: (value) => (isFacts(value) ? factText(value, 'message') : '') },
   }

@@ -6,8 +6,8 @@ import { showTerm } from '../output/erlang-term.ts'
 import { factText, isFacts } from '../output/facts.ts'
 import { factsTerm } from '../output/facts-term.ts'
 import { statusText, UNITS, type Unit } from '../output/status-text.ts'
-import { type ArgumentRefusal, type Invocation, inSection } from '../spec/command-spec.ts'
-import { EXIT_BAD_DATA, EXIT_USAGE } from '../spec/exit-code.ts'
+import { type ArgumentRefusal, badArgument, type Invocation, inSection, MONITORING } from '../spec/command-spec.ts'
+import { EXIT_USAGE } from '../spec/exit-code.ts'
 
 const STATUS_TIMEOUT_SECONDS = 60
 const SHUTDOWN_TIMEOUT_SECONDS = 120
@@ -25,7 +25,7 @@ export const NODE_SPECS = inSection('Nodes', [
   {
     name: 'reset',
     summary: 'Instructs a node to leave the cluster and return to its virgin state',
-    banner: ({ node }) => [`Resetting node ${node} ...`],
+    banner: ({ node }) => `Resetting node ${node} ...`,
   },
   {
     name: 'shutdown',
@@ -48,7 +48,7 @@ export const NODE_SPECS = inSection('Nodes', [
     name: 'start_app',
     summary: 'Starts the application (broker, listeners, metadata replica) in a running node process',
     needs: 'node',
-    banner: ({ node }) => [`Starting node ${node} ...`],
+    banner: ({ node }) => `Starting node ${node} ...`,
   },
   {
     name: 'stop',
@@ -63,9 +63,8 @@ export const NODE_SPECS = inSection('Nodes', [
     ],
     options: [{ flags: '--idempotent', text: 'succeeds when the node is not running' }],
     needs: 'node',
-    banner: ({ node, arguments: [pidfile] }) => [
+    banner: ({ node, arguments: [pidfile] }) =>
       `Stopping and halting node ${node}${pidfile === undefined ? '' : ` (will monitor pid file ${pidfile})`} ...`,
-    ],
     result: {
       kind: 'done',
       text: (value, { invocation: { node } }) => (value === 'notRunning' ? `Node ${node} is no longer running` : ''),
@@ -75,7 +74,7 @@ export const NODE_SPECS = inSection('Nodes', [
     name: 'stop_app',
     summary: 'Stops the application, leaving the process running',
     needs: 'node',
-    banner: ({ node }) => [`Stopping rabbit application on node ${node} ...`],
+    banner: ({ node }) => `Stopping rabbit application on node ${node} ...`,
   },
   {
     name: 'wait',
@@ -98,7 +97,7 @@ export const NODE_SPECS = inSection('Nodes', [
     summary: 'Displays all the nodes in the cluster grouped by node type, together with the currently running nodes',
     usage: '[--timeout <timeout>]',
     timeoutSeconds: STATUS_TIMEOUT_SECONDS,
-    banner: ({ node }) => [`Cluster status of node ${node} ...`],
+    banner: ({ node }) => `Cluster status of node ${node} ...`,
     result: {
       kind: 'facts',
       text: (value, { style }) => (isFacts(value) ? clusterStatusText(value, style) : ''),
@@ -121,10 +120,10 @@ export const NODE_SPECS = inSection('Nodes', [
       { flags: '--disc', text: 'the node keeps the metadata on disk; the default' },
       { flags: '--ram', text: 'the node keeps the metadata in memory only' },
     ],
-    banner: ({ node, arguments: [member = ''] }) => [`Clustering node ${node} with ${withoutPort(member)}`],
+    banner: ({ node, arguments: [member = ''] }) => `Clustering node ${node} with ${withoutPort(member)}`,
     check: ({ options }) =>
       options['disc'] === true && options['ram'] === true
-        ? { exitCode: EXIT_BAD_DATA, text: 'Bad argument: The node type must be either disc or ram.' }
+        ? badArgument('The node type must be either disc or ram.')
         : undefined,
     result: {
       kind: 'done',
@@ -134,24 +133,23 @@ export const NODE_SPECS = inSection('Nodes', [
   },
   {
     name: 'ping',
-    section: 'Monitoring, observability and health checks',
+    section: MONITORING,
     summary: 'Checks that the node process is up and that the command line can authenticate with it',
     usage: '[--timeout <timeout>]',
     needs: 'node',
     timeoutSeconds: 60,
-    banner: ({ node, timeoutSeconds }) => [
+    banner: ({ node, timeoutSeconds }) =>
       `Will ping ${node}. This only checks if the OS process is running and accepts the cookie. Timeout: ${(timeoutSeconds ?? 60) * 1000} ms.`,
-    ],
     result: { kind: 'done', text: () => 'Ping succeeded' },
   },
   {
     name: 'status',
-    section: 'Monitoring, observability and health checks',
+    section: MONITORING,
     summary: 'Displays status of a node',
     usage: '[--unit <unit>] [--timeout <timeout>]',
     options: [{ flags: '--unit <unit>', text: `unit of memory and disk sizes: ${UNIT_NAMES.join(', ')}` }],
     timeoutSeconds: STATUS_TIMEOUT_SECONDS,
-    banner: ({ node }) => [`Status of node ${node} ...`],
+    banner: ({ node }) => `Status of node ${node} ...`,
     check: ({ options: { unit = 'gb' } }) =>
       UNIT_NAMES.includes(String(unit))
         ? undefined
@@ -172,7 +170,7 @@ export const NODE_SPECS = inSection('Nodes', [
     section: 'Configuration and Environment',
     summary: 'Displays the effective configuration of the node',
     needs: 'node',
-    banner: ({ node }) => [`Application environment of node ${node} ...`],
+    banner: ({ node }) => `Application environment of node ${node} ...`,
     result: { kind: 'facts', text: (value) => `${showTerm(factsTerm(value))}\n` },
   },
   {
@@ -180,13 +178,13 @@ export const NODE_SPECS = inSection('Nodes', [
     section: 'Configuration and Environment',
     summary: 'Sets the cluster name',
     arguments: [{ name: 'name', text: 'New name of the cluster' }],
-    banner: ({ arguments: [name] }) => [`Setting cluster name to ${name} ...`],
+    banner: ({ arguments: [name] }) => `Setting cluster name to ${name} ...`,
   },
   {
     name: 'rotate_cookie',
     section: 'Configuration and Environment',
     summary: 'Replaces the Erlang cookie on all cluster nodes without a restart',
-    banner: ({ node }) => [`Rotating the Erlang cookie of node ${node} and its cluster ...`],
+    banner: ({ node }) => `Rotating the Erlang cookie of node ${node} and its cluster ...`,
   },
 ])
 

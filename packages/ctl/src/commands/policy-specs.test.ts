@@ -5,7 +5,7 @@ import { findCommand } from './command-table.ts'
 /** Only what banners look at. */
 function banner(command: string, args: readonly string[], options: Invocation['options'] = {}): string | undefined {
   const invocation = { vhost: '/', arguments: args, options } as Partial<Invocation> as Invocation
-  return findCommand(command)?.banner?.(invocation).join('\n')
+  return [findCommand(command)?.banner?.(invocation)].flat().join('\n')
 }
 
 test('what is done to policies is said as by RabbitMQ', () => {

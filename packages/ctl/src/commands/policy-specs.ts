@@ -1,9 +1,9 @@
 /** The commands on policies and operator policies. */
-import { type CommandDeclaration, type CommandSpec, quoted } from '../spec/command-spec.ts'
+import { type CommandSpec, inSection, quoted, type SectionEntry } from '../spec/command-spec.ts'
 
 const NAME = { name: 'name', text: 'policy name (identifier)' } as const
 
-export const POLICY_SPECS: readonly CommandDeclaration[] = [
+export const POLICY_SPECS = inSection('Policies', [
   setting({
     name: 'set_policy',
     summary: 'Sets or updates a policy',
@@ -23,20 +23,14 @@ export const POLICY_SPECS: readonly CommandDeclaration[] = [
     summary: 'Clears an operator policy',
     clearBanner: 'Clearing operator policy',
   }),
-]
+])
 
 type Words = Pick<CommandSpec, 'name' | 'summary'>
+type SettingWords = Words & { readonly setBanner: string; readonly definition: string }
 
-function setting({
-  name: command,
-  summary,
-  setBanner,
-  definition: text,
-}: Words & { readonly setBanner: string; readonly definition: string }): CommandDeclaration {
+function setting({ setBanner, definition: text, ...words }: SettingWords): SectionEntry {
   return {
-    name: command,
-    section: 'Policies',
-    summary,
+    ...words,
     usage: '[--vhost <vhost>] [--priority <priority>] [--apply-to <apply-to>] <name> <pattern> <definition>',
     arguments: [
       NAME,
@@ -59,24 +53,16 @@ function setting({
     ],
     banner: ({ vhost, arguments: [name = '', pattern = '', definition = ''], options }) => {
       const priority = quoted(String(options['priority'] ?? 0))
-      return [
-        `${setBanner} ${quoted(name)} for pattern ${quoted(pattern)} to ${quoted(definition)} with priority ${priority} for vhost ${quoted(vhost)} ...`,
-      ]
+      return `${setBanner} ${quoted(name)} for pattern ${quoted(pattern)} to ${quoted(definition)} with priority ${priority} for vhost ${quoted(vhost)} ...`
     },
   }
 }
 
-function clearing({
-  name: command,
-  summary,
-  clearBanner,
-}: Words & { readonly clearBanner: string }): CommandDeclaration {
+function clearing({ clearBanner, ...words }: Words & { readonly clearBanner: string }): SectionEntry {
   return {
-    name: command,
-    section: 'Policies',
-    summary,
+    ...words,
     usage: '[--vhost <vhost>] <name>',
     arguments: [NAME],
-    banner: ({ vhost, arguments: [name = ''] }) => [`${clearBanner} ${quoted(name)} on vhost ${quoted(vhost)} ...`],
+    banner: ({ vhost, arguments: [name = ''] }) => `${clearBanner} ${quoted(name)} on vhost ${quoted(vhost)} ...`,
   }
 }

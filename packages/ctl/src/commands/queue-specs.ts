@@ -32,7 +32,7 @@ export const QUEUE_SPECS = inSection('Queues', [
         ...(options['if-unused'] === true ? ['if queue is unused'] : []),
       ]
       const condition = conditions.length === 0 ? '' : ` ${conditions.join(' and ')}`
-      return [`Deleting queue '${queue}' on vhost '${vhost}'${condition} ...`]
+      return `Deleting queue '${queue}' on vhost '${vhost}'${condition} ...`
     },
     check: named('queue name'),
     result: {
@@ -46,7 +46,7 @@ export const QUEUE_SPECS = inSection('Queues', [
     summary: 'Purges a queue (removes all messages in it)',
     usage: '[--vhost <vhost>] <queue> [--timeout <timeout>]',
     arguments: [{ name: 'queue', text: 'Name of the queue' }],
-    banner: ({ vhost, arguments: [queue] }) => [`Purging queue '${queue}' in vhost '${vhost}' ...`],
+    banner: ({ vhost, arguments: [queue] }) => `Purging queue '${queue}' in vhost '${vhost}' ...`,
     check: named('queue name'),
   },
   {
@@ -54,7 +54,7 @@ export const QUEUE_SPECS = inSection('Queues', [
     summary: 'Synchronises the mirrors of a queue and waits until they are in sync; the queue stays available',
     usage: '[--vhost <vhost>] <queue> [--timeout <timeout>]',
     arguments: [{ name: 'queue', text: 'Name of the queue' }],
-    banner: ({ vhost, arguments: [queue] }) => [`Synchronising queue '${queue}' in vhost '${vhost}' ...`],
+    banner: ({ vhost, arguments: [queue] }) => `Synchronising queue '${queue}' in vhost '${vhost}' ...`,
     check: named('queue name'),
   },
   {
@@ -62,7 +62,7 @@ export const QUEUE_SPECS = inSection('Queues', [
     summary: 'Cancels a mirror synchronisation that sync_queue or a policy started',
     usage: '[--vhost <vhost>] <queue> [--timeout <timeout>]',
     arguments: [{ name: 'queue', text: 'Name of the queue' }],
-    banner: ({ vhost, arguments: [queue] }) => [`Stopping synchronising queue '${queue}' in vhost '${vhost}' ...`],
+    banner: ({ vhost, arguments: [queue] }) => `Stopping synchronising queue '${queue}' in vhost '${vhost}' ...`,
     check: named('queue name'),
     result: { kind: 'done', text: (value) => (typeof value === 'string' ? value : '') },
   },
@@ -74,9 +74,8 @@ export const QUEUE_SPECS = inSection('Queues', [
       { name: 'queue', text: 'Name of the queue' },
       { name: 'node', text: 'Name of the new leader node' },
     ],
-    banner: ({ vhost, arguments: [queue, node] }) => [
+    banner: ({ vhost, arguments: [queue, node] }) =>
       `Transferring leadership of queue '${queue}' in vhost '${vhost}' to node ${node} ...`,
-    ],
     check: named('queue name'),
   },
   {
@@ -121,11 +120,10 @@ export const CONNECTION_SPECS = inSection('Operations', [
         isNumber: true,
       },
     ],
-    banner: ({ node, vhost, arguments: [reason], options }) => [
+    banner: ({ node, vhost, arguments: [reason], options }) =>
       options['global'] === true
         ? `Closing all connections to node ${node} (across all vhosts), reason: ${reason}...`
         : `Closing ${options['limit'] ?? 'all'} connections in vhost ${vhost}, reason: ${reason}...`,
-    ],
     result: {
       kind: 'done',
       text: (value) => `Closed ${isFacts(value) ? factNumber(value, 'closed') : 0} connections`,
@@ -135,13 +133,13 @@ export const CONNECTION_SPECS = inSection('Operations', [
     name: 'close_all_user_connections',
     summary: 'Instructs the broker to close all connections of the specified user',
     arguments: [{ name: 'username', text: 'user whose connections are closed on all nodes' }, REASON],
-    banner: ({ arguments: [user, reason] }) => [`Closing connections of user ${user}, reason: ${reason}...`],
+    banner: ({ arguments: [user, reason] }) => `Closing connections of user ${user}, reason: ${reason}...`,
   },
   {
     name: 'close_connection',
     summary:
       'Instructs the broker to close the connection associated with a process id, as list_connections pid shows it',
     arguments: [{ name: 'connection pid', text: 'Connection id, as list_connections pid shows it' }, REASON],
-    banner: ({ arguments: [pid, reason] }) => [`Closing connection ${pid}, reason: ${reason}...`],
+    banner: ({ arguments: [pid, reason] }) => `Closing connection ${pid}, reason: ${reason}...`,
   },
 ])

@@ -3,11 +3,11 @@
 import { factText, isFacts } from '../output/facts.ts'
 import {
   type ArgumentSpec,
-  type CommandDeclaration,
   type Invocation,
   inSection,
   type OptionSpec,
   quoted,
+  type SectionEntry,
 } from '../spec/command-spec.ts'
 import { EXIT_BAD_DATA, EXIT_SOFTWARE, EXIT_USAGE } from '../spec/exit-code.ts'
 import { named } from '../spec/spec-parts.ts'
@@ -19,6 +19,15 @@ const PASSWORD: ArgumentSpec = {
   isOptional: true,
 }
 const VHOST: ArgumentSpec = { name: 'vhost', text: 'Name of the virtual host' }
+const TAGS: ArgumentSpec = {
+  name: 'tag',
+  text: 'Tags that replace all existing tags; omit them to clear the tags',
+  isOptional: true,
+  isVariadic: true,
+}
+const CONFIGURE: ArgumentSpec = { name: 'conf', text: 'Configuration permission pattern' }
+const WRITE: ArgumentSpec = { name: 'write', text: 'Write permission pattern' }
+const READ: ArgumentSpec = { name: 'read', text: 'Read permission pattern' }
 const ADDED =
   "Done. Don't forget to grant the user permissions to some virtual hosts! See 'rabbitmqctl help set_permissions' to learn more."
 
@@ -29,7 +38,7 @@ export const USER_SPECS = inSection('Users', [
       'Creates a new user in the internal database. This user will have no permissions for any virtual hosts by default.',
     usage: '<username> <password>',
     arguments: [USER, PASSWORD],
-    banner: (invocation) => [`Adding user ${first(invocation)} ...`],
+    banner: (invocation) => `Adding user ${first(invocation)} ...`,
     check: named('user'),
     asksPassword: { missingExitCode: EXIT_BAD_DATA },
     result: { kind: 'done', text: () => ADDED, isAdvice: true },
@@ -40,7 +49,7 @@ export const USER_SPECS = inSection('Users', [
     summary: 'Attempts to authenticate a user. Exits with a non-zero code if authentication fails.',
     usage: '<username> <password>',
     arguments: [USER, PASSWORD],
-    banner: (invocation) => [`Authenticating user ${first(invocation)} ...`],
+    banner: (invocation) => `Authenticating user ${first(invocation)} ...`,
     asksPassword: { missingExitCode: EXIT_SOFTWARE },
     result: { kind: 'done', text: () => 'Success' },
   },
@@ -49,7 +58,7 @@ export const USER_SPECS = inSection('Users', [
     summary: 'Changes the user password',
     usage: '<username> <password>',
     arguments: [USER, PASSWORD],
-    banner: (invocation) => [`Changing password for user ${first(invocation)} ...`],
+    banner: (invocation) => `Changing password for user ${first(invocation)} ...`,
     check: named('user'),
     asksPassword: { missingExitCode: EXIT_SOFTWARE },
     hasJsonErrors: true,
@@ -59,21 +68,21 @@ export const USER_SPECS = inSection('Users', [
     summary: 'Hashes a password for use in a definitions file',
     arguments: [{ name: 'cleartext_password', text: 'the password' }],
     needs: 'node',
-    banner: () => ['Will hash password ...'],
+    banner: () => 'Will hash password ...',
     result: { kind: 'facts', text: (value) => (isFacts(value) ? `${factText(value, 'value')}\n` : '') },
   },
   {
     name: 'clear_password',
     summary: 'Clears (resets) password and disables password login for a user',
     arguments: [USER],
-    banner: (invocation) => [`Clearing password for user ${first(invocation)} ...`],
+    banner: (invocation) => `Clearing password for user ${first(invocation)} ...`,
     check: named('user'),
   },
   {
     name: 'delete_user',
     summary: 'Removes a user from the internal database',
     arguments: [USER],
-    banner: (invocation) => [`Deleting user ${first(invocation)} ...`],
+    banner: (invocation) => `Deleting user ${first(invocation)} ...`,
     check: named('user'),
     hasJsonErrors: true,
   },
@@ -81,18 +90,9 @@ export const USER_SPECS = inSection('Users', [
     name: 'set_user_tags',
     summary: 'Sets user tags',
     usage: '<username> <tag> [...]',
-    arguments: [
-      USER,
-      {
-        name: 'tag',
-        text: 'Tags that replace all existing tags; omit them to clear the tags',
-        isOptional: true,
-        isVariadic: true,
-      },
-    ],
-    banner: (invocation) => [
+    arguments: [USER, TAGS],
+    banner: (invocation) =>
       `Setting tags for user ${first(invocation)} to [${invocation.arguments.slice(1).join(', ')}] ...`,
-    ],
     check: named('user'),
     hasJsonErrors: true,
   },
@@ -104,9 +104,8 @@ export const PERMISSION_SPECS = inSection('Access Control', [
     summary: 'Revokes user permissions for a vhost',
     usage: '[--vhost <vhost>] <username>',
     arguments: [USER],
-    banner: (invocation) => [
+    banner: (invocation) =>
       `Clearing permissions for user ${first(invocation)} in vhost ${quoted(invocation.vhost)} ...`,
-    ],
   },
   {
     name: 'clear_topic_permissions',
@@ -116,49 +115,30 @@ export const PERMISSION_SPECS = inSection('Access Control', [
     banner: (invocation) => {
       const exchange = invocation.arguments[1]
       const where = exchange === undefined ? '' : ` on ${quoted(exchange)}`
-      return [
-        `Clearing topic permissions${where} for user ${first(invocation)} in vhost ${quoted(invocation.vhost)} ...`,
-      ]
+      return `Clearing topic permissions${where} for user ${first(invocation)} in vhost ${quoted(invocation.vhost)} ...`
     },
   },
   {
     name: 'set_topic_permissions',
     summary: 'Sets user topic permissions for an exchange',
     usage: '[--vhost <vhost>] <username> <exchange> <write> <read>',
-    arguments: [
-      USER,
-      { name: 'exchange', text: 'Topic exchange to set the permissions for' },
-      { name: 'write', text: 'Write permission pattern' },
-      { name: 'read', text: 'Read permission pattern' },
-    ],
-    banner: (invocation) => [
+    arguments: [USER, { name: 'exchange', text: 'Topic exchange to set the permissions for' }, WRITE, READ],
+    banner: (invocation) =>
       `Setting topic permissions on ${quoted(invocation.arguments[1] ?? '')} for user ${first(invocation)} in vhost ${quoted(invocation.vhost)} ...`,
-    ],
   },
   {
     name: 'set_permissions_globally',
     summary: 'Sets user permissions in all existing virtual hosts',
-    arguments: [
-      USER,
-      { name: 'conf', text: 'Configuration permission pattern' },
-      { name: 'write', text: 'Write permission pattern' },
-      { name: 'read', text: 'Read permission pattern' },
-    ],
-    banner: (invocation) => [`Setting permissions for user ${first(invocation)} in all virtual hosts ...`],
+    arguments: [USER, CONFIGURE, WRITE, READ],
+    banner: (invocation) => `Setting permissions for user ${first(invocation)} in all virtual hosts ...`,
   },
   {
     name: 'set_permissions',
     summary: 'Sets user permissions for a vhost',
     usage: '[--vhost <vhost>] <username> <conf> <write> <read>',
-    arguments: [
-      USER,
-      { name: 'conf', text: 'Configuration permission pattern' },
-      { name: 'write', text: 'Write permission pattern' },
-      { name: 'read', text: 'Read permission pattern' },
-    ],
-    banner: (invocation) => [
+    arguments: [USER, CONFIGURE, WRITE, READ],
+    banner: (invocation) =>
       `Setting permissions for user ${first(invocation)} in vhost ${quoted(invocation.vhost)} ...`,
-    ],
   },
 ])
 
@@ -176,7 +156,7 @@ export const VHOST_SPECS = inSection('Virtual hosts', [
       '<vhost> [--description <description>] [--tags "<tag1>,<tag2>,<...>"] [--default-queue-type <classic|quorum>]',
     arguments: [VHOST],
     options: VHOST_METADATA,
-    banner: (invocation) => [`Adding vhost ${first(invocation)} ...`],
+    banner: (invocation) => `Adding vhost ${first(invocation)} ...`,
     check: named('vhost'),
   },
   {
@@ -189,7 +169,7 @@ export const VHOST_SPECS = inSection('Virtual hosts', [
       ...VHOST_METADATA,
       { flags: '--protected-from-deletion [true|false]', text: 'whether deleting the virtual host is refused' },
     ],
-    banner: (invocation) => [`Updating metadata of vhost ${first(invocation)} ...`],
+    banner: (invocation) => `Updating metadata of vhost ${first(invocation)} ...`,
     check: (invocation, hostName) =>
       Object.keys(invocation.options).length === 0
         ? { exitCode: EXIT_USAGE, text: 'not enough arguments.' }
@@ -199,38 +179,28 @@ export const VHOST_SPECS = inSection('Virtual hosts', [
     name: 'set_vhost_tags',
     summary: 'Sets virtual host tags',
     usage: '<vhost> <tag> [...]',
-    arguments: [
-      VHOST,
-      {
-        name: 'tag',
-        text: 'Tags that replace all existing tags; omit them to clear the tags',
-        isOptional: true,
-        isVariadic: true,
-      },
-    ],
-    banner: (invocation) => [
+    arguments: [VHOST, TAGS],
+    banner: (invocation) =>
       `Setting tags for virtual host ${first(invocation)} to [${invocation.arguments.slice(1).join(', ')}] ...`,
-    ],
   },
   {
     name: 'enable_vhost_deletion_protection',
     summary: 'Protects a virtual host from deletion',
     arguments: [VHOST],
-    banner: (invocation) => [`Protecting virtual host ${first(invocation)} from removal by updating its metadata...`],
+    banner: (invocation) => `Protecting virtual host ${first(invocation)} from removal by updating its metadata...`,
   },
   {
     name: 'disable_vhost_deletion_protection',
     summary: 'Removes the deletion protection of a virtual host',
     arguments: [VHOST],
-    banner: (invocation) => [
+    banner: (invocation) =>
       `Removing deletion protection from virtual host ${first(invocation)} by updating its metadata...`,
-    ],
   },
   {
     name: 'restart_vhost',
     summary: 'Has no effect: in Warren a virtual host cannot stop separately from its node',
     usage: '[--vhost <vhost>]',
-    banner: ({ vhost, node }) => [`Trying to restart vhost '${vhost}' on node '${node}' ...`],
+    banner: ({ vhost, node }) => `Trying to restart vhost '${vhost}' on node '${node}' ...`,
     result: {
       kind: 'done',
       text: (_value, { invocation: { vhost, node } }) => `Vhost '${vhost}' is already running on node '${node}'`,
@@ -247,7 +217,7 @@ export const VHOST_SPECS = inSection('Virtual hosts', [
     name: 'delete_vhost',
     summary: 'Deletes a virtual host and everything in it',
     arguments: [VHOST],
-    banner: (invocation) => [`Deleting vhost ${first(invocation)} ...`],
+    banner: (invocation) => `Deleting vhost ${first(invocation)} ...`,
   },
 ])
 
@@ -263,13 +233,12 @@ interface TracingWords {
   readonly done: string
 }
 
-function tracing({ name, summary, verb, done }: TracingWords): CommandDeclaration {
+function tracing({ name, summary, verb, done }: TracingWords): SectionEntry {
   return {
     name,
-    section: 'Virtual hosts',
     summary,
     usage: '[--vhost <vhost>]',
-    banner: ({ vhost }) => [`${verb} tracing for vhost ${quoted(vhost)} ...`],
+    banner: ({ vhost }) => `${verb} tracing for vhost ${quoted(vhost)} ...`,
     result: { kind: 'done', text: (_value, { invocation: { vhost } }) => `Trace ${done} for vhost ${vhost}` },
   }
 }

@@ -23,11 +23,15 @@ export interface ListWriter {
 export function listWriter(formatter: Formatter, shape: ListShape, write: (text: string) => void): ListWriter {
   switch (formatter) {
     case 'table':
-      return tableWriter(shape, write)
+      return lineWriter(
+        shape.hasHeader ? shape.columns.join('\t') : undefined,
+        (row) => cells(row, shape).join('\t'),
+        write,
+      )
     case 'pretty_table':
       return prettyTableWriter(shape, write)
     case 'csv':
-      return csvWriter(shape, write)
+      return lineWriter(csvLine(shape.columns), (row) => csvLine(cells(row, shape, csvCell)), write)
     case 'json':
       return jsonWriter(shape, write)
     case 'json_stream':
@@ -50,33 +54,23 @@ export function prettyTable(rows: readonly Row[], columns: readonly string[] = O
   return text
 }
 
-function tableWriter(shape: ListShape, write: (text: string) => void): ListWriter {
+function lineWriter(header: string | undefined, line: (row: Row) => string, write: (text: string) => void): ListWriter {
   let isFirst = true
   return {
     row(row) {
-      if (isFirst && shape.hasHeader) write(`${shape.columns.join('\t')}\n`)
+      if (isFirst && header !== undefined) write(`${header}\n`)
       isFirst = false
-      write(`${cells(row, shape).join('\t')}\n`)
+      write(`${line(row)}\n`)
     },
     end: () => undefined,
   }
 }
 
-function csvWriter(shape: ListShape, write: (text: string) => void): ListWriter {
-  const line = (values: readonly string[]): string =>
-    `${values.map((value) => `"${value.replaceAll('"', '""')}"`).join(',')}\n`
-  let isFirst = true
-  return {
-    row(row) {
-      if (isFirst) write(line(shape.columns))
-      isFirst = false
-      // A quoted value may hold tabs and line feeds. The output escapes all other control characters.
-      write(line(shape.columns.map((column) => csvCell(row[column] ?? null, shape.kinds[column] ?? 'text'))))
-    },
-    end: () => undefined,
-  }
+function csvLine(values: readonly string[]): string {
+  return values.map((value) => `"${value.replaceAll('"', '""')}"`).join(',')
 }
 
+/** A quoted value may hold tabs and line feeds. The output escapes all other control characters. */
 function csvCell(value: Json, kind: CellKind): string {
   return typeof value === 'string' ? value : showCell(value, kind)
 }
@@ -127,8 +121,8 @@ function prettyTableWriter(shape: ListShape, write: (text: string) => void): Lis
   }
 }
 
-function cells(row: Row, { columns, kinds }: ListShape): readonly string[] {
-  return columns.map((column) => showCell(row[column] ?? null, kinds[column] ?? 'text'))
+function cells(row: Row, { columns, kinds }: ListShape, show = showCell): readonly string[] {
+  return columns.map((column) => show(row[column] ?? null, kinds[column] ?? 'text'))
 }
 
 function chosen(row: Row, { columns }: ListShape): Row {

@@ -20,7 +20,6 @@ export interface PluginRun {
 export interface PluginOutcome {
   readonly exitCode: number
   readonly text: string
-  readonly isError: boolean
 }
 
 interface Installed {
@@ -194,9 +193,9 @@ function notFound(names: readonly string[]): PluginOutcome {
 }
 
 function success(text: string): PluginOutcome {
-  return { exitCode: 0, text, isError: false }
+  return { exitCode: 0, text }
 }
 
 function refused(text: string, exitCode: number): PluginOutcome {
-  return { exitCode, text, isError: true }
+  return { exitCode, text }
 }

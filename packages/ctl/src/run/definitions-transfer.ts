@@ -5,7 +5,8 @@
 
 import { dirname } from 'node:path'
 import { decodeText, fail, ok, parseJson, type Result, stringifyJson } from '@warren/kernel'
-import type { ControlFailure, Json } from '@warren/rpc/client'
+import type { ControlFailure, ExecuteOptions, Json } from '@warren/rpc/client'
+import { refused } from '../contact.ts'
 import { isFacts } from '../output/facts.ts'
 import type { Invocation } from '../spec/command-spec.ts'
 import { EXIT_BAD_DATA, EXIT_UNAVAILABLE } from '../spec/exit-code.ts'
@@ -56,7 +57,7 @@ function isFile([step = '', source = '']: readonly string[]): boolean {
 }
 
 /** Migrates an exported file instead of a running RabbitMQ. */
-async function migrateFrom(file: string, options: Parameters<Execute>[0], run: CtlRun): ReturnType<Execute> {
+async function migrateFrom(file: string, options: ExecuteOptions, run: CtlRun): ReturnType<Execute> {
   const document = definitionsIn(file, run, true)
   if (!document.ok) return document
   const definitions = stringifyJson(document.value)
@@ -69,7 +70,7 @@ async function migrateFrom(file: string, options: Parameters<Execute>[0], run: C
 }
 
 /** The file is sent whole, because its objects may refer to each other. */
-async function compareWith(file: string, options: Parameters<Execute>[0], run: CtlRun): ReturnType<Execute> {
+async function compareWith(file: string, options: ExecuteOptions, run: CtlRun): ReturnType<Execute> {
   const document = definitionsIn(file, run)
   if (!document.ok) return document
   const text = stringifyJson(document.value)
@@ -91,7 +92,7 @@ function named(file: string): string {
   return file === '-' ? 'standard input' : file
 }
 
-async function exportTo(file: string, options: Parameters<Execute>[0], run: CtlRun): ReturnType<Execute> {
+async function exportTo(file: string, options: ExecuteOptions, run: CtlRun): ReturnType<Execute> {
   const folder = dirname(file)
   if (file !== '-' && !run.definitionFiles.hasFolder(folder)) {
     return refused(EXIT_BAD_DATA, `Error (argument validation): Bad argument: Directory ${folder} does not exist`)
@@ -109,7 +110,7 @@ async function exportTo(file: string, options: Parameters<Execute>[0], run: CtlR
   return reason === undefined ? outcome : refused(EXIT_UNAVAILABLE, `the file cannot be written: ${reason}`)
 }
 
-async function importFrom(path: string, options: Parameters<Execute>[0], run: CtlRun): ReturnType<Execute> {
+async function importFrom(path: string, options: ExecuteOptions, run: CtlRun): ReturnType<Execute> {
   let outcome: Awaited<ReturnType<Execute>> | undefined
   for (const file of run.definitionFiles.filesIn(path) ?? [path]) {
     const document = definitionsIn(file, run)
@@ -137,10 +138,6 @@ async function importFrom(path: string, options: Parameters<Execute>[0], run: Ct
     }
   }
   return outcome ?? refused(EXIT_BAD_DATA, `Error:\nthe folder ${path} has no definitions`)
-}
-
-function refused(exitCode: number, text: string): ReturnType<typeof fail<ControlFailure>> {
-  return fail({ kind: 'commandFailed', exitCode, text })
 }
 
 /** Each part repeats the fields that identify the exporter. The first part has all fields that are not sections. */

@@ -31,7 +31,7 @@ export class ResultWriter {
     if (this.#hasBanner) return
     this.#hasBanner = true
     if (isQuiet || (formatter !== undefined && WITHOUT_BANNER.has(formatter))) return
-    for (const line of spec.banner?.(this.#invocation) ?? []) this.#output.write(`${line}\n`)
+    for (const line of [spec.banner?.(this.#invocation) ?? []].flat()) this.#output.write(`${line}\n`)
   }
 
   /** A row of a list, a line of progress, or a warning. */

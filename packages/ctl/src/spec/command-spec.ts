@@ -7,13 +7,14 @@ import type { TextStyle } from '../output/heading.ts'
 import type { Formatter } from '../output/list-writer.ts'
 import { EXIT_BAD_DATA } from './exit-code.ts'
 
+export const MONITORING = 'Monitoring, observability and health checks'
 export const SECTIONS = [
   'Help',
   'Nodes',
   'Cluster',
   'Users',
   'Access Control',
-  'Monitoring, observability and health checks',
+  MONITORING,
   'Policies',
   'Virtual hosts',
   'Configuration and Environment',
@@ -97,7 +98,8 @@ export interface CommandSpec {
   readonly whileDown?: (invocation: Invocation) => boolean
   /** The node enforces the timeout, and reports it with its own text. */
   readonly keepsOwnTimeout?: true
-  readonly banner?: (invocation: Invocation) => readonly string[]
+  /** One line, or any number of lines. */
+  readonly banner?: (invocation: Invocation) => string | readonly string[]
   /** Validates the arguments and options together. */
   readonly check?: (invocation: Invocation, hostName: string) => ArgumentRefusal | undefined
   /** Reads an omitted last argument from standard input. `what` is its label; the default is "Password". */
@@ -119,11 +121,10 @@ const DEFAULTS = { arguments: [], options: [], needs: 'app', result: { kind: 'do
  */
 export type CommandDeclaration = Omit<CommandSpec, keyof typeof DEFAULTS | 'usage'> & Partial<CommandSpec>
 
+export type SectionEntry = Omit<CommandDeclaration, 'section'> & Partial<CommandSpec>
+
 /** Declares commands that are in the given help section unless they name another. */
-export function inSection(
-  section: Section,
-  declarations: readonly (Omit<CommandDeclaration, 'section'> & Partial<CommandSpec>)[],
-): readonly CommandDeclaration[] {
+export function inSection(section: Section, declarations: readonly SectionEntry[]): readonly CommandDeclaration[] {
   return declarations.map((declaration) => ({ section, ...declaration }))
 }
 

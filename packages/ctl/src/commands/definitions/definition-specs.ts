@@ -1,13 +1,12 @@
 /** The commands that export and import definitions. */
-import { badArgument, type CommandDeclaration, type CommandSpec, type Invocation } from '../../spec/command-spec.ts'
+import { badArgument, type CommandSpec, type Invocation, inSection } from '../../spec/command-spec.ts'
 
 /** RabbitMQ also supports Erlang terms. */
 const FORMAT = { flags: '--format <json>', text: 'only json is supported' } as const
 
-export const DEFINITION_SPECS: readonly CommandDeclaration[] = [
+export const DEFINITION_SPECS = inSection('Configuration and Environment', [
   {
     name: 'export_definitions',
-    section: 'Configuration and Environment',
     summary: 'Exports definitions in JSON to a file, or to standard output',
     usage: '<file_path | "-"> [--format <json>]',
     arguments: [{ name: 'file_path', text: 'file to write; - is standard output' }],
@@ -18,7 +17,6 @@ export const DEFINITION_SPECS: readonly CommandDeclaration[] = [
   },
   {
     name: 'import_definitions',
-    section: 'Configuration and Environment',
     summary: 'Imports definitions in JSON from a file, a folder or standard input. Nothing is deleted',
     usage: '<file_path | "-"> [--format <json>] [--skip-if-unchanged]',
     arguments: [{ name: 'file_path', text: 'file or folder to read; - is standard input' }],
@@ -27,14 +25,13 @@ export const DEFINITION_SPECS: readonly CommandDeclaration[] = [
       { flags: '--skip-if-unchanged', text: 'accepted for compatibility: an unchanged object is never written' },
     ],
     check: onlyJson,
-    banner: ({ arguments: [file = ''] }) => [
+    banner: ({ arguments: [file = ''] }) =>
       file === '-'
         ? 'Importing definitions in JSON from standard input ...'
         : `Importing definitions in JSON from a file at "${file}" ...`,
-    ],
     result: { kind: 'done', text: () => 'Successfully imported definitions.', isAdvice: true },
   },
-]
+])
 
 function onlyJson({ options }: Invocation): ReturnType<NonNullable<CommandSpec['check']>> {
   const format = String(options['format'] ?? 'json').toLowerCase()

@@ -1,7 +1,8 @@
 /** Runtime parameters and limits. */
+
 import type { Json } from '@warren/rpc/client'
 import { factList, isFacts } from '../../output/facts.ts'
-import { type CommandDeclaration, quoted } from '../../spec/command-spec.ts'
+import { inSection, quoted } from '../../spec/command-spec.ts'
 
 const NAME = { name: 'name', text: 'parameter name (identifier)' } as const
 const VALUE = { name: 'value', text: 'a JSON document' } as const
@@ -9,48 +10,36 @@ const COMPONENT = { name: 'component', text: 'component name, such as shovel or 
 const USER = { name: 'username', text: 'name of the user' } as const
 const GLOBAL = { flags: '--global', text: 'lists all configured limits' } as const
 
-const PARAMETERS: readonly CommandDeclaration[] = [
+export const PARAMETER_SPECS = inSection('Configuration and Environment', [
   {
     name: 'set_parameter',
-    section: 'Configuration and Environment',
     summary: 'Sets a runtime parameter, such as a shovel or a federation upstream',
     usage: '[--vhost <vhost>] <component> <name> <value>',
     arguments: [COMPONENT, NAME, VALUE],
-    banner: ({ vhost, arguments: [component = '', name = '', value = ''] }) => [
+    banner: ({ vhost, arguments: [component = '', name = '', value = ''] }) =>
       `Setting runtime parameter ${quoted(name)} for component ${quoted(component)} to ${quoted(value)} in vhost ${quoted(vhost)} ...`,
-    ],
   },
   {
     name: 'clear_parameter',
-    section: 'Configuration and Environment',
     summary: 'Clears a runtime parameter',
     usage: '[--vhost <vhost>] <component> <name>',
     arguments: [COMPONENT, NAME],
-    banner: ({ vhost, arguments: [component = '', name = ''] }) => [
+    banner: ({ vhost, arguments: [component = '', name = ''] }) =>
       `Clearing runtime parameter ${quoted(name)} for component ${quoted(component)} on vhost ${quoted(vhost)} ...`,
-    ],
   },
   {
     name: 'set_global_parameter',
-    section: 'Configuration and Environment',
     summary: 'Sets a global runtime parameter',
-    usage: '<name> <value>',
     arguments: [NAME, VALUE],
-    banner: ({ arguments: [name = '', value = ''] }) => [
+    banner: ({ arguments: [name = '', value = ''] }) =>
       `Setting global runtime parameter ${quoted(name)} to ${quoted(value)} ...`,
-    ],
   },
   {
     name: 'clear_global_parameter',
-    section: 'Configuration and Environment',
     summary: 'Clears a global runtime parameter',
-    usage: '<name>',
     arguments: [NAME],
-    banner: ({ arguments: [name = ''] }) => [`Clearing global runtime parameter ${quoted(name)} ...`],
+    banner: ({ arguments: [name = ''] }) => `Clearing global runtime parameter ${quoted(name)} ...`,
   },
-]
-
-const VHOST_LIMITS: readonly CommandDeclaration[] = [
   {
     name: 'set_vhost_limits',
     section: 'Virtual hosts',
@@ -59,16 +48,15 @@ const VHOST_LIMITS: readonly CommandDeclaration[] = [
     arguments: [
       { name: 'definition', text: 'a JSON document with max-connections, max-queues; a negative value means no limit' },
     ],
-    banner: ({ vhost, arguments: [definition = ''] }) => [
+    banner: ({ vhost, arguments: [definition = ''] }) =>
       `Setting vhost limits to ${quoted(definition)} for vhost ${quoted(vhost)} ...`,
-    ],
   },
   {
     name: 'clear_vhost_limits',
     section: 'Virtual hosts',
     summary: 'Clears virtual host limits',
     usage: '[--vhost <vhost>]',
-    banner: ({ vhost }) => [`Clearing vhost ${quoted(vhost)} limits ...`],
+    banner: ({ vhost }) => `Clearing vhost ${quoted(vhost)} limits ...`,
   },
   {
     name: 'list_vhost_limits',
@@ -76,21 +64,16 @@ const VHOST_LIMITS: readonly CommandDeclaration[] = [
     summary: 'Displays configured virtual host limits',
     usage: '[--vhost <vhost>] [--global]',
     options: [GLOBAL],
-    banner: ({ vhost, options }) => [
+    banner: ({ vhost, options }) =>
       options['global'] === true
         ? 'Listing limits for all vhosts ...'
         : `Listing limits for vhost ${quoted(vhost)} ...`,
-    ],
     result: { kind: 'facts', text: (value) => limitsText(value, 'vhost') },
   },
-]
-
-const USER_LIMITS: readonly CommandDeclaration[] = [
   {
     name: 'set_user_limits',
     section: 'Users',
     summary: 'Sets user limits',
-    usage: '<username> <definition>',
     arguments: [
       USER,
       {
@@ -98,9 +81,8 @@ const USER_LIMITS: readonly CommandDeclaration[] = [
         text: 'a JSON document with max-connections, max-channels; a negative value means no limit',
       },
     ],
-    banner: ({ arguments: [user = '', definition = ''] }) => [
+    banner: ({ arguments: [user = '', definition = ''] }) =>
       `Setting user limits to ${quoted(definition)} for user ${quoted(user)} ...`,
-    ],
   },
   {
     name: 'clear_user_limits',
@@ -108,11 +90,10 @@ const USER_LIMITS: readonly CommandDeclaration[] = [
     summary: 'Clears user connection and channel limits',
     usage: '<username> <limit_type> | all',
     arguments: [USER, { name: 'limit_type', text: 'max-connections, max-channels or all' }],
-    banner: ({ arguments: [user = '', type = ''] }) => [
+    banner: ({ arguments: [user = '', type = ''] }) =>
       type === 'all'
         ? `Clearing all limits for user ${quoted(user)} ...`
         : `Clearing ${quoted(type)} limit for user ${quoted(user)} ...`,
-    ],
   },
   {
     name: 'list_user_limits',
@@ -120,14 +101,11 @@ const USER_LIMITS: readonly CommandDeclaration[] = [
     summary: 'Displays configured user limits',
     usage: '[--user <username>] [--global]',
     options: [{ flags: '--user <username>', text: 'lists the limits of this user' }, GLOBAL],
-    banner: ({ options: { user } }) => [
+    banner: ({ options: { user } }) =>
       user === undefined ? 'Listing limits for all users ...' : `Listing limits for user ${quoted(String(user))} ...`,
-    ],
     result: { kind: 'facts', text: (value) => limitsText(value, 'user') },
   },
-]
-
-export const PARAMETER_SPECS: readonly CommandDeclaration[] = [...PARAMETERS, ...VHOST_LIMITS, ...USER_LIMITS]
+])
 
 /** Prints the limits of one owner as JSON, or those of several as a table. */
 function limitsText(value: Json, owner: 'vhost' | 'user'): string {

@@ -4,14 +4,14 @@
 
 import type { Json } from '@warren/rpc/client'
 import { isFacts } from '../../output/facts.ts'
-import type { CommandDeclaration } from '../../spec/command-spec.ts'
+import { inSection, MONITORING } from '../../spec/command-spec.ts'
 
-export const CLUSTER_INSIGHT_SPECS: readonly CommandDeclaration[] = [
+export const CLUSTER_INSIGHT_SPECS = inSection(MONITORING, [
   {
     name: 'cluster',
     section: 'Cluster',
     summary: 'Shows the cluster members, their connectivity, and whether each can be stopped safely',
-    banner: ({ node }) => [`Cluster of node ${node} ...`],
+    banner: ({ node }) => `Cluster of node ${node} ...`,
     result: { kind: 'facts', text: clusterText },
   },
   {
@@ -31,12 +31,11 @@ export const CLUSTER_INSIGHT_SPECS: readonly CommandDeclaration[] = [
         isNumber: true,
       },
     ],
-    banner: ({ vhost, arguments: [exchange, key] }) => [
+    banner: ({ vhost, arguments: [exchange, key] }) =>
       `Tracing routing key '${key}' from exchange '${exchange}' in vhost '${vhost}' ...`,
-    ],
     result: { kind: 'facts', text: routeText },
   },
-]
+])
 
 function rowsOf(value: Json, name: string): readonly { readonly [name: string]: Json }[] {
   const rows = isFacts(value) ? value[name] : undefined

@@ -1,33 +1,31 @@
 /** The commands of RabbitMQ's shovel plugin. */
-import type { CommandDeclaration } from '../../spec/command-spec.ts'
+import { inSection, MONITORING } from '../../spec/command-spec.ts'
 import { list } from '../../spec/spec-parts.ts'
 
 const NAME = [{ name: 'name', text: 'Name of the shovel' }] as const
 
-export const SHOVEL_SPECS: readonly CommandDeclaration[] = [
+export const SHOVEL_SPECS = inSection('Operations', [
   list({
     name: 'shovel_status',
+    section: MONITORING,
     summary: 'Displays the shovels of all nodes, with the termination reason of those that are not running',
-    banner: ({ node }) => [`Shovel status on node ${node}`],
+    banner: ({ node }) => `Shovel status on node ${node}`,
     preset:
       'name vhost type state source source_protocol source_queue source_exchange source_exchange_key destination destination_protocol destination_queue destination_exchange destination_exchange_key termination_reason last_changed node',
   }),
   {
     name: 'restart_shovel',
-    section: 'Operations',
     summary: 'Restarts a shovel',
     usage: '[--vhost <vhost>] <name>',
     arguments: NAME,
-    banner: ({ vhost, node, arguments: [name] }) => [
+    banner: ({ vhost, node, arguments: [name] }) =>
       `Restarting dynamic Shovel ${name} in virtual host ${vhost} on node ${node}`,
-    ],
   },
   {
     name: 'delete_shovel',
-    section: 'Operations',
     summary: 'Deletes a shovel',
     usage: '[--vhost <vhost>] <name>',
     arguments: NAME,
-    banner: ({ vhost, arguments: [name] }) => [`Deleting shovel ${name} in vhost ${vhost}`],
+    banner: ({ vhost, arguments: [name] }) => `Deleting shovel ${name} in vhost ${vhost}`,
   },
-]
+])

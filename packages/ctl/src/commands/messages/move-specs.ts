@@ -1,7 +1,8 @@
 /** Commands that move or delete messages in a background job. RabbitMQ has no equivalent commands. */
 
 import { isFacts } from '../../output/facts.ts'
-import type { CommandDeclaration, CommandSpec, Invocation, OptionSpec } from '../../spec/command-spec.ts'
+import type { CommandSpec, Invocation, OptionSpec } from '../../spec/command-spec.ts'
+import { inSection } from '../../spec/command-spec.ts'
 import { EXIT_UNAVAILABLE } from '../../spec/exit-code.ts'
 import { indented, list, named, ON_QUEUE } from '../../spec/spec-parts.ts'
 import { FILTER_OPTIONS } from './message-specs.ts'
@@ -22,7 +23,6 @@ const COPY: OptionSpec = { flags: '--copy', text: 'keeps the messages in the sou
 const WAIT_SECONDS = 7 * 24 * 3600
 
 const JOB = {
-  section: 'Queues',
   timeoutSeconds: WAIT_SECONDS,
   check: named('queue name'),
   result: { kind: 'facts', text: indented },
@@ -47,7 +47,7 @@ function strictName({ spec, options }: Invocation): string {
   return isMisread ? `${spec.name}_strict` : spec.name
 }
 
-export const MOVE_SPECS: readonly CommandDeclaration[] = [
+export const MOVE_SPECS = inSection('Queues', [
   {
     ...JOB,
     name: 'move_messages',
@@ -64,7 +64,7 @@ export const MOVE_SPECS: readonly CommandDeclaration[] = [
       COPY,
       ...JOB_OPTIONS,
     ],
-    banner: ({ vhost, arguments: [queue] }) => [`Moving messages of queue '${queue}' in vhost '${vhost}' ...`],
+    banner: ({ vhost, arguments: [queue] }) => `Moving messages of queue '${queue}' in vhost '${vhost}' ...`,
   },
   {
     ...JOB,
@@ -73,14 +73,13 @@ export const MOVE_SPECS: readonly CommandDeclaration[] = [
     usage: `[--vhost <vhost>] <queue> [--copy] ${JOB_USAGE}`,
     arguments: [{ name: 'queue', text: 'Name of the dead-letter queue' }],
     options: [COPY, ...JOB_OPTIONS],
-    banner: ({ vhost, arguments: [queue] }) => [`Redriving messages of queue '${queue}' in vhost '${vhost}' ...`],
+    banner: ({ vhost, arguments: [queue] }) => `Redriving messages of queue '${queue}' in vhost '${vhost}' ...`,
   },
   list({
     name: 'list_dropped',
-    section: 'Queues',
     summary: 'Lists queues that retain dropped messages (retain-dropped), with message counts',
     usage: '[--vhost <vhost>]',
-    banner: ({ vhost }) => [`Listing retained dropped messages in vhost '${vhost}' ...`],
+    banner: ({ vhost }) => `Listing retained dropped messages in vhost '${vhost}' ...`,
     preset: 'queue messages message_bytes kept_in',
   }),
   {
@@ -91,9 +90,7 @@ export const MOVE_SPECS: readonly CommandDeclaration[] = [
     usage: `[--vhost <vhost>] <queue> ${JOB_USAGE}`,
     arguments: [{ name: 'queue', text: 'Name of the queue that dropped the messages' }],
     options: JOB_OPTIONS,
-    banner: ({ vhost, arguments: [queue] }) => [
-      `Restoring dropped messages of queue '${queue}' in vhost '${vhost}' ...`,
-    ],
+    banner: ({ vhost, arguments: [queue] }) => `Restoring dropped messages of queue '${queue}' in vhost '${vhost}' ...`,
   },
   {
     ...JOB,
@@ -103,18 +100,16 @@ export const MOVE_SPECS: readonly CommandDeclaration[] = [
     arguments: [{ name: 'exchange', text: 'Name of the delayed-message exchange' }],
     options: JOB_OPTIONS,
     check: named('exchange name'),
-    banner: ({ vhost, arguments: [exchange] }) => [
+    banner: ({ vhost, arguments: [exchange] }) =>
       `Cancelling scheduled messages of exchange '${exchange}' in vhost '${vhost}' ...`,
-    ],
   },
   {
     name: 'end_retry_delays',
     aliases: ['end_pauses'],
     requestName: () => 'end_pauses',
-    section: 'Queues',
     summary: 'Ends the retry delay of all delayed messages in a queue (delayed-retry)',
     ...ON_QUEUE,
-    banner: ({ vhost, arguments: [queue] }) => [`Ending retry delays in queue '${queue}' in vhost '${vhost}' ...`],
+    banner: ({ vhost, arguments: [queue] }) => `Ending retry delays in queue '${queue}' in vhost '${vhost}' ...`,
     result: { kind: 'done', text: (count) => `${count} messages are ready` },
   },
   list({
@@ -122,7 +117,7 @@ export const MOVE_SPECS: readonly CommandDeclaration[] = [
     section: 'Operations',
     summary: 'Lists running and recently finished jobs of all nodes',
     usage: '[<column> ...]',
-    banner: () => ['Listing jobs ...'],
+    banner: () => 'Listing jobs ...',
     preset: 'id state vhost queue to done failed skipped total rate user reason skipped_reasons',
     columns: 'id state vhost queue to copy done failed skipped total rate user reason skipped_reasons started ended',
   }),
@@ -131,6 +126,6 @@ export const MOVE_SPECS: readonly CommandDeclaration[] = [
     section: 'Operations',
     summary: 'Stops a job; messages in flight still reach their destination',
     arguments: [{ name: 'id', text: 'Job id, as list_jobs shows it' }],
-    banner: ({ arguments: [id] }) => [`Stopping job ${id} ...`],
+    banner: ({ arguments: [id] }) => `Stopping job ${id} ...`,
   },
-]
+])

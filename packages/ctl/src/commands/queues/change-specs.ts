@@ -20,9 +20,8 @@ export const CHANGE_SPECS = inSection('Queues', [
       { flags: '--dry-run', text: 'validates the change and shows its result and effects without applying it' },
     ],
     requestName: ({ options }) => (options['dry-run'] === true ? 'check_queue_change' : 'change_queue'),
-    banner: ({ vhost, arguments: [queue], options }) => [
+    banner: ({ vhost, arguments: [queue], options }) =>
       `${options['dry-run'] === true ? 'Previewing the change of' : 'Changing'} queue '${queue}' in vhost '${vhost}' ...`,
-    ],
     check: named('queue name'),
     result: {
       kind: 'done',
@@ -36,7 +35,7 @@ export const CHANGE_SPECS = inSection('Queues', [
     usage: '[--vhost <vhost>] <queue> --by <key>',
     arguments: [{ name: 'queue', text: 'Name of the queue' }],
     options: [{ flags: '--by <key>', text: 'group key: header:<name> or routing-key' }],
-    banner: ({ vhost, arguments: [queue] }) => [`Spreading queue '${queue}' in vhost '${vhost}' ...`],
+    banner: ({ vhost, arguments: [queue] }) => `Spreading queue '${queue}' in vhost '${vhost}' ...`,
     check: named('queue name'),
   },
   {
@@ -45,6 +44,6 @@ export const CHANGE_SPECS = inSection('Queues', [
     requestName: () => 'join_queue',
     summary: 'Undoes spread_queue: the queue delivers its messages as it did before',
     ...ON_QUEUE,
-    banner: ({ vhost, arguments: [queue] }) => [`Undoing the spread of queue '${queue}' in vhost '${vhost}' ...`],
+    banner: ({ vhost, arguments: [queue] }) => `Undoing the spread of queue '${queue}' in vhost '${vhost}' ...`,
   },
 ])

@@ -17,7 +17,7 @@ export const QUORUM_SPECS = inSection('Queues', [
     summary: 'Displays quorum status of a quorum queue',
     usage: '[--vhost <vhost>] <queue>',
     arguments: [QUEUE],
-    banner: ({ node, arguments: [queue] }) => [`Status of quorum queue ${queue} on node ${node} ...`],
+    banner: ({ node, arguments: [queue] }) => `Status of quorum queue ${queue} on node ${node} ...`,
     check: named('queue name'),
     result: { kind: 'facts', text: statusTable },
   },
@@ -27,9 +27,8 @@ export const QUORUM_SPECS = inSection('Queues', [
       'Shows a message of a quorum queue without consuming it. See also list_messages, which works for any queue',
     usage: '[--vhost <vhost>] <queue> <position> [--timeout <timeout>]',
     arguments: [QUEUE, { name: 'position', text: 'position in the queue, starting at 1' }],
-    banner: ({ node, arguments: [queue, position] }) => [
+    banner: ({ node, arguments: [queue, position] }) =>
       `Peeking at quorum queue ${queue} at position ${position} on node ${node} ...`,
-    ],
     check: ({ arguments: [, position = ''] }) =>
       /^0*[1-9]\d{0,9}$/.test(position)
         ? undefined
@@ -41,14 +40,14 @@ export const QUORUM_SPECS = inSection('Queues', [
     summary: 'Has no effect: Warren frees the memory of consumed messages automatically',
     usage: '[--vhost <vhost>] <queue>',
     arguments: [QUEUE],
-    banner: ({ arguments: [queue] }) => [`Will flush Raft WAL of quorum queue ${queue} ...`],
+    banner: ({ arguments: [queue] }) => `Will flush Raft WAL of quorum queue ${queue} ...`,
   },
   {
     name: 'add_member',
     summary: 'Adds a quorum queue member (replica) on the given node',
     usage: '[--vhost <vhost>] <queue> <node> [--timeout <timeout>]',
     arguments: [QUEUE, NODE],
-    banner: ({ arguments: [queue, node] }) => [`Adding a replica for queue ${queue} on node ${node}...`],
+    banner: ({ arguments: [queue, node] }) => `Adding a replica for queue ${queue} on node ${node}...`,
     check: named('queue name'),
   },
   {
@@ -56,7 +55,7 @@ export const QUORUM_SPECS = inSection('Queues', [
     summary: 'Removes a quorum queue member (replica) on the given node',
     usage: '[--vhost <vhost>] <queue> <node>',
     arguments: [QUEUE, NODE],
-    banner: ({ arguments: [queue, node] }) => [`Removing a replica of queue ${queue} on node ${node}...`],
+    banner: ({ arguments: [queue, node] }) => `Removing a replica of queue ${queue} on node ${node}...`,
     check: named('queue name'),
   },
   {
@@ -76,7 +75,7 @@ export const QUORUM_SPECS = inSection('Queues', [
       strategy === 'all' || strategy === 'even'
         ? undefined
         : { exitCode: EXIT_USAGE, text: `strategy '${strategy}' is not recognised.` },
-    banner: ({ arguments: [node, strategy] }) => [`Growing ${strategy} quorum queues on ${node}...`],
+    banner: ({ arguments: [node, strategy] }) => `Growing ${strategy} quorum queues on ${node}...`,
     result: { kind: 'facts', text: changeLines },
   },
   {
@@ -85,7 +84,7 @@ export const QUORUM_SPECS = inSection('Queues', [
     usage: '<node> [--errors-only]',
     arguments: [NODE],
     options: [ERRORS_ONLY],
-    banner: ({ arguments: [node] }) => [`Shrinking quorum queues on ${node}...`],
+    banner: ({ arguments: [node] }) => `Shrinking quorum queues on ${node}...`,
     result: { kind: 'facts', text: changeLines },
   },
 ])

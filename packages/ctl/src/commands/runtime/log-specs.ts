@@ -1,18 +1,16 @@
 /** The commands that read a node's log. */
 
 import { factList, isFacts } from '../../output/facts.ts'
-import { inSection } from '../../spec/command-spec.ts'
+import { inSection, MONITORING } from '../../spec/command-spec.ts'
 
-const DIAGNOSTICS = 'Monitoring, observability and health checks'
-
-export const LOG_SPECS = inSection(DIAGNOSTICS, [
+export const LOG_SPECS = inSection(MONITORING, [
   {
     name: 'log_location',
     summary: 'Shows the log location of the node',
     usage: '[--all|-a]',
     options: [{ flags: '-a, --all', text: 'lists all locations; Warren has only one' }],
     needs: 'node',
-    banner: ({ node }) => [`Log file location(s) on node ${node} ...`],
+    banner: ({ node }) => `Log file location(s) on node ${node} ...`,
     result: { kind: 'facts', text: lines },
   },
   {
@@ -21,7 +19,7 @@ export const LOG_SPECS = inSection(DIAGNOSTICS, [
     usage: '[--number|-N <number>]',
     options: [{ flags: '-N, --number <number>', text: 'number of lines (default: 50, at most 2000)', isNumber: true }],
     needs: 'node',
-    banner: ({ node, options }) => [`Last ${options['number'] ?? 50} log lines on node ${node} ...`],
+    banner: ({ node, options }) => `Last ${options['number'] ?? 50} log lines on node ${node} ...`,
     result: { kind: 'facts', text: lines },
   },
   {
@@ -30,17 +28,13 @@ export const LOG_SPECS = inSection(DIAGNOSTICS, [
     usage: '[--duration|-d <seconds>]',
     options: [{ flags: '-d, --duration <seconds>', text: 'duration in seconds, at most one hour', isNumber: true }],
     needs: 'node',
-    banner: ({ node, options: { duration } }) => [
+    banner: ({ node, options: { duration } }) =>
       `Streaming logs from node ${node} ${duration === undefined ? 'indefinitely' : `for ${duration} seconds`} ...`,
-    ],
   },
 ])
 
 /** Prints the `lines` field of a value. */
 export function lines(value: Parameters<typeof isFacts>[0]): string {
-  return isFacts(value)
-    ? factList(value, 'lines')
-        .map((line) => `${line}\n`)
-        .join('')
-    : ''
+  const found = isFacts(value) ? factList(value, 'lines') : []
+  return found.map((line) => `${line}\n`).join('')
 }

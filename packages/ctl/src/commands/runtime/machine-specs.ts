@@ -1,26 +1,15 @@
 /** The commands on a node's host, runtime and authentication attempts. */
+
 import { type Facts, factList, factText, isFacts } from '../../output/facts.ts'
-import { badArgument, type CommandDeclaration, type Invocation } from '../../spec/command-spec.ts'
+import { badArgument, type Invocation, inSection, MONITORING, type SectionEntry } from '../../spec/command-spec.ts'
 import { lines } from './log-specs.ts'
 
-interface Words {
-  readonly name: string
-  readonly summary: string
-  readonly banner: (invocation: Invocation) => string
+/** Declares a command that prints the `lines` field of its value, even if the application is stopped. */
+function machine(entry: SectionEntry): SectionEntry {
+  return { ...entry, needs: 'node', result: { kind: 'facts', text: lines } }
 }
 
-function machine({ name, summary, banner }: Words): CommandDeclaration {
-  return {
-    name,
-    section: 'Monitoring, observability and health checks',
-    summary,
-    needs: 'node',
-    banner: (invocation) => [banner(invocation)],
-    result: { kind: 'facts', text: lines },
-  }
-}
-
-export const MACHINE_SPECS: readonly CommandDeclaration[] = [
+export const MACHINE_SPECS = inSection(MONITORING, [
   machine({
     name: 'os_env',
     summary: 'Lists the environment variables that configure the node, without secrets',
@@ -36,12 +25,10 @@ export const MACHINE_SPECS: readonly CommandDeclaration[] = [
     summary: 'Lists the TLS versions that the node supports',
     banner: () => 'Listing all TLS versions supported by the runtime...',
   }),
-  {
-    ...machine({
-      name: 'cipher_suites',
-      summary: 'Lists the cipher suites that the node supports',
-      banner: () => 'Listing available cipher suites in OpenSSL format',
-    }),
+  machine({
+    name: 'cipher_suites',
+    summary: 'Lists the cipher suites that the node supports',
+    banner: () => 'Listing available cipher suites in OpenSSL format',
     usage: '[--format <openssl>] [--all]',
     options: [
       { flags: '--format <format>', text: 'only openssl is supported' },
@@ -51,19 +38,17 @@ export const MACHINE_SPECS: readonly CommandDeclaration[] = [
       format === 'openssl'
         ? undefined
         : badArgument(`format ${format} is not supported. The only supported format is openssl`),
-  },
+  }),
   machine({
     name: 'list_network_interfaces',
     summary: 'Lists the network interfaces of the host of the node',
     banner: ({ node }) => `Asking node ${node} to report its network interfaces ...`,
   }),
-  {
-    ...machine({
-      name: 'resolve_hostname',
-      summary: 'Resolves a hostname on the node',
-      banner: ({ node, arguments: [name], options }) =>
-        `Asking node ${node} to resolve hostname ${name} to ${options['address-family'] ?? 'IPv4'} addresses...`,
-    }),
+  machine({
+    name: 'resolve_hostname',
+    summary: 'Resolves a hostname on the node',
+    banner: ({ node, arguments: [name], options }) =>
+      `Asking node ${node} to resolve hostname ${name} to ${options['address-family'] ?? 'IPv4'} addresses...`,
     usage: '<hostname> [--address-family <ipv4 | ipv6>]',
     arguments: [{ name: 'hostname', text: 'the name' }],
     options: [{ flags: '--address-family <family>', text: 'ipv4 (default) or ipv6' }],
@@ -71,28 +56,21 @@ export const MACHINE_SPECS: readonly CommandDeclaration[] = [
       /^ipv[46]$/i.test(String(family))
         ? undefined
         : badArgument(`unsupported IP address family ${family}. Valid values are: ipv4, ipv6`),
-  },
+  }),
   {
-    ...machine({
-      name: 'list_node_auth_attempt_stats',
-      summary: 'Lists the number of successful and failed authentication attempts on the node',
-      banner: ({ node }) => `Listing authentication\n attempts for node "${node}" ...`,
-    }),
-    needs: 'app',
+    name: 'list_node_auth_attempt_stats',
+    summary: 'Lists the number of successful and failed authentication attempts on the node',
+    banner: ({ node }) => `Listing authentication\n attempts for node "${node}" ...`,
     usage: '[--by-source]',
     options: [{ flags: '--by-source', text: 'lists nothing: attempts are not tracked by source' }],
     result: { kind: 'facts', text: (value, { invocation }) => (isFacts(value) ? loginsText(value, invocation) : '') },
   },
   {
-    ...machine({
-      name: 'reset_node_auth_attempt_metrics',
-      summary: 'Resets the authentication attempt counters of the node',
-      banner: ({ node }) => `Reset auth attempt metrics on node ${node} ...`,
-    }),
-    needs: 'app',
-    result: { kind: 'done' },
+    name: 'reset_node_auth_attempt_metrics',
+    summary: 'Resets the authentication attempt counters of the node',
+    banner: ({ node }) => `Reset auth attempt metrics on node ${node} ...`,
   },
-]
+])
 
 const COLUMNS = ['protocol', 'auth_attempts', 'auth_attempts_failed', 'auth_attempts_succeeded']
 

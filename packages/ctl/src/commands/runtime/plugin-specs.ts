@@ -20,7 +20,6 @@ const PLAIN = {
   arguments: [PLUGINS],
   options: [OFFLINE, ONLINE],
   check: onlyOneOf,
-  result: { kind: 'done' },
   isPlugin: true,
 } as const
 
@@ -39,7 +38,7 @@ export const PLUGIN_SPECS: readonly CommandDeclaration[] = [
       OFFLINE,
       ONLINE,
     ],
-    banner: ({ arguments: [pattern = '.*'] }) => [`Listing plugins with pattern "${pattern}" ...`],
+    banner: ({ arguments: [pattern = '.*'] }) => `Listing plugins with pattern "${pattern}" ...`,
   },
   {
     ...PLAIN,
@@ -72,11 +71,10 @@ export const PLUGIN_SPECS: readonly CommandDeclaration[] = [
     summary: 'Exits with a non-zero code if a plugin is not enabled',
     usage: '<plugin1> [ <plugin2>] [--offline] [--online]',
     check: requirePlugins,
-    banner: ({ node, arguments: names }) => [
+    banner: ({ node, arguments: names }) =>
       names.length === 1
         ? `Asking node ${node} if plugin ${names[0]} is enabled...`
         : `Asking node ${node} if plugins ${names.join(', ')} are enabled...`,
-    ],
   },
   {
     ...PLAIN,
@@ -84,7 +82,7 @@ export const PLUGIN_SPECS: readonly CommandDeclaration[] = [
     summary: 'Reports that there are no plugin directories, because all plugins are built in',
     usage: '[--offline] [--online]',
     arguments: [],
-    banner: ({ node }) => [`Listing plugin directories used by node ${node}`],
+    banner: ({ node }) => `Listing plugin directories used by node ${node}`,
   },
 ]
 

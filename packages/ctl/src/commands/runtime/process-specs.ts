@@ -2,18 +2,17 @@
 
 import { type Facts, factList, factNumber, factsBelow, factText, isFacts } from '../../output/facts.ts'
 import { showAmount, showFloat, UNITS, type Unit } from '../../output/status-text.ts'
-import { type ArgumentRefusal, inSection } from '../../spec/command-spec.ts'
+import { type ArgumentRefusal, inSection, MONITORING } from '../../spec/command-spec.ts'
 import { EXIT_USAGE } from '../../spec/exit-code.ts'
 
-const DIAGNOSTICS = 'Monitoring, observability and health checks'
 const CERTIFICATE_UNITS = ['days', 'weeks', 'months', 'years']
 
-export const PROCESS_SPECS = inSection(DIAGNOSTICS, [
+export const PROCESS_SPECS = inSection(MONITORING, [
   {
     name: 'server_version',
     summary: 'Displays the RabbitMQ version that the node reports to clients',
     needs: 'node',
-    banner: ({ node }) => [`Asking node ${node} for its RabbitMQ version...`],
+    banner: ({ node }) => `Asking node ${node} for its RabbitMQ version...`,
     result: { kind: 'facts', text: (value) => (isFacts(value) ? `${factText(value, 'value')}\n` : '') },
   },
   {
@@ -21,7 +20,7 @@ export const PROCESS_SPECS = inSection(DIAGNOSTICS, [
     summary: 'Displays the memory usage of the node by category',
     usage: '[--unit <unit>]',
     options: [{ flags: '--unit <unit>', text: `unit of the sizes: ${Object.keys(UNITS).join(', ')}` }],
-    banner: ({ node }) => [`Reporting memory breakdown on node ${node}...`],
+    banner: ({ node }) => `Reporting memory breakdown on node ${node}...`,
     check: ({ options: { unit = 'gb' } }) => unitRefusal(String(unit), Object.keys(UNITS)),
     result: {
       kind: 'facts',
@@ -32,7 +31,7 @@ export const PROCESS_SPECS = inSection(DIAGNOSTICS, [
   {
     name: 'certificates',
     summary: 'Displays the certificates of the listeners of the node',
-    banner: ({ node }) => [`Certificates of node ${node} ...`],
+    banner: ({ node }) => `Certificates of node ${node} ...`,
     result: { kind: 'facts', text: certificatesText },
   },
   {
@@ -43,7 +42,7 @@ export const PROCESS_SPECS = inSection(DIAGNOSTICS, [
       { flags: '--within <period>', text: 'length of the period (default: 4)', isNumber: true },
       { flags: '--unit <unit>', text: `unit of the period: ${CERTIFICATE_UNITS.join(', ')} (default: weeks)` },
     ],
-    banner: ({ node }) => [`Checking certificate expiration on node ${node} ...`],
+    banner: ({ node }) => `Checking certificate expiration on node ${node} ...`,
     check: ({ options: { unit = 'weeks' } }) => unitRefusal(String(unit), CERTIFICATE_UNITS),
     hasJsonErrors: true,
     result: { kind: 'done', text: (value) => (isFacts(value) ? factText(value, 'message') : '') },

@@ -16,9 +16,8 @@ export const SETTING_SPECS = inSection('Operations', [
       { name: 'fraction', text: 'fraction of the available memory, from 0.0 to 1.0, or the word absolute' },
       { name: 'value', text: 'after absolute: an amount such as 2GB', isOptional: true },
     ],
-    banner: ({ node, arguments: [first = '', second] }) => [
+    banner: ({ node, arguments: [first = '', second] }) =>
       `Setting memory threshold on ${node} to ${second === undefined ? first : `${second} bytes`} ...`,
-    ],
     check: isMemoryAmount,
   },
   {
@@ -34,9 +33,8 @@ export const SETTING_SPECS = inSection('Operations', [
         isOptional: true,
       },
     ],
-    banner: ({ node, arguments: [first = '', second] }) => [
+    banner: ({ node, arguments: [first = '', second] }) =>
       `Setting disk free limit on ${node} to ${second === undefined ? `${first} bytes` : `${second} times the total RAM`} ...`,
-    ],
     check: isDiskAmount,
   },
   {
@@ -44,7 +42,7 @@ export const SETTING_SPECS = inSection('Operations', [
     section: SETTINGS,
     summary: 'Sets the log level until the node restarts',
     arguments: [{ name: 'log_level', text: 'debug, info, warning, error, critical, none' }],
-    banner: ({ arguments: [level] }) => [`Setting log level to "${level}" ...`],
+    banner: ({ arguments: [level] }) => `Setting log level to "${level}" ...`,
   },
   {
     name: 'eval',
@@ -63,14 +61,14 @@ export const SETTING_SPECS = inSection('Operations', [
   {
     name: 'force_gc',
     summary: 'Runs a full garbage collection, which pauses the node for a few hundred milliseconds',
-    banner: ({ node }) => [`Will ask all processes on node ${node} to schedule a full sweep GC`],
+    banner: ({ node }) => `Will ask all processes on node ${node} to schedule a full sweep GC`,
   },
   {
     name: 'hipe_compile',
     summary: 'DEPRECATED. Has no effect',
     arguments: [{ name: 'directory', text: 'ignored' }],
     needs: 'node',
-    banner: () => ['This command is a no-op. HiPE is no longer supported by modern Erlang versions'],
+    banner: () => 'This command is a no-op. HiPE is no longer supported by modern Erlang versions',
   },
   {
     name: 'rotate_logs',
@@ -80,16 +78,14 @@ export const SETTING_SPECS = inSection('Operations', [
   {
     name: 'suspend_listeners',
     summary: 'Stops accepting client connections; existing connections stay open',
-    banner: ({ node }) => [
+    banner: ({ node }) =>
       `Will suspend client connection listeners on node ${node}. The node will no longer accept client connections!`,
-    ],
   },
   {
     name: 'resume_listeners',
     summary: 'Resumes accepting client connections',
-    banner: ({ node }) => [
+    banner: ({ node }) =>
       `Will resume client connection listeners on node ${node}. The node will now accept client connections`,
-    ],
   },
 ])
 
