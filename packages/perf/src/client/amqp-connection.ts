@@ -39,7 +39,6 @@ export interface ConnectionListener {
 interface Call {
   readonly expected: MethodKind
   readonly settle: (outcome: Method | LoadError) => void
-  readonly timer: NodeJS.Timeout
 }
 
 export class AmqpConnection {
@@ -197,7 +196,7 @@ export class AmqpConnection {
         if (outcome instanceof LoadError) reject(outcome)
         else resolve(outcome)
       }
-      this.#calls.set(channel, { expected, settle, timer })
+      this.#calls.set(channel, { expected, settle })
       act()
     })
   }
