@@ -12,34 +12,22 @@ import {
   exactArguments,
 } from './adapter/command.ts'
 import { internalError, processRuns, unknownCommand, wrongState } from './adapter/failures.ts'
-import { PERMISSION_COMMANDS } from './commands/access/permission-commands.ts'
 import { USER_COMMANDS } from './commands/access/user-commands.ts'
 import { VHOST_COMMANDS } from './commands/access/vhost-commands.ts'
 import { CLUSTER_COMMANDS } from './commands/cluster/cluster-commands.ts'
-import { COOKIE_COMMANDS } from './commands/cluster/cookie-commands.ts'
 import { DEFINITION_COMMANDS } from './commands/cluster/definition-commands.ts'
 import { LIFECYCLE_COMMANDS } from './commands/cluster/lifecycle-commands.ts'
-import { RECOVERY_COMMANDS } from './commands/cluster/recovery-commands.ts'
-import { CLUSTER_INSIGHT } from './commands/insight/cluster-insight.ts'
-import { FINDING_COMMANDS } from './commands/insight/finding-commands.ts'
-import { PREVIEW_COMMANDS } from './commands/insight/preview-commands.ts'
-import { FEDERATION_COMMANDS } from './commands/links/federation-commands.ts'
+import { INSIGHT_COMMANDS } from './commands/insight-commands.ts'
+import { LINK_COMMANDS } from './commands/links/link-commands.ts'
 import { MIGRATE_COMMANDS } from './commands/links/migrate-command.ts'
-import { SHOVEL_COMMANDS } from './commands/links/shovel-commands.ts'
-import { MESSAGE_COMMANDS } from './commands/messages/message-commands.ts'
-import { MOVE_COMMANDS } from './commands/messages/move-commands.ts'
 import { CONNECTION_COMMANDS } from './commands/node/connection-commands.ts'
 import { EVAL_COMMANDS } from './commands/node/eval-command.ts'
 import { HEALTH_COMMANDS } from './commands/node/health-commands.ts'
-import { LOG_COMMANDS } from './commands/node/log-commands.ts'
 import { MACHINE_COMMANDS } from './commands/node/machine-commands.ts'
 import { MAINTENANCE_COMMANDS } from './commands/node/maintenance-commands.ts'
 import { NODE_COMMANDS } from './commands/node/node-commands.ts'
-import { PROCESS_COMMANDS } from './commands/node/process-commands.ts'
-import { READINESS_COMMANDS } from './commands/node/readiness-commands.ts'
 import { SETTING_COMMANDS } from './commands/node/setting-commands.ts'
-import { MIRROR_COMMANDS } from './commands/queues/mirror-commands.ts'
-import { PARAMETER_COMMANDS } from './commands/queues/parameter-commands.ts'
+import { MESSAGE_COMMANDS } from './commands/queues/message-commands.ts'
 import { POLICY_COMMANDS } from './commands/queues/policy-commands.ts'
 import { QUEUE_COMMANDS } from './commands/queues/queue-commands.ts'
 import { QUORUM_COMMANDS } from './commands/queues/quorum-commands.ts'
@@ -55,35 +43,23 @@ export interface CommandFact {
 const COMMANDS: ControlCommandTable = {
   ...NODE_COMMANDS,
   ...SETTING_COMMANDS,
-  ...PROCESS_COMMANDS,
   ...MACHINE_COMMANDS,
   ...EVAL_COMMANDS,
-  ...LOG_COMMANDS,
   ...LIFECYCLE_COMMANDS,
   ...CLUSTER_COMMANDS,
-  ...COOKIE_COMMANDS,
   ...DEFINITION_COMMANDS,
-  ...RECOVERY_COMMANDS,
   ...USER_COMMANDS,
-  ...PERMISSION_COMMANDS,
   ...VHOST_COMMANDS,
   ...POLICY_COMMANDS,
-  ...PARAMETER_COMMANDS,
   ...LIST_COMMANDS,
   ...QUEUE_COMMANDS,
   ...QUORUM_COMMANDS,
   ...MESSAGE_COMMANDS,
-  ...MOVE_COMMANDS,
-  ...SHOVEL_COMMANDS,
-  ...FEDERATION_COMMANDS,
+  ...LINK_COMMANDS,
   ...MIGRATE_COMMANDS,
-  ...CLUSTER_INSIGHT,
-  ...FINDING_COMMANDS,
-  ...PREVIEW_COMMANDS,
-  ...MIRROR_COMMANDS,
+  ...INSIGHT_COMMANDS,
   ...CONNECTION_COMMANDS,
   ...HEALTH_COMMANDS,
-  ...READINESS_COMMANDS,
   ...MAINTENANCE_COMMANDS,
 }
 

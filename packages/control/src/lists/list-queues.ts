@@ -30,8 +30,7 @@ import {
 } from '@warren/operations'
 import type { Json } from '@warren/rpc'
 import { type AppContext, flagOption, vhostOption } from '../adapter/command.ts'
-import { chosenColumns } from './columns.ts'
-import type { Listed } from './list-commands.ts'
+import { chosenColumns, type Listed } from './columns.ts'
 
 type QueueItem = QueueView & {
   readonly exclusiveConsumer: Row | undefined
@@ -172,7 +171,7 @@ function stateOf(item: QueueItem): Json {
   return typeof state === 'string' ? state : ['syncing', state.syncing]
 }
 
-export function replicaPid({ record, members }: Pick<QueueView, 'record' | 'members'>, replica: NodeId): string {
+function replicaPid({ record, members }: Pick<QueueView, 'record' | 'members'>, replica: NodeId): string {
   const member = members.get(replica)
   return member === undefined ? ABSENT : showQueueProcessId(member.name, member.incarnation, record.uid)
 }
@@ -197,4 +196,30 @@ function nodeNames(item: QueueItem, nodes: readonly NodeId[]): Json {
 
 function nodeName({ members }: QueueItem, node: NodeId): string {
   return members.get(node)?.name ?? node
+}
+
+const UNRESPONSIVE_COLUMNS: Columns<Pick<QueueView, 'record' | 'members'>> = {
+  name: ({ record }) => record.name,
+  durable: ({ record }) => record.durable,
+  auto_delete: ({ record }) => record.autoDelete,
+  arguments: ({ record }) => typedTable(record.arguments),
+  pid: (item) => replicaPid(item, item.record.leader),
+  recoverable_slaves: (item) =>
+    item.record.syncSet.filter((node) => node !== item.record.leader).map((node) => replicaPid(item, node)),
+}
+
+/** The queues that are not down, and whose leader does not respond. */
+export async function listUnresponsiveQueues(context: AppContext): Promise<Listed> {
+  const { app, node, request } = context
+  const columns = chosenColumns(request.columns, Object.keys(UNRESPONSIVE_COLUMNS), ['name'])
+  const members = membersOf({ app })
+  const isAsked = (record: QueueRecord): boolean =>
+    !isQueueDown(record, members) && !(flagOption(request, 'local') && record.leader !== node.id)
+  const records = [...app.metadata.queues(vhostOption(request) as VhostName)].filter(isAsked) // Only looked up.
+  const answered = await queueNumbers(context, records, { contents: false, warnings: [] })
+  // A queue that was deleted or changed meanwhile is not reported.
+  const unresponsive = records.filter(
+    (record) => !answered.has(record.uid) && app.metadata.queueByUid(record.uid) === record,
+  )
+  return { rows: unresponsive.map((record) => toRow({ record, members }, UNRESPONSIVE_COLUMNS, columns)), warnings: [] }
 }

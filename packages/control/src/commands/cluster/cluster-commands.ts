@@ -1,9 +1,18 @@
-/** The commands on the cluster's status, name, feature flags and members. */
-
+/** The commands on the cluster's status, name, feature flags, members and Erlang cookie. */
 import type { ForgetError } from '@warren/cluster'
 import { assertNever, type NodeName, withoutPort } from '@warren/kernel'
 import type { MemberRecord } from '@warren/model'
-import { enableFeatureFlag, memberNamed, type NodeSnapshot, setClusterName, snapshotsOf } from '@warren/operations'
+import {
+  actionErrorText,
+  type CookieStep,
+  enableFeatureFlag,
+  memberNamed,
+  type NodeSnapshot,
+  runOnNode,
+  setClusterName,
+  snapshotsOf,
+  takeCookieStep,
+} from '@warren/operations'
 import type { ControlReply, Json } from '@warren/rpc'
 import { actionCommand } from '../../adapter/action-command.ts'
 import {
@@ -26,9 +35,9 @@ import {
   onlyDiscNode,
   refused,
 } from '../../adapter/failures.ts'
-import { featureFlagRows } from '../../lists/list-feature-flags.ts'
-import { alarmFact, listenerFact, quorumLossWarnings } from '../node/status-facts.ts'
-import { forgetFromOffline, onlineWithOfflineFlag } from './recovery-commands.ts'
+import { featureFlagRows } from '../../lists/list-commands.ts'
+import { alarmFact, listenerFact, quorumLossWarnings } from '../node/node-commands.ts'
+import { forgetFromOffline, onlineWithOfflineFlag } from './lifecycle-commands.ts'
 
 export const CLUSTER_COMMANDS: ControlCommandTable = {
   cluster_status: { needs: 'running', arguments: 0, run: clusterStatus },
@@ -50,6 +59,7 @@ export const CLUSTER_COMMANDS: ControlCommandTable = {
   // This command has its own error for a stopped application.
   forget_cluster_node: { needs: 'anything', arguments: 1, run: forget },
   await_online_nodes: { needs: 'running', arguments: 1, run: awaitOnlineNodes },
+  rotate_cookie: { needs: 'running', arguments: 0, run: rotateCookie },
 }
 
 const AWAIT_NODES_SECONDS = 300
@@ -142,4 +152,40 @@ function versionFacts(node: NodeSnapshot): Json {
     rabbitmq_version: node.rabbitmqVersion,
     warren_version: node.version,
   }
+}
+
+/**
+ * First all nodes accept both cookies, then all use the new one, and then all drop the old one. The nodes can
+ * authenticate each other wherever the rotation is interrupted.
+ */
+async function rotateCookie({ node, app, log }: AppContext): Promise<ControlReply> {
+  const members = [...app.metadata.members()]
+  const stopped = members.filter(({ running }) => !running).map(({ name }) => name)
+  if (stopped.length > 0) {
+    return refused(
+      `${stopped.join(', ')} would not receive the new cookie. Start it, or remove it with forget_cluster_node`,
+    )
+  }
+  const sealed = node.cookie.invent()
+  const takeStep = async (step: CookieStep): Promise<string | undefined> => {
+    const problems = await Promise.all(
+      members.map(async ({ id, name }) => {
+        const taken = await runOnNode({ node, app }, takeCookieStep, id, { step, sealed })
+        if (!taken.ok) return actionErrorText(taken.error)
+        return taken.value === null ? undefined : `${name}: ${taken.value}`
+      }),
+    )
+    return problems.find((problem) => problem !== undefined)
+  }
+  const refusal = await takeStep('expect')
+  if (refusal !== undefined) {
+    await takeStep('giveUp')
+    return refused(`Nothing was changed: ${refusal}`)
+  }
+  const left = (await takeStep('use')) ?? (await takeStep('settle'))
+  if (left !== undefined) {
+    return refused(`Both cookies are accepted until the rotation is repeated: ${left}`)
+  }
+  log.info('Erlang cookie rotated', { nodes: members.length })
+  return DONE
 }

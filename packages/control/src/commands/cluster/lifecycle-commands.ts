@@ -1,7 +1,16 @@
-/** The commands that start, stop and reset a node, and change its membership. */
+/** The commands that start, stop and reset a node, change its membership, and recover it without its cluster. */
+
+import { isDeepStrictEqual } from 'node:util'
 import { assertNever, type NodeName, parseNodeName, withoutPort } from '@warren/kernel'
-import type { MemberRole, Metadata } from '@warren/model'
-import type { ChangeRoleRefusal, JoinRefusal, NodeControl, ResetRefusal, StartRefusal } from '@warren/operations'
+import { EVENT_EXCHANGE_PARAMETER, isReservedName, type MemberRole, type Metadata } from '@warren/model'
+import type {
+  ChangeRoleRefusal,
+  ForceRefusal,
+  JoinRefusal,
+  NodeControl,
+  ResetRefusal,
+  StartRefusal,
+} from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
 import {
   type CommandContext,
@@ -16,13 +25,13 @@ import {
   badArgument,
   clusterWithItself,
   type Failure,
+  notClusterNode,
   onlyDiscNode,
   refused,
   refusedTerm,
   unsupportedName,
   wrongState,
 } from '../../adapter/failures.ts'
-import { describeLocalData } from './local-data.ts'
 
 /** A blank node sends this command to its configured peers before it forms a new cluster. */
 export const FORMATION_STATE = 'formation_state'
@@ -37,6 +46,11 @@ export const LIFECYCLE_COMMANDS: ControlCommandTable = {
   force_reset: { needs: 'stopped', arguments: 0, run: forceReset },
   join_cluster: { needs: 'anything', arguments: 1, run: joinCluster },
   change_cluster_node_type: { needs: 'stopped', run: changeType },
+  update_cluster_nodes: { needs: 'stopped', run: updateClusterNodes },
+  // This includes a node whose start is waiting for the other members.
+  force_boot: { needs: 'notRunning', arguments: 0, run: forceBoot },
+  // If the node's process is down, ctl writes the request to its data directory instead.
+  rename_cluster_node: { needs: 'noProcess' },
 }
 
 /** A start that reaches the other members takes a few seconds, so a longer wait deserves a warning. */
@@ -260,4 +274,114 @@ function inconsistent(thinks: string, clusteredWith: string): Failure {
     'inconsistent_cluster',
     `Node ${thinks} thinks it's clustered with node ${clusteredWith}, but ${clusteredWith} disagrees`,
   )
+}
+
+async function updateClusterNodes({ node, request }: CommandContext): Promise<ControlReply> {
+  const seed = parseNodeName(exactArguments(request, 1)[0] ?? '')
+  if (!seed.ok) throw new CommandRefusal(unsupportedName(seed.error.kind))
+  if (withoutPort(seed.value) === node.name) return clusterWithItself(node.name)
+  const outcome = await node.updateContacts(seed.value)
+  if (outcome.ok) return DONE
+  switch (outcome.error.kind) {
+    case 'notMember':
+      return refusedTerm('inconsistent_cluster', 'The nodes provided do not have this node as part of the cluster.')
+    case 'seedNotRunning':
+      return refusedTerm('cannot_discover_cluster', 'The nodes provided are either offline or not running')
+    case 'unreachable': {
+      // ctl builds its diagnostics from these fields.
+      const { host, port, reason } = outcome.error
+      return done({ outcome: 'unreachable', node: withoutPort(seed.value), host, port, reason })
+    }
+    default:
+      return assertNever(outcome.error)
+  }
+}
+
+async function forceBoot({ node, log }: CommandContext): Promise<ControlReply> {
+  log.warn('force_boot requested by ctl')
+  const outcome = await node.forceBoot()
+  return outcome.ok ? DONE : forceRefused(outcome.error)
+}
+
+/** `forget_cluster_node` on a node whose application is not running, which requires `--offline`. */
+export async function forgetFromOffline({ node, log, request }: CommandContext, name: NodeName): Promise<ControlReply> {
+  if (!node.otherMembers.includes(name)) return notClusterNode()
+  if (!flagOption(request, 'offline')) {
+    return refusedTerm(
+      'offline_node_no_offline_flag',
+      'You are trying to remove a node from an offline node. That is dangerous, but can be done with the --offline flag. Please consult the manual for rabbitmqctl for more information.',
+    )
+  }
+  log.warn('forget_cluster_node --offline requested by ctl', { forget: name })
+  const outcome = await node.forceBoot(name)
+  return outcome.ok ? DONE : forceRefused(outcome.error)
+}
+
+export function onlineWithOfflineFlag(): Failure {
+  return refusedTerm(
+    'online_node_offline_flag',
+    'You set the --offline flag, which is used to remove nodes remotely from offline nodes, but this node is online.',
+  )
+}
+
+function forceRefused(refusal: ForceRefusal): Failure {
+  switch (refusal.kind) {
+    case 'noMetadata':
+      return refused(
+        'this node has no cluster metadata to start from; run force_boot on a disc node that has run in the cluster',
+      )
+    case 'notMember':
+      return notClusterNode()
+    case 'ramNodeOrOthersRun':
+      return refusedTerm(
+        'removing_node_from_offline_node',
+        'To remove a node remotely from an offline node, the node you are removing from must be a disc node and all the other nodes must be offline.',
+      )
+    default:
+      return assertNever(refusal)
+  }
+}
+
+/**
+ * The data that a standalone node would lose by joining a cluster, as counts such as "2 queues". Empty for a node that
+ * has only what its first start created.
+ */
+function describeLocalData(metadata: Metadata, node: NodeControl): readonly string[] {
+  const settings = node.environment()
+  const { default_user: defaultUser = 'guest', default_vhost: defaultVhost = '/' } = settings
+  const vhosts = [...metadata.vhosts()].map(({ name }) => name)
+  const inAllVhosts = <Item>(list: (vhost: (typeof vhosts)[number]) => Iterable<Item>): Item[] =>
+    vhosts.flatMap((vhost) => [...list(vhost)])
+  const exchanges = inAllVhosts((vhost) => metadata.exchanges(vhost))
+  // An enabled plugin is not data. Bindings to the event exchange are counted below.
+  const parameters = [...metadata.parameters()].filter(({ component }) => component !== EVENT_EXCHANGE_PARAMETER)
+  const counts: readonly (readonly [count: number, one: string, many: string])[] = [
+    [metadata.queueCount, 'queue', 'queues'],
+    [exchanges.filter(({ name }) => name !== '' && !isReservedName(name)).length, 'exchange', 'exchanges'],
+    [
+      inAllVhosts((vhost) => metadata.bindings(vhost)).filter(({ source }) => source !== '').length,
+      'binding',
+      'bindings',
+    ],
+    [vhosts.filter((name) => name !== defaultVhost).length, 'virtual host', 'virtual hosts'],
+    [[...metadata.users()].filter(({ name }) => name !== defaultUser).length, 'user', 'users'],
+    [
+      [...metadata.policies(), ...inAllVhosts((vhost) => metadata.operatorPolicies(vhost))].length,
+      'policy',
+      'policies',
+    ],
+    [parameters.length, 'runtime parameter', 'runtime parameters'],
+  ]
+  const found = counts
+    .filter(([count]) => count > 0)
+    .map(([count, one, many]) => `${count} ${count === 1 ? one : many}`)
+  const user = [...metadata.users()].find(({ name }) => name === defaultUser)
+  if (user === undefined) return found
+  if (!node.isDefaultPassword(user.passwordHash)) found.push(`the changed password of user ${user.name}`)
+  const { default_permissions: defaultPermissions = ['.*', '.*', '.*'] } = settings
+  const granted = [...metadata.permissions()].find((one) => one.user === user.name && one.vhost === defaultVhost)
+  const isAsConfigured = isDeepStrictEqual([granted?.configure, granted?.write, granted?.read], defaultPermissions)
+  if (!isAsConfigured || [...metadata.topicPermissions()].some((one) => one.user === user.name))
+    found.push(`the changed permissions of user ${user.name}`)
+  return found
 }

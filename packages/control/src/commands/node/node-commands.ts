@@ -1,15 +1,32 @@
-/** The commands that report a node's status, configuration and version. */
+/** The commands that report a node's status, configuration, version, plugins, memory use, certificates and log. */
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import { BUILT_IN_PLUGINS, EVENT_EXCHANGE_PLUGIN } from '@warren/config/plugins'
+import {
+  type CertifiedListener,
+  certifiedListeners,
+  disableEventExchange,
+  enableEventExchange,
+  eventExchangeVhosts,
+  expiringListeners,
+  isPeriodUnit,
+  type ListenerSnapshot,
+  PERIOD_UNITS,
+  runAction,
+} from '@warren/operations'
 import type { ControlReply, Json } from '@warren/rpc'
+import { accepted } from '../../adapter/action-command.ts'
 import {
   type AppContext,
   type CommandContext,
   type ControlCommandTable,
   DONE,
   done,
+  flagOption,
   numberOption,
+  textOption,
 } from '../../adapter/command.ts'
-import { refused, timedOut } from '../../adapter/failures.ts'
-import { statusFacts } from './status-facts.ts'
+import { refused, timedOut, usage, wrongState } from '../../adapter/failures.ts'
 
 export const NODE_COMMANDS: ControlCommandTable = {
   ping: { needs: 'anything', run: async ({ node }) => done({ node: node.name }) },
@@ -17,17 +34,21 @@ export const NODE_COMMANDS: ControlCommandTable = {
   environment: { needs: 'anything', run: async ({ node }) => done({ warren: node.environment() }) },
   version: { needs: 'anything', run: version },
   await_startup: { needs: 'anything', arguments: 0, run: awaitStartup },
+  server_version: {
+    needs: 'anything',
+    run: async ({ node }) => done({ result: 'ok', value: node.snapshot().rabbitmqVersion }),
+  },
+  plugins: { needs: 'anything', run: plugins },
+  memory_breakdown: { needs: 'running', arguments: 0, run: memoryBreakdown },
+  certificates: { needs: 'running', arguments: 0, run: certificates },
+  check_certificate_expiration: { needs: 'running', arguments: 0, run: checkCertificates },
+  log_tail: { needs: 'anything', arguments: 0, run: logTail },
+  log_tail_stream: { needs: 'anything', arguments: 0, run: streamLog },
+  log_location: { needs: 'anything', arguments: 0, run: logLocation },
 }
 
 const AWAIT_STARTUP_SECONDS = 300
 const AWAIT_STEP_MS = 10_000
-
-async function status({ node, app }: AppContext): Promise<ControlReply> {
-  const isUnderMaintenance = app.metadata.member(node.id)?.isDraining === true
-  const { quorumAdvice } = app
-  const totals = { queues: app.metadata.queueCount, vhosts: [...app.metadata.vhosts()].length }
-  return done(statusFacts(node.snapshot(), { ...totals, isUnderMaintenance, quorumAdvice }))
-}
 
 async function version({ node }: CommandContext): Promise<ControlReply> {
   const snapshot = node.snapshot()
@@ -58,4 +79,142 @@ function waitLine(state: string): Json {
         ? 'Not booting yet, will check again in 10 seconds...'
         : 'Still booting, will check again in 10 seconds...',
   }
+}
+
+/** The value uses the field names of RabbitMQ's JSON output. */
+async function status({ node, app }: AppContext): Promise<ControlReply> {
+  const snapshot = node.snapshot()
+  const { fileDescriptors, memory } = snapshot
+  const warnings = quorumLossWarnings(app.quorumAdvice)
+  return done({
+    active_plugins: BUILT_IN_PLUGINS.map(({ name }) => name),
+    alarms: snapshot.alarms.map((alarm) => alarmFact(alarm, snapshot.name)),
+    config_files: snapshot.configFiles,
+    data_directory: snapshot.dataDirectory,
+    disk_free: snapshot.diskFreeBytes,
+    disk_free_limit: snapshot.diskFreeLimitBytes,
+    event_loop: {
+      max_delay_ms: Math.max(0, ...snapshot.loopDelayMsBySecond),
+      max_delay_ms_by_second: [...snapshot.loopDelayMsBySecond],
+      max_delay_cpu_ms_by_second: [...snapshot.loopDelayCpuMsBySecond],
+    },
+    file_descriptors: {
+      sockets_limit: fileDescriptors.socketsLimit,
+      sockets_used: fileDescriptors.sockets,
+      total_limit: fileDescriptors.totalLimit,
+      total_used: fileDescriptors.total,
+    },
+    is_under_maintenance: app.metadata.member(node.id)?.isDraining === true,
+    listeners: snapshot.listeners.map((listener) => listenerFact(listener, snapshot.name)),
+    log_files: snapshot.logFiles,
+    memory: { ...Object.fromEntries(memory.parts), strategy: 'rss', total: { rss: memory.totalBytes } },
+    net_ticktime: snapshot.netTicktimeSeconds,
+    node_name: snapshot.name,
+    os: snapshot.operatingSystem,
+    pid: snapshot.osProcessId,
+    product_name: 'Warren',
+    product_version: snapshot.version,
+    rabbitmq_version: snapshot.rabbitmqVersion,
+    runtime_version: snapshot.runtimeVersion,
+    totals: {
+      connection_count: snapshot.connectionCount,
+      queue_count: app.metadata.queueCount,
+      virtual_host_count: [...app.metadata.vhosts()].length,
+    },
+    uptime: snapshot.uptimeSeconds,
+    vm_memory_high_watermark_limit: snapshot.memoryLimitBytes,
+    ...(warnings.length > 0 ? { warnings } : {}),
+  })
+}
+
+export function quorumLossWarnings(quorumAdvice: string | undefined): readonly string[] {
+  return quorumAdvice === undefined ? [] : [`no metadata quorum: ${quorumAdvice}`]
+}
+
+export function alarmFact(alarm: string, node: string): Json {
+  return { node, resource: alarm }
+}
+
+export function listenerFact(listener: ListenerSnapshot, node: string): Json {
+  return {
+    interface: listener.interface,
+    node,
+    port: listener.port,
+    protocol: listener.protocol,
+    purpose: listener.purpose,
+  }
+}
+
+const WITHIN = 4
+
+/** Lists the enabled plugins. With the option `event-exchange`, first enables or disables that plugin. */
+async function plugins({ node, request }: CommandContext): Promise<ControlReply> {
+  const app = node.app()
+  if (request.options['event-exchange'] !== undefined) {
+    if (app === undefined) return wrongState('running')
+    const settings = node.environment()
+    const vhost = String(settings['event_exchange.vhost'] ?? settings['default_vhost'] ?? '/')
+    const isEnabled = flagOption(request, 'event-exchange')
+    const place = { node, app }
+    accepted<unknown>(
+      await (isEnabled ? runAction(place, enableEventExchange, { vhost }) : runAction(place, disableEventExchange, {})),
+    )
+  }
+  const hasEvents = app !== undefined && eventExchangeVhosts(app.metadata).length > 0
+  const enabled = [...BUILT_IN_PLUGINS, ...(hasEvents ? [EVENT_EXCHANGE_PLUGIN] : [])]
+  return done({ plugins: enabled.map(({ name }) => name), version: node.snapshot().rabbitmqVersion })
+}
+
+/** Resident memory by purpose, the largest part first. */
+async function memoryBreakdown({ node }: AppContext): Promise<ControlReply> {
+  const { totalBytes, parts } = node.snapshot().memory
+  const known = parts.reduce((sum, [, bytes]) => sum + bytes, 0)
+  // Messages are counted as buffers too, so the parts may add up to more than the total.
+  const all = [...parts, ['other', Math.max(0, totalBytes - known)] as const]
+  all.sort(([, left], [, right]) => right - left)
+  const share = (bytes: number): number => Math.round((bytes * 10_000) / totalBytes) / 100
+  return done(Object.fromEntries(all.map(([name, bytes]) => [name, { bytes, percentage: share(bytes) }])))
+}
+
+async function certificates({ node }: AppContext): Promise<ControlReply> {
+  return done({ certificates: certifiedListeners(node.snapshot()).map(certificateFact) })
+}
+
+async function checkCertificates({ node, request }: AppContext): Promise<ControlReply> {
+  const count = numberOption(request, 'within') ?? WITHIN
+  const unit = textOption(request, 'unit') ?? 'weeks'
+  if (!isPeriodUnit(unit))
+    return usage(`unit '${unit}' is not supported. Please use one of: ${PERIOD_UNITS.join(', ')}`)
+  const expiring = expiringListeners(node.snapshot(), { count, unit }, Date.now())
+  if (expiring.length === 0) return done({ message: `No certificates are expiring within ${count} ${unit}.` })
+  const lines = expiring.map(
+    ({ interface: address, port, expiresAtMs }) =>
+      `Interface: ${address}, port: ${port}: expires on ${new Date(expiresAtMs).toISOString()}`,
+  )
+  return refused([`Certificates are expiring within ${count} ${unit}:`, ...lines].join('\n'))
+}
+
+function certificateFact({ interface: address, port, protocol, expiresAtMs }: CertifiedListener): Json {
+  return { interface: address, port, protocol, expires: new Date(expiresAtMs).toISOString() }
+}
+
+const TAIL_LINES = 50
+/** A stream needs a limit, because the command cannot detect that its client has disconnected. */
+const STREAM_SECONDS_MAX = 3600
+
+async function logTail({ node, request }: CommandContext): Promise<ControlReply> {
+  return done({ lines: [...node.settings.logTail(numberOption(request, 'number') ?? TAIL_LINES)] })
+}
+
+/** Emits a row for each new log line. */
+async function streamLog({ node, request, emitRow }: CommandContext): Promise<ControlReply> {
+  const seconds = Math.min(numberOption(request, 'duration') ?? STREAM_SECONDS_MAX, STREAM_SECONDS_MAX)
+  const end = node.settings.onLogLine((line) => emitRow({ line }))
+  await sleep(seconds * 1000)
+  end()
+  return DONE
+}
+
+async function logLocation({ node }: CommandContext): Promise<ControlReply> {
+  return done({ lines: [...node.snapshot().logFiles] })
 }

@@ -1,16 +1,25 @@
-/** The commands that preview a change, search objects, and list who uses a queue or a limit. */
+/** The commands that explain the cluster: connectivity, routes, findings, previews of changes, search and usage. */
+import { plainToTable } from '@warren/codec'
+import type { ExchangeName, VhostName } from '@warren/kernel'
 import type { Access } from '@warren/model'
 import {
+  type ActionInput,
   APPLICATION_COLUMNS,
   actionErrorText,
   applicationFacts,
   applicationsOf,
+  attention,
   checkPermission,
+  clusterFacts,
   compareDocument,
+  diagnosis,
+  type Finding,
   findObjects,
+  followRoute,
   gatherRows,
   holdersOf,
   limitRows,
+  muteFinding,
   parseDefinitions,
   previewPermission,
   previewPolicy,
@@ -18,20 +27,22 @@ import {
   runAction,
 } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
-import { accepted, actionCommand, queueArgument, rowsReply } from '../../adapter/action-command.ts'
+import { accepted, actionCommand, queueArgument, rowsReply } from '../adapter/action-command.ts'
 import {
   type AppContext,
+  type ControlCommand,
   type ControlCommandTable,
   caughtUp,
   DONE,
   done,
   exactArguments,
   flagOption,
+  numberOption,
   textOption,
   vhostOption,
-} from '../../adapter/command.ts'
-import { badArgument, refused } from '../../adapter/failures.ts'
-import { policyRule } from '../queues/policy-commands.ts'
+} from '../adapter/command.ts'
+import { badArgument, refused } from '../adapter/failures.ts'
+import { policyRule } from './queues/policy-commands.ts'
 
 const CHECK = actionCommand(checkPermission, {
   arguments: 3,
@@ -58,7 +69,23 @@ const MATCHES = actionCommand(previewPermission, {
   },
 })
 
-export const PREVIEW_COMMANDS: ControlCommandTable = {
+export const INSIGHT_COMMANDS: ControlCommandTable = {
+  cluster: { needs: 'running', arguments: 0, run: showCluster },
+  route: { needs: 'running', arguments: 2, run: route },
+  attention: caughtUp(
+    actionCommand(attention, {
+      arguments: 0,
+      input: ({ request }) => ({ includesMuted: flagOption(request, 'muted') }),
+      reply: (findings, context) =>
+        findingRows(
+          findings.filter(({ muted = false }) => muted === flagOption(context.request, 'muted')),
+          context,
+        ),
+    }).run,
+  ),
+  mute_finding: muteCommand(true),
+  unmute_finding: muteCommand(false),
+  diagnosis: actionCommand(diagnosis, { arguments: 1, input: () => ({}), reply: findingRows }),
   policy_preview: caughtUp(listPolicyEffects),
   permission_check: caughtUp(CHECK.run),
   permission_preview: caughtUp(MATCHES.run),
@@ -68,6 +95,44 @@ export const PREVIEW_COMMANDS: ControlCommandTable = {
   holders: caughtUp(listHolders),
   list_applications: caughtUp(listApplications),
   list_limits: caughtUp(listLimits),
+}
+
+async function showCluster(context: AppContext): Promise<ControlReply> {
+  await context.app.barrier()
+  return done(await clusterFacts(context))
+}
+
+async function route(context: AppContext, exchange: string, routingKey: string): Promise<ControlReply> {
+  const { app, request } = context
+  await app.barrier()
+  const header = textOption(request, 'header') ?? ''
+  const at = header.indexOf('=')
+  const headers = at < 0 ? {} : { [header.slice(0, at)]: header.slice(at + 1) }
+  const followed = await followRoute(context, vhostOption(request) as VhostName, {
+    exchange: (exchange === 'amq.default' ? '' : exchange) as ExchangeName, // Only looked up, like the vhost.
+    routingKey,
+    headers: plainToTable(headers),
+    properties: [],
+    bodyBytes: numberOption(request, 'payload-bytes') ?? 0,
+    ttlMs: undefined,
+  })
+  return followed === undefined ? refused('Exchange not found') : done(followed)
+}
+
+function muteCommand(muted: boolean): ControlCommand {
+  type Code = ActionInput<typeof muteFinding>['code'] // The action validates it.
+  const command = actionCommand(muteFinding, {
+    arguments: 2,
+    input: ({ request }, code, name) => ({ code: code as Code, name, vhost: vhostOption(request), muted }),
+  })
+  return caughtUp(command.run)
+}
+
+function findingRows(findings: readonly Finding[], { emitRow }: AppContext): ControlReply {
+  for (const { object, ...finding } of findings) {
+    emitRow({ ...finding, object: object.kind === 'queue' ? `${object.vhost}: ${object.name}` : object.name })
+  }
+  return DONE
 }
 
 async function listPolicyEffects(context: AppContext): Promise<ControlReply> {

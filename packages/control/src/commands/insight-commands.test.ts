@@ -1,9 +1,9 @@
 import type { Incarnation, UserName } from '@warren/kernel'
 import { type ActionContext, clearParameter, runAction, setGlobalParameter } from '@warren/operations'
 import { beforeEach, expect, test } from 'vitest'
-import { IDS } from '../../../test-support/fake-app.ts'
-import { declareQueue, foundCluster, mirrorAll } from '../../../test-support/fake-cluster.ts'
-import { FakeNode, run } from '../../../test-support/fake-node.ts'
+import { IDS } from '../../test-support/fake-app.ts'
+import { declareQueue, foundCluster, mirrorAll } from '../../test-support/fake-cluster.ts'
+import { FakeNode, run } from '../../test-support/fake-node.ts'
 
 let node: FakeNode
 beforeEach(() => {
