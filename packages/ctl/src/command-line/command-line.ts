@@ -8,7 +8,7 @@ import type { Program } from '../invocation/program.ts'
 import { FORMATTERS, type Formatter } from '../output/list-writer.ts'
 import type { CommandSpec, Invocation } from '../spec/command-spec.ts'
 import { EXIT_BAD_DATA, EXIT_USAGE } from '../spec/exit-code.ts'
-import { SHELL_SCRIPTS } from './shell-scripts.ts'
+import { SHELL_SCRIPTS } from './completions.ts'
 
 export type Parsed =
   | { readonly kind: 'command'; readonly invocation: Invocation }

@@ -1,5 +1,4 @@
-/** Computes the candidates for shell completion. */
-
+/** Shell completion: the candidates, and the scripts that ask for them. */
 import { commandsOf, findCommand } from '../commands/command-table.ts'
 import { type Program, programOf } from '../invocation/program.ts'
 import { FORMATTERS } from '../output/list-writer.ts'
@@ -64,3 +63,27 @@ function commandIn(before: readonly string[], program: Program): CommandSpec | u
 function optionsOf(spec: CommandSpec | undefined): readonly string[] {
   return (spec?.options ?? []).flatMap(({ flags }) => flags.match(/--[\w-]+/g) ?? [])
 }
+
+const PROGRAMS = 'ctl rabbitmqctl rabbitmq-diagnostics rabbitmq-queues rabbitmq-plugins rabbitmq-upgrade'
+
+const BASH = `_warren_ctl() {
+  local IFS=$'\\n'
+  COMPREPLY=($("\${COMP_WORDS[0]}" --auto-complete "\${COMP_WORDS[@]:0:COMP_CWORD+1}" 2>/dev/null))
+}
+complete -o default -F _warren_ctl ${PROGRAMS}
+`
+
+const ZSH = `_warren_ctl() {
+  local -a found
+  found=("\${(@f)$("\${words[1]}" --auto-complete "\${(@)words[1,CURRENT]}" 2>/dev/null)}")
+  if (( \${#found[1]} )); then compadd -- "\${found[@]}"; else _files; fi
+}
+(( \${+functions[compdef]} )) || { autoload -Uz compinit && compinit }
+compdef _warren_ctl ${PROGRAMS}
+`
+
+/** For `source <(ctl autocomplete bash)`. The scripts call ctl for the candidates, so they never become outdated. */
+export const SHELL_SCRIPTS: ReadonlyMap<string, string> = new Map([
+  ['bash', BASH],
+  ['zsh', ZSH],
+])

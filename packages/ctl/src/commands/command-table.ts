@@ -1,30 +1,21 @@
 /** Every command of `ctl`. */
-
 import type { Program } from '../invocation/program.ts'
-import { type CommandDeclaration, type CommandSpec, specsByName } from '../spec/command-spec.ts'
+import { type CommandDeclaration, type CommandSpec, type Invocation, specsByName } from '../spec/command-spec.ts'
 import { CLUSTER_SPECS } from './cluster-specs.ts'
-import { DEFINITION_SPECS } from './definitions/definition-specs.ts'
-import { PARAMETER_SPECS } from './definitions/parameter-specs.ts'
+import { DEFINITION_SPECS } from './definition-specs.ts'
 import { HEALTH_SPECS } from './health-specs.ts'
-import { CLUSTER_INSIGHT_SPECS } from './insight/cluster-insight-specs.ts'
-import { FINDING_SPECS } from './insight/finding-specs.ts'
-import { PREVIEW_SPECS } from './insight/preview-specs.ts'
-import { FEDERATION_SPECS } from './links/federation-specs.ts'
+import { INSIGHT_SPECS } from './insight-specs.ts'
+import { LINK_SPECS } from './links/link-specs.ts'
 import { MIGRATE_SPEC } from './links/migrate-spec.ts'
-import { SHOVEL_SPECS } from './links/shovel-specs.ts'
 import { LIST_SPECS } from './list-specs.ts'
 import { MAINTENANCE_SPECS } from './maintenance-specs.ts'
-import { MESSAGE_SPECS } from './messages/message-specs.ts'
-import { MOVE_SPECS } from './messages/move-specs.ts'
 import { NODE_SPECS } from './node-specs.ts'
 import { POLICY_SPECS } from './policy-specs.ts'
-import { CONNECTION_SPECS, QUEUE_SPECS } from './queue-specs.ts'
-import { CHANGE_SPECS } from './queues/change-specs.ts'
+import { MESSAGE_SPECS } from './queues/message-specs.ts'
+import { CONNECTION_SPECS, QUEUE_SPECS } from './queues/queue-specs.ts'
 import { QUORUM_SPECS } from './queues/quorum-specs.ts'
-import { LOG_SPECS } from './runtime/log-specs.ts'
-import { MACHINE_SPECS } from './runtime/machine-specs.ts'
+import { DIAGNOSTIC_SPECS } from './runtime/diagnostic-specs.ts'
 import { PLUGIN_SPECS } from './runtime/plugin-specs.ts'
-import { PROCESS_SPECS } from './runtime/process-specs.ts'
 import { SETTING_SPECS } from './runtime/setting-specs.ts'
 import { PERMISSION_SPECS, USER_SPECS, VHOST_SPECS } from './user-specs.ts'
 
@@ -59,9 +50,7 @@ export const COMMANDS: ReadonlyMap<string, CommandSpec> = specsByName([
   AUTOCOMPLETE,
   ...NODE_SPECS,
   ...SETTING_SPECS,
-  ...LOG_SPECS,
-  ...MACHINE_SPECS,
-  ...PROCESS_SPECS,
+  ...DIAGNOSTIC_SPECS,
   ...CLUSTER_SPECS,
   ...HEALTH_SPECS,
   ...USER_SPECS,
@@ -70,18 +59,12 @@ export const COMMANDS: ReadonlyMap<string, CommandSpec> = specsByName([
   ...LIST_SPECS,
   ...POLICY_SPECS,
   ...DEFINITION_SPECS,
-  ...PARAMETER_SPECS,
   ...QUEUE_SPECS,
-  ...CHANGE_SPECS,
   ...QUORUM_SPECS,
   ...MESSAGE_SPECS,
-  ...MOVE_SPECS,
-  ...SHOVEL_SPECS,
-  ...FEDERATION_SPECS,
+  ...LINK_SPECS,
   MIGRATE_SPEC,
-  ...CLUSTER_INSIGHT_SPECS,
-  ...FINDING_SPECS,
-  ...PREVIEW_SPECS,
+  ...INSIGHT_SPECS,
   ...CONNECTION_SPECS,
   ...MAINTENANCE_SPECS,
 ])
@@ -99,4 +82,31 @@ const BY_ALIAS: ReadonlyMap<string, CommandSpec> = new Map(
 
 export function findCommand(name: string, program: Program = 'ctl'): CommandSpec | undefined {
   return commandsOf(program).get(name) ?? (program === 'rabbitmq-plugins' ? undefined : BY_ALIAS.get(name))
+}
+
+const OF_THE_NODE = ['status', 'cluster_status', 'environment', 'list_connections', 'list_channels']
+const OF_THE_CLUSTER = ['list_users', 'list_vhosts']
+const OF_A_VHOST = [
+  'list_queues',
+  'list_exchanges',
+  'list_bindings',
+  'list_consumers',
+  'list_permissions',
+  'list_topic_permissions',
+]
+
+/** The commands that `report` runs, each with all its columns. */
+export function reportParts(report: Invocation, vhosts: readonly string[]): readonly Invocation[] {
+  const parts = (names: readonly string[], vhost = report.vhost): Invocation[] =>
+    names.flatMap((name) => {
+      const spec = COMMANDS.get(name)
+      return spec === undefined ? [] : [part(report, spec, vhost)]
+    })
+  return [...parts(OF_THE_NODE), ...parts(OF_THE_CLUSTER), ...vhosts.flatMap((vhost) => parts(OF_A_VHOST, vhost))]
+}
+
+/** The banner is the heading of a part, so it is printed even with `--quiet`. */
+function part(report: Invocation, spec: CommandSpec, vhost: string): Invocation {
+  const columns = spec.result.kind === 'list' ? (spec.result.columns ?? []) : []
+  return { ...report, spec, vhost, columns, arguments: [], options: {}, formatter: undefined, isQuiet: false }
 }

@@ -1,7 +1,7 @@
 /** The health checks of rabbitmq-diagnostics, and `report`. */
 
-import { listenerText } from '../output/cluster-status-text.ts'
 import { type Facts, factList, factText, isFacts } from '../output/facts.ts'
+import { listenerText } from '../output/status-text.ts'
 import { inSection, MONITORING, type SectionEntry } from '../spec/command-spec.ts'
 import { list, positiveInteger } from '../spec/spec-parts.ts'
 

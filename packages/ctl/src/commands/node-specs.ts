@@ -1,11 +1,8 @@
 /** Commands on nodes and on the cluster. */
-
 import { withoutPort } from '@warren/kernel'
-import { clusterStatusTerm, clusterStatusText } from '../output/cluster-status-text.ts'
-import { showTerm } from '../output/erlang-term.ts'
+import { factsTerm, showTerm } from '../output/erlang-term.ts'
 import { factText, isFacts } from '../output/facts.ts'
-import { factsTerm } from '../output/facts-term.ts'
-import { statusText, UNITS, type Unit } from '../output/status-text.ts'
+import { clusterStatusTerm, clusterStatusText, statusText, UNITS, type Unit } from '../output/status-text.ts'
 import { type ArgumentRefusal, badArgument, type Invocation, inSection, MONITORING } from '../spec/command-spec.ts'
 import { EXIT_USAGE } from '../spec/exit-code.ts'
 

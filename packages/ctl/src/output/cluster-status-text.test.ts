@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { clusterStatusTerm, clusterStatusText } from './cluster-status-text.ts'
+import { clusterStatusTerm, clusterStatusText } from './status-text.ts'
 
 const FACTS = {
   alarms: [],

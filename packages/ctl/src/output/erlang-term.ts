@@ -1,5 +1,7 @@
 /** Prints Erlang terms as Erlang's `~p` does, which is the form that RabbitMQ uses. */
 import { assertNever } from '@warren/kernel'
+import type { Json } from '@warren/rpc/client'
+import { isFacts } from './facts.ts'
 
 export type Term =
   | { readonly kind: 'atom'; readonly name: string }
@@ -100,4 +102,14 @@ function elementLines(elements: readonly Term[], column: number, isWide: boolean
     text += shown
   })
   return text
+}
+
+/** Converts JSON to a term: objects become property lists, and strings become binaries. */
+export function factsTerm(value: Json): Term {
+  if (value === null) return atom('undefined')
+  if (typeof value === 'number') return number(value)
+  if (typeof value === 'boolean') return atom(String(value))
+  if (typeof value === 'string') return binary(value)
+  if (isFacts(value)) return list(Object.entries(value).map(([name, inner]) => tuple(atom(name), factsTerm(inner))))
+  return list(value.map(factsTerm))
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { writeFlat } from './flat-facts.ts'
+import { writeFlat } from './list-writer.ts'
 
 const FACTS = { pid: 7, memory: { heap: 1 }, listeners: [{ port: 5672 }] }
 

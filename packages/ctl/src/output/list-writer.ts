@@ -3,6 +3,7 @@ import { assertNever } from '@warren/kernel'
 import type { Json } from '@warren/rpc/client'
 import { type CellKind, cellTerm, showCell } from './cell.ts'
 import { atom, list, showTerm, type Term, tuple } from './erlang-term.ts'
+import { isFacts } from './facts.ts'
 
 export const FORMATTERS = ['table', 'pretty_table', 'csv', 'json', 'json_stream', 'erlang'] as const
 export type Formatter = (typeof FORMATTERS)[number]
@@ -136,4 +137,29 @@ function pad(text: string, width: number): string {
 /** Counts code points. A wide character counts as one column. */
 function displayWidth(text: string): number {
   return [...text].length
+}
+
+type FlatFact = readonly [name: string, value: Json]
+
+/** CSV has one column for each value, and a table has one row for each. */
+export function writeFlat(
+  value: Json,
+  formatter: Extract<Formatter, 'csv' | 'pretty_table'>,
+  write: (text: string) => void,
+): void {
+  const facts = flattened('', value)
+  const isWide = formatter === 'csv'
+  const columns = isWide ? facts.map(([name]) => name) : ['name', 'value']
+  const writer = listWriter(formatter, { columns, kinds: {}, hasHeader: true }, write)
+  if (isWide) writer.row(Object.fromEntries(facts))
+  else for (const [name, fact] of facts) writer.row({ name, value: fact })
+  writer.end()
+}
+
+/** The names are paths: `memory.total`, `listeners.0.port`. */
+function flattened(name: string, value: Json): readonly FlatFact[] {
+  const inner = isFacts(value) ? Object.entries(value) : Array.isArray(value) ? [...value.entries()] : undefined
+  if (inner === undefined) return [[name, value]]
+  // A part of a JSON value.
+  return inner.flatMap(([key, below]) => flattened(name === '' ? String(key) : `${name}.${key}`, below as Json))
 }

@@ -3,10 +3,10 @@
 import type { Result } from '@warren/kernel'
 import type { ControlFailure, ExecuteOptions, FindNodeError, Json, NodeLocation } from '@warren/rpc/client'
 import type { PasswordInput } from '../invocation/password.ts'
-import type { ProcessWatch } from '../invocation/process-end.ts'
 import type { Program } from '../invocation/program.ts'
 import type { Output } from '../output/terminal-safe.ts'
 import type { DefinitionFiles } from './definitions-transfer.ts'
+import type { ProcessWatch } from './node-wait.ts'
 import type { StoppedNodes } from './stopped-node.ts'
 
 export interface CtlRun {

@@ -6,12 +6,12 @@
 import { dirname } from 'node:path'
 import { decodeText, fail, ok, parseJson, type Result, stringifyJson } from '@warren/kernel'
 import type { ControlFailure, ExecuteOptions, Json } from '@warren/rpc/client'
-import { refused } from '../contact.ts'
 import { isFacts } from '../output/facts.ts'
 import type { Invocation } from '../spec/command-spec.ts'
 import { EXIT_BAD_DATA, EXIT_UNAVAILABLE } from '../spec/exit-code.ts'
 import type { CtlRun } from './ctl-run.ts'
-import { withMigrationPassword } from './migrate-password.ts'
+import { refused } from './node-request.ts'
+import { withMigrationPassword } from './password-prompt.ts'
 
 export interface DefinitionFiles {
   /** `-` is standard input. Undefined if the file cannot be read. */

@@ -1,8 +1,70 @@
-/** Converts an invocation to a control request. */
-import type { ControlRequest } from '@warren/rpc/client'
+/** Selects the target node, finds its address and credentials, and builds the request. */
+
+import { fail, ok, type Result } from '@warren/kernel'
+import type { ControlFailure, ControlRequest, ExecuteOptions, NodeLocation } from '@warren/rpc/client'
+import { findCookie } from '../invocation/cookie.ts'
 import { completeNodeName } from '../invocation/node-name.ts'
+import { findTls } from '../invocation/tls.ts'
 import type { Invocation } from '../spec/command-spec.ts'
+import { EXIT_BAD_DATA, EXIT_CONFIG, EXIT_USAGE } from '../spec/exit-code.ts'
 import type { CtlRun } from './ctl-run.ts'
+
+/**
+ * Without `-n`, selects the default node if it is running, or else the only local node. Returns the exit code if there
+ * are several. A name without a host selects the only local node with that name.
+ */
+export async function withNode(invocation: Invocation, run: CtlRun): Promise<Invocation | number> {
+  const { spec, node, givenNode = '' } = invocation
+  // A command that works on a stopped node must not be redirected to another node that is running.
+  const isOffline = invocation.options['offline'] === true && spec.isPlugin === true
+  if (/@./.test(givenNode) || spec.whileDown !== undefined || spec.name === 'wait' || isOffline) return invocation
+  const head = givenNode === '' ? '' : `${givenNode.replace('@', '')}@`
+  const names = (await run.localNodes()).filter((name) => name.startsWith(head))
+  const [only] = names
+  if (only === undefined || names.includes(node)) return invocation
+  if (names.length === 1) return { ...invocation, node: only, target: only }
+  if (head !== '') return invocation
+  const list = names.map((name) => `  ctl -n ${name} ${spec.name}\n`).join('')
+  run.output.writeError(`Error: ${names.length} nodes are running on this machine. Select one with -n:\n${list}`)
+  return EXIT_USAGE
+}
+
+export type Contact = Omit<ExecuteOptions, 'request' | 'timeoutMs' | 'onRow'>
+type CommandFailure = Extract<ControlFailure, { kind: 'commandFailed' }>
+
+export async function findContact(invocation: Invocation, run: CtlRun): Promise<Result<Contact, CommandFailure>> {
+  const location = await run.findNode(invocation.target)
+  if (!location.ok) return refused(EXIT_BAD_DATA, `Unsupported node name: ${location.error.text}`)
+  const { cookie: given, cookieFile } = invocation
+  const cookie = findCookie({ ...run, cookie: given, cookieFile, nodeCookieFile: location.value.cookieFile })
+  if (!cookie.ok) return refused(EXIT_CONFIG, `Error: ${cookie.error}`)
+  const tls = findTls({ options: invocation.tls, environment: run.environment, location: location.value })
+  if (!tls.ok) return refused(EXIT_CONFIG, `Error: ${tls.error}`)
+  return ok({
+    address: location.value,
+    cookie: cookie.value,
+    tls: tls.value,
+    tlsHost: location.value.tlsHost,
+    nodeName: nameToCheck(invocation, location.value),
+    clientName: clientName(run),
+  })
+}
+
+export function refused(exitCode: number, text: string): Result<never, CommandFailure> {
+  return fail({ kind: 'commandFailed', exitCode, text })
+}
+
+export function clientName({ osProcessId, hostName }: Pick<CtlRun, 'osProcessId' | 'hostName'>): string {
+  return `ctl-${osProcessId}@${hostName}`
+}
+
+/**
+ * The name that the responding node must have, because another node may have taken over the port. With an explicit
+ * port, the host may be any address of the machine, and is not compared.
+ */
+function nameToCheck({ spec, node }: Invocation, { source }: NodeLocation): string {
+  return source === 'explicit' && spec.whileDown === undefined ? node.replace(/@.*/, '@') : node
+}
 
 /** The timeout of commands that declare none. */
 const NO_LIMIT_SECONDS = 3600

@@ -1,11 +1,8 @@
 /** Prints the banner, the rows and the value of one command as they arrive. */
-
 import type { Json } from '@warren/rpc/client'
-import { showTerm } from '../output/erlang-term.ts'
+import { factsTerm, showTerm } from '../output/erlang-term.ts'
 import { isFacts } from '../output/facts.ts'
-import { factsTerm } from '../output/facts-term.ts'
-import { writeFlat } from '../output/flat-facts.ts'
-import { type Formatter, type ListWriter, listWriter } from '../output/list-writer.ts'
+import { type Formatter, type ListWriter, listWriter, writeFlat } from '../output/list-writer.ts'
 import type { Output } from '../output/terminal-safe.ts'
 import type { Invocation, Result } from '../spec/command-spec.ts'
 

@@ -1,10 +1,8 @@
-/** `wait`: waits for the application of a node whose process is given by its id or by a PID file. */
-
+/** Waits for a node's process to start (`wait`) or to end (`stop <pidfile>` and `shutdown`). */
 import { fail, ok, type Result } from '@warren/kernel'
 import type { ControlFailure, Json } from '@warren/rpc/client'
-import { type ProcessWatch, processIdIn } from './invocation/process-end.ts'
-import type { Invocation } from './spec/command-spec.ts'
-import { EXIT_CONFIG, EXIT_TIMEOUT, EXIT_UNAVAILABLE } from './spec/exit-code.ts'
+import type { Invocation } from '../spec/command-spec.ts'
+import { EXIT_CONFIG, EXIT_TIMEOUT, EXIT_UNAVAILABLE } from '../spec/exit-code.ts'
 
 export interface NodeWait {
   readonly processes: ProcessWatch
@@ -31,7 +29,7 @@ export async function waitForNode(
   let lastFailure: ControlFailure = timeout
   for (let waitedMs = 0; waitedMs <= timeoutMs; ) {
     // If the process has exited, a response would come from another node, such as the one that kept it from starting.
-    if (!processes.isAlive(found.value)) return refused('process_not_running')
+    if (!processes.isAlive(found.value)) return unavailable('process_not_running')
     const started = await askStartup()
     if (!started.ok && isNotReady(started.error)) {
       lastFailure = isDown(started.error) ? timeout : started.error
@@ -75,7 +73,7 @@ async function findProcess(
   for (let waitedMs = 0; waitedMs <= timeoutMs; waitedMs += STEP_MS) {
     const content = processes.readFile(file)
     const id = processIdIn(content)
-    if (content !== undefined && id === undefined) return refused(`{:garbage_in_pid_file, "${file}"}`)
+    if (content !== undefined && id === undefined) return unavailable(`{:garbage_in_pid_file, "${file}"}`)
     if (id !== undefined && processes.isAlive(id)) {
       say(`pid is ${id}`)
       return ok(id)
@@ -85,6 +83,28 @@ async function findProcess(
   return fail({ kind: 'timeout', timeoutMs })
 }
 
-function refused(text: string): Result<never, ControlFailure> {
+function unavailable(text: string): Result<never, ControlFailure> {
   return fail({ kind: 'commandFailed', exitCode: EXIT_UNAVAILABLE, text: `Error:\n${text}` })
+}
+
+export interface ProcessWatch {
+  /** Undefined if the file cannot be read. */
+  readFile(file: string): string | undefined
+  isAlive(osProcessId: number): boolean
+  sleep(delayMs: number): Promise<void>
+}
+
+/** Accepts a bare number, or the content of `node.pid` in a data directory. */
+export function processIdIn(content: string | undefined): number | undefined {
+  const id = Number(/^\s*(?:\{"pid":)?(\d{1,9})\b/.exec(content ?? '')?.[1])
+  return id > 0 ? id : undefined
+}
+
+/** False if the process is still running after `timeoutMs`. */
+export async function waitForEnd(osProcessId: number, processes: ProcessWatch, timeoutMs: number): Promise<boolean> {
+  for (let waitedMs = 0; waitedMs <= timeoutMs; waitedMs += STEP_MS) {
+    if (!processes.isAlive(osProcessId)) return true
+    await processes.sleep(STEP_MS)
+  }
+  return false
 }

@@ -1,7 +1,7 @@
 import type { Json } from '@warren/rpc/client'
 import { expect, test } from 'vitest'
-import type { ShowContext } from '../spec/command-spec.ts'
-import { findCommand } from './command-table.ts'
+import type { ShowContext } from '../../spec/command-spec.ts'
+import { findCommand } from '../command-table.ts'
 
 function shown(value: Json): { readonly text: string | undefined; readonly json: Json | undefined } {
   const result = findCommand('rebalance')?.result

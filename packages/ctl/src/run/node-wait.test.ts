@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { fail, ok } from '@warren/kernel'
 import type { ControlFailure } from '@warren/rpc/client'
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
-import { type CapturedRun, captureRun } from '../test-support/captured-run.ts'
+import { type CapturedRun, captureRun } from '../../test-support/captured-run.ts'
 
 const DOWN: ControlFailure = { kind: 'unreachable', host: 'hare', port: 25672, reason: 'refused', text: '' }
 const BOOTING: ControlFailure = { kind: 'commandFailed', exitCode: 75, text: 'timed out' }

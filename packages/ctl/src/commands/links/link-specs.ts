@@ -1,10 +1,10 @@
-/** The commands of RabbitMQ's shovel plugin. */
+/** The commands of RabbitMQ's shovel and federation plugins. */
 import { inSection, MONITORING } from '../../spec/command-spec.ts'
 import { list } from '../../spec/spec-parts.ts'
 
 const NAME = [{ name: 'name', text: 'Name of the shovel' }] as const
 
-export const SHOVEL_SPECS = inSection('Operations', [
+export const LINK_SPECS = inSection('Operations', [
   list({
     name: 'shovel_status',
     section: MONITORING,
@@ -27,5 +27,24 @@ export const SHOVEL_SPECS = inSection('Operations', [
     usage: '[--vhost <vhost>] <name>',
     arguments: NAME,
     banner: ({ vhost, arguments: [name] }) => `Deleting shovel ${name} in vhost ${vhost}`,
+  },
+  list({
+    name: 'federation_status',
+    section: MONITORING,
+    summary: 'Displays the federation links of all nodes',
+    usage: '[--only-down]',
+    options: [{ flags: '--only-down', text: 'only links which are not running' }],
+    banner: ({ node, options }) =>
+      options['only-down'] === true
+        ? `Listing federation links which are down on node ${node}...`
+        : `Listing federation links on node ${node}...`,
+    preset:
+      'id status type vhost upstream uri exchange upstream_exchange queue upstream_queue consumer_tag error last_changed node',
+  }),
+  {
+    name: 'restart_federation_link',
+    summary: 'Restarts a federation link',
+    arguments: [{ name: 'id', text: 'Link id, as federation_status shows it' }],
+    banner: ({ node, arguments: [id] }) => `Restarting federation link ${id} on node ${node}`,
   },
 ])

@@ -1,8 +1,11 @@
-/** Runtime parameters and limits. */
+/** The commands on definitions files, runtime parameters and limits. */
 
 import type { Json } from '@warren/rpc/client'
-import { factList, isFacts } from '../../output/facts.ts'
-import { inSection, quoted } from '../../spec/command-spec.ts'
+import { factList, isFacts } from '../output/facts.ts'
+import { badArgument, type CommandSpec, type Invocation, inSection, quoted } from '../spec/command-spec.ts'
+
+/** RabbitMQ also supports Erlang terms. */
+const FORMAT = { flags: '--format <json>', text: 'only json is supported' } as const
 
 const NAME = { name: 'name', text: 'parameter name (identifier)' } as const
 const VALUE = { name: 'value', text: 'a JSON document' } as const
@@ -10,7 +13,33 @@ const COMPONENT = { name: 'component', text: 'component name, such as shovel or 
 const USER = { name: 'username', text: 'name of the user' } as const
 const GLOBAL = { flags: '--global', text: 'lists all configured limits' } as const
 
-export const PARAMETER_SPECS = inSection('Configuration and Environment', [
+export const DEFINITION_SPECS = inSection('Configuration and Environment', [
+  {
+    name: 'export_definitions',
+    summary: 'Exports definitions in JSON to a file, or to standard output',
+    usage: '<file_path | "-"> [--format <json>]',
+    arguments: [{ name: 'file_path', text: 'file to write; - is standard output' }],
+    options: [FORMAT],
+    check: onlyJson,
+    banner: ({ arguments: [file = ''] }) =>
+      file === '-' ? [] : [`Exporting definitions in JSON to a file at "${file}" ...`],
+  },
+  {
+    name: 'import_definitions',
+    summary: 'Imports definitions in JSON from a file, a folder or standard input. Nothing is deleted',
+    usage: '<file_path | "-"> [--format <json>] [--skip-if-unchanged]',
+    arguments: [{ name: 'file_path', text: 'file or folder to read; - is standard input' }],
+    options: [
+      FORMAT,
+      { flags: '--skip-if-unchanged', text: 'accepted for compatibility: an unchanged object is never written' },
+    ],
+    check: onlyJson,
+    banner: ({ arguments: [file = ''] }) =>
+      file === '-'
+        ? 'Importing definitions in JSON from standard input ...'
+        : `Importing definitions in JSON from a file at "${file}" ...`,
+    result: { kind: 'done', text: () => 'Successfully imported definitions.', isAdvice: true },
+  },
   {
     name: 'set_parameter',
     summary: 'Sets a runtime parameter, such as a shovel or a federation upstream',
@@ -106,6 +135,12 @@ export const PARAMETER_SPECS = inSection('Configuration and Environment', [
     result: { kind: 'facts', text: (value) => limitsText(value, 'user') },
   },
 ])
+
+function onlyJson({ options }: Invocation): ReturnType<NonNullable<CommandSpec['check']>> {
+  const format = String(options['format'] ?? 'json').toLowerCase()
+  if (format === 'json') return undefined
+  return badArgument(`Format should be json, and is ${format}`)
+}
 
 /** Prints the limits of one owner as JSON, or those of several as a table. */
 function limitsText(value: Json, owner: 'vhost' | 'user'): string {
