@@ -6,7 +6,7 @@ import type { Method } from '@warren/codec'
 import { present } from '@warren/kernel'
 import { AmqpConnection } from '../client/amqp-connection.ts'
 import { LoadError } from '../client/load-error.ts'
-import type { LoadOptions } from '../options/load-options.ts'
+import type { LoadOptions } from '../options/parse-options.ts'
 
 const CHANNEL = 1
 const NOT_FOUND = 404

@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import type { LoadOptions } from './load-options.ts'
-import { parseOptions } from './parse-options.ts'
+import { type LoadOptions, parseOptions } from './parse-options.ts'
 
 function parse(line: string): LoadOptions {
   return parseOptions(line === '' ? [] : line.split(' '))

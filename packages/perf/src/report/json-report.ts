@@ -1,5 +1,5 @@
 /** Prints JSON lines: `{"kind":"second",...}` each second and `{"kind":"summary",...}` last. Rates are per second. */
-import type { LoadOptions } from '../options/load-options.ts'
+import type { LoadOptions } from '../options/parse-options.ts'
 import type { Histogram } from './histogram.ts'
 import type { Measurements } from './measurements.ts'
 import type { Report } from './report.ts'

@@ -1,5 +1,5 @@
 /** The output of a run: a table or JSON lines. */
-import type { LoadOptions } from '../options/load-options.ts'
+import type { LoadOptions } from '../options/parse-options.ts'
 import type { Measurements } from './measurements.ts'
 
 export interface Report {

@@ -1,6 +1,6 @@
 /** Prints one table row per second, repeats the header every twenty rows, and ends with a summary. */
 import { addressText } from '../options/amqp-uri.ts'
-import type { LoadOptions } from '../options/load-options.ts'
+import type { LoadOptions } from '../options/parse-options.ts'
 import type { Histogram } from './histogram.ts'
 import type { Measurements } from './measurements.ts'
 import type { Report } from './report.ts'
