@@ -85,10 +85,6 @@ export function timedOut(operation: string, node: string, timeoutMs: number): Fa
   )
 }
 
-export function noSuchUser(user: string): Failure {
-  return refused(`User "${user}" does not exist`, EXIT_NO_USER)
-}
-
 /** For the commands in which RabbitMQ shows the Erlang term. */
 export function noSuchUserTerm(user: string): Failure {
   return refused(`{:no_such_user, ${JSON.stringify(user)}}`)
@@ -115,7 +111,7 @@ export function clusterWithItself(node: string): Failure {
 export function changeRefused(error: ActionError): Failure {
   switch (error.kind) {
     case 'noSuchUser':
-      return noSuchUser(error.user)
+      return refused(`User "${error.user}" does not exist`, EXIT_NO_USER)
     case 'noSuchVhost':
       return noSuchVhost(error.vhost)
     case 'userExists':

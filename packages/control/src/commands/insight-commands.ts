@@ -175,10 +175,8 @@ async function search(context: AppContext): Promise<ControlReply> {
 async function listPublishers(context: AppContext): Promise<ControlReply> {
   exactArguments(context.request, 1)
   const record = await queueArgument(context)
-  for (const { name, last_exchange: exchange, last_routing_key: routing_key, ...row } of await publishersOf(
-    context,
-    record,
-  ))
+  const publishers = await publishersOf(context, record)
+  for (const { name, last_exchange: exchange, last_routing_key: routing_key, ...row } of publishers)
     context.emitRow({ ...row, channel: name ?? '', exchange: exchange ?? '', routing_key: routing_key ?? '' })
   return DONE
 }

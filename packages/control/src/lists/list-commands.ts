@@ -10,7 +10,6 @@ import {
   type MemberRecord,
   type Metadata,
   type PermissionRecord,
-  type PolicyRecord,
   policyDefinitionText,
   type QueueRecord,
   TRACING,
@@ -73,8 +72,8 @@ export const LIST_COMMANDS: ControlCommandTable = {
   ),
   list_exchanges: list(listExchanges),
   list_bindings: list(listBindings),
-  list_policies: list(listPolicies),
-  list_operator_policies: list(listOperatorPolicies),
+  list_policies: list((context) => listPolicies(context, 'policies')),
+  list_operator_policies: list((context) => listPolicies(context, 'operatorPolicies')),
   list_parameters: list(listParameters),
   list_global_parameters: list(listGlobalParameters),
   list_vhosts: list(listVhosts),
@@ -200,19 +199,10 @@ function* bindingRows(
   }
 }
 
-function listPolicies({ app, request }: AppContext): Listed {
-  exactArguments(request, 0)
-  return policyRows(app.metadata.policies(knownVhost({ app, request })))
-}
-
-function listOperatorPolicies({ app, request }: AppContext): Listed {
-  exactArguments(request, 0)
-  return policyRows(app.metadata.operatorPolicies(knownVhost({ app, request })))
-}
-
 /** Sorted by ascending priority, as in RabbitMQ, and then by name. */
-function policyRows(records: Iterable<PolicyRecord>): Listed {
-  const policies = [...records]
+function listPolicies({ app, request }: AppContext, table: 'policies' | 'operatorPolicies'): Listed {
+  exactArguments(request, 0)
+  const policies = [...app.metadata[table](knownVhost({ app, request }))]
   policies.sort((left, right) => left.priority - right.priority || (left.name < right.name ? -1 : 1))
   return listed(
     policies.map(({ vhost, name, pattern, applyTo, definition, priority }) => ({

@@ -65,19 +65,11 @@ async function awaitStartup({ node, request, emitRow }: CommandContext): Promise
     if (state === 'running') return DONE
     leftMs -= stepMs
     if (leftMs > 0) {
-      emitRow(waitLine(state))
+      const progress = state === 'stopped' ? 'Not booting yet' : 'Still booting'
+      emitRow({ message: `${progress}, will check again in 10 seconds...` })
       continue
     }
     return state === 'stopped' ? refused('rabbit_is_not_running') : timedOut('await_startup', node.name, timeoutMs)
-  }
-}
-
-function waitLine(state: string): Json {
-  return {
-    message:
-      state === 'stopped'
-        ? 'Not booting yet, will check again in 10 seconds...'
-        : 'Still booting, will check again in 10 seconds...',
   }
 }
 
