@@ -1,6 +1,6 @@
 /** The commands that explain the cluster, report problems and preview changes. RabbitMQ has no equivalent commands. */
 import type { Json } from '@warren/rpc/client'
-import { isFacts } from '../output/facts.ts'
+import { type Facts, isFacts } from '../output/facts.ts'
 import { inSection, MONITORING, type OptionSpec, type SectionEntry } from '../spec/command-spec.ts'
 import { indented, list, named, ON_QUEUE } from '../spec/spec-parts.ts'
 
@@ -167,7 +167,7 @@ export const INSIGHT_SPECS = inSection(MONITORING, [
   }),
 ])
 
-function rowsOf(value: Json, name: string): readonly { readonly [name: string]: Json }[] {
+function rowsOf(value: Json, name: string): readonly Facts[] {
   const rows = isFacts(value) ? value[name] : undefined
   return Array.isArray(rows) ? rows.filter(isFacts) : []
 }

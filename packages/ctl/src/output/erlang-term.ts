@@ -5,9 +5,7 @@ import { isFacts } from './facts.ts'
 
 export type Term =
   | { readonly kind: 'atom'; readonly name: string }
-  | { readonly kind: 'binary'; readonly text: string }
-  | { readonly kind: 'number'; readonly value: number }
-  /** Printed unchanged, such as a process id. */
+  /** Printed unchanged: a binary, a number or a process id. */
   | { readonly kind: 'verbatim'; readonly text: string }
   | { readonly kind: 'tuple'; readonly elements: readonly Term[] }
   | { readonly kind: 'list'; readonly elements: readonly Term[] }
@@ -21,10 +19,10 @@ export function atom(name: string): Term {
   return { kind: 'atom', name }
 }
 export function binary(text: string): Term {
-  return { kind: 'binary', text }
+  return verbatim(text === '' ? '<<>>' : `<<"${escapeString(text)}">>`)
 }
 export function number(value: number): Term {
-  return { kind: 'number', value }
+  return verbatim(String(value))
 }
 export function verbatim(text: string): Term {
   return { kind: 'verbatim', text }
@@ -47,10 +45,6 @@ function showAtom(name: string): string {
   return PLAIN_ATOM.test(name) ? name : `'${name.replace(/[\\']/g, '\\$&')}'`
 }
 
-function showBinary(text: string): string {
-  return text === '' ? '<<>>' : `<<"${escapeString(text)}">>`
-}
-
 /** The inside of a double-quoted string. */
 export function escapeString(text: string): string {
   return text.replace(/[\\"]/g, '\\$&').replaceAll('\n', '\\n').replaceAll('\t', '\\t').replaceAll('\r', '\\r')
@@ -60,10 +54,6 @@ function flat(term: Term): string {
   switch (term.kind) {
     case 'atom':
       return showAtom(term.name)
-    case 'binary':
-      return showBinary(term.text)
-    case 'number':
-      return String(term.value)
     case 'verbatim':
       return term.text
     case 'tuple':

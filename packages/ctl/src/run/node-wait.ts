@@ -1,8 +1,10 @@
 /** Waits for a node's process to start (`wait`) or to end (`stop <pidfile>` and `shutdown`). */
+
 import { fail, ok, type Result } from '@warren/kernel'
 import type { ControlFailure, Json } from '@warren/rpc/client'
 import type { Invocation } from '../spec/command-spec.ts'
 import { EXIT_CONFIG, EXIT_TIMEOUT, EXIT_UNAVAILABLE } from '../spec/exit-code.ts'
+import { refused } from './node-request.ts'
 
 export interface NodeWait {
   readonly processes: ProcessWatch
@@ -29,7 +31,7 @@ export async function waitForNode(
   let lastFailure: ControlFailure = timeout
   for (let waitedMs = 0; waitedMs <= timeoutMs; ) {
     // If the process has exited, a response would come from another node, such as the one that kept it from starting.
-    if (!processes.isAlive(found.value)) return unavailable('process_not_running')
+    if (!processes.isAlive(found.value)) return refused(EXIT_UNAVAILABLE, 'Error:\nprocess_not_running')
     const started = await askStartup()
     if (!started.ok && isNotReady(started.error)) {
       lastFailure = isDown(started.error) ? timeout : started.error
@@ -73,7 +75,8 @@ async function findProcess(
   for (let waitedMs = 0; waitedMs <= timeoutMs; waitedMs += STEP_MS) {
     const content = processes.readFile(file)
     const id = processIdIn(content)
-    if (content !== undefined && id === undefined) return unavailable(`{:garbage_in_pid_file, "${file}"}`)
+    if (content !== undefined && id === undefined)
+      return refused(EXIT_UNAVAILABLE, `Error:\n{:garbage_in_pid_file, "${file}"}`)
     if (id !== undefined && processes.isAlive(id)) {
       say(`pid is ${id}`)
       return ok(id)
@@ -81,10 +84,6 @@ async function findProcess(
     await processes.sleep(STEP_MS)
   }
   return fail({ kind: 'timeout', timeoutMs })
-}
-
-function unavailable(text: string): Result<never, ControlFailure> {
-  return fail({ kind: 'commandFailed', exitCode: EXIT_UNAVAILABLE, text: `Error:\n${text}` })
 }
 
 export interface ProcessWatch {

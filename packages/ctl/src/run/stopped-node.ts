@@ -8,9 +8,9 @@ import { resolve } from 'node:path'
 import { parseNodeName, type Result, withoutPort } from '@warren/kernel'
 import type { BootIntent, StoppedNode, StoppedNodeError } from '@warren/node-files'
 import { usageTail } from '../command-line/help-text.ts'
-import type { Output } from '../output/terminal-safe.ts'
-import type { Invocation } from '../spec/command-spec.ts'
+import type { Invocation, Refusal } from '../spec/command-spec.ts'
 import { EXIT_BAD_DATA, EXIT_UNAVAILABLE } from '../spec/exit-code.ts'
+import type { CtlRun } from './ctl-run.ts'
 
 export interface StoppedNodes {
   readonly workingDirectory: string
@@ -19,20 +19,13 @@ export interface StoppedNodes {
   readonly addIntent: (directory: string, more: Partial<BootIntent>) => Promise<BootIntent>
 }
 
-export interface DownRun {
-  readonly output: Output
-  readonly environment: Readonly<Record<string, string | undefined>>
-  readonly stoppedNodes: StoppedNodes
+export interface DownRun extends Pick<CtlRun, 'output' | 'environment' | 'stoppedNodes'> {
   /** Whether the application of that member is running. */
   readonly isRunning: (node: string) => Promise<boolean>
   banner(): void
 }
 
 type Pairs = BootIntent['rename']
-interface Refusal {
-  readonly exitCode: number
-  readonly text: string
-}
 
 const NO_METADATA =
   'this node has no cluster metadata to start from; run force_boot on a disc node that has run in the cluster'

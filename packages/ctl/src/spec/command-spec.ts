@@ -101,7 +101,7 @@ export interface CommandSpec {
   /** One line, or any number of lines. */
   readonly banner?: (invocation: Invocation) => string | readonly string[]
   /** Validates the arguments and options together. */
-  readonly check?: (invocation: Invocation, hostName: string) => ArgumentRefusal | undefined
+  readonly check?: (invocation: Invocation, hostName: string) => Refusal | undefined
   /** Reads an omitted last argument from standard input. `what` is its label; the default is "Password". */
   readonly asksPassword?: { readonly missingExitCode: number; readonly what?: string }
   /** With `--formatter json`, errors are printed as JSON too. */
@@ -137,7 +137,7 @@ export function specsByName(declarations: readonly CommandDeclaration[]): Readon
   )
 }
 
-export interface ArgumentRefusal {
+export interface Refusal {
   readonly exitCode: number
   readonly text: string
 }
@@ -168,7 +168,7 @@ export interface Invocation {
   readonly options: Readonly<Record<string, string | number | boolean>>
 }
 
-export function badArgument(text: string): ArgumentRefusal {
+export function badArgument(text: string): Refusal {
   return { exitCode: EXIT_BAD_DATA, text: `Bad argument: ${text}` }
 }
 

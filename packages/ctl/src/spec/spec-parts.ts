@@ -3,11 +3,11 @@
 import type { Json } from '@warren/rpc/client'
 import type { CellKind } from '../output/cell.ts'
 import {
-  type ArgumentRefusal,
   type ArgumentSpec,
   badArgument,
   type CommandSpec,
   type Invocation,
+  type Refusal,
   type SectionEntry,
 } from './command-spec.ts'
 
@@ -49,7 +49,7 @@ export function named(role: string): NonNullable<CommandSpec['check']> {
   return ({ arguments: [name] }) => (name === '' ? badArgument(`${role} cannot be an empty string`) : undefined)
 }
 
-export function positiveInteger({ arguments: [text = ''] }: Invocation): ArgumentRefusal | undefined {
+export function positiveInteger({ arguments: [text = ''] }: Invocation): Refusal | undefined {
   return /^\d{1,9}$/.test(text) && Number(text) > 0 ? undefined : badArgument('Argument must be a positive integer')
 }
 

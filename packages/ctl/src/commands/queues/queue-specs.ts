@@ -43,26 +43,23 @@ export const QUEUE_SPECS = inSection('Queues', [
   {
     name: 'purge_queue',
     summary: 'Purges a queue (removes all messages in it)',
+    ...ON_QUEUE,
     usage: '[--vhost <vhost>] <queue> [--timeout <timeout>]',
-    arguments: [{ name: 'queue', text: 'Name of the queue' }],
     banner: ({ vhost, arguments: [queue] }) => `Purging queue '${queue}' in vhost '${vhost}' ...`,
-    check: named('queue name'),
   },
   {
     name: 'sync_queue',
     summary: 'Synchronises the mirrors of a queue and waits until they are in sync; the queue stays available',
+    ...ON_QUEUE,
     usage: '[--vhost <vhost>] <queue> [--timeout <timeout>]',
-    arguments: [{ name: 'queue', text: 'Name of the queue' }],
     banner: ({ vhost, arguments: [queue] }) => `Synchronising queue '${queue}' in vhost '${vhost}' ...`,
-    check: named('queue name'),
   },
   {
     name: 'cancel_sync_queue',
     summary: 'Cancels a mirror synchronisation that sync_queue or a policy started',
+    ...ON_QUEUE,
     usage: '[--vhost <vhost>] <queue> [--timeout <timeout>]',
-    arguments: [{ name: 'queue', text: 'Name of the queue' }],
     banner: ({ vhost, arguments: [queue] }) => `Stopping synchronising queue '${queue}' in vhost '${vhost}' ...`,
-    check: named('queue name'),
     result: { kind: 'done', text: (value) => (typeof value === 'string' ? value : '') },
   },
   {
@@ -93,8 +90,8 @@ export const QUEUE_SPECS = inSection('Queues', [
   {
     name: 'change_queue',
     summary: 'Changes the name, type or arguments of a queue, keeping its messages, bindings and consumers',
+    ...ON_QUEUE,
     usage: '[--vhost <vhost>] <queue> [--name <name>] [--type <type>] [--arguments <json>] [--forget] [--dry-run]',
-    arguments: [{ name: 'queue', text: 'Name of the queue' }],
     options: [
       { flags: '--name <name>', text: 'new name; the old name keeps working as an alias' },
       { flags: '--type <type>', text: 'classic or quorum' },
@@ -108,7 +105,6 @@ export const QUEUE_SPECS = inSection('Queues', [
     requestName: ({ options }) => (options['dry-run'] === true ? 'check_queue_change' : 'change_queue'),
     banner: ({ vhost, arguments: [queue], options }) =>
       `${options['dry-run'] === true ? 'Previewing the change of' : 'Changing'} queue '${queue}' in vhost '${vhost}' ...`,
-    check: named('queue name'),
     result: {
       kind: 'done',
       text: (preview) => (preview === undefined ? '' : JSON.stringify(preview, undefined, 2)),
@@ -118,11 +114,10 @@ export const QUEUE_SPECS = inSection('Queues', [
   {
     name: 'spread_queue',
     summary: 'Splits a queue into message groups, so that many consumers can share it while order is kept per key',
+    ...ON_QUEUE,
     usage: '[--vhost <vhost>] <queue> --by <key>',
-    arguments: [{ name: 'queue', text: 'Name of the queue' }],
     options: [{ flags: '--by <key>', text: 'group key: header:<name> or routing-key' }],
     banner: ({ vhost, arguments: [queue] }) => `Spreading queue '${queue}' in vhost '${vhost}' ...`,
-    check: named('queue name'),
   },
   {
     name: 'unspread_queue',

@@ -2,7 +2,7 @@
  * The commands of rabbitmq-plugins. All plugins are built in, and only the event exchange can be enabled or disabled.
  */
 
-import { type ArgumentRefusal, badArgument, type CommandDeclaration, type Invocation } from '../../spec/command-spec.ts'
+import { badArgument, type CommandDeclaration, type Invocation, type Refusal } from '../../spec/command-spec.ts'
 import { EXIT_USAGE } from '../../spec/exit-code.ts'
 
 const PLUGINS = {
@@ -86,12 +86,12 @@ export const PLUGIN_SPECS: readonly CommandDeclaration[] = [
   },
 ]
 
-function onlyOneOf({ options }: Invocation): ArgumentRefusal | undefined {
+function onlyOneOf({ options }: Invocation): Refusal | undefined {
   const isBoth = options['offline'] === true && options['online'] === true
   return isBoth ? badArgument('Cannot set both online and offline') : undefined
 }
 
-function requirePlugins(invocation: Invocation): ArgumentRefusal | undefined {
+function requirePlugins(invocation: Invocation): Refusal | undefined {
   const { arguments: names, options } = invocation
   if (names.length === 0 && options['all'] !== true) return { exitCode: EXIT_USAGE, text: 'not enough arguments.' }
   return onlyOneOf(invocation)
