@@ -7,7 +7,7 @@ import { reasonOf } from '../state/api.ts'
 import { clusterName } from '../state/cluster.ts'
 import { refreshAll } from '../state/live.ts'
 import { visibleText } from '../text/visible-text.ts'
-import { Name } from './name.tsx'
+import { Name, TextList } from './name.tsx'
 import { Notice } from './notice.tsx'
 
 export interface Step {
@@ -86,15 +86,7 @@ function Dialog(confirmed: Confirmation): JSX.Element {
           in {vhost === undefined ? null : <Where what="vhost" name={vhost} after=" of " />}
           <Where what="cluster" name={clusterName.value} after="" />
         </p>
-        {lines.length === 0 ? null : (
-          <ul class="goes">
-            {lines.map((line) => (
-              <li key={line}>
-                <Name text={line} />
-              </li>
-            ))}
-          </ul>
-        )}
+        {lines.length === 0 ? null : <TextList lines={lines} look="goes" />}
         {hasReason === true ? (
           <label class="field">
             Reason (sent to the client)

@@ -2,7 +2,7 @@
 import type { ComponentChildren, JSX } from 'preact'
 import type { Table } from '../state/api-types.ts'
 import { exactText } from '../text/exact-json.ts'
-import { Name, shown } from './name.tsx'
+import { Code, Name, shown } from './name.tsx'
 
 export interface Stat {
   readonly name: string
@@ -56,9 +56,7 @@ export function Arguments({ table }: { readonly table: Table | undefined }): JSX
           <span>
             <Name text={name} />
           </span>{' '}
-          <code>
-            <Name text={typeof value === 'string' ? value : exactText(value)} />
-          </code>
+          <Code text={typeof value === 'string' ? value : exactText(value)} />
         </li>
       ))}
     </ul>

@@ -14,6 +14,26 @@ export function Name({ text }: { readonly text: string }): JSX.Element {
   )
 }
 
+export function Code({ text }: { readonly text: string }): JSX.Element {
+  return (
+    <code>
+      <Name text={text} />
+    </code>
+  )
+}
+
+export function TextList({ lines, look }: { readonly lines: readonly string[]; readonly look: string }): JSX.Element {
+  return (
+    <ul class={look}>
+      {lines.map((line) => (
+        <li key={line}>
+          <Name text={line} />
+        </li>
+      ))}
+    </ul>
+  )
+}
+
 /** Replaces invisible characters if the content is a string, because any string may be user-supplied. */
 export function shown(content: ComponentChildren): ComponentChildren {
   return typeof content === 'string' ? visibleText(content) : content

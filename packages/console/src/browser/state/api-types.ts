@@ -15,9 +15,13 @@ export type Table = Readonly<Record<string, unknown>>
 /** Counters with their `X_details`. */
 export type Counted = Readonly<Record<string, number | Rate | undefined>>
 
-export interface Queue {
+/** Identifies a queue, an exchange or another object in a vhost. */
+export interface ObjectName {
   readonly name: string
   readonly vhost: string
+}
+
+export interface Queue extends ObjectName {
   readonly type?: string
   readonly state?: string
   readonly node?: string
@@ -61,16 +65,14 @@ export interface Consumer {
   readonly exclusive?: boolean
   readonly prefetch_count?: number
   readonly messages_unacknowledged?: number | null
-  readonly queue?: { readonly name: string; readonly vhost: string }
+  readonly queue?: ObjectName
   readonly channel_details?: { readonly name?: string; readonly connection_name?: string; readonly user?: string }
   readonly arguments?: Table
   /** Absent in a queue's `consumer_details` and on older nodes. */
   readonly message_stats?: Counted
 }
 
-export interface Exchange {
-  readonly name: string
-  readonly vhost: string
+export interface Exchange extends ObjectName {
   readonly type: string
   readonly durable?: boolean
   readonly auto_delete?: boolean
@@ -213,9 +215,7 @@ export interface Page<Item> {
   readonly total_count: number
 }
 
-export interface Policy {
-  readonly vhost: string
-  readonly name: string
+export interface Policy extends ObjectName {
   readonly pattern: string
   readonly 'apply-to': 'queues' | 'exchanges' | 'all' | 'classic_queues' | 'quorum_queues' | 'streams'
   readonly definition: Table

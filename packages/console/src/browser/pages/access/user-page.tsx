@@ -7,7 +7,7 @@ import { ChoiceField, TextField } from '../../parts/form/fields.tsx'
 import { FormLink, openForm } from '../../parts/form/panel.tsx'
 import { VhostField } from '../../parts/form/vhost-choice.tsx'
 import { Tag } from '../../parts/name.tsx'
-import { Failure, Loading, Notice } from '../../parts/notice.tsx'
+import { LoadState, Notice } from '../../parts/notice.tsx'
 import { PageHead } from '../../parts/page-head.tsx'
 import { go } from '../../state/address-bar.ts'
 import { apiPath, callApi } from '../../state/api.ts'
@@ -63,12 +63,8 @@ export function UserPage({ name }: { readonly name: string }): JSX.Element {
           )
         }
       />
-      {error === undefined || error.status === 0 ? null : <Failure error={error} what={`user ${name}`} name={name} />}
-      {user === undefined || permissions === undefined ? (
-        error === undefined ? (
-          <Loading />
-        ) : null
-      ) : (
+      <LoadState value={user && permissions} error={error} what={`user ${name}`} name={name} />
+      {user === undefined || permissions === undefined ? null : (
         <>
           {permissions.length === 0 ? (
             <Notice tone="fair" title="This user has no access to any virtual host and cannot connect.">

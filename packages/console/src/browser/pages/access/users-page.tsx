@@ -79,7 +79,6 @@ export function UsersPage(): JSX.Element {
         noun="user"
         title="Users"
         path="api/users"
-        isPaged={false}
         sort="name"
         columns={columns(Map.groupBy(permissions, ({ user }) => user))}
         keyOf={({ name }) => name}

@@ -46,16 +46,11 @@ function columns(usages: Usages): readonly Column<Vhost>[] {
     }),
   )
   return [
-    {
-      id: 'name',
-      title: 'Name',
-      fields: ['name'],
-      sort: 'name',
+    textColumn('name', 'Name', {
       isHead: true,
       cell: ({ name }) =>
         isAdministrator.value ? <ObjectLink to={hashOf(['vhosts', name])} name={name} /> : <Name text={name} />,
-      text: ({ name }) => name,
-    },
+    }),
     textColumn('description', 'Description'),
     {
       id: 'state',
@@ -81,7 +76,6 @@ export function VhostsPage(): JSX.Element {
         noun="vhost"
         title="Virtual hosts"
         path="api/vhosts"
-        isPaged={false}
         sort="name"
         columns={columns(new Map(usages.map((usage) => [usage.vhost, usage])))}
         keyOf={({ name }) => name}

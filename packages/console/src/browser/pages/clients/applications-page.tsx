@@ -1,17 +1,16 @@
 /** Connections grouped by application: the client-provided name without its instance number. */
 
 import type { JSX } from 'preact'
-import { PerSecond } from '../../parts/amount.tsx'
 import { VhostChoice, vhostPath } from '../../parts/form/vhost-choice.tsx'
 import type { Column } from '../../parts/list/column.ts'
-import { countColumn, textColumn } from '../../parts/list/common-columns.tsx'
+import { countColumn, textColumn, trafficColumn } from '../../parts/list/common-columns.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
 import { Name, ObjectLink, Tag } from '../../parts/name.tsx'
 import { address } from '../../state/address-bar.ts'
 import { apiPath, callApi, withQuery } from '../../state/api.ts'
 import type { Application, Connection, Page } from '../../state/api-types.ts'
 import { hashOf } from '../../text/address.ts'
-import { countText, trafficText } from '../../text/amounts.ts'
+import { countText } from '../../text/amounts.ts'
 import { confirmClose, mayClose } from './close-connections.ts'
 
 /** Stands for unnamed clients in the URL, which omits empty values. */
@@ -42,28 +41,14 @@ function connectionsOf({ name, user: of }: Named): string {
   return hashOf(['connections'], { application: name === '' ? UNNAMED : name, user: of })
 }
 
-const traffic = (id: 'recv_oct' | 'send_oct', title: string): Column<Application> => ({
-  id,
-  title,
-  fields: [`${id}_details.rate`],
-  sort: `${id}_details.rate`,
-  isNumber: true,
-  cell: ({ [`${id}_details` as const]: { rate } }) => <PerSecond of={rate} text={trafficText} />,
-  text: ({ [`${id}_details` as const]: { rate } }) => rate,
-})
-
 const ALL: readonly Column<Application>[] = [
-  {
-    id: 'name',
-    title: 'Application',
+  textColumn('name', 'Application', {
     fields: ['name', 'user'],
-    sort: 'name',
     isHead: true,
     cell: (application) => (
       <ObjectLink to={connectionsOf(application)} name={application.name === '' ? '(unnamed)' : application.name} />
     ),
-    text: ({ name }) => name,
-  },
+  }),
   textColumn('user', 'User'),
   {
     id: 'vhosts',
@@ -80,23 +65,18 @@ const ALL: readonly Column<Application>[] = [
     text: ({ clients }) => clients.join(' '),
   },
   countColumn('hosts', 'Hosts'),
-  {
-    id: 'connections',
-    title: 'Connections',
+  countColumn('connections', 'Connections', {
     fields: ['connections', 'blocked'],
-    sort: 'connections',
-    isNumber: true,
     isMain: true,
     cell: ({ connections, blocked }) => (
       <>
         {blocked > 0 ? <Tag text={`${countText(blocked)} blocked`} tone="bad" /> : null} {countText(connections)}
       </>
     ),
-    text: ({ connections }) => connections,
-  },
+  }),
   countColumn('channels', 'Channels'),
-  traffic('recv_oct', 'From clients'),
-  traffic('send_oct', 'To clients'),
+  trafficColumn('recv_oct', 'From clients'),
+  trafficColumn('send_oct', 'To clients'),
   {
     id: 'close',
     title: '',

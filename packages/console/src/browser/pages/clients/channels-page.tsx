@@ -65,16 +65,13 @@ export function ChannelPage({ name }: { readonly name: string }): JSX.Element {
             <ChannelFacts channel={channel} />
           </Section>
           <Section title="Consumers">
-            {consumers.length === 0 ? (
-              <p class="quiet">None.</p>
-            ) : (
-              <Table
-                label="Consumers"
-                columns={CONSUMER_COLUMNS.filter(({ id }) => id !== 'channel' && id !== 'user')}
-                rows={consumers}
-                keyOf={consumerKey}
-              />
-            )}
+            <Table
+              label="Consumers"
+              columns={CONSUMER_COLUMNS.filter(({ id }) => id !== 'channel' && id !== 'user')}
+              rows={consumers}
+              keyOf={consumerKey}
+              empty="None."
+            />
           </Section>
         </>
       )}

@@ -1,12 +1,10 @@
 import type { JSX } from 'preact'
-import { PerSecond } from '../../parts/amount.tsx'
 import type { Column } from '../../parts/list/column.ts'
-import { countColumn, nameColumn, textColumn } from '../../parts/list/common-columns.tsx'
+import { countColumn, nameColumn, stateColumn, textColumn, trafficColumn } from '../../parts/list/common-columns.tsx'
 import { Name, ObjectLink, State } from '../../parts/name.tsx'
 import { At } from '../../parts/time.tsx'
 import type { Connection } from '../../state/api-types.ts'
 import { hashOf } from '../../text/address.ts'
-import { trafficText } from '../../text/amounts.ts'
 
 export function connectionKey({ name }: { readonly name: string }): string {
   return hashOf(['connections', name])
@@ -45,16 +43,6 @@ export function libraryOf({ client_properties: properties = {} }: Connection): s
   return [properties['product'], properties['version']].filter((word) => typeof word === 'string').join(' ')
 }
 
-const traffic = (id: 'recv_oct' | 'send_oct', title: string): Column<Connection> => ({
-  id,
-  title,
-  fields: [`${id}_details.rate`],
-  sort: `${id}_details.rate`,
-  isNumber: true,
-  cell: ({ [`${id}_details` as const]: details }) => <PerSecond of={details?.rate} text={trafficText} />,
-  text: ({ [`${id}_details` as const]: details }) => details?.rate,
-})
-
 export const CONNECTION_COLUMNS: readonly Column<Connection>[] = [
   nameColumn<Connection>(connectionKey, {
     fields: ['name', 'user_provided_name'],
@@ -63,15 +51,10 @@ export const CONNECTION_COLUMNS: readonly Column<Connection>[] = [
   textColumn('user', 'User'),
   textColumn('vhost', 'Vhost'),
   textColumn('node', 'Node'),
-  {
-    id: 'state',
-    title: 'State',
+  stateColumn({
     fields: ['state', 'blocked_since', 'blocked_reason'],
-    sort: 'state',
-    isMain: true,
     cell: (connection) => <ConnectionState connection={connection} />,
-    text: ({ state }) => state,
-  },
+  }),
   {
     id: 'library',
     title: 'Client',
@@ -89,8 +72,8 @@ export const CONNECTION_COLUMNS: readonly Column<Connection>[] = [
     text: ({ ssl }) => ssl,
   },
   countColumn('channels', 'Channels', { isMain: true }),
-  traffic('recv_oct', 'From client'),
-  traffic('send_oct', 'To client'),
+  trafficColumn('recv_oct', 'From client'),
+  trafficColumn('send_oct', 'To client'),
   {
     id: 'since',
     title: 'Connected',

@@ -61,11 +61,7 @@ export function ConnectionPage({ name }: { readonly name: string }): JSX.Element
             </Section>
           </div>
           <Section title="Channels">
-            {channels === undefined || channels.length === 0 ? (
-              <p class="quiet">None.</p>
-            ) : (
-              <Table label="Channels" columns={columns} rows={channels} keyOf={channelKey} />
-            )}
+            <Table label="Channels" columns={columns} rows={channels ?? []} keyOf={channelKey} empty="None." />
           </Section>
         </>
       )}

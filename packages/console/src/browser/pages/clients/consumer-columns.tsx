@@ -69,15 +69,10 @@ export const CONSUMER_COLUMNS: readonly Column<Consumer>[] = [
     cell: ({ channel_details: channel }) => channel?.user,
     text: ({ channel_details: channel }) => channel?.user,
   },
-  {
+  countColumn('prefetch_count', 'Prefetch', {
     id: 'prefetch',
-    title: 'Prefetch',
-    fields: ['prefetch_count'],
-    sort: 'prefetch_count',
-    isNumber: true,
     cell: ({ prefetch_count: count }) => (count === 0 ? 'no limit' : countText(count)),
-    text: ({ prefetch_count: count }) => count,
-  },
+  }),
   countColumn('messages_unacknowledged', 'Unacked', { id: 'held', isMain: true }),
   ...consumerRates(),
   {
@@ -107,7 +102,6 @@ export function ConsumersPage(): JSX.Element {
       noun="consumer"
       title="Consumers"
       path={vhostPath('consumers')}
-      isPaged={false}
       columns={CONSUMER_COLUMNS}
       keyOf={consumerKey}
       nameOf={({ consumer_tag: tag, queue }) => `${queue?.name} ${tag}`}

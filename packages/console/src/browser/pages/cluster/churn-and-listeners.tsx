@@ -7,6 +7,7 @@ import { ObjectLink } from '../../parts/name.tsx'
 import { type Listener, type Overview, rateOrZero } from '../../state/api-types.ts'
 import { hashOf } from '../../text/address.ts'
 import { countText } from '../../text/amounts.ts'
+import { PortList } from './node-table.tsx'
 
 type ChurnRow = { readonly title: string; readonly came: string; readonly went: string }
 
@@ -53,16 +54,4 @@ const PORTS: readonly Column<NodePorts>[] = [
 export function Ports({ listeners }: { readonly listeners: readonly Listener[] }): JSX.Element {
   const rows = [...Map.groupBy(listeners, ({ node }) => node)]
   return <Table label="Listeners" columns={PORTS} rows={rows} keyOf={([node]) => node} />
-}
-
-export function PortList({ listeners }: { readonly listeners: readonly Listener[] }): JSX.Element {
-  return (
-    <ul class="ports">
-      {listeners.map(({ protocol, ip_address: address, port }) => (
-        <li key={`${protocol} ${address} ${port}`} title={`${protocol} on ${address}, port ${port}`}>
-          <span class="quiet">{protocol.replace('http/prometheus', 'metrics')}</span> {port}
-        </li>
-      ))}
-    </ul>
-  )
 }

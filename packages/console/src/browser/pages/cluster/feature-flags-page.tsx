@@ -43,7 +43,6 @@ export function FeatureFlagsPage(): JSX.Element {
       noun="feature flag"
       title="Feature flags"
       path="api/feature-flags"
-      isPaged={false}
       sort="name"
       columns={COLUMNS}
       keyOf={({ name }) => name}

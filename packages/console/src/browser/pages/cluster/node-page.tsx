@@ -15,8 +15,7 @@ import { useLive } from '../../state/live.ts'
 import { hashOf } from '../../text/address.ts'
 import { bytesText, countText, isKnown, trafficText, UNKNOWN } from '../../text/amounts.ts'
 import { durationText } from '../../text/times.ts'
-import { PortList } from './churn-and-listeners.tsx'
-import { DiskMeter, stateOf } from './node-table.tsx'
+import { DiskMeter, PortList, stateOf } from './node-table.tsx'
 
 export function NodePage({ name }: { readonly name: string }): JSX.Element {
   const query = { ...historyQuery(['node_stats'], rangeOf('day')), ...UNKNOWN_RATES, memory: 'true' }

@@ -6,7 +6,7 @@ import { Table } from '../../parts/list/table.tsx'
 import { ObjectLink, State, Tag } from '../../parts/name.tsx'
 import { Failure, Loading } from '../../parts/notice.tsx'
 import { withQuery } from '../../state/api.ts'
-import type { Node } from '../../state/api-types.ts'
+import type { Listener, Node } from '../../state/api-types.ts'
 import { useLive } from '../../state/live.ts'
 import { hashOf } from '../../text/address.ts'
 import { bytesText, countText, UNKNOWN } from '../../text/amounts.ts'
@@ -97,4 +97,16 @@ export function NodeTable(): JSX.Element {
   const { value: nodes, error } = useLive<readonly Node[]>(withQuery('api/nodes', { columns: fields }))
   if (nodes === undefined) return error === undefined ? <Loading /> : <Failure error={error} what="nodes" />
   return <Table label="Nodes" columns={COLUMNS} rows={nodes} keyOf={({ name }) => name} />
+}
+
+export function PortList({ listeners }: { readonly listeners: readonly Listener[] }): JSX.Element {
+  return (
+    <ul class="ports">
+      {listeners.map(({ protocol, ip_address: address, port }) => (
+        <li key={`${protocol} ${address} ${port}`} title={`${protocol} on ${address}, port ${port}`}>
+          <span class="quiet">{protocol.replace('http/prometheus', 'metrics')}</span> {port}
+        </li>
+      ))}
+    </ul>
+  )
 }

@@ -1,13 +1,14 @@
 import type { JSX } from 'preact'
+import { confirmAction } from '../../parts/confirmation.tsx'
 import { Arguments } from '../../parts/facts.tsx'
 import type { Column } from '../../parts/list/column.ts'
 import { Table } from '../../parts/list/table.tsx'
 import { Name, ObjectLink } from '../../parts/name.tsx'
 import { Failure, Loading } from '../../parts/notice.tsx'
+import { apiPath, callApi } from '../../state/api.ts'
 import type { Binding } from '../../state/api-types.ts'
 import type { Live } from '../../state/live.ts'
 import { exchangePart, hashOf } from '../../text/address.ts'
-import { confirmUnbind } from './exchange-actions.tsx'
 
 interface BindingTableProps {
   readonly live: Live<readonly Binding[]>
@@ -68,4 +69,28 @@ function Destination({ vhost, destination, destination_type: type }: Binding): J
       <ObjectLink to={hashOf(to)} name={destination} /> <span class="quiet">{type}</span>
     </>
   )
+}
+
+function confirmUnbind({
+  vhost,
+  source,
+  destination,
+  destination_type: type,
+  routing_key: key,
+  properties_key,
+}: Binding): void {
+  const kind = type === 'queue' ? 'q' : 'e'
+  confirmAction({
+    title: `Unbind ${destination} from ${source}?`,
+    vhost,
+    lines: [`Messages with the routing key “${key}” will no longer be routed by this binding`],
+    button: 'Unbind',
+    steps: [
+      {
+        name: destination,
+        run: () =>
+          callApi(apiPath('bindings', vhost, 'e', source, kind, destination, properties_key), { method: 'DELETE' }),
+      },
+    ],
+  })
 }

@@ -3,7 +3,7 @@ import { confirmAction } from '../../parts/confirmation.tsx'
 import { FormLink, openForm } from '../../parts/form/panel.tsx'
 import { go } from '../../state/address-bar.ts'
 import { apiPath, callApi, withQuery } from '../../state/api.ts'
-import type { Binding, Exchange } from '../../state/api-types.ts'
+import type { Exchange } from '../../state/api-types.ts'
 import type { Permissions } from '../../state/permissions.ts'
 import { hashOf } from '../../text/address.ts'
 import { counted } from '../../text/amounts.ts'
@@ -72,29 +72,5 @@ async function confirmDelete(exchange: Exchange, waiting: number): Promise<void>
       // The exchange may have gained a binding. Ask again with new counts, or keep the dialog if that fails.
       else confirmDelete(exchange, waiting).catch(() => undefined)
     },
-  })
-}
-
-export function confirmUnbind({
-  vhost,
-  source,
-  destination,
-  destination_type: type,
-  routing_key: key,
-  properties_key,
-}: Binding): void {
-  const kind = type === 'queue' ? 'q' : 'e'
-  confirmAction({
-    title: `Unbind ${destination} from ${source}?`,
-    vhost,
-    lines: [`Messages with the routing key “${key}” will no longer be routed by this binding`],
-    button: 'Unbind',
-    steps: [
-      {
-        name: destination,
-        run: () =>
-          callApi(apiPath('bindings', vhost, 'e', source, kind, destination, properties_key), { method: 'DELETE' }),
-      },
-    ],
   })
 }

@@ -7,7 +7,7 @@ import { ObjectLink, Tag } from '../../parts/name.tsx'
 import { Loading, LoadState } from '../../parts/notice.tsx'
 import { openTab, PageHead, Tabs } from '../../parts/page-head.tsx'
 import { apiPath, withQuery } from '../../state/api.ts'
-import type { Binding, Exchange } from '../../state/api-types.ts'
+import type { Binding, Exchange, ObjectName } from '../../state/api-types.ts'
 import { useLive } from '../../state/live.ts'
 import { type Permissions, usePermissions } from '../../state/permissions.ts'
 import { useStorageQueue } from '../../state/storage-queue.ts'
@@ -27,7 +27,7 @@ const STATE = { id: 'state', title: 'Overview' } as const
 const DELAYED = { id: 'delayed', title: 'Delayed' } as const
 
 /** `name` comes from the URL, where the default exchange is `amq.default`. */
-export function ExchangePage({ vhost, name }: { readonly vhost: string; readonly name: string }): JSX.Element {
+export function ExchangePage({ vhost, name }: ObjectName): JSX.Element {
   const { value: exchange, error } = useLive<Exchange>(
     withQuery(apiPath('exchanges', vhost, name), historyQuery(['msg_rates'], rangeOf())),
   )

@@ -7,35 +7,22 @@ import { Form } from '../../parts/form/form.tsx'
 import { FormLink, openForm, Panel } from '../../parts/form/panel.tsx'
 import { useVhost, VhostChoice, VhostField, vhostPath } from '../../parts/form/vhost-choice.tsx'
 import type { Column } from '../../parts/list/column.ts'
-import { rateColumn, textColumn } from '../../parts/list/common-columns.tsx'
+import { nameInVhostColumn, rateColumn, textColumn } from '../../parts/list/common-columns.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
-import { InVhost, ObjectLink, Tag } from '../../parts/name.tsx'
+import { Tag } from '../../parts/name.tsx'
 import { address, go } from '../../state/address-bar.ts'
 import { apiPath } from '../../state/api.ts'
-import type { Exchange } from '../../state/api-types.ts'
+import type { Exchange, ObjectName } from '../../state/api-types.ts'
 import { mayAccess } from '../../state/permissions.ts'
 import { exchangePart, hashOf } from '../../text/address.ts'
 import { EXCHANGE_ARGUMENTS } from '../policies/known-arguments.ts'
 
-export function exchangeKey({ vhost, name }: { readonly vhost: string; readonly name: string }): string {
+export function exchangeKey({ vhost, name }: ObjectName): string {
   return hashOf(['exchanges', vhost, exchangePart(name)])
 }
 
 const COLUMNS: readonly Column<Exchange>[] = [
-  {
-    id: 'name',
-    title: 'Name',
-    fields: ['name', 'vhost'],
-    sort: 'name',
-    isHead: true,
-    cell: (exchange) => (
-      <>
-        <ObjectLink to={exchangeKey(exchange)} name={exchange.name} />
-        <InVhost vhost={exchange.vhost} />
-      </>
-    ),
-    text: ({ name }) => name,
-  },
+  nameInVhostColumn<Exchange>(exchangeKey),
   textColumn('vhost', 'Vhost'),
   textColumn('type', 'Type'),
   {

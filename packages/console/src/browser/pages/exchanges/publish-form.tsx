@@ -7,15 +7,15 @@ import {
   type ArgumentRow,
   argumentTable,
   type KnownArgument,
-  rowOf,
+  rowsOf,
 } from '../../parts/form/argument-values.ts'
 import { CheckField, ChoiceField, TextField } from '../../parts/form/fields.tsx'
 import { Form } from '../../parts/form/form.tsx'
 import { Panel } from '../../parts/form/panel.tsx'
-import { Name, ObjectLink, Tag, type Tone } from '../../parts/name.tsx'
+import { Code, Name, ObjectLink, Tag, type Tone } from '../../parts/name.tsx'
 import { Notice } from '../../parts/notice.tsx'
 import { apiPath } from '../../state/api.ts'
-import type { Binding, Table } from '../../state/api-types.ts'
+import type { Binding } from '../../state/api-types.ts'
 import { usePreview } from '../../state/preview.ts'
 import { exchangePart, hashOf } from '../../text/address.ts'
 import { takeDraft } from '../messages/publish-draft.ts'
@@ -48,8 +48,8 @@ export function PublishForm({ vhost, exchange, type = '', routingKey }: PublishP
   const [payload, setPayload] = useState(draft?.payload ?? '')
   const [encoding, setEncoding] = useState<'string' | 'base64'>(draft?.encoding ?? 'string')
   const [isPersistent, setPersistent] = useState(draft?.properties['delivery_mode'] !== 1)
-  const [properties, setProperties] = useState(() => rowsOf(draft?.properties))
-  const [headers, setHeaders] = useState(() => rowsOf(draft?.headers))
+  const [properties, setProperties] = useState(() => rowsOf(draft?.properties, MESSAGE_PROPERTIES, /^delivery_mode$/))
+  const [headers, setHeaders] = useState(() => rowsOf(draft?.headers, MESSAGE_PROPERTIES, /^delivery_mode$/))
   const [sent, setSent] = useState<{ readonly count: number; readonly isRouted: boolean }>({ count: 0, isRouted: true })
   const known = propertiesOf(properties)
   const table = argumentTable(headers)
@@ -108,12 +108,6 @@ export function PublishForm({ vhost, exchange, type = '', routingKey }: PublishP
       </Form>
     </Panel>
   )
-}
-
-function rowsOf(table: Table = {}): readonly ArgumentRow[] {
-  return Object.entries(table)
-    .filter(([name]) => name !== 'delivery_mode')
-    .map(([name, value], id) => rowOf(id, name, value, MESSAGE_PROPERTIES))
 }
 
 const text = (name: string, title: string, help: string): KnownArgument => ({ name, title, kind: 'text', help })
@@ -194,11 +188,8 @@ function RoutePreview({ vhost, exchange, message }: PreviewProps): JSX.Element |
           <ul>
             {missed.map(({ binding, why }, index) => (
               <li key={String(index)}>
-                <Name text={binding?.destination ?? ''} />{' '}
-                <code>
-                  <Name text={binding?.routing_key ?? ''} />
-                </code>
-                : <Name text={why} />
+                <Name text={binding?.destination ?? ''} /> <Code text={binding?.routing_key ?? ''} />:{' '}
+                <Name text={why} />
               </li>
             ))}
           </ul>

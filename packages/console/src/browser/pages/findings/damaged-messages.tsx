@@ -10,6 +10,7 @@ import type { Column } from '../../parts/list/column.ts'
 import { Table } from '../../parts/list/table.tsx'
 import { At } from '../../parts/time.tsx'
 import { apiPath, callApi } from '../../state/api.ts'
+import type { ObjectName } from '../../state/api-types.ts'
 import { useLive } from '../../state/live.ts'
 import { counted, countText } from '../../text/amounts.ts'
 
@@ -30,13 +31,7 @@ const COLUMNS: readonly Column<DamagedRow>[] = [
   { id: 'found', title: 'Detected', cell: ({ found }) => <At ms={found} /> },
 ]
 
-export function DamagedMessages({
-  vhost,
-  name,
-}: {
-  readonly vhost: string
-  readonly name: string
-}): JSX.Element | null {
+export function DamagedMessages({ vhost, name }: ObjectName): JSX.Element | null {
   const path = apiPath('damaged-messages', vhost, name)
   const damaged = useLive<readonly DamagedRow[]>(path).value ?? []
   if (damaged.length === 0) return null

@@ -2,7 +2,7 @@ import type { JSX } from 'preact'
 import { ActionButton } from '../../parts/action-button.tsx'
 import { VhostChoice, vhostPath } from '../../parts/form/vhost-choice.tsx'
 import type { Column } from '../../parts/list/column.ts'
-import { textColumn } from '../../parts/list/common-columns.tsx'
+import { plainColumn, textColumn } from '../../parts/list/common-columns.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
 import { Name, ObjectLink, State } from '../../parts/name.tsx'
 import { apiPath } from '../../state/api.ts'
@@ -43,31 +43,22 @@ const ALL: readonly Column<FederationLink>[] = [
     ),
     text: nameOf,
   },
-  { id: 'type', title: 'Kind', sort: 'type', cell: ({ type }) => type, text: ({ type }) => type },
-  {
-    id: 'vhost',
-    title: 'Vhost',
-    sort: 'vhost',
-    cell: ({ vhost }) => vhost,
-    text: ({ vhost }) => vhost,
-  },
+  plainColumn('type', 'Kind'),
+  plainColumn('vhost', 'Vhost'),
   textColumn('upstream', 'Upstream', { fields: [], isMain: true }),
   { id: 'uri', title: 'Address', cell: ({ uri }) => <Name text={uri} />, text: ({ uri }) => uri },
-  {
-    id: 'status',
-    title: 'State',
-    sort: 'status',
+  textColumn('status', 'State', {
+    fields: [],
     isMain: true,
     cell: ({ status }) => <State state={status === 'error' ? 'failed' : status} />,
-    text: ({ status }) => status,
-  },
+  }),
   {
     id: 'error',
     title: 'Error',
     cell: ({ error = '' }) => <Name text={error} />,
     text: ({ error }) => error,
   },
-  { id: 'node', title: 'Node', sort: 'node', cell: ({ node }) => node, text: ({ node }) => node },
+  plainColumn('node', 'Node'),
   { id: 'restart', title: '', cell: (link) => <Restart link={link} /> },
 ]
 
@@ -85,7 +76,6 @@ export function FederationPage(): JSX.Element {
         noun="link"
         title="Federation"
         path={vhostPath('federation-links')}
-        isPaged={false}
         columns={ALL}
         keyOf={({ id, node }) => `${id} ${node}`}
         nameOf={(link) => `${nameOf(link)} ${link.upstream}`}

@@ -7,7 +7,7 @@ import { confirmAction } from '../../parts/confirmation.tsx'
 import { Section, Stats } from '../../parts/facts.tsx'
 import type { Column } from '../../parts/list/column.ts'
 import { Table } from '../../parts/list/table.tsx'
-import { Name, ObjectLink } from '../../parts/name.tsx'
+import { Name, ObjectLink, TextList } from '../../parts/name.tsx'
 import { LoadState, Notice } from '../../parts/notice.tsx'
 import { At } from '../../parts/time.tsx'
 import { callApi, reasonOf } from '../../state/api.ts'
@@ -86,13 +86,7 @@ function Progress({
         <Notice tone="good" title="Nothing remains on the source broker. You can finish the migration." />
       ) : (
         <Notice tone="fair" title="Remaining on the source broker:">
-          <ul class="plain">
-            {left.map((line) => (
-              <li key={line}>
-                <Name text={line} />
-              </li>
-            ))}
-          </ul>
+          <TextList lines={left} look="plain" />
         </Notice>
       )}
       <MigrationSteps from={from} goal={goal} left={left} />

@@ -7,7 +7,7 @@ import { Section } from '../../parts/facts.tsx'
 import { TextField } from '../../parts/form/fields.tsx'
 import type { Column } from '../../parts/list/column.ts'
 import { Table } from '../../parts/list/table.tsx'
-import { Name } from '../../parts/name.tsx'
+import { Name, TextList } from '../../parts/name.tsx'
 import { Notice } from '../../parts/notice.tsx'
 import { callApi, reasonOf } from '../../state/api.ts'
 import { counted, countText } from '../../text/amounts.ts'
@@ -120,13 +120,7 @@ function Planned({ plan, of }: { readonly plan: MigrationPlan; readonly of: Addr
         </Notice>
       ) : (
         <Notice tone="bad" title="The migration is blocked:">
-          <ul class="plain">
-            {obstacles.map((obstacle) => (
-              <li key={obstacle}>
-                <Name text={obstacle} />
-              </li>
-            ))}
-          </ul>
+          <TextList lines={obstacles} look="plain" />
         </Notice>
       )}
       <Section title="Migration plan">

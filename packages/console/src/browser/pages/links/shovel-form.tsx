@@ -1,7 +1,7 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { ArgumentEditor } from '../../parts/form/argument-editor.tsx'
-import { type ArgumentRow, argumentTable, type KnownArgument, rowOf } from '../../parts/form/argument-values.ts'
+import { argumentTable, type KnownArgument, rowsOf } from '../../parts/form/argument-values.ts'
 import { ChoiceField, TextField } from '../../parts/form/fields.tsx'
 import { Form, replaceWarning } from '../../parts/form/form.tsx'
 import { closeForm, Panel } from '../../parts/form/panel.tsx'
@@ -10,7 +10,7 @@ import { apiPath } from '../../state/api.ts'
 import type { Table } from '../../state/api-types.ts'
 import { exactText } from '../../text/exact-json.ts'
 import { ctlWords } from '../../text/shell.ts'
-import { type Parameter, withNumericCount } from './shovel.ts'
+import { ACK_MODE, type Parameter, withNumericCount } from './shovel.ts'
 
 type End = 'src' | 'dest'
 type Kind = 'queue' | 'exchange'
@@ -27,13 +27,7 @@ const KINDS = [
   ['exchange', 'Exchange'],
 ] as const
 const KNOWN: readonly KnownArgument[] = [
-  {
-    name: 'ack-mode',
-    title: 'Acknowledgement mode',
-    kind: 'text',
-    choices: ['on-confirm', 'on-publish', 'no-ack'],
-    help: 'on-confirm is safe. The other modes are faster but can lose messages on failure.',
-  },
+  ACK_MODE,
   {
     name: 'src-delete-after',
     title: 'Auto-delete',
@@ -70,11 +64,7 @@ export function ShovelForm({ shovel }: { readonly shovel: Parameter | undefined 
   const [name, setName] = useState(shovel?.name ?? '')
   const [from, setFrom] = useState(() => endOf(shovel?.value, 'src'))
   const [to, setTo] = useState(() => endOf(shovel?.value, 'dest'))
-  const [rows, setRows] = useState<readonly ArgumentRow[]>(() =>
-    Object.entries(shovel?.value ?? {})
-      .filter(([key]) => !OWN.test(key))
-      .map(([key, value], id) => rowOf(id, key, value, KNOWN)),
-  )
+  const [rows, setRows] = useState(() => rowsOf(shovel?.value, KNOWN, OWN))
   const where = shovel?.vhost ?? vhost
   const table = argumentTable(rows)
   const value = { ...endTable('src', from), ...endTable('dest', to), ...withNumericCount(table.ok ? table.table : {}) }

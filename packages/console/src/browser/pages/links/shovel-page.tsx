@@ -9,6 +9,7 @@ import { PageHead } from '../../parts/page-head.tsx'
 import { At } from '../../parts/time.tsx'
 import { go } from '../../state/address-bar.ts'
 import { apiPath, callApi } from '../../state/api.ts'
+import type { ObjectName } from '../../state/api-types.ts'
 import { useLive } from '../../state/live.ts'
 import { isPolicymaker } from '../../state/session.ts'
 import { hashOf } from '../../text/address.ts'
@@ -17,12 +18,7 @@ import { fromText, linkTimeMs, type Parameter, type Shovel, toText } from './sho
 import { ShovelForm } from './shovel-form.tsx'
 import { ShovelState } from './shovels-page.tsx'
 
-interface ShovelPageProps {
-  readonly vhost: string
-  readonly name: string
-}
-
-export function ShovelPage({ vhost, name }: ShovelPageProps): JSX.Element {
+export function ShovelPage({ vhost, name }: ObjectName): JSX.Element {
   const { value: shovel, error } = useLive<Shovel>(apiPath('shovels', 'vhost', vhost, name))
   const path = isPolicymaker.value ? apiPath('parameters', 'shovel', vhost, name) : undefined
   const parameter = useLive<Parameter>(path).value
@@ -72,7 +68,7 @@ function withoutPasswords({ value }: Parameter): Parameter['value'] {
   return JSON.parse(shownJson(value)) as Parameter['value']
 }
 
-function Actions({ vhost, name }: ShovelPageProps): JSX.Element {
+function Actions({ vhost, name }: ObjectName): JSX.Element {
   return (
     <>
       <FormLink form="change">Edit</FormLink>
@@ -84,7 +80,7 @@ function Actions({ vhost, name }: ShovelPageProps): JSX.Element {
   )
 }
 
-function confirmDelete({ vhost, name }: ShovelPageProps): void {
+function confirmDelete({ vhost, name }: ObjectName): void {
   confirmAction({
     title: `Delete shovel ${name}?`,
     lines: ['Messages that have not been moved will stay at the source'],

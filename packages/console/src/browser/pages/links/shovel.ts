@@ -1,4 +1,6 @@
 /** Shovel status types and descriptions of a shovel's source and destination. */
+
+import type { KnownArgument } from '../../parts/form/argument-values.ts'
 import type { Table } from '../../state/api-types.ts'
 
 export interface Shovel {
@@ -53,4 +55,13 @@ export interface Parameter {
 export function withNumericCount(options: Table): Table {
   const text = options['src-delete-after']
   return typeof text === 'string' && /^\d+$/.test(text) ? { ...options, 'src-delete-after': Number(text) } : options
+}
+
+/** An option of both shovels and federation upstreams. */
+export const ACK_MODE: KnownArgument = {
+  name: 'ack-mode',
+  title: 'Acknowledgement mode',
+  kind: 'text',
+  choices: ['on-confirm', 'on-publish', 'no-ack'],
+  help: 'on-confirm is safe. The other modes are faster but can lose messages on failure.',
 }

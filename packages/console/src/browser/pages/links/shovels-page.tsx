@@ -2,7 +2,7 @@ import type { JSX } from 'preact'
 import { FormLink, openForm } from '../../parts/form/panel.tsx'
 import { VhostChoice, vhostPath } from '../../parts/form/vhost-choice.tsx'
 import type { Column } from '../../parts/list/column.ts'
-import { nameColumn, textColumn } from '../../parts/list/common-columns.tsx'
+import { nameColumn, plainColumn, stateColumn, textColumn } from '../../parts/list/common-columns.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
 import { Name, State } from '../../parts/name.tsx'
 import { isPolicymaker } from '../../state/session.ts'
@@ -13,25 +13,12 @@ import { ShovelForm } from './shovel-form.tsx'
 
 const ALL: readonly Column<Shovel>[] = [
   nameColumn(({ vhost, name }) => hashOf(['shovels', vhost, name]), { fields: [] }),
-  {
-    id: 'vhost',
-    title: 'Vhost',
-    sort: 'vhost',
-    cell: ({ vhost }) => vhost,
-    text: ({ vhost }) => vhost,
-  },
-  {
-    id: 'state',
-    title: 'State',
-    sort: 'state',
-    isMain: true,
-    cell: (shovel) => <ShovelState shovel={shovel} />,
-    text: ({ state }) => state,
-  },
+  plainColumn('vhost', 'Vhost'),
+  stateColumn({ fields: [], cell: (shovel) => <ShovelState shovel={shovel} /> }),
   { id: 'from', title: 'Source', cell: (shovel) => <Name text={fromText(shovel)} />, text: fromText },
   { id: 'to', title: 'Destination', cell: (shovel) => <Name text={toText(shovel)} />, text: toText },
   textColumn('reason', 'Error', { fields: [], isMain: true }),
-  { id: 'node', title: 'Node', sort: 'node', cell: ({ node }) => node, text: ({ node }) => node },
+  plainColumn('node', 'Node'),
 ]
 
 export function ShovelState({ shovel: { state, blocked_status: blocked } }: { readonly shovel: Shovel }): JSX.Element {
@@ -46,7 +33,6 @@ export function ShovelsPage(): JSX.Element {
         noun="shovel"
         title="Shovels"
         path={vhostPath('shovels')}
-        isPaged={false}
         sort="name"
         columns={ALL}
         keyOf={({ vhost, name }) => JSON.stringify([vhost, name])}

@@ -3,13 +3,13 @@ import { useState } from 'preact/hooks'
 import { confirmAction } from '../../parts/confirmation.tsx'
 import { Arguments } from '../../parts/facts.tsx'
 import { ArgumentEditor } from '../../parts/form/argument-editor.tsx'
-import { type ArgumentRow, argumentTable, type KnownArgument, rowOf } from '../../parts/form/argument-values.ts'
+import { argumentTable, type KnownArgument, rowsOf } from '../../parts/form/argument-values.ts'
 import { TextField } from '../../parts/form/fields.tsx'
 import { Form, replaceWarning } from '../../parts/form/form.tsx'
 import { FormLink, openForm, Panel } from '../../parts/form/panel.tsx'
 import { useVhost, VhostField } from '../../parts/form/vhost-choice.tsx'
 import type { Column } from '../../parts/list/column.ts'
-import { nameColumn } from '../../parts/list/common-columns.tsx'
+import { nameColumn, plainColumn } from '../../parts/list/common-columns.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
 import { address, go } from '../../state/address-bar.ts'
 import { apiPath, callApi } from '../../state/api.ts'
@@ -18,19 +18,13 @@ import { hashOf } from '../../text/address.ts'
 import { exactText } from '../../text/exact-json.ts'
 import { ctlWords, shownJson } from '../../text/shell.ts'
 import { LinkTabs } from './link-tabs.tsx'
-import type { Parameter } from './shovel.ts'
+import { ACK_MODE, type Parameter } from './shovel.ts'
 
 const UPSTREAM = 'federation-upstream'
 
 const ALL: readonly Column<Parameter>[] = [
   nameColumn(({ vhost, name }) => hashOf(['federation-upstreams', vhost, name]), { fields: [] }),
-  {
-    id: 'vhost',
-    title: 'Vhost',
-    sort: 'vhost',
-    cell: ({ vhost }) => vhost,
-    text: ({ vhost }) => vhost,
-  },
+  plainColumn('vhost', 'Vhost'),
   {
     id: 'value',
     title: 'Definition',
@@ -62,7 +56,6 @@ export function UpstreamsPage(): JSX.Element {
         noun="upstream"
         title="Upstreams"
         path={apiPath('parameters', UPSTREAM)}
-        isPaged={false}
         sort="name"
         columns={ALL}
         keyOf={(upstream) => JSON.stringify([upstream.vhost, upstream.name])}
@@ -91,8 +84,6 @@ function confirmDelete({ vhost, name }: Parameter): void {
   })
 }
 
-const COMPONENT = 'federation-upstream'
-
 const KNOWN: readonly KnownArgument[] = [
   { name: 'exchange', title: 'Upstream exchange', kind: 'text', help: 'Default: the local name.' },
   { name: 'queue', title: 'Upstream queue', kind: 'text', help: 'Default: the local name.' },
@@ -111,13 +102,7 @@ const KNOWN: readonly KnownArgument[] = [
   },
   { name: 'prefetch-count', title: 'Prefetch count', kind: 'count', help: 'Default: 1000.' },
   { name: 'reconnect-delay', title: 'Reconnect delay', kind: 'number', help: 'In seconds. Default: 5.' },
-  {
-    name: 'ack-mode',
-    title: 'Acknowledgement mode',
-    kind: 'text',
-    choices: ['on-confirm', 'on-publish', 'no-ack'],
-    help: 'on-confirm is safe. The other modes are faster but can lose messages on failure.',
-  },
+  ACK_MODE,
   {
     name: 'trust-user-id',
     title: 'Trust user ID',
@@ -130,11 +115,7 @@ function UpstreamForm({ upstream }: { readonly upstream: Parameter | undefined }
   const [vhost, setVhost] = useVhost()
   const [name, setName] = useState(upstream?.name ?? '')
   const [uri, setUri] = useState(() => [upstream?.value['uri'] ?? ''].flat().join(' '))
-  const [rows, setRows] = useState<readonly ArgumentRow[]>(() =>
-    Object.entries(upstream?.value ?? {})
-      .filter(([key]) => key !== 'uri')
-      .map(([key, value], id) => rowOf(id, key, value, KNOWN)),
-  )
+  const [rows, setRows] = useState(() => rowsOf(upstream?.value, KNOWN, /^uri$/))
   const where = upstream?.vhost ?? vhost
   const table = argumentTable(rows)
   const uris = uri.trim().split(/\s+/)
@@ -143,10 +124,10 @@ function UpstreamForm({ upstream }: { readonly upstream: Parameter | undefined }
     <Panel title={upstream === undefined ? 'Add an upstream' : `Edit ${upstream.name}`}>
       <Form
         action={upstream === undefined ? 'Add upstream' : 'Save upstream'}
-        request={{ method: 'PUT', path: apiPath('parameters', COMPONENT, where, name), body: { value } }}
-        ctl={ctlWords('set_parameter', [COMPONENT, name, exactText(value)], { vhost: where })}
+        request={{ method: 'PUT', path: apiPath('parameters', UPSTREAM, where, name), body: { value } }}
+        ctl={ctlWords('set_parameter', [UPSTREAM, name, exactText(value)], { vhost: where })}
         confirmation={() =>
-          upstream === undefined ? replaceWarning('upstream', name, apiPath('parameters', COMPONENT, where)) : undefined
+          upstream === undefined ? replaceWarning('upstream', name, apiPath('parameters', UPSTREAM, where)) : undefined
         }
         problem={table.ok ? undefined : table.problem}
         onDone={() => go(hashOf(['federation-upstreams']))}

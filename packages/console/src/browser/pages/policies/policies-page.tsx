@@ -5,7 +5,7 @@ import { VhostChoice, vhostPath } from '../../parts/form/vhost-choice.tsx'
 import type { Column } from '../../parts/list/column.ts'
 import { nameColumn, textColumn } from '../../parts/list/common-columns.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
-import { Name } from '../../parts/name.tsx'
+import { Code } from '../../parts/name.tsx'
 import { address } from '../../state/address-bar.ts'
 import type { Policy } from '../../state/api-types.ts'
 import { isAdministrator, isPolicymaker } from '../../state/session.ts'
@@ -24,19 +24,7 @@ function columns(
       fields: ['name', 'vhost'],
     }),
     textColumn('vhost', 'Vhost'),
-    {
-      id: 'pattern',
-      title: 'Pattern',
-      fields: ['pattern'],
-      sort: 'pattern',
-      isMain: true,
-      cell: ({ pattern }) => (
-        <code>
-          <Name text={pattern} />
-        </code>
-      ),
-      text: ({ pattern }) => pattern,
-    },
+    textColumn('pattern', 'Pattern', { isMain: true, cell: ({ pattern }) => <Code text={pattern} /> }),
     textColumn('apply-to', 'Apply to', { id: 'to' }),
     {
       id: 'definition',
@@ -80,7 +68,6 @@ export function PoliciesPage(): JSX.Element {
         plural="policies"
         title={isOperators ? 'Operator policies' : 'Policies'}
         path={vhostPath(kind)}
-        isPaged={false}
         sort="-priority"
         columns={columns(kind, isChangeable, followers)}
         keyOf={({ vhost, name }) => `${vhost} ${name}`}

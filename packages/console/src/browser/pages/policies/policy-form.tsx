@@ -2,7 +2,7 @@ import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { confirmAction } from '../../parts/confirmation.tsx'
 import { ArgumentEditor } from '../../parts/form/argument-editor.tsx'
-import { type ArgumentRow, argumentTable, rowOf } from '../../parts/form/argument-values.ts'
+import { argumentTable, rowsOf } from '../../parts/form/argument-values.ts'
 import { ChoiceField, TextField } from '../../parts/form/fields.tsx'
 import { Form, replaceWarning, type Warning } from '../../parts/form/form.tsx'
 import { closeForm, Panel } from '../../parts/form/panel.tsx'
@@ -38,9 +38,7 @@ export function PolicyForm({ kind, policy }: PolicyFormProps): JSX.Element {
   const [pattern, setPattern] = useState(policy?.pattern ?? '')
   const [target, setTarget] = useState<(typeof TARGETS)[number][0]>(policy?.['apply-to'] ?? 'queues')
   const [priority, setPriority] = useState(String(policy?.priority ?? 0))
-  const [rows, setRows] = useState<readonly ArgumentRow[]>(() =>
-    Object.entries(policy?.definition ?? {}).map(([key, value], id) => rowOf(id, key, value, POLICY_KEYS)),
-  )
+  const [rows, setRows] = useState(() => rowsOf(policy?.definition, POLICY_KEYS))
   const where = policy?.vhost ?? vhost
   const table = argumentTable(rows)
   const definition = table.ok ? table.table : {}

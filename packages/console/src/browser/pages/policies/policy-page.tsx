@@ -1,12 +1,12 @@
 import type { JSX } from 'preact'
 import { Arguments, Facts, Section } from '../../parts/facts.tsx'
 import { FormLink, openForm } from '../../parts/form/panel.tsx'
-import { Name, ObjectLink } from '../../parts/name.tsx'
+import { Code, ObjectLink } from '../../parts/name.tsx'
 import { Loading, LoadState } from '../../parts/notice.tsx'
 import { PageHead } from '../../parts/page-head.tsx'
 import { address, go } from '../../state/address-bar.ts'
 import { apiPath, withQuery } from '../../state/api.ts'
-import type { Policy, Queue } from '../../state/api-types.ts'
+import type { ObjectName, Policy, Queue } from '../../state/api-types.ts'
 import { useLive } from '../../state/live.ts'
 import { isAdministrator, isPolicymaker } from '../../state/session.ts'
 import { hashOf } from '../../text/address.ts'
@@ -16,7 +16,7 @@ import { confirmDeletePolicy, PolicyForm, type PolicyKind } from './policy-form.
 
 const LISTED_MAX = 100
 
-export function PolicyPage({ vhost, name }: { readonly vhost: string; readonly name: string }): JSX.Element {
+export function PolicyPage({ vhost, name }: ObjectName): JSX.Element {
   const kind: PolicyKind = address.value.query['kind'] === 'operator' ? 'operator-policies' : 'policies'
   const { value: policy, error } = useLive<Policy>(apiPath(kind, vhost, name))
   const isChangeable = kind === 'policies' ? isPolicymaker.value : isAdministrator.value
@@ -43,12 +43,7 @@ export function PolicyPage({ vhost, name }: { readonly vhost: string; readonly n
           <Section title="Policy">
             <Facts
               facts={[
-                [
-                  'Pattern',
-                  <code key="p">
-                    <Name text={policy.pattern} />
-                  </code>,
-                ],
+                ['Pattern', <Code key="p" text={policy.pattern} />],
                 ['Apply to', policy['apply-to']],
                 ['Priority', policy.priority],
                 ['Definition', <Arguments key="a" table={policy.definition} />],

@@ -2,16 +2,22 @@ import type { JSX } from 'preact'
 import { PerSecond } from '../../parts/amount.tsx'
 import { Sparkline } from '../../parts/chart/sparkline.tsx'
 import type { Column } from '../../parts/list/column.ts'
-import { countColumn, rateColumn, textColumn } from '../../parts/list/common-columns.tsx'
-import { InVhost, ObjectLink, State, Tag } from '../../parts/name.tsx'
-import { type Queue, rateOrZero } from '../../state/api-types.ts'
+import {
+  countColumn,
+  nameInVhostColumn,
+  rateColumn,
+  stateColumn,
+  textColumn,
+} from '../../parts/list/common-columns.tsx'
+import { State, Tag } from '../../parts/name.tsx'
+import { type ObjectName, type Queue, rateOrZero } from '../../state/api-types.ts'
 import { hashOf } from '../../text/address.ts'
 import { bytesText, isKnown } from '../../text/amounts.ts'
 import { durationText } from '../../text/times.ts'
 import { findingLabel } from '../findings/finding-text.ts'
 import { Features } from './queue-features.tsx'
 
-export function queueKey({ vhost, name }: { readonly vhost: string; readonly name: string }): string {
+export function queueKey({ vhost, name }: ObjectName): string {
   return hashOf(['queues', vhost, name])
 }
 
@@ -23,55 +29,22 @@ const rate = (counter: string, title: string): Column<Queue> =>
   })
 
 export const QUEUE_COLUMNS: readonly Column<Queue>[] = [
-  {
-    id: 'name',
-    title: 'Name',
-    fields: ['name', 'vhost'],
-    sort: 'name',
-    isHead: true,
-    cell: (queue) => (
-      <>
-        <ObjectLink to={queueKey(queue)} name={queue.name} />
-        <InVhost vhost={queue.vhost} />
-      </>
-    ),
-    text: ({ name }) => name,
-  },
+  nameInVhostColumn<Queue>(queueKey),
   textColumn('vhost', 'Vhost'),
-  {
-    id: 'type',
-    title: 'Type',
+  textColumn('type', 'Type', {
     fields: ['type', 'durable', 'auto_delete', 'exclusive', 'arguments'],
-    sort: 'type',
     cell: (queue) => <Features queue={queue} />,
-    text: ({ type }) => type,
-  },
-  {
-    id: 'policy',
-    title: 'Policy',
+  }),
+  textColumn('policy', 'Policy', {
     fields: ['policy', 'operator_policy'],
-    sort: 'policy',
     isExtra: true,
     cell: ({ policy, operator_policy }) => [policy, operator_policy].filter(Boolean).join(', '),
-    text: ({ policy }) => policy,
-  },
-  {
-    id: 'state',
-    title: 'State',
-    fields: ['state', 'findings'],
-    sort: 'state',
-    isMain: true,
-    cell: (queue) => <QueueHealth queue={queue} />,
-    text: ({ state }) => state,
-  },
-  {
-    id: 'node',
-    title: 'Replicas',
-    sort: 'node',
+  }),
+  stateColumn({ fields: ['state', 'findings'], cell: (queue) => <QueueHealth queue={queue} /> }),
+  textColumn('node', 'Replicas', {
     fields: ['node', 'slave_nodes', 'synchronised_slave_nodes', 'members', 'online', 'findings'],
     cell: (queue) => <Replicas queue={queue} />,
-    text: ({ node }) => node,
-  },
+  }),
   countColumn('messages_ready', 'Ready', { isMain: true }),
   countColumn('messages_unacknowledged', 'Unacked'),
   countColumn('messages_delayed', 'Delayed', { isExtra: true }),
@@ -88,15 +61,10 @@ export const QUEUE_COLUMNS: readonly Column<Queue>[] = [
   rate('deliver_get', 'Outgoing'),
   rate('ack', 'Acked'),
   countColumn('consumers', 'Consumers', { isMain: true }),
-  {
+  countColumn('oldest_message_age_seconds', 'Oldest', {
     id: 'oldest',
-    title: 'Oldest',
-    fields: ['oldest_message_age_seconds'],
-    sort: 'oldest_message_age_seconds',
-    isNumber: true,
     cell: ({ oldest_message_age_seconds: age }) => (isKnown(age) ? durationText(age * 1000) : '–'),
-    text: ({ oldest_message_age_seconds: age }) => age,
-  },
+  }),
   countColumn('message_bytes', 'Size', { isExtra: true, cell: ({ message_bytes }) => bytesText(message_bytes) }),
   countColumn('memory', 'Memory', { isExtra: true, cell: ({ memory }) => bytesText(memory) }),
 ]

@@ -6,7 +6,7 @@ import { ObjectLink, State } from '../../parts/name.tsx'
 import { LoadState } from '../../parts/notice.tsx'
 import { openTab, PageHead, Tabs } from '../../parts/page-head.tsx'
 import { apiPath, withQuery } from '../../state/api.ts'
-import { type Queue, UNKNOWN_RATES } from '../../state/api-types.ts'
+import { type ObjectName, type Queue, UNKNOWN_RATES } from '../../state/api-types.ts'
 import { useLive } from '../../state/live.ts'
 import { type Permissions, usePermissions } from '../../state/permissions.ts'
 import { useStorageQueue } from '../../state/storage-queue.ts'
@@ -35,12 +35,7 @@ const TABS = [
 ] as const
 const DROPPED = { id: 'dropped', title: 'Dropped' } as const
 
-export interface QueueName {
-  readonly vhost: string
-  readonly name: string
-}
-
-export function QueuePage({ vhost, name }: QueueName): JSX.Element {
+export function QueuePage({ vhost, name }: ObjectName): JSX.Element {
   const history = historyQuery(['lengths', 'msg_rates'], rangeOf('hour'))
   const { value: queue, error } = useLive<Queue>(
     withQuery(apiPath('queues', vhost, name), { ...history, ...UNKNOWN_RATES }),

@@ -13,7 +13,6 @@ interface ChartProps {
   readonly note?: string
   readonly series: readonly Series[]
   readonly text: (value: number) => string
-  readonly height?: number
 }
 
 const HEIGHT = 168
@@ -21,7 +20,7 @@ const HEIGHT = 168
 const MARGINS = 38
 const TABLE_ROWS = 12
 
-export function Chart({ title, note, series, text, height = HEIGHT }: ChartProps): JSX.Element {
+export function Chart({ title, note, series, text }: ChartProps): JSX.Element {
   const [width, setWidth] = useState(600)
   const [pointerMs, setPointerMs] = useState<number | undefined>(undefined)
   const area = useRef<HTMLDivElement>(null)
@@ -34,7 +33,7 @@ export function Chart({ title, note, series, text, height = HEIGHT }: ChartProps
     observer.observe(current)
     return () => observer.disconnect()
   }, [])
-  const frame = frameOf(series, { width, height })
+  const frame = frameOf(series, { width, height: HEIGHT })
   const isEmpty = series.every(({ points }) => points.length < 2)
   const follow = (event: PointerEvent): void => {
     const { left, width: shown } = (event.currentTarget as Element).getBoundingClientRect()
@@ -49,7 +48,7 @@ export function Chart({ title, note, series, text, height = HEIGHT }: ChartProps
       </figcaption>
       <div ref={area} class="plot" onPointerMove={follow} onPointerLeave={() => setPointerMs(undefined)}>
         {isEmpty ? (
-          <p class="quiet" style={{ height: `${height + MARGINS}px` }}>
+          <p class="quiet" style={{ height: `${HEIGHT + MARGINS}px` }}>
             Collecting samples …
           </p>
         ) : null}

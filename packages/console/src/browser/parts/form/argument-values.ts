@@ -1,4 +1,6 @@
 /** Converts between typed argument values and API values, such as `5 min` and 300000. */
+
+import type { Table } from '../../state/api-types.ts'
 import { ExactNumber, exactText, parseExact } from '../../text/exact-json.ts'
 import { parseDuration } from '../../text/times.ts'
 
@@ -99,6 +101,17 @@ export function rowOf(id: number, name: string, value: unknown, known: readonly 
   const kind = known.find((one) => one.name === name)?.kind ?? kindOf(value)
   const isList = kind === 'list' && Array.isArray(value)
   return { id, name, kind, text: isList ? value.join(', ') : typeof value === 'string' ? value : exactText(value) }
+}
+
+/** Converts a table to editable rows, except for the keys that have a form field of their own. */
+export function rowsOf(
+  table: Table | undefined,
+  known: readonly KnownArgument[],
+  ownKeys?: RegExp,
+): readonly ArgumentRow[] {
+  return Object.entries(table ?? {})
+    .filter(([name]) => ownKeys?.test(name) !== true)
+    .map(([name, value], id) => rowOf(id, name, value, known))
 }
 
 function kindOf(value: unknown): ArgumentKind {

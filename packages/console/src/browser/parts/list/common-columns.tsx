@@ -1,10 +1,10 @@
 /** Sortable, exportable columns that show one field of a row. `more` overrides the defaults. */
 
-import { type Counted, rateOrZero } from '../../state/api-types.ts'
+import { type Connection, type Counted, type Rate, rateOrZero } from '../../state/api-types.ts'
 import { hasNodes, hasVhosts } from '../../state/cluster.ts'
-import { isKnown } from '../../text/amounts.ts'
+import { isKnown, trafficText } from '../../text/amounts.ts'
 import { Count, PerSecond } from '../amount.tsx'
-import { Name, ObjectLink, State } from '../name.tsx'
+import { InVhost, Name, ObjectLink, State } from '../name.tsx'
 import type { Column } from './column.ts'
 
 export function textColumn<Row>(id: keyof Row & string, title: string, more: Partial<Column<Row>> = {}): Column<Row> {
@@ -21,8 +21,8 @@ export function nameColumn<Row extends { readonly name: string }>(
   return textColumn<Row>('name', 'Name', { isHead: true, cell, ...more })
 }
 
-export function stateColumn<Row extends { readonly state?: string }>(): Column<Row> {
-  return textColumn<Row>('state', 'State', { isMain: true, cell: ({ state }) => <State state={state} /> })
+export function stateColumn<Row extends { readonly state?: string }>(more: Partial<Column<Row>> = {}): Column<Row> {
+  return textColumn<Row>('state', 'State', { isMain: true, cell: ({ state }) => <State state={state} />, ...more })
 }
 
 export function countColumn<Row>(id: keyof Row & string, title: string, more: Partial<Column<Row>> = {}): Column<Row> {
@@ -46,4 +46,33 @@ export function relevantColumns<Row>(columns: readonly Column<Row>[]): readonly 
   return columns.filter(({ id }) =>
     id === 'vhost' || id === 'vhosts' ? hasVhosts.value : id !== 'node' || hasNodes.value,
   )
+}
+
+/** The name, with the vhost below it on small screens. */
+export function nameInVhostColumn<Row extends { readonly name: string; readonly vhost: string }>(
+  hrefOf: (row: Row) => string,
+): Column<Row> {
+  const cell = (row: Row) => (
+    <>
+      <ObjectLink to={hrefOf(row)} name={row.name} />
+      <InVhost vhost={row.vhost} />
+    </>
+  )
+  return nameColumn(hrefOf, { fields: ['name', 'vhost'], cell })
+}
+
+/** Plain text, in a list that requests whole rows instead of single fields. */
+export function plainColumn<Row>(id: keyof Row & string, title: string): Column<Row> {
+  return textColumn<Row>(id, title, { fields: [], cell: (row) => String(row[id] ?? '') })
+}
+
+/** The bytes per second of one or more connections. */
+export function trafficColumn<Row extends Pick<Connection, 'recv_oct_details' | 'send_oct_details'>>(
+  id: 'recv_oct' | 'send_oct',
+  title: string,
+): Column<Row> {
+  const sort = `${id}_details.rate`
+  const text = (row: Row): Rate['rate'] => row[`${id}_details`]?.rate
+  const cell = (row: Row) => <PerSecond of={text(row)} text={trafficText} />
+  return { id, title, fields: [sort], sort, isNumber: true, cell, text }
 }

@@ -15,8 +15,6 @@ export function useHeldRows<Row>(fresh: readonly Row[], keyOf: (row: Row) => str
   const [isPointed, setPointed] = useState(false)
   const [, redraw] = useState(0)
   const shown = useRef<{ view: string; rows: readonly Row[] }>({ view, rows: fresh })
-  const area = useRef({ isPointed: false })
-  area.current.isPointed = isPointed
   const isHeld = (isPointed || hasMark() || hasFocus()) && shown.current.view === view && shown.current.rows.length > 0
   const rows = isHeld ? inPlace(shown.current.rows, fresh, keyOf) : fresh
   shown.current = { view, rows }

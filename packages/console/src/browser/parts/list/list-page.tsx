@@ -26,7 +26,7 @@ export interface ListPageProps<Row> {
   /** The API path. */
   readonly path: string
   /** Whether the API pages the list. Otherwise the browser filters, sorts and pages it. */
-  readonly isPaged: boolean
+  readonly isPaged?: boolean
   readonly columns: readonly Column<Row>[]
   readonly keyOf: (row: Row) => string
   readonly nameOf: (row: Row) => string
@@ -66,7 +66,7 @@ export function ListPage<Row>(props: ListPageProps<Row>): JSX.Element {
         shown={shown}
         wanted={wanted}
         path={pathOf(props, columns, wanted)}
-        isPaged={props.isPaged}
+        isPaged={props.isPaged === true}
         plural={props.plural ?? `${noun}s`}
         rows={
           Array.isArray(live.value) && error === undefined ? filterLocally<Row>(live.value, wanted, props.nameOf) : []

@@ -12,6 +12,8 @@ export interface TableProps<Row> {
   readonly columns: readonly Column<Row>[]
   readonly rows: readonly Row[]
   readonly keyOf: (row: Row) => string
+  /** Shown instead of a table without rows. */
+  readonly empty?: string
   readonly atMs?: number
   /** A field name, prefixed with `-` for descending order. */
   readonly sort?: string
@@ -22,11 +24,12 @@ export interface TableProps<Row> {
 }
 
 export function Table<Row>(props: TableProps<Row>): JSX.Element {
-  const { label, columns, rows, keyOf, atMs = 0, selected, onSelect } = props
+  const { label, columns, rows, keyOf, empty, atMs = 0, selected, onSelect } = props
   const table = useRef<HTMLTableElement>(null)
   useLayoutEffect(() => {
     if (table.current !== null) keepWidths(table.current)
   })
+  if (rows.length === 0 && empty !== undefined) return <p class="quiet">{empty}</p>
   return (
     <div class="scroll">
       <table ref={table} class="list" aria-label={label} {...props.watch}>

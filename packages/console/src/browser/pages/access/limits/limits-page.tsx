@@ -7,7 +7,7 @@ import { closeForm, FormLink, openForm, Panel } from '../../../parts/form/panel.
 import type { Column } from '../../../parts/list/column.ts'
 import { Table } from '../../../parts/list/table.tsx'
 import { Name, ObjectLink } from '../../../parts/name.tsx'
-import { Failure, Loading } from '../../../parts/notice.tsx'
+import { LoadState } from '../../../parts/notice.tsx'
 import { apiPath } from '../../../state/api.ts'
 import type { UserRecord } from '../../../state/api-types.ts'
 import { vhosts } from '../../../state/cluster.ts'
@@ -67,12 +67,8 @@ export function LimitsPage(): JSX.Element {
         <h1>Limits {isKnown ? <span class="quiet">{counted(rows.length, 'limit')}</span> : null}</h1>
         <div class="actions">{isAdministrator.value ? <FormLink form="add">Set a limit</FormLink> : null}</div>
       </header>
-      {vhosts.error === undefined || vhosts.error.status === 0 ? null : <Failure error={vhosts.error} what="limits" />}
-      {!isKnown ? (
-        vhosts.error === undefined ? (
-          <Loading />
-        ) : null
-      ) : rows.length === 0 ? (
+      <LoadState value={isKnown ? rows : undefined} error={vhosts.error} what="limits" />
+      {!isKnown ? null : rows.length === 0 ? (
         <div class="empty">
           <p>No limits are set for any vhost{isAdministrator.value ? ' or user' : ''}.</p>
         </div>

@@ -23,13 +23,7 @@ export function Limits({ kind, name }: { readonly kind: OwnerKind; readonly name
   return (
     <div class="limits">
       {LIMITS.filter(({ of }) => of.includes(kind)).map((known) => (
-        <Limit
-          key={known.name}
-          known={known}
-          usage={usage}
-          path={apiPath(`${kind}-limits`, name, known.name)}
-          limit={limitIn(usage.limits, known.name)}
-        />
+        <Limit key={known.name} known={known} usage={usage} path={apiPath(`${kind}-limits`, name, known.name)} />
       ))}
     </div>
   )
@@ -40,10 +34,10 @@ interface LimitProps {
   readonly usage: LimitUsage
   /** The API path that sets the limit. */
   readonly path: string
-  readonly limit: number | undefined
 }
 
-function Limit({ known, usage, path, limit }: LimitProps): JSX.Element {
+function Limit({ known, usage, path }: LimitProps): JSX.Element {
+  const limit = limitIn(usage.limits, known.name)
   const [text, setText] = useState<string | undefined>(undefined)
   const [error, setError] = useState('')
   const save = async (): Promise<void> => {

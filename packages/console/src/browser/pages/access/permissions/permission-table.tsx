@@ -4,7 +4,7 @@ import { confirmAction } from '../../../parts/confirmation.tsx'
 import { formHref } from '../../../parts/form/panel.tsx'
 import type { Column } from '../../../parts/list/column.ts'
 import { Table } from '../../../parts/list/table.tsx'
-import { Name, ObjectLink } from '../../../parts/name.tsx'
+import { Code, Name, ObjectLink } from '../../../parts/name.tsx'
 import { apiPath, callApi } from '../../../state/api.ts'
 import type { Permission, TopicPermission } from '../../../state/api-types.ts'
 import { hashOf } from '../../../text/address.ts'
@@ -15,14 +15,17 @@ type End = 'user' | 'vhost'
 export function patternText(pattern: string): JSX.Element {
   if (pattern === '.*') return <span>all</span>
   if (pattern === '' || pattern === '^$') return <span class="quiet">none</span>
-  return (
-    <code>
-      <Name text={pattern} />
-    </code>
-  )
+  return <Code text={pattern} />
 }
 
-const link = (end: End, name: string): JSX.Element => <ObjectLink to={hashOf([`${end}s`, name])} name={name} />
+function endColumn(end: End): Column<Pick<Permission, End>> {
+  return {
+    id: 'end',
+    title: end === 'user' ? 'User' : 'Virtual host',
+    isHead: true,
+    cell: ({ [end]: name }) => <ObjectLink to={hashOf([`${end}s`, name])} name={name} />,
+  }
+}
 
 export function PermissionTable({ permissions, end }: { permissions: readonly Permission[]; end: End }): JSX.Element {
   if (permissions.length === 0) return <p class="quiet">None.</p>
@@ -33,12 +36,7 @@ export function PermissionTable({ permissions, end }: { permissions: readonly Pe
     cell: (permission) => patternText(permission[id]),
   })
   const columns: readonly Column<Permission>[] = [
-    {
-      id: 'end',
-      title: end === 'user' ? 'User' : 'Virtual host',
-      isHead: true,
-      cell: (one) => link(end, one[end]),
-    },
+    endColumn(end),
     pattern('configure', 'Configure'),
     pattern('write', 'Write'),
     pattern('read', 'Read'),
@@ -77,12 +75,7 @@ function confirmClear({ user, vhost }: Permission): void {
 export function TopicTable({ permissions, end }: { permissions: readonly TopicPermission[]; end: End }): JSX.Element {
   if (permissions.length === 0) return <p class="quiet">None. Routing keys are not restricted.</p>
   const columns: readonly Column<TopicPermission>[] = [
-    {
-      id: 'end',
-      title: end === 'user' ? 'User' : 'Virtual host',
-      isHead: true,
-      cell: (one) => link(end, one[end]),
-    },
+    endColumn(end),
     { id: 'exchange', title: 'Exchange', isMain: true, cell: ({ exchange }) => <Name text={exchange} /> },
     { id: 'write', title: 'Write routing keys', isMain: true, cell: ({ write }) => patternText(write) },
     { id: 'read', title: 'Read routing keys', isMain: true, cell: ({ read }) => patternText(read) },

@@ -1,8 +1,9 @@
 /** The permission matrix, with one row per user and one column per vhost. */
 import type { JSX } from 'preact'
 import type { Column } from '../../../parts/list/column.ts'
+import { textColumn } from '../../../parts/list/common-columns.tsx'
 import { ListPage } from '../../../parts/list/list-page.tsx'
-import { Name, ObjectLink, Tag } from '../../../parts/name.tsx'
+import { Code, ObjectLink, Tag } from '../../../parts/name.tsx'
 import type { Permission, UserRecord } from '../../../state/api-types.ts'
 import { vhosts } from '../../../state/cluster.ts'
 import { useLive } from '../../../state/live.ts'
@@ -29,11 +30,8 @@ function columns(permissions: Permissions): readonly Column<UserRecord>[] {
     },
   })
   return [
-    {
-      id: 'name',
-      title: 'User',
+    textColumn('name', 'User', {
       fields: ['name', 'tags'],
-      sort: 'name',
       isHead: true,
       cell: ({ name, tags }) => (
         <span class="tags">
@@ -41,8 +39,7 @@ function columns(permissions: Permissions): readonly Column<UserRecord>[] {
           {tags.includes('administrator') ? <Tag text="administrator" tone="fair" /> : null}
         </span>
       ),
-      text: ({ name }) => name,
-    },
+    }),
     ...vhosts.value.slice(0, VHOSTS_MAX).map(ofVhost),
   ]
 }
@@ -70,10 +67,7 @@ function Cell({
           {['configure', 'write', 'read'].map((action, index) =>
             patterns[index] === '' ? null : (
               <span key={action}>
-                {action}{' '}
-                <code>
-                  <Name text={patterns[index] ?? ''} />
-                </code>
+                {action} <Code text={patterns[index] ?? ''} />
               </span>
             ),
           )}
@@ -90,7 +84,6 @@ export function PermissionsPage(): JSX.Element {
       noun="user"
       title="Permissions"
       path="api/users"
-      isPaged={false}
       sort="name"
       columns={columns(new Map(permissions.map((one) => [keyOf(one.user, one.vhost), one])))}
       keyOf={({ name }) => name}

@@ -1,7 +1,7 @@
 import type { JobFacts } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import type { Column } from '../../../parts/list/column.ts'
-import { stateColumn } from '../../../parts/list/common-columns.tsx'
+import { stateColumn, textColumn } from '../../../parts/list/common-columns.tsx'
 import { ListPage } from '../../../parts/list/list-page.tsx'
 import { Name, ObjectLink } from '../../../parts/name.tsx'
 import { At } from '../../../parts/time.tsx'
@@ -10,14 +10,11 @@ import { StopButton } from './job-progress.tsx'
 import { placeOf, progressText } from './move-text.ts'
 
 const COLUMNS: readonly Column<JobFacts>[] = [
-  {
-    id: 'queue',
-    title: 'From',
-    sort: 'queue',
+  textColumn('queue', 'From', {
+    fields: [],
     isHead: true,
     cell: ({ vhost, queue }) => <ObjectLink to={hashOf(['queues', vhost, queue])} name={queue} />,
-    text: ({ queue }) => queue,
-  },
+  }),
   { id: 'to', title: 'To', cell: (job) => <Name text={placeOf(job)} />, text: placeOf },
   stateColumn(),
   {
@@ -27,13 +24,7 @@ const COLUMNS: readonly Column<JobFacts>[] = [
     cell: (job) => <Name text={progressText(job)} />,
     text: progressText,
   },
-  {
-    id: 'user',
-    title: 'User',
-    sort: 'user',
-    cell: ({ user }) => user ?? 'ctl',
-    text: ({ user }) => user,
-  },
+  textColumn('user', 'User', { fields: [], cell: ({ user }) => user ?? 'ctl' }),
   {
     id: 'started',
     title: 'Started',
@@ -51,7 +42,6 @@ export function JobsPage(): JSX.Element {
       noun="job"
       title="Jobs"
       path="api/jobs"
-      isPaged={false}
       sort="-started"
       columns={COLUMNS}
       fields={'id vhost queue to user state reason done failed skipped skipped_reasons total started'.split(' ')}

@@ -1,5 +1,6 @@
 /** Converts the move form into an API request and a `ctl` command. */
 
+import type { ObjectName } from '../../../state/api-types.ts'
 import { foundBy, isSearch, type MessageFilter, searchFlags } from '../../../text/message-filter.ts'
 import { type CtlOptions, ctlWords } from '../../../text/shell.ts'
 
@@ -24,7 +25,7 @@ export interface MoveDraft {
 }
 
 export interface MoveSource {
-  readonly queue: { readonly vhost: string; readonly name: string }
+  readonly queue: ObjectName
   readonly purpose: Purpose
   /** The indexes of the selected messages. */
   readonly selected: readonly string[]

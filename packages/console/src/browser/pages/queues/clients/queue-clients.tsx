@@ -32,22 +32,19 @@ export function QueueClients({ queue }: { readonly queue: Queue }): JSX.Element 
   return (
     <>
       <Section title="Consumers">
-        {consumers.length === 0 ? (
-          <p class="quiet">No consumers.</p>
-        ) : (
-          <Table
-            label="Consumers"
-            columns={[
-              consumerName(ofConsumer),
-              ...CONSUMER_COLUMNS.filter(({ id }) => !['queue', 'tag', 'held'].includes(id) && !id.endsWith('-rate')),
-              ...consumerRates(countedOf),
-              ...held(heldBy),
-              library(ofConsumer),
-            ]}
-            rows={consumers}
-            keyOf={consumerKey}
-          />
-        )}
+        <Table
+          label="Consumers"
+          columns={[
+            consumerName(ofConsumer),
+            ...CONSUMER_COLUMNS.filter(({ id }) => !['queue', 'tag', 'held'].includes(id) && !id.endsWith('-rate')),
+            ...consumerRates(countedOf),
+            ...held(heldBy),
+            library(ofConsumer),
+          ]}
+          rows={consumers}
+          keyOf={consumerKey}
+          empty="No consumers."
+        />
       </Section>
       <Publishers queue={queue} connectionOf={connectionOf} />
     </>
@@ -178,25 +175,22 @@ function Publishers({
   const ofPublisher = ({ connection }: Publisher) => connectionOf(connection)
   return (
     <Section title="Publishers">
-      {publishers.length === 0 ? (
-        <p class="quiet">No open channel sent its latest message to this queue.</p>
-      ) : (
-        <Table
-          label="Publishers"
-          columns={[
-            {
-              id: 'application',
-              title: 'Application',
-              isMain: true,
-              cell: (row) => ofPublisher(row)?.user_provided_name,
-            },
-            ...PUBLISHERS,
-            library(ofPublisher),
-          ]}
-          rows={publishers}
-          keyOf={({ channel }) => channel}
-        />
-      )}
+      <Table
+        label="Publishers"
+        columns={[
+          {
+            id: 'application',
+            title: 'Application',
+            isMain: true,
+            cell: (row) => ofPublisher(row)?.user_provided_name,
+          },
+          ...PUBLISHERS,
+          library(ofPublisher),
+        ]}
+        rows={publishers}
+        keyOf={({ channel }) => channel}
+        empty="No open channel sent its latest message to this queue."
+      />
     </Section>
   )
 }

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { ArgumentEditor } from '../../../parts/form/argument-editor.tsx'
-import { rowOf } from '../../../parts/form/argument-values.ts'
+import { rowsOf } from '../../../parts/form/argument-values.ts'
 import { CheckField, ChoiceField, TextField } from '../../../parts/form/fields.tsx'
 import { Form } from '../../../parts/form/form.tsx'
 import { Panel } from '../../../parts/form/panel.tsx'
@@ -75,9 +75,7 @@ export function ChangeForm({ queue, mayRename }: { readonly queue: Queue; readon
   )
 }
 
-function draftOf({ name, type = 'classic', arguments: table = {} }: Queue): Draft {
-  const rows = Object.entries(table)
-    .filter(([key]) => key !== 'x-queue-type')
-    .map(([key, value], id) => rowOf(id, key, value, QUEUE_ARGUMENTS))
+function draftOf({ name, type = 'classic', arguments: table }: Queue): Draft {
+  const rows = rowsOf(table, QUEUE_ARGUMENTS, /^x-queue-type$/)
   return { name, type, rows, forgets: false }
 }
