@@ -11,7 +11,7 @@ export interface MenuEntry {
   readonly also?: readonly string[]
 }
 
-export const MENU: readonly (readonly MenuEntry[])[] = [
+const MENU: readonly (readonly MenuEntry[])[] = [
   [
     { to: '', title: 'Overview', icon: 'overview' },
     { to: 'queues', title: 'Queues', icon: 'queues' },

@@ -58,7 +58,7 @@ const RIGHTS: Readonly<Record<string, string>> = {
   'User not authorised to access object': 'The object belongs to another user, or requires a tag that you do not have.',
 }
 
-export function meaning({ status, message }: ApiError): string {
+function meaning({ status, message }: ApiError): string {
   if (status === 404) return 'The object may have been deleted or renamed.'
   return RIGHTS[message] ?? message
 }

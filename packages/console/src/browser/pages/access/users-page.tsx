@@ -1,14 +1,34 @@
+/** The user list, a user’s page, and the form that adds or edits a user. */
+
+import type { PermissionAnswer } from '@warren/operations/types'
 import type { JSX } from 'preact'
-import { FormLink, openForm } from '../../parts/form/panel.tsx'
-import type { Column } from '../../parts/list/column.ts'
-import { nameColumn } from '../../parts/list/common-columns.tsx'
+import { useState } from 'preact/hooks'
+import { confirmAction } from '../../parts/confirmation.tsx'
+import { Section } from '../../parts/facts.tsx'
+import { CheckField, ChoiceField, TextField } from '../../parts/form/fields.tsx'
+import { closeForm, Form, FormLink, openForm, Panel, replaceWarning } from '../../parts/form/form.tsx'
+import { VhostField } from '../../parts/form/vhost-choice.tsx'
+import { type Column, nameColumn } from '../../parts/list/column.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
 import { Tag } from '../../parts/name.tsx'
+import { LoadState, Notice } from '../../parts/notice.tsx'
+import { PageHead } from '../../parts/page-head.tsx'
 import { At } from '../../parts/time.tsx'
-import type { Permission, UserRecord } from '../../state/api-types.ts'
+import { go } from '../../state/address-bar.ts'
+import { apiPath, callApi } from '../../state/api.ts'
+import type { Permission, TopicPermission, UserRecord } from '../../state/api-types.ts'
+import { vhosts } from '../../state/cluster.ts'
 import { useLive } from '../../state/live.ts'
+import { usePreview } from '../../state/preview.ts'
 import { hashOf } from '../../text/address.ts'
-import { UserForm } from './user-form.tsx'
+import { counted } from '../../text/amounts.ts'
+import { ctlWords } from '../../text/shell.ts'
+import { visibleText } from '../../text/visible-text.ts'
+import { Limits } from './limits/limits.tsx'
+import { answerText } from './permissions/permission-answer.ts'
+import { PermissionForm, TopicForm } from './permissions/permission-form.tsx'
+import { PRESET_CHOICES, PRESETS, type PresetName } from './permissions/permission-presets.ts'
+import { PermissionTable, TopicTable } from './permissions/permission-table.tsx'
 
 type Permissions = ReadonlyMap<string, readonly Permission[]>
 
@@ -62,7 +82,7 @@ function columns(permissions: Permissions): readonly Column<UserRecord>[] {
 }
 
 /** Nodes keep login times in memory only. */
-export function LastLogin({ user: { last_login: atMs } }: { readonly user: UserRecord }): JSX.Element {
+function LastLogin({ user: { last_login: atMs } }: { readonly user: UserRecord }): JSX.Element {
   if (typeof atMs === 'number') return <At ms={atMs} />
   return (
     <span class="quiet" title="No login since the nodes started">
@@ -96,4 +116,211 @@ export function UsersPage(): JSX.Element {
       {openForm() === 'add' ? <UserForm user={undefined} /> : null}
     </>
   )
+}
+
+export function UserPage({ name }: { readonly name: string }): JSX.Element {
+  const { value: user, error } = useLive<UserRecord>(apiPath('users', name))
+  const permissions = useLive<readonly Permission[]>(apiPath('users', name, 'permissions')).value
+  const topics = useLive<readonly TopicPermission[]>(apiPath('users', name, 'topic-permissions')).value
+  const form = openForm()
+  return (
+    <>
+      <PageHead
+        above={['Users', hashOf(['users'])]}
+        name={name}
+        tags={
+          user === undefined ? null : (
+            <>
+              {user.tags.map((tag) => (
+                <Tag key={tag} text={tag} tone="quiet" />
+              ))}{' '}
+              <span class="quiet">
+                {user.last_login == null ? (
+                  'No login since the nodes started'
+                ) : (
+                  <>
+                    Last login <LastLogin user={user} />
+                  </>
+                )}
+                , <a href={hashOf(['connections'], { user: name })}>connections</a>
+              </span>
+            </>
+          )
+        }
+        actions={
+          user === undefined ? null : (
+            <>
+              <FormLink form="change">Edit</FormLink>
+              <button type="button" class="danger" onClick={() => void confirmDelete(name)}>
+                Delete
+              </button>
+            </>
+          )
+        }
+      />
+      <LoadState value={user && permissions} error={error} what={`user ${name}`} name={name} />
+      {user === undefined || permissions === undefined ? null : (
+        <>
+          {permissions.length === 0 ? (
+            <Notice tone="fair" title="This user has no access to any virtual host and cannot connect.">
+              Set permissions in at least one vhost.
+            </Notice>
+          ) : null}
+          <Section title="Permissions" actions={<FormLink form="permit">Set permissions</FormLink>}>
+            <PermissionTable permissions={permissions} end="vhost" />
+          </Section>
+          <Section title="Topic permissions" actions={<FormLink form="topic">Add</FormLink>}>
+            <TopicTable permissions={topics ?? []} end="vhost" />
+          </Section>
+          <Section title="Check a permission">
+            <PermissionCheck user={name} vhost={permissions[0]?.vhost ?? '/'} />
+          </Section>
+          <Section title="Limits">
+            <Limits kind="user" name={name} />
+          </Section>
+          {form === 'change' ? <UserForm user={user} /> : null}
+          {form === 'permit' ? <PermissionForm user={name} permissions={permissions} /> : null}
+          {form === 'topic' ? <TopicForm user={name} /> : null}
+        </>
+      )}
+    </>
+  )
+}
+
+async function confirmDelete(name: string): Promise<void> {
+  const connections = await callApi<readonly unknown[]>(apiPath('connections', 'username', name))
+  confirmAction({
+    title: `Delete user ${name}?`,
+    lines: [
+      'The user’s permissions will be deleted',
+      connections.length === 0
+        ? 'The user has no connections'
+        : `${counted(connections.length, 'connection')} will be closed`,
+    ],
+    typed: connections.length > 0 ? name : undefined,
+    button: 'Delete user',
+    steps: [{ name, run: () => callApi(apiPath('users', name), { method: 'DELETE' }) }],
+    onSuccess: () => go(hashOf(['users'])),
+  })
+}
+
+const ACTIONS = [
+  ['write', 'Write'],
+  ['read', 'Read'],
+  ['configure', 'Configure'],
+] as const
+
+/** Tests whether a user has a permission, and shows the pattern that decides it. */
+function PermissionCheck({ user, vhost: first }: { readonly user: string; readonly vhost: string }): JSX.Element {
+  const [vhost, setVhost] = useState(first)
+  const [action, setAction] = useState<(typeof ACTIONS)[number][0]>('write')
+  const [object, setObject] = useState('')
+  const [key, setKey] = useState('')
+  const body = { user, vhost, action, object, ...(key === '' ? {} : { routing_key: key }) }
+  const answer = usePreview<PermissionAnswer>(object === '' ? undefined : 'api/permission-check', body).value
+  return (
+    <>
+      <div class="search">
+        <VhostField vhost={vhost} onChange={setVhost} />
+        <ChoiceField label="Permission" value={action} values={ACTIONS} onChange={setAction} />
+        <TextField label="Queue or exchange" value={object} onChange={setObject} placeholder="orders" />
+        <TextField label="Routing key" value={key} onChange={setKey} placeholder="any" />
+      </div>
+      <div aria-live="polite">
+        {answer === undefined ? null : <Notice tone={answer.allowed ? 'good' : 'fair'} title={answerText(answer)} />}
+      </div>
+    </>
+  )
+}
+
+const TAGS: readonly (readonly [tag: string, gives: string])[] = [
+  ['management', 'Console access for the user’s own vhosts.'],
+  ['policymaker', 'As management, and can manage policies and parameters.'],
+  ['monitoring', 'As management, and can see all connections and nodes.'],
+  ['administrator', 'Full access.'],
+]
+
+type Secret = 'keep' | 'set' | 'none'
+
+function UserForm({ user }: { readonly user: UserRecord | undefined }): JSX.Element {
+  const [name, setName] = useState(user?.name ?? '')
+  const [secret, setSecret] = useState<Secret>(user === undefined ? 'set' : 'keep')
+  const [password, setPassword] = useState('')
+  const [tags, setTags] = useState<readonly string[]>(user?.tags ?? [])
+  const [vhost, setVhost] = useState('')
+  const [preset, setPreset] = useState<PresetName>('all')
+  const others = tags.filter((tag) => !TAGS.some(([known]) => known === tag))
+  const credentials = { keep: { password_hash: user?.password_hash }, set: { password }, none: {} }[secret]
+  const choices = [
+    ...(user === undefined ? [] : [['keep', 'Keep the current password'] as const]),
+    ['set', 'Set a password'] as const,
+    ['none', 'No password (disables password authentication)'] as const,
+  ]
+  return (
+    <Panel title={user === undefined ? 'Add a user' : `Edit ${user.name}`}>
+      <Form
+        action={user === undefined ? 'Add user' : 'Save user'}
+        request={{ method: 'PUT', path: apiPath('users', name), body: { ...credentials, tags: tags.join(',') } }}
+        next={
+          vhost === ''
+            ? undefined
+            : { method: 'PUT', path: apiPath('permissions', vhost, name), body: { ...PRESETS[preset] } }
+        }
+        confirmation={() => (user === undefined ? replaceWarning('user', name, 'api/users') : undefined)}
+        nextCtl={commandsOf({ name, isNew: user === undefined, secret, tags, vhost, preset })}
+        problem={secret === 'set' && password === '' ? 'Enter a password.' : undefined}
+        onDone={() => (user === undefined ? go(hashOf(['users', name])) : closeForm())}
+      >
+        {user === undefined ? <TextField label="Name" value={name} onChange={setName} isRequired /> : null}
+        <ChoiceField label="Password" value={secret} values={choices} onChange={setSecret} />
+        {secret === 'set' ? <TextField label="New password" value={password} onChange={setPassword} isSecret /> : null}
+        {user === undefined ? (
+          <ChoiceField
+            label="Virtual host"
+            help="You can add more vhosts and custom patterns on the user’s page."
+            value={vhost}
+            values={[['', 'none'], ...vhosts.value.map((one) => [one, `vhost ${visibleText(one)}`] as const)]}
+            onChange={setVhost}
+          />
+        ) : null}
+        {vhost === '' ? null : (
+          <ChoiceField label="Permissions" value={preset} values={PRESET_CHOICES} onChange={setPreset} />
+        )}
+        <fieldset class="form">
+          <legend>Tags</legend>
+          {TAGS.map(([tag, gives]) => (
+            <CheckField
+              key={tag}
+              label={tag}
+              help={gives}
+              value={tags.includes(tag)}
+              onChange={(isOn) => setTags(isOn ? [...tags, tag] : tags.filter((one) => one !== tag))}
+            />
+          ))}
+        </fieldset>
+        {others.length === 0 ? null : <p class="quiet">Other tags: {others.join(', ')}</p>}
+      </Form>
+    </Panel>
+  )
+}
+
+interface Typed {
+  readonly name: string
+  readonly isNew: boolean
+  readonly secret: Secret
+  readonly tags: readonly string[]
+  readonly vhost: string
+  readonly preset: PresetName
+}
+
+/** `ctl` prompts for the password, because the commands omit it. */
+function commandsOf({ name, isNew, secret, tags, vhost, preset }: Typed): readonly (readonly string[])[] {
+  const { configure, write, read } = PRESETS[preset]
+  return [
+    ...(isNew ? [ctlWords('add_user', secret === 'none' ? [name, ''] : [name])] : []),
+    ...(!isNew && secret === 'set' ? [ctlWords('change_password', [name])] : []),
+    ...(secret === 'none' ? [ctlWords('clear_password', [name])] : []),
+    ctlWords('set_user_tags', [name, ...tags]),
+    ...(vhost === '' ? [] : [ctlWords('set_permissions', [name, configure, write, read], { vhost })]),
+  ]
 }

@@ -2,8 +2,7 @@
 
 import type { JSX } from 'preact'
 import { VhostChoice, vhostPath } from '../../parts/form/vhost-choice.tsx'
-import type { Column } from '../../parts/list/column.ts'
-import { countColumn, textColumn, trafficColumn } from '../../parts/list/common-columns.tsx'
+import { type Column, countColumn, textColumn, trafficColumn } from '../../parts/list/column.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
 import { Name, ObjectLink, Tag } from '../../parts/name.tsx'
 import { address } from '../../state/address-bar.ts'

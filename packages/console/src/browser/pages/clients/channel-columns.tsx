@@ -1,6 +1,5 @@
 import { Count } from '../../parts/amount.tsx'
-import type { Column } from '../../parts/list/column.ts'
-import { countColumn, nameColumn, rateColumn, stateColumn, textColumn } from '../../parts/list/common-columns.tsx'
+import { type Column, countColumn, nameColumn, rateColumn, stateColumn, textColumn } from '../../parts/list/column.tsx'
 import { Tag } from '../../parts/name.tsx'
 import type { Channel } from '../../state/api-types.ts'
 import { hashOf } from '../../text/address.ts'

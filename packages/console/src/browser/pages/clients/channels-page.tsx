@@ -1,7 +1,6 @@
 import type { JSX } from 'preact'
 import { Chart } from '../../parts/chart/chart.tsx'
-import { historyQuery, rateSeries } from '../../parts/chart/history.ts'
-import { RangeChoice, rangeOf } from '../../parts/chart/range.tsx'
+import { historyQuery, RangeChoice, rangeOf, rateSeries } from '../../parts/chart/history.tsx'
 import { Facts, Section } from '../../parts/facts.tsx'
 import { VhostChoice } from '../../parts/form/vhost-choice.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'

@@ -1,15 +1,114 @@
+/** The connection list and a connection’s page. */
 import type { JSX } from 'preact'
+import { Chart } from '../../parts/chart/chart.tsx'
+import { historyQuery, RangeChoice, rangeOf, rateSeries } from '../../parts/chart/history.tsx'
+import { Arguments, Facts, Section } from '../../parts/facts.tsx'
 import { VhostChoice } from '../../parts/form/vhost-choice.tsx'
 import { Icon } from '../../parts/icon.tsx'
+import {
+  type Column,
+  columnsQuery,
+  countColumn,
+  nameColumn,
+  relevantColumns,
+  stateColumn,
+  textColumn,
+  trafficColumn,
+} from '../../parts/list/column.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
-import { Name } from '../../parts/name.tsx'
-import { address, changeQuery } from '../../state/address-bar.ts'
+import { Table } from '../../parts/list/table.tsx'
+import { Name, ObjectLink, State } from '../../parts/name.tsx'
+import { LoadState } from '../../parts/notice.tsx'
+import { PageHead } from '../../parts/page-head.tsx'
+import { At } from '../../parts/time.tsx'
+import { address, changeQuery, go } from '../../state/address-bar.ts'
 import { apiPath, withQuery } from '../../state/api.ts'
-import type { Connection } from '../../state/api-types.ts'
+import type { Channel, Connection, Counted } from '../../state/api-types.ts'
+import { useLive } from '../../state/live.ts'
 import { hashOf } from '../../text/address.ts'
+import { bytesText, countText, trafficText } from '../../text/amounts.ts'
 import { askedClients, askedText } from './applications-page.tsx'
+import { CHANNEL_COLUMNS, channelKey } from './channel-columns.tsx'
 import { confirmClose, mayClose } from './close-connections.ts'
-import { CONNECTION_COLUMNS, connectionKey } from './connection-columns.tsx'
+
+function connectionKey({ name }: { readonly name: string }): string {
+  return hashOf(['connections', name])
+}
+
+/** The client-provided name, followed by the socket addresses. */
+function ConnectionName({ connection }: { readonly connection: Connection }): JSX.Element {
+  const { name, user_provided_name: own } = connection
+  if (own === undefined || own === '') return <ObjectLink to={connectionKey(connection)} name={name} />
+  return (
+    <>
+      <ObjectLink to={connectionKey(connection)} name={own} />
+      <small class="quiet">
+        <Name text={name} />
+      </small>
+    </>
+  )
+}
+
+/** Includes the start time and reason for a blocked connection. */
+function ConnectionState({ connection }: { readonly connection: Connection }): JSX.Element {
+  const { state, blocked_since: since, blocked_reason: reason } = connection
+  if (since === undefined) return <State state={state} />
+  return (
+    <>
+      <State state={state} />{' '}
+      <small class="quiet">
+        since <At ms={since} />, {reason}
+      </small>
+    </>
+  )
+}
+
+/** Returns the client library, such as `amqplib 0.10.3`. */
+export function libraryOf({ client_properties: properties = {} }: Connection): string {
+  return [properties['product'], properties['version']].filter((word) => typeof word === 'string').join(' ')
+}
+
+const CONNECTION_COLUMNS: readonly Column<Connection>[] = [
+  nameColumn<Connection>(connectionKey, {
+    fields: ['name', 'user_provided_name'],
+    cell: (connection) => <ConnectionName connection={connection} />,
+  }),
+  textColumn('user', 'User'),
+  textColumn('vhost', 'Vhost'),
+  textColumn('node', 'Node'),
+  stateColumn({
+    fields: ['state', 'blocked_since', 'blocked_reason'],
+    cell: (connection) => <ConnectionState connection={connection} />,
+  }),
+  {
+    id: 'library',
+    title: 'Client',
+    fields: ['client_properties.product', 'client_properties.version'],
+    cell: (connection) => <Name text={libraryOf(connection)} />,
+    text: libraryOf,
+  },
+  {
+    id: 'tls',
+    title: 'TLS',
+    fields: ['ssl'],
+    sort: 'ssl',
+    isExtra: true,
+    cell: ({ ssl }) => (ssl === true ? 'yes' : 'no'),
+    text: ({ ssl }) => ssl,
+  },
+  countColumn('channels', 'Channels', { isMain: true }),
+  trafficColumn('recv_oct', 'From client'),
+  trafficColumn('send_oct', 'To client'),
+  {
+    id: 'since',
+    title: 'Connected',
+    fields: ['connected_at'],
+    sort: 'connected_at',
+    isNumber: true,
+    cell: ({ connected_at: ms }) => <At ms={ms} />,
+    text: ({ connected_at: ms }) => (ms === undefined ? undefined : new Date(ms).toISOString()),
+  },
+]
 
 /** The API path of the connections or channels in the selected vhost, or in all vhosts. */
 export function clientsPath(what: string): string {
@@ -56,6 +155,85 @@ export function ConnectionsPage(): JSX.Element {
         )
       }
       empty={<p>No connections. AMQP clients can connect to any node.</p>}
+    />
+  )
+}
+
+export function ConnectionPage({ name }: { readonly name: string }): JSX.Element {
+  const path = withQuery(apiPath('connections', name), historyQuery(['data_rates'], rangeOf()))
+  const { value: connection, error } = useLive<Connection>(path)
+  const columns = relevantColumns(CHANNEL_COLUMNS)
+  const channels = useLive<readonly Channel[]>(
+    withQuery(apiPath('connections', name, 'channels'), columnsQuery(columns)),
+  ).value
+  return (
+    <>
+      <PageHead
+        above={['Connections', hashOf(['connections'])]}
+        name={connection?.user_provided_name ?? name}
+        actions={
+          connection === undefined || !mayClose(connection) ? null : (
+            <button
+              type="button"
+              class="danger"
+              onClick={() => confirmClose([connection], () => go(hashOf(['connections'])))}
+            >
+              Close
+            </button>
+          )
+        }
+        tags={connection === undefined ? null : <ConnectionState connection={connection} />}
+      />
+      <LoadState value={connection} error={error} what={`connection ${name}`} />
+      {connection === undefined ? null : (
+        <>
+          <div class="charts">
+            <RangeChoice />
+            <Chart title="Bytes per second" series={trafficOf(connection)} text={trafficText} />
+          </div>
+          <div class="columns">
+            <Section title="Connection">
+              <ConnectionFacts connection={connection} />
+            </Section>
+            <Section title="Client properties">
+              <Arguments table={connection.client_properties} />
+            </Section>
+          </div>
+          <Section title="Channels">
+            <Table label="Channels" columns={columns} rows={channels ?? []} keyOf={channelKey} empty="None." />
+          </Section>
+        </>
+      )}
+    </>
+  )
+}
+
+function trafficOf(connection: Connection) {
+  return rateSeries(connection as unknown as Counted, [
+    ['recv_oct', 'from client', 1],
+    ['send_oct', 'to client', 2],
+  ])
+}
+
+function ConnectionFacts({ connection }: { readonly connection: Connection }): JSX.Element {
+  const { ssl, ssl_protocol: protocol, ssl_cipher: cipher, timeout, channels, channel_max: most } = connection
+  return (
+    <Facts
+      facts={[
+        ['Address', <Name key="a" text={connection.name} />],
+        ['User', connection.user],
+        ['Virtual host', connection.vhost],
+        ['Node', connection.node],
+        ['Connected', <At key="c" ms={connection.connected_at} />],
+        ['Client', libraryOf(connection)],
+        ['TLS', ssl === true ? `${protocol ?? ''} ${cipher ?? ''}` : 'none'],
+        ['Authentication', connection.auth_mechanism],
+        ['Heartbeat', timeout === 0 ? 'none' : `every ${timeout} s`],
+        ['Channels', `${countText(channels)} of ${most === 0 ? '65,535' : countText(most)}`],
+        ['Frame max', bytesText(connection.frame_max)],
+        ['Received', bytesText(connection.recv_oct)],
+        ['Sent', bytesText(connection.send_oct)],
+      ]}
     />
   )
 }

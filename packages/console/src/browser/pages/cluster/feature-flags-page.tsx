@@ -1,8 +1,7 @@
 import type { FeatureFlagFacts } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { confirmAction } from '../../parts/confirmation.tsx'
-import type { Column } from '../../parts/list/column.ts'
-import { stateColumn, textColumn } from '../../parts/list/common-columns.tsx'
+import { type Column, stateColumn, textColumn } from '../../parts/list/column.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
 import { apiPath, callApi } from '../../state/api.ts'
 

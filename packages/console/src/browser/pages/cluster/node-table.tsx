@@ -1,7 +1,7 @@
 /** The table of nodes with their resource usage. */
 import type { JSX } from 'preact'
 import { Meter } from '../../parts/facts.tsx'
-import type { Column } from '../../parts/list/column.ts'
+import type { Column } from '../../parts/list/column.tsx'
 import { Table } from '../../parts/list/table.tsx'
 import { ObjectLink, State, Tag } from '../../parts/name.tsx'
 import { Failure, Loading } from '../../parts/notice.tsx'

@@ -1,23 +1,26 @@
+/** An exchange’s page and its actions. */
 import type { JSX } from 'preact'
 import { Chart } from '../../parts/chart/chart.tsx'
-import { historyQuery, rateSeries } from '../../parts/chart/history.ts'
-import { RangeChoice, rangeOf } from '../../parts/chart/range.tsx'
+import { historyQuery, RangeChoice, rangeOf, rateSeries } from '../../parts/chart/history.tsx'
+import { confirmAction } from '../../parts/confirmation.tsx'
 import { Arguments, Facts, Section } from '../../parts/facts.tsx'
+import { FormLink, openForm } from '../../parts/form/form.tsx'
 import { ObjectLink, Tag } from '../../parts/name.tsx'
 import { Loading, LoadState } from '../../parts/notice.tsx'
 import { openTab, PageHead, Tabs } from '../../parts/page-head.tsx'
-import { apiPath, withQuery } from '../../state/api.ts'
+import { go } from '../../state/address-bar.ts'
+import { apiPath, callApi, withQuery } from '../../state/api.ts'
 import type { Binding, Exchange, ObjectName } from '../../state/api-types.ts'
 import { useLive } from '../../state/live.ts'
 import { type Permissions, usePermissions } from '../../state/permissions.ts'
 import { useStorageQueue } from '../../state/storage-queue.ts'
 import { DEFAULT_EXCHANGE, hashOf } from '../../text/address.ts'
-import { countText, rateText } from '../../text/amounts.ts'
+import { counted, countText, rateText } from '../../text/amounts.ts'
 import { type StorageQueue, storageQueueName } from '../../text/storage-queue-name.ts'
 import { MessagesTab } from '../messages/messages-tab.tsx'
-import { BindingTable } from './binding-table.tsx'
-import { ExchangeActions } from './exchange-actions.tsx'
+import { BindForm, BindingTable } from './bindings.tsx'
 import { ExchangeFeatures } from './exchanges-page.tsx'
+import { PublishForm } from './publish-form.tsx'
 
 const LINES = [
   ['publish_in', 'incoming', 1],
@@ -145,4 +148,69 @@ function Bindings({
       </Section>
     </div>
   )
+}
+
+interface ActionsProps {
+  readonly exchange: Exchange
+  readonly permissions: Permissions
+  /** The number of messages that the exchange stores. */
+  readonly waiting: number
+}
+
+function ExchangeActions({ exchange, permissions, waiting }: ActionsProps): JSX.Element {
+  const { vhost, name, internal } = exchange
+  const isOwn = name !== '' && !name.startsWith('amq.')
+  const mayPublish = permissions.publish && internal !== true
+  const mayBind = permissions.read && name !== ''
+  return (
+    <>
+      {mayPublish ? <FormLink form="publish">Publish</FormLink> : null}
+      {mayBind ? <FormLink form="bind">Bind</FormLink> : null}
+      {isOwn && permissions.configure ? (
+        <button type="button" class="danger" onClick={() => void confirmDelete(exchange, waiting)}>
+          Delete
+        </button>
+      ) : null}
+      {openForm() === 'publish' && mayPublish ? (
+        <PublishForm vhost={vhost} exchange={name} type={exchange.type} routingKey="" />
+      ) : null}
+      {openForm() === 'bind' && mayBind ? <BindForm vhost={vhost} from={name} /> : null}
+    </>
+  )
+}
+
+/** Fetches the bindings first, so that the confirmation shows current counts. */
+async function confirmDelete(exchange: Exchange, waiting: number): Promise<void> {
+  const { vhost, name } = exchange
+  const [outgoing, incoming] = await Promise.all(
+    ['source', 'destination'].map((end) =>
+      callApi<readonly unknown[]>(apiPath('exchanges', vhost, name, 'bindings', end), { query: { columns: 'source' } }),
+    ),
+  )
+  const count = (outgoing?.length ?? 0) + (incoming?.length ?? 0)
+  confirmAction({
+    title: `Delete exchange ${name}?`,
+    vhost,
+    lines: [
+      ...(count === 0 ? ['The exchange has no bindings'] : [`${counted(count, 'binding')} will be deleted`]),
+      ...(waiting === 0 ? [] : [`${counted(waiting, 'message')} stored by the exchange will be lost`]),
+      'Publishing to the exchange will fail',
+    ],
+    typed: count + waiting > 0 ? name : undefined,
+    button: 'Delete exchange',
+    steps: [
+      {
+        name,
+        run: () =>
+          callApi(withQuery(apiPath('exchanges', vhost, name), { 'if-unused': count === 0 ? true : undefined }), {
+            method: 'DELETE',
+          }),
+      },
+    ],
+    onDone: (failed) => {
+      if (failed.length === 0) go(hashOf(['exchanges']))
+      // The exchange may have gained a binding. Ask again with new counts, or keep the dialog if that fails.
+      else confirmDelete(exchange, waiting).catch(() => undefined)
+    },
+  })
 }

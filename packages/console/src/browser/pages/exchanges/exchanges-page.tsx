@@ -3,11 +3,9 @@ import { useState } from 'preact/hooks'
 import { ArgumentEditor } from '../../parts/form/argument-editor.tsx'
 import { type ArgumentRow, argumentTable } from '../../parts/form/argument-values.ts'
 import { CheckField, ChoiceField, TextField } from '../../parts/form/fields.tsx'
-import { Form } from '../../parts/form/form.tsx'
-import { FormLink, openForm, Panel } from '../../parts/form/panel.tsx'
+import { Form, FormLink, openForm, Panel } from '../../parts/form/form.tsx'
 import { useVhost, VhostChoice, VhostField, vhostPath } from '../../parts/form/vhost-choice.tsx'
-import type { Column } from '../../parts/list/column.ts'
-import { nameInVhostColumn, rateColumn, textColumn } from '../../parts/list/common-columns.tsx'
+import { type Column, nameInVhostColumn, rateColumn, textColumn } from '../../parts/list/column.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
 import { Tag } from '../../parts/name.tsx'
 import { address, go } from '../../state/address-bar.ts'
@@ -17,7 +15,7 @@ import { mayAccess } from '../../state/permissions.ts'
 import { exchangePart, hashOf } from '../../text/address.ts'
 import { EXCHANGE_ARGUMENTS } from '../policies/known-arguments.ts'
 
-export function exchangeKey({ vhost, name }: ObjectName): string {
+function exchangeKey({ vhost, name }: ObjectName): string {
   return hashOf(['exchanges', vhost, exchangePart(name)])
 }
 

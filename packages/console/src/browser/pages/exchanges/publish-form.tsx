@@ -10,8 +10,7 @@ import {
   rowsOf,
 } from '../../parts/form/argument-values.ts'
 import { CheckField, ChoiceField, TextField } from '../../parts/form/fields.tsx'
-import { Form } from '../../parts/form/form.tsx'
-import { Panel } from '../../parts/form/panel.tsx'
+import { Form, Panel } from '../../parts/form/form.tsx'
 import { Code, Name, ObjectLink, Tag, type Tone } from '../../parts/name.tsx'
 import { Notice } from '../../parts/notice.tsx'
 import { apiPath } from '../../state/api.ts'

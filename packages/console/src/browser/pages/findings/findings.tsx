@@ -1,19 +1,21 @@
-/** Shows findings on the overview and on a queue's page. */
-
-import type { ActionInput, ListedFinding as Finding, muteFinding } from '@warren/operations/types'
+/** Shows findings on the overview and on a queue’s page. */
+import type { ActionInput, DamagedRow, ListedFinding as Finding, muteFinding } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { ActionButton } from '../../parts/action-button.tsx'
+import { confirmAction } from '../../parts/confirmation.tsx'
+import { Section } from '../../parts/facts.tsx'
 import { vhostPath } from '../../parts/form/vhost-choice.tsx'
+import type { Column } from '../../parts/list/column.tsx'
+import { Table } from '../../parts/list/table.tsx'
 import { Name, ObjectLink } from '../../parts/name.tsx'
 import { Notice } from '../../parts/notice.tsx'
 import { At } from '../../parts/time.tsx'
-import { apiPath, withQuery } from '../../state/api.ts'
-import type { Queue } from '../../state/api-types.ts'
+import { apiPath, callApi, withQuery } from '../../state/api.ts'
+import type { ObjectName, Queue } from '../../state/api-types.ts'
 import { useLive } from '../../state/live.ts'
 import { isMonitor, isPolicymaker } from '../../state/session.ts'
 import { hashOf } from '../../text/address.ts'
 import { counted, countText } from '../../text/amounts.ts'
-import { DamagedMessages } from './damaged-messages.tsx'
 import { findingText } from './finding-text.ts'
 import { type Incident, incidentsOf } from './incidents.ts'
 
@@ -210,4 +212,59 @@ function withCounts(finding: Finding, queue: Queue): Finding {
     return count === undefined || (field === 'messages' && finding.code !== 'steady') ? [] : [[field, count] as const]
   })
   return { ...finding, facts: { ...finding.facts, ...Object.fromEntries(counts) } }
+}
+
+/** Keeps the table quick to render. */
+const DAMAGED_SHOWN_MAX = 100
+
+const DAMAGED_COLUMNS: readonly Column<DamagedRow>[] = [
+  { id: 'index', title: 'First index', isHead: true, isNumber: true, cell: ({ index }) => index },
+  {
+    id: 'messages',
+    title: 'Messages',
+    isNumber: true,
+    isMain: true,
+    cell: ({ messages }) => countText(messages),
+  },
+  { id: 'node', title: 'Node', isMain: true, cell: ({ node }) => node },
+  { id: 'file', title: 'File', cell: ({ file }) => <code>{file}</code> },
+  { id: 'found', title: 'Detected', cell: ({ found }) => <At ms={found} /> },
+]
+
+/**
+ * Lists a queue's messages that were damaged on disk. Render it only for a queue with a `damaged` finding, because the
+ * request makes every node scan all of its queues.
+ */
+function DamagedMessages({ vhost, name }: ObjectName): JSX.Element | null {
+  const path = apiPath('damaged-messages', vhost, name)
+  const damaged = useLive<readonly DamagedRow[]>(path).value ?? []
+  if (damaged.length === 0) return null
+  const count = counted(
+    damaged.reduce((sum, { messages }) => sum + messages, 0),
+    'message',
+  )
+  const forget = (): void =>
+    confirmAction({
+      title: `Clear the damage records of queue ${name}?`,
+      lines: [`${count} could not be read from disk. Only the records of the loss will be deleted`],
+      button: 'Clear records',
+      steps: [{ name, run: () => callApi(path, { method: 'DELETE' }) }],
+    })
+  return (
+    <Section
+      title={`Damaged on disk: ${count}`}
+      actions={
+        <button type="button" onClick={forget}>
+          Clear records
+        </button>
+      }
+    >
+      <Table
+        label="Damaged messages"
+        columns={DAMAGED_COLUMNS}
+        rows={damaged.slice(0, DAMAGED_SHOWN_MAX)}
+        keyOf={({ index, node }) => `${index} ${node}`}
+      />
+    </Section>
+  )
 }

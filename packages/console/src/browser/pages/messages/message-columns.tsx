@@ -1,4 +1,4 @@
-import type { Column } from '../../parts/list/column.ts'
+import type { Column } from '../../parts/list/column.tsx'
 import { Name, Tag } from '../../parts/name.tsx'
 import { At } from '../../parts/time.tsx'
 import { bytesText } from '../../text/amounts.ts'

@@ -1,20 +1,22 @@
 /** The details of one message: origin, headers and body. The panel has a shareable URL. */
-
 import type { JSX } from 'preact'
-import { useEffect, useState } from 'preact/hooks'
+import { useEffect, useMemo, useState } from 'preact/hooks'
 import { Arguments, Facts } from '../../parts/facts.tsx'
-import { Panel } from '../../parts/form/panel.tsx'
+import { Panel } from '../../parts/form/form.tsx'
 import { Name, ObjectLink } from '../../parts/name.tsx'
-import { Failure, Loading } from '../../parts/notice.tsx'
+import { Failure, Loading, Notice } from '../../parts/notice.tsx'
 import { At } from '../../parts/time.tsx'
-import { ApiError, apiPath, callApi, withQuery } from '../../state/api.ts'
+import { go } from '../../state/address-bar.ts'
+import { ApiError, apiPath, callApi, fetchBytes, withQuery } from '../../state/api.ts'
 import type { Queue } from '../../state/api-types.ts'
 import { exchangePart, hashOf } from '../../text/address.ts'
 import { bytesText, counted } from '../../text/amounts.ts'
+import { exactText, indentedJson } from '../../text/exact-json.ts'
+import { bytesOf, type Compression, compressionOf, hexDump, textOf } from '../../text/payload.ts'
 import { parseStorageQueue } from '../../text/storage-queue-name.ts'
 import { deathsOf } from './death-path.ts'
-import { Body } from './message-body.tsx'
 import { headersOf, holderText, type MessageItem } from './message-shape.ts'
+import { keepDraft } from './publish-draft.ts'
 
 /** The size of the initial body preview. */
 const PART_BYTES = 50_000
@@ -123,4 +125,158 @@ function Deaths({ vhost, message }: { readonly vhost: string; readonly message: 
       </ol>
     </>
   )
+}
+
+interface BodyProps {
+  readonly vhost: string
+  readonly message: MessageItem
+  readonly rawPath: string
+  /** Loads more of the body. Undefined if the rest is only available as a download. */
+  readonly onWhole: (() => void) | undefined
+}
+
+type Form = 'json' | 'text' | 'hex'
+
+/** Shows a message body as JSON, text or hex. The content is never interpreted as markup. */
+function Body({ vhost, message, rawPath, onWhole }: BodyProps): JSX.Element {
+  const given = useMemo(() => bytesOf(message.payload), [message])
+  const isWhole = given.length === message.payload_bytes
+  const compression = compressionOf(message.properties['content_encoding'], given)
+  const [unpacked, setUnpacked] = useState<Uint8Array | undefined>(undefined)
+  const [chosen, choose] = useState<Form | undefined>(undefined)
+  const [word, setWord] = useState('')
+  useEffect(() => setUnpacked(undefined), [message])
+  const bytes = unpacked ?? given
+  // The page re-renders on every refresh, and a body can be megabytes long.
+  const text = useMemo(() => textOf(bytes, isWhole), [bytes])
+  // A republished message keeps its `content_encoding`, so it needs the original bytes.
+  const originalText = unpacked === undefined ? text : undefined
+  const json = useMemo(() => (text === undefined || !isWhole ? undefined : indentedJson(text)), [text, isWhole])
+  const forms: readonly Form[] = [
+    ...(json === undefined ? [] : ['json' as const]),
+    ...(text === undefined ? [] : ['text' as const]),
+    'hex',
+  ]
+  const form = chosen !== undefined && forms.includes(chosen) ? chosen : (forms[0] ?? 'hex')
+  const shown = form === 'json' ? (json ?? '') : form === 'text' ? (text ?? '') : hexDump(bytes)
+  const copy = (content: string): void => {
+    navigator.clipboard.writeText(content).then(
+      () => setWord('Copied.'),
+      () => setWord('The browser denied access to the clipboard.'),
+    )
+  }
+  return (
+    <section class="body">
+      <header>
+        <h3>Body</h3>
+        <div class="actions">
+          {forms.map((one) => (
+            <button key={one} type="button" class="small" aria-pressed={one === form} onClick={() => choose(one)}>
+              {one === 'json' ? 'JSON' : one}
+            </button>
+          ))}
+        </div>
+      </header>
+      {compression === undefined || !isWhole ? null : (
+        <p>
+          {unpacked === undefined
+            ? `Compressed with ${compression}.`
+            : `Decompressed from ${compression}: ${bytesText(unpacked.length)}.`}{' '}
+          {unpacked === undefined ? (
+            <button
+              type="button"
+              class="small"
+              onClick={() =>
+                void unpack(given, compression, rawPath).then(setUnpacked, (error: unknown) =>
+                  setWord(`Decompression failed. ${error instanceof ApiError ? error.message : ''}`),
+                )
+              }
+            >
+              Decompress
+            </button>
+          ) : null}
+        </p>
+      )}
+      {message.payload_bytes === 0 ? <p class="quiet">The body is empty.</p> : <pre class="payload">{shown}</pre>}
+      {isWhole ? null : (
+        <Notice tone="plain" title={`The first ${bytesText(given.length)} of ${bytesText(message.payload_bytes)}.`}>
+          {onWhole === undefined ? (
+            'Download the body to see the rest.'
+          ) : (
+            <button type="button" class="small" onClick={onWhole}>
+              Show more
+            </button>
+          )}
+        </Notice>
+      )}
+      <div class="actions">
+        <a class="button" href={rawPath} download>
+          Download
+        </a>
+        {text === undefined ? null : (
+          <button type="button" onClick={() => copy(text)}>
+            Copy
+          </button>
+        )}
+        {isWhole ? (
+          <button type="button" onClick={() => publishAgain(vhost, message, originalText)}>
+            Republish …
+          </button>
+        ) : null}
+        <button type="button" onClick={() => copy(wholeText(message, originalText))}>
+          Copy with headers
+        </button>
+        <span class="quiet" aria-live="polite">
+          {word}
+        </span>
+      </div>
+    </section>
+  )
+}
+
+/** Opens the publish form with the message, without its dead-letter and move headers. */
+function publishAgain(vhost: string, message: MessageItem, text: string | undefined): void {
+  const { headers: _, ...properties } = message.properties
+  const headers = Object.entries(headersOf(message)).filter(
+    ([name]) => !/^x-(?:death|moved|first-death|last-death)/.test(name),
+  )
+  keepDraft({
+    routingKey: message.routing_key,
+    properties,
+    headers: Object.fromEntries(headers),
+    payload: text ?? message.payload,
+    encoding: text === undefined ? 'base64' : 'string',
+  })
+  go(hashOf(['exchanges', vhost, exchangePart(message.exchange)], { form: 'publish' }))
+}
+
+/** Formats the message as the body of a publish request. */
+function wholeText({ properties, routing_key, payload }: MessageItem, text: string | undefined): string {
+  const body =
+    text === undefined ? { payload, payload_encoding: 'base64' } : { payload: text, payload_encoding: 'string' }
+  return indentedJson(exactText({ routing_key, properties, ...body })) ?? ''
+}
+
+/** Decompression stops at this size, because a small body can expand to gigabytes. */
+const UNPACKED_BYTES_MAX = 5_000_000
+
+async function unpack(bytes: Uint8Array<ArrayBuffer>, compression: Compression, rawPath: string): Promise<Uint8Array> {
+  if (compression === 'br' || compression === 'zstd') return fetchBytes(withQuery(rawPath, { unpack: compression }))
+  const reader = new Blob([bytes]).stream().pipeThrough(new DecompressionStream(compression)).getReader()
+  const parts: Uint8Array[] = []
+  let length = 0
+  while (length < UNPACKED_BYTES_MAX) {
+    const { done, value } = await reader.read()
+    if (done) break
+    parts.push(value)
+    length += value.length
+  }
+  await reader.cancel()
+  const whole = new Uint8Array(Math.min(length, UNPACKED_BYTES_MAX))
+  let at = 0
+  for (const part of parts) {
+    whole.set(part.subarray(0, whole.length - at), at)
+    at += part.length
+  }
+  return whole
 }

@@ -1,14 +1,15 @@
 /** The message browser. Browsing does not consume or delay messages, or mark them as redelivered. */
 import type { JSX } from 'preact'
-import { useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { save } from '../../parts/download.ts'
-import { FormLink, openForm } from '../../parts/form/panel.tsx'
+import { FormLink, openForm } from '../../parts/form/form.tsx'
+import { ROWS_MAX } from '../../parts/list/selection.ts'
 import { Table } from '../../parts/list/table.tsx'
 import { Failure, Loading, Notice } from '../../parts/notice.tsx'
 import { AddressChoice } from '../../parts/page-head.tsx'
 import { At } from '../../parts/time.tsx'
 import { address, changeQuery } from '../../state/address-bar.ts'
-import { apiPath, callApi, reasonOf } from '../../state/api.ts'
+import { ApiError, apiPath, callApi, reasonOf } from '../../state/api.ts'
 import type { Queue } from '../../state/api-types.ts'
 import { hashOf } from '../../text/address.ts'
 import { counted, countText } from '../../text/amounts.ts'
@@ -18,9 +19,8 @@ import { isSearch, type MessageFilter, messageFilterOf, searchQuery } from '../.
 import { parseStorageQueue } from '../../text/storage-queue-name.ts'
 import { isDeadLetter, messageColumns } from './message-columns.tsx'
 import { MessagePanel } from './message-panel.tsx'
-import type { MessagePage } from './message-shape.ts'
+import type { MessageItem, MessagePage } from './message-shape.ts'
 import { MoveForm, usePurposes } from './moves/move-form.tsx'
-import { type Found, useMessages } from './use-messages.ts'
 
 export function MessagesTab({ queue }: { readonly queue: Queue }): JSX.Element {
   const { query } = address.value
@@ -199,7 +199,7 @@ function SearchField({ name, label, value, placeholder }: SearchFieldProps): JSX
 const MESSAGES_MAX = 20_000
 const CHARACTERS_MAX = 100_000_000
 /** The API's maximum page size and body size. */
-const COUNT = 500
+const EXPORT_COUNT = 500
 const BODY_BYTES = 1024 ** 2
 
 /**
@@ -214,7 +214,7 @@ async function exportMessages(
   let characters = 0
   let from: string | undefined = wanted.from
   while (from !== undefined && lines.length < MESSAGES_MAX && characters < CHARACTERS_MAX) {
-    const query = { from, order: wanted.order, count: COUNT, truncate: BODY_BYTES, ...searchQuery(wanted) }
+    const query = { from, order: wanted.order, count: EXPORT_COUNT, truncate: BODY_BYTES, ...searchQuery(wanted) }
     const page: MessagePage = await callApi(apiPath('queues', vhost, name, 'messages'), { query, isExact: true })
     for (const { index, exchange, routing_key, properties, payload, payload_encoding, payload_bytes } of page.items) {
       const line = `${exactText({ index, exchange, routing_key, properties, payload, payload_encoding, payload_bytes })}\n`
@@ -225,4 +225,85 @@ async function exportMessages(
   }
   save(fileName([name, 'messages'], 'jsonl'), 'application/x-ndjson', lines.join(''))
   return { count: lines.length, isAll: from === undefined }
+}
+
+export interface Found {
+  /** The most recent `ROWS_MAX` of the `count` results. */
+  readonly items: readonly MessageItem[]
+  readonly count: number
+  readonly scanned: number
+  readonly next: number | null
+  readonly isEnd: boolean
+  readonly isBusy: boolean
+  readonly error: ApiError | undefined
+  readonly seenAtMs: number
+  /** Loads the next page. */
+  more(): void
+  again(): void
+}
+
+const COUNT = 50
+const SHOWN_BYTES = 200
+const NOTHING = {
+  items: [],
+  count: 0,
+  scanned: 0,
+  next: null,
+  isEnd: false,
+  isBusy: true,
+  error: undefined,
+  seenAtMs: 0,
+} as const
+
+/** Pages through a queue's messages. The broker scans a limited number per request. */
+
+function useMessages({ vhost, name }: { vhost: string; name: string }, wanted: MessageFilter): Found {
+  const [found, setFound] = useState<Omit<Found, 'more' | 'again'>>(NOTHING)
+  const [turn, setTurn] = useState(0)
+  // Numbers the searches, so that a late response to an earlier search is ignored.
+  const search = useRef(0)
+  const look = async (from: string, before: Pick<Found, 'items' | 'count' | 'scanned'>): Promise<void> => {
+    const own = search.current
+    const isGone = (): boolean => search.current !== own
+    const query = {
+      from: from === '' ? undefined : from,
+      order: wanted.order,
+      count: COUNT,
+      truncate: SHOWN_BYTES,
+      ...searchQuery(wanted),
+    }
+    try {
+      const page = await callApi<MessagePage>(apiPath('queues', vhost, name, 'messages'), { query, isExact: true })
+      if (isGone()) return
+      setFound({
+        items: [...before.items, ...page.items].slice(-ROWS_MAX),
+        count: before.count + page.items.length,
+        scanned: before.scanned + page.scanned,
+        next: page.next,
+        isEnd: page.end,
+        isBusy: false,
+        error: undefined,
+        seenAtMs: Date.now(),
+      })
+    } catch (error) {
+      if (isGone()) return
+      const failure = error instanceof ApiError ? error : new ApiError(0, String(error))
+      setFound((last) => ({ ...last, isBusy: false, error: failure }))
+    }
+  }
+  useEffect(() => {
+    setFound((last) => ({ ...last, isBusy: true }))
+    void look(wanted.from, NOTHING)
+    return () => {
+      search.current += 1
+    }
+  }, [vhost, name, JSON.stringify(wanted), turn])
+  return {
+    ...found,
+    more: () => {
+      setFound((last) => ({ ...last, isBusy: true }))
+      void look(String(found.next ?? ''), found)
+    },
+    again: () => setTurn((count) => count + 1),
+  }
 }

@@ -1,22 +1,30 @@
 /** The overview of the cluster or one vhost, with findings first. */
-
 import type { JSX } from 'preact'
 import { PerSecond } from '../../parts/amount.tsx'
 import { Chart } from '../../parts/chart/chart.tsx'
-import { historyQuery, lengthSeries, type RateLine, rateNote, rateSeries } from '../../parts/chart/history.ts'
-import { RangeChoice, rangeOf } from '../../parts/chart/range.tsx'
+import {
+  historyQuery,
+  lengthSeries,
+  RangeChoice,
+  type RateLine,
+  rangeOf,
+  rateNote,
+  rateSeries,
+} from '../../parts/chart/history.tsx'
 import { Section, Stats } from '../../parts/facts.tsx'
 import { VhostChoice } from '../../parts/form/vhost-choice.tsx'
+import type { Column } from '../../parts/list/column.tsx'
+import { Table } from '../../parts/list/table.tsx'
+import { ObjectLink } from '../../parts/name.tsx'
 import { Failure, Loading } from '../../parts/notice.tsx'
 import { address } from '../../state/address-bar.ts'
 import { apiPath, withQuery } from '../../state/api.ts'
-import { type Overview, rateOrZero, UNKNOWN_RATES } from '../../state/api-types.ts'
+import { type Listener, type Overview, rateOrZero, UNKNOWN_RATES } from '../../state/api-types.ts'
 import { useLive } from '../../state/live.ts'
 import { isMonitor } from '../../state/session.ts'
 import { hashOf } from '../../text/address.ts'
 import { countText, rateText } from '../../text/amounts.ts'
-import { Churn, Ports } from '../cluster/churn-and-listeners.tsx'
-import { NodeTable } from '../cluster/node-table.tsx'
+import { NodeTable, PortList } from '../cluster/node-table.tsx'
 import { Attention } from '../findings/findings.tsx'
 
 const RATES: readonly RateLine[] = [
@@ -108,4 +116,51 @@ function Numbers({ overview }: { readonly overview: Overview }): JSX.Element {
       ]}
     />
   )
+}
+
+type ChurnRow = { readonly title: string; readonly came: string; readonly went: string }
+
+const CHURN: readonly ChurnRow[] = [
+  { title: 'Connections', came: 'connection_created', went: 'connection_closed' },
+  { title: 'Channels', came: 'channel_created', went: 'channel_closed' },
+  { title: 'Queues', came: 'queue_created', went: 'queue_deleted' },
+]
+
+function Churn({ overview: { churn_rates: churn } }: { readonly overview: Overview }): JSX.Element {
+  const number = (id: string, title: string, text: Column<ChurnRow>['cell']): Column<ChurnRow> => ({
+    id,
+    title,
+    isNumber: true,
+    cell: text,
+  })
+  const columns: readonly Column<ChurnRow>[] = [
+    { id: 'what', title: 'Object', isHead: true, cell: ({ title }) => title },
+    { ...number('came', 'Opened', ({ came }) => countText(churn?.[came])), isMain: true },
+    number('coming', 'Rate', ({ came }) => <PerSecond of={rateOrZero(churn, came)} />),
+    { ...number('went', 'Closed', ({ went }) => countText(churn?.[went])), isMain: true },
+    number('going', 'Rate', ({ went }) => <PerSecond of={rateOrZero(churn, went)} />),
+  ]
+  return <Table label="Churn" columns={columns} rows={CHURN} keyOf={({ title }) => title} />
+}
+
+type NodePorts = readonly [node: string, listeners: readonly Listener[]]
+
+const PORTS: readonly Column<NodePorts>[] = [
+  {
+    id: 'node',
+    title: 'Node',
+    isHead: true,
+    cell: ([node]) => <ObjectLink to={hashOf(['nodes', node])} name={node} />,
+  },
+  {
+    id: 'ports',
+    title: 'Listeners',
+    isMain: true,
+    cell: ([, listeners]) => <PortList listeners={listeners} />,
+  },
+]
+
+function Ports({ listeners }: { readonly listeners: readonly Listener[] }): JSX.Element {
+  const rows = [...Map.groupBy(listeners, ({ node }) => node)]
+  return <Table label="Listeners" columns={PORTS} rows={rows} keyOf={([node]) => node} />
 }

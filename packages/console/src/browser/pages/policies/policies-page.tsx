@@ -1,16 +1,20 @@
+/** The policy list and a policy’s page. */
 import type { JSX } from 'preact'
-import { Arguments } from '../../parts/facts.tsx'
-import { FormLink, openForm } from '../../parts/form/panel.tsx'
+import { Arguments, Facts, Section } from '../../parts/facts.tsx'
+import { FormLink, openForm } from '../../parts/form/form.tsx'
 import { VhostChoice, vhostPath } from '../../parts/form/vhost-choice.tsx'
-import type { Column } from '../../parts/list/column.ts'
-import { nameColumn, textColumn } from '../../parts/list/common-columns.tsx'
+import { type Column, nameColumn, textColumn } from '../../parts/list/column.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
-import { Code } from '../../parts/name.tsx'
-import { address } from '../../state/address-bar.ts'
-import type { Policy } from '../../state/api-types.ts'
+import { Code, ObjectLink } from '../../parts/name.tsx'
+import { Loading, LoadState } from '../../parts/notice.tsx'
+import { PageHead } from '../../parts/page-head.tsx'
+import { address, go } from '../../state/address-bar.ts'
+import { apiPath, withQuery } from '../../state/api.ts'
+import type { ObjectName, Policy, Queue } from '../../state/api-types.ts'
+import { useLive } from '../../state/live.ts'
 import { isAdministrator, isPolicymaker } from '../../state/session.ts'
 import { hashOf } from '../../text/address.ts'
-import { usePolicyUsage } from './followers.ts'
+import { counted, UNKNOWN } from '../../text/amounts.ts'
 import { confirmDeletePolicy, PolicyForm, type PolicyKind } from './policy-form.tsx'
 
 function columns(
@@ -79,4 +83,112 @@ export function PoliciesPage(): JSX.Element {
       {openForm() === 'add' && isChangeable ? <PolicyForm kind={kind} policy={undefined} /> : null}
     </>
   )
+}
+
+const LISTED_MAX = 100
+
+export function PolicyPage({ vhost, name }: ObjectName): JSX.Element {
+  const kind: PolicyKind = address.value.query['kind'] === 'operator' ? 'operator-policies' : 'policies'
+  const { value: policy, error } = useLive<Policy>(apiPath(kind, vhost, name))
+  const isChangeable = kind === 'policies' ? isPolicymaker.value : isAdministrator.value
+  const list = hashOf(['policies'], { kind: address.value.query['kind'] })
+  return (
+    <>
+      <PageHead
+        above={['Policies', list]}
+        name={name}
+        actions={
+          policy === undefined || !isChangeable ? null : (
+            <>
+              <FormLink form="change">Edit</FormLink>
+              <button type="button" class="danger" onClick={() => confirmDeletePolicy(kind, policy, () => go(list))}>
+                Delete
+              </button>
+            </>
+          )
+        }
+      />
+      <LoadState value={policy} error={error} what={`policy ${name}`} name={name} />
+      {policy === undefined ? null : (
+        <div class="columns">
+          <Section title="Policy">
+            <Facts
+              facts={[
+                ['Pattern', <Code key="p" text={policy.pattern} />],
+                ['Apply to', policy['apply-to']],
+                ['Priority', policy.priority],
+                ['Definition', <Arguments key="a" table={policy.definition} />],
+              ]}
+            />
+          </Section>
+          <Section title="Queues using this policy">
+            <PolicyQueues kind={kind} policy={policy} />
+          </Section>
+        </div>
+      )}
+      {openForm() === 'change' && policy !== undefined && isChangeable ? (
+        <PolicyForm kind={kind} policy={policy} />
+      ) : null}
+    </>
+  )
+}
+
+function PolicyQueues({
+  kind,
+  policy: { vhost, name },
+}: {
+  readonly kind: PolicyKind
+  readonly policy: Policy
+}): JSX.Element {
+  const path = withQuery(apiPath('queues', vhost), policyUsageQuery(kind, 'name'))
+  const queues = useLive<readonly Queue[]>(path, false).value
+  if (queues === undefined) return <Loading />
+  const field = kind === 'policies' ? 'policy' : 'operator_policy'
+  const found = queues.filter((queue) => queue[field] === name)
+  if (found.length === 0) return <p class="quiet">None.</p>
+  return (
+    <>
+      <p class="quiet">{counted(found.length, 'queue')}</p>
+      <ul class="names">
+        {found.slice(0, LISTED_MAX).map((queue) => (
+          <li key={queue.name}>
+            <ObjectLink to={hashOf(['queues', vhost, queue.name])} name={queue.name} />
+          </li>
+        ))}
+      </ul>
+    </>
+  )
+}
+
+type PolicyTarget = Pick<Queue, 'vhost' | 'policy' | 'operator_policy'>
+
+/** The list is faster without statistics, but then omits operator policies. */
+function policyUsageQuery(kind: PolicyKind, column: string): Readonly<Record<string, string | boolean>> {
+  return kind === 'policies'
+    ? { disable_stats: true, columns: `${column},policy` }
+    : { columns: `${column},operator_policy` }
+}
+
+/**
+ * Returns a function that formats how many objects use a policy, such as `2 queues, 1 exchange`. The requests list all
+ * queues and exchanges, so they are not polled.
+ */
+function usePolicyUsage(kind: PolicyKind): (policy: Policy) => string {
+  const field = kind === 'policies' ? 'policy' : 'operator_policy'
+  const query = policyUsageQuery(kind, 'vhost')
+  const queues = useLive<readonly PolicyTarget[]>(withQuery(vhostPath('queues'), query), false).value
+  const exchanges = useLive<readonly PolicyTarget[]>(withQuery(vhostPath('exchanges'), query), false).value
+  if (queues === undefined || exchanges === undefined) return () => UNKNOWN
+  const byPolicy = (all: readonly PolicyTarget[]) => Map.groupBy(all, (one) => JSON.stringify([one.vhost, one[field]]))
+  const sorts = [
+    ['queue', byPolicy(queues)],
+    ['exchange', byPolicy(exchanges)],
+  ] as const
+  return ({ vhost, name }) => {
+    const words = sorts.flatMap(([noun, groups]) => {
+      const found = groups.get(JSON.stringify([vhost, name]))
+      return found === undefined ? [] : [counted(found.length, noun)]
+    })
+    return words.length === 0 ? 'none' : words.join(', ')
+  }
 }

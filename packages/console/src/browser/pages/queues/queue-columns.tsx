@@ -1,21 +1,21 @@
+/** The columns of the queue list, and the cells that a queue’s page also shows. */
 import type { JSX } from 'preact'
 import { PerSecond } from '../../parts/amount.tsx'
 import { Sparkline } from '../../parts/chart/sparkline.tsx'
-import type { Column } from '../../parts/list/column.ts'
 import {
+  type Column,
   countColumn,
   nameInVhostColumn,
   rateColumn,
   stateColumn,
   textColumn,
-} from '../../parts/list/common-columns.tsx'
+} from '../../parts/list/column.tsx'
 import { State, Tag } from '../../parts/name.tsx'
 import { type ObjectName, type Queue, rateOrZero } from '../../state/api-types.ts'
 import { hashOf } from '../../text/address.ts'
 import { bytesText, isKnown } from '../../text/amounts.ts'
 import { durationText } from '../../text/times.ts'
 import { findingLabel } from '../findings/finding-text.ts'
-import { Features } from './queue-features.tsx'
 
 export function queueKey({ vhost, name }: ObjectName): string {
   return hashOf(['queues', vhost, name])
@@ -122,5 +122,59 @@ function QueueHealth({ queue: { state, findings = [] } }: { readonly queue: Queu
         <span class={`state ${worst.severity === 'error' ? 'bad' : 'fair'}`}>{findingLabel(worst.code)}</span>
       )}
     </div>
+  )
+}
+
+const ARGUMENTS: Readonly<Record<string, string>> = {
+  'x-message-ttl': 'TTL',
+  'x-expires': 'expires',
+  'x-max-length': 'max length',
+  'x-max-length-bytes': 'max bytes',
+  'x-overflow': 'overflow',
+  'x-dead-letter-exchange': 'DLX',
+  'x-dead-letter-routing-key': 'DLK',
+  'x-delivery-limit': 'delivery limit',
+  'x-consumer-timeout': 'consumer timeout',
+  'x-delayed-retry-type': 'delayed retry',
+  'x-message-deduplication': 'deduplication',
+  'x-message-group-key': 'message groups',
+  'x-retain-dropped': 'retain dropped',
+  'x-retain-dropped-bytes': 'retain dropped bytes',
+  'x-trace-sampling-rate': 'traced',
+  'x-internal-purpose': 'federation',
+  'x-max-priority': 'priorities',
+  'x-single-active-consumer': 'single active consumer',
+  'x-queue-mode': 'lazy',
+}
+
+/** Arguments that get no tag, because they only refine another setting. */
+const DETAILS =
+  /^x-(?:queue-type|delayed-retry-(?:min|max|multiplier)|cache-\w+|queue-(?:leader|master)-locator|queue-version)$/
+
+/** A queue's type and arguments as short tags. */
+export function Features({ queue }: { readonly queue: Queue }): JSX.Element {
+  const { type, durable, auto_delete, exclusive, arguments: table = {} } = queue
+  const words = [
+    ...(durable === false ? ['transient'] : []),
+    ...(auto_delete === true ? ['auto-delete'] : []),
+    ...(exclusive === true ? ['exclusive'] : []),
+  ]
+  return (
+    <span class="tags">
+      <Tag text={type ?? 'classic'} tone={type === 'quorum' ? 'good' : 'quiet'} />
+      {words.map((word) => (
+        <Tag key={word} text={word} tone="quiet" />
+      ))}
+      {Object.keys(table)
+        .filter((name) => !DETAILS.test(name))
+        .map((name) => (
+          <Tag
+            key={name}
+            text={(Object.hasOwn(ARGUMENTS, name) ? ARGUMENTS[name] : undefined) ?? name}
+            tone="quiet"
+            title={`${name}: ${JSON.stringify(table[name])}`}
+          />
+        ))}
+    </span>
   )
 }

@@ -1,30 +1,29 @@
+/** A queue’s page: its actions, and the tabs for dropped messages, bindings and dead-letter routes. */
 import type { JSX } from 'preact'
-import { historyQuery } from '../../parts/chart/history.ts'
-import { rangeOf } from '../../parts/chart/range.tsx'
-import { FormLink, openForm } from '../../parts/form/panel.tsx'
-import { ObjectLink, State } from '../../parts/name.tsx'
-import { LoadState } from '../../parts/notice.tsx'
+import { historyQuery, rangeOf } from '../../parts/chart/history.tsx'
+import { Facts, Section } from '../../parts/facts.tsx'
+import { FormLink, openForm } from '../../parts/form/form.tsx'
+import { Name, ObjectLink, State } from '../../parts/name.tsx'
+import { Loading, LoadState } from '../../parts/notice.tsx'
 import { openTab, PageHead, Tabs } from '../../parts/page-head.tsx'
 import { apiPath, withQuery } from '../../state/api.ts'
-import { type ObjectName, type Queue, UNKNOWN_RATES } from '../../state/api-types.ts'
+import { type Binding, type ObjectName, type Queue, UNKNOWN_RATES } from '../../state/api-types.ts'
 import { useLive } from '../../state/live.ts'
 import { type Permissions, usePermissions } from '../../state/permissions.ts'
 import { useStorageQueue } from '../../state/storage-queue.ts'
-import { hashOf } from '../../text/address.ts'
-import { countText } from '../../text/amounts.ts'
+import { exchangePart, hashOf } from '../../text/address.ts'
+import { bytesText, countText } from '../../text/amounts.ts'
 import { parseStorageQueue, type StorageQueue } from '../../text/storage-queue-name.ts'
-import { BindForm } from '../exchanges/bind-form.tsx'
+import { durationText } from '../../text/times.ts'
+import { BindForm, BindingTable } from '../exchanges/bindings.tsx'
 import { PublishForm } from '../exchanges/publish-form.tsx'
 import { QueueDiagnosis } from '../findings/findings.tsx'
 import { MessagesTab } from '../messages/messages-tab.tsx'
 import { HttpClients, QueueClients } from './clients/queue-clients.tsx'
-import { DroppedTab, keepsDropped } from './dropped-tab.tsx'
-import { ChangeForm } from './in-place/change-form.tsx'
-import { RetryForm } from './in-place/retry-form.tsx'
-import { Spreading } from './in-place/spread-form.tsx'
+import { ChangeForm, RetryForm, Spreading } from './in-place/change-forms.tsx'
+import { numberSetting, textSetting } from './in-place/queue-settings.ts'
+import { Features } from './queue-columns.tsx'
 import { confirmDelete, confirmPurge } from './queue-confirmations.ts'
-import { Features } from './queue-features.tsx'
-import { QueueRoutes } from './queue-routes.tsx'
 import { QueueState } from './queue-state.tsx'
 
 const TABS = [
@@ -142,5 +141,95 @@ function StorageQueueNote({ vhost, storage }: { readonly vhost: string; readonly
       This queue stores the {contents} of {noun}{' '}
       <ObjectLink to={hashOf([`${noun}s`, vhost, storage.owner])} name={storage.owner} />.
     </p>
+  )
+}
+
+/** Messages retained earlier may still exist when this is false. */
+function keepsDropped(queue: Queue): boolean {
+  return (numberSetting(queue, 'retain-dropped') ?? numberSetting(queue, 'retain-dropped-bytes')) !== undefined
+}
+
+interface DroppedProps {
+  readonly queue: Queue
+  /** The storage queue; see `useStorageQueue`. */
+  readonly kept: Queue | null | undefined
+}
+
+function DroppedTab({ queue, kept }: DroppedProps): JSX.Element {
+  if (kept === undefined) return <Loading />
+  return (
+    <>
+      <p class="lead quiet">{ruleText(queue)}</p>
+      {kept === null ? <div class="empty">No dropped messages.</div> : <MessagesTab queue={kept} />}
+    </>
+  )
+}
+
+function ruleText(queue: Queue): string {
+  if (!keepsDropped(queue)) return 'Newly dropped messages are not retained. Set retain-dropped to retain them.'
+  if (textSetting(queue, 'dead-letter-exchange') !== undefined)
+    return 'Newly dropped messages are not retained, because they go to the dead letter exchange.'
+  if (queue.durable === false) return 'A transient queue does not retain dropped messages.'
+  const [ms, bytes] = [numberSetting(queue, 'retain-dropped'), numberSetting(queue, 'retain-dropped-bytes')]
+  const bounds = [
+    ...(ms === undefined ? [] : [`for ${durationText(ms)}`]),
+    ...(bytes === undefined ? [] : [`up to ${bytesText(bytes)}`]),
+  ]
+  return `Expired, overflowed and rejected messages are retained ${bounds.join(', ')}.`
+}
+
+function QueueRoutes({ queue, mayUnbind }: { readonly queue: Queue; readonly mayUnbind: boolean }): JSX.Element {
+  const { vhost, name } = queue
+  const bindings = useLive<readonly Binding[]>(apiPath('queues', vhost, name, 'bindings'))
+  return (
+    <div class="columns">
+      <Section title="Bindings to this queue">
+        <BindingTable live={bindings} end="source" mayUnbind={mayUnbind} />
+      </Section>
+      <div>
+        <Section title="Dead-lettering">
+          <DeadLetters queue={queue} />
+        </Section>
+        <Section title="Dead-letter sources">
+          <DeadLetterSources queue={queue} />
+        </Section>
+      </div>
+    </div>
+  )
+}
+
+function DeadLetters({ queue }: { readonly queue: Queue }): JSX.Element {
+  const { vhost } = queue
+  const exchange = textSetting(queue, 'dead-letter-exchange')
+  const key = textSetting(queue, 'dead-letter-routing-key')
+  if (exchange === undefined)
+    return (
+      <p class="quiet">
+        Expired, rejected and overflowed messages are{' '}
+        {keepsDropped(queue) ? 'retained in the “Dropped” tab' : 'deleted'}, because the queue has no dead letter
+        exchange.
+      </p>
+    )
+  return (
+    <Facts
+      facts={[
+        ['Exchange', <ObjectLink key="x" to={hashOf(['exchanges', vhost, exchangePart(exchange)])} name={exchange} />],
+        ['Routing key', typeof key === 'string' ? <Name key="k" text={key} /> : 'original routing key'],
+      ]}
+    />
+  )
+}
+
+function DeadLetterSources({ queue: { vhost, name } }: { readonly queue: Queue }): JSX.Element {
+  const sources = useLive<readonly string[]>(apiPath('queues', vhost, name, 'dead-letter-sources'), false).value
+  if (sources === undefined || sources.length === 0) return <p class="quiet">{sources === undefined ? '' : 'None.'}</p>
+  return (
+    <ul class="names">
+      {sources.map((source) => (
+        <li key={source}>
+          <ObjectLink to={hashOf(['queues', vhost, source])} name={source} />
+        </li>
+      ))}
+    </ul>
   )
 }

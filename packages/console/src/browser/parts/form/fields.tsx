@@ -1,6 +1,8 @@
 /** Controlled form fields with a label and help text. */
 import type { ComponentChildren, JSX } from 'preact'
 import { useId } from 'preact/hooks'
+import { apiPath, withQuery } from '../../state/api.ts'
+import { useLive } from '../../state/live.ts'
 
 interface FieldProps {
   readonly label: string
@@ -135,4 +137,16 @@ export function CheckField({ label, apiKey, help, value, onChange }: CheckProps)
       </div>
     </div>
   )
+}
+
+const OFFERED_MAX = 100
+
+/** Suggests existing queue or exchange names for a form field. */
+export function useKnownNames(what: 'queues' | 'exchanges', vhost: string, typed: string): readonly string[] {
+  const query = { page: 1, page_size: OFFERED_MAX, columns: 'name', name: typed }
+  const found = useLive<{ readonly items: readonly { readonly name: string }[] }>(
+    withQuery(apiPath(what, vhost), query),
+    false,
+  )
+  return (found.value?.items ?? []).map(({ name }) => name).filter((name) => name !== '')
 }

@@ -10,7 +10,7 @@ export interface Selection {
   readonly page: number
 }
 
-export const PAGE_SIZE = 100
+const PAGE_SIZE = 100
 /** Larger tables take too long to re-render. */
 export const ROWS_MAX = 200
 
@@ -24,7 +24,7 @@ export function selectionOf(query: Readonly<Record<string, string>>, preset = ''
 }
 
 /** Returns the pattern between the slashes, or undefined for a plain substring. */
-export function patternOf(name: string): string | undefined {
+function patternOf(name: string): string | undefined {
   return /^\/(.+)\/$/.exec(name)?.[1]
 }
 

@@ -4,7 +4,7 @@ import type { JSX } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import { countText } from '../../text/amounts.ts'
 import { shown } from '../name.tsx'
-import type { Column } from './column.ts'
+import type { Column } from './column.tsx'
 import { ROWS_MAX } from './selection.ts'
 
 export interface TableProps<Row> {
@@ -132,7 +132,7 @@ function orderOf<Row>(column: Column<Row>, sort: string): 'ascending' | 'descend
 }
 
 /** The first click sorts numbers in descending order and text in ascending order. */
-export function nextSort<Row>({ sort: field = '', isNumber }: Column<Row>, sort: string): string {
+function nextSort<Row>({ sort: field = '', isNumber }: Column<Row>, sort: string): string {
   const [first, second] = isNumber === true ? [`-${field}`, field] : [field, `-${field}`]
   return sort === first ? second : first
 }

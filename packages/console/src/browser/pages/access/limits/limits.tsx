@@ -1,12 +1,22 @@
-/** Shows and edits the limits of one vhost or user. */
+/** The limits of one vhost or user, and the page of all configured limits, highest usage first. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { Meter } from '../../../parts/facts.tsx'
-import { Loading, Notice } from '../../../parts/notice.tsx'
+import { ChoiceField, TextField } from '../../../parts/form/fields.tsx'
+import { closeForm, Form, FormLink, openForm, Panel } from '../../../parts/form/form.tsx'
+import type { Column } from '../../../parts/list/column.tsx'
+import { Table } from '../../../parts/list/table.tsx'
+import { Name, ObjectLink } from '../../../parts/name.tsx'
+import { Loading, LoadState, Notice } from '../../../parts/notice.tsx'
 import { apiPath, callApi, reasonOf } from '../../../state/api.ts'
+import type { UserRecord } from '../../../state/api-types.ts'
+import { vhosts } from '../../../state/cluster.ts'
 import { refreshAll, useLive } from '../../../state/live.ts'
 import { isAdministrator } from '../../../state/session.ts'
+import { hashOf } from '../../../text/address.ts'
+import { counted } from '../../../text/amounts.ts'
 import {
+  fullness,
   type KnownLimit,
   LIMITS,
   type LimitUsage,
@@ -107,4 +117,122 @@ export function LimitMeter({
       </span>
     )
   return <Meter used={usage.used[name]} limit={limitIn(usage.limits, name)} text={usageText(known, usage)} />
+}
+
+/** Keeps the table quick to render. */
+const SHOWN_MAX = 200
+
+interface SetLimit {
+  readonly kind: OwnerKind
+  readonly name: string
+  readonly known: KnownLimit
+  readonly usage: LimitUsage
+}
+
+const COLUMNS: readonly Column<SetLimit>[] = [
+  {
+    id: 'name',
+    title: 'Scope',
+    isHead: true,
+    cell: ({ kind, name }) =>
+      isAdministrator.value ? <ObjectLink to={hashOf([`${kind}s`, name])} name={name} /> : <Name text={name} />,
+  },
+  { id: 'kind', title: 'Kind', cell: ({ kind }) => kind },
+  { id: 'limit', title: 'Limit', isMain: true, cell: ({ known }) => known.title },
+  {
+    id: 'used',
+    title: 'Used',
+    isMain: true,
+    cell: ({ known, usage }) => <LimitMeter known={known} usage={usage} />,
+  },
+]
+
+export function LimitsPage(): JSX.Element {
+  const vhosts = useLive<readonly LimitUsage[]>('api/limits/vhosts')
+  const users = useLive<readonly LimitUsage[]>(isAdministrator.value ? 'api/limits/users' : undefined)
+  const isKnown = vhosts.value !== undefined && (users.value !== undefined || !isAdministrator.value)
+  const rows = [...limitsOf('vhost', vhosts.value), ...limitsOf('user', users.value)].sort(
+    (one, other) => fullness(other.known, other.usage) - fullness(one.known, one.usage),
+  )
+  return (
+    <>
+      <header class="page-head">
+        <h1>Limits {isKnown ? <span class="quiet">{counted(rows.length, 'limit')}</span> : null}</h1>
+        <div class="actions">{isAdministrator.value ? <FormLink form="add">Set a limit</FormLink> : null}</div>
+      </header>
+      <LoadState value={isKnown ? rows : undefined} error={vhosts.error} what="limits" />
+      {!isKnown ? null : rows.length === 0 ? (
+        <div class="empty">
+          <p>No limits are set for any vhost{isAdministrator.value ? ' or user' : ''}.</p>
+        </div>
+      ) : (
+        <div class="listed">
+          <Table
+            label="Limits"
+            columns={COLUMNS}
+            rows={rows.slice(0, SHOWN_MAX)}
+            keyOf={({ kind, name, known }) => JSON.stringify([kind, name, known.name])}
+          />
+        </div>
+      )}
+      {rows.length > SHOWN_MAX ? <p class="quiet">Showing the {SHOWN_MAX} limits with the highest usage.</p> : null}
+      {openForm() === 'add' && isAdministrator.value ? <LimitForm /> : null}
+    </>
+  )
+}
+
+function limitsOf(kind: OwnerKind, usages: readonly LimitUsage[] = []): readonly SetLimit[] {
+  return usages.flatMap((usage) =>
+    LIMITS.filter(({ name }) => limitIn(usage.limits, name) !== undefined).map((known) => ({
+      kind,
+      name: usage[kind] ?? '',
+      known,
+      usage,
+    })),
+  )
+}
+
+const KINDS = [
+  ['vhost', 'Virtual host'],
+  ['user', 'User'],
+] as const
+
+function LimitForm(): JSX.Element {
+  const users = useLive<readonly UserRecord[]>('api/users?columns=name', false).value ?? []
+  const [kind, setKind] = useState<OwnerKind>('vhost')
+  const [name, setName] = useState('')
+  const [limit, setLimit] = useState('max-connections')
+  const [text, setText] = useState('')
+  const known = LIMITS.filter(({ of }) => of.includes(kind))
+  const chosen = known.find((one) => one.name === limit) ?? known[0]
+  const value = chosen === undefined ? undefined : parseLimit(chosen, text)
+  const wanted = chosen?.isBytes === true ? 'a size such as “64 MiB”, or a number of bytes' : 'a whole number'
+  return (
+    <Panel title="Set a limit">
+      <Form
+        action="Set limit"
+        request={{ method: 'PUT', path: apiPath(`${kind}-limits`, name, chosen?.name ?? ''), body: { value } }}
+        problem={value === undefined ? `The maximum must be ${wanted}.` : undefined}
+        onDone={closeForm}
+      >
+        <ChoiceField label="Scope" value={kind} values={KINDS} onChange={setKind} />
+        <TextField
+          label="Name"
+          value={name}
+          onChange={setName}
+          known={kind === 'vhost' ? vhosts.value : users.map((user) => user.name)}
+          isRequired
+        />
+        <ChoiceField
+          label="Limit"
+          apiKey={chosen?.name}
+          help={chosen?.help}
+          value={chosen?.name ?? ''}
+          values={known.map((one) => [one.name, one.title] as const)}
+          onChange={setLimit}
+        />
+        <TextField label="Maximum" help={wanted} value={text} onChange={setText} isRequired />
+      </Form>
+    </Panel>
+  )
 }

@@ -1,8 +1,8 @@
 /** Tables of permissions and topic permissions. */
 import type { JSX } from 'preact'
 import { confirmAction } from '../../../parts/confirmation.tsx'
-import { formHref } from '../../../parts/form/panel.tsx'
-import type { Column } from '../../../parts/list/column.ts'
+import { formHref } from '../../../parts/form/form.tsx'
+import type { Column } from '../../../parts/list/column.tsx'
 import { Table } from '../../../parts/list/table.tsx'
 import { Code, Name, ObjectLink } from '../../../parts/name.tsx'
 import { apiPath, callApi } from '../../../state/api.ts'
@@ -12,7 +12,7 @@ import { hashOf } from '../../../text/address.ts'
 /** The first column: users on a vhost's page, vhosts on a user's page. */
 type End = 'user' | 'vhost'
 
-export function patternText(pattern: string): JSX.Element {
+function patternText(pattern: string): JSX.Element {
   if (pattern === '.*') return <span>all</span>
   if (pattern === '' || pattern === '^$') return <span class="quiet">none</span>
   return <Code text={pattern} />

@@ -1,7 +1,6 @@
 /** The permission matrix, with one row per user and one column per vhost. */
 import type { JSX } from 'preact'
-import type { Column } from '../../../parts/list/column.ts'
-import { textColumn } from '../../../parts/list/common-columns.tsx'
+import { type Column, textColumn } from '../../../parts/list/column.tsx'
 import { ListPage } from '../../../parts/list/list-page.tsx'
 import { Code, ObjectLink, Tag } from '../../../parts/name.tsx'
 import type { Permission, UserRecord } from '../../../state/api-types.ts'

@@ -1,7 +1,13 @@
+/** Lists, removes and adds the bindings of a queue or exchange. */
 import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
 import { confirmAction } from '../../parts/confirmation.tsx'
 import { Arguments } from '../../parts/facts.tsx'
-import type { Column } from '../../parts/list/column.ts'
+import { ArgumentEditor } from '../../parts/form/argument-editor.tsx'
+import { type ArgumentRow, argumentTable } from '../../parts/form/argument-values.ts'
+import { ChoiceField, TextField, useKnownNames } from '../../parts/form/fields.tsx'
+import { closeForm, Form, Panel } from '../../parts/form/form.tsx'
+import type { Column } from '../../parts/list/column.tsx'
 import { Table } from '../../parts/list/table.tsx'
 import { Name, ObjectLink } from '../../parts/name.tsx'
 import { Failure, Loading } from '../../parts/notice.tsx'
@@ -50,7 +56,7 @@ export function BindingTable({ live, end, mayUnbind }: BindingTableProps): JSX.E
   return <Table label="Bindings" columns={columns} rows={bindings} keyOf={bindingKey} />
 }
 
-export function bindingKey({ source, destination, destination_type: type, properties_key: key }: Binding): string {
+function bindingKey({ source, destination, destination_type: type, properties_key: key }: Binding): string {
   return JSON.stringify([source, type, destination, key])
 }
 
@@ -94,3 +100,66 @@ function confirmUnbind({
     ],
   })
 }
+
+interface BindProps {
+  readonly vhost: string
+  /** Exactly one of `from` and `toQueue` is set. */
+  readonly from?: string
+  readonly toQueue?: string
+}
+
+type Kind = 'queue' | 'exchange'
+
+/** The current page supplies one end of the binding. */
+export function BindForm({ vhost, from, toQueue }: BindProps): JSX.Element {
+  const [other, setOther] = useState('')
+  const [kind, setKind] = useState<Kind>('queue')
+  const [key, setKey] = useState('')
+  const [rows, setRows] = useState<readonly ArgumentRow[]>([])
+  const list = from === undefined || kind === 'exchange' ? 'exchanges' : 'queues'
+  const known = useKnownNames(list, vhost, other)
+  const table = argumentTable(rows)
+  const [source, target] = from === undefined ? [other, toQueue ?? ''] : [from, other]
+  const request = {
+    method: 'POST' as const,
+    path: apiPath('bindings', vhost, 'e', source, toQueue !== undefined || kind === 'queue' ? 'q' : 'e', target),
+    body: { routing_key: key, arguments: table.ok ? table.table : {} },
+  }
+  return (
+    <Panel title={from === undefined ? `Bind ${toQueue}` : `Bind to ${from}`}>
+      <Form action="Bind" request={request} problem={table.ok ? undefined : table.problem} onDone={closeForm}>
+        {from === undefined ? (
+          <TextField label="From exchange" value={other} onChange={setOther} known={known} isRequired />
+        ) : (
+          <>
+            <ChoiceField label="Destination type" value={kind} values={KINDS} onChange={setKind} />
+            <TextField label="Name" value={other} onChange={setOther} known={known} isRequired />
+          </>
+        )}
+        <TextField
+          label="Routing key"
+          apiKey="routing_key"
+          help="For a topic exchange, * matches one word and # matches zero or more words."
+          value={key}
+          onChange={setKey}
+        />
+        <ArgumentEditor legend="Arguments" known={HEADERS} rows={rows} onChange={setRows} />
+      </Form>
+    </Panel>
+  )
+}
+
+const KINDS = [
+  ['queue', 'Queue'],
+  ['exchange', 'Exchange'],
+] as const
+
+const HEADERS = [
+  {
+    name: 'x-match',
+    title: 'Header match mode',
+    kind: 'text' as const,
+    choices: ['all', 'any'],
+    help: 'For a headers exchange. The other arguments are the headers to match.',
+  },
+]

@@ -1,11 +1,13 @@
-/** Converts the API's samples to chart series. */
-
+/** Chooses the time range of the charts, and converts the API's samples to chart series. */
+import type { JSX } from 'preact'
+import { address } from '../../state/address-bar.ts'
 import type { Counted, Rate } from '../../state/api-types.ts'
 import { durationText } from '../../text/times.ts'
+import { AddressChoice } from '../page-head.tsx'
 import { type Point, ratesOf, type Series } from './scale.ts'
 
 /** In seconds, shortest first. The steps match the resolution that the node keeps. */
-export const RANGES = {
+const RANGES = {
   minute: { age: 60, step: 5 },
   'ten minutes': { age: 600, step: 5 },
   hour: { age: 3_600, step: 60 },
@@ -33,7 +35,7 @@ export function pointsOf(details: Rate | number | undefined): readonly Point[] {
   return samples.map(({ sample, timestamp }) => ({ atMs: timestamp, value: sample })).reverse()
 }
 
-export const LENGTHS: readonly (readonly [field: string, name: string, colour: number])[] = [
+const LENGTHS: readonly (readonly [field: string, name: string, colour: number])[] = [
   ['messages', 'total', 1],
   ['messages_ready', 'ready', 2],
   ['messages_unacknowledged', 'unacknowledged', 3],
@@ -51,4 +53,20 @@ export function rateSeries(counted: Counted | undefined, lines: readonly RateLin
     colour,
     points: ratesOf(pointsOf(counted?.[`${field}_details`])),
   }))
+}
+
+const PRESET = 'ten minutes'
+
+function rangesUpTo(longest: RangeName): readonly RangeName[] {
+  return (Object.keys(RANGES) as RangeName[]).filter((name) => RANGES[name].age <= RANGES[longest].age)
+}
+
+/** The time range in the URL. `longest` is how much history the node keeps for the page's object. */
+export function rangeOf(longest: RangeName = PRESET): RangeName {
+  return rangesUpTo(longest).find((name) => name === address.value.query['range']) ?? PRESET
+}
+
+export function RangeChoice({ longest = PRESET }: { readonly longest?: RangeName }): JSX.Element {
+  const values = rangesUpTo(longest).map((name) => [name, `last ${name}`] as const)
+  return <AddressChoice name="range" label="Time range" preset={PRESET} values={values} />
 }
