@@ -24,6 +24,7 @@ import { PoliciesPage, PolicyPage } from './pages/policies/policies-page.tsx'
 import { QueuePage } from './pages/queues/queue-page.tsx'
 import { QueuesPage } from './pages/queues/queues-page.tsx'
 import { Notice } from './parts/notice.tsx'
+import type { ObjectName } from './state/api-types.ts'
 
 export interface Shown {
   readonly title: string
@@ -36,45 +37,32 @@ const page =
   (title: string, Content: () => JSX.Element): Open =>
   () => ({ title, content: <Content /> })
 
+const namedPage =
+  (Content: (props: { readonly name: string }) => JSX.Element): Open =>
+  ([name = '']) => ({ title: name, content: <Content name={name} /> })
+
+const pageInVhost =
+  (Content: (props: ObjectName) => JSX.Element): Open =>
+  ([vhost = '', name = '']) => ({ title: name, content: <Content vhost={vhost} name={name} /> })
+
 /** RabbitMQ has separate URLs for shovel status and shovel definitions. */
 const SHOVELS: Readonly<Record<number, Open>> = {
   0: page('Shovels', ShovelsPage),
-  2: ([vhost = '', name = '']) => ({ title: name, content: <ShovelPage vhost={vhost} name={name} /> }),
+  2: pageInVhost(ShovelPage),
 }
 
 /** Keyed by the first path segment, then by the number of remaining segments. */
 const PAGES: Readonly<Record<string, Readonly<Record<number, Open>>>> = {
   '': { 0: page('Overview', OverviewPage) },
-  queues: {
-    0: page('Queues', QueuesPage),
-    2: ([vhost = '', name = '']) => ({ title: name, content: <QueuePage vhost={vhost} name={name} /> }),
-  },
-  exchanges: {
-    0: page('Exchanges', ExchangesPage),
-    2: ([vhost = '', name = '']) => ({ title: name, content: <ExchangePage vhost={vhost} name={name} /> }),
-  },
-  connections: {
-    0: page('Connections', ConnectionsPage),
-    1: ([name = '']) => ({ title: name, content: <ConnectionPage name={name} /> }),
-  },
+  queues: { 0: page('Queues', QueuesPage), 2: pageInVhost(QueuePage) },
+  exchanges: { 0: page('Exchanges', ExchangesPage), 2: pageInVhost(ExchangePage) },
+  connections: { 0: page('Connections', ConnectionsPage), 1: namedPage(ConnectionPage) },
   applications: { 0: page('Applications', ApplicationsPage) },
-  channels: {
-    0: page('Channels', ChannelsPage),
-    1: ([name = '']) => ({ title: name, content: <ChannelPage name={name} /> }),
-  },
-  policies: {
-    0: page('Policies', PoliciesPage),
-    2: ([vhost = '', name = '']) => ({ title: name, content: <PolicyPage vhost={vhost} name={name} /> }),
-  },
-  users: {
-    0: page('Users', UsersPage),
-    1: ([name = '']) => ({ title: name, content: <UserPage name={name} /> }),
-  },
+  channels: { 0: page('Channels', ChannelsPage), 1: namedPage(ChannelPage) },
+  policies: { 0: page('Policies', PoliciesPage), 2: pageInVhost(PolicyPage) },
+  users: { 0: page('Users', UsersPage), 1: namedPage(UserPage) },
   rights: { 0: page('Permissions', PermissionsPage) },
-  vhosts: {
-    0: page('Virtual hosts', VhostsPage),
-    1: ([name = '']) => ({ title: name, content: <VhostPage name={name} /> }),
-  },
+  vhosts: { 0: page('Virtual hosts', VhostsPage), 1: namedPage(VhostPage) },
   limits: { 0: page('Limits', LimitsPage) },
   jobs: { 0: page('Jobs', JobsPage) },
   definitions: { 0: page('Definitions', DefinitionsPage) },
@@ -87,10 +75,7 @@ const PAGES: Readonly<Record<string, Readonly<Record<number, Open>>>> = {
   consumers: { 0: page('Consumers', ConsumersPage) },
   cluster: { 0: page('Cluster', ClusterPage) },
   'cluster-name': { 0: page('Cluster', ClusterPage) },
-  nodes: {
-    0: page('Cluster', ClusterPage),
-    1: ([name = '']) => ({ title: name, content: <NodePage name={name} /> }),
-  },
+  nodes: { 0: page('Cluster', ClusterPage), 1: namedPage(NodePage) },
 }
 
 /** Maps RabbitMQ's process, ETS table and stream pages to the node or connection pages. */

@@ -3,6 +3,7 @@ import { computed, type Signal, signal } from '@preact/signals'
 import type { Finding } from '@warren/operations/types'
 import type { ComponentChildren, JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
+import { Options } from '../parts/choice.tsx'
 import { ConfirmationDialog } from '../parts/confirmation.tsx'
 import { Icon } from '../parts/icon.tsx'
 import { Name } from '../parts/name.tsx'
@@ -268,11 +269,7 @@ function Choice<Value extends string>({ title, choice, values, word }: ChoicePro
           choice.value = values.find((one) => one === value) ?? choice.value
         }}
       >
-        {values.map((value) => (
-          <option key={value} value={value}>
-            {word(value)}
-          </option>
-        ))}
+        <Options values={values.map((value) => [value, word(value)])} />
       </select>
     </label>
   )

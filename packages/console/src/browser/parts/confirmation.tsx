@@ -3,7 +3,7 @@
 import { signal } from '@preact/signals'
 import type { JSX } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { reasonOf } from '../state/api.ts'
+import { callApi, reasonOf } from '../state/api.ts'
 import { clusterName } from '../state/cluster.ts'
 import { refreshAll } from '../state/live.ts'
 import { visibleText } from '../text/visible-text.ts'
@@ -41,6 +41,10 @@ export const reason = signal('')
 export function confirmAction(asked: Confirmation): void {
   reason.value = ''
   confirmation.value = asked
+}
+
+export function deleteStep(name: string, path: string): Step {
+  return { name, run: () => callApi(path, { method: 'DELETE' }) }
 }
 
 export function ConfirmationDialog(): JSX.Element | null {

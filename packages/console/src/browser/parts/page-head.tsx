@@ -1,6 +1,6 @@
 /** The header and tabs of an object's page. */
 import type { ComponentChildren, JSX } from 'preact'
-import { address, changeQuery } from '../state/address-bar.ts'
+import { address } from '../state/address-bar.ts'
 import { hashOf } from '../text/address.ts'
 import { Name } from './name.tsx'
 
@@ -54,35 +54,4 @@ export function Tabs({ tabs }: TabsProps): JSX.Element {
 export function openTab(tabs: TabsProps['tabs']): string {
   const asked = address.value.query['tab']
   return tabs.find(({ id }) => id === asked)?.id ?? tabs[0]?.id ?? ''
-}
-
-/** A select whose value is stored in a query parameter. */
-export function AddressChoice({
-  name,
-  label,
-  values,
-  preset,
-}: {
-  name: string
-  label: string
-  values: readonly (readonly [string, string])[]
-  preset: string
-}) {
-  return (
-    <label class="choice">
-      <span class="unseen">{label}</span>
-      <select
-        value={values.find(([value]) => value === address.value.query[name])?.[0] ?? preset}
-        onChange={({ currentTarget: { value } }) =>
-          changeQuery({ [name]: value === preset ? undefined : value, page: undefined }, true)
-        }
-      >
-        {values.map(([value, text]) => (
-          <option key={value} value={value}>
-            {text}
-          </option>
-        ))}
-      </select>
-    </label>
-  )
 }

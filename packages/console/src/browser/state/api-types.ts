@@ -67,7 +67,6 @@ export interface Consumer {
   readonly messages_unacknowledged?: number | null
   readonly queue?: ObjectName
   readonly channel_details?: { readonly name?: string; readonly connection_name?: string; readonly user?: string }
-  readonly arguments?: Table
   /** Absent in a queue's `consumer_details` and on older nodes. */
   readonly message_stats?: Counted
 }
@@ -134,7 +133,6 @@ export interface Application {
 
 export interface Channel {
   readonly name: string
-  readonly number?: number
   readonly node?: string
   readonly vhost?: string
   readonly user?: string
@@ -164,7 +162,6 @@ export interface Node {
   readonly type?: string
   readonly running?: boolean
   readonly being_drained?: boolean
-  readonly partitions?: readonly string[]
   readonly uptime?: number
   readonly os_pid?: string
   readonly processors?: number
@@ -188,11 +185,9 @@ export interface Node {
 }
 
 export interface Overview {
-  readonly cluster_name: string
   readonly product_version?: string
   readonly rabbitmq_version?: string
   readonly erlang_full_version?: string
-  readonly node?: string
   readonly object_totals?: Readonly<Record<string, number>>
   readonly queue_totals?: Counted
   readonly message_stats?: Counted
@@ -226,7 +221,6 @@ export interface UserRecord {
   readonly name: string
   readonly tags: readonly string[]
   readonly password_hash?: string
-  readonly limits?: Readonly<Record<string, number>>
   /** Unix time in milliseconds, or null without a login since the nodes started. */
   readonly last_login?: number | null
 }
@@ -239,12 +233,8 @@ export interface Permission {
   readonly read: string
 }
 
-export interface TopicPermission {
-  readonly user: string
-  readonly vhost: string
+export interface TopicPermission extends Omit<Permission, 'configure'> {
   readonly exchange: string
-  readonly write: string
-  readonly read: string
 }
 
 export interface Vhost {

@@ -8,8 +8,13 @@ const OWN = new URL(import.meta.url).pathname.split('/').at(-1) ?? ''
 export function noticeVersion(serving: string | null): void {
   if (serving === null || serving === OWN || isBusy()) return
   // Reload once per version, or a mixed-version cluster behind a load balancer would cause a reload loop.
-  if (read() === serving) return
-  if (write(serving)) location.reload()
+  try {
+    if (sessionStorage.getItem(RELOADED_FOR) === serving) return
+    sessionStorage.setItem(RELOADED_FOR, serving)
+  } catch {
+    return // The browser blocks storage, so reloading could loop.
+  }
+  location.reload()
 }
 
 /** Resets the marker that limits reloads when the script is missing (see `MISSING_SCRIPT` in index.ts). */
@@ -23,22 +28,4 @@ export function hasStarted(): void {
 
 function isBusy(): boolean {
   return document.querySelector('aside form, dialog[open], input:focus, textarea:focus') !== null
-}
-
-function read(): string | null {
-  try {
-    return sessionStorage.getItem(RELOADED_FOR)
-  } catch {
-    return null
-  }
-}
-
-/** Returns false if storage is blocked, in which case reloading could loop. */
-function write(version: string): boolean {
-  try {
-    sessionStorage.setItem(RELOADED_FOR, version)
-    return true
-  } catch {
-    return false
-  }
 }

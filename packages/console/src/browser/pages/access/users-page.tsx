@@ -3,7 +3,7 @@
 import type { PermissionAnswer } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { confirmAction } from '../../parts/confirmation.tsx'
+import { confirmAction, deleteStep } from '../../parts/confirmation.tsx'
 import { Section } from '../../parts/facts.tsx'
 import { CheckField, ChoiceField, TextField } from '../../parts/form/fields.tsx'
 import { closeForm, Form, FormLink, openForm, Panel, replaceWarning } from '../../parts/form/form.tsx'
@@ -199,7 +199,7 @@ async function confirmDelete(name: string): Promise<void> {
     ],
     typed: connections.length > 0 ? name : undefined,
     button: 'Delete user',
-    steps: [{ name, run: () => callApi(apiPath('users', name), { method: 'DELETE' }) }],
+    steps: [deleteStep(name, apiPath('users', name))],
     onSuccess: () => go(hashOf(['users'])),
   })
 }

@@ -2,10 +2,10 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { Count, PerSecond } from '../../parts/amount.tsx'
-import { confirmAction } from '../../parts/confirmation.tsx'
+import { confirmAction, deleteStep } from '../../parts/confirmation.tsx'
 import { Facts, Section, Stats } from '../../parts/facts.tsx'
 import { CheckField, ChoiceField, TextField } from '../../parts/form/fields.tsx'
-import { closeForm, Form, FormLink, openForm, Panel, replaceWarning } from '../../parts/form/form.tsx'
+import { Form, FormLink, openForm, Panel, replaceWarning } from '../../parts/form/form.tsx'
 import { type Column, countColumn, rateColumn, textColumn } from '../../parts/list/column.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
 import { Name, ObjectLink, State } from '../../parts/name.tsx'
@@ -130,7 +130,6 @@ function VhostForm({ vhost }: { readonly vhost: Vhost | undefined }): JSX.Elemen
             ? []
             : [ctlWords(isTraced ? 'trace_on' : 'trace_off', [], { vhost: name })]
         }
-        onDone={closeForm}
       >
         {vhost === undefined ? (
           <TextField
@@ -257,7 +256,7 @@ async function confirmDelete(name: string): Promise<void> {
     ],
     typed: name,
     button: 'Delete vhost',
-    steps: [{ name, run: () => callApi(apiPath('vhosts', name), { method: 'DELETE' }) }],
+    steps: [deleteStep(name, apiPath('vhosts', name))],
     onSuccess: () => go(hashOf(['vhosts'])),
   })
 }

@@ -1,12 +1,12 @@
 /** Connections grouped by application: the client-provided name without its instance number. */
 
 import type { JSX } from 'preact'
-import { VhostChoice, vhostPath } from '../../parts/form/vhost-choice.tsx'
+import { belowVhostPath, VhostChoice, vhostPath } from '../../parts/form/vhost-choice.tsx'
 import { type Column, countColumn, textColumn, trafficColumn } from '../../parts/list/column.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
 import { Name, ObjectLink, Tag } from '../../parts/name.tsx'
 import { address } from '../../state/address-bar.ts'
-import { apiPath, callApi, withQuery } from '../../state/api.ts'
+import { callApi, withQuery } from '../../state/api.ts'
 import type { Application, Connection, Page } from '../../state/api-types.ts'
 import { hashOf } from '../../text/address.ts'
 import { countText } from '../../text/amounts.ts'
@@ -90,10 +90,8 @@ const ALL: readonly Column<Application>[] = [
 ]
 
 async function closeAll({ name, user: of }: Named): Promise<void> {
-  const { vhost } = address.value.query
-  const path = vhost === undefined ? apiPath('connections') : apiPath('vhosts', vhost, 'connections')
   const query = { application: name, user: of, page: 1, page_size: CLOSED_MAX, columns: 'name,user_provided_name,user' }
-  const { items } = await callApi<Page<Connection>>(withQuery(path, query))
+  const { items } = await callApi<Page<Connection>>(withQuery(belowVhostPath('connections'), query))
   if (items.length > 0) confirmClose(items, () => undefined)
 }
 

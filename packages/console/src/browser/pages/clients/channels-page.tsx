@@ -2,7 +2,7 @@ import type { JSX } from 'preact'
 import { Chart } from '../../parts/chart/chart.tsx'
 import { historyQuery, RangeChoice, rangeOf, rateSeries } from '../../parts/chart/history.tsx'
 import { Facts, Section } from '../../parts/facts.tsx'
-import { VhostChoice } from '../../parts/form/vhost-choice.tsx'
+import { belowVhostPath, VhostChoice } from '../../parts/form/vhost-choice.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
 import { Table } from '../../parts/list/table.tsx'
 import { ObjectLink, State } from '../../parts/name.tsx'
@@ -16,7 +16,6 @@ import { hashOf } from '../../text/address.ts'
 import { countText, rateText } from '../../text/amounts.ts'
 import { CHANNEL_COLUMNS, channelKey } from './channel-columns.tsx'
 import { confirmClose, mayClose } from './close-connections.ts'
-import { clientsPath } from './connections-page.tsx'
 import { CONSUMER_COLUMNS, consumerKey } from './consumer-columns.tsx'
 
 export function ChannelsPage(): JSX.Element {
@@ -24,7 +23,7 @@ export function ChannelsPage(): JSX.Element {
     <ListPage<Channel>
       noun="channel"
       title="Channels"
-      path={clientsPath('channels')}
+      path={belowVhostPath('channels')}
       isPaged
       columns={CHANNEL_COLUMNS}
       keyOf={channelKey}

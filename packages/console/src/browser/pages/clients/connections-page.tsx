@@ -3,7 +3,7 @@ import type { JSX } from 'preact'
 import { Chart } from '../../parts/chart/chart.tsx'
 import { historyQuery, RangeChoice, rangeOf, rateSeries } from '../../parts/chart/history.tsx'
 import { Arguments, Facts, Section } from '../../parts/facts.tsx'
-import { VhostChoice } from '../../parts/form/vhost-choice.tsx'
+import { belowVhostPath, VhostChoice } from '../../parts/form/vhost-choice.tsx'
 import { Icon } from '../../parts/icon.tsx'
 import {
   type Column,
@@ -21,7 +21,7 @@ import { Name, ObjectLink, State } from '../../parts/name.tsx'
 import { LoadState } from '../../parts/notice.tsx'
 import { PageHead } from '../../parts/page-head.tsx'
 import { At } from '../../parts/time.tsx'
-import { address, changeQuery, go } from '../../state/address-bar.ts'
+import { changeQuery, go } from '../../state/address-bar.ts'
 import { apiPath, withQuery } from '../../state/api.ts'
 import type { Channel, Connection, Counted } from '../../state/api-types.ts'
 import { useLive } from '../../state/live.ts'
@@ -110,19 +110,13 @@ const CONNECTION_COLUMNS: readonly Column<Connection>[] = [
   },
 ]
 
-/** The API path of the connections or channels in the selected vhost, or in all vhosts. */
-export function clientsPath(what: string): string {
-  const vhost = address.value.query['vhost']
-  return vhost === undefined ? apiPath(what) : apiPath('vhosts', vhost, what)
-}
-
 export function ConnectionsPage(): JSX.Element {
   const asked = askedClients()
   return (
     <ListPage<Connection>
       noun="connection"
       title="Connections"
-      path={withQuery(clientsPath('connections'), { ...asked })}
+      path={withQuery(belowVhostPath('connections'), { ...asked })}
       isPaged
       columns={CONNECTION_COLUMNS}
       keyOf={connectionKey}

@@ -6,7 +6,7 @@ import { useState } from 'preact/hooks'
 import { Count } from '../../parts/amount.tsx'
 import { Section } from '../../parts/facts.tsx'
 import { ChoiceField, TextField } from '../../parts/form/fields.tsx'
-import { closeForm, Form, FormLink, openForm, Panel } from '../../parts/form/form.tsx'
+import { Form, FormLink, openForm, Panel } from '../../parts/form/form.tsx'
 import type { Column } from '../../parts/list/column.tsx'
 import { Table } from '../../parts/list/table.tsx'
 import { Name, ObjectLink, State, Tag } from '../../parts/name.tsx'
@@ -35,7 +35,6 @@ function NameForm(): JSX.Element {
         action="Save name"
         request={{ method: 'PUT', path: 'api/cluster-name', body: { name } }}
         ctl={ctlWords('set_cluster_name', [name])}
-        onDone={closeForm}
       >
         <TextField
           label="Name"
@@ -52,12 +51,7 @@ function NameForm(): JSX.Element {
 function RebalanceForm(): JSX.Element {
   return (
     <Panel title="Rebalance queue leaders">
-      <Form
-        action="Rebalance"
-        request={{ method: 'POST', path: 'api/rebalance/queues' }}
-        ctl={['rebalance', 'all']}
-        onDone={closeForm}
-      >
+      <Form action="Rebalance" request={{ method: 'POST', path: 'api/rebalance/queues' }} ctl={['rebalance', 'all']}>
         <p class="quiet">
           Moves the leaders of replicated queues until each node has about the same number. Rebalancing runs in the
           background; the “Leaders” column shows the progress.
@@ -81,7 +75,6 @@ function ColourForm(): JSX.Element {
             : ['set_global_parameter', 'console_colour', JSON.stringify(colour)]
         }
         problem={colour === '' && clusterColour.value === undefined ? 'Choose a colour.' : undefined}
-        onDone={closeForm}
       >
         <ChoiceField
           label="Colour"

@@ -1,17 +1,17 @@
 /** Lists, removes and adds the bindings of a queue or exchange. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { confirmAction } from '../../parts/confirmation.tsx'
+import { confirmAction, deleteStep } from '../../parts/confirmation.tsx'
 import { Arguments } from '../../parts/facts.tsx'
 import { ArgumentEditor } from '../../parts/form/argument-editor.tsx'
 import { type ArgumentRow, argumentTable } from '../../parts/form/argument-values.ts'
 import { ChoiceField, TextField, useKnownNames } from '../../parts/form/fields.tsx'
-import { closeForm, Form, Panel } from '../../parts/form/form.tsx'
+import { Form, Panel } from '../../parts/form/form.tsx'
 import type { Column } from '../../parts/list/column.tsx'
 import { Table } from '../../parts/list/table.tsx'
 import { Name, ObjectLink } from '../../parts/name.tsx'
 import { Failure, Loading } from '../../parts/notice.tsx'
-import { apiPath, callApi } from '../../state/api.ts'
+import { apiPath } from '../../state/api.ts'
 import type { Binding } from '../../state/api-types.ts'
 import type { Live } from '../../state/live.ts'
 import { exchangePart, hashOf } from '../../text/address.ts'
@@ -91,13 +91,7 @@ function confirmUnbind({
     vhost,
     lines: [`Messages with the routing key “${key}” will no longer be routed by this binding`],
     button: 'Unbind',
-    steps: [
-      {
-        name: destination,
-        run: () =>
-          callApi(apiPath('bindings', vhost, 'e', source, kind, destination, properties_key), { method: 'DELETE' }),
-      },
-    ],
+    steps: [deleteStep(destination, apiPath('bindings', vhost, 'e', source, kind, destination, properties_key))],
   })
 }
 
@@ -127,7 +121,7 @@ export function BindForm({ vhost, from, toQueue }: BindProps): JSX.Element {
   }
   return (
     <Panel title={from === undefined ? `Bind ${toQueue}` : `Bind to ${from}`}>
-      <Form action="Bind" request={request} problem={table.ok ? undefined : table.problem} onDone={closeForm}>
+      <Form action="Bind" request={request} problem={table.ok ? undefined : table.problem}>
         {from === undefined ? (
           <TextField label="From exchange" value={other} onChange={setOther} known={known} isRequired />
         ) : (

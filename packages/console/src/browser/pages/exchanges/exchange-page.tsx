@@ -2,7 +2,7 @@
 import type { JSX } from 'preact'
 import { Chart } from '../../parts/chart/chart.tsx'
 import { historyQuery, RangeChoice, rangeOf, rateSeries } from '../../parts/chart/history.tsx'
-import { confirmAction } from '../../parts/confirmation.tsx'
+import { confirmAction, deleteStep } from '../../parts/confirmation.tsx'
 import { Arguments, Facts, Section } from '../../parts/facts.tsx'
 import { FormLink, openForm } from '../../parts/form/form.tsx'
 import { ObjectLink, Tag } from '../../parts/name.tsx'
@@ -78,26 +78,24 @@ export function ExchangePage({ vhost, name }: ObjectName): JSX.Element {
   )
 }
 
-function ExchangeState({
-  exchange,
-  permissions,
-}: {
+interface ExchangeProps {
   readonly exchange: Exchange
   readonly permissions: Permissions
-}): JSX.Element {
-  const { vhost, name } = exchange
+}
+
+function ExchangeState({ exchange, permissions }: ExchangeProps): JSX.Element {
   return (
     <>
       <div class="charts">
         <RangeChoice />
         <Chart title="Messages per second" series={rateSeries(exchange.message_stats, LINES)} text={rateText} />
       </div>
-      {name === '' ? (
+      {exchange.name === '' ? (
         <p class="lead">
           The default exchange routes each message to the queue named by its routing key. You cannot add bindings to it.
         </p>
       ) : (
-        <Bindings vhost={vhost} name={name} permissions={permissions} />
+        <Bindings exchange={exchange} permissions={permissions} />
       )}
       <Section title="Settings">
         <Settings exchange={exchange} />
@@ -127,15 +125,7 @@ function Settings({ exchange }: { readonly exchange: Exchange }): JSX.Element {
   )
 }
 
-function Bindings({
-  vhost,
-  name,
-  permissions,
-}: {
-  readonly vhost: string
-  readonly name: string
-  readonly permissions: Permissions
-}) {
+function Bindings({ exchange: { vhost, name }, permissions }: ExchangeProps): JSX.Element {
   const outgoing = useLive<readonly Binding[]>(apiPath('exchanges', vhost, name, 'bindings', 'source'))
   const incoming = useLive<readonly Binding[]>(apiPath('exchanges', vhost, name, 'bindings', 'destination'))
   return (
@@ -150,9 +140,7 @@ function Bindings({
   )
 }
 
-interface ActionsProps {
-  readonly exchange: Exchange
-  readonly permissions: Permissions
+interface ActionsProps extends ExchangeProps {
   /** The number of messages that the exchange stores. */
   readonly waiting: number
 }
@@ -199,13 +187,7 @@ async function confirmDelete(exchange: Exchange, waiting: number): Promise<void>
     typed: count + waiting > 0 ? name : undefined,
     button: 'Delete exchange',
     steps: [
-      {
-        name,
-        run: () =>
-          callApi(withQuery(apiPath('exchanges', vhost, name), { 'if-unused': count === 0 ? true : undefined }), {
-            method: 'DELETE',
-          }),
-      },
+      deleteStep(name, withQuery(apiPath('exchanges', vhost, name), { 'if-unused': count === 0 ? true : undefined })),
     ],
     onDone: (failed) => {
       if (failed.length === 0) go(hashOf(['exchanges']))

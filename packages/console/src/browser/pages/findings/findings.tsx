@@ -2,7 +2,7 @@
 import type { ActionInput, DamagedRow, ListedFinding as Finding, muteFinding } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { ActionButton } from '../../parts/action-button.tsx'
-import { confirmAction } from '../../parts/confirmation.tsx'
+import { confirmAction, deleteStep } from '../../parts/confirmation.tsx'
 import { Section } from '../../parts/facts.tsx'
 import { vhostPath } from '../../parts/form/vhost-choice.tsx'
 import type { Column } from '../../parts/list/column.tsx'
@@ -10,7 +10,7 @@ import { Table } from '../../parts/list/table.tsx'
 import { Name, ObjectLink } from '../../parts/name.tsx'
 import { Notice } from '../../parts/notice.tsx'
 import { At } from '../../parts/time.tsx'
-import { apiPath, callApi, withQuery } from '../../state/api.ts'
+import { apiPath, withQuery } from '../../state/api.ts'
 import type { ObjectName, Queue } from '../../state/api-types.ts'
 import { useLive } from '../../state/live.ts'
 import { isMonitor, isPolicymaker } from '../../state/session.ts'
@@ -248,7 +248,7 @@ function DamagedMessages({ vhost, name }: ObjectName): JSX.Element | null {
       title: `Clear the damage records of queue ${name}?`,
       lines: [`${count} could not be read from disk. Only the records of the loss will be deleted`],
       button: 'Clear records',
-      steps: [{ name, run: () => callApi(path, { method: 'DELETE' }) }],
+      steps: [deleteStep(name, path)],
     })
   return (
     <Section

@@ -3,7 +3,7 @@ import type { MigratedQueue, MigrationPlan, MigrationProof, MigrationStatus } fr
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { Count, PerSecond } from '../../parts/amount.tsx'
-import { confirmAction } from '../../parts/confirmation.tsx'
+import { confirmAction, deleteStep } from '../../parts/confirmation.tsx'
 import { Section, Stats } from '../../parts/facts.tsx'
 import { TextField } from '../../parts/form/fields.tsx'
 import type { Column } from '../../parts/list/column.tsx'
@@ -211,9 +211,7 @@ function confirmFinish(left: readonly string[]): void {
         ],
     typed: isForced ? 'finish' : undefined,
     button: isForced ? 'Finish anyway' : 'Finish migration',
-    steps: [
-      { name: 'migration', run: () => callApi(`api/migration${isForced ? '?force=true' : ''}`, { method: 'DELETE' }) },
-    ],
+    steps: [deleteStep('migration', `api/migration${isForced ? '?force=true' : ''}`)],
   })
 }
 

@@ -1,11 +1,9 @@
 /** Shovel status types and descriptions of a shovel's source and destination. */
 
 import type { KnownArgument } from '../../parts/form/argument-values.ts'
-import type { Table } from '../../state/api-types.ts'
+import type { ObjectName, Table } from '../../state/api-types.ts'
 
-export interface Shovel {
-  readonly vhost: string
-  readonly name: string
+export interface Shovel extends ObjectName {
   readonly node?: string
   /** `starting`, `running`, or `terminated` while the shovel waits to reconnect. */
   readonly state?: string
@@ -44,10 +42,7 @@ export function linkTimeMs(text: string | undefined): number | undefined {
 }
 
 /** A runtime parameter from `/parameters`. */
-export interface Parameter {
-  readonly vhost: string
-  readonly component: string
-  readonly name: string
+export interface Parameter extends ObjectName {
   readonly value: Table
 }
 

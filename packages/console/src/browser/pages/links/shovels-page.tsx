@@ -2,12 +2,12 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { ActionButton } from '../../parts/action-button.tsx'
-import { confirmAction } from '../../parts/confirmation.tsx'
+import { confirmAction, deleteStep } from '../../parts/confirmation.tsx'
 import { Arguments, Facts, Section } from '../../parts/facts.tsx'
 import { ArgumentEditor } from '../../parts/form/argument-editor.tsx'
 import { argumentTable, type KnownArgument, rowsOf } from '../../parts/form/argument-values.ts'
 import { ChoiceField, TextField } from '../../parts/form/fields.tsx'
-import { closeForm, Form, FormLink, openForm, Panel, replaceWarning } from '../../parts/form/form.tsx'
+import { Form, FormLink, openForm, Panel, replaceWarning } from '../../parts/form/form.tsx'
 import { useVhost, VhostChoice, VhostField, vhostPath } from '../../parts/form/vhost-choice.tsx'
 import { type Column, nameColumn, plainColumn, stateColumn, textColumn } from '../../parts/list/column.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
@@ -16,7 +16,7 @@ import { LoadState, Notice } from '../../parts/notice.tsx'
 import { PageHead } from '../../parts/page-head.tsx'
 import { At } from '../../parts/time.tsx'
 import { go } from '../../state/address-bar.ts'
-import { apiPath, callApi } from '../../state/api.ts'
+import { apiPath } from '../../state/api.ts'
 import type { ObjectName, Table } from '../../state/api-types.ts'
 import { useLive } from '../../state/live.ts'
 import { isPolicymaker } from '../../state/session.ts'
@@ -133,7 +133,7 @@ function confirmDelete({ vhost, name }: ObjectName): void {
     title: `Delete shovel ${name}?`,
     lines: ['Messages that have not been moved will stay at the source'],
     button: 'Delete shovel',
-    steps: [{ name, run: () => callApi(apiPath('shovels', 'vhost', vhost, name), { method: 'DELETE' }) }],
+    steps: [deleteStep(name, apiPath('shovels', 'vhost', vhost, name))],
     onSuccess: () => go(hashOf(['shovels'])),
   })
 }
@@ -204,7 +204,6 @@ function ShovelForm({ shovel }: { readonly shovel: Parameter | undefined }): JSX
           shovel === undefined ? replaceWarning('shovel', name, apiPath('parameters', 'shovel', where)) : undefined
         }
         problem={table.ok ? undefined : table.problem}
-        onDone={closeForm}
       >
         {shovel === undefined ? (
           <>

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { confirmAction } from '../../parts/confirmation.tsx'
+import { confirmAction, deleteStep } from '../../parts/confirmation.tsx'
 import { Arguments } from '../../parts/facts.tsx'
 import { ArgumentEditor } from '../../parts/form/argument-editor.tsx'
 import { argumentTable, type KnownArgument, rowsOf } from '../../parts/form/argument-values.ts'
@@ -10,7 +10,7 @@ import { useVhost, VhostField } from '../../parts/form/vhost-choice.tsx'
 import { type Column, nameColumn, plainColumn } from '../../parts/list/column.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
 import { address, go } from '../../state/address-bar.ts'
-import { apiPath, callApi } from '../../state/api.ts'
+import { apiPath } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
 import { hashOf } from '../../text/address.ts'
 import { exactText } from '../../text/exact-json.ts'
@@ -78,7 +78,7 @@ function confirmDelete({ vhost, name }: Parameter): void {
     title: `Delete upstream ${name}?`,
     lines: [`The upstream’s links will stop; messages already in vhost ${vhost} will be kept`],
     button: 'Delete upstream',
-    steps: [{ name, run: () => callApi(apiPath('parameters', UPSTREAM, vhost, name), { method: 'DELETE' }) }],
+    steps: [deleteStep(name, apiPath('parameters', UPSTREAM, vhost, name))],
   })
 }
 

@@ -1,12 +1,12 @@
 /** The message browser. Browsing does not consume or delay messages, or mark them as redelivered. */
 import type { JSX } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { AddressChoice } from '../../parts/choice.tsx'
 import { save } from '../../parts/download.ts'
 import { FormLink, openForm } from '../../parts/form/form.tsx'
 import { ROWS_MAX } from '../../parts/list/selection.ts'
 import { Table } from '../../parts/list/table.tsx'
 import { Failure, Loading, Notice } from '../../parts/notice.tsx'
-import { AddressChoice } from '../../parts/page-head.tsx'
 import { At } from '../../parts/time.tsx'
 import { address, changeQuery } from '../../state/address-bar.ts'
 import { ApiError, apiPath, callApi, reasonOf } from '../../state/api.ts'

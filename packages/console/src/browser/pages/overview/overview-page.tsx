@@ -12,13 +12,13 @@ import {
   rateSeries,
 } from '../../parts/chart/history.tsx'
 import { Section, Stats } from '../../parts/facts.tsx'
-import { VhostChoice } from '../../parts/form/vhost-choice.tsx'
+import { belowVhostPath, VhostChoice } from '../../parts/form/vhost-choice.tsx'
 import type { Column } from '../../parts/list/column.tsx'
 import { Table } from '../../parts/list/table.tsx'
 import { ObjectLink } from '../../parts/name.tsx'
 import { Failure, Loading } from '../../parts/notice.tsx'
 import { address } from '../../state/address-bar.ts'
-import { apiPath, withQuery } from '../../state/api.ts'
+import { withQuery } from '../../state/api.ts'
 import { type Listener, type Overview, rateOrZero, UNKNOWN_RATES } from '../../state/api-types.ts'
 import { useLive } from '../../state/live.ts'
 import { isMonitor } from '../../state/session.ts'
@@ -44,9 +44,11 @@ export function OverviewPage(): JSX.Element {
   const { vhost } = address.value.query
   // The node only records the totals of the whole cluster in the background.
   const longest = vhost === undefined && isMonitor.value ? 'day' : 'ten minutes'
-  const path = vhost === undefined ? apiPath('overview') : apiPath('vhosts', vhost, 'overview')
   const { value: overview, error } = useLive<Overview>(
-    withQuery(path, { ...historyQuery(['lengths', 'msg_rates'], rangeOf(longest)), ...UNKNOWN_RATES }),
+    withQuery(belowVhostPath('overview'), {
+      ...historyQuery(['lengths', 'msg_rates'], rangeOf(longest)),
+      ...UNKNOWN_RATES,
+    }),
   )
   // Otherwise the previous vhost's figures would be shown for a vhost that the user cannot access.
   if (vhost !== undefined && error !== undefined && error.status >= 400 && error.status < 500)

@@ -3,11 +3,11 @@
 import type { PolicyEffects } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { confirmAction } from '../../parts/confirmation.tsx'
+import { confirmAction, deleteStep } from '../../parts/confirmation.tsx'
 import { ArgumentEditor } from '../../parts/form/argument-editor.tsx'
 import { argumentTable, rowsOf } from '../../parts/form/argument-values.ts'
 import { ChoiceField, TextField } from '../../parts/form/fields.tsx'
-import { closeForm, Form, Panel, replaceWarning, type Warning } from '../../parts/form/form.tsx'
+import { Form, Panel, replaceWarning, type Warning } from '../../parts/form/form.tsx'
 import { useVhost, VhostField } from '../../parts/form/vhost-choice.tsx'
 import { Name } from '../../parts/name.tsx'
 import { Notice } from '../../parts/notice.tsx'
@@ -76,7 +76,6 @@ export function PolicyForm({ kind, policy }: PolicyFormProps): JSX.Element {
         )}
         problem={problem}
         confirmation={confirmation}
-        onDone={closeForm}
       >
         {policy === undefined ? (
           <>
@@ -118,7 +117,7 @@ export function confirmDeletePolicy(kind: PolicyKind, { vhost, name, pattern }: 
       'Queues mirrored only by this policy will lose their mirrors',
     ],
     button: 'Delete policy',
-    steps: [{ name, run: () => callApi(apiPath(kind, vhost, name), { method: 'DELETE' }) }],
+    steps: [deleteStep(name, apiPath(kind, vhost, name))],
     onSuccess: () => onDone?.(),
   })
 }

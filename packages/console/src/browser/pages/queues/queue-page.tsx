@@ -61,7 +61,12 @@ export function QueuePage({ vhost, name }: ObjectName): JSX.Element {
   )
 }
 
-function Parts({ queue, permissions }: { readonly queue: Queue; readonly permissions: Permissions }): JSX.Element {
+interface QueueProps {
+  readonly queue: Queue
+  readonly permissions: Permissions
+}
+
+function Parts({ queue, permissions }: QueueProps): JSX.Element {
   const { vhost, name } = queue
   const storage = parseStorageQueue(name)
   const kept = useStorageQueue(vhost, storage === undefined ? { kind: 'dropped', owner: name } : undefined)
@@ -84,13 +89,7 @@ function Parts({ queue, permissions }: { readonly queue: Queue; readonly permiss
 }
 
 /** The actions that a queue's state and the user's permissions allow. */
-function QueueActions({
-  queue,
-  permissions,
-}: {
-  readonly queue: Queue
-  readonly permissions: Permissions
-}): JSX.Element {
+function QueueActions({ queue, permissions }: QueueProps): JSX.Element {
   const { vhost, name, messages_delayed: delayed = 0 } = queue
   const storage = parseStorageQueue(name)
   const form = openForm()

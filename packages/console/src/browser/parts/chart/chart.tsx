@@ -101,15 +101,7 @@ function Lines({
   )
 }
 
-function Legend({
-  series,
-  text,
-  atMs,
-}: {
-  series: readonly Series[]
-  text: (value: number) => string
-  atMs: number | undefined
-}) {
+function Legend({ series, text, atMs }: Pick<ChartProps, 'series' | 'text'> & { readonly atMs: number | undefined }) {
   return (
     <ul class="legend">
       {series.map(({ name, colour, points }) => {

@@ -3,7 +3,7 @@ import type { JSX } from 'preact'
 import { address } from '../../state/address-bar.ts'
 import type { Counted, Rate } from '../../state/api-types.ts'
 import { durationText } from '../../text/times.ts'
-import { AddressChoice } from '../page-head.tsx'
+import { AddressChoice } from '../choice.tsx'
 import { type Point, ratesOf, type Series } from './scale.ts'
 
 /** In seconds, shortest first. The steps match the resolution that the node keeps. */

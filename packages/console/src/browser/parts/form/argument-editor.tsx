@@ -3,6 +3,7 @@
 import type { JSX } from 'preact'
 import { bytesText } from '../../text/amounts.ts'
 import { durationText } from '../../text/times.ts'
+import { Options } from '../choice.tsx'
 import { Icon } from '../icon.tsx'
 import { type ArgumentKind, type ArgumentRow, argumentValue, type KnownArgument } from './argument-values.ts'
 
@@ -103,11 +104,7 @@ function Row({ row, known, onChange }: RowProps): JSX.Element {
           onChange({ ...row, kind: KINDS.find(([kind]) => kind === value)?.[0] ?? 'text' })
         }
       >
-        {KINDS.map(([kind, text]) => (
-          <option key={kind} value={kind}>
-            {text}
-          </option>
-        ))}
+        <Options values={KINDS} />
       </select>
       <Value label="Value" row={row} choices={undefined} onChange={onChange} />
     </div>
@@ -134,11 +131,7 @@ function Value({ label, row, choices, onChange }: ValueProps) {
     return <input aria-label={label} value={row.text} onInput={({ currentTarget }) => change(currentTarget.value)} />
   return (
     <select aria-label={label} value={row.text} onChange={({ currentTarget }) => change(currentTarget.value)}>
-      {values.map((value) => (
-        <option key={value} value={value}>
-          {value}
-        </option>
-      ))}
+      <Options values={values.map((value) => [value, value])} />
     </select>
   )
 }

@@ -3,6 +3,7 @@ import type { ComponentChildren, JSX } from 'preact'
 import { useId } from 'preact/hooks'
 import { apiPath, withQuery } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
+import { Options } from '../choice.tsx'
 
 interface FieldProps {
   readonly label: string
@@ -104,11 +105,7 @@ export function ChoiceField<Value extends string>({
           if (chosen !== undefined) onChange(chosen[0])
         }}
       >
-        {values.map(([one, text]) => (
-          <option key={one} value={one}>
-            {text}
-          </option>
-        ))}
+        <Options values={values} />
       </select>
       <Help id={`${id}-help`} help={help} />
     </div>

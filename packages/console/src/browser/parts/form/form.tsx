@@ -28,7 +28,8 @@ interface FormProps {
   readonly nextCtl?: readonly (readonly string[])[]
   /** Called on submit. Returns the confirmation to show if the change is destructive. */
   readonly confirmation?: (() => Warning | undefined | Promise<Warning | undefined>) | undefined
-  readonly onDone: (answer: unknown) => void
+  /** Default: closes the form. */
+  readonly onDone?: (answer: unknown) => void
   readonly children: ComponentChildren
 }
 
@@ -41,7 +42,7 @@ export function Form({
   ctl,
   nextCtl = [],
   confirmation,
-  onDone,
+  onDone = closeForm,
   children,
 }: FormProps): JSX.Element {
   const [error, setError] = useState('')

@@ -6,7 +6,7 @@ import { apiPath } from '../../state/api.ts'
 import { hasVhosts } from '../../state/cluster.ts'
 import { type Access, usableVhosts } from '../../state/permissions.ts'
 import { visibleText } from '../../text/visible-text.ts'
-import { AddressChoice } from '../page-head.tsx'
+import { AddressChoice } from '../choice.tsx'
 import { ChoiceField } from './fields.tsx'
 
 export function VhostChoice(): JSX.Element | null {
@@ -19,6 +19,12 @@ export function VhostChoice(): JSX.Element | null {
 export function vhostPath(what: string): string {
   const vhost = address.value.query['vhost']
   return vhost === undefined ? apiPath(what) : apiPath(what, vhost)
+}
+
+/** The API path of a resource below `vhosts/NAME` for the selected vhost, or for all vhosts. */
+export function belowVhostPath(what: string): string {
+  const vhost = address.value.query['vhost']
+  return vhost === undefined ? apiPath(what) : apiPath('vhosts', vhost, what)
 }
 
 /** A form's vhost defaults to the selected one, or to the first in which the user has `access`. */

@@ -3,7 +3,7 @@ import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { Meter } from '../../../parts/facts.tsx'
 import { ChoiceField, TextField } from '../../../parts/form/fields.tsx'
-import { closeForm, Form, FormLink, openForm, Panel } from '../../../parts/form/form.tsx'
+import { Form, FormLink, openForm, Panel } from '../../../parts/form/form.tsx'
 import type { Column } from '../../../parts/list/column.tsx'
 import { Table } from '../../../parts/list/table.tsx'
 import { Name, ObjectLink } from '../../../parts/name.tsx'
@@ -213,7 +213,6 @@ function LimitForm(): JSX.Element {
         action="Set limit"
         request={{ method: 'PUT', path: apiPath(`${kind}-limits`, name, chosen?.name ?? ''), body: { value } }}
         problem={value === undefined ? `The maximum must be ${wanted}.` : undefined}
-        onDone={closeForm}
       >
         <ChoiceField label="Scope" value={kind} values={KINDS} onChange={setKind} />
         <TextField

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { ChoiceField, TextField } from '../../../parts/form/fields.tsx'
-import { closeForm, Form, Panel } from '../../../parts/form/form.tsx'
+import { Form, Panel } from '../../../parts/form/form.tsx'
 import { useVhost, VhostField } from '../../../parts/form/vhost-choice.tsx'
 import { Name } from '../../../parts/name.tsx'
 import { Notice } from '../../../parts/notice.tsx'
@@ -10,6 +10,7 @@ import { address } from '../../../state/address-bar.ts'
 import { apiPath } from '../../../state/api.ts'
 import type { Permission } from '../../../state/api-types.ts'
 import { vhosts } from '../../../state/cluster.ts'
+import type { Access } from '../../../state/permissions.ts'
 import { usePreview } from '../../../state/preview.ts'
 import { countText } from '../../../text/amounts.ts'
 import { ctlWords } from '../../../text/shell.ts'
@@ -47,7 +48,6 @@ export function PermissionForm({
         action="Set permissions"
         request={{ method: 'PUT', path: apiPath('permissions', vhost, user), body: { configure, write, read } }}
         ctl={ctlWords('set_permissions', [user, configure, write, read], { vhost })}
-        onDone={closeForm}
       >
         <VhostField vhost={vhost} onChange={setVhost} />
         <ChoiceField
@@ -82,7 +82,6 @@ export function TopicForm({ user }: { readonly user: string }): JSX.Element {
         action="Set topic permissions"
         request={{ method: 'PUT', path: apiPath('topic-permissions', vhost, user), body: { exchange, write, read } }}
         ctl={ctlWords('set_topic_permissions', [user, exchange, write, read], { vhost })}
-        onDone={closeForm}
       >
         <VhostField vhost={vhost} onChange={setVhost} />
         <TextField label="Topic exchange" value={exchange} onChange={setExchange} isRequired />
@@ -113,8 +112,7 @@ interface Matched {
   readonly total: number
 }
 
-type Action = 'configure' | 'write' | 'read'
-const TITLES: Readonly<Record<Action, string>> = {
+const TITLES: Readonly<Record<Access, string>> = {
   configure: 'Configure',
   write: 'Write',
   read: 'Read',
@@ -123,12 +121,12 @@ const SHOWN_MAX = 12
 
 interface MatchesProps {
   readonly vhost: string
-  readonly patterns: Readonly<Record<Action, string>>
+  readonly patterns: Readonly<Record<Access, string>>
 }
 
 /** Previews the queues and exchanges that permission patterns match. */
 function Matches({ vhost, patterns }: MatchesProps): JSX.Element | null {
-  const { value, error } = usePreview<Readonly<Record<Action, Matched>>>('api/permission-preview', {
+  const { value, error } = usePreview<Readonly<Record<Access, Matched>>>('api/permission-preview', {
     vhost,
     ...patterns,
   })

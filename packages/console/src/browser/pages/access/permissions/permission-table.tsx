@@ -1,11 +1,11 @@
 /** Tables of permissions and topic permissions. */
 import type { JSX } from 'preact'
-import { confirmAction } from '../../../parts/confirmation.tsx'
+import { confirmAction, deleteStep } from '../../../parts/confirmation.tsx'
 import { formHref } from '../../../parts/form/form.tsx'
 import type { Column } from '../../../parts/list/column.tsx'
 import { Table } from '../../../parts/list/table.tsx'
 import { Code, Name, ObjectLink } from '../../../parts/name.tsx'
-import { apiPath, callApi } from '../../../state/api.ts'
+import { apiPath } from '../../../state/api.ts'
 import type { Permission, TopicPermission } from '../../../state/api-types.ts'
 import { hashOf } from '../../../text/address.ts'
 
@@ -68,7 +68,7 @@ function confirmClear({ user, vhost }: Permission): void {
     title: `Clear the permissions of ${user} in vhost ${vhost}?`,
     lines: [`${user} will lose access to this vhost`],
     button: 'Clear',
-    steps: [{ name: user, run: () => callApi(apiPath('permissions', vhost, user), { method: 'DELETE' }) }],
+    steps: [deleteStep(user, apiPath('permissions', vhost, user))],
   })
 }
 
@@ -92,12 +92,7 @@ export function TopicTable({ permissions, end }: { permissions: readonly TopicPe
               title: `Clear the topic permissions of ${user} on ${exchange}?`,
               lines: ['The user will be able to use any routing key on this exchange'],
               button: 'Clear topic permissions',
-              steps: [
-                {
-                  name: exchange,
-                  run: () => callApi(apiPath('topic-permissions', vhost, user, exchange), { method: 'DELETE' }),
-                },
-              ],
+              steps: [deleteStep(exchange, apiPath('topic-permissions', vhost, user, exchange))],
             })
           }
         >

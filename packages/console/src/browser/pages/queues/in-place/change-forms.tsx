@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks'
 import { ArgumentEditor } from '../../../parts/form/argument-editor.tsx'
 import { rowsOf } from '../../../parts/form/argument-values.ts'
 import { CheckField, ChoiceField, TextField } from '../../../parts/form/fields.tsx'
-import { closeForm, Form, FormLink, openForm, Panel } from '../../../parts/form/form.tsx'
+import { Form, FormLink, openForm, Panel } from '../../../parts/form/form.tsx'
 import { Notice } from '../../../parts/notice.tsx'
 import { go } from '../../../state/address-bar.ts'
 import { apiPath } from '../../../state/api.ts'
@@ -140,7 +140,6 @@ function SpreadForm({ queue: { vhost, name } }: { readonly queue: Queue }): JSX.
         action="Spread queue"
         request={{ method: 'POST', path: apiPath('queues', vhost, name, 'spread'), body: { by } }}
         ctl={ctlWords('spread_queue', [name], { vhost, by })}
-        onDone={closeForm}
       >
         <p class="quiet">
           Shares an ordered backlog between consumers. Messages with the same key go to one consumer at a time, and no
@@ -168,7 +167,6 @@ function JoinForm({ queue: { vhost, name } }: { readonly queue: Queue }): JSX.El
         action="Join queue"
         request={{ method: 'POST', path: apiPath('queues', vhost, name, 'join') }}
         ctl={ctlWords('unspread_queue', [name], { vhost })}
-        onDone={closeForm}
       >
         <p class="quiet">
           Restores a single order, and the single active consumer if the queue had one. Deliveries pause until all
