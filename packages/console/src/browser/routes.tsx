@@ -10,10 +10,9 @@ import { ConnectionPage, ConnectionsPage } from './pages/clients/connections-pag
 import { ConsumersPage } from './pages/clients/consumer-columns.tsx'
 import { ClusterPage } from './pages/cluster/cluster-page.tsx'
 import { FeatureFlagsPage } from './pages/cluster/feature-flags-page.tsx'
-import { NodePage } from './pages/cluster/node-page.tsx'
+import { NodePage } from './pages/cluster/nodes.tsx'
 import { DefinitionsPage } from './pages/definitions/definitions-page.tsx'
-import { ExchangePage } from './pages/exchanges/exchange-page.tsx'
-import { ExchangesPage } from './pages/exchanges/exchanges-page.tsx'
+import { ExchangePage, ExchangesPage } from './pages/exchanges/exchanges-page.tsx'
 import { FederationPage } from './pages/links/federation-page.tsx'
 import { MigrationPage } from './pages/links/migration-page.tsx'
 import { ShovelPage, ShovelsPage } from './pages/links/shovels-page.tsx'
@@ -26,7 +25,7 @@ import { QueuesPage } from './pages/queues/queues-page.tsx'
 import { Notice } from './parts/notice.tsx'
 import type { ObjectName } from './state/api-types.ts'
 
-export interface Shown {
+interface Shown {
   readonly title: string
   readonly content: JSX.Element
 }

@@ -10,7 +10,7 @@ import { visibleText } from '../text/visible-text.ts'
 import { Name, TextList } from './name.tsx'
 import { Notice } from './notice.tsx'
 
-export interface Step {
+interface Step {
   readonly name: string
   readonly run: () => Promise<unknown>
 }

@@ -4,7 +4,7 @@ import type { Table } from '../state/api-types.ts'
 import { exactText } from '../text/exact-json.ts'
 import { Code, Name, shown } from './name.tsx'
 
-export interface Stat {
+interface Stat {
   readonly name: string
   readonly value: ComponentChildren
   readonly note?: ComponentChildren

@@ -26,9 +26,8 @@ import { ctlWords } from '../../text/shell.ts'
 import { visibleText } from '../../text/visible-text.ts'
 import { Limits } from './limits/limits.tsx'
 import { answerText } from './permissions/permission-answer.ts'
-import { PermissionForm, TopicForm } from './permissions/permission-form.tsx'
 import { PRESET_CHOICES, PRESETS, type PresetName } from './permissions/permission-presets.ts'
-import { PermissionTable, TopicTable } from './permissions/permission-table.tsx'
+import { PermissionForm, PermissionTable, TopicForm, TopicTable } from './permissions/permissions.tsx'
 
 type Permissions = ReadonlyMap<string, readonly Permission[]>
 

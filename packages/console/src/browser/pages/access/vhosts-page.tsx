@@ -21,7 +21,7 @@ import { counted, countText } from '../../text/amounts.ts'
 import { ctlWords } from '../../text/shell.ts'
 import { LIMITS, type LimitUsage } from './limits/known-limits.ts'
 import { LimitMeter, Limits } from './limits/limits.tsx'
-import { PermissionTable } from './permissions/permission-table.tsx'
+import { PermissionTable } from './permissions/permissions.tsx'
 
 type Usages = ReadonlyMap<string | undefined, LimitUsage>
 

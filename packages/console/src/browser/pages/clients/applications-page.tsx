@@ -19,7 +19,7 @@ const CLOSED_MAX = 500
 
 type Named = Pick<Application, 'name' | 'user'>
 
-export interface AskedClients {
+interface AskedClients {
   /** Empty for unnamed clients. */
   readonly application: string | undefined
   readonly user: string | undefined

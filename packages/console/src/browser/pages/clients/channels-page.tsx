@@ -1,11 +1,14 @@
+/** The channel list and a channel’s page. */
 import type { JSX } from 'preact'
+import { Count } from '../../parts/amount.tsx'
 import { Chart } from '../../parts/chart/chart.tsx'
 import { historyQuery, RangeChoice, rangeOf, rateSeries } from '../../parts/chart/history.tsx'
 import { Facts, Section } from '../../parts/facts.tsx'
 import { belowVhostPath, VhostChoice } from '../../parts/form/vhost-choice.tsx'
+import { type Column, countColumn, nameColumn, rateColumn, stateColumn, textColumn } from '../../parts/list/column.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
 import { Table } from '../../parts/list/table.tsx'
-import { ObjectLink, State } from '../../parts/name.tsx'
+import { ObjectLink, State, Tag } from '../../parts/name.tsx'
 import { LoadState } from '../../parts/notice.tsx'
 import { PageHead } from '../../parts/page-head.tsx'
 import { go } from '../../state/address-bar.ts'
@@ -14,9 +17,53 @@ import { type Channel, UNKNOWN_RATES } from '../../state/api-types.ts'
 import { useLive } from '../../state/live.ts'
 import { hashOf } from '../../text/address.ts'
 import { countText, rateText } from '../../text/amounts.ts'
-import { CHANNEL_COLUMNS, channelKey } from './channel-columns.tsx'
 import { confirmClose, mayClose } from './close-connections.ts'
 import { CONSUMER_COLUMNS, consumerKey } from './consumer-columns.tsx'
+
+export function channelKey({ name }: { readonly name: string }): string {
+  return hashOf(['channels', name])
+}
+
+/** Counts unroutable messages since the channel opened. */
+const unroutableOf = ({ message_stats: stats }: Channel): number =>
+  Number(stats?.['drop_unroutable'] ?? 0) + Number(stats?.['return_unroutable'] ?? 0)
+
+export const CHANNEL_COLUMNS: readonly Column<Channel>[] = [
+  nameColumn<Channel>(channelKey, { title: 'Channel' }),
+  textColumn('user', 'User'),
+  textColumn('vhost', 'Vhost'),
+  textColumn('node', 'Node'),
+  {
+    id: 'mode',
+    title: 'Mode',
+    fields: ['confirm', 'transactional'],
+    cell: ({ confirm, transactional }) =>
+      confirm === true ? (
+        <Tag text="confirms" tone="good" />
+      ) : transactional === true ? (
+        <Tag text="transactions" />
+      ) : null,
+    text: ({ confirm }) => confirm,
+  },
+  stateColumn(),
+  countColumn('prefetch_count', 'Prefetch', {
+    cell: ({ prefetch_count: count }) => (count === 0 ? 'no limit' : countText(count)),
+  }),
+  countColumn('messages_unacknowledged', 'Unacked', { isMain: true }),
+  countColumn('messages_unconfirmed', 'Unconfirmed', { isExtra: true }),
+  countColumn('consumer_count', 'Consumers', { isExtra: true }),
+  rateColumn('publish', 'Published'),
+  {
+    id: 'unroutable',
+    title: 'Unroutable',
+    isNumber: true,
+    fields: ['message_stats.drop_unroutable', 'message_stats.return_unroutable'],
+    cell: (channel) => <Count of={unroutableOf(channel)} />,
+    text: unroutableOf,
+  },
+  rateColumn('deliver_get', 'Delivered'),
+  rateColumn('ack', 'Acked'),
+]
 
 export function ChannelsPage(): JSX.Element {
   return (

@@ -28,7 +28,7 @@ import { useLive } from '../../state/live.ts'
 import { hashOf } from '../../text/address.ts'
 import { bytesText, countText, trafficText } from '../../text/amounts.ts'
 import { askedClients, askedText } from './applications-page.tsx'
-import { CHANNEL_COLUMNS, channelKey } from './channel-columns.tsx'
+import { CHANNEL_COLUMNS, channelKey } from './channels-page.tsx'
 import { confirmClose, mayClose } from './close-connections.ts'
 
 function connectionKey({ name }: { readonly name: string }): string {

@@ -25,7 +25,7 @@ import {
   separations,
   unsafeToStopReason,
 } from './cluster-text.ts'
-import { NodeTable } from './node-table.tsx'
+import { NodeTable } from './nodes.tsx'
 
 function NameForm(): JSX.Element {
   const [name, setName] = useState(clusterName.value)

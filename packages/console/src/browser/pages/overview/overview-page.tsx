@@ -24,7 +24,7 @@ import { useLive } from '../../state/live.ts'
 import { isMonitor } from '../../state/session.ts'
 import { hashOf } from '../../text/address.ts'
 import { countText, rateText } from '../../text/amounts.ts'
-import { NodeTable, PortList } from '../cluster/node-table.tsx'
+import { NodeTable, PortList } from '../cluster/nodes.tsx'
 import { Attention } from '../findings/findings.tsx'
 
 const RATES: readonly RateLine[] = [

@@ -1,21 +1,197 @@
+/** The queue list, the cells that a queue’s page shares with it, and the form that adds a queue. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
+import { PerSecond } from '../../parts/amount.tsx'
+import { Sparkline } from '../../parts/chart/sparkline.tsx'
 import { ArgumentEditor } from '../../parts/form/argument-editor.tsx'
 import { type ArgumentRow, argumentTable } from '../../parts/form/argument-values.ts'
 import { CheckField, ChoiceField, TextField } from '../../parts/form/fields.tsx'
 import { Form, FormLink, openForm, Panel } from '../../parts/form/form.tsx'
 import { useVhost, VhostChoice, VhostField, vhostPath } from '../../parts/form/vhost-choice.tsx'
+import {
+  type Column,
+  countColumn,
+  nameInVhostColumn,
+  rateColumn,
+  stateColumn,
+  textColumn,
+} from '../../parts/list/column.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
+import { State, Tag } from '../../parts/name.tsx'
 import { address, go } from '../../state/address-bar.ts'
 import { apiPath } from '../../state/api.ts'
-import type { Queue } from '../../state/api-types.ts'
+import { type ObjectName, type Queue, rateOrZero } from '../../state/api-types.ts'
 import { nodes } from '../../state/cluster.ts'
 import { mayAccess } from '../../state/permissions.ts'
 import { hashOf } from '../../text/address.ts'
+import { bytesText, isKnown } from '../../text/amounts.ts'
+import { durationText } from '../../text/times.ts'
+import { findingLabel } from '../findings/finding-text.ts'
 import { QUEUE_ARGUMENTS, QUEUE_TYPES } from '../policies/known-arguments.ts'
 import { conflictOf } from './in-place/queue-change.ts'
-import { QUEUE_COLUMNS, queueKey } from './queue-columns.tsx'
 import { confirmBulkAction } from './queue-confirmations.ts'
+
+function queueKey({ vhost, name }: ObjectName): string {
+  return hashOf(['queues', vhost, name])
+}
+
+const rate = (counter: string, title: string): Column<Queue> =>
+  rateColumn(counter, title, {
+    fields: ['messages', `message_stats.${counter}_details.rate`],
+    cell: (queue) => <QueueRate queue={queue} counter={counter} />,
+    text: (queue) => queueRate(queue, counter),
+  })
+
+const QUEUE_COLUMNS: readonly Column<Queue>[] = [
+  nameInVhostColumn<Queue>(queueKey),
+  textColumn('vhost', 'Vhost'),
+  textColumn('type', 'Type', {
+    fields: ['type', 'durable', 'auto_delete', 'exclusive', 'arguments'],
+    cell: (queue) => <Features queue={queue} />,
+  }),
+  textColumn('policy', 'Policy', {
+    fields: ['policy', 'operator_policy'],
+    isExtra: true,
+    cell: ({ policy, operator_policy }) => [policy, operator_policy].filter(Boolean).join(', '),
+  }),
+  stateColumn({ fields: ['state', 'findings'], cell: (queue) => <QueueHealth queue={queue} /> }),
+  textColumn('node', 'Replicas', {
+    fields: ['node', 'slave_nodes', 'synchronised_slave_nodes', 'members', 'online', 'findings'],
+    cell: (queue) => <Replicas queue={queue} />,
+  }),
+  countColumn('messages_ready', 'Ready', { isMain: true }),
+  countColumn('messages_unacknowledged', 'Unacked'),
+  countColumn('messages_delayed', 'Delayed', { isExtra: true }),
+  countColumn('message_groups', 'Groups', { isExtra: true }),
+  countColumn('messages_deduplicated', 'Duplicates', { isExtra: true }),
+  countColumn('messages', 'Total', { isExtra: true }),
+  {
+    id: 'trend',
+    title: 'Trend',
+    fields: ['messages'],
+    cell: (queue, atMs) => <Sparkline name={queueKey(queue)} value={queue.messages} atMs={atMs} />,
+  },
+  rate('publish', 'Incoming'),
+  rate('deliver_get', 'Outgoing'),
+  rate('ack', 'Acked'),
+  countColumn('consumers', 'Consumers', { isMain: true }),
+  countColumn('oldest_message_age_seconds', 'Oldest', {
+    id: 'oldest',
+    cell: ({ oldest_message_age_seconds: age }) => (isKnown(age) ? durationText(age * 1000) : '–'),
+  }),
+  countColumn('message_bytes', 'Size', { isExtra: true, cell: ({ message_bytes }) => bytesText(message_bytes) }),
+  countColumn('memory', 'Memory', { isExtra: true, cell: ({ memory }) => bytesText(memory) }),
+]
+
+/** `messages` is absent if the leader did not respond. A missing counter otherwise means zero. */
+function queueRate({ messages, message_stats: stats }: Queue, counter: string): number | undefined {
+  return messages === undefined ? undefined : rateOrZero(stats, counter)
+}
+
+export function QueueRate({ queue, counter }: { readonly queue: Queue; readonly counter: string }): JSX.Element {
+  const whyUnknown = queue.messages === undefined ? 'Unknown: the queue’s leader is not responding.' : undefined
+  return <PerSecond of={queueRate(queue, counter)} whyUnknown={whyUnknown} />
+}
+
+interface ReplicaCount {
+  readonly inSync: number
+  readonly all: number
+}
+
+/** Excludes the leader. Returns undefined for an unreplicated queue. */
+function replicasOf(queue: Queue): ReplicaCount | undefined {
+  const { members, online, slave_nodes: mirrors, synchronised_slave_nodes: inSync } = queue
+  if (members !== undefined) return { all: members.length - 1, inSync: Math.max(0, (online?.length ?? 0) - 1) }
+  return mirrors === undefined ? undefined : { all: mirrors.length, inSync: inSync?.length ?? 0 }
+}
+
+function Replicas({ queue }: { readonly queue: Queue }): JSX.Element {
+  const count = replicasOf(queue)
+  // A mirror on a node that is down is not listed, so the counts alone would look healthy.
+  const isComplete =
+    count?.inSync === count?.all &&
+    queue.findings?.some(({ code }) => code === 'lacks_replicas' || code === 'not_served') !== true
+  return (
+    <span class="tags">
+      {queue.node}
+      {count === undefined ? null : (
+        <Tag
+          text={count.inSync === count.all ? `+${count.all}` : `+${count.inSync} of ${count.all}`}
+          tone={isComplete ? 'good' : 'bad'}
+          title={`${count.inSync} of ${count.all} other replicas are in sync`}
+        />
+      )}
+    </span>
+  )
+}
+
+/** A running queue shows its most severe finding instead of its state. The width is fixed, so that rows do not shift. */
+function QueueHealth({ queue: { state, findings = [] } }: { readonly queue: Queue }): JSX.Element {
+  const [worst] = findings
+  return (
+    <div class="health" title={findings.map(({ code }) => findingLabel(code)).join(', ') || undefined}>
+      {worst === undefined || worst.code === 'not_served' || state === 'syncing' ? (
+        <State state={state} />
+      ) : (
+        <span class={`state ${worst.severity === 'error' ? 'bad' : 'fair'}`}>{findingLabel(worst.code)}</span>
+      )}
+    </div>
+  )
+}
+
+const ARGUMENTS: Readonly<Record<string, string>> = {
+  'x-message-ttl': 'TTL',
+  'x-expires': 'expires',
+  'x-max-length': 'max length',
+  'x-max-length-bytes': 'max bytes',
+  'x-overflow': 'overflow',
+  'x-dead-letter-exchange': 'DLX',
+  'x-dead-letter-routing-key': 'DLK',
+  'x-delivery-limit': 'delivery limit',
+  'x-consumer-timeout': 'consumer timeout',
+  'x-delayed-retry-type': 'delayed retry',
+  'x-message-deduplication': 'deduplication',
+  'x-message-group-key': 'message groups',
+  'x-retain-dropped': 'retain dropped',
+  'x-retain-dropped-bytes': 'retain dropped bytes',
+  'x-trace-sampling-rate': 'traced',
+  'x-internal-purpose': 'federation',
+  'x-max-priority': 'priorities',
+  'x-single-active-consumer': 'single active consumer',
+  'x-queue-mode': 'lazy',
+}
+
+/** Arguments that get no tag, because they only refine another setting. */
+const DETAILS =
+  /^x-(?:queue-type|delayed-retry-(?:min|max|multiplier)|cache-\w+|queue-(?:leader|master)-locator|queue-version)$/
+
+/** A queue's type and arguments as short tags. */
+export function Features({ queue }: { readonly queue: Queue }): JSX.Element {
+  const { type, durable, auto_delete, exclusive, arguments: table = {} } = queue
+  const words = [
+    ...(durable === false ? ['transient'] : []),
+    ...(auto_delete === true ? ['auto-delete'] : []),
+    ...(exclusive === true ? ['exclusive'] : []),
+  ]
+  return (
+    <span class="tags">
+      <Tag text={type ?? 'classic'} tone={type === 'quorum' ? 'good' : 'quiet'} />
+      {words.map((word) => (
+        <Tag key={word} text={word} tone="quiet" />
+      ))}
+      {Object.keys(table)
+        .filter((name) => !DETAILS.test(name))
+        .map((name) => (
+          <Tag
+            key={name}
+            text={(Object.hasOwn(ARGUMENTS, name) ? ARGUMENTS[name] : undefined) ?? name}
+            tone="quiet"
+            title={`${name}: ${JSON.stringify(table[name])}`}
+          />
+        ))}
+    </span>
+  )
+}
 
 export function QueuesPage(): JSX.Element {
   return (

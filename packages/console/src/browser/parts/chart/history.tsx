@@ -13,7 +13,7 @@ const RANGES = {
   hour: { age: 3_600, step: 60 },
   day: { age: 86_400, step: 300 },
 } as const
-export type RangeName = keyof typeof RANGES
+type RangeName = keyof typeof RANGES
 
 export function historyQuery(groups: readonly string[], range: RangeName): Readonly<Record<string, number>> {
   const { age, step } = RANGES[range]

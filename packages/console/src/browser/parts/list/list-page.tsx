@@ -17,7 +17,7 @@ import { useHeldRows } from './held-rows.ts'
 import { filterLocally, pageLocally, type Selection, selectionOf, selectionQuery } from './selection.ts'
 import { Table } from './table.tsx'
 
-export interface ListPageProps<Row> {
+interface ListPageProps<Row> {
   /** The singular noun, such as `queue`. */
   readonly noun: string
   /** Only needed for irregular plurals. */

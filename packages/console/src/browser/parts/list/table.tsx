@@ -7,7 +7,7 @@ import { shown } from '../name.tsx'
 import type { Column } from './column.tsx'
 import { ROWS_MAX } from './selection.ts'
 
-export interface TableProps<Row> {
+interface TableProps<Row> {
   readonly label: string
   readonly columns: readonly Column<Row>[]
   readonly rows: readonly Row[]

@@ -1,20 +1,126 @@
+/** The table of nodes with their resource usage, and a node’s page. */
 import type { JSX } from 'preact'
 import { Count, PerSecond } from '../../parts/amount.tsx'
 import { Chart } from '../../parts/chart/chart.tsx'
 import { historyQuery, pointsOf, RangeChoice, rangeOf } from '../../parts/chart/history.tsx'
-import { Facts, Section, Stats } from '../../parts/facts.tsx'
+import { Facts, Meter, Section, Stats } from '../../parts/facts.tsx'
 import type { Column } from '../../parts/list/column.tsx'
 import { Table } from '../../parts/list/table.tsx'
-import { State, Tag } from '../../parts/name.tsx'
-import { LoadState, Notice } from '../../parts/notice.tsx'
+import { ObjectLink, State, Tag } from '../../parts/name.tsx'
+import { Failure, Loading, LoadState, Notice } from '../../parts/notice.tsx'
 import { PageHead } from '../../parts/page-head.tsx'
 import { apiPath, withQuery } from '../../state/api.ts'
-import { type Counted, type Node, type Overview, rateOrZero, UNKNOWN_RATES } from '../../state/api-types.ts'
+import {
+  type Counted,
+  type Listener,
+  type Node,
+  type Overview,
+  rateOrZero,
+  UNKNOWN_RATES,
+} from '../../state/api-types.ts'
 import { useLive } from '../../state/live.ts'
 import { hashOf } from '../../text/address.ts'
 import { bytesText, countText, isKnown, trafficText, UNKNOWN } from '../../text/amounts.ts'
 import { durationText } from '../../text/times.ts'
-import { DiskMeter, PortList, stateOf } from './node-table.tsx'
+
+function stateOf({ running, being_drained: isDrained }: Node): string {
+  return running !== true ? 'down' : isDrained === true ? 'in maintenance' : 'running'
+}
+
+/** The meter fills as free space approaches the free disk space limit. */
+function DiskMeter({ node }: { readonly node: Node }): JSX.Element {
+  const { disk_free: free, disk_free_limit: limit, disk_free_alarm: isLow } = node
+  return (
+    <Meter
+      used={limit}
+      limit={free}
+      text={free === undefined ? UNKNOWN : `${bytesText(free)} free`}
+      isLow={isLow === true}
+    />
+  )
+}
+
+const NODE_COLUMNS: readonly Column<Node>[] = [
+  {
+    id: 'name',
+    title: 'Name',
+    fields: ['name', 'type'],
+    isHead: true,
+    cell: ({ name, type }) => (
+      <>
+        <ObjectLink to={hashOf(['nodes', name])} name={name} />{' '}
+        {type === 'ram' ? <Tag text="ram" tone="quiet" /> : null}
+      </>
+    ),
+  },
+  {
+    id: 'state',
+    title: 'State',
+    fields: ['running', 'being_drained'],
+    isMain: true,
+    cell: (node) => <State state={stateOf(node)} />,
+  },
+  {
+    id: 'memory',
+    title: 'Memory',
+    fields: ['mem_used', 'mem_limit', 'mem_alarm'],
+    isMain: true,
+    cell: ({ mem_used: used, mem_limit: limit, mem_alarm: isLow }) => (
+      <Meter
+        used={used}
+        limit={limit}
+        text={used === undefined ? UNKNOWN : `${bytesText(used)} of ${bytesText(limit)}`}
+        isLow={isLow === true}
+      />
+    ),
+  },
+  {
+    id: 'disk',
+    title: 'Disk',
+    fields: ['disk_free', 'disk_free_limit', 'disk_free_alarm'],
+    cell: (node) => <DiskMeter node={node} />,
+  },
+  {
+    id: 'files',
+    title: 'File descriptors',
+    fields: ['fd_used', 'fd_total'],
+    cell: ({ fd_used: used, fd_total: limit }) => <Meter used={used} limit={limit} text={countText(used)} />,
+  },
+  {
+    id: 'sockets',
+    title: 'Sockets',
+    fields: ['sockets_used'],
+    isNumber: true,
+    cell: ({ sockets_used: used }) => countText(used),
+  },
+  { id: 'uptime', title: 'Uptime', fields: ['uptime'], isNumber: true, cell: ({ uptime }) => durationText(uptime) },
+  {
+    id: 'version',
+    title: 'Version',
+    fields: ['applications'],
+    isNumber: true,
+    cell: ({ applications }) => applications?.[0]?.version ?? '–',
+  },
+]
+
+export function NodeTable(): JSX.Element {
+  const fields = NODE_COLUMNS.flatMap((column) => column.fields ?? []).join(',')
+  const { value: nodes, error } = useLive<readonly Node[]>(withQuery('api/nodes', { columns: fields }))
+  if (nodes === undefined) return error === undefined ? <Loading /> : <Failure error={error} what="nodes" />
+  return <Table label="Nodes" columns={NODE_COLUMNS} rows={nodes} keyOf={({ name }) => name} />
+}
+
+export function PortList({ listeners }: { readonly listeners: readonly Listener[] }): JSX.Element {
+  return (
+    <ul class="ports">
+      {listeners.map(({ protocol, ip_address: address, port }) => (
+        <li key={`${protocol} ${address} ${port}`} title={`${protocol} on ${address}, port ${port}`}>
+          <span class="quiet">{protocol.replace('http/prometheus', 'metrics')}</span> {port}
+        </li>
+      ))}
+    </ul>
+  )
+}
 
 export function NodePage({ name }: { readonly name: string }): JSX.Element {
   const query = { ...historyQuery(['node_stats'], rangeOf('day')), ...UNKNOWN_RATES, memory: 'true' }
