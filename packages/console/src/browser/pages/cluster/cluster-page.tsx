@@ -7,7 +7,7 @@ import { Count } from '../../parts/amount.tsx'
 import { Section } from '../../parts/facts.tsx'
 import { ChoiceField, TextField } from '../../parts/form/fields.tsx'
 import { Form, FormLink, openForm, Panel } from '../../parts/form/form.tsx'
-import type { Column } from '../../parts/list/column.tsx'
+import { type Column, numberColumn } from '../../parts/list/column.tsx'
 import { Table } from '../../parts/list/table.tsx'
 import { Name, ObjectLink, State, Tag } from '../../parts/name.tsx'
 import { Failure, Loading, Notice } from '../../parts/notice.tsx'
@@ -177,12 +177,7 @@ function memberColumns({ metadata_leader: leader }: ClusterFacts): readonly Colu
       ),
     },
     { id: 'state', title: 'State', isMain: true, cell: (member) => <State state={stateWord(member)} /> },
-    {
-      id: 'led',
-      title: 'Leaders',
-      isNumber: true,
-      cell: ({ queues_led: count }) => <Count of={count} />,
-    },
+    numberColumn('led', 'Leaders', ({ queues_led: count }) => <Count of={count} />),
     {
       id: 'mirrors',
       title: 'Mirrors in sync',
@@ -194,12 +189,7 @@ function memberColumns({ metadata_leader: leader }: ClusterFacts): readonly Colu
           <Tag text={`${countText(inSync)} of ${countText(mirrors)}`} tone="fair" />
         ),
     },
-    {
-      id: 'connections',
-      title: 'Connections',
-      isNumber: true,
-      cell: ({ state }) => <Count of={state?.connections} />,
-    },
+    numberColumn('connections', 'Connections', ({ state }) => <Count of={state?.connections} />),
     {
       id: 'stop',
       title: 'Safe to stop',
@@ -228,13 +218,7 @@ const COLUMNS: readonly Column<Kept>[] = [
       queue === '' ? '(unnamed)' : <ObjectLink to={hashOf(['queues', vhost, queue])} name={queue} />,
   },
   { id: 'node', title: 'Node', cell: ({ node }) => <Name text={node} /> },
-  {
-    id: 'messages',
-    title: 'Messages',
-    isNumber: true,
-    isMain: true,
-    cell: ({ messages }) => countText(messages),
-  },
+  numberColumn('messages', 'Messages', ({ messages }) => countText(messages), { isMain: true }),
   { id: 'way', title: 'Republishing', isMain: true, cell: (kept) => <RepublishStatus kept={kept} /> },
   { id: 'file', title: 'File', cell: ({ file }) => <Name text={file} /> },
 ]

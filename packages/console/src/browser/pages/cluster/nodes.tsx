@@ -4,7 +4,7 @@ import { Count, PerSecond } from '../../parts/amount.tsx'
 import { Chart } from '../../parts/chart/chart.tsx'
 import { historyQuery, pointsOf, RangeChoice, rangeOf } from '../../parts/chart/history.tsx'
 import { Facts, Meter, Section, Stats } from '../../parts/facts.tsx'
-import type { Column } from '../../parts/list/column.tsx'
+import { type Column, numberColumn } from '../../parts/list/column.tsx'
 import { Table } from '../../parts/list/table.tsx'
 import { ObjectLink, State, Tag } from '../../parts/name.tsx'
 import { Failure, Loading, LoadState, Notice } from '../../parts/notice.tsx'
@@ -243,13 +243,6 @@ const SORTS: readonly Sort[] = [
 /** Renders nothing for nodes without I/O counters: older versions and in-memory nodes. */
 function DiskIo({ node }: { readonly node: Counted }): JSX.Element | null {
   if (node['io_sync_count'] === undefined) return null
-  const number = (title: string, cell: Column<Sort>['cell'], isMain = false): Column<Sort> => ({
-    id: title,
-    title,
-    isNumber: true,
-    isMain,
-    cell,
-  })
   const lately = (field: string): JSX.Element => {
     const isIdle = rateOrZero(node, `${field}_count`) === 0
     const each = isIdle ? undefined : rateOrZero(node, `${field}_avg_time`)
@@ -263,14 +256,18 @@ function DiskIo({ node }: { readonly node: Counted }): JSX.Element | null {
   }
   const columns: readonly Column<Sort>[] = [
     { id: 'what', title: 'Operation', isHead: true, cell: ({ title }) => title },
-    number('Rate', ({ field }) => <PerSecond of={rateOrZero(node, `${field}_count`)} />, true),
-    number('Throughput', ({ field, hasBytes }) =>
+    numberColumn('rate', 'Rate', ({ field }) => <PerSecond of={rateOrZero(node, `${field}_count`)} />, {
+      isMain: true,
+    }),
+    numberColumn('throughput', 'Throughput', ({ field, hasBytes }) =>
       hasBytes ? <PerSecond of={rateOrZero(node, `${field}_bytes`)} text={trafficText} /> : null,
     ),
-    number('Latency', ({ field }) => lately(field), true),
-    number('Total', ({ field }) => <Count of={node[`${field}_count`]} />),
-    number('Total bytes', ({ field, hasBytes }) => (hasBytes ? bytesText(node[`${field}_bytes`]) : null)),
-    number('Mean latency', ({ field }) =>
+    numberColumn('latency', 'Latency', ({ field }) => lately(field), { isMain: true }),
+    numberColumn('total', 'Total', ({ field }) => <Count of={node[`${field}_count`]} />),
+    numberColumn('total-bytes', 'Total bytes', ({ field, hasBytes }) =>
+      hasBytes ? bytesText(node[`${field}_bytes`]) : null,
+    ),
+    numberColumn('mean-latency', 'Mean latency', ({ field }) =>
       timeText(node[`${field}_count`] === 0 ? undefined : node[`${field}_avg_time`]),
     ),
   ]

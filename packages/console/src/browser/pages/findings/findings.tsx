@@ -5,7 +5,7 @@ import { ActionButton } from '../../parts/action-button.tsx'
 import { confirmAction, deleteStep } from '../../parts/confirmation.tsx'
 import { Section } from '../../parts/facts.tsx'
 import { vhostPath } from '../../parts/form/vhost-choice.tsx'
-import type { Column } from '../../parts/list/column.tsx'
+import { type Column, numberColumn } from '../../parts/list/column.tsx'
 import { Table } from '../../parts/list/table.tsx'
 import { Name, ObjectLink } from '../../parts/name.tsx'
 import { Notice } from '../../parts/notice.tsx'
@@ -219,13 +219,7 @@ const DAMAGED_SHOWN_MAX = 100
 
 const DAMAGED_COLUMNS: readonly Column<DamagedRow>[] = [
   { id: 'index', title: 'First index', isHead: true, isNumber: true, cell: ({ index }) => index },
-  {
-    id: 'messages',
-    title: 'Messages',
-    isNumber: true,
-    isMain: true,
-    cell: ({ messages }) => countText(messages),
-  },
+  numberColumn('messages', 'Messages', ({ messages }) => countText(messages), { isMain: true }),
   { id: 'node', title: 'Node', isMain: true, cell: ({ node }) => node },
   { id: 'file', title: 'File', cell: ({ file }) => <code>{file}</code> },
   { id: 'found', title: 'Detected', cell: ({ found }) => <At ms={found} /> },

@@ -6,7 +6,7 @@ import { Count, PerSecond } from '../../parts/amount.tsx'
 import { confirmAction, deleteStep } from '../../parts/confirmation.tsx'
 import { Section, Stats } from '../../parts/facts.tsx'
 import { TextField } from '../../parts/form/fields.tsx'
-import type { Column } from '../../parts/list/column.tsx'
+import { type Column, numberColumn } from '../../parts/list/column.tsx'
 import { Table } from '../../parts/list/table.tsx'
 import { Name, ObjectLink, TextList } from '../../parts/name.tsx'
 import { LoadState, Notice } from '../../parts/notice.tsx'
@@ -46,12 +46,7 @@ const COLUMNS: readonly Column<MigratedQueue>[] = [
   count('messages_here', 'Messages in Warren', true),
   count('consumers_there', 'Consumers on RabbitMQ'),
   count('consumers_here', 'Consumers on Warren'),
-  {
-    id: 'published',
-    title: 'Published to RabbitMQ',
-    isNumber: true,
-    cell: ({ published_there: rate }) => <PerSecond of={rate} />,
-  },
+  numberColumn('published', 'Published to RabbitMQ', ({ published_there: rate }) => <PerSecond of={rate} />),
   { id: 'problem', title: 'Problem', cell: ({ problem }) => <Name text={problem ?? ''} /> },
 ]
 
@@ -223,8 +218,8 @@ interface Addresses {
 
 const KINDS: readonly Column<MigrationPlan['kinds'][number]>[] = [
   { id: 'what', title: 'In RabbitMQ', isHead: true, cell: ({ what }) => <Name text={what} /> },
-  { id: 'count', title: 'Count', isNumber: true, isMain: true, cell: ({ count }) => countText(count) },
-  { id: 'messages', title: 'Messages', isNumber: true, cell: ({ messages }) => countText(messages) },
+  numberColumn('count', 'Count', ({ count }) => countText(count), { isMain: true }),
+  numberColumn('messages', 'Messages', ({ messages }) => countText(messages)),
   { id: 'becomes', title: 'In Warren', isMain: true, cell: ({ becomes }) => <Name text={becomes} /> },
 ]
 const DIFFERENCES: readonly Column<MigrationPlan['differences' | 'warnings'][number]>[] = [

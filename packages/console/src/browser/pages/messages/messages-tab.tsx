@@ -4,7 +4,7 @@ import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { AddressChoice } from '../../parts/choice.tsx'
 import { save } from '../../parts/download.ts'
 import { FormLink, openForm } from '../../parts/form/form.tsx'
-import type { Column } from '../../parts/list/column.tsx'
+import { type Column, numberColumn } from '../../parts/list/column.tsx'
 import { ROWS_MAX } from '../../parts/list/selection.ts'
 import { Table } from '../../parts/list/table.tsx'
 import { Name, Tag } from '../../parts/name.tsx'
@@ -385,13 +385,12 @@ function commonColumns(hrefOf: (index: number) => string): readonly Column<Messa
         </span>
       ),
     },
-    {
-      id: 'age',
-      title: 'Age',
-      isNumber: true,
-      isMain: true,
-      cell: ({ arrived }) => (arrived === null ? '–' : durationText(Math.max(0, Date.now() - arrived))),
-    },
+    numberColumn(
+      'age',
+      'Age',
+      ({ arrived }) => (arrived === null ? '–' : durationText(Math.max(0, Date.now() - arrived))),
+      { isMain: true },
+    ),
     {
       id: 'exchange',
       title: 'Exchange',
@@ -415,6 +414,6 @@ function commonColumns(hrefOf: (index: number) => string): readonly Column<Messa
           <span class="quiet">binary</span>
         ),
     },
-    { id: 'size', title: 'Size', isNumber: true, cell: ({ payload_bytes: bytes }) => bytesText(bytes) },
+    numberColumn('size', 'Size', ({ payload_bytes: bytes }) => bytesText(bytes)),
   ]
 }

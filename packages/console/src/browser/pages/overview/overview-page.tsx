@@ -13,7 +13,7 @@ import {
 } from '../../parts/chart/history.tsx'
 import { Section, Stats } from '../../parts/facts.tsx'
 import { belowVhostPath, VhostChoice } from '../../parts/form/vhost-choice.tsx'
-import type { Column } from '../../parts/list/column.tsx'
+import { type Column, numberColumn } from '../../parts/list/column.tsx'
 import { Table } from '../../parts/list/table.tsx'
 import { ObjectLink } from '../../parts/name.tsx'
 import { Failure, Loading } from '../../parts/notice.tsx'
@@ -129,18 +129,12 @@ const CHURN: readonly ChurnRow[] = [
 ]
 
 function Churn({ overview: { churn_rates: churn } }: { readonly overview: Overview }): JSX.Element {
-  const number = (id: string, title: string, text: Column<ChurnRow>['cell']): Column<ChurnRow> => ({
-    id,
-    title,
-    isNumber: true,
-    cell: text,
-  })
   const columns: readonly Column<ChurnRow>[] = [
     { id: 'what', title: 'Object', isHead: true, cell: ({ title }) => title },
-    { ...number('came', 'Opened', ({ came }) => countText(churn?.[came])), isMain: true },
-    number('coming', 'Rate', ({ came }) => <PerSecond of={rateOrZero(churn, came)} />),
-    { ...number('went', 'Closed', ({ went }) => countText(churn?.[went])), isMain: true },
-    number('going', 'Rate', ({ went }) => <PerSecond of={rateOrZero(churn, went)} />),
+    numberColumn('came', 'Opened', ({ came }) => countText(churn?.[came]), { isMain: true }),
+    numberColumn('coming', 'Rate', ({ came }) => <PerSecond of={rateOrZero(churn, came)} />),
+    numberColumn('went', 'Closed', ({ went }) => countText(churn?.[went]), { isMain: true }),
+    numberColumn('going', 'Rate', ({ went }) => <PerSecond of={rateOrZero(churn, went)} />),
   ]
   return <Table label="Churn" columns={columns} rows={CHURN} keyOf={({ title }) => title} />
 }

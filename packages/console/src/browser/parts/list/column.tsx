@@ -69,6 +69,16 @@ export function countColumn<Row>(id: keyof Row & string, title: string, more: Pa
   return { id, title, fields: [id], sort: id, isNumber: true, cell: (row) => <Count of={row[id]} />, text, ...more }
 }
 
+/** A number that can be neither sorted nor exported. */
+export function numberColumn<Row>(
+  id: string,
+  title: string,
+  cell: Column<Row>['cell'],
+  more: Partial<Column<Row>> = {},
+): Column<Row> {
+  return { id, title, isNumber: true, cell, ...more }
+}
+
 /** The rate of a counter in `message_stats`. */
 export function rateColumn<Row extends { readonly message_stats?: Counted }>(
   id: string,

@@ -4,7 +4,7 @@ import type { JSX } from 'preact'
 import { Count, PerSecond } from '../../../parts/amount.tsx'
 import { CommandLines, ownCurlLine } from '../../../parts/command-lines.tsx'
 import { Section } from '../../../parts/facts.tsx'
-import { type Column, columnsQuery } from '../../../parts/list/column.tsx'
+import { type Column, columnsQuery, numberColumn } from '../../../parts/list/column.tsx'
 import { Table } from '../../../parts/list/table.tsx'
 import { Name, ObjectLink } from '../../../parts/name.tsx'
 import { apiPath, withQuery } from '../../../state/api.ts'
@@ -70,13 +70,7 @@ function useHolders({ vhost, name }: Queue): HeldBy {
 
 function held(heldBy: HeldBy): readonly Column<Consumer>[] {
   return [
-    {
-      id: 'held',
-      title: 'Unacked',
-      isNumber: true,
-      isMain: true,
-      cell: (consumer) => <Count of={heldBy(consumer)?.messages ?? 0} />,
-    },
+    numberColumn('held', 'Unacked', (consumer) => <Count of={heldBy(consumer)?.messages ?? 0} />, { isMain: true }),
     {
       id: 'oldest',
       title: 'Oldest unacked',
@@ -113,13 +107,9 @@ const PUBLISHERS: readonly Column<Publisher>[] = [
     cell: ({ exchange }) => (exchange === '' ? <span class="quiet">default</span> : <Name text={exchange} />),
   },
   { id: 'key', title: 'Last routing key', cell: ({ routing_key: key }) => <Name text={key} /> },
-  {
-    id: 'rate',
-    title: 'Publish rate',
-    isNumber: true,
+  numberColumn('rate', 'Publish rate', ({ publish_details: details }) => <PerSecond of={details?.rate} />, {
     isMain: true,
-    cell: ({ publish_details: details }) => <PerSecond of={details?.rate} />,
-  },
+  }),
 ]
 
 type ConnectionOf = (name: string | undefined) => Connection | undefined
