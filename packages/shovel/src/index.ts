@@ -1,9 +1,9 @@
-export type { TlsWishes } from './addresses/address-options.ts'
+export type { TlsWishes } from './addresses/broker-address.ts'
 export { type BrokerAddress, parseBrokerAddress, shownAddress } from './addresses/broker-address.ts'
 export { type BodySample, fingerprint } from './carrying/tally.ts'
 export type { ByteStream, Dialer, StreamOwner } from './client/byte-stream.ts'
 export { FederationLinks } from './federation/federation-links.ts'
-export type { FederationLinkStatus } from './federation/link-subject.ts'
+export type { FederationLinkStatus } from './federation/link-run.ts'
 export { UPSTREAM, UPSTREAM_SET, upstreamFaults, upstreamSetFaults } from './federation/upstream-parameter.ts'
 export {
   type Declaration,
@@ -15,5 +15,5 @@ export {
   shovelFaults,
 } from './parameters/shovel-parameter.ts'
 export type { ShovelStatus } from './shovels/shovel.ts'
+export type { CarriedReport } from './shovels/shovels.ts'
 export { Shovels } from './shovels/shovels.ts'
-export type { CarriedReport } from './shovels/tallies.ts'

@@ -4,9 +4,9 @@
  * are unusable, the previous certificate and revocation lists stay in use.
  */
 import { statSync } from 'node:fs'
+import { createSecureContext, type SecureContext } from 'node:tls'
 import type { TlsConfig } from '@warren/config'
 import type { Log } from '@warren/kernel'
-import { HostCertificates } from './host-certificates.ts'
 import { filesOf } from './revocation-lists.ts'
 import { readServerCertificate, type ServerCertificate } from './server-certificate.ts'
 
@@ -14,7 +14,7 @@ const POLL_MS = 5_000
 const DAY_MS = 86_400_000
 const EXPIRES_SOON_MS = 30 * DAY_MS
 
-export interface ReloaderOptions {
+interface ReloaderOptions {
   readonly config: TlsConfig
   /** Names the listener in log lines. */
   readonly purpose: string
@@ -119,5 +119,42 @@ function versionOf({ certFile, keyFile, caCertFile, revocationLists = [] }: TlsC
     return parts.join(' ')
   } catch (error) {
     return String(error) // For example EACCES or ELOOP. Reading the files reports it.
+  }
+}
+
+/** Certificates selected by server name (SNI). A client that names no configured host gets the listener's default. */
+class HostCertificates {
+  readonly #reloaders = new Map<string, CertificateReloader>()
+  readonly #contexts = new Map<string, SecureContext>()
+
+  /** Throws an error with one line per problem in the files. */
+  constructor({ config, purpose, ...rest }: ReloaderOptions) {
+    for (const [host, files] of config.hosts ?? []) {
+      const own = { ...config, ...files, hosts: undefined }
+      const reloader = new CertificateReloader({ config: own, purpose: `${purpose}, for ${host}`, ...rest })
+      this.#reloaders.set(host, reloader)
+      reloader.onRenewed(() => void this.#contexts.delete(host))
+    }
+  }
+
+  get size(): number {
+    return this.#reloaders.size
+  }
+
+  /** As `SNICallback` of a server. */
+  readonly choose = (host: string, done: (error: Error | null, context?: SecureContext) => void): void => {
+    const name = host.toLowerCase()
+    const reloader = this.#reloaders.get(name)
+    if (reloader === undefined) {
+      done(null)
+      return
+    }
+    const context = this.#contexts.get(name) ?? createSecureContext(reloader.current.options)
+    this.#contexts.set(name, context)
+    done(null, context)
+  }
+
+  close(): void {
+    for (const reloader of this.#reloaders.values()) reloader.close()
   }
 }

@@ -3,10 +3,10 @@
  * reverse order. The runtime (process, lanes, control service) outlives it. A start can be interrupted, and logs why it
  * is waiting.
  */
-
 import { randomInt } from 'node:crypto'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { crc32 } from 'node:zlib'
+import { AMQP_0_9_1 } from '@warren/amqp'
 import { openBackends } from '@warren/auth-backends'
 import { DirectorySalvagePort, Salvager, SalvageStore, saveForSalvage, takeContent } from '@warren/broker'
 import {
@@ -27,6 +27,7 @@ import type { StartRefusal } from '@warren/operations'
 import {
   type CertificateReloader,
   errorWithAdvice,
+  type Fence,
   hashPassword,
   NODE_CLOCK,
   NODE_PASSWORD_HASH,
@@ -38,15 +39,15 @@ import { Broker, type BrokerOptions } from '@warren/session'
 import { MessageLog } from '@warren/storage'
 import { openExporter, type SpanOutlet } from '@warren/tracing'
 import { type NodeShovels, startShovels } from '../links/node-shovels.ts'
-import type { ClientListeners } from '../listeners/client-listeners.ts'
-import type { TcpListener } from '../listeners/tcp-listener.ts'
+import { ClientListeners } from '../listeners/client-listeners.ts'
+import { PreLoginLimiter } from '../listeners/pre-login-limiter.ts'
+import type { ListenerSpec, TcpListener } from '../listeners/tcp-listener.ts'
 import { restoreLostDefinitions } from '../partitions/lost-definitions.ts'
 import { openFence, PartitionHandler } from '../partitions/partition-handler.ts'
 import { brokerConfig } from '../settings/broker-settings.ts'
 import { declarationLimitsFilter } from '../settings/declaration-limits.ts'
 import { vhostDefaultsFilter } from '../settings/vhost-defaults.ts'
 import { firstBootCommands } from './first-boot.ts'
-import { makeListeners } from './open-listeners.ts'
 import { openRaftSource, type RaftSource } from './raft-source.ts'
 import { otherNodes, type ResourceLimits, ResourceMonitor, type Stores, Vitals } from './resource-monitor.ts'
 
@@ -438,4 +439,25 @@ async function unwind(undo: Undo[], log: Log): Promise<void> {
       log.error('application stop step failed', { step: step.name, reason: errorMessage(error) })
     }
   }
+}
+
+/** The listeners are not open yet. */
+function makeListeners(options: ApplicationOptions, broker: Broker, fence: Fence): ClientListeners {
+  const { config, log } = options
+  return new ClientListeners(listenerTable(options), {
+    broker,
+    fence,
+    log: log.scope('connection'),
+    preLoginLimiter: new PreLoginLimiter(config.preLoginLimits),
+    proxyTimeoutMs: config.isProxied ? config.handshakeTimeoutMs : undefined,
+  })
+}
+
+/** A new protocol adds its rows here. */
+function listenerTable({ config, clientTls: keeper }: ApplicationOptions): readonly ListenerSpec[] {
+  const protocol = AMQP_0_9_1
+  const plain = config.amqpListeners.map((address) => ({ protocol, address, setting: '--amqp-port' }))
+  if (keeper === undefined) return plain
+  const tls = { keeper, handshakeMs: config.tlsHandshakeMs, userName: config.certificateName }
+  return [...plain, ...config.tlsListeners.map((address) => ({ protocol, address, tls, setting: 'listeners.ssl' }))]
 }

@@ -4,8 +4,7 @@
  * later never leaves guest behind.
  */
 
-import type { Config } from '@warren/config'
-import { type PasswordRules, passwordProblem } from '@warren/config'
+import { type Config, type PasswordRules, passwordProblem } from '@warren/config'
 import type { UserName, VhostName } from '@warren/kernel'
 import type { Command } from '@warren/model'
 import { restrictionCommands, userCommands } from '../settings/vhost-defaults.ts'

@@ -1,6 +1,10 @@
-/** The node's identity, stored as `node.json` in the data directory. It is written before anything relies on it. */
+/**
+ * The node's identity, as it is stored in `node.json` in the data directory and presented to the other nodes. It is
+ * written before anything relies on it.
+ */
 import { randomUUID } from 'node:crypto'
-import type { Peer } from '@warren/cluster'
+import type { ControlLanes, DataLanes, LocalMember, Peer, PeerIdentity } from '@warren/cluster'
+import { type Config, VERSION } from '@warren/config'
 import type { Disk, Incarnation, Lineage, NodeId, NodeName } from '@warren/kernel'
 import type { MemberRole } from '@warren/model'
 
@@ -90,5 +94,32 @@ function parse(bytes: Uint8Array): Identity & { readonly formatVersion: number }
       `${IDENTITY_FILE} cannot be read: ${String(error)}. Restore it from a backup, or remove the data directory.`,
       { cause: error },
     )
+  }
+}
+
+export interface InterNode {
+  readonly control: ControlLanes
+  readonly data: DataLanes
+  readonly port: number
+  /** The host name under which the other nodes reach this machine. */
+  readonly advertisedHost: string
+  /** Changes the identity and closes the streams of the previous one. */
+  identify(self: PeerIdentity): void
+}
+
+/** This node's description for the cluster. */
+export function localMember(
+  { id, role, incarnation }: Identity,
+  { config, interNode }: { readonly config: Config; readonly interNode: InterNode },
+): LocalMember {
+  return {
+    id,
+    role,
+    incarnation,
+    name: config.nodeName,
+    host: interNode.advertisedHost,
+    clusterPort: interNode.port,
+    amqpPort: config.amqpListeners[0]?.port ?? 0,
+    version: VERSION,
   }
 }

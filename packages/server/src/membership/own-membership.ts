@@ -1,18 +1,37 @@
 /**
- * Changes the cluster membership and type of this node: join, leave and reset. The caller ensures that the application
- * is stopped meanwhile.
+ * Changes the cluster membership and type of this node: form, join, leave and reset. The caller ensures that the
+ * application is stopped meanwhile.
  */
-import type { PeerAddress } from '@warren/cluster'
+import {
+  type AskMembersError,
+  askMembers,
+  type ControlLanes,
+  type JoinError,
+  type Joined,
+  joinCluster,
+  type LeaveError,
+  type LocalMember,
+  leaveCluster,
+  type Peer,
+  type PeerAddress,
+} from '@warren/cluster'
 import type { Config } from '@warren/config'
 import { fail, type Log, type NodeId, type NodeName, ok, type Result, withoutPort } from '@warren/kernel'
 import type { MemberRole } from '@warren/model'
-import type { ChangeRoleRefusal, JoinRefusal, ResetRefusal, UpdateContactsRefusal } from '@warren/operations'
+import type {
+  ChangeRoleRefusal,
+  JoinRefusal,
+  ResetRefusal,
+  StartRefusal,
+  UpdateContactsRefusal,
+} from '@warren/operations'
 import { resolves } from '@warren/platform'
 import { findNode } from '@warren/rpc/client'
-import { type Identity, newIdentity } from './identity.ts'
+import { formCluster } from '../formation/form-cluster.ts'
+import type { PeerState } from '../formation/formation-rules.ts'
+import { discoverPeers } from '../formation/peer-discovery.ts'
+import { type Identity, type InterNode, isBlank, localMember, newIdentity } from './identity.ts'
 import type { IdentityStore } from './identity-store.ts'
-import { type InterNode, localMember } from './inter-node.ts'
-import { join, joinAny, leave, updateContacts } from './membership-requests.ts'
 
 interface OwnMembershipOptions {
   readonly config: Config
@@ -105,4 +124,143 @@ export class OwnMembership {
     const { id, name, incarnation } = identity
     this.#options.interNode.identify({ id, name, incarnation })
   }
+}
+
+type Lanes = Pick<ControlLanes, 'ask'>
+
+/** Asks the other members to remove this node. Succeeds at once if there are none. */
+async function leave(lanes: Lanes, identity: Identity): Promise<Result<void, ResetRefusal>> {
+  const { id, contacts, isOnlyDisc } = identity
+  if (contacts.length === 0) return ok(undefined)
+  if (isOnlyDisc) return fail({ kind: 'onlyDiscNode' })
+  const left = await new Promise<Result<undefined, LeaveError>>((resolve) => {
+    leaveCluster({ lanes, id, contacts }, resolve)
+  })
+  if (left.ok) return ok(undefined)
+  if (left.error.kind === 'noRunningClusterNodes') return fail({ kind: 'noRunningClusterNodes' })
+  return left.error.refusal.kind === 'onlyDiscNode' ? fail({ kind: 'onlyDiscNode' }) : ok(undefined)
+}
+
+/** Replaces the stored contacts with the members that `seed` lists. */
+async function updateContacts(
+  lanes: Lanes,
+  identity: IdentityStore,
+  seed: NodeName,
+): Promise<Result<void, UpdateContactsRefusal>> {
+  const location = await findNode(seed)
+  if (!location.ok) return fail({ kind: 'seedNotRunning' })
+  const address = { host: location.value.host, clusterPort: location.value.port }
+  const { id } = identity.now
+  const members = await new Promise<Result<readonly Peer[], AskMembersError>>((resolve) => {
+    askMembers({ lanes, id, seed: address }, resolve)
+  })
+  if (!members.ok) {
+    if (members.error.kind === 'notMember') return fail({ kind: 'notMember' })
+    const refusal = joinRefusal(members.error, address)
+    return fail(refusal.kind === 'unreachable' ? refusal : { kind: 'seedNotRunning' })
+  }
+  await identity.keep({ ...identity.now, contacts: members.value.filter((member) => member.id !== id) })
+  return ok(undefined)
+}
+
+/** Returns the cluster's response unchanged. */
+function askToJoin(
+  lanes: Lanes,
+  self: LocalMember,
+  formerId: NodeId,
+  seed: PeerAddress,
+): Promise<Result<Joined, JoinError>> {
+  return new Promise((resolve) => joinCluster({ lanes, self, formerId, seed }, resolve))
+}
+
+/** Returns the identity to adopt after joining as `self`, or undefined if the node was already a member. */
+async function join(
+  lanes: Lanes,
+  self: LocalMember,
+  formerId: NodeId,
+  seed: PeerAddress,
+): Promise<Result<Identity | undefined, JoinRefusal>> {
+  const joined = await askToJoin(lanes, self, formerId, seed)
+  if (!joined.ok) return fail(joinRefusal(joined.error, seed))
+  // If `self` is already a member, an earlier request succeeded and its response was lost.
+  const isSelf = joined.value.members.some(({ id }) => id === self.id)
+  if (joined.value.kind === 'alreadyMember' && !isSelf) return ok(undefined)
+  const contacts = joined.value.members.filter(({ id }) => id !== self.id)
+  const { lineage } = joined.value
+  return ok({ ...newIdentity(self.name, self.role, contacts), id: self.id, lineage, lacksMetadata: true })
+}
+
+/** Like `join`, through the first contact that accepts the node. */
+async function joinAny(
+  lanes: Lanes,
+  self: LocalMember,
+  formerId: NodeId,
+  contacts: readonly Peer[],
+): Promise<Result<Identity | undefined, JoinRefusal>> {
+  let last: Result<Identity | undefined, JoinRefusal> = fail({ kind: 'unavailable', text: 'no other member is known' })
+  for (const contact of contacts) {
+    last = await join(lanes, self, formerId, contact)
+    if (last.ok) return last
+  }
+  return last
+}
+
+function joinRefusal(error: JoinError, address: PeerAddress): JoinRefusal {
+  const where = { host: address.host, port: address.clusterPort }
+  switch (error.kind) {
+    case 'unreachable':
+      return { kind: 'unreachable', ...where, reason: 'refused' }
+    case 'timeout':
+      return { kind: 'unreachable', ...where, reason: 'noAnswer' }
+    case 'cookieMismatch':
+      return { kind: 'unreachable', ...where, reason: 'cookieMismatch' }
+    case 'notRunning':
+      return { kind: 'remoteNotRunning' }
+    case 'versionMismatch':
+    case 'refused':
+      return { kind: 'incompatible', text: error.text }
+    case 'joinRefused':
+      return error.refusal
+    case 'unavailable':
+      return { kind: 'unavailable', text: error.text }
+  }
+}
+
+interface FormingNode {
+  readonly config: Config
+  readonly identity: IdentityStore
+  readonly member: (identity: Identity) => LocalMember
+  readonly interNode: { readonly control: ControlLanes }
+  /** Never rejects. */
+  readonly probePeer: (peer: NodeName) => Promise<PeerState>
+  readonly onWait: (waitsFor: string) => void
+  readonly log: Log
+}
+
+/** A blank node with peer discovery configured forms or joins a cluster before it starts. */
+export async function formNode(node: FormingNode, stopAsked: AbortSignal): Promise<Result<void, StartRefusal>> {
+  const { config, interNode, log, probePeer, onWait } = node
+  const { formation, nodeName: self } = config
+  const { now } = node.identity
+  if (formation === undefined || !isBlank(now)) return ok(undefined)
+  const identity: Identity = { ...now, role: formation.nodeType }
+  const formed = await formCluster(
+    {
+      self,
+      config: formation,
+      log: log.scope('formation'),
+      onWait,
+      discover: () => discoverPeers(formation, self),
+      probe: probePeer,
+      join: (member) => askToJoin(interNode.control, node.member(identity), now.id, member),
+    },
+    stopAsked,
+  )
+  if (!formed.ok) return formed
+  if (formed.value.kind === 'founder') return ok(undefined)
+  const { members, lineage } = formed.value
+  const contacts = members.filter(({ id }) => id !== now.id)
+  await node.identity.keep({ ...identity, contacts, isOnlyDisc: false, lineage, lacksMetadata: true })
+  log.info('node joined a cluster', { node: self, id: now.id, role: identity.role })
+  return ok(undefined)
 }

@@ -4,13 +4,14 @@ import {
   IDLE_STATISTICS,
   type LocalQueue,
   type LoginError,
+  lostMessages,
   type MessagePeek,
   type Principal,
   type QueueConsumerFacts,
   type QueueError,
   type QueueStatistics,
 } from '@warren/broker'
-import type { ForgetError, MetadataService, Peer, Unavailable } from '@warren/cluster'
+import type { ForgetError, MetadataAccess, MetadataService, Peer, Unavailable } from '@warren/cluster'
 import { fail, type Incarnation, type NodeId, type NodeName, ok, type QueueUid, type Result } from '@warren/kernel'
 import type { Command, CommandOk, DomainError, Metadata, QueueRecord, UserRecord } from '@warren/model'
 import {
@@ -29,17 +30,16 @@ import {
 } from '@warren/operations'
 import { BACKGROUND_TIMERS } from '@warren/platform'
 import type { Json } from '@warren/rpc'
+import type { Broker } from '@warren/session'
 import { type Application, awaited } from '../application/application.ts'
 import { nodeTotals } from './node-totals.ts'
-import { sightOf } from './queue-sight.ts'
 import { scrapedFacts } from './scraped-facts.ts'
-import { UnreachablePeers } from './unreachable-peers.ts'
 
 /** The request type of ctl queries between members. */
 const CTL_REQUEST = 'ctl'
 const BARRIER_MS = 2_000
 
-export interface RunningAppOptions {
+interface RunningAppOptions {
   readonly application: Application
   readonly incarnation: Incarnation
   readonly self: NodeId
@@ -308,5 +308,41 @@ function replicationOf({ lastIndex, mirrors, record }: LocalQueue): ReplicationF
     last: lastIndex,
     safe: Math.min(lastIndex, mirrors?.safe ?? lastIndex),
     reached: Object.fromEntries(reached),
+  }
+}
+
+/** The state of a queue that this node leads, for diagnosing why it grows. */
+function sightOf(queue: LocalQueue, { directory }: Broker): LeaderQueueState {
+  const { record } = queue
+  const numbers = queue.numbers()
+  const trend = directory.counts.trends.of(queue.uid)
+  const isHeldUp = numbers.messagesReady > 0 && !queue.machine.canPump
+  return {
+    record,
+    numbers,
+    trend,
+    isHeldUp,
+    isOneServed: record.settings.singleActiveConsumer,
+    lost: lostMessages(queue.notes),
+  }
+}
+
+/** Records since when each peer has been unreachable. The wall-clock times are for display only. */
+class UnreachablePeers {
+  readonly #sinceMs = new Map<NodeId, number>()
+
+  /** Listens for as long as `service` runs. */
+  constructor(service: Pick<MetadataAccess, 'onReachable'>, now: () => number) {
+    service.onReachable((node, isReachable) => {
+      if (isReachable) this.#sinceMs.delete(node)
+      else if (!this.#sinceMs.has(node)) this.#sinceMs.set(node, now())
+    })
+  }
+
+  /**
+   * In milliseconds since 1970. Undefined if the peer is reachable, or became unreachable before this object existed.
+   */
+  sinceMs(node: NodeId): number | undefined {
+    return this.#sinceMs.get(node)
   }
 }

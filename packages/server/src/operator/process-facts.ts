@@ -1,12 +1,17 @@
 /** The process and machine data that `status` shows, read on demand. Values that the system does not report are 0. */
 
 import { availableParallelism, release, type } from 'node:os'
-import type { Config } from '@warren/config'
-import { RABBITMQ_VERSION, VERSION } from '@warren/config'
+import { type Config, RABBITMQ_VERSION, VERSION } from '@warren/config'
 import type { Disk } from '@warren/kernel'
 import type { ListenerSnapshot, NodeSnapshot } from '@warren/operations'
-import type { LoopMonitor } from '@warren/platform'
-import { clientSocketsMax, descriptorLimit, memoryUsage, NodeDisk, openDescriptors } from '@warren/platform'
+import {
+  clientSocketsMax,
+  descriptorLimit,
+  type LoopMonitor,
+  memoryUsage,
+  NodeDisk,
+  openDescriptors,
+} from '@warren/platform'
 import type { Application } from '../application/application.ts'
 import { diskFreeLimitBytes, memoryLimitBytes, type ResourceLimits } from '../application/resource-monitor.ts'
 import { shownKeptAside } from '../partitions/kept-aside.ts'

@@ -1,10 +1,8 @@
 /** The configured settings, with the changes that operators have made since the process started. */
 
-import type { Config } from '@warren/config'
-import { passwordProblem } from '@warren/config'
+import { type Config, passwordProblem } from '@warren/config'
 import type { Amount, LogLevelName, NodeSettings } from '@warren/operations'
-import type { LogControl } from '@warren/platform'
-import { collectGarbage } from '@warren/platform'
+import { collectGarbage, type LogControl } from '@warren/platform'
 import { memoryBytes, type ResourceLimits } from '../application/resource-monitor.ts'
 
 export class RunningSettings implements NodeSettings, ResourceLimits {

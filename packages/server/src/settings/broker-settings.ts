@@ -1,7 +1,6 @@
 /** Derives the broker's configuration from the node's. */
 
-import type { Config } from '@warren/config'
-import { VERSION } from '@warren/config'
+import { type Config, VERSION } from '@warren/config'
 import { clientSocketsMax } from '@warren/platform'
 import { type BrokerConfig, DEFAULT_BROKER_CONFIG } from '@warren/session'
 

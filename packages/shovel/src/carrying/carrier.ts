@@ -22,8 +22,7 @@ import type { AckMode } from '../parameters/shovel-parameter.ts'
 import { OpenTags } from './open-tags.ts'
 import type { Publisher } from './publisher.ts'
 import { Repeats } from './repeats.ts'
-import type { BodySample } from './tally.ts'
-import { Tally } from './tally.ts'
+import { type BodySample, Tally } from './tally.ts'
 
 /** The owner of a wary carrier (C5). The source must have a prefetch count of 1, and the mode must be `on-confirm`. */
 export interface WaryOwner {

@@ -1,8 +1,7 @@
 /** The AMQP calls with which shovels and federation links set up a connection. Each rejects if the broker refuses. */
 import type { FieldTable } from '@warren/codec'
 import type { AckMode, Declaration } from '../parameters/shovel-parameter.ts'
-import type { ClientConnection } from './client-connection.ts'
-import { Refused } from './refused.ts'
+import { type ClientConnection, Refused } from './client-connection.ts'
 
 interface Consumer {
   readonly queue: string

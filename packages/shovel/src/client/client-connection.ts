@@ -4,21 +4,23 @@
  */
 import {
   ByteWriter,
+  bool,
   encodeMethodFrame,
+  encodeTable,
+  type FieldTable,
   FRAME_BYTES_DEFAULT,
   FRAME_BYTES_MIN,
   HEARTBEAT_FRAME,
+  longstr,
   type Method,
   type MethodKind,
   PROTOCOL_HEADER,
   tableLookup,
 } from '@warren/codec'
 import type { Timer, Timers } from '@warren/kernel'
-import type { BrokerAddress } from '../addresses/broker-address.ts'
+import type { BrokerAddress, Mechanism } from '../addresses/broker-address.ts'
 import type { ByteStream, Dialer } from './byte-stream.ts'
-import { clientProperties, loginResponse } from './client-login.ts'
 import { FrameReader } from './frame-reader.ts'
-import { ConnectionLost, Refused } from './refused.ts'
 
 /** The channel for deliveries, publishes and their settlements. */
 export const CARRYING = 1
@@ -27,6 +29,18 @@ const ASKING = 2
 const CALL_MS = 30_000
 const CLOSE_TIMEOUT_MS = 5_000
 const WRITER_BYTES = 16_384
+
+const CAPABILITIES = [
+  'publisher_confirms',
+  'basic.nack',
+  'connection.blocked',
+  'consumer_cancel_notify',
+  'authentication_failure_close',
+]
+const LENGTH_BYTES = 4
+
+const NOT_FOUND = 404
+const CONNECTION_FORCED = 320
 
 /** Receives the events of a connection. */
 export interface ConnectionOwner {
@@ -282,4 +296,53 @@ export class ClientConnection {
     // A close or close-ok may have just been written.
     this.#timers.soon(() => this.#stream.destroy())
   }
+}
+
+/** `name` appears in the broker's list of connections. */
+function clientProperties(name: string): FieldTable {
+  return [
+    { name: 'product', value: longstr('Warren') },
+    { name: 'connection_name', value: longstr(name) },
+    {
+      name: 'capabilities',
+      value: { type: 'table', value: CAPABILITIES.map((capability) => ({ name: capability, value: bool(true) })) },
+    },
+  ]
+}
+
+function loginResponse(login: {
+  readonly mechanism: Mechanism
+  readonly user: string
+  readonly password: string
+}): Uint8Array {
+  const { mechanism, user, password } = login
+  if (mechanism === 'EXTERNAL') return new Uint8Array()
+  if (mechanism === 'PLAIN') return Buffer.from(`\0${user}\0${password}`)
+  const writer = new ByteWriter()
+  encodeTable(
+    [
+      { name: 'LOGIN', value: longstr(user) },
+      { name: 'PASSWORD', value: longstr(password) },
+    ],
+    writer,
+  )
+  return writer.toBuffer().subarray(LENGTH_BYTES) // AMQPLAIN is a table without its length.
+}
+
+/** The broker closed the channel or the connection with an error. */
+export class Refused extends Error {
+  override readonly name = 'Refused'
+  readonly isNotFound: boolean
+  /** Whether the cause was a shutdown or an operator, rather than something that the client sent. */
+  readonly isForced: boolean
+
+  constructor(code: number, text: string) {
+    super(text)
+    this.isNotFound = code === NOT_FOUND
+    this.isForced = code === CONNECTION_FORCED
+  }
+}
+
+export class ConnectionLost extends Error {
+  override readonly name = 'ConnectionLost'
 }

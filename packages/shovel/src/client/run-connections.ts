@@ -1,8 +1,7 @@
 /** Owns the connections of one run of a shovel or federation link, so that all of them close with it. */
 import type { Random } from '@warren/kernel'
 import { parseBrokerAddress } from '../addresses/broker-address.ts'
-import { ClientConnection, type ConnectionParts } from './client-connection.ts'
-import { ConnectionLost } from './refused.ts'
+import { ClientConnection, ConnectionLost, type ConnectionParts } from './client-connection.ts'
 
 type Parts = ConnectionParts & { readonly random: Random }
 

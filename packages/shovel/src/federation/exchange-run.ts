@@ -6,11 +6,9 @@
 import { type FieldTable, longstr, plainToTable, tableToPlain } from '@warren/codec'
 import type { BindingRecord, ExchangeRecord } from '@warren/model'
 import { consume, isExchange } from '../client/channel-calls.ts'
-import type { ClientConnection } from '../client/client-connection.ts'
-import { Refused } from '../client/refused.ts'
+import { type ClientConnection, Refused } from '../client/client-connection.ts'
 import type { Run, RunEvents } from '../shovels/recurring-run.ts'
-import { type LinkEnds, LinkRun } from './link-run.ts'
-import type { FederationParts, LinkSubject } from './link-subject.ts'
+import { type FederationParts, type LinkEnds, LinkRun, type LinkSubject } from './link-run.ts'
 import { boundFrom, type Cluster, receivedFromExchange } from './received-from.ts'
 
 /** Returns the local exchange and its bindings, or undefined if it was deleted. */

@@ -7,7 +7,7 @@ import { shownAddress } from '../addresses/broker-address.ts'
 import { hash, ownerOf } from '../shovels/owner-of.ts'
 import { RecurringRun } from '../shovels/recurring-run.ts'
 import { ExchangeRun, type ReadExchange } from './exchange-run.ts'
-import { type FederationLinkStatus, type FederationParts, type LinkSubject, upstreamNameOf } from './link-subject.ts'
+import { type FederationLinkStatus, type FederationParts, type LinkSubject, upstreamNameOf } from './link-run.ts'
 import { QueueRun } from './queue-run.ts'
 import { UPSTREAM, UPSTREAM_PATTERN, UPSTREAM_SET, upstreamsOf } from './upstream-parameter.ts'
 

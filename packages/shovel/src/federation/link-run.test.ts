@@ -1,7 +1,6 @@
 import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
-import { LinkRun } from './link-run.ts'
-import type { FederationParts, LinkSubject } from './link-subject.ts'
+import { type FederationParts, LinkRun, type LinkSubject } from './link-run.ts'
 
 test('a run that is interrupted while it rests leaves no timer behind', async () => {
   const timers = new ManualTime()

@@ -1,13 +1,50 @@
-/** The part of a run that exchange and queue federation share: the connections, the carrier, and stopping. */
+/** What exchange and queue federation share: the definition of a link, and the connections and carrier of a run. */
 import type { BasicProperties } from '@warren/codec'
-import { errorMessage, type Timer } from '@warren/kernel'
+import { errorMessage, type NodeId, type Timer } from '@warren/kernel'
 import { Carrier, SKIPPED_TEXT } from '../carrying/carrier.ts'
 import { Publisher, type PublishRules } from '../carrying/publisher.ts'
 import { askForConfirms } from '../client/channel-calls.ts'
 import type { ClientConnection } from '../client/client-connection.ts'
 import { RunConnections } from '../client/run-connections.ts'
-import type { RunEvents } from '../shovels/recurring-run.ts'
-import type { FederationParts, LinkSubject } from './link-subject.ts'
+import type { LinkParts, RunEvents } from '../shovels/recurring-run.ts'
+import type { Upstream } from './upstream-parameter.ts'
+
+export interface LinkSubject {
+  readonly kind: 'exchange' | 'queue'
+  readonly vhost: string
+  /** The name of the local exchange or queue. */
+  readonly name: string
+  /** The oldest former name of a queue that was renamed in place, which is still its name upstream. */
+  readonly formerName?: string | undefined
+  readonly upstream: Upstream
+  readonly policy: string
+}
+
+/** The status is JSON, because other nodes request it. */
+export type FederationLinkStatus = {
+  readonly id: string
+  readonly kind: 'exchange' | 'queue'
+  readonly vhost: string
+  readonly name: string
+  readonly upstream: string
+  readonly upstreamName: string
+  readonly consumerTag: string
+  readonly state: 'starting' | 'running' | 'error'
+  readonly reason: string | null
+  readonly sinceMs: number
+  /** Without credentials. */
+  readonly uri: string
+}
+
+export interface FederationParts extends LinkParts {
+  readonly self: NodeId
+  /** Whether a local queue, on any node, has consumers that are waiting for messages. */
+  isHungry(vhost: string, queue: string): Promise<boolean>
+}
+
+export function upstreamNameOf({ kind, name, formerName, upstream }: LinkSubject): string {
+  return (kind === 'exchange' ? upstream.exchange : upstream.queue) ?? formerName ?? name
+}
 
 export interface LinkEnds {
   readonly source: ClientConnection

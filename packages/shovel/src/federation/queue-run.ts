@@ -4,8 +4,7 @@ import type { QueueRecord } from '@warren/model'
 import { cancel, consume, ensureQueue } from '../client/channel-calls.ts'
 import type { ClientConnection } from '../client/client-connection.ts'
 import type { Run, RunEvents } from '../shovels/recurring-run.ts'
-import { LinkRun } from './link-run.ts'
-import { type FederationParts, type LinkSubject, upstreamNameOf } from './link-subject.ts'
+import { type FederationParts, LinkRun, type LinkSubject, upstreamNameOf } from './link-run.ts'
 import { receivedFromQueue } from './received-from.ts'
 
 /** How often the link checks for idle local consumers. */

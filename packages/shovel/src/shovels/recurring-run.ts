@@ -1,5 +1,16 @@
 /** Runs a shovel or federation link, and restarts it after a delay whenever it fails. */
-import type { Clock, Timer, Timers } from '@warren/kernel'
+import type { Clock, Log, Random, Timer, Timers } from '@warren/kernel'
+import type { Dialer } from '../client/byte-stream.ts'
+
+/** The dependencies that a node supplies to its shovels and federation links. */
+export interface LinkParts {
+  readonly dialer: Dialer
+  readonly timers: Timers
+  readonly clock: Clock
+  readonly random: Random
+  readonly log: Log
+  clusterName(): string
+}
 
 type Life<Facts> =
   | { readonly kind: 'starting' }

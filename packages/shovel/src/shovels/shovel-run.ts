@@ -14,14 +14,13 @@ import {
   findQueue,
   isExchange,
 } from '../client/channel-calls.ts'
-import type { ClientConnection } from '../client/client-connection.ts'
-import { Refused } from '../client/refused.ts'
+import { type ClientConnection, Refused } from '../client/client-connection.ts'
 import { RunConnections } from '../client/run-connections.ts'
 import type { JsonObject } from '../parameters/field-rules.ts'
 import type { ShovelSettings } from '../parameters/shovel-parameter.ts'
 import { DemandConsumer } from './demand-consumer.ts'
 import { propertiesRewriter } from './forward-headers.ts'
-import type { LinkParts } from './link-parts.ts'
+import type { LinkParts } from './recurring-run.ts'
 
 export interface ShovelIdentity {
   readonly vhost: string

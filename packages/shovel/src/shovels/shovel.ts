@@ -1,8 +1,7 @@
 /** A shovel on the node that runs it. After a failure it restarts once its reconnect delay has passed. */
 import type { Tally } from '../carrying/tally.ts'
 import type { ShovelSettings } from '../parameters/shovel-parameter.ts'
-import type { LinkParts } from './link-parts.ts'
-import { RecurringRun } from './recurring-run.ts'
+import { type LinkParts, RecurringRun } from './recurring-run.ts'
 import { type Past, type ShovelIdentity, ShovelRun } from './shovel-run.ts'
 
 /** The addresses of the source and the destination. */

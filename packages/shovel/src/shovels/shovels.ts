@@ -4,14 +4,14 @@
  */
 import type { NodeId } from '@warren/kernel'
 import type { Json, Metadata, ParameterRecord } from '@warren/model'
-import { Tally } from '../carrying/tally.ts'
+import { isInnerAddress } from '../addresses/broker-address.ts'
+import { type BodySample, Tally } from '../carrying/tally.ts'
 import { isObject } from '../parameters/field-rules.ts'
-import { NO_VHOST, readShovel, SHOVEL, type StaticShovel } from '../parameters/shovel-parameter.ts'
-import type { LinkParts } from './link-parts.ts'
+import { NO_VHOST, readShovel, SHOVEL, type ShovelSettings, type StaticShovel } from '../parameters/shovel-parameter.ts'
 import { ownerOf } from './owner-of.ts'
-import type { ShovelStatus } from './shovel.ts'
-import { Shovel } from './shovel.ts'
-import { type CarriedReport, Tallies } from './tallies.ts'
+import type { LinkParts } from './recurring-run.ts'
+import { Shovel, type ShovelStatus } from './shovel.ts'
+import type { ShovelIdentity } from './shovel-run.ts'
 
 interface ShovelsOptions extends LinkParts {
   readonly self: NodeId
@@ -118,4 +118,63 @@ export class Shovels {
 
 function keyOf(vhost: string, name: string): string {
   return `${vhost}\0${name}`
+}
+
+type CarriedCounts = {
+  readonly vhost: string
+  readonly name: string
+  /** Whether the destination is the local cluster. */
+  readonly isInward: boolean
+  /** See `Tally`. */
+  readonly confirmed: number
+  readonly again: number
+  readonly uncertain: number
+  readonly open: number
+  readonly samples: readonly BodySample[]
+}
+
+/** The report is JSON, because other nodes request it. */
+export type CarriedReport = {
+  /** When counting started, in milliseconds since 1970. */
+  readonly sinceMs: number
+  readonly links: readonly CarriedCounts[]
+}
+
+interface Kept extends ShovelIdentity {
+  readonly isInward: boolean
+  readonly tally: Tally
+}
+
+/**
+ * This node's message counts for each shovel and direction. They are kept as long as the shovel is defined, even while
+ * it is stopped or runs on another node.
+ */
+class Tallies {
+  readonly #sinceMs: number
+  readonly #kept = new Map<string, Kept>()
+
+  constructor(nowMs: number) {
+    this.#sinceMs = nowMs
+  }
+
+  of({ vhost, name }: ShovelIdentity, { destination }: ShovelSettings): Tally {
+    const isInward = destination.addresses.every(isInnerAddress)
+    const key = `${vhost}\0${name}\0${isInward}`
+    const kept = this.#kept.get(key) ?? { vhost, name, isInward, tally: new Tally() }
+    this.#kept.set(key, kept)
+    return kept.tally
+  }
+
+  /** Drops the counts of shovels that are no longer defined. */
+  keep(isDefined: (vhost: string, name: string) => boolean): void {
+    for (const [key, { vhost, name }] of this.#kept) if (!isDefined(vhost, name)) this.#kept.delete(key)
+  }
+
+  report(): CarriedReport {
+    const links = Array.from(this.#kept.values(), ({ vhost, name, isInward, tally }) => {
+      const { confirmed, again, uncertain, open, samples } = tally
+      return { vhost, name, isInward, confirmed, again, uncertain, open, samples: samples.list() }
+    })
+    return { sinceMs: this.#sinceMs, links }
+  }
 }
