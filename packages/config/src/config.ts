@@ -5,23 +5,27 @@ import type { PartitionHandling } from '@warren/cluster'
 import type { NodeName } from '@warren/kernel'
 import type { TlsFiles } from '@warren/rpc'
 import type { StaticShovel } from '@warren/shovel'
-import { type FormationConfig, formationOf, type formationSettings } from './cluster/formation-settings.ts'
-import { interNodeTlsOf, type interNodeTlsSettings } from './cluster/inter-node-tls.ts'
-import { partitionHandlingOf, type partitionSettings } from './cluster/partition-settings.ts'
+import { type FORMATION_SETTINGS, type FormationConfig, formationOf } from './cluster/formation-settings.ts'
+import { type INTER_NODE_TLS_SETTINGS, interNodeTlsOf } from './cluster/inter-node-tls.ts'
+import { type PARTITION_SETTINGS, partitionHandlingOf } from './cluster/partition-settings.ts'
 import { type BackendConfig, backendsOf, uses } from './login/backend-settings.ts'
-import { type HttpBackendConfig, httpBackendOf, type httpBackendSettings } from './login/http-settings.ts'
-import { type LdapConfig, ldapOf, type ldapSettings } from './login/ldap-settings.ts'
-import { type CertificateName, certificateNameOf, type loginSettings, mechanismsOf } from './login/login-settings.ts'
-import { type Oauth2Config, oauth2Of, type oauth2Settings } from './login/oauth2-settings.ts'
-import { type SingleSignOnConfig, singleSignOnOf, type singleSignOnSettings } from './login/single-sign-on-settings.ts'
+import { type HTTP_BACKEND_SETTINGS, type HttpBackendConfig, httpBackendOf } from './login/http-settings.ts'
+import { type LDAP_SETTINGS, type LdapConfig, ldapOf } from './login/ldap-settings.ts'
+import { type CertificateName, certificateNameOf, type LOGIN_SETTINGS, mechanismsOf } from './login/login-settings.ts'
+import { type OAUTH2_SETTINGS, type Oauth2Config, oauth2Of } from './login/oauth2-settings.ts'
+import {
+  type SINGLE_SIGN_ON_SETTINGS,
+  type SingleSignOnConfig,
+  singleSignOnOf,
+} from './login/single-sign-on-settings.ts'
 import type { SettingValues } from './setting-source.ts'
-import { type HttpAnswers, type httpAnswerSettings, httpAnswersOf } from './settings/http-answer-settings.ts'
-import type { logSettings } from './settings/log-settings.ts'
+import { type HTTP_ANSWER_SETTINGS, type HttpAnswers, httpAnswersOf } from './settings/http-answer-settings.ts'
+import type { LOG_SETTINGS } from './settings/log-settings.ts'
 import { checkPasswordRules } from './settings/password-settings.ts'
-import { type ResourceLimits, resourceLimitsOf, type resourceSettings } from './settings/resource-settings.ts'
-import { type TracingConfig, tracingOf, type tracingSettings } from './settings/tracing-settings.ts'
+import { type RESOURCE_SETTINGS, type ResourceLimits, resourceLimitsOf } from './settings/resource-settings.ts'
+import { type TRACING_SETTINGS, type TracingConfig, tracingOf } from './settings/tracing-settings.ts'
 import { type VhostDefaults, vhostDefaultsOf } from './settings/vhost-default-settings.ts'
-import { type TlsPorts, type tlsPortSettings, tlsPortsOf } from './tls/tls-ports.ts'
+import { type TLS_PORT_SETTINGS, type TlsPorts, tlsPortsOf } from './tls/tls-ports.ts'
 import type { Address } from './values/address.ts'
 import type { Findings } from './values/setting.ts'
 
@@ -39,23 +43,23 @@ type Derived =
   | 'defaultConfigure'
   | 'defaultWrite'
   | 'defaultRead'
-  | Exclude<keyof ReturnType<typeof formationSettings>, 'targetClusterSize'>
-  | keyof ReturnType<typeof interNodeTlsSettings>
-  | keyof ReturnType<typeof resourceSettings>
-  | keyof ReturnType<typeof tracingSettings>
-  | Exclude<keyof ReturnType<typeof httpAnswerSettings>, 'httpLogDirectory'>
-  | Exclude<keyof ReturnType<typeof tlsPortSettings>, 'tlsHandshakeMs' | 'isHttpsOnly'>
-  | keyof ReturnType<typeof loginSettings>
+  | Exclude<keyof typeof FORMATION_SETTINGS, 'targetClusterSize'>
+  | keyof typeof INTER_NODE_TLS_SETTINGS
+  | keyof typeof RESOURCE_SETTINGS
+  | keyof typeof TRACING_SETTINGS
+  | Exclude<keyof typeof HTTP_ANSWER_SETTINGS, 'httpLogDirectory'>
+  | Exclude<keyof typeof TLS_PORT_SETTINGS, 'tlsHandshakeMs' | 'isHttpsOnly'>
+  | keyof typeof LOGIN_SETTINGS
   | 'backends'
   | 'cachedBackend'
-  | keyof ReturnType<typeof httpBackendSettings>
-  | keyof ReturnType<typeof oauth2Settings>
-  | keyof ReturnType<typeof singleSignOnSettings>
-  | keyof ReturnType<typeof ldapSettings>
+  | keyof typeof HTTP_BACKEND_SETTINGS
+  | keyof typeof OAUTH2_SETTINGS
+  | keyof typeof SINGLE_SIGN_ON_SETTINGS
+  | keyof typeof LDAP_SETTINGS
   | 'unauthenticatedMax'
   | 'unauthenticatedPerAddressMax'
-  | Exclude<keyof ReturnType<typeof logSettings>, 'logLevel' | 'logFormat' | 'auditDirectory'>
-  | Exclude<keyof ReturnType<typeof partitionSettings>, 'salvage'>
+  | Exclude<keyof typeof LOG_SETTINGS, 'logLevel' | 'logFormat' | 'auditDirectory'>
+  | Exclude<keyof typeof PARTITION_SETTINGS, 'salvage'>
 
 export interface Config extends Omit<SettingValues, Derived>, ResourceLimits, TlsPorts {
   readonly nodeName: NodeName

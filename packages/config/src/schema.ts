@@ -4,25 +4,25 @@
  */
 
 import type { QueueType } from '@warren/model'
-import { formationSettings } from './cluster/formation-settings.ts'
-import { interNodeTlsSettings } from './cluster/inter-node-tls.ts'
-import { partitionSettings } from './cluster/partition-settings.ts'
-import { backendSettings } from './login/backend-settings.ts'
-import { httpBackendSettings } from './login/http-settings.ts'
-import { ldapSettings } from './login/ldap-settings.ts'
-import { loginSettings } from './login/login-settings.ts'
-import { oauth2Settings } from './login/oauth2-settings.ts'
-import { singleSignOnSettings } from './login/single-sign-on-settings.ts'
-import { firstBootSettings } from './settings/first-boot-settings.ts'
-import { httpAnswerSettings } from './settings/http-answer-settings.ts'
-import { limitSettings } from './settings/limit-settings.ts'
-import { logSettings } from './settings/log-settings.ts'
-import { managementSettings } from './settings/management-settings.ts'
-import { passwordSettings } from './settings/password-settings.ts'
-import { resourceSettings } from './settings/resource-settings.ts'
-import { tracingSettings } from './settings/tracing-settings.ts'
-import { vhostDefaultSettings } from './settings/vhost-default-settings.ts'
-import { tlsPortSettings } from './tls/tls-ports.ts'
+import { FORMATION_SETTINGS } from './cluster/formation-settings.ts'
+import { INTER_NODE_TLS_SETTINGS } from './cluster/inter-node-tls.ts'
+import { PARTITION_SETTINGS } from './cluster/partition-settings.ts'
+import { BACKEND_SETTINGS } from './login/backend-settings.ts'
+import { HTTP_BACKEND_SETTINGS } from './login/http-settings.ts'
+import { LDAP_SETTINGS } from './login/ldap-settings.ts'
+import { LOGIN_SETTINGS } from './login/login-settings.ts'
+import { OAUTH2_SETTINGS } from './login/oauth2-settings.ts'
+import { SINGLE_SIGN_ON_SETTINGS } from './login/single-sign-on-settings.ts'
+import { FIRST_BOOT_SETTINGS } from './settings/first-boot-settings.ts'
+import { HTTP_ANSWER_SETTINGS } from './settings/http-answer-settings.ts'
+import { LIMIT_SETTINGS } from './settings/limit-settings.ts'
+import { LOG_SETTINGS } from './settings/log-settings.ts'
+import { MANAGEMENT_SETTINGS } from './settings/management-settings.ts'
+import { PASSWORD_SETTINGS } from './settings/password-settings.ts'
+import { RESOURCE_SETTINGS } from './settings/resource-settings.ts'
+import { TRACING_SETTINGS } from './settings/tracing-settings.ts'
+import { VHOST_DEFAULT_SETTINGS } from './settings/vhost-default-settings.ts'
+import { TLS_PORT_SETTINGS } from './tls/tls-ports.ts'
 import { HOST, LISTENER } from './values/address.ts'
 import { binaryByteCount, byteCount, duration } from './values/amount.ts'
 import { family, optional, single } from './values/setting.ts'
@@ -41,28 +41,28 @@ const MIB = 1024 ** 2
 export function settingsTable(ownHost: string) {
   return {
     ...identitySettings(ownHost),
-    ...listenerSettings(),
-    ...managementSettings(),
-    ...httpAnswerSettings(),
-    ...tlsPortSettings(),
-    ...protocolSettings(),
-    ...loginSettings(),
-    ...backendSettings(),
-    ...httpBackendSettings(),
-    ...oauth2Settings(),
-    ...singleSignOnSettings(),
-    ...ldapSettings(),
-    ...limitSettings(),
-    ...firstBootSettings(),
-    ...vhostDefaultSettings(),
-    ...passwordSettings(),
-    ...clusterSettings(),
-    ...partitionSettings(),
-    ...formationSettings(),
-    ...interNodeTlsSettings(),
-    ...resourceSettings(),
-    ...logSettings(),
-    ...tracingSettings(),
+    ...LISTENER_SETTINGS,
+    ...MANAGEMENT_SETTINGS,
+    ...HTTP_ANSWER_SETTINGS,
+    ...TLS_PORT_SETTINGS,
+    ...PROTOCOL_SETTINGS,
+    ...LOGIN_SETTINGS,
+    ...BACKEND_SETTINGS,
+    ...HTTP_BACKEND_SETTINGS,
+    ...OAUTH2_SETTINGS,
+    ...SINGLE_SIGN_ON_SETTINGS,
+    ...LDAP_SETTINGS,
+    ...LIMIT_SETTINGS,
+    ...FIRST_BOOT_SETTINGS,
+    ...VHOST_DEFAULT_SETTINGS,
+    ...PASSWORD_SETTINGS,
+    ...CLUSTER_SETTINGS,
+    ...PARTITION_SETTINGS,
+    ...FORMATION_SETTINGS,
+    ...INTER_NODE_TLS_SETTINGS,
+    ...RESOURCE_SETTINGS,
+    ...LOG_SETTINGS,
+    ...TRACING_SETTINGS,
   }
 }
 
@@ -121,144 +121,138 @@ function identitySettings(ownHost: string) {
   }
 }
 
-function listenerSettings() {
-  return {
-    amqpPort: optional({
-      type: PORT,
-      defaultText: '5672, or the ports in listeners.tcp',
-      text: 'Port for AMQP clients; 0 picks a free port. Overrides all `listeners.tcp` keys.',
-      flag: '--amqp-port <port>',
-      environment: ['WARREN_AMQP_PORT', 'RABBITMQ_NODE_PORT'],
-    }),
-    amqpHost: optional({
-      type: HOST,
-      defaultText: 'all interfaces, or the addresses in listeners.tcp',
-      text: 'Address to listen on for AMQP clients. Overrides the addresses in all `listeners.tcp` keys.',
-      flag: '--amqp-host <address>',
-      environment: ['WARREN_AMQP_HOST', 'RABBITMQ_NODE_IP_ADDRESS'],
-    }),
-    tcpListeners: family({
-      key: 'listeners.tcp',
-      memberName: 'name',
-      type: LISTENER,
-      defaultText: '5672 on all interfaces',
-      text: 'AMQP listeners, each a port or an address and a port: `listeners.tcp.default = 5672`, `listeners.tcp.1 = 127.0.0.1:5672`. `listeners.tcp = none` disables them all.',
-    }),
-    isProxied: single({
-      key: 'proxy_protocol',
-      type: BOOLEAN,
-      default: false,
-      text: 'Whether AMQP connections start with a PROXY protocol header (version 1 or 2) from a load balancer. If so, connections without the header are refused.',
-    }),
-    clusterPort: optional({
-      key: 'distribution.listener.port_range.min',
-      type: PORT,
-      defaultText: 'the AMQP port + 20000',
-      text: 'Port for inter-node traffic and ctl; 0 picks a free port.',
-      flag: '--cluster-port <port>',
-      environment: ['WARREN_CLUSTER_PORT', 'RABBITMQ_DIST_PORT'],
-    }),
-    clusterHost: optional({
-      key: 'distribution.listener.interface',
-      type: HOST,
-      defaultText: 'all interfaces',
-      text: 'Address to listen on for inter-node traffic and ctl.',
-      flag: '--cluster-host <address>',
-      environment: ['WARREN_CLUSTER_HOST'],
-    }),
-  }
+const LISTENER_SETTINGS = {
+  amqpPort: optional({
+    type: PORT,
+    defaultText: '5672, or the ports in listeners.tcp',
+    text: 'Port for AMQP clients; 0 picks a free port. Overrides all `listeners.tcp` keys.',
+    flag: '--amqp-port <port>',
+    environment: ['WARREN_AMQP_PORT', 'RABBITMQ_NODE_PORT'],
+  }),
+  amqpHost: optional({
+    type: HOST,
+    defaultText: 'all interfaces, or the addresses in listeners.tcp',
+    text: 'Address to listen on for AMQP clients. Overrides the addresses in all `listeners.tcp` keys.',
+    flag: '--amqp-host <address>',
+    environment: ['WARREN_AMQP_HOST', 'RABBITMQ_NODE_IP_ADDRESS'],
+  }),
+  tcpListeners: family({
+    key: 'listeners.tcp',
+    memberName: 'name',
+    type: LISTENER,
+    defaultText: '5672 on all interfaces',
+    text: 'AMQP listeners, each a port or an address and a port: `listeners.tcp.default = 5672`, `listeners.tcp.1 = 127.0.0.1:5672`. `listeners.tcp = none` disables them all.',
+  }),
+  isProxied: single({
+    key: 'proxy_protocol',
+    type: BOOLEAN,
+    default: false,
+    text: 'Whether AMQP connections start with a PROXY protocol header (version 1 or 2) from a load balancer. If so, connections without the header are refused.',
+  }),
+  clusterPort: optional({
+    key: 'distribution.listener.port_range.min',
+    type: PORT,
+    defaultText: 'the AMQP port + 20000',
+    text: 'Port for inter-node traffic and ctl; 0 picks a free port.',
+    flag: '--cluster-port <port>',
+    environment: ['WARREN_CLUSTER_PORT', 'RABBITMQ_DIST_PORT'],
+  }),
+  clusterHost: optional({
+    key: 'distribution.listener.interface',
+    type: HOST,
+    defaultText: 'all interfaces',
+    text: 'Address to listen on for inter-node traffic and ctl.',
+    flag: '--cluster-host <address>',
+    environment: ['WARREN_CLUSTER_HOST'],
+  }),
 }
 
-function protocolSettings() {
-  return {
-    heartbeatSeconds: single({
-      key: 'heartbeat',
-      type: duration('s', 0, 65535, 60),
-      default: 60,
-      unit: 'seconds',
-      text: 'Heartbeat timeout proposed to clients; 0 proposes no heartbeats.',
-    }),
-    frameMax: single({
-      key: 'frame_max',
-      type: withWords(binaryByteCount(4096, MIB, '131072'), { 0: MIB }),
-      default: 131072,
-      unit: 'bytes',
-      text: 'Maximum frame size proposed to clients.',
-    }),
-    channelMax: single({
-      key: 'channel_max',
-      aliases: ['max_channels_per_connection'],
-      type: withWords(wholeNumber(1, 65535, 2047), { 0: 65535 }),
-      default: 2047,
-      text: 'Maximum number of channels on one connection.',
-    }),
-    messageBytesMax: single({
-      key: 'max_message_size',
-      type: strict(byteCount(1, 512 * MIB, '134217728')),
-      default: 128 * MIB,
-      unit: 'bytes',
-      text: 'Maximum size of a message body. A larger message closes the channel with reply code 406.',
-    }),
-    handshakeTimeoutMs: single({
-      key: 'handshake_timeout',
-      type: withWords(duration('ms', 100, 600_000, 10_000), { infinity: 600_000 }),
-      default: 10_000,
-      unit: 'milliseconds',
-      text: 'Time that a client has to complete the AMQP handshake.',
-    }),
-    consumerTimeoutMs: single({
-      key: 'consumer_timeout',
-      type: withWords(duration('ms', 1, 1e12, 1_800_000), { infinity: undefined, undefined, false: undefined }),
-      default: 1_800_000,
-      unit: 'milliseconds',
-      text: 'Time that a delivery may stay unacknowledged before its channel is closed with reply code 406.',
-    }),
-    defaultQueueType: single<QueueType>({
-      key: 'default_queue_type',
-      type: oneOf(
-        { classic: 'classic', rabbit_classic_queue: 'classic', quorum: 'quorum', rabbit_quorum_queue: 'quorum' },
-        'quorum',
-      ),
-      default: 'classic',
-      text: 'Type of a queue that is declared without `x-queue-type` in a virtual host without a default type. Exclusive, auto-delete and transient queues are always classic.',
-    }),
-    reportedVersion: single<string | undefined>({
-      key: 'reported_version',
-      type: RELEASE,
-      default: RABBITMQ_VERSION,
-      text: "The RabbitMQ version that the node reports to clients, some of which enable features by product name and version. With `none` it reports Warren's own name and version.",
-    }),
-    loopbackUsers: family({
-      key: 'loopback_users',
-      memberName: 'user',
-      type: BOOLEAN,
-      defaultText: 'guest',
-      text: 'Users who can connect only over a loopback interface. `loopback_users.guest = false` or `loopback_users = none` lets guest connect from any address.',
-    }),
-  }
+const PROTOCOL_SETTINGS = {
+  heartbeatSeconds: single({
+    key: 'heartbeat',
+    type: duration('s', 0, 65535, 60),
+    default: 60,
+    unit: 'seconds',
+    text: 'Heartbeat timeout proposed to clients; 0 proposes no heartbeats.',
+  }),
+  frameMax: single({
+    key: 'frame_max',
+    type: withWords(binaryByteCount(4096, MIB, '131072'), { 0: MIB }),
+    default: 131072,
+    unit: 'bytes',
+    text: 'Maximum frame size proposed to clients.',
+  }),
+  channelMax: single({
+    key: 'channel_max',
+    aliases: ['max_channels_per_connection'],
+    type: withWords(wholeNumber(1, 65535, 2047), { 0: 65535 }),
+    default: 2047,
+    text: 'Maximum number of channels on one connection.',
+  }),
+  messageBytesMax: single({
+    key: 'max_message_size',
+    type: strict(byteCount(1, 512 * MIB, '134217728')),
+    default: 128 * MIB,
+    unit: 'bytes',
+    text: 'Maximum size of a message body. A larger message closes the channel with reply code 406.',
+  }),
+  handshakeTimeoutMs: single({
+    key: 'handshake_timeout',
+    type: withWords(duration('ms', 100, 600_000, 10_000), { infinity: 600_000 }),
+    default: 10_000,
+    unit: 'milliseconds',
+    text: 'Time that a client has to complete the AMQP handshake.',
+  }),
+  consumerTimeoutMs: single({
+    key: 'consumer_timeout',
+    type: withWords(duration('ms', 1, 1e12, 1_800_000), { infinity: undefined, undefined, false: undefined }),
+    default: 1_800_000,
+    unit: 'milliseconds',
+    text: 'Time that a delivery may stay unacknowledged before its channel is closed with reply code 406.',
+  }),
+  defaultQueueType: single<QueueType>({
+    key: 'default_queue_type',
+    type: oneOf(
+      { classic: 'classic', rabbit_classic_queue: 'classic', quorum: 'quorum', rabbit_quorum_queue: 'quorum' },
+      'quorum',
+    ),
+    default: 'classic',
+    text: 'Type of a queue that is declared without `x-queue-type` in a virtual host without a default type. Exclusive, auto-delete and transient queues are always classic.',
+  }),
+  reportedVersion: single<string | undefined>({
+    key: 'reported_version',
+    type: RELEASE,
+    default: RABBITMQ_VERSION,
+    text: "The RabbitMQ version that the node reports to clients, some of which enable features by product name and version. With `none` it reports Warren's own name and version.",
+  }),
+  loopbackUsers: family({
+    key: 'loopback_users',
+    memberName: 'user',
+    type: BOOLEAN,
+    defaultText: 'guest',
+    text: 'Users who can connect only over a loopback interface. `loopback_users.guest = false` or `loopback_users = none` lets guest connect from any address.',
+  }),
 }
 
-function clusterSettings() {
-  return {
-    clusterName: optional({
-      key: 'cluster_name',
-      type: text('a name', 'production'),
-      defaultText: 'the name of the first node',
-      text: 'Cluster name, set when the cluster first starts. `ctl set_cluster_name` changes it later.',
-    }),
-    netTicktimeSeconds: single({
-      key: 'net_ticktime',
-      type: duration('s', 1, 120, 5),
-      default: 5,
-      unit: 'seconds',
-      text: 'Time without heartbeats after which a node counts as down. A node whose process has exited counts as down at once. Raise it for heavily loaded machines.',
-    }),
-    queueMasterLocator: single({
-      key: 'queue_master_locator',
-      aliases: ['queue_leader_locator'],
-      type: { ...oneOf(LOCATORS, 'client-local'), nearest: () => 'client-local' as const }, // As in RabbitMQ.
-      default: 'client-local' as const,
-      text: 'The node that leads a new queue: the node of the declaring connection, the node with the fewest leaders, or a random node. The argument `x-queue-master-locator` takes precedence.',
-    }),
-  }
+const CLUSTER_SETTINGS = {
+  clusterName: optional({
+    key: 'cluster_name',
+    type: text('a name', 'production'),
+    defaultText: 'the name of the first node',
+    text: 'Cluster name, set when the cluster first starts. `ctl set_cluster_name` changes it later.',
+  }),
+  netTicktimeSeconds: single({
+    key: 'net_ticktime',
+    type: duration('s', 1, 120, 5),
+    default: 5,
+    unit: 'seconds',
+    text: 'Time without heartbeats after which a node counts as down. A node whose process has exited counts as down at once. Raise it for heavily loaded machines.',
+  }),
+  queueMasterLocator: single({
+    key: 'queue_master_locator',
+    aliases: ['queue_leader_locator'],
+    type: { ...oneOf(LOCATORS, 'client-local'), nearest: () => 'client-local' as const }, // As in RabbitMQ.
+    default: 'client-local' as const,
+    text: 'The node that leads a new queue: the node of the declaring connection, the node with the fewest leaders, or a random node. The argument `x-queue-master-locator` takes precedence.',
+  }),
 }

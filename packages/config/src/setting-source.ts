@@ -7,7 +7,7 @@ import type { SettingsTable } from './schema.ts'
 import type { Family, Findings, Setting, ValuesOf } from './values/setting.ts'
 
 /** The value of every setting, by field. A setting that was not given has its default. */
-export type SettingValues = ValuesOf<() => SettingsTable>
+export type SettingValues = ValuesOf<SettingsTable>
 
 type AnySetting = Setting<unknown> | Family<unknown>
 

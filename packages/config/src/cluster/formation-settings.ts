@@ -46,59 +46,57 @@ const LIMIT: SettingType<number> = {
   parse: (text) => (text === 'unlimited' ? ok(Number.POSITIVE_INFINITY) : NUMBER.parse(text)),
 }
 
-export function formationSettings() {
-  return {
-    formationBackend: single({
-      key: 'cluster_formation.peer_discovery_backend',
-      type: BACKEND,
-      default: 'classic_config' as const,
-      text: 'How a new node discovers its peers: from the list in this file, from DNS, or from the ordinal in its own name in a Kubernetes StatefulSet. The node whose name sorts first forms the cluster, and the others wait for it and join. If the cluster already exists, every new node joins it.',
-    }),
-    formationNodes: family({
-      key: 'cluster_formation.classic_config.nodes',
-      memberName: 'number',
-      type: PEER,
-      defaultText: 'none; a new node forms a cluster of its own',
-      text: 'The nodes of the cluster, including this one, with the same list on every node: `cluster_formation.classic_config.nodes.1 = rabbit@node-1`. A node on the same machine and with the same user is found by name. For any other node, the port is 25672 unless the name ends in `:port`.',
-    }),
-    formationHostname: optional({
-      key: 'cluster_formation.dns.hostname',
-      type: { ...HOST, example: 'warren.example.com' },
-      defaultText: 'none',
-      text: "Host name whose A and AAAA records list the nodes. A reverse lookup of each address gives the host part of a node name; the part before the @ is the same as in this node's name.",
-    }),
-    formationFirstPod: single({
-      key: 'cluster_formation.k8s.ordinal_start',
-      type: wholeNumber(0, 1_000_000, 0),
-      default: 0,
-      text: "Ordinal of the StatefulSet's first pod, which forms the cluster.",
-    }),
-    formationNodeType: single({
-      key: 'cluster_formation.node_type',
-      type: oneOf(NODE_TYPES, 'disc'),
-      default: 'disc' as const,
-      text: 'The type with which a new node joins. The node that forms the cluster is always a disc node.',
-    }),
-    targetClusterSize: single({
-      key: 'cluster_formation.target_cluster_size_hint',
-      type: wholeNumber(1, 1_000_000, 3),
-      default: 1,
-      text: 'The number of nodes that the cluster is expected to have, for the health check `reached-target-cluster-size`.',
-    }),
-    discoveryRetryLimit: single({
-      key: 'cluster_formation.discovery_retry_limit',
-      type: LIMIT,
-      default: 10,
-      text: 'Number of times the first node tries to reach its peers before it forms the cluster without those that do not respond. With `unlimited` it waits for all of them, so a first node that lost its disk never forms a second cluster.',
-    }),
-    discoveryRetryIntervalMs: single({
-      key: 'cluster_formation.discovery_retry_interval',
-      type: wholeNumber(1, 3_600_000, 500),
-      default: 500,
-      unit: 'milliseconds',
-      text: 'Time between attempts to discover peers or to join.',
-    }),
-  }
+export const FORMATION_SETTINGS = {
+  formationBackend: single({
+    key: 'cluster_formation.peer_discovery_backend',
+    type: BACKEND,
+    default: 'classic_config' as const,
+    text: 'How a new node discovers its peers: from the list in this file, from DNS, or from the ordinal in its own name in a Kubernetes StatefulSet. The node whose name sorts first forms the cluster, and the others wait for it and join. If the cluster already exists, every new node joins it.',
+  }),
+  formationNodes: family({
+    key: 'cluster_formation.classic_config.nodes',
+    memberName: 'number',
+    type: PEER,
+    defaultText: 'none; a new node forms a cluster of its own',
+    text: 'The nodes of the cluster, including this one, with the same list on every node: `cluster_formation.classic_config.nodes.1 = rabbit@node-1`. A node on the same machine and with the same user is found by name. For any other node, the port is 25672 unless the name ends in `:port`.',
+  }),
+  formationHostname: optional({
+    key: 'cluster_formation.dns.hostname',
+    type: { ...HOST, example: 'warren.example.com' },
+    defaultText: 'none',
+    text: "Host name whose A and AAAA records list the nodes. A reverse lookup of each address gives the host part of a node name; the part before the @ is the same as in this node's name.",
+  }),
+  formationFirstPod: single({
+    key: 'cluster_formation.k8s.ordinal_start',
+    type: wholeNumber(0, 1_000_000, 0),
+    default: 0,
+    text: "Ordinal of the StatefulSet's first pod, which forms the cluster.",
+  }),
+  formationNodeType: single({
+    key: 'cluster_formation.node_type',
+    type: oneOf(NODE_TYPES, 'disc'),
+    default: 'disc' as const,
+    text: 'The type with which a new node joins. The node that forms the cluster is always a disc node.',
+  }),
+  targetClusterSize: single({
+    key: 'cluster_formation.target_cluster_size_hint',
+    type: wholeNumber(1, 1_000_000, 3),
+    default: 1,
+    text: 'The number of nodes that the cluster is expected to have, for the health check `reached-target-cluster-size`.',
+  }),
+  discoveryRetryLimit: single({
+    key: 'cluster_formation.discovery_retry_limit',
+    type: LIMIT,
+    default: 10,
+    text: 'Number of times the first node tries to reach its peers before it forms the cluster without those that do not respond. With `unlimited` it waits for all of them, so a first node that lost its disk never forms a second cluster.',
+  }),
+  discoveryRetryIntervalMs: single({
+    key: 'cluster_formation.discovery_retry_interval',
+    type: wholeNumber(1, 3_600_000, 500),
+    default: 500,
+    unit: 'milliseconds',
+    text: 'Time between attempts to discover peers or to join.',
+  }),
 }
 
 /** The peer discovery of a new node. Without one, the node forms a cluster of its own. */
@@ -113,7 +111,7 @@ export interface FormationConfig {
   readonly retryIntervalMs: number
 }
 
-type FormationValues = ValuesOf<typeof formationSettings>
+type FormationValues = ValuesOf<typeof FORMATION_SETTINGS>
 
 export function formationOf(
   values: FormationValues,

@@ -13,56 +13,54 @@ const VERIFY: SettingType<'verify_peer'> = {
   },
 }
 
-export function interNodeTlsSettings() {
-  return {
-    tlsCaCertFile: optional({
-      key: 'cluster.ssl_options.cacertfile',
-      type: text('a file name', '/etc/warren/ca.pem'),
-      defaultText: 'no inter-node TLS',
-      text: 'The only CA certificates (PEM) that the nodes trust. Setting `cacertfile`, `certfile` and `keyfile` makes TLS mandatory for other nodes and ctl; set all three or none.',
-      flag: '--cluster-tls-cacertfile <file>',
-      environment: ['WARREN_CLUSTER_TLS_CACERTFILE'],
-    }),
-    tlsCertFile: optional({
-      key: 'cluster.ssl_options.certfile',
-      type: text('a file name', '/etc/warren/node.pem'),
-      defaultText: 'no inter-node TLS',
-      text: "This node's certificate (PEM), followed by any intermediate certificates. Its subjectAltName must contain the host of the node name. An extendedKeyUsage must have both serverAuth and clientAuth.",
-      flag: '--cluster-tls-certfile <file>',
-      environment: ['WARREN_CLUSTER_TLS_CERTFILE'],
-    }),
-    tlsKeyFile: optional({
-      key: 'cluster.ssl_options.keyfile',
-      type: text('a file name', '/etc/warren/node-key.pem'),
-      defaultText: 'no inter-node TLS',
-      text: "Private key (PEM) of this node's certificate.",
-      flag: '--cluster-tls-keyfile <file>',
-      environment: ['WARREN_CLUSTER_TLS_KEYFILE'],
-    }),
-    tlsPassword: optional({
-      key: 'cluster.ssl_options.password',
-      type: text('a password', 'secret'),
-      defaultText: 'none',
-      text: 'Password of the private key.',
-      environment: ['WARREN_CLUSTER_TLS_PASSWORD'],
-      isSecret: true,
-    }),
-    tlsVerify: single({
-      key: 'cluster.ssl_options.verify',
-      type: VERIFY,
-      default: 'verify_peer' as const,
-      text: "Both ends of an inter-node connection present a certificate and verify the peer's. verify_none is not supported.",
-    }),
-    tlsVerifyHostname: single({
-      key: 'cluster.ssl_options.verify_hostname',
-      type: BOOLEAN,
-      default: true,
-      text: "Whether a node's certificate must match the host in its name. With `false`, any certificate from a trusted CA is accepted, so all nodes can share one.",
-    }),
-  }
+export const INTER_NODE_TLS_SETTINGS = {
+  tlsCaCertFile: optional({
+    key: 'cluster.ssl_options.cacertfile',
+    type: text('a file name', '/etc/warren/ca.pem'),
+    defaultText: 'no inter-node TLS',
+    text: 'The only CA certificates (PEM) that the nodes trust. Setting `cacertfile`, `certfile` and `keyfile` makes TLS mandatory for other nodes and ctl; set all three or none.',
+    flag: '--cluster-tls-cacertfile <file>',
+    environment: ['WARREN_CLUSTER_TLS_CACERTFILE'],
+  }),
+  tlsCertFile: optional({
+    key: 'cluster.ssl_options.certfile',
+    type: text('a file name', '/etc/warren/node.pem'),
+    defaultText: 'no inter-node TLS',
+    text: "This node's certificate (PEM), followed by any intermediate certificates. Its subjectAltName must contain the host of the node name. An extendedKeyUsage must have both serverAuth and clientAuth.",
+    flag: '--cluster-tls-certfile <file>',
+    environment: ['WARREN_CLUSTER_TLS_CERTFILE'],
+  }),
+  tlsKeyFile: optional({
+    key: 'cluster.ssl_options.keyfile',
+    type: text('a file name', '/etc/warren/node-key.pem'),
+    defaultText: 'no inter-node TLS',
+    text: "Private key (PEM) of this node's certificate.",
+    flag: '--cluster-tls-keyfile <file>',
+    environment: ['WARREN_CLUSTER_TLS_KEYFILE'],
+  }),
+  tlsPassword: optional({
+    key: 'cluster.ssl_options.password',
+    type: text('a password', 'secret'),
+    defaultText: 'none',
+    text: 'Password of the private key.',
+    environment: ['WARREN_CLUSTER_TLS_PASSWORD'],
+    isSecret: true,
+  }),
+  tlsVerify: single({
+    key: 'cluster.ssl_options.verify',
+    type: VERIFY,
+    default: 'verify_peer' as const,
+    text: "Both ends of an inter-node connection present a certificate and verify the peer's. verify_none is not supported.",
+  }),
+  tlsVerifyHostname: single({
+    key: 'cluster.ssl_options.verify_hostname',
+    type: BOOLEAN,
+    default: true,
+    text: "Whether a node's certificate must match the host in its name. With `false`, any certificate from a trusted CA is accepted, so all nodes can share one.",
+  }),
 }
 
-type TlsValues = ValuesOf<typeof interNodeTlsSettings>
+type TlsValues = ValuesOf<typeof INTER_NODE_TLS_SETTINGS>
 
 /** Returns undefined if TLS is off. `absolute` resolves a relative path. */
 export function interNodeTlsOf(

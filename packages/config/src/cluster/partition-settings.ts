@@ -19,37 +19,38 @@ const SALVAGE = { republish: 'republish', keep: 'keep' } as const
 
 const NODE: SettingType<NodeName> = { ...PEER, right: 'name@host' }
 
-export function partitionSettings() {
-  return {
-    partitionHandlingKind: single({
-      key: 'cluster_partition_handling',
-      type: oneOf(HANDLING, 'auto'),
-      default: 'auto' as const,
-      text: "What a node does when it cannot reach a majority of the disc nodes. `pause_minority` refuses clients until it can. `autoheal` continues with the reachable nodes, and merges the sides when the partition ends. `ignore` serves the node's own queues and refuses metadata changes. `pause_if_all_down` pauses when none of the listed nodes is reachable. `auto` is pause_minority with three or more disc nodes, and autoheal with fewer.",
-    }),
-    salvage: single({
-      key: 'cluster_partition_handling.autoheal.salvage',
-      type: oneOf(SALVAGE, 'republish'),
-      default: 'republish' as const,
-      text: 'What happens to messages that only the losing side of a partition held, or that a forced start discarded. `republish` publishes them again to the queues with the same names. `keep` leaves them in `kept-aside/` in the data directory.',
-    }),
-    pauseIfAllDownNodes: family({
-      key: 'cluster_partition_handling.pause_if_all_down.nodes',
-      memberName: 'number',
-      type: NODE,
-      defaultText: 'none',
-      text: 'The listed nodes for pause_if_all_down: `cluster_partition_handling.pause_if_all_down.nodes.1 = rabbit@node-1`. Nodes that are not cluster members are ignored.',
-    }),
-    pauseIfAllDownRecover: optional({
-      key: 'cluster_partition_handling.pause_if_all_down.recover',
-      type: oneOf(RECOVER, 'autoheal'),
-      defaultText: 'none; required for pause_if_all_down',
-      text: 'For pause_if_all_down: the strategy of a node that reaches a listed node but no majority.',
-    }),
-  }
+export const PARTITION_SETTINGS = {
+  partitionHandlingKind: single({
+    key: 'cluster_partition_handling',
+    type: oneOf(HANDLING, 'auto'),
+    default: 'auto' as const,
+    text: "What a node does when it cannot reach a majority of the disc nodes. `pause_minority` refuses clients until it can. `autoheal` continues with the reachable nodes, and merges the sides when the partition ends. `ignore` serves the node's own queues and refuses metadata changes. `pause_if_all_down` pauses when none of the listed nodes is reachable. `auto` is pause_minority with three or more disc nodes, and autoheal with fewer.",
+  }),
+  salvage: single({
+    key: 'cluster_partition_handling.autoheal.salvage',
+    type: oneOf(SALVAGE, 'republish'),
+    default: 'republish' as const,
+    text: 'What happens to messages that only the losing side of a partition held, or that a forced start discarded. `republish` publishes them again to the queues with the same names. `keep` leaves them in `kept-aside/` in the data directory.',
+  }),
+  pauseIfAllDownNodes: family({
+    key: 'cluster_partition_handling.pause_if_all_down.nodes',
+    memberName: 'number',
+    type: NODE,
+    defaultText: 'none',
+    text: 'The listed nodes for pause_if_all_down: `cluster_partition_handling.pause_if_all_down.nodes.1 = rabbit@node-1`. Nodes that are not cluster members are ignored.',
+  }),
+  pauseIfAllDownRecover: optional({
+    key: 'cluster_partition_handling.pause_if_all_down.recover',
+    type: oneOf(RECOVER, 'autoheal'),
+    defaultText: 'none; required for pause_if_all_down',
+    text: 'For pause_if_all_down: the strategy of a node that reaches a listed node but no majority.',
+  }),
 }
 
-export function partitionHandlingOf(values: ValuesOf<typeof partitionSettings>, problems: string[]): PartitionHandling {
+export function partitionHandlingOf(
+  values: ValuesOf<typeof PARTITION_SETTINGS>,
+  problems: string[],
+): PartitionHandling {
   const { partitionHandlingKind: kind, pauseIfAllDownNodes: nodes, pauseIfAllDownRecover: recover } = values
   if (kind !== 'pauseIfAllDown') return Object.freeze({ kind })
   if (nodes === undefined || nodes.size === 0) {

@@ -36,38 +36,66 @@ export interface BackendConfig {
   readonly authz: readonly NamedBackend[]
 }
 
-export function backendSettings() {
-  return {
-    ...accessSettings(),
-    backends: family({
-      key: 'auth_backends',
-      memberName: 'number',
-      type: oneOf(KINDS, 'internal'),
-      defaultText: 'internal',
-      text: 'The authentication backends, tried in this order: `auth_backends.1 = internal`, `auth_backends.2 = ldap`. With `auth_backends.1.authn = ldap` and `auth_backends.1.authz = internal` one backend authenticates and the other authorizes.',
-    }),
-    cachedBackend: family({
-      key: 'auth_cache.cached_backend',
-      memberName: 'authn or authz',
-      acceptsBareKey: true,
-      type: oneOf(KINDS, 'http'),
-      defaultText: 'none; the `cache` backend needs one',
-      text: 'The backend whose results the `cache` backend stores: `auth_cache.cached_backend = http`.',
-    }),
-    cacheMs: single({
-      key: 'auth_cache.cache_ttl',
-      type: duration('ms', 0, YEAR_MS, 15_000),
-      default: 15_000,
-      unit: 'milliseconds',
-      text: 'How long a result is cached. The cache holds at most 10,000 logins.',
-    }),
-    cachesRefusals: single({
-      key: 'auth_cache.cache_refusals',
-      type: BOOLEAN,
-      default: false,
-      text: 'Whether refused logins are cached too.',
-    }),
-  }
+const flag = (key: string, text: string) => single({ key, type: BOOLEAN, default: false, text })
+
+export const BACKEND_SETTINGS = {
+  // Restrictions on logins and on the HTTP API that do not belong to one authentication backend.
+  refusesHttpPasswords: flag(
+    'management.disable_basic_auth',
+    'Whether the HTTP API and the console accept only OAuth 2 tokens, and no username and password.',
+  ),
+  refusesOperatorPolicyChanges: flag(
+    'management.restrictions.operator_policy_changes.disabled',
+    'Whether the HTTP API refuses to set and delete operator policies. `ctl` and definitions imports still can.',
+  ),
+  refusesReplicaChanges: flag(
+    'management.restrictions.quorum_queue_replica_operations.disabled',
+    'Whether the HTTP API refuses to add and remove replicas of quorum queues. `ctl` still can.',
+  ),
+  apiReferenceRequiresLogin: flag(
+    'management.require_auth_for_api_reference',
+    'Whether `/api/index.html` and `/api/openapi.json` require a user who may use the HTTP API.',
+  ),
+  metricsRequireLogin: flag(
+    'prometheus.authentication.enabled',
+    'Whether the Prometheus endpoint requires the credentials of a user with the `monitoring` or `administrator` tag.',
+  ),
+  initialFrameMax: single({
+    key: 'initial_frame_max',
+    type: wholeNumber(4_096, 1_048_576, 32_768),
+    default: 8_192,
+    unit: 'bytes',
+    text: 'The largest frame that a client may send before it has logged in. Raise it for large OAuth 2 tokens.',
+  }),
+
+  backends: family({
+    key: 'auth_backends',
+    memberName: 'number',
+    type: oneOf(KINDS, 'internal'),
+    defaultText: 'internal',
+    text: 'The authentication backends, tried in this order: `auth_backends.1 = internal`, `auth_backends.2 = ldap`. With `auth_backends.1.authn = ldap` and `auth_backends.1.authz = internal` one backend authenticates and the other authorizes.',
+  }),
+  cachedBackend: family({
+    key: 'auth_cache.cached_backend',
+    memberName: 'authn or authz',
+    acceptsBareKey: true,
+    type: oneOf(KINDS, 'http'),
+    defaultText: 'none; the `cache` backend needs one',
+    text: 'The backend whose results the `cache` backend stores: `auth_cache.cached_backend = http`.',
+  }),
+  cacheMs: single({
+    key: 'auth_cache.cache_ttl',
+    type: duration('ms', 0, YEAR_MS, 15_000),
+    default: 15_000,
+    unit: 'milliseconds',
+    text: 'How long a result is cached. The cache holds at most 10,000 logins.',
+  }),
+  cachesRefusals: single({
+    key: 'auth_cache.cache_refusals',
+    type: BOOLEAN,
+    default: false,
+    text: 'Whether refused logins are cached too.',
+  }),
 }
 
 export function uses(backends: readonly BackendConfig[] | undefined, kind: BackendKind): boolean {
@@ -76,7 +104,7 @@ export function uses(backends: readonly BackendConfig[] | undefined, kind: Backe
 
 /** Returns undefined if only the internal backend is used. */
 export function backendsOf(
-  { backends, cachedBackend }: Pick<ValuesOf<typeof backendSettings>, 'backends' | 'cachedBackend'>,
+  { backends, cachedBackend }: Pick<ValuesOf<typeof BACKEND_SETTINGS>, 'backends' | 'cachedBackend'>,
   problems: string[],
 ): readonly BackendConfig[] | undefined {
   if (backends === undefined || backends.size === 0) return undefined
@@ -112,38 +140,4 @@ export function backendsOf(
     })
   const isPlain = chain.every(({ authn, authz }) => authn.kind === 'internal' && authz.length === 0)
   return isPlain ? undefined : Object.freeze(chain)
-}
-
-/** Restrictions on logins and on the HTTP API that do not belong to one authentication backend. */
-function accessSettings() {
-  const flag = (key: string, text: string) => single({ key, type: BOOLEAN, default: false, text })
-  return {
-    refusesHttpPasswords: flag(
-      'management.disable_basic_auth',
-      'Whether the HTTP API and the console accept only OAuth 2 tokens, and no username and password.',
-    ),
-    refusesOperatorPolicyChanges: flag(
-      'management.restrictions.operator_policy_changes.disabled',
-      'Whether the HTTP API refuses to set and delete operator policies. `ctl` and definitions imports still can.',
-    ),
-    refusesReplicaChanges: flag(
-      'management.restrictions.quorum_queue_replica_operations.disabled',
-      'Whether the HTTP API refuses to add and remove replicas of quorum queues. `ctl` still can.',
-    ),
-    apiReferenceRequiresLogin: flag(
-      'management.require_auth_for_api_reference',
-      'Whether `/api/index.html` and `/api/openapi.json` require a user who may use the HTTP API.',
-    ),
-    metricsRequireLogin: flag(
-      'prometheus.authentication.enabled',
-      'Whether the Prometheus endpoint requires the credentials of a user with the `monitoring` or `administrator` tag.',
-    ),
-    initialFrameMax: single({
-      key: 'initial_frame_max',
-      type: wholeNumber(4_096, 1_048_576, 32_768),
-      default: 8_192,
-      unit: 'bytes',
-      text: 'The largest frame that a client may send before it has logged in. Raise it for large OAuth 2 tokens.',
-    }),
-  }
 }

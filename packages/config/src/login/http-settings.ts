@@ -7,44 +7,43 @@ import { single, type ValuesOf } from '../values/setting.ts'
 import { oneOf } from '../values/setting-type.ts'
 import { ADDRESS } from './oauth2-settings.ts'
 
-export function httpBackendSettings() {
-  // A URL may contain credentials, so an invalid one is not quoted in the error.
-  const path = (name: string, text: string) =>
-    single({
-      key: `auth_http.${name}_path`,
-      type: ADDRESS,
-      default: `http://localhost:8000/auth/${name}`,
-      text,
-      isSecret: true,
-    })
-  return {
-    authHttpMethod: single<'GET' | 'POST'>({
-      key: 'auth_http.http_method',
-      type: oneOf({ get: 'GET', post: 'POST' }, 'GET'),
-      default: 'GET',
-      defaultText: '`get`',
-      text: 'The HTTP method. `post` keeps passwords out of the access log of the service.',
-    }),
-    authHttpUser: path(
-      'user',
-      'Receives username and password. Responds with `allow`, optionally followed by tags, or `deny`.',
-    ),
-    authHttpVhost: path('vhost', 'Receives username, vhost, ip and tags.'),
-    authHttpResource: path(
-      'resource',
-      'Receives username, vhost, resource (queue or exchange), name, permission and tags.',
-    ),
-    authHttpTopic: path('topic', 'Receives the parameters of `resource_path` and routing_key, for topic exchanges.'),
-    authHttpTimeoutMs: single({
-      key: 'auth_http.request_timeout',
-      aliases: ['auth_http.connection_timeout'],
-      type: duration('ms', 1, 86_400_000, 15_000),
-      default: 15_000,
-      unit: 'milliseconds',
-      text: 'The timeout of each request. A login that times out is refused.',
-    }),
-    ...outgoingTlsSettings('authHttpTls', 'auth_http.ssl_options'),
-  }
+// A URL may contain credentials, so an invalid one is not quoted in the error.
+const path = (name: string, text: string) =>
+  single({
+    key: `auth_http.${name}_path`,
+    type: ADDRESS,
+    default: `http://localhost:8000/auth/${name}`,
+    text,
+    isSecret: true,
+  })
+
+export const HTTP_BACKEND_SETTINGS = {
+  authHttpMethod: single<'GET' | 'POST'>({
+    key: 'auth_http.http_method',
+    type: oneOf({ get: 'GET', post: 'POST' }, 'GET'),
+    default: 'GET',
+    defaultText: '`get`',
+    text: 'The HTTP method. `post` keeps passwords out of the access log of the service.',
+  }),
+  authHttpUser: path(
+    'user',
+    'Receives username and password. Responds with `allow`, optionally followed by tags, or `deny`.',
+  ),
+  authHttpVhost: path('vhost', 'Receives username, vhost, ip and tags.'),
+  authHttpResource: path(
+    'resource',
+    'Receives username, vhost, resource (queue or exchange), name, permission and tags.',
+  ),
+  authHttpTopic: path('topic', 'Receives the parameters of `resource_path` and routing_key, for topic exchanges.'),
+  authHttpTimeoutMs: single({
+    key: 'auth_http.request_timeout',
+    aliases: ['auth_http.connection_timeout'],
+    type: duration('ms', 1, 86_400_000, 15_000),
+    default: 15_000,
+    unit: 'milliseconds',
+    text: 'The timeout of each request. A login that times out is refused.',
+  }),
+  ...outgoingTlsSettings('authHttpTls', 'auth_http.ssl_options'),
 }
 
 export interface HttpBackendConfig {
@@ -55,7 +54,7 @@ export interface HttpBackendConfig {
 }
 
 export function httpBackendOf(
-  values: ValuesOf<typeof httpBackendSettings>,
+  values: ValuesOf<typeof HTTP_BACKEND_SETTINGS>,
   dependencies: TlsDependencies,
 ): HttpBackendConfig {
   const { authHttpUser: user, authHttpVhost: vhost, authHttpResource: resource, authHttpTopic: topic } = values

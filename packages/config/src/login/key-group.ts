@@ -1,10 +1,6 @@
 /** The options below a name of the operator's choice, such as `auth_oauth2.oauth_providers.keycloak.*`. */
-import type { Family, FamilyValue, Setting } from '../values/setting.ts'
+import type { Family, Setting, ValuesOf } from '../values/setting.ts'
 import type { SettingType } from '../values/setting-type.ts'
-
-type ValueOf<One> =
-  One extends Setting<infer Value> ? Value : One extends Family<infer Member> ? FamilyValue<Member> : never
-type ValuesOf<Settings> = { [Field in keyof Settings]: ValueOf<Settings[Field]> }
 
 export class KeyGroup {
   static readonly EMPTY = new KeyGroup('', [])

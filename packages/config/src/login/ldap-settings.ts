@@ -33,140 +33,121 @@ const QUERY: SettingType<ErlangTerm> = {
 }
 const constant = (allowed: boolean): ErlangTerm => ({ tuple: ['constant', String(allowed)] })
 
-export function ldapSettings() {
-  return {
-    ...serverSettings(),
-    ...userSettings(),
-    ...querySettings(),
-    ...outgoingTlsSettings('ldapTls', 'auth_ldap.ssl_options'),
-  }
-}
+const bindSettings = (name: 'dn_lookup_bind' | 'other_bind', what: string) => ({
+  // In advanced.config this key holds a DN and a password, which may be copied here by mistake.
+  kind: single({ key: `auth_ldap.${name}`, type: BIND, default: 'as_user' as const, text: what, isSecret: true }),
+  user: optional({
+    key: `auth_ldap.${name}.user_dn`,
+    type: DN,
+    defaultText: 'none',
+    text: 'The DN of a service account to bind as instead.',
+  }),
+  password: optional({
+    key: `auth_ldap.${name}.password`,
+    type: text('a password', 'secret'),
+    defaultText: 'none',
+    text: 'The password of the service account.',
+    isSecret: true,
+  }),
+})
+const LOOKUP_BIND = bindSettings('dn_lookup_bind', 'How to bind when looking up the DN of a user.')
+const OTHER_BIND = bindSettings('other_bind', 'How to bind when running the queries.')
+const query = (name: string, text: string, preset: ErlangTerm, defaultText: string) =>
+  single<ErlangTerm>({ key: `auth_ldap.queries.${name}`, type: QUERY, default: preset, defaultText, text })
+const EVERYBODY = '`{constant, true}`'
 
-function serverSettings() {
-  return {
-    ldapServers: family({
-      key: 'auth_ldap.servers',
-      memberName: 'number',
-      type: HOST,
-      defaultText: 'none; the `ldap` backend needs one',
-      text: 'The LDAP servers. If one is unreachable, the next is tried.',
-    }),
-    ldapPort: single({ key: 'auth_ldap.port', type: PORT, default: LDAP_PORT, text: 'The port of the LDAP servers.' }),
-    ldapUsesTls: single({
-      key: 'auth_ldap.use_ssl',
-      type: BOOLEAN,
-      default: false,
-      text: 'Whether to connect with TLS (LDAPS, usually on port 636).',
-    }),
-    ldapStartsTls: single({
-      key: 'auth_ldap.use_starttls',
-      type: BOOLEAN,
-      default: false,
-      text: 'Whether to upgrade each connection with StartTLS.',
-    }),
-    ldapTimeoutMs: single({
-      key: 'auth_ldap.timeout',
-      type: withWords(duration('ms', 1, DAY_MS, TIMEOUT_MS), { infinity: 60_000 }),
-      default: TIMEOUT_MS,
-      unit: 'milliseconds',
-      text: 'The timeout of each request. A login that times out is refused.',
-    }),
-    ldapPoolSize: single({
-      key: 'auth_ldap.connection_pool_size',
-      type: wholeNumber(1, 10_000, POOL_SIZE),
-      default: POOL_SIZE,
-      text: 'The maximum number of connections from one node to the LDAP servers.',
-    }),
-    ldapIdleMs: single({
-      key: 'auth_ldap.idle_timeout',
-      type: withWords(duration('ms', 0, DAY_MS, IDLE_MS), { infinity: DAY_MS }),
-      default: IDLE_MS,
-      unit: 'milliseconds',
-      text: 'How long an unused connection stays open. 0 closes each connection after use.',
-    }),
-  }
-}
-
-function userSettings() {
-  const bind = (name: 'dn_lookup_bind' | 'other_bind', what: string) => ({
-    // In advanced.config this key holds a DN and a password, which may be copied here by mistake.
-    kind: single({ key: `auth_ldap.${name}`, type: BIND, default: 'as_user' as const, text: what, isSecret: true }),
-    user: optional({
-      key: `auth_ldap.${name}.user_dn`,
-      type: DN,
-      defaultText: 'none',
-      text: 'The DN of a service account to bind as instead.',
-    }),
-    password: optional({
-      key: `auth_ldap.${name}.password`,
-      type: text('a password', 'secret'),
-      defaultText: 'none',
-      text: 'The password of the service account.',
-      isSecret: true,
-    }),
-  })
-  const lookup = bind('dn_lookup_bind', 'How to bind when looking up the DN of a user.')
-  const other = bind('other_bind', 'How to bind when running the queries.')
-  return {
-    ldapUserPattern: single({
-      key: 'auth_ldap.user_dn_pattern',
-      type: text('a pattern', `cn=${USERNAME},ou=people,dc=example,dc=org`),
-      default: USERNAME,
-      text: 'The DN of a user or, with `dn_lookup_attribute`, the value of that attribute.',
-    }),
-    ldapBindPattern: optional({
-      key: 'auth_ldap.user_bind_pattern',
-      type: text('a pattern', `${USERNAME}@example.org`),
-      defaultText: '`user_dn_pattern`',
-      text: 'The name that a user binds with, if it is not the DN.',
-    }),
-    ldapLookupAttribute: optional({
-      key: 'auth_ldap.dn_lookup_attribute',
-      type: text('the name of an attribute', 'userPrincipalName'),
-      defaultText: 'none: the pattern gives the DN',
-      text: 'The attribute by which the DN of a user is looked up.',
-    }),
-    ldapLookupBase: optional({
-      key: 'auth_ldap.dn_lookup_base',
-      type: DN,
-      defaultText: 'none',
-      text: 'The search base for the DN of a user.',
-    }),
-    ldapLookupBind: lookup.kind,
-    ldapLookupUser: lookup.user,
-    ldapLookupPassword: lookup.password,
-    ldapOtherBind: other.kind,
-    ldapOtherUser: other.user,
-    ldapOtherPassword: other.password,
-    ldapGroupBase: optional({
-      key: 'auth_ldap.group_lookup_base',
-      type: DN,
-      defaultText: 'dn_lookup_base',
-      text: 'The search base for groups in `in_group_nested`.',
-    }),
-  }
-}
-
-function querySettings() {
-  const query = (name: string, text: string, preset: ErlangTerm, defaultText: string) =>
-    single<ErlangTerm>({ key: `auth_ldap.queries.${name}`, type: QUERY, default: preset, defaultText, text })
-  const everybody = '`{constant, true}`'
-  return {
-    ldapTags: query(
-      'tags',
-      'The tags of users: `[{administrator, {in_group, "cn=admins,ou=groups,dc=example,dc=org"}}]`.',
-      [],
-      'no tags',
-    ),
-    ldapVhostQuery: query('vhost_access', 'Decides access to a virtual host.', constant(true), everybody),
-    ldapResourceQuery: query('resource_access', 'Decides access to a queue or exchange.', constant(true), everybody),
-    ldapTopicQuery: query(
-      'topic_access',
-      'Decides access to a routing key of a topic exchange.',
-      constant(true),
-      everybody,
-    ),
-  }
+export const LDAP_SETTINGS = {
+  ldapServers: family({
+    key: 'auth_ldap.servers',
+    memberName: 'number',
+    type: HOST,
+    defaultText: 'none; the `ldap` backend needs one',
+    text: 'The LDAP servers. If one is unreachable, the next is tried.',
+  }),
+  ldapPort: single({ key: 'auth_ldap.port', type: PORT, default: LDAP_PORT, text: 'The port of the LDAP servers.' }),
+  ldapUsesTls: single({
+    key: 'auth_ldap.use_ssl',
+    type: BOOLEAN,
+    default: false,
+    text: 'Whether to connect with TLS (LDAPS, usually on port 636).',
+  }),
+  ldapStartsTls: single({
+    key: 'auth_ldap.use_starttls',
+    type: BOOLEAN,
+    default: false,
+    text: 'Whether to upgrade each connection with StartTLS.',
+  }),
+  ldapTimeoutMs: single({
+    key: 'auth_ldap.timeout',
+    type: withWords(duration('ms', 1, DAY_MS, TIMEOUT_MS), { infinity: 60_000 }),
+    default: TIMEOUT_MS,
+    unit: 'milliseconds',
+    text: 'The timeout of each request. A login that times out is refused.',
+  }),
+  ldapPoolSize: single({
+    key: 'auth_ldap.connection_pool_size',
+    type: wholeNumber(1, 10_000, POOL_SIZE),
+    default: POOL_SIZE,
+    text: 'The maximum number of connections from one node to the LDAP servers.',
+  }),
+  ldapIdleMs: single({
+    key: 'auth_ldap.idle_timeout',
+    type: withWords(duration('ms', 0, DAY_MS, IDLE_MS), { infinity: DAY_MS }),
+    default: IDLE_MS,
+    unit: 'milliseconds',
+    text: 'How long an unused connection stays open. 0 closes each connection after use.',
+  }),
+  ldapUserPattern: single({
+    key: 'auth_ldap.user_dn_pattern',
+    type: text('a pattern', `cn=${USERNAME},ou=people,dc=example,dc=org`),
+    default: USERNAME,
+    text: 'The DN of a user or, with `dn_lookup_attribute`, the value of that attribute.',
+  }),
+  ldapBindPattern: optional({
+    key: 'auth_ldap.user_bind_pattern',
+    type: text('a pattern', `${USERNAME}@example.org`),
+    defaultText: '`user_dn_pattern`',
+    text: 'The name that a user binds with, if it is not the DN.',
+  }),
+  ldapLookupAttribute: optional({
+    key: 'auth_ldap.dn_lookup_attribute',
+    type: text('the name of an attribute', 'userPrincipalName'),
+    defaultText: 'none: the pattern gives the DN',
+    text: 'The attribute by which the DN of a user is looked up.',
+  }),
+  ldapLookupBase: optional({
+    key: 'auth_ldap.dn_lookup_base',
+    type: DN,
+    defaultText: 'none',
+    text: 'The search base for the DN of a user.',
+  }),
+  ldapLookupBind: LOOKUP_BIND.kind,
+  ldapLookupUser: LOOKUP_BIND.user,
+  ldapLookupPassword: LOOKUP_BIND.password,
+  ldapOtherBind: OTHER_BIND.kind,
+  ldapOtherUser: OTHER_BIND.user,
+  ldapOtherPassword: OTHER_BIND.password,
+  ldapGroupBase: optional({
+    key: 'auth_ldap.group_lookup_base',
+    type: DN,
+    defaultText: 'dn_lookup_base',
+    text: 'The search base for groups in `in_group_nested`.',
+  }),
+  ldapTags: query(
+    'tags',
+    'The tags of users: `[{administrator, {in_group, "cn=admins,ou=groups,dc=example,dc=org"}}]`.',
+    [],
+    'no tags',
+  ),
+  ldapVhostQuery: query('vhost_access', 'Decides access to a virtual host.', constant(true), EVERYBODY),
+  ldapResourceQuery: query('resource_access', 'Decides access to a queue or exchange.', constant(true), EVERYBODY),
+  ldapTopicQuery: query(
+    'topic_access',
+    'Decides access to a routing key of a topic exchange.',
+    constant(true),
+    EVERYBODY,
+  ),
+  ...outgoingTlsSettings('ldapTls', 'auth_ldap.ssl_options'),
 }
 
 /** `as_user` binds with the credentials of the user. */
@@ -189,7 +170,7 @@ export interface LdapConfig {
 
 /** Missing keys are a problem only if the backend is used. */
 export function ldapOf(
-  values: ValuesOf<typeof ldapSettings>,
+  values: ValuesOf<typeof LDAP_SETTINGS>,
   dependencies: TlsDependencies & { readonly isUsed: boolean },
 ): LdapConfig {
   const { isUsed, problems } = dependencies

@@ -12,37 +12,35 @@ const NAME_FROM = {
 const ALTERNATIVE_NAMES = { dns: 'dns', ip: 'ip', email: 'email', uri: 'uri', other_name: 'otherName' } as const
 const DEFAULT_MECHANISMS: readonly AuthMechanism[] = ['PLAIN', 'AMQPLAIN']
 
-type LoginValues = ValuesOf<typeof loginSettings>
+type LoginValues = ValuesOf<typeof LOGIN_SETTINGS>
 
-export function loginSettings() {
-  return {
-    mechanisms: family({
-      key: 'auth_mechanisms',
-      memberName: 'number',
-      type: text('one of PLAIN, AMQPLAIN, EXTERNAL', 'PLAIN'),
-      defaultText: 'PLAIN and AMQPLAIN',
-      text: 'The SASL mechanisms, in order of preference. `auth_mechanisms.1 = EXTERNAL` authenticates clients by their certificate, on TLS listeners with `ssl_options.verify = verify_peer`.',
-    }),
-    certificateNameFrom: single({
-      key: 'ssl_cert_login_from',
-      type: oneOf(NAME_FROM, 'common_name' as never),
-      default: 'distinguishedName' as const,
-      defaultText: '`distinguished_name`',
-      text: 'The part of the client certificate that is the username, with the EXTERNAL mechanism.',
-    }),
-    alternativeNameType: single({
-      key: 'ssl_cert_login_san_type',
-      type: oneOf(ALTERNATIVE_NAMES, 'dns'),
-      default: 'dns' as const,
-      text: 'For `subject_alternative_name`: the type of the name.',
-    }),
-    alternativeNameIndex: single({
-      key: 'ssl_cert_login_san_index',
-      type: wholeNumber(0, 1000, 0),
-      default: 0,
-      text: 'For `subject_alternative_name`: the index among the names of that type, starting at 0.',
-    }),
-  }
+export const LOGIN_SETTINGS = {
+  mechanisms: family({
+    key: 'auth_mechanisms',
+    memberName: 'number',
+    type: text('one of PLAIN, AMQPLAIN, EXTERNAL', 'PLAIN'),
+    defaultText: 'PLAIN and AMQPLAIN',
+    text: 'The SASL mechanisms, in order of preference. `auth_mechanisms.1 = EXTERNAL` authenticates clients by their certificate, on TLS listeners with `ssl_options.verify = verify_peer`.',
+  }),
+  certificateNameFrom: single({
+    key: 'ssl_cert_login_from',
+    type: oneOf(NAME_FROM, 'common_name' as never),
+    default: 'distinguishedName' as const,
+    defaultText: '`distinguished_name`',
+    text: 'The part of the client certificate that is the username, with the EXTERNAL mechanism.',
+  }),
+  alternativeNameType: single({
+    key: 'ssl_cert_login_san_type',
+    type: oneOf(ALTERNATIVE_NAMES, 'dns'),
+    default: 'dns' as const,
+    text: 'For `subject_alternative_name`: the type of the name.',
+  }),
+  alternativeNameIndex: single({
+    key: 'ssl_cert_login_san_index',
+    type: wholeNumber(0, 1000, 0),
+    default: 0,
+    text: 'For `subject_alternative_name`: the index among the names of that type, starting at 0.',
+  }),
 }
 
 /** The part of a client certificate that is the username. */

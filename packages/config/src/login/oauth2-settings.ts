@@ -27,169 +27,144 @@ export const DISCOVERY_PATH = '.well-known/openid-configuration'
 const UNSUPPORTED_TRUST = /\.https\.cacerts\./
 const ENDPOINTS = ['authorization_endpoint', 'token_endpoint', 'end_session_endpoint'] as const
 
-type Oauth2Values = ValuesOf<typeof oauth2Settings>
+type Oauth2Values = ValuesOf<typeof OAUTH2_SETTINGS>
 
-export function oauth2Settings() {
-  return {
-    ...resourceServerSettings(),
-    ...scopeSettings(),
-    ...providerSettings(),
-    ...keySettings(),
-    ...outgoingTlsSettings('oauth2Tls', 'auth_oauth2.https'),
-  }
-}
+const endpoint = (name: (typeof ENDPOINTS)[number], use: string) =>
+  optional({ key: `auth_oauth2.${name}`, type: ADDRESS, defaultText: 'from the discovery document', text: use })
 
-function resourceServerSettings() {
-  return {
-    resourceServerId: optional({
-      key: 'auth_oauth2.resource_server_id',
-      type: text('a name', 'rabbitmq'),
-      defaultText: 'none; the `oauth2` backend needs this key or `resource_servers`',
-      text: 'The name of the cluster in tokens. It must be in their audience, and is the default prefix of scopes.',
-    }),
-    resourceServerType: optional({
-      key: 'auth_oauth2.resource_server_type',
-      type: text('a name', 'rabbitmq'),
-      defaultText: 'none',
-      text: 'The `type` of the entries in the `authorization_details` claim (Rich Authorization Requests) that grant permissions.',
-    }),
-    resourceServers: family({
-      key: 'auth_oauth2.resource_servers',
-      memberName: 'name.option',
-      type: ANY,
-      defaultText: 'none',
-      text: 'Further audiences. Each has the options `id`, `oauth_provider_id`, `scope_prefix`, `additional_scopes_key`, `scope_aliases`, `preferred_username_claims`, `resource_server_type`, `verify_aud` and `require_exp`, which default to the top-level keys.',
-    }),
-    userClaims: family({
-      key: 'auth_oauth2.preferred_username_claims',
-      memberName: 'number',
-      type: text('the name of a claim', 'user_name'),
-      defaultText: 'none',
-      text: 'Claims to take the username from. The first one present is used; `sub` and `client_id` are tried last.',
-    }),
-    verifiesAudience: single({
-      key: 'auth_oauth2.verify_aud',
-      type: BOOLEAN,
-      default: true,
-      text: 'Whether the `aud` claim must include the resource server ID.',
-    }),
-    requiresExpiry: single({
-      key: 'auth_oauth2.require_exp',
-      type: BOOLEAN,
-      default: true,
-      text: 'Whether tokens without an `exp` claim are refused.',
-    }),
-  }
-}
-
-function scopeSettings() {
-  return {
-    scopePrefix: optional({
-      key: 'auth_oauth2.scope_prefix',
-      type: PREFIX,
-      defaultText: 'the resource server ID followed by a dot',
-      text: 'Only scopes with this prefix are used.',
-    }),
-    scopesKeys: optional({
-      key: 'auth_oauth2.additional_scopes_key',
-      type: text('names of claims', 'roles'),
-      defaultText: 'none',
-      text: 'Claims besides `scope` that contain scopes, separated by spaces. `a.b` names a nested claim.',
-    }),
-    scopeAliases: family({
-      key: 'auth_oauth2.scope_aliases',
-      memberName: 'alias',
-      type: text('scopes, separated by spaces', 'rabbitmq.read:*/*'),
-      defaultText: 'none',
-      text: 'Maps a scope or role to other scopes: `auth_oauth2.scope_aliases.developer = rabbitmq.tag:management rabbitmq.read:*/*`.',
-    }),
-    scopePatternSyntax: single({
-      key: 'auth_oauth2.scope_pattern_syntax',
-      type: PATTERN_SYNTAX,
-      default: 'wildcard' as const,
-      text: 'The syntax of patterns in scopes. Regular expressions are not supported.',
-    }),
-  }
-}
-
-function providerSettings() {
-  const endpoint = (name: (typeof ENDPOINTS)[number], use: string) =>
-    optional({ key: `auth_oauth2.${name}`, type: ADDRESS, defaultText: 'from the discovery document', text: use })
-  return {
-    issuer: optional({
-      key: 'auth_oauth2.issuer',
-      type: ADDRESS,
-      defaultText: 'none',
-      text: 'The URL of the OAuth 2 provider. Its discovery document says where the signing keys are.',
-    }),
-    verifiesIssuer: single({
-      key: 'auth_oauth2.verify_issuer',
-      type: BOOLEAN,
-      default: true,
-      text: 'Whether the `iss` claim must be the configured issuer or the one in its discovery document. RabbitMQ does not check the claim.',
-    }),
-    discoveryPath: single({
-      key: 'auth_oauth2.discovery_endpoint_path',
-      type: text('a path', DISCOVERY_PATH),
-      default: DISCOVERY_PATH,
-      text: 'The path of the discovery document below the issuer.',
-    }),
-    discoveryParameters: family({
-      key: 'auth_oauth2.discovery_endpoint_params',
-      memberName: 'name',
-      type: ANY,
-      defaultText: 'none',
-      text: 'Query parameters of the request for the discovery document.',
-    }),
-    authorizationEndpoint: endpoint('authorization_endpoint', 'Where the console sends a browser to sign in.'),
-    tokenEndpoint: endpoint('token_endpoint', 'Where the node requests tokens for the console.'),
-    endSessionEndpoint: endpoint('end_session_endpoint', 'Where the console sends a browser to sign out.'),
-    tokenProviders: family({
-      key: 'auth_oauth2.oauth_providers',
-      memberName: 'name.option',
-      type: ANY,
-      defaultText: 'none',
-      text: 'Further providers. Each has the options `issuer`, `jwks_uri`, `signing_keys`, `default_key`, `algorithms`, `https.*` and the endpoint options, as at the top level.',
-    }),
-    defaultTokenProvider: optional({
-      key: 'auth_oauth2.default_oauth_provider',
-      type: text('the name of a provider', 'keycloak'),
-      defaultText: 'the provider that the top-level keys describe',
-      text: 'The provider of every resource server that has no `oauth_provider_id`.',
-    }),
-  }
-}
-
-function keySettings() {
-  return {
-    keysUrl: optional({
-      key: 'auth_oauth2.jwks_url',
-      aliases: ['auth_oauth2.jwks_uri'],
-      type: ADDRESS,
-      defaultText: 'from the discovery document',
-      text: 'The URL of the signing keys (JWKS). It is fetched every ten minutes, and when a token names an unknown key.',
-    }),
-    signingKeys: family({
-      key: 'auth_oauth2.signing_keys',
-      memberName: 'id',
-      type: text('a file name', '/etc/warren/token-key.pem'),
-      defaultText: 'none',
-      text: 'Files with signing keys (PEM or JWK), by key ID. Inline keys from `advanced.config` work too.',
-    }),
-    defaultKey: optional({
-      key: 'auth_oauth2.default_key',
-      type: text('the ID of a key', 'id1'),
-      defaultText: 'none',
-      text: 'The key for tokens that have no `kid` header.',
-    }),
-    algorithms: family({
-      key: 'auth_oauth2.algorithms',
-      memberName: 'number',
-      type: text('the name of an algorithm', 'RS256'),
-      defaultText: 'every algorithm that suits the key',
-      text: 'The accepted signing algorithms.',
-    }),
-  }
+export const OAUTH2_SETTINGS = {
+  resourceServerId: optional({
+    key: 'auth_oauth2.resource_server_id',
+    type: text('a name', 'rabbitmq'),
+    defaultText: 'none; the `oauth2` backend needs this key or `resource_servers`',
+    text: 'The name of the cluster in tokens. It must be in their audience, and is the default prefix of scopes.',
+  }),
+  resourceServerType: optional({
+    key: 'auth_oauth2.resource_server_type',
+    type: text('a name', 'rabbitmq'),
+    defaultText: 'none',
+    text: 'The `type` of the entries in the `authorization_details` claim (Rich Authorization Requests) that grant permissions.',
+  }),
+  resourceServers: family({
+    key: 'auth_oauth2.resource_servers',
+    memberName: 'name.option',
+    type: ANY,
+    defaultText: 'none',
+    text: 'Further audiences. Each has the options `id`, `oauth_provider_id`, `scope_prefix`, `additional_scopes_key`, `scope_aliases`, `preferred_username_claims`, `resource_server_type`, `verify_aud` and `require_exp`, which default to the top-level keys.',
+  }),
+  userClaims: family({
+    key: 'auth_oauth2.preferred_username_claims',
+    memberName: 'number',
+    type: text('the name of a claim', 'user_name'),
+    defaultText: 'none',
+    text: 'Claims to take the username from. The first one present is used; `sub` and `client_id` are tried last.',
+  }),
+  verifiesAudience: single({
+    key: 'auth_oauth2.verify_aud',
+    type: BOOLEAN,
+    default: true,
+    text: 'Whether the `aud` claim must include the resource server ID.',
+  }),
+  requiresExpiry: single({
+    key: 'auth_oauth2.require_exp',
+    type: BOOLEAN,
+    default: true,
+    text: 'Whether tokens without an `exp` claim are refused.',
+  }),
+  scopePrefix: optional({
+    key: 'auth_oauth2.scope_prefix',
+    type: PREFIX,
+    defaultText: 'the resource server ID followed by a dot',
+    text: 'Only scopes with this prefix are used.',
+  }),
+  scopesKeys: optional({
+    key: 'auth_oauth2.additional_scopes_key',
+    type: text('names of claims', 'roles'),
+    defaultText: 'none',
+    text: 'Claims besides `scope` that contain scopes, separated by spaces. `a.b` names a nested claim.',
+  }),
+  scopeAliases: family({
+    key: 'auth_oauth2.scope_aliases',
+    memberName: 'alias',
+    type: text('scopes, separated by spaces', 'rabbitmq.read:*/*'),
+    defaultText: 'none',
+    text: 'Maps a scope or role to other scopes: `auth_oauth2.scope_aliases.developer = rabbitmq.tag:management rabbitmq.read:*/*`.',
+  }),
+  scopePatternSyntax: single({
+    key: 'auth_oauth2.scope_pattern_syntax',
+    type: PATTERN_SYNTAX,
+    default: 'wildcard' as const,
+    text: 'The syntax of patterns in scopes. Regular expressions are not supported.',
+  }),
+  issuer: optional({
+    key: 'auth_oauth2.issuer',
+    type: ADDRESS,
+    defaultText: 'none',
+    text: 'The URL of the OAuth 2 provider. Its discovery document says where the signing keys are.',
+  }),
+  verifiesIssuer: single({
+    key: 'auth_oauth2.verify_issuer',
+    type: BOOLEAN,
+    default: true,
+    text: 'Whether the `iss` claim must be the configured issuer or the one in its discovery document. RabbitMQ does not check the claim.',
+  }),
+  discoveryPath: single({
+    key: 'auth_oauth2.discovery_endpoint_path',
+    type: text('a path', DISCOVERY_PATH),
+    default: DISCOVERY_PATH,
+    text: 'The path of the discovery document below the issuer.',
+  }),
+  discoveryParameters: family({
+    key: 'auth_oauth2.discovery_endpoint_params',
+    memberName: 'name',
+    type: ANY,
+    defaultText: 'none',
+    text: 'Query parameters of the request for the discovery document.',
+  }),
+  authorizationEndpoint: endpoint('authorization_endpoint', 'Where the console sends a browser to sign in.'),
+  tokenEndpoint: endpoint('token_endpoint', 'Where the node requests tokens for the console.'),
+  endSessionEndpoint: endpoint('end_session_endpoint', 'Where the console sends a browser to sign out.'),
+  tokenProviders: family({
+    key: 'auth_oauth2.oauth_providers',
+    memberName: 'name.option',
+    type: ANY,
+    defaultText: 'none',
+    text: 'Further providers. Each has the options `issuer`, `jwks_uri`, `signing_keys`, `default_key`, `algorithms`, `https.*` and the endpoint options, as at the top level.',
+  }),
+  defaultTokenProvider: optional({
+    key: 'auth_oauth2.default_oauth_provider',
+    type: text('the name of a provider', 'keycloak'),
+    defaultText: 'the provider that the top-level keys describe',
+    text: 'The provider of every resource server that has no `oauth_provider_id`.',
+  }),
+  keysUrl: optional({
+    key: 'auth_oauth2.jwks_url',
+    aliases: ['auth_oauth2.jwks_uri'],
+    type: ADDRESS,
+    defaultText: 'from the discovery document',
+    text: 'The URL of the signing keys (JWKS). It is fetched every ten minutes, and when a token names an unknown key.',
+  }),
+  signingKeys: family({
+    key: 'auth_oauth2.signing_keys',
+    memberName: 'id',
+    type: text('a file name', '/etc/warren/token-key.pem'),
+    defaultText: 'none',
+    text: 'Files with signing keys (PEM or JWK), by key ID. Inline keys from `advanced.config` work too.',
+  }),
+  defaultKey: optional({
+    key: 'auth_oauth2.default_key',
+    type: text('the ID of a key', 'id1'),
+    defaultText: 'none',
+    text: 'The key for tokens that have no `kid` header.',
+  }),
+  algorithms: family({
+    key: 'auth_oauth2.algorithms',
+    memberName: 'number',
+    type: text('the name of an algorithm', 'RS256'),
+    defaultText: 'every algorithm that suits the key',
+    text: 'The accepted signing algorithms.',
+  }),
+  ...outgoingTlsSettings('oauth2Tls', 'auth_oauth2.https'),
 }
 
 export interface TokenProvider {

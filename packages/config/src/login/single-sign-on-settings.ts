@@ -2,7 +2,7 @@
 
 import { isKnownKey } from '../rabbitmq/known-keys.ts'
 import type { OutgoingTls } from '../tls/outgoing-tls.ts'
-import { family, optional, single, type ValuesOf } from '../values/setting.ts'
+import { type Findings, family, optional, single, type ValuesOf } from '../values/setting.ts'
 import { BOOLEAN, text } from '../values/setting-type.ts'
 import { KeyGroup } from './key-group.ts'
 import { ADDRESS, ANY, DISCOVERY_PATH, discoveryUrl, type Oauth2Config } from './oauth2-settings.ts'
@@ -10,77 +10,75 @@ import { ADDRESS, ANY, DISCOVERY_PATH, discoveryUrl, type Oauth2Config } from '.
 const RESOURCES = 'management.oauth_resource_servers'
 const PARAMETER = text('a text', 'rabbitmq')
 
-export function singleSignOnSettings() {
-  return {
-    isSingleSignOn: single({
-      key: 'management.oauth_enabled',
-      aliases: ['management.enable_uaa'],
-      type: BOOLEAN,
-      default: false,
-      text: 'Whether users sign in to the console through an OAuth 2 provider. This needs the `oauth2` backend.',
-    }),
-    signOnClientId: optional({
-      key: 'management.oauth_client_id',
-      aliases: ['management.uaa_client_id'],
-      type: text('a name', 'rabbitmq-console'),
-      defaultText: 'none; single sign-on needs one',
-      text: 'The client ID of the console at the provider.',
-    }),
-    signOnClientSecret: optional({
-      key: 'management.oauth_client_secret',
-      aliases: ['management.uaa_client_secret'],
-      type: text('a secret', 'secret'),
-      defaultText: 'none',
-      text: 'The client secret, if the provider requires one. It is never sent to the browser.',
-      isSecret: true,
-    }),
-    signOnProvider: optional({
-      key: 'management.oauth_provider_url',
-      aliases: ['management.uaa_location'],
-      type: ADDRESS,
-      defaultText: '`auth_oauth2.issuer`',
-      text: 'The URL of the provider. Both the node and browsers must be able to reach it.',
-    }),
-    signOnMetadata: optional({
-      key: 'management.oauth_metadata_url',
-      type: ADDRESS,
-      defaultText: 'the URL of the provider followed by `/.well-known/openid-configuration`',
-      text: 'The URL of the discovery document.',
-    }),
-    signOnScopes: single({
-      key: 'management.oauth_scopes',
-      type: text('scopes, separated by spaces', 'openid profile'),
-      default: 'openid profile',
-      text: 'The scopes to request: `openid profile rabbitmq.tag:administrator`.',
-    }),
-    hidesPasswordForm: single({
-      key: 'management.oauth_disable_basic_auth',
-      type: BOOLEAN,
-      default: true,
-      text: 'With single sign-on: whether the console hides its username and password form.',
-    }),
-    signOnParameters: family({
-      key: 'management.oauth_authorization_endpoint_params',
-      memberName: 'name',
-      type: PARAMETER,
-      defaultText: 'none',
-      text: 'Additional parameters of the authorization request. `audience` defaults to the resource server ID.',
-    }),
-    signOnTokenParameters: family({
-      key: 'management.oauth_token_endpoint_params',
-      memberName: 'name',
-      type: PARAMETER,
-      defaultText: 'none',
-      text: 'Additional parameters of the token request.',
-    }),
-    signOnResources: family({
-      key: RESOURCES,
-      memberName: 'name.option',
-      type: ANY,
-      defaultText: 'none',
-      text: 'Options for one resource server: `id`, `disabled`, and `oauth_client_id`, `oauth_client_secret`, `oauth_provider_url`, `oauth_metadata_url`, `oauth_scopes` and `oauth_*_endpoint_params`, which override the top-level keys. The console signs in to the first of these that is not disabled.',
-    }),
-  }
+export const SINGLE_SIGN_ON_SETTINGS = {
+  isSingleSignOn: single({
+    key: 'management.oauth_enabled',
+    aliases: ['management.enable_uaa'],
+    type: BOOLEAN,
+    default: false,
+    text: 'Whether users sign in to the console through an OAuth 2 provider. This needs the `oauth2` backend.',
+  }),
+  signOnClientId: optional({
+    key: 'management.oauth_client_id',
+    aliases: ['management.uaa_client_id'],
+    type: text('a name', 'rabbitmq-console'),
+    defaultText: 'none; single sign-on needs one',
+    text: 'The client ID of the console at the provider.',
+  }),
+  signOnClientSecret: optional({
+    key: 'management.oauth_client_secret',
+    aliases: ['management.uaa_client_secret'],
+    type: text('a secret', 'secret'),
+    defaultText: 'none',
+    text: 'The client secret, if the provider requires one. It is never sent to the browser.',
+    isSecret: true,
+  }),
+  signOnProvider: optional({
+    key: 'management.oauth_provider_url',
+    aliases: ['management.uaa_location'],
+    type: ADDRESS,
+    defaultText: '`auth_oauth2.issuer`',
+    text: 'The URL of the provider. Both the node and browsers must be able to reach it.',
+  }),
+  signOnMetadata: optional({
+    key: 'management.oauth_metadata_url',
+    type: ADDRESS,
+    defaultText: 'the URL of the provider followed by `/.well-known/openid-configuration`',
+    text: 'The URL of the discovery document.',
+  }),
+  signOnScopes: single({
+    key: 'management.oauth_scopes',
+    type: text('scopes, separated by spaces', 'openid profile'),
+    default: 'openid profile',
+    text: 'The scopes to request: `openid profile rabbitmq.tag:administrator`.',
+  }),
+  hidesPasswordForm: single({
+    key: 'management.oauth_disable_basic_auth',
+    type: BOOLEAN,
+    default: true,
+    text: 'With single sign-on: whether the console hides its username and password form.',
+  }),
+  signOnParameters: family({
+    key: 'management.oauth_authorization_endpoint_params',
+    memberName: 'name',
+    type: PARAMETER,
+    defaultText: 'none',
+    text: 'Additional parameters of the authorization request. `audience` defaults to the resource server ID.',
+  }),
+  signOnTokenParameters: family({
+    key: 'management.oauth_token_endpoint_params',
+    memberName: 'name',
+    type: PARAMETER,
+    defaultText: 'none',
+    text: 'Additional parameters of the token request.',
+  }),
+  signOnResources: family({
+    key: RESOURCES,
+    memberName: 'name.option',
+    type: ANY,
+    defaultText: 'none',
+    text: 'Options for one resource server: `id`, `disabled`, and `oauth_client_id`, `oauth_client_secret`, `oauth_provider_url`, `oauth_metadata_url`, `oauth_scopes` and `oauth_*_endpoint_params`, which override the top-level keys. The console signs in to the first of these that is not disabled.',
+  }),
 }
 
 export interface SingleSignOnConfig {
@@ -97,17 +95,15 @@ export interface SingleSignOnConfig {
   readonly tls: OutgoingTls
 }
 
-interface Dependencies {
+interface Dependencies extends Findings {
   readonly oauth2: Oauth2Config
   /** The `oauth2` backend is used. */
   readonly takesTokens: boolean
-  readonly problems: string[]
-  readonly warnings: string[]
 }
 
 /** Returns undefined if single sign-on is off. */
 export function singleSignOnOf(
-  values: ValuesOf<typeof singleSignOnSettings> & { readonly refusesHttpPasswords: boolean },
+  values: ValuesOf<typeof SINGLE_SIGN_ON_SETTINGS> & { readonly refusesHttpPasswords: boolean },
   dependencies: Dependencies,
 ): SingleSignOnConfig | undefined {
   const { oauth2, takesTokens, warnings } = dependencies
@@ -145,7 +141,7 @@ export function singleSignOnOf(
 
 /** The resource server that the console signs in to. Undefined if all are disabled. */
 function chosenResource(
-  values: ValuesOf<typeof singleSignOnSettings>,
+  values: ValuesOf<typeof SINGLE_SIGN_ON_SETTINGS>,
   { oauth2, problems, warnings }: Dependencies,
 ): { readonly id: string | undefined; readonly options: KeyGroup } | undefined {
   for (const member of values.signOnResources?.keys() ?? []) {

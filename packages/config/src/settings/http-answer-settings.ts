@@ -37,92 +37,84 @@ const UNKNOWN_HEADER: SettingType<string> = {
   parse: () => fail('unknown header'),
 }
 
-export function httpAnswerSettings() {
-  return {
-    httpPathPrefix: optional({
-      key: 'management.path_prefix',
-      type: PREFIX,
-      defaultText: 'none',
-      text: 'Prefix for all paths of the HTTP API and the console, for use behind a shared reverse proxy: `/rabbit/api/overview`.',
-    }),
-    httpSessionMinutes: single({
-      key: 'management.login_session_timeout',
-      type: wholeNumber(1, 525_600, 480),
-      default: 480,
-      unit: 'minutes',
-      text: 'Lifetime of a console session.',
-    }),
-    httpOrigins: family({
-      key: 'management.cors.allow_origins',
-      memberName: 'name',
-      type: text('an origin, or *', 'https://console.example'),
-      defaultText: 'none',
-      text: 'Origins that may call the HTTP API from a browser (CORS); `*` allows all.',
-    }),
-    httpOriginSeconds: single({
-      key: 'management.cors.max_age',
-      type: wholeNumber(0, 86_400, 1800),
-      default: 1800,
-      unit: 'seconds',
-      text: 'Time for which a browser may cache the response to a CORS preflight request.',
-    }),
-    httpContentPolicy: optional({
-      key: 'management.csp.policy',
-      type: { ...HEADER_VALUE, example: "default-src 'self'" },
-      defaultText: "RabbitMQ's default policy",
-      text: 'The `Content-Security-Policy` header of the HTTP API. The console has a stricter policy of its own, and its pages carry both.',
-    }),
-    httpTransportPolicy: optional({
-      key: 'management.hsts.policy',
-      type: { ...HEADER_VALUE, example: 'max-age=31536000' },
-      defaultText: 'none',
-      text: 'The `Strict-Transport-Security` header of the HTTP API and the console.',
-    }),
-    httpHeaders: family({
-      key: 'management.headers',
-      memberName: 'name',
-      type: HEADER_VALUE,
-      typeOf: (name) => (Object.hasOwn(HEADER_NAMES, name) ? HEADER_VALUE : UNKNOWN_HEADER),
-      defaultText: 'none',
-      text: "Headers of the HTTP API and the console: `content_type_options`, `frame_options`, `referrer_policy` and `xss_protection`. The console's files keep their own `nosniff` and `no-referrer`.",
-    }),
-    ...statisticsSettings(),
-    httpLogDirectory: optional({
-      key: 'management.http_log_dir',
-      type: text('a directory', '/var/log/warren/http'),
-      defaultText: 'none',
-      text: 'Directory for the access log of the HTTP API and the Prometheus endpoint, with one file per hour (`access.log.2026_12_31_23`).',
-    }),
-  }
-}
-
-function statisticsSettings() {
-  return {
-    isHttpWithoutStatistics: single({
-      key: 'management.disable_stats',
-      type: BOOLEAN,
-      default: false,
-      text: 'Whether lists of queues, exchanges and virtual hosts omit statistics, unless a request has `disable_stats=false`. Also turns off the recording of chart history.',
-    }),
-    isMetricsCollectorDisabled: single({
-      key: 'management_agent.disable_metrics_collector',
-      type: BOOLEAN,
-      default: false,
-      text: 'Whether the node skips recording chart history in the background. Current figures and rates remain available.',
-    }),
-    httpRatesMode: single({
-      key: 'management.rates_mode',
-      type: oneOf({ none: 'none', basic: 'basic', detailed: 'detailed' }, 'none'),
-      default: 'basic',
-      text: '`none` turns off the recording of chart history. `detailed` is the same as `basic`.',
-    }),
-    hasHttpQueueTotals: single({
-      key: 'management.enable_queue_totals',
-      type: BOOLEAN,
-      default: false,
-      text: 'Whether queue lists keep their message counts when `management.disable_stats` is on.',
-    }),
-  }
+export const HTTP_ANSWER_SETTINGS = {
+  httpPathPrefix: optional({
+    key: 'management.path_prefix',
+    type: PREFIX,
+    defaultText: 'none',
+    text: 'Prefix for all paths of the HTTP API and the console, for use behind a shared reverse proxy: `/rabbit/api/overview`.',
+  }),
+  httpSessionMinutes: single({
+    key: 'management.login_session_timeout',
+    type: wholeNumber(1, 525_600, 480),
+    default: 480,
+    unit: 'minutes',
+    text: 'Lifetime of a console session.',
+  }),
+  httpOrigins: family({
+    key: 'management.cors.allow_origins',
+    memberName: 'name',
+    type: text('an origin, or *', 'https://console.example'),
+    defaultText: 'none',
+    text: 'Origins that may call the HTTP API from a browser (CORS); `*` allows all.',
+  }),
+  httpOriginSeconds: single({
+    key: 'management.cors.max_age',
+    type: wholeNumber(0, 86_400, 1800),
+    default: 1800,
+    unit: 'seconds',
+    text: 'Time for which a browser may cache the response to a CORS preflight request.',
+  }),
+  httpContentPolicy: optional({
+    key: 'management.csp.policy',
+    type: { ...HEADER_VALUE, example: "default-src 'self'" },
+    defaultText: "RabbitMQ's default policy",
+    text: 'The `Content-Security-Policy` header of the HTTP API. The console has a stricter policy of its own, and its pages carry both.',
+  }),
+  httpTransportPolicy: optional({
+    key: 'management.hsts.policy',
+    type: { ...HEADER_VALUE, example: 'max-age=31536000' },
+    defaultText: 'none',
+    text: 'The `Strict-Transport-Security` header of the HTTP API and the console.',
+  }),
+  httpHeaders: family({
+    key: 'management.headers',
+    memberName: 'name',
+    type: HEADER_VALUE,
+    typeOf: (name) => (Object.hasOwn(HEADER_NAMES, name) ? HEADER_VALUE : UNKNOWN_HEADER),
+    defaultText: 'none',
+    text: "Headers of the HTTP API and the console: `content_type_options`, `frame_options`, `referrer_policy` and `xss_protection`. The console's files keep their own `nosniff` and `no-referrer`.",
+  }),
+  isHttpWithoutStatistics: single({
+    key: 'management.disable_stats',
+    type: BOOLEAN,
+    default: false,
+    text: 'Whether lists of queues, exchanges and virtual hosts omit statistics, unless a request has `disable_stats=false`. Also turns off the recording of chart history.',
+  }),
+  isMetricsCollectorDisabled: single({
+    key: 'management_agent.disable_metrics_collector',
+    type: BOOLEAN,
+    default: false,
+    text: 'Whether the node skips recording chart history in the background. Current figures and rates remain available.',
+  }),
+  httpRatesMode: single({
+    key: 'management.rates_mode',
+    type: oneOf({ none: 'none', basic: 'basic', detailed: 'detailed' }, 'none'),
+    default: 'basic',
+    text: '`none` turns off the recording of chart history. `detailed` is the same as `basic`.',
+  }),
+  hasHttpQueueTotals: single({
+    key: 'management.enable_queue_totals',
+    type: BOOLEAN,
+    default: false,
+    text: 'Whether queue lists keep their message counts when `management.disable_stats` is on.',
+  }),
+  httpLogDirectory: optional({
+    key: 'management.http_log_dir',
+    type: text('a directory', '/var/log/warren/http'),
+    defaultText: 'none',
+    text: 'Directory for the access log of the HTTP API and the Prometheus endpoint, with one file per hour (`access.log.2026_12_31_23`).',
+  }),
 }
 
 export interface HttpAnswers {
@@ -135,7 +127,7 @@ export interface HttpAnswers {
   readonly recordsHistory: boolean
 }
 
-export function httpAnswersOf(values: Omit<ValuesOf<typeof httpAnswerSettings>, 'httpLogDirectory'>): HttpAnswers {
+export function httpAnswersOf(values: Omit<ValuesOf<typeof HTTP_ANSWER_SETTINGS>, 'httpLogDirectory'>): HttpAnswers {
   const { httpPathPrefix = '', httpOrigins, httpOriginSeconds, isHttpWithoutStatistics, hasHttpQueueTotals } = values
   const headers: (readonly [string, string])[] = [
     ['content-security-policy', values.httpContentPolicy ?? ''],

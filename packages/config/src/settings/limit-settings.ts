@@ -4,98 +4,92 @@ import { BOOLEAN, strict, wholeNumber, withWords } from '../values/setting-type.
 
 const COUNT_MAX = 1e9
 
-export function limitSettings() {
-  return { ...connectionLimitSettings(), ...declarationLimitSettings() }
-}
-
 function limit(key: string, example: number, text: string) {
   const type = withWords(wholeNumber(0, COUNT_MAX, example), { infinity: undefined })
   return optional({ key, type, defaultText: 'no limit', text })
 }
 
-function connectionLimitSettings() {
-  return {
-    connectionsMax: {
-      ...limit(
-        'connection_max',
-        5000,
-        'Maximum number of client connections on this node. Further connections are closed at once.',
-      ),
-      aliases: ['max_connections', 'ranch_connection_max'],
-      defaultText: "as many as the process's open file limit allows",
-    },
-    unauthenticatedMax: single({
-      key: 'connections_without_login_max',
-      type: wholeNumber(10, 1e6, 10_000),
-      default: 10_000,
-      text: 'Maximum number of unauthenticated connections on all AMQP listeners. Further connections are closed at once.',
-    }),
-    unauthenticatedPerAddressMax: single({
-      key: 'connections_without_login_per_address_max',
-      type: wholeNumber(1, 1e6, 2_000),
-      default: 2_000,
-      text: "Maximum number of unauthenticated connections from one address. Behind a load balancer, all clients share the balancer's address unless `proxy_protocol` is on.",
-    }),
-    channelsPerNodeMax: limit(
-      'channel_max_per_node',
-      10_000,
-      'Maximum number of channels on this node. A connection that opens one more is closed with reply code 530.',
-    ),
-    consumersPerChannelMax: limit(
-      'consumer_max_per_channel',
-      100,
-      'Maximum number of consumers on one channel. A connection that starts one more is closed with reply code 530.',
-    ),
-    defaultPrefetch: single({
-      key: 'default_consumer_prefetch.count',
-      type: wholeNumber(0, 65_535, 250),
-      default: 0,
-      text: 'Prefetch count on a channel that has not called `basic.qos`; 0 means no limit. In `advanced.config`: `{default_consumer_prefetch, {false, 250}}`.',
-    }),
-    isDefaultPrefetchGlobal: single({
-      key: 'default_consumer_prefetch.global',
-      type: BOOLEAN,
-      default: false,
-      text: 'Whether the default prefetch count applies to the whole channel rather than to each consumer.',
-    }),
-  }
+const allowed = (key: string, text: string) => single({ key, type: BOOLEAN, default: true, text })
+const CHECKED = 'Each node checks the requests that it receives, so set the same value on all nodes.'
+
+const DECLARATION_LIMIT_SETTINGS = {
+  vhostsMax: limit('vhost_max', 100, `Maximum number of virtual hosts in the cluster. ${CHECKED}`),
+  queuesMax: limit('cluster_queue_limit', 10_000, `Maximum number of queues in the cluster. ${CHECKED}`),
+  exchangesMax: limit(
+    'cluster_exchange_limit',
+    1000,
+    `Maximum number of exchanges in the cluster, including the predeclared ones. ${CHECKED}`,
+  ),
+  parametersMax: family({
+    key: 'runtime_parameters.limits',
+    memberName: 'component',
+    type: strict(wholeNumber(0, Number.MAX_SAFE_INTEGER, 10)),
+    defaultText: 'no limit',
+    text: `Maximum number of runtime parameters of one component: \`runtime_parameters.limits.shovel = 10\`. ${CHECKED}`,
+  }),
+  allowsClassicQueues: allowed(
+    'queue_types.classic.enabled',
+    'Whether new classic queues can be declared through this node.',
+  ),
+  allowsQuorumQueues: allowed(
+    'queue_types.quorum.enabled',
+    'Whether new quorum queues can be declared through this node.',
+  ),
+  allowsTransientQueues: allowed(
+    'deprecated_features.permit.transient_nonexcl_queues',
+    'Whether new queues that are neither durable nor exclusive can be declared through this node.',
+  ),
+  allowsLocalRandomExchanges: allowed(
+    'exchange_types.local_random.enabled',
+    'Whether new `x-local-random` exchanges can be declared through this node.',
+  ),
 }
 
-function declarationLimitSettings() {
-  const allowed = (key: string, text: string) => single({ key, type: BOOLEAN, default: true, text })
-  const checked = 'Each node checks the requests that it receives, so set the same value on all nodes.'
-  return {
-    vhostsMax: limit('vhost_max', 100, `Maximum number of virtual hosts in the cluster. ${checked}`),
-    queuesMax: limit('cluster_queue_limit', 10_000, `Maximum number of queues in the cluster. ${checked}`),
-    exchangesMax: limit(
-      'cluster_exchange_limit',
-      1000,
-      `Maximum number of exchanges in the cluster, including the predeclared ones. ${checked}`,
+export const LIMIT_SETTINGS = {
+  connectionsMax: {
+    ...limit(
+      'connection_max',
+      5000,
+      'Maximum number of client connections on this node. Further connections are closed at once.',
     ),
-    parametersMax: family({
-      key: 'runtime_parameters.limits',
-      memberName: 'component',
-      type: strict(wholeNumber(0, Number.MAX_SAFE_INTEGER, 10)),
-      defaultText: 'no limit',
-      text: `Maximum number of runtime parameters of one component: \`runtime_parameters.limits.shovel = 10\`. ${checked}`,
-    }),
-    allowsClassicQueues: allowed(
-      'queue_types.classic.enabled',
-      'Whether new classic queues can be declared through this node.',
-    ),
-    allowsQuorumQueues: allowed(
-      'queue_types.quorum.enabled',
-      'Whether new quorum queues can be declared through this node.',
-    ),
-    allowsTransientQueues: allowed(
-      'deprecated_features.permit.transient_nonexcl_queues',
-      'Whether new queues that are neither durable nor exclusive can be declared through this node.',
-    ),
-    allowsLocalRandomExchanges: allowed(
-      'exchange_types.local_random.enabled',
-      'Whether new `x-local-random` exchanges can be declared through this node.',
-    ),
-  }
+    aliases: ['max_connections', 'ranch_connection_max'],
+    defaultText: "as many as the process's open file limit allows",
+  },
+  unauthenticatedMax: single({
+    key: 'connections_without_login_max',
+    type: wholeNumber(10, 1e6, 10_000),
+    default: 10_000,
+    text: 'Maximum number of unauthenticated connections on all AMQP listeners. Further connections are closed at once.',
+  }),
+  unauthenticatedPerAddressMax: single({
+    key: 'connections_without_login_per_address_max',
+    type: wholeNumber(1, 1e6, 2_000),
+    default: 2_000,
+    text: "Maximum number of unauthenticated connections from one address. Behind a load balancer, all clients share the balancer's address unless `proxy_protocol` is on.",
+  }),
+  channelsPerNodeMax: limit(
+    'channel_max_per_node',
+    10_000,
+    'Maximum number of channels on this node. A connection that opens one more is closed with reply code 530.',
+  ),
+  consumersPerChannelMax: limit(
+    'consumer_max_per_channel',
+    100,
+    'Maximum number of consumers on one channel. A connection that starts one more is closed with reply code 530.',
+  ),
+  defaultPrefetch: single({
+    key: 'default_consumer_prefetch.count',
+    type: wholeNumber(0, 65_535, 250),
+    default: 0,
+    text: 'Prefetch count on a channel that has not called `basic.qos`; 0 means no limit. In `advanced.config`: `{default_consumer_prefetch, {false, 250}}`.',
+  }),
+  isDefaultPrefetchGlobal: single({
+    key: 'default_consumer_prefetch.global',
+    type: BOOLEAN,
+    default: false,
+    text: 'Whether the default prefetch count applies to the whole channel rather than to each consumer.',
+  }),
+  ...DECLARATION_LIMIT_SETTINGS,
 }
 
-export type DeclarationLimits = ValuesOf<typeof declarationLimitSettings>
+export type DeclarationLimits = ValuesOf<typeof DECLARATION_LIMIT_SETTINGS>

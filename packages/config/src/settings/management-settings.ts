@@ -15,110 +15,94 @@ const HTTP_PORT: SettingType<HttpPort> = {
 }
 const HOUR_MS = 3_600_000
 
-export function managementSettings() {
-  return { ...httpSettings(), ...metricsSettings(), ...startupSettings() }
-}
-
-function httpSettings() {
-  return {
-    httpPort: optional<HttpPort>({
-      key: 'management.tcp.port',
-      aliases: ['management.listener.port'],
-      type: HTTP_PORT,
-      defaultText: '15672; if that port is in use, the node starts without it',
-      text: 'Port of the HTTP API and the console; 0 picks a free port and `none` disables it. If a configured port is in use, the node does not start.',
-      flag: '--http-port <port>',
-      environment: ['WARREN_HTTP_PORT'],
-    }),
-    httpHost: optional({
-      key: 'management.tcp.ip',
-      aliases: ['management.listener.ip'],
-      type: HOST,
-      defaultText: 'all interfaces',
-      text: 'Address to listen on for the HTTP API.',
-      flag: '--http-host <address>',
-      environment: ['WARREN_HTTP_HOST'],
-    }),
-    httpBodyBytesMax: single({
-      key: 'management.http.max_body_size',
-      type: wholeNumber(1, 1024 ** 3, 10_000_000),
-      default: 10_000_000,
-      unit: 'bytes',
-      text: 'Maximum size of an HTTP request body, including imported definitions. A larger request gets status 413.',
-    }),
-    httpIdleMs: single({
-      key: 'management.tcp.idle_timeout',
-      type: withWords(duration('ms', 1_000, HOUR_MS, 60_000), { infinity: HOUR_MS }),
-      default: 60_000,
-      unit: 'milliseconds',
-      text: 'Time after which an HTTP connection is closed if the client neither sends a request nor reads its response.',
-    }),
-  }
-}
-
-function metricsSettings() {
-  return {
-    metricsPort: optional<HttpPort>({
-      key: 'prometheus.tcp.port',
-      type: HTTP_PORT,
-      defaultText: '15692; if that port is in use, the node starts without it',
-      text: 'Port of the Prometheus endpoint (`/metrics`); 0 picks a free port and `none` disables it. If a configured port is in use, the node does not start.',
-      flag: '--metrics-port <port>',
-      environment: ['WARREN_METRICS_PORT'],
-    }),
-    metricsHost: optional({
-      key: 'prometheus.tcp.ip',
-      type: HOST,
-      defaultText: 'all interfaces',
-      text: 'Address to listen on for the Prometheus endpoint.',
-      flag: '--metrics-host <address>',
-      environment: ['WARREN_METRICS_HOST'],
-    }),
-    metricsListener: optional<Address | 'none'>({
-      key: 'prometheus.tcp.listener',
-      type: {
-        ...LISTENER,
-        right: 'an address and a port, or none',
-        parse: (value) => (value === 'none' ? { ok: true, value } : LISTENER.parse(value)),
-      },
-      defaultText: 'not set',
-      text: 'Another way to write `prometheus.tcp.ip` and `prometheus.tcp.port`, which take precedence. `none` always disables the listener.',
-    }),
-    hasMetricsPerObject: single({
-      key: 'prometheus.return_per_object_metrics',
-      type: BOOLEAN,
-      default: false,
-      text: 'Whether `/metrics` has a series for each queue, channel and connection, like `/metrics/per-object`.',
-    }),
-  }
-}
-
-function startupSettings() {
-  return {
-    definitionsFile: optional({
-      key: 'load_definitions',
-      aliases: ['management.load_definitions', 'definitions.local.path'],
-      type: text('a file name', '/etc/rabbitmq/definitions.json'),
-      defaultText: 'none',
-      text: 'Definitions file (JSON, as from `GET /api/definitions`) that the node imports at each start, or a directory whose files are imported in the order of their names. With this key a new cluster has no user guest, unless the definitions contain it.',
-    }),
-    skipsUnchangedDefinitions: single({
-      key: 'definitions.skip_if_unchanged',
-      type: BOOLEAN,
-      default: false,
-      text: 'Whether a start skips the import if the cluster last imported the same definitions. Changes made since, such as a deleted user, then survive the restart.',
-    }),
-    eventExchangeVhost: optional({
-      key: 'event_exchange.vhost',
-      type: text('a virtual host name', 'events'),
-      defaultText: 'the value of default_vhost',
-      text: 'The virtual host of `amq.rabbitmq.event`. A node enables that exchange at its start if `enabled_plugins` or `RABBITMQ_ENABLED_PLUGINS` names `rabbitmq_event_exchange`.',
-    }),
-  }
+export const MANAGEMENT_SETTINGS = {
+  httpPort: optional<HttpPort>({
+    key: 'management.tcp.port',
+    aliases: ['management.listener.port'],
+    type: HTTP_PORT,
+    defaultText: '15672; if that port is in use, the node starts without it',
+    text: 'Port of the HTTP API and the console; 0 picks a free port and `none` disables it. If a configured port is in use, the node does not start.',
+    flag: '--http-port <port>',
+    environment: ['WARREN_HTTP_PORT'],
+  }),
+  httpHost: optional({
+    key: 'management.tcp.ip',
+    aliases: ['management.listener.ip'],
+    type: HOST,
+    defaultText: 'all interfaces',
+    text: 'Address to listen on for the HTTP API.',
+    flag: '--http-host <address>',
+    environment: ['WARREN_HTTP_HOST'],
+  }),
+  httpBodyBytesMax: single({
+    key: 'management.http.max_body_size',
+    type: wholeNumber(1, 1024 ** 3, 10_000_000),
+    default: 10_000_000,
+    unit: 'bytes',
+    text: 'Maximum size of an HTTP request body, including imported definitions. A larger request gets status 413.',
+  }),
+  httpIdleMs: single({
+    key: 'management.tcp.idle_timeout',
+    type: withWords(duration('ms', 1_000, HOUR_MS, 60_000), { infinity: HOUR_MS }),
+    default: 60_000,
+    unit: 'milliseconds',
+    text: 'Time after which an HTTP connection is closed if the client neither sends a request nor reads its response.',
+  }),
+  metricsPort: optional<HttpPort>({
+    key: 'prometheus.tcp.port',
+    type: HTTP_PORT,
+    defaultText: '15692; if that port is in use, the node starts without it',
+    text: 'Port of the Prometheus endpoint (`/metrics`); 0 picks a free port and `none` disables it. If a configured port is in use, the node does not start.',
+    flag: '--metrics-port <port>',
+    environment: ['WARREN_METRICS_PORT'],
+  }),
+  metricsHost: optional({
+    key: 'prometheus.tcp.ip',
+    type: HOST,
+    defaultText: 'all interfaces',
+    text: 'Address to listen on for the Prometheus endpoint.',
+    flag: '--metrics-host <address>',
+    environment: ['WARREN_METRICS_HOST'],
+  }),
+  metricsListener: optional<Address | 'none'>({
+    key: 'prometheus.tcp.listener',
+    type: {
+      ...LISTENER,
+      right: 'an address and a port, or none',
+      parse: (value) => (value === 'none' ? { ok: true, value } : LISTENER.parse(value)),
+    },
+    defaultText: 'not set',
+    text: 'Another way to write `prometheus.tcp.ip` and `prometheus.tcp.port`, which take precedence. `none` always disables the listener.',
+  }),
+  hasMetricsPerObject: single({
+    key: 'prometheus.return_per_object_metrics',
+    type: BOOLEAN,
+    default: false,
+    text: 'Whether `/metrics` has a series for each queue, channel and connection, like `/metrics/per-object`.',
+  }),
+  definitionsFile: optional({
+    key: 'load_definitions',
+    aliases: ['management.load_definitions', 'definitions.local.path'],
+    type: text('a file name', '/etc/rabbitmq/definitions.json'),
+    defaultText: 'none',
+    text: 'Definitions file (JSON, as from `GET /api/definitions`) that the node imports at each start, or a directory whose files are imported in the order of their names. With this key a new cluster has no user guest, unless the definitions contain it.',
+  }),
+  skipsUnchangedDefinitions: single({
+    key: 'definitions.skip_if_unchanged',
+    type: BOOLEAN,
+    default: false,
+    text: 'Whether a start skips the import if the cluster last imported the same definitions. Changes made since, such as a deleted user, then survive the restart.',
+  }),
+  eventExchangeVhost: optional({
+    key: 'event_exchange.vhost',
+    type: text('a virtual host name', 'events'),
+    defaultText: 'the value of default_vhost',
+    text: 'The virtual host of `amq.rabbitmq.event`. A node enables that exchange at its start if `enabled_plugins` or `RABBITMQ_ENABLED_PLUGINS` names `rabbitmq_event_exchange`.',
+  }),
 }
 
 /** Folds `prometheus.tcp.listener` into the host and port of the Prometheus endpoint. */
-export function withMetricsListener<Values extends ValuesOf<typeof managementSettings>>(values: Values): Values {
+export function withMetricsListener<Values extends ValuesOf<typeof MANAGEMENT_SETTINGS>>(values: Values): Values {
   const { metricsListener: listener, metricsHost, metricsPort } = values
   if (listener === 'none') return { ...values, metricsPort: 'none' }
   return { ...values, metricsHost: metricsHost ?? listener?.host, metricsPort: metricsPort ?? listener?.port }

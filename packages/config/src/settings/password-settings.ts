@@ -7,31 +7,29 @@ const ANY = 'rabbit_credential_validator_accept_everything'
 const LENGTH = 'rabbit_credential_validator_min_password_length'
 const REGEXP = 'rabbit_credential_validator_password_regexp'
 
-export function passwordSettings() {
-  return {
-    passwordValidator: single({
-      key: 'credential_validator.validation_backend',
-      type: oneOf({ [ANY]: ANY, [LENGTH]: LENGTH, [REGEXP]: REGEXP }, LENGTH),
-      default: ANY,
-      text: 'The rule for new passwords that are set through this node: by ctl, the HTTP API, the console, a definitions file or `default_pass`. Password hashes cannot be checked.',
-    }),
-    passwordBytesMin: single({
-      key: 'credential_validator.min_length',
-      type: wholeNumber(0, 1e6, 12),
-      default: 5,
-      unit: 'bytes',
-      text: `Minimum password length for \`${LENGTH}\`.`,
-    }),
-    passwordPattern: optional({
-      key: 'credential_validator.regexp',
-      type: PATTERN,
-      defaultText: 'none',
-      text: `The pattern that passwords must match for \`${REGEXP}\`.`,
-    }),
-  }
+export const PASSWORD_SETTINGS = {
+  passwordValidator: single({
+    key: 'credential_validator.validation_backend',
+    type: oneOf({ [ANY]: ANY, [LENGTH]: LENGTH, [REGEXP]: REGEXP }, LENGTH),
+    default: ANY,
+    text: 'The rule for new passwords that are set through this node: by ctl, the HTTP API, the console, a definitions file or `default_pass`. Password hashes cannot be checked.',
+  }),
+  passwordBytesMin: single({
+    key: 'credential_validator.min_length',
+    type: wholeNumber(0, 1e6, 12),
+    default: 5,
+    unit: 'bytes',
+    text: `Minimum password length for \`${LENGTH}\`.`,
+  }),
+  passwordPattern: optional({
+    key: 'credential_validator.regexp',
+    type: PATTERN,
+    defaultText: 'none',
+    text: `The pattern that passwords must match for \`${REGEXP}\`.`,
+  }),
 }
 
-export type PasswordRules = ValuesOf<typeof passwordSettings>
+export type PasswordRules = ValuesOf<typeof PASSWORD_SETTINGS>
 
 export function checkPasswordRules({ passwordValidator, passwordPattern }: PasswordRules, problems: string[]): void {
   if (passwordValidator === REGEXP && passwordPattern === undefined)

@@ -13,68 +13,66 @@ const DIGITS = /^\d{1,7}$/
 /** `name=value`, the value percent-encoded. */
 const PAIR = /^\s*([^=\s]+)\s*=\s*(.*?)\s*$/
 
-export function tracingSettings() {
-  return {
-    otlpEndpoint: optional({
-      key: 'otlp.endpoint',
-      type: text('a URL', 'http://localhost:4318'),
-      defaultText: 'none; no spans are sent',
-      text: 'Base URL of the OpenTelemetry collector that receives the spans of traced queues by OTLP over HTTP. `/v1/traces` is appended.',
-      environment: ['OTEL_EXPORTER_OTLP_ENDPOINT'],
-    }),
-    otlpTracesEndpoint: optional({
-      key: 'otlp.traces_endpoint',
-      type: text('a URL', 'https://collector.example.org/v1/traces'),
-      defaultText: 'derived from otlp.endpoint',
-      text: 'Full URL for traces. Nothing is appended.',
-      environment: ['OTEL_EXPORTER_OTLP_TRACES_ENDPOINT'],
-    }),
-    otlpProtocol: single({
-      key: 'otlp.protocol',
-      type: text('http/protobuf or http/json', 'http/json'),
-      default: 'http/protobuf',
-      text: 'Encoding of the spans: `http/protobuf` or `http/json`.',
-      environment: ['OTEL_EXPORTER_OTLP_TRACES_PROTOCOL', 'OTEL_EXPORTER_OTLP_PROTOCOL'],
-    }),
-    otlpHeaders: optional({
-      key: 'otlp.headers',
-      type: text('name=value, separated by commas', 'authorization=Basic%20c2VjcmV0'),
-      defaultText: 'none',
-      text: 'HTTP headers for the collector, as `name=value` pairs separated by commas, with percent-encoded values.',
-      environment: ['OTEL_EXPORTER_OTLP_TRACES_HEADERS', 'OTEL_EXPORTER_OTLP_HEADERS'],
-      isSecret: true,
-    }),
-    otlpTimeout: single({
-      key: 'otlp.timeout',
-      type: text('a number of milliseconds', '5000'),
-      default: String(TIMEOUT_MS),
-      unit: 'milliseconds',
-      text: 'Timeout of a request to the collector.',
-      environment: ['OTEL_EXPORTER_OTLP_TRACES_TIMEOUT', 'OTEL_EXPORTER_OTLP_TIMEOUT'],
-    }),
-    otlpServiceName: optional({
-      key: 'otlp.service_name',
-      type: text('a name', 'orders-broker'),
-      defaultText: 'service.name in the resource attributes, or else `warren`',
-      text: 'Service name of the spans. The node name is in `service.instance.id`.',
-      environment: ['OTEL_SERVICE_NAME'],
-    }),
-    otlpResourceAttributes: optional({
-      key: 'otlp.resource_attributes',
-      type: text('name=value, separated by commas', 'deployment.environment.name=production'),
-      defaultText: 'none',
-      text: 'Resource attributes of all spans, in the same format as the headers.',
-      environment: ['OTEL_RESOURCE_ATTRIBUTES'],
-    }),
-    otlpDisabled: single({
-      key: 'otlp.disabled',
-      type: text('true or false', 'true'),
-      default: 'false',
-      text: 'With `true`, no spans are sent, even if a collector is configured.',
-      environment: ['OTEL_SDK_DISABLED'],
-    }),
-    ...outgoingTlsSettings('otlpTls', 'otlp.ssl_options'),
-  }
+export const TRACING_SETTINGS = {
+  otlpEndpoint: optional({
+    key: 'otlp.endpoint',
+    type: text('a URL', 'http://localhost:4318'),
+    defaultText: 'none; no spans are sent',
+    text: 'Base URL of the OpenTelemetry collector that receives the spans of traced queues by OTLP over HTTP. `/v1/traces` is appended.',
+    environment: ['OTEL_EXPORTER_OTLP_ENDPOINT'],
+  }),
+  otlpTracesEndpoint: optional({
+    key: 'otlp.traces_endpoint',
+    type: text('a URL', 'https://collector.example.org/v1/traces'),
+    defaultText: 'derived from otlp.endpoint',
+    text: 'Full URL for traces. Nothing is appended.',
+    environment: ['OTEL_EXPORTER_OTLP_TRACES_ENDPOINT'],
+  }),
+  otlpProtocol: single({
+    key: 'otlp.protocol',
+    type: text('http/protobuf or http/json', 'http/json'),
+    default: 'http/protobuf',
+    text: 'Encoding of the spans: `http/protobuf` or `http/json`.',
+    environment: ['OTEL_EXPORTER_OTLP_TRACES_PROTOCOL', 'OTEL_EXPORTER_OTLP_PROTOCOL'],
+  }),
+  otlpHeaders: optional({
+    key: 'otlp.headers',
+    type: text('name=value, separated by commas', 'authorization=Basic%20c2VjcmV0'),
+    defaultText: 'none',
+    text: 'HTTP headers for the collector, as `name=value` pairs separated by commas, with percent-encoded values.',
+    environment: ['OTEL_EXPORTER_OTLP_TRACES_HEADERS', 'OTEL_EXPORTER_OTLP_HEADERS'],
+    isSecret: true,
+  }),
+  otlpTimeout: single({
+    key: 'otlp.timeout',
+    type: text('a number of milliseconds', '5000'),
+    default: String(TIMEOUT_MS),
+    unit: 'milliseconds',
+    text: 'Timeout of a request to the collector.',
+    environment: ['OTEL_EXPORTER_OTLP_TRACES_TIMEOUT', 'OTEL_EXPORTER_OTLP_TIMEOUT'],
+  }),
+  otlpServiceName: optional({
+    key: 'otlp.service_name',
+    type: text('a name', 'orders-broker'),
+    defaultText: 'service.name in the resource attributes, or else `warren`',
+    text: 'Service name of the spans. The node name is in `service.instance.id`.',
+    environment: ['OTEL_SERVICE_NAME'],
+  }),
+  otlpResourceAttributes: optional({
+    key: 'otlp.resource_attributes',
+    type: text('name=value, separated by commas', 'deployment.environment.name=production'),
+    defaultText: 'none',
+    text: 'Resource attributes of all spans, in the same format as the headers.',
+    environment: ['OTEL_RESOURCE_ATTRIBUTES'],
+  }),
+  otlpDisabled: single({
+    key: 'otlp.disabled',
+    type: text('true or false', 'true'),
+    default: 'false',
+    text: 'With `true`, no spans are sent, even if a collector is configured.',
+    environment: ['OTEL_SDK_DISABLED'],
+  }),
+  ...outgoingTlsSettings('otlpTls', 'otlp.ssl_options'),
 }
 
 export interface TracingConfig {
@@ -91,7 +89,7 @@ export interface TracingConfig {
 
 /** Returns undefined if no valid collector address is configured. */
 export function tracingOf(
-  values: ValuesOf<typeof tracingSettings>,
+  values: ValuesOf<typeof TRACING_SETTINGS>,
   dependencies: TlsDependencies,
 ): TracingConfig | undefined {
   const { warnings } = dependencies

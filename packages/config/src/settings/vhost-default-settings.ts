@@ -41,24 +41,22 @@ const USER_OPTIONS: Options = {
   read: PATTERN,
 }
 
-export function vhostDefaultSettings() {
-  return {
-    defaultLimits: namedOptions(
-      'default_limits.vhosts',
-      LIMIT_OPTIONS,
-      'Limits for each new virtual host. The first entry, by name, whose `pattern` matches the name of the virtual host applies: `default_limits.vhosts.1.pattern = ^tenant`, `default_limits.vhosts.1.max_queues = 100`.',
-    ),
-    defaultPolicies: namedOptions(
-      'default_policies.operator',
-      POLICY_OPTIONS,
-      'Operator policies for each new virtual host that matches `vhost_pattern`: `default_policies.operator.a.max_length = 10000`. The `ha_*` options are ignored with a warning, as RabbitMQ 4 ignores them.',
-    ),
-    defaultUsers: namedOptions(
-      'default_users',
-      USER_OPTIONS,
-      'Users that get permissions in each new virtual host that matches `vhost_pattern`: `default_users.monitor.password = secret`. A user that does not exist is created. The permissions default to `.*`.',
-    ),
-  }
+export const VHOST_DEFAULT_SETTINGS = {
+  defaultLimits: namedOptions(
+    'default_limits.vhosts',
+    LIMIT_OPTIONS,
+    'Limits for each new virtual host. The first entry, by name, whose `pattern` matches the name of the virtual host applies: `default_limits.vhosts.1.pattern = ^tenant`, `default_limits.vhosts.1.max_queues = 100`.',
+  ),
+  defaultPolicies: namedOptions(
+    'default_policies.operator',
+    POLICY_OPTIONS,
+    'Operator policies for each new virtual host that matches `vhost_pattern`: `default_policies.operator.a.max_length = 10000`. The `ha_*` options are ignored with a warning, as RabbitMQ 4 ignores them.',
+  ),
+  defaultUsers: namedOptions(
+    'default_users',
+    USER_OPTIONS,
+    'Users that get permissions in each new virtual host that matches `vhost_pattern`: `default_users.monitor.password = secret`. A user that does not exist is created. The permissions default to `.*`.',
+  ),
 }
 
 /** The keys `<key>.<name>.<option>`. */
@@ -117,7 +115,7 @@ interface DefaultUser {
 
 /** An entry that the cluster would refuse is a problem now, so that no virtual host is ever created without it. */
 export function vhostDefaultsOf(
-  values: ValuesOf<typeof vhostDefaultSettings> & PasswordRules,
+  values: ValuesOf<typeof VHOST_DEFAULT_SETTINGS> & PasswordRules,
   findings: { problems: string[]; warnings: string[] },
 ): VhostDefaults {
   const limits = byName(values.defaultLimits, LIMIT_OPTIONS).map(([, { pattern = '.*', ...options }]) => ({

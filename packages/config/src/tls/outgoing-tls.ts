@@ -1,5 +1,5 @@
 /** TLS for connections from the node to another service: the trusted CAs and the node's client certificate. */
-import { type FamilyValue, family, optional, single } from '../values/setting.ts'
+import { family, optional, type Prefixed, prefixed, single, type ValuesOf } from '../values/setting.ts'
 import { oneOf, text, wholeNumber } from '../values/setting-type.ts'
 import {
   ciphersOf,
@@ -7,7 +7,6 @@ import {
   revocationListsOf,
   type TlsConfig,
   type TlsDependencies,
-  type TlsVersion,
   VERSIONS,
   versionsOf,
 } from './tls-options.ts'
@@ -28,13 +27,9 @@ export interface OutgoingTls extends Pick<TlsConfig, 'minVersion' | 'maxVersion'
   readonly depth: number
 }
 
-type Prefixed<Name extends string, Fields> = { [Field in keyof Fields as `${Name}${Field & string}`]: Fields[Field] }
-
 /** The settings below `key`, as fields whose names begin with `name`. */
 export function outgoingTlsSettings<Name extends string>(name: Name, key: string) {
-  const fields = { ...fileSettings(key), ...verificationSettings(key) }
-  const settings = Object.entries(fields).map(([field, setting]) => [`${name}${field}`, setting])
-  return Object.fromEntries(settings) as Prefixed<Name, typeof fields> // The same settings, each under its longer name.
+  return prefixed(name, { ...fileSettings(key), ...verificationSettings(key) })
 }
 
 function fileSettings(key: string) {
@@ -121,15 +116,7 @@ function verificationSettings(key: string) {
   }
 }
 
-interface Options
-  extends Record<'CaCertFile' | 'CertFile' | 'KeyFile' | 'Password' | 'ServerName', string | undefined> {
-  readonly Verify: 'verifyPeer' | 'verifyNone'
-  readonly Depth: number
-  readonly Versions: FamilyValue<TlsVersion | 'old'>
-  readonly Ciphers: FamilyValue<string>
-  readonly Revocation: (typeof REVOCATION)[keyof typeof REVOCATION]
-  readonly RevocationLists: FamilyValue<string>
-}
+type Options = ValuesOf<ReturnType<typeof fileSettings> & ReturnType<typeof verificationSettings>>
 
 /** `name` and `key` are those that `outgoingTlsSettings` was given. */
 export function outgoingTlsOf<Name extends string>(

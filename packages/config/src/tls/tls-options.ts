@@ -1,6 +1,7 @@
 /** The TLS options of listeners. `ssl_options.*`, `management.ssl.*` and `prometheus.ssl.*` have the same options. */
+
 import { getCiphers } from 'node:tls'
-import { type FamilyValue, family, optional, type Setting, single, type ValuesOf } from '../values/setting.ts'
+import { type FamilyValue, family, optional, prefixed, type Setting, single, type ValuesOf } from '../values/setting.ts'
 import { BOOLEAN, oneOf, text, wholeNumber } from '../values/setting-type.ts'
 
 /** The groups of keys, by the prefix of their fields. */
@@ -45,7 +46,7 @@ const VARIABLES: { readonly [name in TlsGroup]?: Readonly<Record<string, readonl
 const DEPTH_MAX = 255
 const DEPTH = 10
 
-export type TlsVersion = 'TLSv1.2' | 'TLSv1.3'
+type TlsVersion = 'TLSv1.2' | 'TLSv1.3'
 
 export interface TlsConfig {
   readonly certFile: string
@@ -72,9 +73,7 @@ export interface TlsConfig {
 
 type HostFiles = Pick<TlsConfig, 'certFile' | 'keyFile'>
 
-type Prefixed<Name extends string, Fields> = { [Field in keyof Fields as `${Name}${Field & string}`]: Fields[Field] }
-
-type TlsValues = ValuesOf<typeof tlsSettings<TlsGroup>>
+type TlsValues = ValuesOf<ReturnType<typeof tlsSettings<TlsGroup>>>
 
 /** The settings of a group. `aliases`: other names of the group. */
 export function tlsSettings<Name extends TlsGroup>(name: Name, aliases: readonly string[] = []) {
@@ -90,9 +89,7 @@ export function tlsSettings<Name extends TlsGroup>(name: Name, aliases: readonly
       ...(environment === undefined ? {} : { environment }),
     }
   }
-  const fields = { ...fileSettings(named), ...ruleSettings(named) }
-  const settings = Object.entries(fields).map(([field, setting]) => [`${name}${field}`, setting])
-  return Object.fromEntries(settings) as Prefixed<Name, typeof fields> // The same settings, each under its longer name.
+  return prefixed(name, { ...fileSettings(named), ...ruleSettings(named) })
 }
 
 type Named = Pick<Setting<unknown>, 'aliases' | 'environment' | 'sameAs'> & { readonly key: string }

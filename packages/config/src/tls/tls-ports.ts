@@ -4,69 +4,66 @@ import { type Address, HOST, LISTENER } from '../values/address.ts'
 import { duration } from '../values/amount.ts'
 import { family, optional, single, type ValuesOf } from '../values/setting.ts'
 import { BOOLEAN, PORT } from '../values/setting-type.ts'
-import { type TlsConfig, type TlsGroup, tlsOf, tlsSettings } from './tls-options.ts'
+import { type TlsConfig, type TlsDependencies, type TlsGroup, tlsOf, tlsSettings } from './tls-options.ts'
 
-/** RabbitMQ's default ports. */
-const AMQPS_PORT = 5671
+/** RabbitMQ's default port. */
 const HTTPS_PORT = 15_671
 
 /** With the settings of the plain ports, whose hosts the TLS ports share. */
-type TlsPortValues = ValuesOf<typeof tlsPortSettings> & {
+type TlsPortValues = ValuesOf<typeof TLS_PORT_SETTINGS> & {
   readonly amqpHost: string | undefined
   readonly httpHost: string | undefined
   readonly httpPort: number | 'none' | undefined
 }
 
-export function tlsPortSettings() {
-  return {
-    tlsListeners: family({
-      key: 'listeners.ssl',
-      memberName: 'name',
-      type: LISTENER,
-      defaultText: 'none',
-      text: 'The TLS listeners for AMQP clients, as ports or addresses with ports: `listeners.ssl.default = 5671`. They need `ssl_options.certfile`. The plain TCP listener stays open, unless `listeners.tcp = none`.',
-    }),
-    ...tlsSettings('clientTls'),
-    tlsHandshakeMs: single({
-      key: 'ssl_handshake_timeout',
-      type: duration('ms', 100, 600_000, 5_000),
-      default: 5_000,
-      unit: 'milliseconds',
-      text: 'The timeout of the TLS handshake.',
-    }),
-    httpsPort: optional({
-      key: 'management.ssl.port',
-      type: PORT,
-      defaultText: 'no TLS listener',
-      text: 'The HTTPS port of the HTTP API, usually 15671. `management.ssl.certfile` and the other options work like those of `ssl_options`. The plain HTTP port is then opened only if `management.tcp.port` is also set.',
-    }),
-    httpsHost: optional({
-      key: 'management.ssl.ip',
-      type: HOST,
-      defaultText: 'every interface',
-      text: 'The address of the HTTPS listener.',
-    }),
-    isHttpsOnly: single({
-      key: 'management.listener.ssl',
-      type: BOOLEAN,
-      default: false,
-      text: 'The legacy form: `management.listener.port` uses TLS, with the options in `management.listener.ssl_opts`.',
-    }),
-    ...tlsSettings('https', ['management.listener.ssl_opts']),
-    metricsTlsPort: optional({
-      key: 'prometheus.ssl.port',
-      type: PORT,
-      defaultText: 'no TLS listener',
-      text: 'The HTTPS port of the Prometheus endpoint, usually 15691. `prometheus.ssl.certfile` and the other options work like those of `ssl_options`. The plain HTTP port is then opened only if `prometheus.tcp.port` is also set.',
-    }),
-    metricsTlsHost: optional({
-      key: 'prometheus.ssl.ip',
-      type: HOST,
-      defaultText: 'every interface',
-      text: 'The address of the HTTPS listener.',
-    }),
-    ...tlsSettings('metricsTls'),
-  }
+export const TLS_PORT_SETTINGS = {
+  tlsListeners: family({
+    key: 'listeners.ssl',
+    memberName: 'name',
+    type: LISTENER,
+    defaultText: 'none',
+    text: 'The TLS listeners for AMQP clients, as ports or addresses with ports: `listeners.ssl.default = 5671`. They need `ssl_options.certfile`. The plain TCP listener stays open, unless `listeners.tcp = none`.',
+  }),
+  ...tlsSettings('clientTls'),
+  tlsHandshakeMs: single({
+    key: 'ssl_handshake_timeout',
+    type: duration('ms', 100, 600_000, 5_000),
+    default: 5_000,
+    unit: 'milliseconds',
+    text: 'The timeout of the TLS handshake.',
+  }),
+  httpsPort: optional({
+    key: 'management.ssl.port',
+    type: PORT,
+    defaultText: 'no TLS listener',
+    text: 'The HTTPS port of the HTTP API, usually 15671. `management.ssl.certfile` and the other options work like those of `ssl_options`. The plain HTTP port is then opened only if `management.tcp.port` is also set.',
+  }),
+  httpsHost: optional({
+    key: 'management.ssl.ip',
+    type: HOST,
+    defaultText: 'every interface',
+    text: 'The address of the HTTPS listener.',
+  }),
+  isHttpsOnly: single({
+    key: 'management.listener.ssl',
+    type: BOOLEAN,
+    default: false,
+    text: 'The legacy form: `management.listener.port` uses TLS, with the options in `management.listener.ssl_opts`.',
+  }),
+  ...tlsSettings('https', ['management.listener.ssl_opts']),
+  metricsTlsPort: optional({
+    key: 'prometheus.ssl.port',
+    type: PORT,
+    defaultText: 'no TLS listener',
+    text: 'The HTTPS port of the Prometheus endpoint, usually 15691. `prometheus.ssl.certfile` and the other options work like those of `ssl_options`. The plain HTTP port is then opened only if `prometheus.tcp.port` is also set.',
+  }),
+  metricsTlsHost: optional({
+    key: 'prometheus.ssl.ip',
+    type: HOST,
+    defaultText: 'every interface',
+    text: 'The address of the HTTPS listener.',
+  }),
+  ...tlsSettings('metricsTls'),
 }
 
 export interface TlsPorts {
@@ -84,20 +81,16 @@ interface OptionalAddress {
   readonly port?: number | undefined
 }
 
-interface TlsPortDependencies {
-  readonly absolute: (file: string) => string
+interface TlsPortDependencies extends TlsDependencies {
   /** The ports that environment variables enable. */
   readonly fromVariables: { readonly clients: number | undefined; readonly http: number | undefined }
-  readonly problems: string[]
-  readonly warnings: string[]
 }
 
 export function tlsPortsOf(values: TlsPortValues, dependencies: TlsPortDependencies): TlsPorts {
+  const { clients } = dependencies.fromVariables
   const named = [...(values.tlsListeners?.values() ?? [])]
-  const isAsked = values.tlsListeners === undefined && dependencies.fromVariables.clients !== undefined
-  const tlsListeners = isAsked
-    ? [{ host: values.amqpHost, port: dependencies.fromVariables.clients ?? AMQPS_PORT }]
-    : named
+  const isAsked = values.tlsListeners === undefined && clients !== undefined
+  const tlsListeners = isAsked ? [{ host: values.amqpHost, port: clients }] : named
   if (values.tlsListeners === undefined && !isAsked && values.clientTlsCertFile !== undefined) {
     dependencies.warnings.push(
       'ssl_options are set, but there is no TLS listener: listeners.ssl.default = 5671 opens one',

@@ -44,9 +44,20 @@ export interface Family<Member> {
 export type FamilyValue<Member> = ReadonlyMap<string, Member> | undefined
 
 type ValueOf<S> = S extends Setting<infer T> ? T : S extends Family<infer Member> ? FamilyValue<Member> : never
-/** The value of each setting that the function `Group` declares, by field. */
-export type ValuesOf<Group extends (...args: never[]) => unknown> = {
-  readonly [Field in keyof ReturnType<Group>]: ValueOf<ReturnType<Group>[Field]>
+/** The value of each setting in a group, by field. */
+export type ValuesOf<Group> = { readonly [Field in keyof Group]: ValueOf<Group[Field]> }
+
+export type Prefixed<Name extends string, Fields> = {
+  [Field in keyof Fields as `${Name}${Field & string}`]: Fields[Field]
+}
+
+/** The same settings, as fields whose names begin with `name`. */
+export function prefixed<Name extends string, Fields extends object>(
+  name: Name,
+  fields: Fields,
+): Prefixed<Name, Fields> {
+  const settings = Object.entries(fields).map(([field, setting]) => [`${name}${field}`, setting])
+  return Object.fromEntries(settings) as Prefixed<Name, Fields>
 }
 
 export function optional<T>(
