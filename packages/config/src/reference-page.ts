@@ -2,12 +2,13 @@
  * Generates CONFIG.md from the table of settings.
  * `node packages/config/src/reference-page.ts` writes the file, and a test checks that it is current.
  */
+
 import { writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { TAKEN_KEYS } from './rabbitmq/taken-keys.ts'
 import { settingsTable } from './schema.ts'
 import { HAZARDS } from './unsupported-keys.ts'
-import type { Family, Setting } from './values/setting.ts'
+import { type Family, type Setting, unitSuffix } from './values/setting.ts'
 
 export const REFERENCE_FILE = resolve(join(import.meta.dirname, '../CONFIG.md'))
 
@@ -128,9 +129,8 @@ function keySection(setting: Setting<unknown> | Family<unknown>): string {
     const head = `### \`${setting.key}.<${setting.memberName}>\`, \`${setting.key} = none\``
     return `${head}\n\n${setting.text}\nValue: ${setting.type.right}. Default: ${setting.defaultText}.\n`
   }
-  const unit = setting.unit === undefined || setting.type.right.includes(setting.unit) ? '' : ` (${setting.unit})`
   const aliases = setting.aliases === undefined ? '' : `, \`${setting.aliases.join('`, `')}\``
-  return `### \`${setting.key}\`${aliases}\n\n${setting.text}\nValue: ${setting.type.right}${unit}. Default: ${preset(setting)}.\n`
+  return `### \`${setting.key}\`${aliases}\n\n${setting.text}\nValue: ${setting.type.right}${unitSuffix(setting)}. Default: ${preset(setting)}.\n`
 }
 
 function preset(setting: Setting<unknown>): string {

@@ -86,7 +86,6 @@ function identitySettings(ownHost: string) {
     }),
     configFile: optional({
       type: text('a file name', '/etc/warren/warren.conf'),
-      defaultText: 'none',
       text: 'Configuration file, in the format of `rabbitmq.conf`.',
       flag: '--config <file>',
       environment: ['WARREN_CONFIG'],
@@ -100,7 +99,6 @@ function identitySettings(ownHost: string) {
     }),
     pidFile: optional({
       type: text('a file name', '/run/warren/warren.pid'),
-      defaultText: 'none',
       text: 'File to which the node writes its process id, for `ctl wait` and `ctl stop`. It is removed when the node exits.',
       flag: '--pid-file <file>',
       environment: ['WARREN_PID_FILE', 'RABBITMQ_PID_FILE'],
@@ -172,14 +170,12 @@ const PROTOCOL_SETTINGS = {
     key: 'heartbeat',
     type: duration('s', 0, 65535, 60),
     default: 60,
-    unit: 'seconds',
     text: 'Heartbeat timeout proposed to clients; 0 proposes no heartbeats.',
   }),
   frameMax: single({
     key: 'frame_max',
     type: withWords(binaryByteCount(4096, MIB, '131072'), { 0: MIB }),
     default: 131072,
-    unit: 'bytes',
     text: 'Maximum frame size proposed to clients.',
   }),
   channelMax: single({
@@ -193,21 +189,18 @@ const PROTOCOL_SETTINGS = {
     key: 'max_message_size',
     type: strict(byteCount(1, 512 * MIB, '134217728')),
     default: 128 * MIB,
-    unit: 'bytes',
     text: 'Maximum size of a message body. A larger message closes the channel with reply code 406.',
   }),
   handshakeTimeoutMs: single({
     key: 'handshake_timeout',
     type: withWords(duration('ms', 100, 600_000, 10_000), { infinity: 600_000 }),
     default: 10_000,
-    unit: 'milliseconds',
     text: 'Time that a client has to complete the AMQP handshake.',
   }),
   consumerTimeoutMs: single({
     key: 'consumer_timeout',
     type: withWords(duration('ms', 1, 1e12, 1_800_000), { infinity: undefined, undefined, false: undefined }),
     default: 1_800_000,
-    unit: 'milliseconds',
     text: 'Time that a delivery may stay unacknowledged before its channel is closed with reply code 406.',
   }),
   defaultQueueType: single<QueueType>({
@@ -245,7 +238,6 @@ const CLUSTER_SETTINGS = {
     key: 'net_ticktime',
     type: duration('s', 1, 120, 5),
     default: 5,
-    unit: 'seconds',
     text: 'Time without heartbeats after which a node counts as down. A node whose process has exited counts as down at once. Raise it for heavily loaded machines.',
   }),
   queueMasterLocator: single({

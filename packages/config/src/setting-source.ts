@@ -1,10 +1,11 @@
 /** Collects the values of all settings from files, environment and flags, with the problems found on the way. */
+
 import type { Result } from '@warren/kernel'
 import type { ConfigEntry } from './file/config-files.ts'
 import { isKnownKey, knownKeysLike } from './rabbitmq/known-keys.ts'
 import { isTaken } from './rabbitmq/taken-keys.ts'
 import type { SettingsTable } from './schema.ts'
-import type { Family, Findings, Setting, ValuesOf } from './values/setting.ts'
+import { type Family, type Findings, type Setting, unitSuffix, type ValuesOf } from './values/setting.ts'
 
 /** The value of every setting, by field. A setting that was not given has its default. */
 export type SettingValues = ValuesOf<SettingsTable>
@@ -146,11 +147,9 @@ export class SettingReader {
       this.#store(match, nearest)
       warnings.push(`${subject}: ${parsed.error}; using ${nearest}`)
     } else {
-      const unit =
-        setting.kind === 'family' || setting.unit === undefined || type.right.includes(setting.unit)
-          ? ''
-          : ` (${setting.unit})`
-      problems.push(`${subject}: ${parsed.error}. Expected ${type.right}${unit}, for example ${type.example}`)
+      problems.push(
+        `${subject}: ${parsed.error}. Expected ${type.right}${unitSuffix(setting)}, for example ${type.example}`,
+      )
     }
   }
 

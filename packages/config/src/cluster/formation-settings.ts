@@ -63,7 +63,6 @@ export const FORMATION_SETTINGS = {
   formationHostname: optional({
     key: 'cluster_formation.dns.hostname',
     type: { ...HOST, example: 'warren.example.com' },
-    defaultText: 'none',
     text: "Host name whose A and AAAA records list the nodes. A reverse lookup of each address gives the host part of a node name; the part before the @ is the same as in this node's name.",
   }),
   formationFirstPod: single({

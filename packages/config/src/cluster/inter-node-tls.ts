@@ -41,7 +41,6 @@ export const INTER_NODE_TLS_SETTINGS = {
   tlsPassword: optional({
     key: 'cluster.ssl_options.password',
     type: text('a password', 'secret'),
-    defaultText: 'none',
     text: 'Password of the private key.',
     environment: ['WARREN_CLUSTER_TLS_PASSWORD'],
     isSecret: true,

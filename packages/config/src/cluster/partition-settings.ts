@@ -36,7 +36,6 @@ export const PARTITION_SETTINGS = {
     key: 'cluster_partition_handling.pause_if_all_down.nodes',
     memberName: 'number',
     type: NODE,
-    defaultText: 'none',
     text: 'The listed nodes for pause_if_all_down: `cluster_partition_handling.pause_if_all_down.nodes.1 = rabbit@node-1`. Nodes that are not cluster members are ignored.',
   }),
   pauseIfAllDownRecover: optional({

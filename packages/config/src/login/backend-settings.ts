@@ -87,7 +87,6 @@ export const BACKEND_SETTINGS = {
     key: 'auth_cache.cache_ttl',
     type: duration('ms', 0, YEAR_MS, 15_000),
     default: 15_000,
-    unit: 'milliseconds',
     text: 'How long a result is cached. The cache holds at most 10,000 logins.',
   }),
   cachesRefusals: single({

@@ -40,7 +40,6 @@ export const HTTP_BACKEND_SETTINGS = {
     aliases: ['auth_http.connection_timeout'],
     type: duration('ms', 1, 86_400_000, 15_000),
     default: 15_000,
-    unit: 'milliseconds',
     text: 'The timeout of each request. A login that times out is refused.',
   }),
   ...outgoingTlsSettings('authHttpTls', 'auth_http.ssl_options'),

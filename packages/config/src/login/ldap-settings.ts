@@ -39,13 +39,11 @@ const bindSettings = (name: 'dn_lookup_bind' | 'other_bind', what: string) => ({
   user: optional({
     key: `auth_ldap.${name}.user_dn`,
     type: DN,
-    defaultText: 'none',
     text: 'The DN of a service account to bind as instead.',
   }),
   password: optional({
     key: `auth_ldap.${name}.password`,
     type: text('a password', 'secret'),
-    defaultText: 'none',
     text: 'The password of the service account.',
     isSecret: true,
   }),
@@ -81,7 +79,6 @@ export const LDAP_SETTINGS = {
     key: 'auth_ldap.timeout',
     type: withWords(duration('ms', 1, DAY_MS, TIMEOUT_MS), { infinity: 60_000 }),
     default: TIMEOUT_MS,
-    unit: 'milliseconds',
     text: 'The timeout of each request. A login that times out is refused.',
   }),
   ldapPoolSize: single({
@@ -94,7 +91,6 @@ export const LDAP_SETTINGS = {
     key: 'auth_ldap.idle_timeout',
     type: withWords(duration('ms', 0, DAY_MS, IDLE_MS), { infinity: DAY_MS }),
     default: IDLE_MS,
-    unit: 'milliseconds',
     text: 'How long an unused connection stays open. 0 closes each connection after use.',
   }),
   ldapUserPattern: single({
@@ -118,7 +114,6 @@ export const LDAP_SETTINGS = {
   ldapLookupBase: optional({
     key: 'auth_ldap.dn_lookup_base',
     type: DN,
-    defaultText: 'none',
     text: 'The search base for the DN of a user.',
   }),
   ldapLookupBind: LOOKUP_BIND.kind,

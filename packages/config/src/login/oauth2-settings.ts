@@ -42,21 +42,18 @@ export const OAUTH2_SETTINGS = {
   resourceServerType: optional({
     key: 'auth_oauth2.resource_server_type',
     type: text('a name', 'rabbitmq'),
-    defaultText: 'none',
     text: 'The `type` of the entries in the `authorization_details` claim (Rich Authorization Requests) that grant permissions.',
   }),
   resourceServers: family({
     key: 'auth_oauth2.resource_servers',
     memberName: 'name.option',
     type: ANY,
-    defaultText: 'none',
     text: 'Further audiences. Each has the options `id`, `oauth_provider_id`, `scope_prefix`, `additional_scopes_key`, `scope_aliases`, `preferred_username_claims`, `resource_server_type`, `verify_aud` and `require_exp`, which default to the top-level keys.',
   }),
   userClaims: family({
     key: 'auth_oauth2.preferred_username_claims',
     memberName: 'number',
     type: text('the name of a claim', 'user_name'),
-    defaultText: 'none',
     text: 'Claims to take the username from. The first one present is used; `sub` and `client_id` are tried last.',
   }),
   verifiesAudience: single({
@@ -80,14 +77,12 @@ export const OAUTH2_SETTINGS = {
   scopesKeys: optional({
     key: 'auth_oauth2.additional_scopes_key',
     type: text('names of claims', 'roles'),
-    defaultText: 'none',
     text: 'Claims besides `scope` that contain scopes, separated by spaces. `a.b` names a nested claim.',
   }),
   scopeAliases: family({
     key: 'auth_oauth2.scope_aliases',
     memberName: 'alias',
     type: text('scopes, separated by spaces', 'rabbitmq.read:*/*'),
-    defaultText: 'none',
     text: 'Maps a scope or role to other scopes: `auth_oauth2.scope_aliases.developer = rabbitmq.tag:management rabbitmq.read:*/*`.',
   }),
   scopePatternSyntax: single({
@@ -99,7 +94,6 @@ export const OAUTH2_SETTINGS = {
   issuer: optional({
     key: 'auth_oauth2.issuer',
     type: ADDRESS,
-    defaultText: 'none',
     text: 'The URL of the OAuth 2 provider. Its discovery document says where the signing keys are.',
   }),
   verifiesIssuer: single({
@@ -118,7 +112,6 @@ export const OAUTH2_SETTINGS = {
     key: 'auth_oauth2.discovery_endpoint_params',
     memberName: 'name',
     type: ANY,
-    defaultText: 'none',
     text: 'Query parameters of the request for the discovery document.',
   }),
   authorizationEndpoint: endpoint('authorization_endpoint', 'Where the console sends a browser to sign in.'),
@@ -128,7 +121,6 @@ export const OAUTH2_SETTINGS = {
     key: 'auth_oauth2.oauth_providers',
     memberName: 'name.option',
     type: ANY,
-    defaultText: 'none',
     text: 'Further providers. Each has the options `issuer`, `jwks_uri`, `signing_keys`, `default_key`, `algorithms`, `https.*` and the endpoint options, as at the top level.',
   }),
   defaultTokenProvider: optional({
@@ -148,13 +140,11 @@ export const OAUTH2_SETTINGS = {
     key: 'auth_oauth2.signing_keys',
     memberName: 'id',
     type: text('a file name', '/etc/warren/token-key.pem'),
-    defaultText: 'none',
     text: 'Files with signing keys (PEM or JWK), by key ID. Inline keys from `advanced.config` work too.',
   }),
   defaultKey: optional({
     key: 'auth_oauth2.default_key',
     type: text('the ID of a key', 'id1'),
-    defaultText: 'none',
     text: 'The key for tokens that have no `kid` header.',
   }),
   algorithms: family({

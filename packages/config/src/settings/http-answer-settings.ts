@@ -41,7 +41,6 @@ export const HTTP_ANSWER_SETTINGS = {
   httpPathPrefix: optional({
     key: 'management.path_prefix',
     type: PREFIX,
-    defaultText: 'none',
     text: 'Prefix for all paths of the HTTP API and the console, for use behind a shared reverse proxy: `/rabbit/api/overview`.',
   }),
   httpSessionMinutes: single({
@@ -55,7 +54,6 @@ export const HTTP_ANSWER_SETTINGS = {
     key: 'management.cors.allow_origins',
     memberName: 'name',
     type: text('an origin, or *', 'https://console.example'),
-    defaultText: 'none',
     text: 'Origins that may call the HTTP API from a browser (CORS); `*` allows all.',
   }),
   httpOriginSeconds: single({
@@ -74,7 +72,6 @@ export const HTTP_ANSWER_SETTINGS = {
   httpTransportPolicy: optional({
     key: 'management.hsts.policy',
     type: { ...HEADER_VALUE, example: 'max-age=31536000' },
-    defaultText: 'none',
     text: 'The `Strict-Transport-Security` header of the HTTP API and the console.',
   }),
   httpHeaders: family({
@@ -82,7 +79,6 @@ export const HTTP_ANSWER_SETTINGS = {
     memberName: 'name',
     type: HEADER_VALUE,
     typeOf: (name) => (Object.hasOwn(HEADER_NAMES, name) ? HEADER_VALUE : UNKNOWN_HEADER),
-    defaultText: 'none',
     text: "Headers of the HTTP API and the console: `content_type_options`, `frame_options`, `referrer_policy` and `xss_protection`. The console's files keep their own `nosniff` and `no-referrer`.",
   }),
   isHttpWithoutStatistics: single({
@@ -112,7 +108,6 @@ export const HTTP_ANSWER_SETTINGS = {
   httpLogDirectory: optional({
     key: 'management.http_log_dir',
     type: text('a directory', '/var/log/warren/http'),
-    defaultText: 'none',
     text: 'Directory for the access log of the HTTP API and the Prometheus endpoint, with one file per hour (`access.log.2026_12_31_23`).',
   }),
 }

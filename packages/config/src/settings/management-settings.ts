@@ -45,7 +45,6 @@ export const MANAGEMENT_SETTINGS = {
     key: 'management.tcp.idle_timeout',
     type: withWords(duration('ms', 1_000, HOUR_MS, 60_000), { infinity: HOUR_MS }),
     default: 60_000,
-    unit: 'milliseconds',
     text: 'Time after which an HTTP connection is closed if the client neither sends a request nor reads its response.',
   }),
   metricsPort: optional<HttpPort>({
@@ -84,7 +83,6 @@ export const MANAGEMENT_SETTINGS = {
     key: 'load_definitions',
     aliases: ['management.load_definitions', 'definitions.local.path'],
     type: text('a file name', '/etc/rabbitmq/definitions.json'),
-    defaultText: 'none',
     text: 'Definitions file (JSON, as from `GET /api/definitions`) that the node imports at each start, or a directory whose files are imported in the order of their names. With this key a new cluster has no user guest, unless the definitions contain it.',
   }),
   skipsUnchangedDefinitions: single({

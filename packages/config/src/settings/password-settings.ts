@@ -24,7 +24,6 @@ export const PASSWORD_SETTINGS = {
   passwordPattern: optional({
     key: 'credential_validator.regexp',
     type: PATTERN,
-    defaultText: 'none',
     text: `The pattern that passwords must match for \`${REGEXP}\`.`,
   }),
 }

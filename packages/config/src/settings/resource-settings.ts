@@ -23,28 +23,24 @@ export const RESOURCE_SETTINGS = {
     key: 'vm_memory_high_watermark.absolute',
     type: byteCount(0, Number.MAX_SAFE_INTEGER, '2GB'),
     defaultText: 'the relative watermark',
-    unit: 'bytes',
     text: 'Memory high watermark in bytes. Takes precedence over the relative watermark.',
   }),
   messageMemory: optional({
     key: 'message_memory_limit',
     type: byteCount(MIB, Number.MAX_SAFE_INTEGER, '128MiB'),
     defaultText: 'an eighth of the memory high watermark, between 16 MiB and 512 MiB',
-    unit: 'bytes',
     text: "Memory for message bodies; queues without consumers use at most an eighth of it. Further messages are paged out to disk and read back ahead of consumers. It replaces RabbitMQ's `vm_memory_high_watermark_paging_ratio`.",
   }),
   memoryAvailable: optional({
     key: 'total_memory_available_override_value',
     type: byteCount(1, Number.MAX_SAFE_INTEGER, '8GB'),
     defaultText: 'the memory of the machine or container',
-    unit: 'bytes',
     text: 'The total memory that relative thresholds are calculated from.',
   }),
   diskFreeAbsolute: optional({
     key: 'disk_free_limit.absolute',
     type: byteCount(0, Number.MAX_SAFE_INTEGER, '50MB'),
     defaultText: '`50000000`, or the relative limit',
-    unit: 'bytes',
     text: "Free space on the data directory's disk below which the disk alarm blocks publishers. The effective minimum is 80 MiB, because the message log grows in steps of 64 MiB.",
   }),
   diskFreeRelative: optional({

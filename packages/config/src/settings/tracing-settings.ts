@@ -38,7 +38,6 @@ export const TRACING_SETTINGS = {
   otlpHeaders: optional({
     key: 'otlp.headers',
     type: text('name=value, separated by commas', 'authorization=Basic%20c2VjcmV0'),
-    defaultText: 'none',
     text: 'HTTP headers for the collector, as `name=value` pairs separated by commas, with percent-encoded values.',
     environment: ['OTEL_EXPORTER_OTLP_TRACES_HEADERS', 'OTEL_EXPORTER_OTLP_HEADERS'],
     isSecret: true,
@@ -47,7 +46,6 @@ export const TRACING_SETTINGS = {
     key: 'otlp.timeout',
     type: text('a number of milliseconds', '5000'),
     default: String(TIMEOUT_MS),
-    unit: 'milliseconds',
     text: 'Timeout of a request to the collector.',
     environment: ['OTEL_EXPORTER_OTLP_TRACES_TIMEOUT', 'OTEL_EXPORTER_OTLP_TIMEOUT'],
   }),
@@ -61,7 +59,6 @@ export const TRACING_SETTINGS = {
   otlpResourceAttributes: optional({
     key: 'otlp.resource_attributes',
     type: text('name=value, separated by commas', 'deployment.environment.name=production'),
-    defaultText: 'none',
     text: 'Resource attributes of all spans, in the same format as the headers.',
     environment: ['OTEL_RESOURCE_ATTRIBUTES'],
   }),

@@ -67,7 +67,7 @@ function namedOptions(key: string, options: Options, description: string) {
     parse: () => fail('unknown option'),
   }
   const typeOf = (member: string): SettingType<Value> => options[split(member, options)?.option ?? ''] ?? type
-  return family({ key, memberName: 'name>.<option', type, typeOf, defaultText: 'none', text: description })
+  return family({ key, memberName: 'name>.<option', type, typeOf, text: description })
 }
 
 function split(member: string, options: Options): { readonly name: string; readonly option: string } | undefined {

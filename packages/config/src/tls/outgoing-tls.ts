@@ -44,7 +44,6 @@ function fileSettings(key: string) {
     CertFile: optional({
       key: `${key}.certfile`,
       type: file('node'),
-      defaultText: 'none',
       text: 'The client certificate (PEM) of the node.',
     }),
     KeyFile: optional({
@@ -110,7 +109,6 @@ function verificationSettings(key: string) {
       key: `${key}.crl_sources`,
       memberName: 'number.path',
       type: text('a file or a directory', '/etc/warren/crl'),
-      defaultText: 'none',
       text: 'The revocation lists (PEM). They are read again for each new connection.',
     }),
   }

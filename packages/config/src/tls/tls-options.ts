@@ -184,14 +184,12 @@ function ruleSettings(named: (option: string) => Named) {
       ...named('crl_sources'),
       memberName: 'number.path',
       type: text('a file or a directory', '/etc/warren/crl'),
-      defaultText: 'none',
       text: `The revocation lists (PEM): \`${named('crl_sources').key}.1.path = /etc/warren/crl\`. Changed files are reloaded without a restart.`,
     }),
     Hosts: family({
       ...named('sni_hosts'),
       memberName: 'host.certfile',
       type: text('a file name', '/etc/warren/other.pem'),
-      defaultText: 'none',
       text: `Certificates for other server names (SNI): \`${named('sni_hosts').key}.mq.example.org.certfile = /etc/warren/mq.pem\`, and \`...keyfile\`. RabbitMQ's form in \`advanced.config\` works too.`,
     }),
   }

@@ -21,7 +21,6 @@ export const TLS_PORT_SETTINGS = {
     key: 'listeners.ssl',
     memberName: 'name',
     type: LISTENER,
-    defaultText: 'none',
     text: 'The TLS listeners for AMQP clients, as ports or addresses with ports: `listeners.ssl.default = 5671`. They need `ssl_options.certfile`. The plain TCP listener stays open, unless `listeners.tcp = none`.',
   }),
   ...tlsSettings('clientTls'),
@@ -29,7 +28,6 @@ export const TLS_PORT_SETTINGS = {
     key: 'ssl_handshake_timeout',
     type: duration('ms', 100, 600_000, 5_000),
     default: 5_000,
-    unit: 'milliseconds',
     text: 'The timeout of the TLS handshake.',
   }),
   httpsPort: optional({

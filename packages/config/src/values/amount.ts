@@ -1,5 +1,5 @@
 /** Sizes and durations, with the units of RabbitMQ's configuration files. */
-import { bounded, INTEGER, type SettingType } from './setting-type.ts'
+import { bounded, readInteger, type SettingType, wholeNumber } from './setting-type.ts'
 
 const AMOUNT = /^([-+]?\d+(?:\.\d+)?)\s*([A-Za-z]*)$/
 const PREFIXES = 'kmgtp'
@@ -20,7 +20,7 @@ function bytes(min: number, max: number, example: string, kilobyte: number, unit
   const read = (text: string): number | undefined => {
     const [, amount, unit = ''] = AMOUNT.exec(text) ?? []
     const [, prefix, i, b] = BYTE_UNIT.exec(unit.toLowerCase()) ?? []
-    if (prefix === undefined) return INTEGER.test(text) ? Number(text) : undefined
+    if (prefix === undefined) return readInteger(text)
     return Math.floor(Number(amount) * (i === '' && b === 'b' ? kilobyte : 1024) ** (PREFIXES.indexOf(prefix) + 1))
   }
   const range = max === Number.MAX_SAFE_INTEGER ? '' : ` from ${min} to ${max}`
@@ -35,15 +35,10 @@ const TIME_PART = /(\d{1,15}(?:\.\d{1,9})?) ?(ms|s|m|h|d|w|f)/g
 /** A plain number is in `unit`. `30s` and `1m30s` mean the same for every key. */
 export function duration(unit: 's' | 'ms', min: number, max: number, example: number): SettingType<number> {
   const read = (text: string): number | undefined => {
-    if (INTEGER.test(text)) return Number(text)
     const parts = [...text.matchAll(TIME_PART)]
-    if (parts.length === 0 || text.replace(TIME_PART, '').trim() !== '') return undefined
+    if (parts.length === 0 || text.replace(TIME_PART, '').trim() !== '') return readInteger(text)
     const totalMs = parts.reduce((sum, [, amount, name]) => sum + Number(amount) * TIME_UNITS[name as 's'], 0) // One of the units.
     return Math.ceil(totalMs / TIME_UNITS[unit])
   }
-  return bounded(
-    { right: `an integer from ${min} to ${max}`, example: String(example), malformed: 'not an integer', read },
-    min,
-    max,
-  )
+  return { ...wholeNumber(min, max, example, read), unit: unit === 's' ? 'seconds' : 'milliseconds' }
 }

@@ -6,6 +6,8 @@ export interface SettingType<T> {
   /** Describes a valid value: `an integer from 1 to 65535`. */
   readonly right: string
   readonly example: string
+  /** The unit of a plain number, if `right` does not name it. */
+  readonly unit?: string
   /** Fails with the reason: `not an integer`. */
   parse(text: string): Result<T, string>
   /**
@@ -15,7 +17,7 @@ export interface SettingType<T> {
   nearest?(text: string): T | undefined
 }
 
-export const INTEGER = /^[-+]?\d+$/
+const INTEGER = /^[-+]?\d+$/
 const DECIMAL = /^[-+]?\d+(?:\.\d+)?(?:[eE][-+]?\d+)?$/
 
 interface NumberFormat {
@@ -44,13 +46,13 @@ export function bounded(format: NumberFormat, min: number, max: number, unit = '
   }
 }
 
-export function wholeNumber(min: number, max: number, example: number): SettingType<number> {
-  const read = (text: string): number | undefined => (INTEGER.test(text) ? Number(text) : undefined)
-  return bounded(
-    { right: `an integer from ${min} to ${max}`, example: String(example), malformed: 'not an integer', read },
-    min,
-    max,
-  )
+export function wholeNumber(min: number, max: number, example: number, read = readInteger): SettingType<number> {
+  const right = `an integer from ${min} to ${max}`
+  return bounded({ right, example: String(example), malformed: 'not an integer', read }, min, max)
+}
+
+export function readInteger(text: string): number | undefined {
+  return INTEGER.test(text) ? Number(text) : undefined
 }
 
 export function decimal(min: number, max: number, example: string): SettingType<number> {

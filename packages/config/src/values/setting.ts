@@ -7,6 +7,7 @@ export interface Setting<T> {
   readonly type: SettingType<T>
   readonly default: T
   readonly defaultText?: string
+  /** For a plain number. Sizes and durations have the unit of their type. */
   readonly unit?: string
   /** A sentence or two for the reference page. */
   readonly text: string
@@ -34,7 +35,7 @@ export interface Family<Member> {
   readonly typeOf?: (member: string) => SettingType<Member>
   /** `<key> = value` is allowed too, and sets the member with the empty name. */
   readonly acceptsBareKey?: true
-  readonly defaultText: string
+  readonly defaultText?: string
   readonly text: string
   /** See `Setting.sameAs`. */
   readonly sameAs?: string
@@ -60,10 +61,8 @@ export function prefixed<Name extends string, Fields extends object>(
   return Object.fromEntries(settings) as Prefixed<Name, Fields>
 }
 
-export function optional<T>(
-  setting: Omit<Setting<T>, 'kind' | 'default'> & { readonly defaultText: string },
-): Setting<T | undefined> {
-  return { kind: 'single', default: undefined, ...setting }
+export function optional<T>(setting: Omit<Setting<T>, 'kind' | 'default'>): Setting<T | undefined> {
+  return { kind: 'single', default: undefined, defaultText: 'none', ...setting }
 }
 
 export function single<T>(setting: Omit<Setting<T>, 'kind'>): Setting<T> {
@@ -71,7 +70,13 @@ export function single<T>(setting: Omit<Setting<T>, 'kind'>): Setting<T> {
 }
 
 export function family<Member>(members: Omit<Family<Member>, 'kind'>): Family<Member> {
-  return { kind: 'family', ...members }
+  return { kind: 'family', defaultText: 'none', ...members }
+}
+
+/** The unit that follows the description of a valid value: ` (seconds)`. */
+export function unitSuffix(setting: Setting<unknown> | Family<unknown>): string {
+  const unit = setting.kind === 'family' ? undefined : (setting.unit ?? setting.type.unit)
+  return unit === undefined ? '' : ` (${unit})`
 }
 
 /** Messages for the operator, one sentence each. */
