@@ -3,7 +3,7 @@
  * reverse order. The runtime (process, lanes, control service) outlives it. A start can be interrupted, and logs why it
  * is waiting.
  */
-import { randomInt } from 'node:crypto'
+
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { crc32 } from 'node:zlib'
 import { AMQP_0_9_1 } from '@warren/amqp'
@@ -16,6 +16,7 @@ import {
   endOfHistory,
   type LocalMember,
   MetadataService,
+  type OwnVitals,
   type Peer,
   type ProposeOutcome,
   type Superseded,
@@ -41,15 +42,14 @@ import { openExporter, type SpanOutlet } from '@warren/tracing'
 import { type NodeShovels, startShovels } from '../links/node-shovels.ts'
 import { ClientListeners } from '../listeners/client-listeners.ts'
 import { PreLoginLimiter } from '../listeners/pre-login-limiter.ts'
-import type { ListenerSpec, TcpListener } from '../listeners/tcp-listener.ts'
+import type { ListenerSpec } from '../listeners/tcp-listener.ts'
 import { restoreLostDefinitions } from '../partitions/lost-definitions.ts'
 import { openFence, PartitionHandler } from '../partitions/partition-handler.ts'
 import { brokerConfig } from '../settings/broker-settings.ts'
 import { declarationLimitsFilter } from '../settings/declaration-limits.ts'
 import { vhostDefaultsFilter } from '../settings/vhost-defaults.ts'
-import { firstBootCommands } from './first-boot.ts'
-import { openRaftSource, type RaftSource } from './raft-source.ts'
-import { otherNodes, type ResourceLimits, ResourceMonitor, type Stores, Vitals } from './resource-monitor.ts'
+import { openRaftSource, type RaftSource, randomSalt } from './raft-source.ts'
+import { otherNodes, type ResourceLimits, ResourceMonitor, type Stores } from './resource-monitor.ts'
 
 /** A start waits for a majority of the disc nodes for up to a day, and logs that at this interval. */
 const WAITING_LOG_MS = 15_000
@@ -58,8 +58,6 @@ const START_TIMEOUT_MS = 24 * 3600 * 1000
 const ANNOUNCE_ATTEMPTS = 6
 const SETTLE_WAIT_MS = 3_000
 const SETTLE_POLL_MS = 20
-/** The range of the random salt for checksums, which keeps a client from forging a log block inside a message. */
-const SALTS = 2 ** 32
 
 export interface ApplicationOptions {
   readonly config: Config
@@ -92,7 +90,7 @@ type ApplicationRefusal =
 
 type Undo = { readonly name: string; readonly run: () => Promise<void> }
 
-export class Application {
+export interface Application {
   readonly metadata: MetadataService
   readonly broker: Broker
   readonly messageLog: MessageLog
@@ -100,91 +98,38 @@ export class Application {
   readonly salvager: Salvager
   readonly shovels: NodeShovels
   readonly spans: SpanOutlet
-  readonly #clientListeners: ClientListeners
-  isStopping = false
-  readonly #undo: Undo[]
-
-  private constructor(parts: Parts, undo: Undo[]) {
-    this.metadata = parts.metadata
-    this.broker = parts.broker
-    this.messageLog = parts.messageLog
-    this.#clientListeners = parts.clientListeners
-    this.resources = parts.resources
-    this.salvager = parts.salvager
-    this.shovels = parts.shovels
-    this.spans = parts.spans
-    this.#undo = undo
-  }
-
-  /** `onMetadata` is called as soon as there is a service that can be stopped. */
-  static async start(
-    options: ApplicationOptions,
-    onMetadata: (service: MetadataService) => void,
-  ): Promise<Result<Application, ApplicationRefusal>> {
-    const undo: Undo[] = []
-    try {
-      const started = await startSteps(options, undo, onMetadata)
-      if (!started.ok) await unwind(undo, options.log)
-      return started.ok ? ok(new Application(started.value, undo)) : started
-    } catch (error) {
-      await unwind(undo, options.log)
-      return fail({ kind: 'bootFailed', text: errorWithAdvice(error) })
-    }
-  }
-
-  get listeners(): readonly TcpListener[] {
-    return this.#clientListeners.listeners
-  }
-
-  /** True while partition handling refuses clients. */
-  get isPaused(): boolean {
-    return this.metadata.status().isPaused
-  }
-
-  /** Enters maintenance mode. Returns the number of closed connections. */
-  closeToClients(): number {
-    this.#clientListeners.close('drained')
-    return this.broker.closeConnections('Node was put into maintenance mode')
-  }
-
-  /** Leaves maintenance mode. Idempotent. Rejects with a text for the operator if a port cannot be opened. */
-  openToClients(): Promise<void> {
-    return this.#clientListeners.open('drained')
-  }
-
-  /** Refuses new connections and keeps the existing ones. */
-  suspendListeners(): void {
-    this.#clientListeners.close('suspended')
-  }
-
-  /** Rejects like `openToClients`. */
-  resumeListeners(): Promise<void> {
-    return this.#clientListeners.open('suspended')
-  }
-
-  async stop(log: Log): Promise<void> {
-    this.isStopping = true
-    await unwind(this.#undo, log)
-  }
+  readonly clientListeners: ClientListeners
+  stop(): Promise<void>
 }
 
-type Parts = Pick<
-  Application,
-  'metadata' | 'broker' | 'messageLog' | 'resources' | 'salvager' | 'shovels' | 'spans'
-> & {
-  readonly clientListeners: ClientListeners
+/** `onMetadata` is called as soon as there is a service that can be stopped. */
+export async function startApplication(
+  options: ApplicationOptions,
+  onMetadata: (service: MetadataService) => void,
+): Promise<Result<Application, ApplicationRefusal>> {
+  const undo: Undo[] = []
+  try {
+    const started = await startSteps(options, undo, onMetadata)
+    if (!started.ok) await unwind(undo, options.log)
+    return started
+  } catch (error) {
+    await unwind(undo, options.log)
+    return fail({ kind: 'bootFailed', text: errorWithAdvice(error) })
+  }
 }
 
 async function startSteps(
   options: ApplicationOptions,
   undo: Undo[],
   onMetadata: (service: MetadataService) => void,
-): Promise<Result<Parts, ApplicationRefusal>> {
+): Promise<Result<Application, ApplicationRefusal>> {
   const { config, self, log, disk } = options
-  const vitals = new Vitals()
-  const source = await openRaft(options, undo)
+  // What this node reports about itself in each heartbeat. It is empty until the broker has started.
+  let vitals = (): OwnVitals => ({ connections: 0, alarms: [] })
+  const source = await openRaftSource(options)
+  undo.push({ name: 'raft log', run: () => source.close() })
   await nextTurn() // In a large cluster each of these steps takes several milliseconds.
-  const started = await startMetadata(options, source, vitals, undo, onMetadata)
+  const started = await startMetadata(options, source, () => vitals(), undo, onMetadata)
   if (!started.ok) return started
   const metadata = started.value
   await restoreLostDefinitions(disk, metadata, log.scope('cluster'))
@@ -210,7 +155,7 @@ async function startSteps(
     log,
   })
   undo.push({ name: 'resource monitor', run: async () => resources.stop() })
-  vitals.watch(broker, resources)
+  vitals = () => ({ connections: broker.connectionCount, alarms: resources.reportedAlarms })
   await nextTurn()
   await announce(metadata)
   await settled(metadata, broker, self)
@@ -226,7 +171,8 @@ async function startSteps(
   const shovels = startShovels({ metadata, broker, self: self.id, staticShovels: config.staticShovels, log })
   undo.push({ name: 'shovels', run: async () => shovels.stop() })
   log.info('application started', { node: self.name, amqp: clientListeners.listeners.map((listener) => listener.port) })
-  return ok({ metadata, broker, messageLog, clientListeners, resources, salvager, shovels, spans })
+  const stop = (): Promise<void> => unwind(undo, log)
+  return ok({ metadata, broker, messageLog, clientListeners, resources, salvager, shovels, spans, stop })
 }
 
 /** Also sets aside the messages of queues that were on the losing side of a partition. */
@@ -240,7 +186,7 @@ async function openMessageLog(
     disk: await disk.subdirectory('messages'),
     crc32,
     nodeId: self.id,
-    salt: randomInt(SALTS),
+    salt: randomSalt(),
     log,
     pause: nextTurn,
     takeContent,
@@ -262,25 +208,10 @@ async function openMessageLog(
   return { messageLog: opened.log, recovered }
 }
 
-async function openRaft({ config, self, contacts, disk }: ApplicationOptions, undo: Undo[]): Promise<RaftSource> {
-  const source = await openRaftSource({
-    disk: await disk.subdirectory('raft'),
-    self,
-    hasContacts: contacts.length > 0,
-    timers: NODE_TIMERS,
-    salt: randomInt(SALTS),
-    clusterName: config.clusterName ?? self.name,
-    guestPasswordHash: hashPassword(config.defaultUser === 'guest' ? config.defaultPassword : 'guest'),
-    firstCommands: () => firstBootCommands(config, hashPassword),
-  })
-  undo.push({ name: 'raft log', run: () => source.close() })
-  return source
-}
-
 async function startMetadata(
   options: ApplicationOptions,
   source: RaftSource,
-  vitals: Vitals,
+  vitals: () => OwnVitals,
   undo: Undo[],
   onMetadata: (service: MetadataService) => void,
 ): Promise<Result<MetadataService, ApplicationRefusal>> {
@@ -304,7 +235,7 @@ async function startMetadata(
       declarationLimitsFilter(config, NODE_TIMERS),
       vhostDefaultsFilter(config.vhostDefaults, hashPassword),
     ],
-    vitals: () => vitals.now(),
+    vitals,
   })
   undo.push({ name: 'metadata', run: () => new Promise<void>((resolve) => service.stop(resolve)) })
   await nextTurn()

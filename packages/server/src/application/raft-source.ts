@@ -1,5 +1,6 @@
 /** Provides the initial Raft state: from disk, by forming a new cluster, or empty until the leader sends it. */
 
+import { randomInt } from 'node:crypto'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { crc32 } from 'node:zlib'
 import {
@@ -7,12 +8,16 @@ import {
   foundCluster,
   type LocalMember,
   MemoryRaftStore,
+  type Peer,
   type RaftRecovery,
   type RaftStore,
 } from '@warren/cluster'
-import type { Disk, Timers } from '@warren/kernel'
-import { type Command, Metadata } from '@warren/model'
+import type { Config } from '@warren/config'
+import type { Disk } from '@warren/kernel'
+import { Metadata } from '@warren/model'
+import { hashPassword, NODE_TIMERS } from '@warren/platform'
 import { RaftLog } from '@warren/storage'
+import { firstBootCommands } from './first-boot.ts'
 
 export interface RaftSource {
   readonly store: RaftStore
@@ -23,43 +28,43 @@ export interface RaftSource {
 }
 
 interface RaftSourceOptions {
+  readonly config: Config
+  /** The data directory. */
   readonly disk: Disk
   readonly self: LocalMember
-  /** True if the node has joined a cluster, and so receives its state from the leader. */
-  readonly hasContacts: boolean
-  readonly timers: Timers
-  readonly salt: number
-  readonly clusterName: string
-  readonly guestPasswordHash: string
-  /** Called only for a new cluster. The commands are part of its first log, so an interrupted first start skips none. */
-  readonly firstCommands: () => readonly Command[]
+  /** A node with contacts has joined a cluster, and so receives its state from the leader. */
+  readonly contacts: readonly Peer[]
+}
+
+/** A salt for checksums, which keeps a client from forging a log block inside a message. */
+export function randomSalt(): number {
+  return randomInt(2 ** 32)
 }
 
 export async function openRaftSource(options: RaftSourceOptions): Promise<RaftSource> {
-  const { self, timers } = options
+  const { config, self, contacts } = options
+  const disk = await options.disk.subdirectory('raft')
   if (self.role === 'ram') {
     return {
-      store: new MemoryRaftStore(timers),
+      store: new MemoryRaftStore(NODE_TIMERS),
       recovery: BLANK_RECOVERY,
       isDiskFull: () => false,
       close: async () => undefined,
     }
   }
-  const recovered = await RaftLog.open(options.disk, crc32, {
-    nodeId: self.id,
-    salt: options.salt,
-    pause: nextTurn,
-  })
+  const recovered = await RaftLog.open(disk, crc32, { nodeId: self.id, salt: randomSalt(), pause: nextTurn })
   const owned = { isDiskFull: () => recovered.log.isDiskFull, close: () => recovered.log.close() }
   const isBlank = recovered.entries.length === 0 && recovered.snapshot === undefined
-  if (!isBlank || options.hasContacts) {
+  if (!isBlank || contacts.length > 0) {
     const { log: store, hardState, entries, snapshot } = recovered
     const decoded = snapshot === undefined ? {} : { metadata: await restoreInSteps(snapshot.state) }
     return { store, recovery: { hardState, entries, snapshot, ...decoded }, ...owned }
   }
-  const { clusterName, guestPasswordHash } = options
+  const clusterName = config.clusterName ?? self.name
+  const guestPasswordHash = hashPassword(config.defaultUser === 'guest' ? config.defaultPassword : 'guest')
   const recovery = await new Promise<RaftRecovery>((resolve, reject) => {
-    const commands = options.firstCommands()
+    // The commands are part of the cluster's first log, so an interrupted first start skips none.
+    const commands = firstBootCommands(config, hashPassword)
     const founded: { readonly recovery: RaftRecovery } = {
       recovery: foundCluster({ self, store: recovered.log, clusterName, guestPasswordHash, commands }, (error) => {
         if (error === undefined) setImmediate(() => resolve(founded.recovery))

@@ -5,7 +5,7 @@
  */
 
 import { totalmem } from 'node:os'
-import type { Alarm, MetadataService, OwnVitals } from '@warren/cluster'
+import type { Alarm, MetadataService } from '@warren/cluster'
 import type { Config } from '@warren/config'
 import { type Log, type NodeId, SILENT_LOG } from '@warren/kernel'
 import { cgroupMemoryLimitBytes, collectGarbage, freeDiskSpace, memoryUsage, residentBytes } from '@warren/platform'
@@ -213,8 +213,6 @@ async function diskFreeBytes(directory: string): Promise<number | undefined> {
   }
 }
 
-const NOTHING: OwnVitals = { connections: 0, alarms: [] }
-
 /** Exchanges alarms with the other nodes. */
 export function otherNodes(service: MetadataService, self: NodeId): OtherNodes {
   return { alarms: () => alarmsOfOthers(service, self), tell: () => service.tellVitals() }
@@ -228,17 +226,4 @@ function alarmsOfOthers(service: MetadataService, self: NodeId): ReadonlySet<Ala
     for (const alarm of service.vitals(id)?.alarms ?? []) alarms.add(alarm)
   }
   return alarms
-}
-
-/** What this node reports about itself in each heartbeat. It is empty until the broker has started. */
-export class Vitals {
-  #now: () => OwnVitals = () => NOTHING
-
-  watch(broker: Pick<Broker, 'connectionCount'>, resources: Pick<ResourceMonitor, 'reportedAlarms'>): void {
-    this.#now = () => ({ connections: broker.connectionCount, alarms: resources.reportedAlarms })
-  }
-
-  now(): OwnVitals {
-    return this.#now()
-  }
 }

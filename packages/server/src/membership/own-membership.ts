@@ -5,12 +5,10 @@
 import {
   type AskMembersError,
   askMembers,
-  type ControlLanes,
   type JoinError,
   type Joined,
   joinCluster,
   type LeaveError,
-  type LocalMember,
   leaveCluster,
   type Peer,
   type PeerAddress,
@@ -36,6 +34,8 @@ import type { IdentityStore } from './identity-store.ts'
 interface OwnMembershipOptions {
   readonly config: Config
   readonly interNode: InterNode
+  /** Never rejects. */
+  readonly probePeer: (peer: NodeName) => Promise<PeerState>
   readonly log: Log
 }
 
@@ -52,8 +52,36 @@ export class OwnMembership {
     this.#identity = identity
   }
 
+  /** A blank node with peer discovery configured forms or joins a cluster before it starts. */
+  async form(onWait: (waitsFor: string) => void, stopAsked: AbortSignal): Promise<Result<void, StartRefusal>> {
+    const { config, log, probePeer } = this.#options
+    const { formation, nodeName: self } = config
+    const { now } = this.#identity
+    if (formation === undefined || !isBlank(now)) return ok(undefined)
+    const identity: Identity = { ...now, role: formation.nodeType }
+    const formed = await formCluster(
+      {
+        self,
+        config: formation,
+        log: log.scope('formation'),
+        onWait,
+        discover: () => discoverPeers(formation, self),
+        probe: probePeer,
+        join: (member) => this.#askToJoin(identity, now.id, member),
+      },
+      stopAsked,
+    )
+    if (!formed.ok) return formed
+    if (formed.value.kind === 'founder') return ok(undefined)
+    const { members, lineage } = formed.value
+    const contacts = members.filter(({ id }) => id !== now.id)
+    await this.#identity.keep({ ...identity, contacts, isOnlyDisc: false, lineage, lacksMetadata: true })
+    log.info('node joined a cluster', { node: self, id: now.id, role: identity.role })
+    return ok(undefined)
+  }
+
   async reset(): Promise<Result<void, ResetRefusal>> {
-    const left = await leave(this.#options.interNode.control, this.#identity.now)
+    const left = await this.#leave()
     if (!left.ok) return left
     await this.#become(newIdentity(this.#name))
     this.#options.log.info('node was reset', { node: this.#name, id: this.#id })
@@ -70,14 +98,13 @@ export class OwnMembership {
 
   async changeRole(role: MemberRole): Promise<Result<'changed' | 'same', ChangeRoleRefusal>> {
     const { contacts, isOnlyDisc } = this.#identity.now
-    const { control } = this.#options.interNode
     if (this.#identity.now.role === role) return ok('same')
     if (contacts.length === 0) return fail({ kind: 'notClustered' })
     if (isOnlyDisc) return fail({ kind: 'onlyDiscNode' })
-    const left = await leave(control, this.#identity.now)
+    const left = await this.#leave()
     if (!left.ok) return left
     const next = newIdentity(this.#name, role)
-    const joined = await joinAny(control, localMember(next, this.#options), this.#id, contacts)
+    const joined = await this.#joinAny(next, contacts)
     await this.#become(joined.ok ? (joined.value ?? next) : newIdentity(this.#name))
     if (!joined.ok) {
       this.#joining = { seeds: contacts.map(({ name }) => name), identity: next }
@@ -99,7 +126,7 @@ export class OwnMembership {
     const isAgain = before?.seeds.includes(withoutPort(seed)) === true && before.identity.role === role
     const next = isAgain ? before.identity : newIdentity(this.#name, role)
     this.#joining = { seeds: [withoutPort(seed)], identity: next }
-    const joined = await join(this.#options.interNode.control, localMember(next, this.#options), this.#id, address)
+    const joined = await this.#joinThrough(next, address)
     if (!joined.ok) {
       this.#options.log.error('node could not join a cluster', { seed, ...joined.error })
       return joined
@@ -110,12 +137,71 @@ export class OwnMembership {
     return ok('joined')
   }
 
-  updateContacts(seed: NodeName): Promise<Result<void, UpdateContactsRefusal>> {
-    return updateContacts(this.#options.interNode.control, this.#identity, seed)
+  /** Replaces the stored contacts with the members that `seed` lists. */
+  async updateContacts(seed: NodeName): Promise<Result<void, UpdateContactsRefusal>> {
+    const location = await findNode(seed)
+    if (!location.ok) return fail({ kind: 'seedNotRunning' })
+    const address = { host: location.value.host, clusterPort: location.value.port }
+    const { id } = this.#identity.now
+    const members = await new Promise<Result<readonly Peer[], AskMembersError>>((resolve) => {
+      askMembers({ lanes: this.#options.interNode.control, id, seed: address }, resolve)
+    })
+    if (!members.ok) {
+      if (members.error.kind === 'notMember') return fail({ kind: 'notMember' })
+      const refusal = joinRefusal(members.error, address)
+      return fail(refusal.kind === 'unreachable' ? refusal : { kind: 'seedNotRunning' })
+    }
+    await this.#identity.keep({ ...this.#identity.now, contacts: members.value.filter((member) => member.id !== id) })
+    return ok(undefined)
   }
 
   get #id(): NodeId {
     return this.#identity.now.id
+  }
+
+  /** Asks the other members to remove this node. Succeeds at once if there are none. */
+  async #leave(): Promise<Result<void, ResetRefusal>> {
+    const { id, contacts, isOnlyDisc } = this.#identity.now
+    if (contacts.length === 0) return ok(undefined)
+    if (isOnlyDisc) return fail({ kind: 'onlyDiscNode' })
+    const left = await new Promise<Result<undefined, LeaveError>>((resolve) => {
+      leaveCluster({ lanes: this.#options.interNode.control, id, contacts }, resolve)
+    })
+    if (left.ok) return ok(undefined)
+    if (left.error.kind === 'noRunningClusterNodes') return fail({ kind: 'noRunningClusterNodes' })
+    return left.error.refusal.kind === 'onlyDiscNode' ? fail({ kind: 'onlyDiscNode' }) : ok(undefined)
+  }
+
+  #askToJoin(next: Identity, formerId: NodeId, seed: PeerAddress): Promise<Result<Joined, JoinError>> {
+    const self = localMember(next, this.#options)
+    return new Promise((resolve) =>
+      joinCluster({ lanes: this.#options.interNode.control, self, formerId, seed }, resolve),
+    )
+  }
+
+  /** Returns the identity to adopt after joining as `next`, or undefined if the node was already a member. */
+  async #joinThrough(next: Identity, seed: PeerAddress): Promise<Result<Identity | undefined, JoinRefusal>> {
+    const joined = await this.#askToJoin(next, this.#id, seed)
+    if (!joined.ok) return fail(joinRefusal(joined.error, seed))
+    // If `next` is already a member, an earlier request succeeded and its response was lost.
+    const isSelf = joined.value.members.some(({ id }) => id === next.id)
+    if (joined.value.kind === 'alreadyMember' && !isSelf) return ok(undefined)
+    const contacts = joined.value.members.filter(({ id }) => id !== next.id)
+    const { lineage } = joined.value
+    return ok({ ...newIdentity(this.#name, next.role, contacts), id: next.id, lineage, lacksMetadata: true })
+  }
+
+  /** Joins through the first contact that accepts the node. */
+  async #joinAny(next: Identity, contacts: readonly Peer[]): Promise<Result<Identity | undefined, JoinRefusal>> {
+    let last: Result<Identity | undefined, JoinRefusal> = fail({
+      kind: 'unavailable',
+      text: 'no other member is known',
+    })
+    for (const contact of contacts) {
+      last = await this.#joinThrough(next, contact)
+      if (last.ok) return last
+    }
+    return last
   }
 
   async #become(identity: Identity): Promise<void> {
@@ -124,85 +210,6 @@ export class OwnMembership {
     const { id, name, incarnation } = identity
     this.#options.interNode.identify({ id, name, incarnation })
   }
-}
-
-type Lanes = Pick<ControlLanes, 'ask'>
-
-/** Asks the other members to remove this node. Succeeds at once if there are none. */
-async function leave(lanes: Lanes, identity: Identity): Promise<Result<void, ResetRefusal>> {
-  const { id, contacts, isOnlyDisc } = identity
-  if (contacts.length === 0) return ok(undefined)
-  if (isOnlyDisc) return fail({ kind: 'onlyDiscNode' })
-  const left = await new Promise<Result<undefined, LeaveError>>((resolve) => {
-    leaveCluster({ lanes, id, contacts }, resolve)
-  })
-  if (left.ok) return ok(undefined)
-  if (left.error.kind === 'noRunningClusterNodes') return fail({ kind: 'noRunningClusterNodes' })
-  return left.error.refusal.kind === 'onlyDiscNode' ? fail({ kind: 'onlyDiscNode' }) : ok(undefined)
-}
-
-/** Replaces the stored contacts with the members that `seed` lists. */
-async function updateContacts(
-  lanes: Lanes,
-  identity: IdentityStore,
-  seed: NodeName,
-): Promise<Result<void, UpdateContactsRefusal>> {
-  const location = await findNode(seed)
-  if (!location.ok) return fail({ kind: 'seedNotRunning' })
-  const address = { host: location.value.host, clusterPort: location.value.port }
-  const { id } = identity.now
-  const members = await new Promise<Result<readonly Peer[], AskMembersError>>((resolve) => {
-    askMembers({ lanes, id, seed: address }, resolve)
-  })
-  if (!members.ok) {
-    if (members.error.kind === 'notMember') return fail({ kind: 'notMember' })
-    const refusal = joinRefusal(members.error, address)
-    return fail(refusal.kind === 'unreachable' ? refusal : { kind: 'seedNotRunning' })
-  }
-  await identity.keep({ ...identity.now, contacts: members.value.filter((member) => member.id !== id) })
-  return ok(undefined)
-}
-
-/** Returns the cluster's response unchanged. */
-function askToJoin(
-  lanes: Lanes,
-  self: LocalMember,
-  formerId: NodeId,
-  seed: PeerAddress,
-): Promise<Result<Joined, JoinError>> {
-  return new Promise((resolve) => joinCluster({ lanes, self, formerId, seed }, resolve))
-}
-
-/** Returns the identity to adopt after joining as `self`, or undefined if the node was already a member. */
-async function join(
-  lanes: Lanes,
-  self: LocalMember,
-  formerId: NodeId,
-  seed: PeerAddress,
-): Promise<Result<Identity | undefined, JoinRefusal>> {
-  const joined = await askToJoin(lanes, self, formerId, seed)
-  if (!joined.ok) return fail(joinRefusal(joined.error, seed))
-  // If `self` is already a member, an earlier request succeeded and its response was lost.
-  const isSelf = joined.value.members.some(({ id }) => id === self.id)
-  if (joined.value.kind === 'alreadyMember' && !isSelf) return ok(undefined)
-  const contacts = joined.value.members.filter(({ id }) => id !== self.id)
-  const { lineage } = joined.value
-  return ok({ ...newIdentity(self.name, self.role, contacts), id: self.id, lineage, lacksMetadata: true })
-}
-
-/** Like `join`, through the first contact that accepts the node. */
-async function joinAny(
-  lanes: Lanes,
-  self: LocalMember,
-  formerId: NodeId,
-  contacts: readonly Peer[],
-): Promise<Result<Identity | undefined, JoinRefusal>> {
-  let last: Result<Identity | undefined, JoinRefusal> = fail({ kind: 'unavailable', text: 'no other member is known' })
-  for (const contact of contacts) {
-    last = await join(lanes, self, formerId, contact)
-    if (last.ok) return last
-  }
-  return last
 }
 
 function joinRefusal(error: JoinError, address: PeerAddress): JoinRefusal {
@@ -224,43 +231,4 @@ function joinRefusal(error: JoinError, address: PeerAddress): JoinRefusal {
     case 'unavailable':
       return { kind: 'unavailable', text: error.text }
   }
-}
-
-interface FormingNode {
-  readonly config: Config
-  readonly identity: IdentityStore
-  readonly member: (identity: Identity) => LocalMember
-  readonly interNode: { readonly control: ControlLanes }
-  /** Never rejects. */
-  readonly probePeer: (peer: NodeName) => Promise<PeerState>
-  readonly onWait: (waitsFor: string) => void
-  readonly log: Log
-}
-
-/** A blank node with peer discovery configured forms or joins a cluster before it starts. */
-export async function formNode(node: FormingNode, stopAsked: AbortSignal): Promise<Result<void, StartRefusal>> {
-  const { config, interNode, log, probePeer, onWait } = node
-  const { formation, nodeName: self } = config
-  const { now } = node.identity
-  if (formation === undefined || !isBlank(now)) return ok(undefined)
-  const identity: Identity = { ...now, role: formation.nodeType }
-  const formed = await formCluster(
-    {
-      self,
-      config: formation,
-      log: log.scope('formation'),
-      onWait,
-      discover: () => discoverPeers(formation, self),
-      probe: probePeer,
-      join: (member) => askToJoin(interNode.control, node.member(identity), now.id, member),
-    },
-    stopAsked,
-  )
-  if (!formed.ok) return formed
-  if (formed.value.kind === 'founder') return ok(undefined)
-  const { members, lineage } = formed.value
-  const contacts = members.filter(({ id }) => id !== now.id)
-  await node.identity.keep({ ...identity, contacts, isOnlyDisc: false, lineage, lacksMetadata: true })
-  log.info('node joined a cluster', { node: self, id: now.id, role: identity.role })
-  return ok(undefined)
 }

@@ -24,10 +24,6 @@ function accessLog(directory: string, log: Log): (line: string) => void {
 const MANAGEMENT_PORT = 15_672
 const METRICS_PORT = 15_692
 
-interface HttpPorts {
-  close(): void
-}
-
 interface PortSpec {
   /** The description in listener lists and errors. */
   readonly purpose: string
@@ -60,12 +56,13 @@ interface Place {
 }
 
 /**
- * Appends the opened ports to `listeners`. Rejects with a text for the operator if a configured port cannot be opened.
+ * Appends the opened ports to `listeners`, and returns a function that closes them. Rejects with a text for the
+ * operator if a configured port cannot be opened.
  */
 export async function openHttpPorts(
   config: Config,
   { node, log, listeners, secret, audited, setupLink }: HttpDependencies,
-): Promise<HttpPorts> {
+): Promise<() => void> {
   const { httpLogDirectory, httpIdleMs: idleMs, https, metricsTls } = config
   const logAccess = httpLogDirectory === undefined ? undefined : accessLog(httpLogDirectory, log)
   const common = { node, log, idleMs, ...(logAccess === undefined ? {} : { logAccess }) }
@@ -131,10 +128,8 @@ export async function openHttpPorts(
     closings.push(opened.close)
     listeners.push(opened.listener)
   }
-  return {
-    close: () => {
-      for (const close of closings) close()
-    },
+  return () => {
+    for (const close of closings) close()
   }
 }
 

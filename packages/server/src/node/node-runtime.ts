@@ -35,12 +35,12 @@ import {
   retryWhileFull,
 } from '@warren/platform'
 import type { Json } from '@warren/rpc/client'
-import { Application, type ApplicationOptions } from '../application/application.ts'
+import { type ApplicationOptions, startApplication } from '../application/application.ts'
 import type { PeerState } from '../formation/formation-rules.ts'
 import { askForcedStart, type ForcedStartFiles, takeForcedStart } from '../membership/forced-start.ts'
 import { type Identity, type InterNode, isBlank, localMember } from '../membership/identity.ts'
 import { type IdentityFiles, IdentityStore, type LeftHistory } from '../membership/identity-store.ts'
-import { formNode, OwnMembership } from '../membership/own-membership.ts'
+import { OwnMembership } from '../membership/own-membership.ts'
 import { takeOwnName } from '../membership/rename.ts'
 import { type AppLife, awaitedBy, RunningApp } from '../operator/app-control.ts'
 import { nodeSnapshot } from '../operator/process-facts.ts'
@@ -102,7 +102,7 @@ export class NodeRuntime implements NodeControl {
   }
 
   get appState(): AppState {
-    return this.#state.kind === 'running' && this.#state.application.isPaused ? 'paused' : this.#state.kind
+    return this.#state.kind === 'running' && this.#state.control.isPaused ? 'paused' : this.#state.kind
   }
 
   get isBlank(): boolean {
@@ -165,9 +165,9 @@ export class NodeRuntime implements NodeControl {
     }
     return this.#inTurn(async () => {
       if (this.#state.kind === 'running') {
-        const { application } = this.#state
+        const { control } = this.#state
         this.#state = { kind: 'stopping' }
-        await application.stop(this.#options.log)
+        await control.stop()
         await this.#identity.written()
         this.#state = { kind: 'stopped' }
         this.#options.log.info('application stopped', { node: this.name })
@@ -248,18 +248,17 @@ export class NodeRuntime implements NodeControl {
     }
     const { signal } = state.stopAsked
     this.#state = state
-    const member = (as: Identity) => localMember(as, this.#options)
     const onWait = (waitsFor: string) => {
       state.waitsFor = waitsFor
     }
-    const formed = await formNode({ ...this.#options, identity: this.#identity, member, onWait }, signal)
+    const formed = await this.#membership.form(onWait, signal)
     if (!formed.ok) return this.#notStarted(formed.error, signal)
     const forced = await takeForcedStart(this.#identity.now, this.#forcedStartFiles())
     const identity = await this.#identity.boot()
     const { contacts, lineage, incarnation } = identity
     this.#options.onMembers(contacts)
     interNode.identify({ id: this.id, name: this.name, incarnation })
-    const started = await Application.start(
+    const started = await startApplication(
       {
         limits: this.settings,
         noteLogin,

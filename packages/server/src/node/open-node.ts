@@ -80,7 +80,7 @@ export async function openNode(dependencies: NodeDependencies): Promise<OpenNode
   })
   parts.commands = new ControlCommands({ node: runtime, log, audited: audit?.command })
   const migration = new MigrationSupervisor(runtime, log)
-  const http = await openHttpPorts(config, {
+  const closeHttp = await openHttpPorts(config, {
     node: runtime,
     log: log.scope('http'),
     listeners: otherListeners,
@@ -100,7 +100,7 @@ export async function openNode(dependencies: NodeDependencies): Promise<OpenNode
     },
     close: async () => {
       migration.stop()
-      http.close()
+      closeHttp()
       clientTls?.close()
       await endpoint.close()
       await audit?.flush()

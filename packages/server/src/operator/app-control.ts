@@ -1,4 +1,5 @@
 /** Implements operators' requests to the running application on the metadata service and the broker, as promises. */
+
 import {
   type Credentials,
   IDLE_STATISTICS,
@@ -11,7 +12,7 @@ import {
   type QueueError,
   type QueueStatistics,
 } from '@warren/broker'
-import type { ForgetError, MetadataAccess, MetadataService, Peer, Unavailable } from '@warren/cluster'
+import type { ForgetError, MetadataService, Peer, Unavailable } from '@warren/cluster'
 import { fail, type Incarnation, type NodeId, type NodeName, ok, type QueueUid, type Result } from '@warren/kernel'
 import type { Command, CommandOk, DomainError, Metadata, QueueRecord, UserRecord } from '@warren/model'
 import {
@@ -53,13 +54,18 @@ export class RunningApp implements AppControl {
   readonly taken = new TakenMessages(this.timers)
   readonly #application: Application
   readonly #self: NodeId
-  readonly #unreachablePeers: UnreachablePeers
+  /** When each peer became unreachable, if that was during this run. In milliseconds since 1970, for display only. */
+  readonly #unreachableSinceMs = new Map<NodeId, number>()
+  #isStopping = false
 
   constructor({ application, incarnation, self, answerPeer }: RunningAppOptions) {
     this.incarnation = incarnation
     this.#application = application
     this.#self = self
-    this.#unreachablePeers = new UnreachablePeers(application.metadata, Date.now)
+    application.metadata.onReachable((node, isReachable) => {
+      if (isReachable) this.#unreachableSinceMs.delete(node)
+      else if (!this.#unreachableSinceMs.has(node)) this.#unreachableSinceMs.set(node, Date.now())
+    })
     application.metadata.handle(CTL_REQUEST, (_from, payload, answer) => {
       // Parsing the query, answering it and encoding a very large answer may all throw.
       const asked = async () => JSON.stringify(await answerPeer(JSON.parse(Buffer.from(payload).toString()) as Json))
@@ -72,6 +78,16 @@ export class RunningApp implements AppControl {
 
   get metadata(): Metadata {
     return this.#application.metadata.metadata
+  }
+
+  /** True while partition handling refuses clients. */
+  get isPaused(): boolean {
+    return this.#application.metadata.status().isPaused
+  }
+
+  stop(): Promise<void> {
+    this.#isStopping = true
+    return this.#application.stop()
   }
 
   propose(command: Command): Promise<Result<CommandOk, DomainError | Unavailable>> {
@@ -105,7 +121,7 @@ export class RunningApp implements AppControl {
   view(): NodeView {
     const { leader, members, isPaused, servesAlone, quorumAdvice } = this.#application.metadata.status()
     const missed = members.flatMap(({ record, reachable }) => {
-      const sinceMs = reachable ? undefined : this.#unreachablePeers.sinceMs(record.id)
+      const sinceMs = reachable ? undefined : this.#unreachableSinceMs.get(record.id)
       return sinceMs === undefined ? [] : [[record.name, sinceMs] as const]
     })
     return {
@@ -174,7 +190,7 @@ export class RunningApp implements AppControl {
   }
 
   get servingBroker(): AppControl['servingBroker'] {
-    return this.#application.isPaused ? undefined : this.#application.broker
+    return this.isPaused ? undefined : this.#application.broker
   }
 
   get clients(): ClientControl {
@@ -186,11 +202,12 @@ export class RunningApp implements AppControl {
   }
 
   closeToClients(): number {
-    return this.#application.closeToClients()
+    this.#application.clientListeners.close('drained')
+    return this.#application.broker.closeConnections('Node was put into maintenance mode')
   }
 
   openToClients(): Promise<Result<void, Unavailable>> {
-    return opened(this.#application.openToClients())
+    return opened(this.#application.clientListeners.open('drained'))
   }
 
   checkResources(): Promise<void> {
@@ -198,11 +215,11 @@ export class RunningApp implements AppControl {
   }
 
   suspendListeners(): void {
-    this.#application.suspendListeners()
+    this.#application.clientListeners.close('suspended')
   }
 
   resumeListeners(): Promise<Result<void, Unavailable>> {
-    return opened(this.#application.resumeListeners())
+    return opened(this.#application.clientListeners.open('suspended'))
   }
 
   async queueStatistics(uid: QueueUid, contents: boolean): Promise<LeaderStatistics | undefined> {
@@ -264,7 +281,7 @@ export class RunningApp implements AppControl {
 
   /** Undefined for every queue while the application stops, which ends the running jobs. */
   #ledHere(uid: QueueUid): QueueRecord | undefined {
-    if (this.#application.isStopping) return undefined
+    if (this.#isStopping) return undefined
     const record = this.metadata.queueByUid(uid)
     return record?.leader === this.#self ? record : undefined
   }
@@ -290,7 +307,7 @@ export type AppLife =
       /** The reason why cluster formation is waiting. */
       waitsFor: string | undefined
     }
-  | { readonly kind: 'running'; readonly application: Application; readonly control: AppControl }
+  | { readonly kind: 'running'; readonly application: Application; readonly control: RunningApp }
   | { readonly kind: 'stopping' }
 
 /** Describes why a start is waiting. Undefined if it is not waiting for other nodes. */
@@ -324,25 +341,5 @@ function sightOf(queue: LocalQueue, { directory }: Broker): LeaderQueueState {
     isHeldUp,
     isOneServed: record.settings.singleActiveConsumer,
     lost: lostMessages(queue.notes),
-  }
-}
-
-/** Records since when each peer has been unreachable. The wall-clock times are for display only. */
-class UnreachablePeers {
-  readonly #sinceMs = new Map<NodeId, number>()
-
-  /** Listens for as long as `service` runs. */
-  constructor(service: Pick<MetadataAccess, 'onReachable'>, now: () => number) {
-    service.onReachable((node, isReachable) => {
-      if (isReachable) this.#sinceMs.delete(node)
-      else if (!this.#sinceMs.has(node)) this.#sinceMs.set(node, now())
-    })
-  }
-
-  /**
-   * In milliseconds since 1970. Undefined if the peer is reachable, or became unreachable before this object existed.
-   */
-  sinceMs(node: NodeId): number | undefined {
-    return this.#sinceMs.get(node)
   }
 }

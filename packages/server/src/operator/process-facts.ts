@@ -75,7 +75,7 @@ function listeners(config: Config, application: Application | undefined, cluster
     protocol: 'clustering',
     purpose: 'inter-node and CLI tool communication',
   }
-  return [clustering, ...(application?.listeners ?? []).map((listener) => listener.snapshot())]
+  return [clustering, ...(application?.clientListeners.listeners ?? []).map((listener) => listener.snapshot())]
 }
 
 function memory(application: Application | undefined): NodeSnapshot['memory'] {
