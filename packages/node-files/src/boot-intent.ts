@@ -3,8 +3,10 @@
  * writes the file if its process is running, and ctl otherwise. It is replaced atomically, and removed by the start
  * that carries it out.
  */
-import { open, readFile, rename, rm, stat } from 'node:fs/promises'
+
+import { open, rename, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
+import { textOf } from './file-claim.ts'
 
 export interface BootIntent {
   /** Whether to start without the other members, whatever they have committed meanwhile (force_boot). */
@@ -23,13 +25,8 @@ const FORMAT_VERSION = 1
 /** Throws if the file cannot be read or has another format version. */
 export async function readBootIntent(directory: string): Promise<BootIntent> {
   const file = join(directory, FILE)
-  let text: string
-  try {
-    text = await readFile(file, 'utf8')
-  } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return NO_INTENT
-    throw error
-  }
+  const text = await textOf(file)
+  if (text === undefined) return NO_INTENT
   const stored = parse(text)
   if (stored === undefined) throw new Error(`${file} cannot be read; remove it and run the command again`)
   return stored

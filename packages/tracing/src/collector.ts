@@ -2,6 +2,7 @@
 import type { TracingConfig } from '@warren/config'
 import { errorMessage } from '@warren/kernel'
 import { HttpClient, HttpError, type HttpResponse } from '@warren/platform'
+import protobuf from 'protobufjs/minimal.js'
 
 /** `again`: the same spans may be sent again later. */
 export type CollectorAnswer =
@@ -60,8 +61,6 @@ export class Collector {
 }
 
 /** The body of a collector's successful response (`ExportTraceServiceResponse`), which may still reject spans. */
-import protobuf from 'protobufjs/minimal.js'
-
 interface PartialSuccess {
   readonly rejectedSpans: number
   readonly errorMessage: string

@@ -4,7 +4,7 @@
  */
 import { fail, ok, type Result } from '@warren/kernel'
 
-export interface BrokerAddress extends AddressOptions {
+export interface BrokerAddress {
   /** The address without credentials and options, safe to display. */
   readonly shown: string
   /** Undefined for the local cluster. */
@@ -14,6 +14,9 @@ export interface BrokerAddress extends AddressOptions {
   /** Undefined means `guest` on a remote broker, and an internal user with all permissions on the local cluster. */
   readonly user: string | undefined
   readonly password: string
+  readonly mechanism: Mechanism
+  readonly heartbeatSeconds: number
+  readonly timeoutMs: number
   /** Undefined for a plain connection. */
   readonly tls: TlsWishes | undefined
 }
@@ -54,7 +57,7 @@ function parse(text: string, vhostWithout: string): BrokerAddress {
   if (host === '' && port !== undefined) throw new Refusal('port_requires_host')
   if (host === '' && scheme === 'amqps') throw new Refusal('tls_requires_host')
   const [user, password] = credentialsOf(userInfo)
-  const options = readOptions(query, scheme === 'amqps', decoded, (term) => new Refusal(term))
+  const options = readOptions(query, scheme === 'amqps')
   return {
     ...options,
     shown: `${scheme}://${host}${port === undefined ? '' : `:${number}`}${path ?? ''}`,
@@ -123,12 +126,7 @@ export interface TlsWishes {
   readonly serverName: string | null | undefined
 }
 
-interface AddressOptions {
-  readonly mechanism: Mechanism
-  readonly heartbeatSeconds: number
-  readonly timeoutMs: number
-  readonly tls: TlsWishes | undefined
-}
+type AddressOptions = Pick<BrokerAddress, 'mechanism' | 'heartbeatSeconds' | 'timeoutMs' | 'tls'>
 
 const HEARTBEAT_SECONDS = 10
 const TIMEOUT_MS = 30_000
@@ -138,21 +136,16 @@ const FIXED = ['username', 'virtual_host', 'host', 'port', 'node', 'ssl_options'
 const MECHANISMS: Readonly<Record<string, Mechanism>> = { plain: 'PLAIN', amqplain: 'AMQPLAIN', external: 'EXTERNAL' }
 const VERIFICATIONS = ['verify_peer', 'verify_none']
 
-/** `refuse` builds the error to throw from an Erlang term. */
-function readOptions(
-  query: string,
-  hasTls: boolean,
-  decoded: (text: string) => string,
-  refuse: (term: string) => Error,
-): AddressOptions {
+/** Parses the query of an address (RabbitMQ: URI Query Parameters). */
+function readOptions(query: string, hasTls: boolean): AddressOptions {
   const pairs = query.split('&').flatMap((pair) => {
     const [name = '', value] = pair.split(/=(.*)/s)
     return value === undefined ? [] : [[name, value] as const]
   })
   const options = new Map(pairs)
   const given = `[${pairs.map(([name, value]) => `{"${name}","${value}"}`).join(',')}]`
-  const wrong = (name: string, why: string): Error =>
-    refuse(`{invalid_amqp_params_parameter,${name},"${options.get(name)}",${given},${why}}`)
+  const wrong = (name: string, why: string, kind = 'invalid_amqp_params_parameter'): Error =>
+    new Refusal(`{${kind},${name},"${options.get(name)}",${given},${why}}`)
   for (const name of NUMBERS) {
     const value = options.get(name)
     if (value !== undefined && !/^\d+$/.test(value)) throw wrong(name, `{not_an_integer,"${value}"}`)
@@ -163,24 +156,16 @@ function readOptions(
   }
   const asked = options.get('auth_mechanism')?.split(':').at(-1)
   const mechanism = asked === undefined ? 'PLAIN' : MECHANISMS[asked]
-  if (mechanism === undefined) throw refuse(`{unknown_mechanism,"${asked}"}`)
+  if (mechanism === undefined) throw new Refusal(`{unknown_mechanism,"${asked}"}`)
   return {
     mechanism,
     heartbeatSeconds: Number(options.get('heartbeat') ?? HEARTBEAT_SECONDS),
     timeoutMs: Number(options.get('connection_timeout') ?? TIMEOUT_MS) || TIMEOUT_MS,
-    tls: hasTls ? tlsWishes(options, decoded, (name, why) => refuse(tlsTerm(name, options, given, why))) : undefined,
+    tls: hasTls ? tlsWishes(options, (name, why) => wrong(name, why, 'invalid_ssl_parameter')) : undefined,
   }
 }
 
-function tlsTerm(name: string, options: ReadonlyMap<string, string>, given: string, why: string): string {
-  return `{invalid_ssl_parameter,${name},"${options.get(name)}",${given},${why}}`
-}
-
-function tlsWishes(
-  options: ReadonlyMap<string, string>,
-  decoded: (text: string) => string,
-  refuse: (name: string, why: string) => Error,
-): TlsWishes {
+function tlsWishes(options: ReadonlyMap<string, string>, refuse: (name: string, why: string) => Error): TlsWishes {
   const text = (name: string): string | undefined => {
     const value = options.get(name)
     return value === undefined ? undefined : decoded(value)

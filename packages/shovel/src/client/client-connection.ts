@@ -18,7 +18,7 @@ import {
   tableLookup,
 } from '@warren/codec'
 import type { Timer, Timers } from '@warren/kernel'
-import type { BrokerAddress, Mechanism } from '../addresses/broker-address.ts'
+import type { BrokerAddress } from '../addresses/broker-address.ts'
 import type { ByteStream, Dialer } from './byte-stream.ts'
 import { FrameReader } from './frame-reader.ts'
 
@@ -135,12 +135,11 @@ export class ClientConnection {
   /** Logs in and opens the message channel. */
   async open(): Promise<void> {
     const { mechanism, vhost, timeoutMs } = this.address
-    const login = { ...this.address, user: this.address.user ?? (this.address.host === undefined ? '' : 'guest') }
     const greet = (): void => this.#stream.write(Buffer.from(PROTOCOL_HEADER))
     const start = await this.#expect(0, 'connection.start', timeoutMs, greet)
     const name = start.kind === 'connection.start' ? tableLookup(start.serverProperties, 'cluster_name') : undefined
     this.clusterName = name?.type === 'longstr' ? name.value : undefined
-    const startOk = { clientProperties: clientProperties(this.#name), mechanism, response: loginResponse(login) }
+    const startOk = { clientProperties: clientProperties(this.#name), mechanism, response: loginResponse(this.address) }
     const tune = await this.call({ kind: 'connection.start-ok', ...startOk, locale: 'en_US' }, 'connection.tune', 0)
     if (tune.kind !== 'connection.tune') throw new ConnectionLost('unexpected response from the broker')
     const frameMax = tune.frameMax === 0 ? FRAME_BYTES_DEFAULT : Math.min(tune.frameMax, FRAME_BYTES_DEFAULT)
@@ -310,12 +309,12 @@ function clientProperties(name: string): FieldTable {
   ]
 }
 
-function loginResponse(login: {
-  readonly mechanism: Mechanism
-  readonly user: string
-  readonly password: string
-}): Uint8Array {
-  const { mechanism, user, password } = login
+function loginResponse({
+  mechanism,
+  host,
+  user = host === undefined ? '' : 'guest',
+  password,
+}: BrokerAddress): Uint8Array {
   if (mechanism === 'EXTERNAL') return new Uint8Array()
   if (mechanism === 'PLAIN') return Buffer.from(`\0${user}\0${password}`)
   const writer = new ByteWriter()

@@ -16,6 +16,8 @@ export type ReadExchange = () =>
   | { readonly record: ExchangeRecord; readonly bindings: readonly BindingRecord[] }
   | undefined
 
+type Binding = { readonly routingKey: string; readonly arguments: FieldTable }
+
 const PURPOSE: FieldTable = [{ name: 'x-internal-purpose', value: longstr('federation') }]
 const SUFFIXES = ['A', 'B'] as const
 /** How often the link checks that its internal exchange still exists upstream. */
@@ -27,7 +29,7 @@ export class ExchangeRun implements Run {
   readonly #read: ReadExchange
   readonly #link: LinkRun
   /** The bindings made upstream, keyed by routing key and arguments. */
-  readonly #bound = new Map<string, { readonly routingKey: string; readonly arguments: FieldTable }>()
+  readonly #bound = new Map<string, Binding>()
   #inner = ''
   #source: ClientConnection | undefined
   #binding: Promise<void> = Promise.resolve()
@@ -161,16 +163,14 @@ export class ExchangeRun implements Run {
     return this.#binding
   }
 
-  #wantedBindings(
-    source: ClientConnection,
-  ): Map<string, { readonly routingKey: string; readonly arguments: FieldTable }> {
+  #wantedBindings(source: ClientConnection): Map<string, Binding> {
     const { vhost, name, upstream } = this.#subject
     const way = {
       ...this.#clusters(source),
       exchange: `${vhost}:${name} ${this.#inner.slice(-1)}`,
       maxHops: upstream.maxHops,
     }
-    const wanted = new Map<string, { readonly routingKey: string; readonly arguments: FieldTable }>()
+    const wanted = new Map<string, Binding>()
     for (const { routingKey, arguments: given } of this.#read()?.bindings ?? []) {
       const passedOn = boundFrom(given, way)
       if (passedOn === undefined) continue

@@ -93,12 +93,7 @@ function withOrigin(
  */
 export function boundFrom(
   given: FieldTable,
-  {
-    from,
-    to,
-    exchange,
-    maxHops,
-  }: { readonly from: Cluster; readonly to: Cluster; readonly exchange: string; readonly maxHops: number },
+  { from, to, exchange, maxHops }: Omit<ExchangeHop, 'uri'>,
 ): FieldTable | undefined {
   const stations = stationsIn(given, BOUND_FROM)
   const [last] = stations

@@ -52,10 +52,7 @@ export function isAddress(mayEnter: (vhost: string) => string | undefined, vhost
 export const areArguments: Check = (name, value) => {
   if (Array.isArray(value) && value.length === 0) return []
   if (!isObject(value)) return [`${name} not a list ${term(value)}`]
-  return unknownTerms(
-    name,
-    Object.entries(value).filter(([key]) => !key.startsWith('x-')),
-  )
+  return unknownTerms(name, value, (key) => key.startsWith('x-'))
 }
 
 /** Reports later fields first, as RabbitMQ does. */
@@ -68,16 +65,11 @@ export function faultsOf(name: string, rules: Rules, value: Json): readonly stri
     if (field !== undefined) faults.unshift(...check(key, field))
     else if (typeof rule !== 'function') faults.unshift(`Key "${key}" not found in ${name}`)
   }
-  return [
-    ...unknownTerms(
-      name,
-      Object.entries(value).filter(([key]) => !Object.hasOwn(rules, key)),
-    ),
-    ...faults,
-  ]
+  return [...unknownTerms(name, value, (key) => Object.hasOwn(rules, key)), ...faults]
 }
 
-function unknownTerms(name: string, entries: readonly (readonly [key: string, value: Json])[]): readonly string[] {
+function unknownTerms(name: string, fields: JsonObject, isKnown: (key: string) => boolean): readonly string[] {
+  const entries = Object.entries(fields).filter(([key]) => !isKnown(key))
   if (entries.length === 0) return []
   const sorted = [...entries].sort(([one], [other]) => (one < other ? -1 : 1))
   return [`Unrecognised terms [${sorted.map(([key, value]) => `{${term(key)},${term(value)}}`).join(',')}] in ${name}`]
