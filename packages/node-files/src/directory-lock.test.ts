@@ -4,8 +4,7 @@ import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promis
 import { hostname, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import { directoryLockErrorText, lockDirectory } from './directory-lock.ts'
-import { lifeSocketOf } from './lock-holder.ts'
+import { directoryLockErrorText, lifeSocketOf, lockDirectory } from './directory-lock.ts'
 import { openLifeSocket, startOf } from './process-life.ts'
 
 let path = ''

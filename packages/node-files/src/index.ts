@@ -1,7 +1,6 @@
 /** The files through which nodes and ctl on one machine find and exclude each other. */
 export { addBootIntent, type BootIntent, NO_INTENT, readBootIntent, writeBootIntent } from './boot-intent.ts'
-export { type DirectoryLock, directoryLockErrorText, lockDirectory } from './directory-lock.ts'
-export { LOCK_FILE } from './lock-holder.ts'
+export { type DirectoryLock, directoryLockErrorText, LOCK_FILE, lockDirectory } from './directory-lock.ts'
 export {
   findRegisteredNode,
   homeDirectory,

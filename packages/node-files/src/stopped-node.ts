@@ -2,8 +2,8 @@
 import { hostname } from 'node:os'
 import { join } from 'node:path'
 import { errorMessage, fail, ok, type Result } from '@warren/kernel'
+import { LOCK_FILE, lifeOf, parseHolder } from './directory-lock.ts'
 import { textOf } from './file-claim.ts'
-import { LOCK_FILE, lifeOf, parseHolder } from './lock-holder.ts'
 
 /** Written by the server (packages/server/src/membership/identity.ts). */
 const IDENTITY_FILE = 'node.json'
