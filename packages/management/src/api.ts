@@ -1,4 +1,5 @@
 /** Routes a request, authenticates and authorises the caller, and sends the response. Loaded on the first request. */
+
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { siteVersion } from '@warren/console'
 import type { Log, VhostName } from '@warren/kernel'
@@ -14,10 +15,9 @@ import type { Call } from './endpoint/call.ts'
 import type { Endpoint, HttpMethod, Resource } from './endpoint/endpoint.ts'
 import { type CorsOptions, corsHeaders } from './http/cors.ts'
 import { badRequest, HttpError, missing, notFound, unavailable } from './http/http-error.ts'
-import { loggedTarget } from './http/logged-target.ts'
 import { type Reply, send, withSecurityHeaders } from './http/reply.ts'
 import { isObject, readBody } from './http/request-body.ts'
-import { type RequestFact, requestFact } from './http/request-fact.ts'
+import { loggedTarget, type RequestFact, requestFact } from './http/request-log.ts'
 import { ResponseCache } from './http/response-cache.ts'
 import { openApiDocument } from './openapi/document.ts'
 import { apiReferencePage } from './pages/api-reference.ts'

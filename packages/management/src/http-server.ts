@@ -9,8 +9,8 @@ import { Server as TlsServer } from 'node:tls'
 import type { Log } from '@warren/kernel'
 import type { NodeControl } from '@warren/operations'
 import type { ApiOptions } from './api.ts'
-import { accessLine } from './listener/access-line.ts'
-import { ConnectionCap } from './listener/connection-cap.ts'
+import { ConnectionCap } from './http/connection-cap.ts'
+import { accessLine } from './http/request-log.ts'
 import type { MetricsOptions } from './metrics/metrics.ts'
 
 interface RequestHandler {

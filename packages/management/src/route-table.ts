@@ -4,21 +4,15 @@ import { CLIENT_ROUTES } from './routes/client-routes.ts'
 import { DEFINITION_ROUTES } from './routes/definition-routes.ts'
 import { EXCHANGE_ROUTES } from './routes/exchange-routes.ts'
 import { HEALTH_ROUTES } from './routes/health-routes.ts'
-import { CLUSTER_ROUTES } from './routes/insight/cluster-routes.ts'
-import { DEPRECATED_FEATURE_ROUTES } from './routes/insight/deprecated-feature-routes.ts'
 import { FINDING_ROUTES } from './routes/insight/finding-routes.ts'
-import { OWN_PERMISSION_ROUTES } from './routes/insight/own-permission-routes.ts'
 import { PREVIEW_ROUTES } from './routes/insight/preview-routes.ts'
 import { MIGRATION_ROUTES } from './routes/links/migration-routes.ts'
 import { SHOVEL_ROUTES } from './routes/links/shovel-routes.ts'
 import { BROWSE_ROUTES } from './routes/messages/browse-routes.ts'
-import { CLIENT_MESSAGE_ROUTES } from './routes/messages/client-routes.ts'
 import { MESSAGE_ROUTES } from './routes/messages/message-routes.ts'
 import { MOVE_ROUTES } from './routes/messages/move-routes.ts'
-import { WAITING_ROUTES } from './routes/messages/waiting-routes.ts'
 import { NODE_ROUTES } from './routes/node-routes.ts'
 import { QUEUE_ROUTES } from './routes/queue-routes.ts'
-import { REPLICA_ROUTES } from './routes/replica-routes.ts'
 import { PARAMETER_ROUTES } from './routes/rules/parameter-routes.ts'
 import { POLICY_ROUTES } from './routes/rules/policy-routes.ts'
 import { USER_ROUTES } from './routes/user-routes.ts'
@@ -26,20 +20,18 @@ import { VHOST_ROUTES } from './routes/vhost-routes.ts'
 
 /** Each key is a tag of the OpenAPI document and a section of the reference page. */
 export const ROUTES_BY_TAG: Readonly<Record<string, Resources>> = {
-  'Cluster and nodes': { ...NODE_ROUTES, ...CLUSTER_ROUTES, ...DEPRECATED_FEATURE_ROUTES },
+  'Cluster and nodes': NODE_ROUTES,
   'Health checks': HEALTH_ROUTES,
-  Queues: { ...QUEUE_ROUTES, ...REPLICA_ROUTES },
+  Queues: QUEUE_ROUTES,
   'Exchanges and bindings': EXCHANGE_ROUTES,
   Messages: {
     ...MESSAGE_ROUTES,
-    ...CLIENT_MESSAGE_ROUTES,
     ...BROWSE_ROUTES,
     ...MOVE_ROUTES,
-    ...WAITING_ROUTES,
   },
   'Connections, channels and consumers': CLIENT_ROUTES,
   'Virtual hosts': VHOST_ROUTES,
-  'Users and permissions': { ...USER_ROUTES, ...OWN_PERMISSION_ROUTES },
+  'Users and permissions': USER_ROUTES,
   Policies: POLICY_ROUTES,
   'Parameters and limits': PARAMETER_ROUTES,
   Definitions: DEFINITION_ROUTES,

@@ -6,8 +6,7 @@
 import type { Log } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import { type NodeControl, type NodeTotals, type Place, queueNumbers } from '@warren/operations'
-import { lengthsOf, messageCounters, nodeFacts, OVERVIEW, sumOf } from './views/cluster-counters.ts'
-import { churn, nodeJson } from './views/node-json.ts'
+import { churn, lengthsOf, messageCounters, nodeFacts, nodeJson, OVERVIEW, sumOf } from './views/node-json.ts'
 import { hasActivity, queueCounters, queueKey, queueLengths } from './views/queue-json.ts'
 import { DAY_MS, HOUR_MS, INTERVAL_MS, Rates } from './views/rates.ts'
 

@@ -2,8 +2,7 @@
 import { gatherRows, isOwnConsumer, type Place, queueNumbers } from '@warren/operations'
 import { isOwnRow, isWaitQueue } from './carrying/carried-queue.ts'
 import type { RabbitmqConsumer, RabbitmqQueue } from './rabbitmq/rabbitmq-api.ts'
-import type { NamedQueue } from './state/migration-exchanges.ts'
-import { keyOf } from './state/name-key.ts'
+import { keyOf, type NamedQueue } from './state/migration-exchanges.ts'
 
 export type ClientWarning = {
   readonly kind: string

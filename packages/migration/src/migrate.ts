@@ -1,26 +1,29 @@
 /** The steps of a migration that change something: start, back and finish. Each can be repeated. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { fail, ok, type Result } from '@warren/kernel'
-import type { Place } from '@warren/operations'
+import { type ExchangeName, fail, ok, type QueueName, type Result, type VhostName } from '@warren/kernel'
 import {
   checkDefinitions,
   type ImportOptions,
   importDefinitions,
   type JsonObject,
+  type Place,
   SECTIONS,
   sectionOf,
 } from '@warren/operations'
 import { carriedQueues } from './carrying/carried-queue.ts'
-import { cleanUp } from './carrying/clean-up.ts'
-import { tryLogin } from './carrying/login-trial.ts'
-import { clearShovels, setShovels } from './carrying/migration-shovels.ts'
+import { clearShovels, setShovels, tryLogin } from './carrying/migration-shovels.ts'
 import { stateOfFile } from './definitions/definitions-file.ts'
-import { newDefinitions, ownDefinitions } from './definitions/new-definitions.ts'
+import { newDefinitions, ownDefinitions } from './definitions/returned-definitions.ts'
 import { type MigrationPlan, type PlannedMigration, planDefinitions, planMigration } from './migration-plan.ts'
 import { migrationStatus } from './migration-status.ts'
-import type { ApiAddress } from './rabbitmq/api-address.ts'
-import { RabbitmqApi } from './rabbitmq/rabbitmq-api.ts'
-import { migrationDefinitions } from './state/migration-exchanges.ts'
+import { type ApiAddress, RabbitmqApi } from './rabbitmq/rabbitmq-api.ts'
+import {
+  isMigrationObject,
+  keyOf,
+  migrationDefinitions,
+  type NamedQueue,
+  UNROUTED,
+} from './state/migration-exchanges.ts'
 import {
   type MigrationRecord,
   migrationOf,
@@ -192,4 +195,81 @@ function amqpAddresses(
   const credentials = `${encodeURIComponent(user)}:${encodeURIComponent(password)}@`
   if (given.length === 0) return port === undefined ? [] : [`amqp://${credentials}${host}:${port}`]
   return given.map((one) => (one.includes('@') ? one : one.replace(/^(amqps?:\/\/)/, `$1${credentials}`)))
+}
+
+const AT_ONCE = 16
+const ROUNDS_MAX = 3
+/**
+ * The deletion order. The queue must outlive the exchanges whose unroutable messages it saves, and a RabbitMQ 3.10
+ * queue can crash if it is deleted at the same time as an exchange that it is bound to.
+ */
+const KINDS = ['exchanges', 'queues'] as const
+
+type MigrationObject = NamedQueue & { readonly kind: (typeof KINDS)[number] }
+
+/** Removes what the migration created on both brokers. Resolves to a warning for each harmless leftover. */
+async function cleanUp(place: Place, record: MigrationRecord): Promise<Result<readonly string[], string>> {
+  if (!(await clearShovels(place.app))) return fail(`${NO_QUORUM}; run finish again`)
+  return ok([...(await cleanUpWarren(place)), ...(await cleanUpRabbitmq(record))])
+}
+
+async function cleanUpWarren({ app }: Place): Promise<readonly string[]> {
+  const kept: string[] = []
+  for (const { vhost, name } of sectionOf(ownDefinitions(app.metadata), 'exchanges').filter(isMigrationObject)) {
+    // The names come from the metadata.
+    const place = { vhost: String(vhost) as VhostName, name: String(name) as ExchangeName }
+    const outcome = await app.propose({ kind: 'deleteExchange', ...place, ifUnused: false })
+    if (!outcome.ok) kept.push(`exchange "${place.name}" was not deleted from Warren: ${outcome.error.kind}`)
+  }
+  for (const { name: vhost } of app.metadata.vhosts()) {
+    const queue = app.metadata.queue(vhost, UNROUTED as QueueName)
+    const deleted = queue && (await app.deleteQueue(queue, { ifUnused: false, ifEmpty: true }))
+    if (deleted?.ok === false)
+      kept.push(`queue "${UNROUTED}" in vhost "${vhost}" was not deleted from Warren: it may hold messages`)
+  }
+  return kept
+}
+
+/**
+ * Checks the result in the definitions instead of trusting the responses. RabbitMQ 3.10 reports a queue as deleted even
+ * if its process crashed and was restarted, and the response to a successful deletion can be lost.
+ */
+async function cleanUpRabbitmq({ api }: MigrationRecord): Promise<readonly string[]> {
+  const found = RabbitmqApi.at(api)
+  if (!found.ok) return [found.error]
+  const rabbitmq = found.value
+  const refusals = new Map<string, string>()
+  for (let round = 0; ; round += 1) {
+    const definitions = await rabbitmq.definitions()
+    if (!definitions.ok) return [`the migration's exchanges and queues may remain on RabbitMQ: ${definitions.error}`]
+    const left = KINDS.flatMap((kind) =>
+      sectionOf(definitions.value, kind)
+        .filter(isMigrationObject)
+        .map(({ vhost, name }) => ({ kind, vhost: String(vhost), name: String(name) })),
+    )
+    if (left.length === 0 || round === ROUNDS_MAX)
+      return left.map(({ kind, vhost, name }) => {
+        const reason = refusals.get(keyOf(kind, vhost, name)) ?? 'RabbitMQ reported it as deleted, but still lists it'
+        return `${kind.slice(0, -1)} "${name}" in vhost "${vhost}" remains on RabbitMQ: ${reason}`
+      })
+    for (const kind of KINDS)
+      await removeAll(
+        rabbitmq,
+        left.filter((way) => way.kind === kind),
+        refusals,
+      )
+  }
+}
+
+/** Records the last error of each object in `refusals`, by `keyOf` kind, vhost and name. */
+async function removeAll(
+  rabbitmq: RabbitmqApi,
+  ways: readonly MigrationObject[],
+  refusals: Map<string, string>,
+): Promise<void> {
+  const remove = async ({ kind, vhost, name }: MigrationObject): Promise<void> => {
+    const removed = await rabbitmq.remove(kind, { vhost, name })
+    if (!removed.ok) refusals.set(keyOf(kind, vhost, name), removed.error)
+  }
+  for (let at = 0; at < ways.length; at += AT_ONCE) await Promise.all(ways.slice(at, at + AT_ONCE).map(remove))
 }

@@ -1,29 +1,37 @@
 /** What a migration would do, what clients would notice, and what prevents it. Changes nothing on either broker. */
 
-import { fail, ok, type Result, type VhostName } from '@warren/kernel'
-import { type Metadata, SHOVELS } from '@warren/model'
-import type { Place } from '@warren/operations'
-import { compareDefinitions, isJsonObject, type JsonObject, sectionOf } from '@warren/operations'
-import { rabbitmqAccessObstacles, shellWord, warrenAccessObstacles } from './access-obstacles.ts'
+import { mayAccess, type Principal } from '@warren/broker'
+import { fail, grouped, ok, type QueueName, type Result, type VhostName } from '@warren/kernel'
+import { type Access, compilePattern, type Metadata, SHOVELS } from '@warren/model'
+import { compareDefinitions, isJsonObject, type JsonObject, type Place, sectionOf } from '@warren/operations'
 import { lastingQueues } from './carrying/carried-queue.ts'
 import { type ClientWarning, clientWarnings, usesOnRabbitmq, usesOnWarren } from './client-warnings.ts'
 import { type AdaptedDefinitions, adaptDefinitions, type Difference } from './definitions/adapted-definitions.ts'
 import { typeOf } from './definitions/definitions-file.ts'
-import { newDefinitions, ownDefinitions } from './definitions/new-definitions.ts'
-import { lostFeatures, returnedDefinitions } from './definitions/returned-definitions.ts'
-import { parseApiAddress } from './rabbitmq/api-address.ts'
-import type {
-  RabbitmqApi,
-  RabbitmqConsumer,
-  RabbitmqOverview,
-  RabbitmqQueue,
-  SourceState,
+import {
+  lostFeatures,
+  newDefinitions,
+  ownDefinitions,
+  returnedDefinitions,
+} from './definitions/returned-definitions.ts'
+import {
+  parseApiAddress,
+  type RabbitmqApi,
+  type RabbitmqConsumer,
+  type RabbitmqOverview,
+  type RabbitmqQueue,
+  type SourceState,
 } from './rabbitmq/rabbitmq-api.ts'
 import { isRelease4 } from './rabbitmq/release.ts'
-import { UNROUTED, withoutMigrationObjects } from './state/migration-exchanges.ts'
+import {
+  keyOf,
+  migrationExchange,
+  type NamedQueue,
+  UNROUTED,
+  withoutMigrationObjects,
+} from './state/migration-exchanges.ts'
 import { type MigrationRecord, migrationOf } from './state/migration-record.ts'
 import { type MigrationRequest, unmatchedPatterns } from './state/migration-request.ts'
-import { keyOf } from './state/name-key.ts'
 
 type PlannedKind = {
   readonly what: string
@@ -308,4 +316,63 @@ function otherKinds(document: JsonObject): readonly PlannedKind[] {
     const count = sectionOf(document, what).length
     return count === 0 ? [] : [{ what, count, messages: 0, becomes }]
   })
+}
+
+type MayAccess = (access: Access, kind: 'queue' | 'exchange', name: string) => boolean
+
+/** The shovels log in to RabbitMQ as `user`. */
+function rabbitmqAccessObstacles(
+  permissions: readonly JsonObject[],
+  user: string,
+  moved: readonly NamedQueue[],
+): readonly string[] {
+  return [...grouped(moved, ({ vhost }) => vhost)].flatMap(([vhost, queues]) => {
+    const granted = permissions.find((one) => one['user'] === user && one['vhost'] === vhost)
+    const patternOf = (access: Access): ReturnType<typeof compilePattern> =>
+      compilePattern(String(granted?.[access] || '^$'))
+    const patterns = { configure: patternOf('configure'), write: patternOf('write'), read: patternOf('read') }
+    const lacking = lackingAccess(queues, (access, _kind, name) => {
+      const pattern = patterns[access]
+      return pattern.ok && pattern.value.matches(name)
+    })
+    return lacking === undefined ? [] : [obstacle(user, lacking, vhost, 'RabbitMQ', 'rabbitmqctl')]
+  })
+}
+
+/**
+ * On Warren the shovels are not subject to permissions, so the HTTP user who starts them must be allowed to do the same
+ * over AMQP. A vhost that the migration creates holds nothing to protect yet.
+ */
+function warrenAccessObstacles(metadata: Metadata, user: Principal, moved: readonly NamedQueue[]): readonly string[] {
+  return [...grouped(moved, ({ vhost }) => vhost as VhostName)].flatMap(([vhost, queues]) => {
+    if (metadata.vhost(vhost) === undefined) return []
+    const may: MayAccess = (access, kind, name) => mayAccess(metadata, user, { vhost, kind, name }, access)
+    const isNew = (name: string): boolean => metadata.queue(vhost, name as QueueName) === undefined
+    const undeclarable = queues.find(({ name }) => isNew(name) && !may('configure', 'queue', name))
+    const unbindable = queues.find(({ name }) => !may('write', 'queue', name))
+    const lacking =
+      lackingAccess(queues, may) ??
+      (undeclarable && `configure queue "${undeclarable.name}"`) ??
+      (unbindable && `bind queue "${unbindable.name}"`)
+    return lacking === undefined ? [] : [obstacle(user.name, lacking, vhost, 'Warren', 'ctl')]
+  })
+}
+
+/** A shovel reads its queue on one broker and writes to the exchange that leads to it on the other. */
+function lackingAccess(queues: readonly NamedQueue[], may: MayAccess): string | undefined {
+  const unreadable = queues.find(({ name }) => !may('read', 'queue', name))
+  if (unreadable !== undefined) return `read queue "${unreadable.name}"`
+  const unwritable = queues
+    .map(({ name }) => migrationExchange(name) ?? 'amq.default')
+    .find((name) => !may('write', 'exchange', name))
+  return unwritable && `write to exchange "${unwritable}"`
+}
+
+function obstacle(user: string, action: string, vhost: string, broker: string, program: string): string {
+  const command = `${program} set_permissions -p ${shellWord(vhost)} ${shellWord(user)} '.*' '.*' '.*'`
+  return `user "${user}" may not ${action} in vhost "${vhost}" on ${broker}: ${command}`
+}
+
+function shellWord(text: string): string {
+  return /^[\w/.@-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`
 }

@@ -2,15 +2,18 @@
 
 import { fail, grouped, ok, type QueueName, type Result, type VhostName } from '@warren/kernel'
 import { isDelayQueue } from '@warren/model'
-import type { Row } from '@warren/operations'
-import { gatherRows, listShovels, messagesIn, type Place, queueNumbers } from '@warren/operations'
-import { carriedQueues, isWaitQueue, shovelName } from './carrying/carried-queue.ts'
-import { type ConsumerCounts, countConsumers } from './carrying/consumer-counts.ts'
+import { gatherRows, listShovels, messagesIn, type Place, queueNumbers, type Row } from '@warren/operations'
+import {
+  type ConsumerCounts,
+  carriedQueues,
+  countConsumers,
+  isWaitQueue,
+  shovelName,
+} from './carrying/carried-queue.ts'
 import { RabbitmqApi, type RabbitmqQueue } from './rabbitmq/rabbitmq-api.ts'
-import { type NamedQueue, UNROUTED } from './state/migration-exchanges.ts'
+import { keyOf, type NamedQueue, UNROUTED } from './state/migration-exchanges.ts'
 import { type MigrationRecord, migrationOf, NO_MIGRATION, type Side } from './state/migration-record.ts'
 import { exclusionBy } from './state/migration-request.ts'
-import { keyOf } from './state/name-key.ts'
 
 export type MigratedQueue = {
   readonly vhost: string

@@ -10,11 +10,10 @@ import { ok, type Result } from '@warren/kernel'
 import type { Place } from '@warren/operations'
 import { type MigratedQueue, type MigrationStatus, migrationAt, migrationStatus } from './migration-status.ts'
 import type { RabbitmqApi } from './rabbitmq/rabbitmq-api.ts'
+import { keyOf } from './state/migration-exchanges.ts'
 import type { Side } from './state/migration-record.ts'
-import { keyOf } from './state/name-key.ts'
-import { type Arrivals, arrivalsOf } from './verifying/arrivals.ts'
-import { type CarriedSum, carriedSums } from './verifying/carried-sums.ts'
-import { type SoughtSamples, soughtSamples } from './verifying/sought-samples.ts'
+import { type Arrivals, arrivalsOf, type CarriedSum, carriedSums } from './verifying/carried-sums.ts'
+import { type SoughtSamples, soughtSamples } from './verifying/find-bodies.ts'
 
 type VerifiedQueue = Pick<MigratedQueue, 'vhost' | 'name' | 'messages_here' | 'messages_there'> & {
   /** Messages that the receiving broker has confirmed to the shovels. */

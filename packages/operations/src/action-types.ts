@@ -1,4 +1,3 @@
 /** The entry point for the console, which runs in a browser: types only, such as `ActionOutput<typeof endPauses>`. */
 
 export type * from './index.ts'
-export type { MessagesPage } from './messages/scan-messages.ts'

@@ -10,7 +10,7 @@ import { Broker, DEFAULT_BROKER_CONFIG } from '@warren/session'
 import type { MirrorNode, QueueParts } from '@warren/sim'
 import type { Call } from '../../../packages/management/src/endpoint/call.ts'
 import { HttpError } from '../../../packages/management/src/http/http-error.ts'
-import { CLIENT_MESSAGE_ROUTES } from '../../../packages/management/src/routes/messages/client-routes.ts'
+import { MESSAGE_ROUTES } from '../../../packages/management/src/routes/messages/message-routes.ts'
 
 export interface Request {
   readonly method: 'POST' | 'DELETE'
@@ -102,7 +102,7 @@ export class HttpNode {
     const respond = async (): Promise<Response> => {
       this.serving += 1
       try {
-        const answer = await CLIENT_MESSAGE_ROUTES[path]?.[method]?.run(call)
+        const answer = await MESSAGE_ROUTES[path]?.[method]?.run(call)
         return { status: 200, value: answer?.kind === 'json' ? answer.value : undefined }
       } catch (error) {
         return error instanceof HttpError

@@ -19,8 +19,7 @@ import type { JsonObject } from '../http/request-body.ts'
 import type { Call } from './call.ts'
 import { type Endpoint, type EndpointSpec, endpoint, strictEndpoint } from './endpoint.ts'
 import { queueOf } from './lookups.ts'
-import { requireAccess } from './permissions.ts'
-import { importRefusals } from './protected-definitions.ts'
+import { importRefusals, requireAccess } from './permissions.ts'
 
 type RoutedAction<Schema extends z.ZodObject, Output> = Action<Schema, Output> | QueueAction<Schema, Output>
 
@@ -119,4 +118,20 @@ export async function permittedQueue(call: Call, access: Access | undefined): Pr
     )
   }
   return queue
+}
+
+/** Proxies commonly refuse a response whose headers exceed 4 KiB. The log has every warning in full. */
+const HEADER_LENGTH_MAX = 2048
+
+/** The status and body of a successful request stay RabbitMQ's, so its warnings go into a header and the log. */
+export function withWarnings({ log }: Pick<Call, 'log'>, reply: Reply, warnings: readonly string[]): Reply {
+  if (warnings.length === 0) return reply
+  for (const warning of warnings) log.warn('change applied with a warning', { warning })
+  // Names may contain any character, and a header only printable ASCII.
+  const text = warnings
+    .join(' | ')
+    .toWellFormed()
+    .replace(/[^ -~]+/g, encodeURIComponent)
+  const shown = text.length > HEADER_LENGTH_MAX ? `${text.slice(0, HEADER_LENGTH_MAX)}... (see the log)` : text
+  return { ...reply, headers: { ...reply.headers, 'x-warren-warning': shown } }
 }

@@ -1,4 +1,4 @@
-/** Applies the broker's authorization rules to a request that does not go through a session. */
+/** The broker's authorization rules for requests without a session, and the objects that the API must not change. */
 import {
   mayAccess,
   missingPermission,
@@ -6,8 +6,9 @@ import {
   type RequiredPermission,
   type ResourceKind,
 } from '@warren/broker'
-import type { ExchangeName } from '@warren/kernel'
+import type { ExchangeName, UserName } from '@warren/kernel'
 import type { Access } from '@warren/model'
+import type { ActingUser } from '@warren/operations'
 import { hasTag } from '../access/caller.ts'
 import { missing, notAuthorised } from '../http/http-error.ts'
 import type { Call } from './call.ts'
@@ -56,4 +57,21 @@ async function settled<Refusal>({ caller }: Call, check: () => Refusal | undefin
 export function seesUser({ caller }: Pick<Call, 'caller'>): (user: unknown) => boolean {
   const seesAll = hasTag(caller, 'monitoring')
   return (user) => seesAll || user === caller.user.name
+}
+
+export const PROTECTED_USER = 'Protected users cannot be modified via the HTTP API'
+
+/** A user with the tag `protected` can be changed or deleted only with ctl (RabbitMQ 4.2). */
+export function isProtected({ app }: Call, name: UserName): boolean {
+  return app.metadata.user(name)?.tags.includes('protected') === true
+}
+
+export function importRefusals(call: Call): ActingUser['refusalOf'] {
+  return (command) => {
+    if (command.kind === 'setOperatorPolicy' && call.restrictions.refusesOperatorPolicyChanges) {
+      return 'Broker settings disallow editing of operator policies'
+    }
+    const changesUser = command.kind === 'changePassword' || command.kind === 'setUserTags'
+    return changesUser && isProtected(call, command.name) ? PROTECTED_USER : undefined
+  }
 }

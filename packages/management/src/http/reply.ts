@@ -6,7 +6,6 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { createGzip, gunzipSync, gzipSync } from 'node:zlib'
 import { stringifyJson } from '@warren/kernel'
 import type { Json } from '@warren/model'
-import { acceptsGzip } from './accept-encoding.ts'
 
 export type Reply =
   | { readonly kind: 'empty'; readonly status: number; readonly headers?: Headers }
@@ -166,4 +165,14 @@ function* partsOf(reply: Extract<Reply, { kind: 'list' | 'text' }>): Generator<s
     separator = ','
   }
   yield `${separator === ',' ? '' : separator}]${reply.after ?? ''}`
+}
+
+export function acceptsGzip(header: string | undefined): boolean {
+  const weights = new Map<string, number>()
+  for (const entry of (header ?? '').toLowerCase().split(',')) {
+    const [coding = '', ...parameters] = entry.split(';').map((part) => part.trim())
+    const weight = parameters.find((parameter) => parameter.startsWith('q='))
+    weights.set(coding, weight === undefined ? 1 : Number(weight.slice('q='.length)))
+  }
+  return (weights.get('gzip') ?? weights.get('*') ?? 0) > 0
 }

@@ -21,6 +21,8 @@ import {
 import { type Log, present, type Timers } from '@warren/kernel'
 import type { AppControl } from '@warren/operations'
 import type { ClientConnection, ConnectionSink, Session, SessionChannel, SessionError } from '@warren/session'
+import type { Call } from '../endpoint/call.ts'
+import { badRequest, type HttpError, missing, notAuthorised, unavailable } from '../http/http-error.ts'
 
 const HTTP = { name: 'http', metricsLabel: 'http' }
 const SHORT_BYTES_MAX = 255
@@ -48,7 +50,7 @@ interface HttpLogin {
   readonly peerHost: string
 }
 
-export type RequestFields = { readonly arguments?: FieldTable; readonly [name: string]: unknown }
+type RequestFields = { readonly arguments?: FieldTable; readonly [name: string]: unknown }
 
 type ServingBroker = NonNullable<AppControl['servingBroker']>
 
@@ -240,4 +242,44 @@ function checkLengths(fields: object): void {
     if (bytes > SHORT_BYTES_MAX)
       throw new BrokerRefusal(400, `${name} should be less than 255 bytes, actually was ${bytes}\n`)
   }
+}
+
+/** Runs `work` in a session of the request's user. `refuse` turns the broker's error into the response. */
+export async function asUser<Value>(
+  call: Call,
+  work: (session: HttpSession) => Promise<Value>,
+  refuse: (refusal: BrokerRefusal) => HttpError = definitionRefused,
+): Promise<Value> {
+  let session: HttpSession | undefined
+  try {
+    session = await openSession(call)
+    return await work(session)
+  } catch (error) {
+    if (!(error instanceof BrokerRefusal)) throw error
+    throw error.code === ReplyCode.connectionForced ? unavailable(error.message) : refuse(error)
+  } finally {
+    session?.close()
+  }
+}
+
+/** Makes a single request, as `HttpSession.request` does. */
+export async function requestAsUser(
+  call: Call,
+  names: RequestFields,
+  run: (channel: SessionChannel, done: () => void) => void,
+): Promise<void> {
+  await asUser(call, (session) => session.request(names, run))
+}
+
+/** For a session that outlives the request. The caller closes it. */
+export function openSession({ app, caller: { user, peerHost }, vhost }: Call): Promise<HttpSession> {
+  return HttpSession.open(app, { user, vhost, peerHost })
+}
+
+/** For declarations, deletions and bindings, whose responses omit the name of the reply code. */
+export function definitionRefused({ code, message }: BrokerRefusal): HttpError {
+  const reason = message.replace(/^[A-Z_]+ - /, '')
+  if (code === ReplyCode.connectionForced) return unavailable(message)
+  if (code === ReplyCode.accessRefused) return notAuthorised('Access refused.')
+  return code === ReplyCode.notFound ? missing(reason) : badRequest(reason)
 }

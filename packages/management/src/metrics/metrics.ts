@@ -15,16 +15,8 @@ import {
 } from '@warren/operations'
 import { authenticate, requireTag } from '../access/caller.ts'
 import { HttpError } from '../http/http-error.ts'
-import { loggedTarget } from '../http/logged-target.ts'
 import { type Reply, send } from '../http/reply.ts'
-import {
-  clusterLines,
-  deadLetterLines,
-  identityLines,
-  loginLines,
-  queueInfoLines,
-  queueTypeLabel,
-} from './cluster-metrics.ts'
+import { loggedTarget } from '../http/request-log.ts'
 import {
   familyLines,
   histogramLines,
@@ -37,15 +29,21 @@ import {
 import {
   CHURN,
   channelSum,
+  clusterLines,
   connectionSum,
+  deadLetterLines,
   GLOBAL_CLIENTS,
   GLOBAL_DELIVERED,
   GLOBAL_RECEIVED,
+  identityLines,
+  loginLines,
   MESSAGE_SIZES,
   NODE_METRICS,
   type NodeSubject,
   OBJECT_COUNTS,
   QUEUE_AGGREGATES,
+  queueInfoLines,
+  queueTypeLabel,
   RECEIVING,
   RESOURCE_LIMITS,
   RESOURCES,

@@ -8,10 +8,9 @@ import {
   importDocument,
   parseDefinitions,
 } from '@warren/operations'
-import { actionEndpoint } from '../endpoint/action-endpoint.ts'
+import { actionEndpoint, withWarnings } from '../endpoint/action-endpoint.ts'
 import { type Call, parameter } from '../endpoint/call.ts'
 import { endpoint, QUERY_TEXT, type Resource, type Resources } from '../endpoint/endpoint.ts'
-import { withWarnings } from '../endpoint/warnings.ts'
 import { badRequest, HttpError, missing } from '../http/http-error.ts'
 import { NO_CONTENT, type Reply } from '../http/reply.ts'
 import { type JsonObject, parseBodyText } from '../http/request-body.ts'

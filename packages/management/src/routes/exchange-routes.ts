@@ -21,7 +21,7 @@ import { byVhostAndName, exchangeName, exchangeOf, vhostsOf } from '../endpoint/
 import { existing, notFound } from '../http/http-error.ts'
 import { CREATED, json, list, NO_CONTENT, type Reply } from '../http/reply.ts'
 import { type JsonObject, textOf } from '../http/request-body.ts'
-import { requestAsUser } from '../messaging/as-user.ts'
+import { requestAsUser } from '../messaging/http-session.ts'
 import { bindingJson, defaultBindingJson, isKeyOf, propertiesKey, quoted, quotedKey } from '../views/binding-json.ts'
 import { isWanted, mapped, selected, withColumns } from '../views/selection.ts'
 

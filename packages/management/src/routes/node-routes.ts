@@ -1,10 +1,12 @@
 /** Nodes, and the cluster as a whole. */
-import type { Json, Metadata } from '@warren/model'
+import { type Json, type Metadata, type QueueRecord, routingProperties } from '@warren/model'
 import {
   actionErrorText,
+  clusterFacts,
   clusterTotals,
   enableFeatureFlag,
   featureFlagFacts,
+  followRoute,
   gatherRows,
   loginRows,
   type NodeTotals,
@@ -18,9 +20,11 @@ import {
 import { z } from 'zod'
 import { hasTag } from '../access/caller.ts'
 import { accepted, actionEndpoint } from '../endpoint/action-endpoint.ts'
+import { PROPERTIES, readProperties, readTable, shortString } from '../endpoint/body-fields.ts'
 import { type Call, parameter } from '../endpoint/call.ts'
 import {
   endpoint,
+  FREE_OBJECT,
   type Items,
   listEndpoint,
   QUERY_FLAG,
@@ -28,20 +32,25 @@ import {
   type Resources,
   strictEndpoint,
 } from '../endpoint/endpoint.ts'
-import { memberNamed, statisticsOf, vhostsOf } from '../endpoint/lookups.ts'
+import { exchangeOf, memberNamed, statisticsOf, vhostsOf } from '../endpoint/lookups.ts'
 import { seesUser } from '../endpoint/permissions.ts'
-import { existing } from '../http/http-error.ts'
+import { badRequest, existing, notFound } from '../http/http-error.ts'
 import { json, NO_CONTENT, type Reply } from '../http/reply.ts'
 import { type JsonObject, textOf } from '../http/request-body.ts'
-import { lengthsOf, messageCounters, nodeFacts, OVERVIEW, snapshotsByName, sumOf } from '../views/cluster-counters.ts'
 import {
   churn,
   contextsJson,
   EXCHANGE_TYPES,
+  lengthsOf,
   listenerJson,
   memoryCategoriesJson,
   memoryJson,
+  messageCounters,
+  nodeFacts,
   nodeJson,
+  OVERVIEW,
+  snapshotsByName,
+  sumOf,
   versionsJson,
 } from '../views/node-json.ts'
 import { hasActivity, queueCounters, queueLengths } from '../views/queue-json.ts'
@@ -50,6 +59,16 @@ import type { Counters } from '../views/rates.ts'
 const NAME_BODY = z.object({ name: z.string() })
 const NODE_QUERY = { ...RATES_QUERY, memory: QUERY_FLAG.describe('Include the memory breakdown') }
 const ETS_TABLES = { GET: endpoint('monitoring', 'Get ETS table memory (Warren has no ETS tables)', showEtsTables) }
+
+/** Also takes the body of a publish, so that a form can show the route of the message that it is about to send. */
+const ROUTE_BODY = z.strictObject({
+  routing_key: z.string().default(''),
+  headers: FREE_OBJECT.optional(),
+  properties: PROPERTIES.optional(),
+  payload: z.string().optional(),
+  payload_encoding: z.enum(['string', 'base64']).optional(),
+  payload_bytes: z.int().min(0).optional(),
+})
 
 export const NODE_ROUTES: Resources = {
   '/overview': { GET: endpoint('management', 'Get an overview of the cluster', overview, { query: RATES_QUERY }) },
@@ -104,6 +123,20 @@ export const NODE_ROUTES: Resources = {
       json({ name: caller.user.name, tags: caller.user.tags }),
     ),
   },
+  '/cluster': {
+    GET: strictEndpoint('monitoring', 'Get the state of the cluster as each node sees it', async (call) =>
+      json(await clusterFacts(call)),
+    ),
+  },
+  '/exchanges/:vhost/:name/route': {
+    POST: strictEndpoint('management', 'Show how a message would be routed, without publishing it', route, {
+      body: ROUTE_BODY,
+    }),
+  },
+  '/deprecated-features': {
+    GET: listEndpoint('management', 'List the features that RabbitMQ has deprecated', () => FEATURES.map(featureJson)),
+  },
+  '/deprecated-features/used': { GET: listEndpoint('management', 'List the deprecated features in use', listUsed) },
 }
 
 /** Covers one vhost if the path names one. Churn and listeners are always those of the cluster. */
@@ -263,4 +296,82 @@ function consoleColour(metadata: Metadata): JsonObject {
   for (const { component, name, value } of metadata.parameters())
     if (component === '' && name === 'console_colour') return { colour: JSON.parse(value) as Json }
   return {}
+}
+
+async function route(call: Call, body: z.infer<typeof ROUTE_BODY>): Promise<Reply> {
+  const { name: exchange } = exchangeOf(call)
+  const properties = readProperties(body.properties)
+  if (body.headers !== undefined && properties.headers !== undefined)
+    throw badRequest('"headers" cannot be combined with "properties.headers"')
+  if (body.payload !== undefined && body.payload_bytes !== undefined)
+    throw badRequest('"payload" cannot be combined with "payload_bytes"')
+  const encoding = body.payload_encoding === 'base64' ? 'base64' : 'utf8'
+  const followed = await followRoute(call, call.vhost, {
+    exchange,
+    routingKey: shortString(body.routing_key, 'routing_key'),
+    headers: body.headers === undefined ? (properties.headers ?? []) : readTable(body.headers, 'headers'),
+    properties: routingProperties(properties),
+    bodyBytes: body.payload_bytes ?? Buffer.byteLength(body.payload ?? '', encoding),
+    ttlMs: properties.expiration === undefined ? undefined : Number(properties.expiration),
+  })
+  if (followed === undefined) throw notFound()
+  return json(followed)
+}
+
+interface DeprecatedFeature {
+  readonly name: string
+  readonly description: string
+  readonly isUsed: (call: Call) => boolean | Promise<boolean>
+}
+
+/** Warren keeps these features. The lists show what a move to RabbitMQ 4 would affect. */
+const FEATURES: readonly DeprecatedFeature[] = [
+  {
+    name: 'classic_queue_mirroring',
+    description: 'Classic queues that a policy mirrors',
+    isUsed: anyQueue(({ settings }) => settings.type === 'classic' && settings.mirroring !== undefined),
+  },
+  {
+    name: 'global_qos',
+    description: 'A prefetch limit that the consumers of a channel share',
+    isUsed: async (call) => {
+      const { rows } = await gatherRows(call, { what: 'channels', columns: ['global_prefetch_count'] })
+      return rows.some((row) => Number(row['global_prefetch_count']) > 0)
+    },
+  },
+  {
+    name: 'queue_master_locator',
+    description: 'The queue argument x-queue-master-locator',
+    isUsed: anyQueue((queue) => queue.arguments.some(({ name }) => name === 'x-queue-master-locator')),
+  },
+  {
+    name: 'ram_node_type',
+    description: 'Nodes that keep metadata in memory only',
+    isUsed: ({ app }) => [...app.metadata.members()].some(({ role }) => role === 'ram'),
+  },
+  {
+    name: 'transient_nonexcl_queues',
+    description: 'Queues that are neither durable nor exclusive',
+    isUsed: anyQueue(({ durable, exclusiveOwner }) => !durable && exclusiveOwner === undefined),
+  },
+]
+
+function anyQueue(matches: (queue: QueueRecord) => boolean): (call: Call) => boolean {
+  return ({ app }) => [...app.metadata.queues()].some(matches)
+}
+
+async function listUsed(call: Call): Promise<Items> {
+  const used = await Promise.all(FEATURES.map(({ isUsed }) => isUsed(call)))
+  return FEATURES.filter((_, at) => used[at]).map(featureJson)
+}
+
+function featureJson({ name, description }: DeprecatedFeature): JsonObject {
+  return {
+    name,
+    desc: description,
+    deprecation_phase: 'permitted_by_default',
+    state: 'permitted',
+    doc_url: '',
+    provided_by: 'warren',
+  }
 }

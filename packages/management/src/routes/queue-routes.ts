@@ -1,20 +1,28 @@
-/** Listing, declaring, changing, deleting and purging queues, and synchronising their mirrors. */
+/** Listing, declaring, changing, deleting and purging queues, and managing their mirrors and replicas. */
 import { permissionsToChangeQueue, permissionsToDeclareQueue } from '@warren/broker'
 import type { FieldTable } from '@warren/codec'
 import type { QueueName } from '@warren/kernel'
 import { declarer, type Json, type QueueRecord, withDefaultType } from '@warren/model'
 import {
+  type ActionError,
   type ActionInput,
+  type ActionOutput,
+  actionErrorText,
+  addReplica,
   changeQueue,
   findingsByQueue,
   gatherRows,
+  growQueues,
   isSpread,
   joinQueue,
+  listReplicas,
   membersOf,
   previewQueueChange,
   type QueueView,
   queueOwner,
+  removeReplica,
   runOnQueue,
+  shrinkQueues,
   spreadQueue,
   syncMirrors,
 } from '@warren/operations'
@@ -31,14 +39,15 @@ import {
   QUERY_FLAG,
   RATES_QUERY,
   type Resources,
+  required,
   strictEndpoint,
 } from '../endpoint/endpoint.ts'
 import { consumerTimeouts, memberNamed, queueOf, queuesOf, queueViews, statisticsOf } from '../endpoint/lookups.ts'
 import { requirePermissions } from '../endpoint/permissions.ts'
-import { badRequest } from '../http/http-error.ts'
+import { badRequest, HttpError, notFound } from '../http/http-error.ts'
 import { CREATED, json, list, NO_CONTENT, type Reply } from '../http/reply.ts'
 import { type JsonObject, textOf } from '../http/request-body.ts'
-import { requestAsUser } from '../messaging/as-user.ts'
+import { requestAsUser } from '../messaging/http-session.ts'
 import { bindingJson, defaultBindingJson } from '../views/binding-json.ts'
 import { queueConsumerJson } from '../views/live-json.ts'
 import { queueJson, queueLengths, queueWithoutStatistics } from '../views/queue-json.ts'
@@ -72,6 +81,13 @@ const QUEUE_BODY = z.object({
 })
 const ACTION_BODY = z.object({ action: z.enum(['sync', 'cancel_sync']) })
 const CHANGE_BODY = changeQueue.input.extend({ dry_run: z.boolean().default(false) }).strict()
+
+const REPLICA_BODY = z.object({ node: required(z.string()) })
+const GROW_BODY = z.object({
+  strategy: z.enum(['all', 'even']).default('all').describe('even: only queues with an even number of replicas'),
+  vhost_pattern: z.string().default('.*'),
+  queue_pattern: z.string().default('.*'),
+})
 
 export const QUEUE_ROUTES: Resources = {
   '/queues': LIST,
@@ -108,6 +124,19 @@ export const QUEUE_ROUTES: Resources = {
     POST: strictActionEndpoint(spreadQueue, { reply: json }),
   },
   '/queues/:vhost/:name/join': { POST: strictActionEndpoint(joinQueue, { reply: json }) },
+  '/queues/quorum/:vhost/:name/status': { GET: actionEndpoint(listReplicas, () => ({}), { reply: statusJson }) },
+  '/queues/quorum/:vhost/:name/replicas/add': {
+    POST: actionEndpoint(addReplica, nodeOf, { body: REPLICA_BODY, status: [204], refused: replicaRefused }),
+  },
+  '/queues/quorum/:vhost/:name/replicas/delete': {
+    DELETE: actionEndpoint(removeReplica, nodeOf, { body: REPLICA_BODY, refused: replicaRefused }),
+  },
+  '/queues/quorum/replicas/on/:node/grow': {
+    POST: actionEndpoint(growQueues, growInput, { body: GROW_BODY, status: [204], refused: nodeRefused }),
+  },
+  '/queues/quorum/replicas/on/:node/shrink': {
+    DELETE: actionEndpoint(shrinkQueues, (call) => ({ node: parameter(call, 'node') }), { refused: nodeRefused }),
+  },
 }
 
 async function listQueues(call: Call): Promise<Reply> {
@@ -290,4 +319,44 @@ async function change(call: Call, { dry_run, ...input }: z.infer<typeof CHANGE_B
     ? runOnQueue(call, previewQueueChange, queue, input)
     : runOnQueue(call, changeQueue, queue, input)
   return json(accepted<Json>(await outcome))
+}
+
+function statusJson({ replicas }: ActionOutput<typeof listReplicas>): Reply {
+  return json(
+    replicas.map(({ node, state, logIndex, commitIndex, epoch }) => ({
+      'Node Name': node,
+      'Raft State': state,
+      'Log Index': logIndex ?? null,
+      'Commit Index': commitIndex ?? null,
+      Term: epoch,
+    })),
+  )
+}
+
+function nodeOf(_: Call, { node }: JsonObject): ActionInput<typeof addReplica> {
+  return { node: textOf(node, 'node') }
+}
+
+/** RabbitMQ responds with 503 to every failure except a classic queue. */
+function replicaRefused(error: ActionError): HttpError | undefined {
+  if (error.kind === 'rejected' || error.kind === 'unavailable') return undefined
+  const reason = error.kind === 'lastReplica' ? 'last_node' : actionErrorText(error)
+  return new HttpError(503, { error: 'service_unavailable', reason })
+}
+
+function growInput(
+  call: Call,
+  { strategy = 'all', vhost_pattern, queue_pattern }: JsonObject,
+): ActionInput<typeof growQueues> {
+  return {
+    node: parameter(call, 'node'),
+    strategy: textOf(strategy, 'strategy'),
+    vhostPattern: typeof vhost_pattern === 'string' ? vhost_pattern : undefined,
+    queuePattern: typeof queue_pattern === 'string' ? queue_pattern : undefined,
+  }
+}
+
+function nodeRefused(error: ActionError): HttpError | undefined {
+  if (error.kind === 'invalidRegex') return badRequest(`invalid pattern: ${error.reason}`)
+  return error.kind === 'missing' ? notFound() : undefined
 }

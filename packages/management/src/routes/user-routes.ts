@@ -1,6 +1,8 @@
-/** Users and their permissions. */
+/** Users and their permissions. The console reads the caller's own from `rights`, to hide forbidden actions. */
+
+import { mayAccess, mayEnter, type ResourceKind } from '@warren/broker'
 import type { UserName, VhostName } from '@warren/kernel'
-import type { Json, Metadata, PermissionRecord, TopicPermissionRecord, UserRecord } from '@warren/model'
+import type { Access, Json, Metadata, PermissionRecord, TopicPermissionRecord, UserRecord } from '@warren/model'
 import {
   type ActionError,
   type ActionInput,
@@ -17,12 +19,21 @@ import {
   updateUser,
 } from '@warren/operations'
 import { z } from 'zod'
+import { hasTag } from '../access/caller.ts'
 import { actionEndpoint, perform } from '../endpoint/action-endpoint.ts'
 import { tagList } from '../endpoint/body-fields.ts'
 import { type Call, parameter } from '../endpoint/call.ts'
-import { endpoint, type Items, listEndpoint, type Resources, required, TAG_LIST } from '../endpoint/endpoint.ts'
-import { userOf } from '../endpoint/lookups.ts'
-import { isProtected, PROTECTED_USER } from '../endpoint/protected-definitions.ts'
+import {
+  endpoint,
+  type Items,
+  listEndpoint,
+  type Resources,
+  required,
+  strictEndpoint,
+  TAG_LIST,
+} from '../endpoint/endpoint.ts'
+import { exchangeName, userOf, vhostsOf } from '../endpoint/lookups.ts'
+import { isProtected, PROTECTED_USER } from '../endpoint/permissions.ts'
 import { badRequest, existing, type HttpError, notFound } from '../http/http-error.ts'
 import { CREATED, json, NO_CONTENT, type Reply } from '../http/reply.ts'
 import { type JsonObject, textOf } from '../http/request-body.ts'
@@ -93,6 +104,20 @@ export const USER_ROUTES: Resources = {
     }),
   },
   '/vhosts/:vhost/topic-permissions': TOPIC_PERMISSIONS,
+  '/rights': { GET: strictEndpoint('management', 'List your permissions in each virtual host', vhostPermissions) },
+  '/queues/:vhost/:name/rights': {
+    GET: strictEndpoint('management', 'Get your permissions on a queue', async (call) => {
+      const own = await permissionsOn(call, 'queue', parameter(call, 'name'))
+      // Publishing to a queue by name uses the default exchange.
+      return json({ ...own, publish: (await permissionsOn(call, 'exchange', '')).write })
+    }),
+  },
+  '/exchanges/:vhost/:name/rights': {
+    GET: strictEndpoint('management', 'Get your permissions on an exchange', async (call) => {
+      const own = await permissionsOn(call, 'exchange', exchangeName(parameter(call, 'name')))
+      return json({ ...own, publish: own.write })
+    }),
+  },
 }
 
 function byName(users: UserRecord[]): readonly UserRecord[] {
@@ -250,4 +275,43 @@ function topicSubject(call: Call): ActionInput<typeof clearTopicPermissions> {
   if (topicPermissionsOf(call).length === 0) throw notFound()
   const { exchange } = call.parameters
   return { user: parameter(call, 'user'), vhost: call.vhost, ...(exchange === undefined ? {} : { exchange }) }
+}
+
+/**
+ * Covers the same vhosts as `/vhosts`: all of them with the monitoring tag. `look` is whether the caller has access.
+ */
+function vhostPermissions(call: Call): Reply {
+  const open = new Set(vhostsOf(call))
+  const known = hasTag(call.caller, 'monitoring')
+    ? Array.from(call.app.metadata.vhosts(), ({ name }) => name)
+    : [...open]
+  return json(known.map((vhost) => ({ vhost, look: open.has(vhost), ...permissionsIn(call, vhost) })))
+}
+
+/** The two patterns that allow nothing (RabbitMQ: Access Control). */
+const NO_NAME = new Set(['', '^$'])
+
+/** False if no name is allowed. An authentication backend decides per name, so it may allow any. */
+function permissionsIn({ app, caller: { user } }: Call, vhost: VhostName): Readonly<Record<Access, boolean>> {
+  const may = (access: Access): boolean =>
+    user.rights === undefined
+      ? !NO_NAME.has(app.metadata.permission(user.name, vhost)?.[access] ?? '')
+      : mayEnter(app.metadata, user, vhost)
+  return { configure: may('configure'), write: may('write'), read: may('read') }
+}
+
+/** Checks the name only: the object need not exist. */
+async function permissionsOn(
+  { app, caller: { user }, vhost }: Call,
+  kind: ResourceKind,
+  name: string,
+): Promise<Readonly<Record<Access, boolean>>> {
+  const may = (access: Access): boolean => mayAccess(app.metadata, user, { vhost, kind, name }, access)
+  const all = () => ({ configure: may('configure'), write: may('write'), read: may('read') })
+  const known = all()
+  const { rights } = user
+  if (rights === undefined) return known
+  // The first check made the authentication backend look up the permissions that were not cached.
+  await new Promise<void>((settled) => rights.settle(settled))
+  return all()
 }

@@ -23,7 +23,7 @@ import { memberNamed, statisticsOf, vhostsOf } from '../endpoint/lookups.ts'
 import { badRequest, existing } from '../http/http-error.ts'
 import { CREATED, json, NO_CONTENT, type Reply } from '../http/reply.ts'
 import { type JsonObject, textOf } from '../http/request-body.ts'
-import { addTo } from '../views/cluster-counters.ts'
+import { addTo } from '../views/node-json.ts'
 import { hasActivity, queueCounters, queueLengths } from '../views/queue-json.ts'
 import { isWanted } from '../views/selection.ts'
 

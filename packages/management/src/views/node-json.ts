@@ -1,9 +1,18 @@
-/** The JSON of a node. */
+/** The JSON of a node, and the counters of all nodes for the overview, the node list and their history. */
 import { AUTH_MECHANISMS } from '@warren/broker'
 import type { Json, MemberRecord } from '@warren/model'
-import type { ListenerSnapshot, NodeSnapshot, NodeTotals } from '@warren/operations'
+import {
+  clusterTotals,
+  type DiskSnapshot,
+  type DiskWork,
+  type ListenerSnapshot,
+  messagesIn,
+  type NodeSnapshot,
+  type NodeTotals,
+  type Place,
+  snapshotsOf,
+} from '@warren/operations'
 import type { JsonObject } from '../http/request-body.ts'
-import { diskJson } from './disk-json.ts'
 import type { Counters, GrowthOf } from './rates.ts'
 
 const PLAIN_TYPES = ['direct', 'fanout', 'headers', 'topic'].map((name) => ({
@@ -57,7 +66,7 @@ export function churn(totals: NodeTotals): Counters {
   }
 }
 
-export interface NodeFacts {
+interface NodeFacts {
   readonly member: MemberRecord
   /** Undefined if the node is down or does not respond. */
   readonly snapshot: NodeSnapshot | undefined
@@ -152,4 +161,88 @@ export function memoryJson({ memory }: NodeSnapshot): JsonObject {
     strategy: 'rss',
     total: { allocated: totalBytes, erlang: totalBytes, rss: totalBytes },
   }
+}
+
+/** Disk activity under RabbitMQ's names. `key` identifies the process, because the counters restart with it. */
+export function diskJson({ reads, writes, syncs }: DiskSnapshot, key: string, growthOf: GrowthOf): JsonObject {
+  const ofSort = (sort: 'read' | 'write' | 'sync', { count, bytes, tookMs }: DiskWork): Record<string, Json> => {
+    const name = `io_${sort}`
+    const counters = { [`${name}_count`]: count, ...(sort === 'sync' ? {} : { [`${name}_bytes`]: bytes }) }
+    // Rates have two decimals, which is too coarse for the milliseconds of a mostly idle disk.
+    const growth = growthOf(`${name} ${key}`, { ...counters, microseconds: tookMs * 1000 })
+    const { [`${name}_count`]: lately, microseconds = 0 } = growth.rates
+    return {
+      ...growth.details(counters, 'node_stats'),
+      [`${name}_avg_time`]: meanMs(tookMs, count),
+      // Despite its name, this is the mean between the last two samples (RabbitMQ).
+      [`${name}_avg_time_details`]: {
+        rate: lately === undefined ? growth.unknown : meanMs(microseconds / 1000, lately),
+      },
+    }
+  }
+  return { ...ofSort('read', reads), ...ofSort('write', writes), ...ofSort('sync', syncs) }
+}
+
+function meanMs(tookMs: number, count: number): number {
+  return count === 0 ? 0 : Math.round((tookMs / count) * 1000) / 1000
+}
+
+/** The key of the cluster's totals in `Rates`. */
+export const OVERVIEW = 'overview'
+
+type Sum = (pick: (one: NodeTotals) => number) => number
+
+export function lengthsOf(sum: Sum): Counters {
+  const ready = sum((one) => one.messagesReady)
+  const unacknowledged = sum((one) => one.messagesUnacknowledged)
+  return { messages: sum(messagesIn), messages_ready: ready, messages_unacknowledged: unacknowledged }
+}
+
+export function messageCounters(sum: Sum): Counters {
+  const noAck = sum((one) => one.deliveredNoAck - one.gotNoAck)
+  const delivered = sum((one) => one.delivered)
+  const [get, getNoAck] = [sum((one) => one.got), sum((one) => one.gotNoAck)]
+  return {
+    ack: sum((one) => one.acknowledged),
+    confirm: sum((one) => one.confirmed),
+    deliver: delivered - noAck - get - getNoAck,
+    deliver_get: delivered,
+    deliver_no_ack: noAck,
+    disk_reads: sum((one) => one.diskReads ?? 0),
+    disk_writes: sum((one) => one.diskWrites),
+    drop_unroutable: sum((one) => one.dropped),
+    get,
+    get_empty: sum((one) => one.getsEmpty),
+    get_no_ack: getNoAck,
+    publish: sum((one) => one.published),
+    redeliver: sum((one) => one.redelivered),
+    return_unroutable: sum((one) => one.returned),
+  }
+}
+
+export function addTo(sums: Record<string, number>, counters: Counters): void {
+  for (const name in counters) sums[name] = (sums[name] ?? 0) + (counters[name] ?? 0)
+}
+
+export function sumOf(all: readonly Counters[]): Counters {
+  const sums: Record<string, number> = {}
+  for (const counters of all) addTo(sums, counters)
+  return sums
+}
+
+/** The snapshots of the nodes that are running and respond. */
+export async function snapshotsByName(place: Place): Promise<ReadonlyMap<string, NodeSnapshot>> {
+  return new Map((await snapshotsOf(place)).map((snapshot) => [snapshot.name, snapshot]))
+}
+
+export async function nodeFacts(place: Place): Promise<readonly NodeFacts[]> {
+  const { app } = place
+  const [snapshots, totals] = await Promise.all([snapshotsByName(place), clusterTotals(place)])
+  const partitions = new Map(app.partitions().map(({ node, cannotReach }) => [node, cannotReach]))
+  return [...app.metadata.members()].map((member) => ({
+    member,
+    snapshot: snapshots.get(member.name),
+    totals: totals.get(member.name),
+    partitions: partitions.get(member.name) ?? [],
+  }))
 }

@@ -6,7 +6,7 @@
 import { ok, type Result } from '@warren/kernel'
 import { type Place, queueNumbers } from '@warren/operations'
 import type { RabbitmqApi } from '../rabbitmq/rabbitmq-api.ts'
-import { keyOf } from '../state/name-key.ts'
+import { keyOf } from '../state/migration-exchanges.ts'
 
 export interface Backlog {
   readonly key: string

@@ -4,17 +4,20 @@
  * broker are still served first.
  */
 import { tableToPlain } from '@warren/codec'
-import type { VhostName } from '@warren/kernel'
+import { ok, type Result, type VhostName } from '@warren/kernel'
 import { isInternalQueue, type Json, type Metadata, type QueueRecord } from '@warren/model'
 import {
+  gatherRows,
   isOwnConsumer,
   type JsonObject,
   MIGRATION_CONSUMER_PRIORITY,
   MIGRATION_SHOVEL_PREFIX,
   migrationShovel,
+  type Place,
 } from '@warren/operations'
 import { ON_DEMAND } from '@warren/shovel'
-import { migrationExchange, UNROUTED } from '../state/migration-exchanges.ts'
+import type { RabbitmqApi } from '../rabbitmq/rabbitmq-api.ts'
+import { keyOf, migrationExchange, UNROUTED } from '../state/migration-exchanges.ts'
 import type { MigrationRecord, Side } from '../state/migration-record.ts'
 
 export interface CarriedQueue {
@@ -115,4 +118,42 @@ function innerAddress(vhost: string): string {
 export function addressWithin(address: string, vhost: string): string {
   const [, place = '', query = ''] = /^([^?]*)(\?.*)?$/s.exec(address) ?? []
   return `${place.replace(/^(amqps?:\/\/[^/]*).*$/s, '$1')}/${encodeURIComponent(vhost)}${query}`
+}
+
+/** A queue's consumers on each broker, excluding the migration's shovels. */
+export type ConsumerCounts = (vhost: string, queue: string) => { readonly here: number; readonly there: number }
+
+/** The consumer counts of one broker, by `keyOf` vhost and queue. */
+export type SideConsumers = ReadonlyMap<string, number>
+
+export async function countConsumers(place: Place, rabbitmq: RabbitmqApi): Promise<Result<ConsumerCounts, string>> {
+  const there = await consumersOnRabbitmq(rabbitmq)
+  return there.ok ? ok(bothSides({ here: await consumersOnWarren(place), there: there.value })) : there
+}
+
+export function bothSides(sides: { readonly here: SideConsumers; readonly there: SideConsumers }): ConsumerCounts {
+  return (vhost, queue) => {
+    const key = keyOf(vhost, queue)
+    return { here: sides.here.get(key) ?? 0, there: sides.there.get(key) ?? 0 }
+  }
+}
+
+export async function consumersOnWarren(place: Place): Promise<SideConsumers> {
+  const columns = ['vhost', 'queue_name', 'arguments']
+  const { rows } = await gatherRows(place, { what: 'consumers', columns })
+  const clients = rows.filter((row) => !isOwnRow(row['arguments']))
+  return counted(clients.map((row) => keyOf(row['vhost'], row['queue_name'])))
+}
+
+export async function consumersOnRabbitmq(rabbitmq: RabbitmqApi): Promise<Result<SideConsumers, string>> {
+  const all = await rabbitmq.consumers()
+  if (!all.ok) return all
+  const clients = all.value.filter((consumer) => !isOwnConsumer(consumer.arguments['x-priority']))
+  return ok(counted(clients.map(({ vhost, queue }) => keyOf(vhost, queue))))
+}
+
+function counted(keys: readonly string[]): SideConsumers {
+  const counts = new Map<string, number>()
+  for (const key of keys) counts.set(key, (counts.get(key) ?? 0) + 1)
+  return counts
 }

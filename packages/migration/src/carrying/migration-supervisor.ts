@@ -11,7 +11,7 @@ import type { NodeControl, Place } from '@warren/operations'
 import { RabbitmqApi } from '../rabbitmq/rabbitmq-api.ts'
 import { type MigrationRecord, migrationOf } from '../state/migration-record.ts'
 import { BacklogTurns } from './backlog-turns.ts'
-import { bothSides, consumersOnRabbitmq, consumersOnWarren, type SideConsumers } from './consumer-counts.ts'
+import { bothSides, consumersOnRabbitmq, consumersOnWarren, type SideConsumers } from './carried-queue.ts'
 import { clearShovels, turnShovels } from './migration-shovels.ts'
 
 const WARREN_POLL_MS = 250

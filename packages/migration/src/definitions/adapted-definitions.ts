@@ -23,8 +23,7 @@ import {
 } from '@warren/operations'
 import type { SourceState } from '../rabbitmq/rabbitmq-api.ts'
 import { isRefusedArgument } from '../rabbitmq/release.ts'
-import { withoutMigrationObjects } from '../state/migration-exchanges.ts'
-import { keyOf } from '../state/name-key.ts'
+import { keyOf, withoutMigrationObjects } from '../state/migration-exchanges.ts'
 import { argumentsOf, typeOf } from './definitions-file.ts'
 
 export type Difference = {

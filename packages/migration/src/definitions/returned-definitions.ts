@@ -1,9 +1,16 @@
 /** Warren's definitions in the form that a given RabbitMQ accepts, with a report of everything that it cannot do. */
-import type { Json, QueueRecord } from '@warren/model'
-import { definitionOf, type JsonObject, sectionOf } from '@warren/operations'
+import type { Json, Metadata, QueueRecord } from '@warren/model'
+import {
+  definitionName,
+  definitionOf,
+  definitionSections,
+  type JsonObject,
+  SECTIONS,
+  sectionOf,
+} from '@warren/operations'
 import type { RabbitmqOverview } from '../rabbitmq/rabbitmq-api.ts'
 import { isRefusedArgument, isRelease4, isStrictRelease } from '../rabbitmq/release.ts'
-import { keyOf } from '../state/name-key.ts'
+import { keyOf } from '../state/migration-exchanges.ts'
 import { type AdaptedDefinitions, bindingName, type Difference } from './adapted-definitions.ts'
 import { argumentsOf, typeOf } from './definitions-file.ts'
 
@@ -81,4 +88,18 @@ export function lostFeatures(
     [(former?.declarations.length ?? 0) > 0, 'declaring the queue with its former arguments'],
   ]
   return features.filter(([isLost]) => isLost).map(([, name]) => name)
+}
+
+/** The definitions of `document` that `present` lacks. */
+export function newDefinitions(document: JsonObject, present: JsonObject): JsonObject {
+  return Object.fromEntries(
+    SECTIONS.map((section) => {
+      const known = new Set(sectionOf(present, section).map((item) => definitionName(section, item)))
+      return [section, sectionOf(document, section).filter((item) => !known.has(definitionName(section, item)))]
+    }),
+  )
+}
+
+export function ownDefinitions(metadata: Metadata): JsonObject {
+  return Object.fromEntries(definitionSections(metadata).map(({ name, items }) => [name, [...items]]))
 }

@@ -4,9 +4,7 @@ import { errorMessage, fail, ok, parseTrustedJson, type Result, stringifyJson } 
 import type { Json } from '@warren/model'
 import { isJsonObject, type JsonObject } from '@warren/operations'
 import { HttpClient, HttpError, NETWORK_ERRORS } from '@warren/platform'
-import type { NamedQueue } from '../state/migration-exchanges.ts'
-import { keyOf } from '../state/name-key.ts'
-import { type ApiAddress, parseApiAddress } from './api-address.ts'
+import { keyOf, type NamedQueue } from '../state/migration-exchanges.ts'
 
 export interface RabbitmqQueue {
   readonly vhost: string
@@ -276,4 +274,43 @@ function numberIn(value: JsonObject, ...path: readonly string[]): number {
   let found: Json | undefined = value
   for (const key of path) found = isJsonObject(found) ? found[key] : undefined
   return typeof found === 'number' ? found : 0
+}
+
+export interface ApiAddress {
+  /** The address without credentials, safe to display. */
+  readonly shown: string
+  readonly host: string
+  readonly user: string
+  readonly password: string
+}
+
+const API_PORT = 15_672
+const HOW = "invalid address: use that of RabbitMQ's HTTP API, http://USER:PASSWORD@HOST:15672"
+
+/** The user defaults to `guest` and the HTTP port to 15672. Errors never repeat the text, which may have a password. */
+export function parseApiAddress(text: string): Result<ApiAddress, string> {
+  const url = URL.canParse(text) ? new URL(text) : undefined
+  if (url === undefined || !/^https?:$/.test(url.protocol) || url.hostname === '') return fail(HOW)
+  // An unescaped /, ? or # in a password ends the host part early, and the password would be shown as the address.
+  if (`${url.pathname}${url.search}${url.hash}`.includes('@')) return fail(`${HOW}, with the password percent-encoded`)
+  const [user, password] = [decoded(url.username), decoded(url.password)]
+  if (user === undefined || password === undefined)
+    return fail(`${HOW}, and write a % in the user name or password as %25`)
+  const hasPort = /^https?:\/\/(?:[^/]*@)?(?:\[[^\]]*\]|[^/:]*):\d/i.test(text)
+  if (url.protocol === 'http:' && !hasPort) url.port = String(API_PORT)
+  const isNamed = user !== ''
+  return ok({
+    shown: `${url.origin}${url.pathname.replace(/\/(?:api\/?)?$/, '')}`,
+    host: url.hostname,
+    user: isNamed ? user : 'guest',
+    password: isNamed ? password : 'guest',
+  })
+}
+
+function decoded(text: string): string | undefined {
+  try {
+    return decodeURIComponent(text)
+  } catch {
+    return undefined // The caller reports the invalid encoding.
+  }
 }

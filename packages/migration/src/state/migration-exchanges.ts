@@ -4,8 +4,8 @@
  * the queue `migrate-unrouted`.
  */
 
+import type { Json } from '@warren/model'
 import { isJsonObject, type JsonObject, sectionOf } from '@warren/operations'
-import { keyOf } from './name-key.ts'
 
 export interface NamedQueue {
   readonly vhost: string
@@ -63,4 +63,9 @@ export function withoutMigrationObjects(document: JsonObject): JsonObject {
 
 export function isMigrationObject({ name, arguments: given }: JsonObject): boolean {
   return name === UNROUTED || (isJsonObject(given) && given['alternate-exchange'] === UNROUTED)
+}
+
+/** Joins nested names, such as a vhost and a queue, into one map key. */
+export function keyOf(...names: readonly (Json | undefined)[]): string {
+  return names.join('\0')
 }

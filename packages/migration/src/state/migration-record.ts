@@ -1,7 +1,6 @@
 /** The migration in progress, stored as a runtime parameter so that any node can continue it. There is at most one. */
 import type { Json, Metadata } from '@warren/model'
-import type { AppControl } from '@warren/operations'
-import { isJsonObject } from '@warren/operations'
+import { type AppControl, isJsonObject } from '@warren/operations'
 
 /** `here` is Warren, `there` is RabbitMQ. */
 export type Side = 'here' | 'there'

@@ -3,8 +3,7 @@
 import { ok } from '@warren/kernel'
 import { z } from 'zod'
 import type { Place } from '../node/node-control.ts'
-import type { NodeSnapshot } from '../node/node-snapshot.ts'
-import type { NodeTotals } from '../node/node-totals.ts'
+import type { NodeSnapshot, NodeTotals } from '../node/node-reports.ts'
 import { defineAction } from '../registry/action.ts'
 import { NO_INPUT } from '../registry/fields.ts'
 import { runOnAllNodes, runOnNode } from '../registry/run-action.ts'
@@ -78,4 +77,22 @@ export async function enforceResourceLimits(place: Place): Promise<void> {
   await place.app.checkResources()
   const others = [...place.app.metadata.members()].filter(({ id, running }) => running && id !== place.node.id)
   await Promise.all(others.map(({ id }) => runOnNode(place, checkResources, id, {})))
+}
+
+type LoginRow = {
+  readonly protocol: string
+  readonly auth_attempts: number
+  readonly auth_attempts_failed: number
+  readonly auth_attempts_succeeded: number
+}
+
+/** Authentication attempts under RabbitMQ's column names. Protocols without attempts are omitted. */
+export function loginRows({ logins }: Pick<NodeTotals, 'logins'>): readonly LoginRow[] {
+  const rows = Object.entries(logins ?? {}).map(([protocol, { succeeded, failed }]) => ({
+    protocol,
+    auth_attempts: succeeded + failed,
+    auth_attempts_failed: failed,
+    auth_attempts_succeeded: succeeded,
+  }))
+  return rows.filter((row) => row.auth_attempts > 0)
 }

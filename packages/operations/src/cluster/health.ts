@@ -2,7 +2,7 @@
 
 import type { QueueRecord } from '@warren/model'
 import type { Place } from '../node/node-control.ts'
-import type { ListenerSnapshot, LocalAlarm, NodeSnapshot } from '../node/node-snapshot.ts'
+import type { ListenerSnapshot, LocalAlarm, NodeSnapshot } from '../node/node-reports.ts'
 import { isMirrored } from '../queues/queue-view.ts'
 import { snapshotsOf } from './cluster-nodes.ts'
 
@@ -34,7 +34,7 @@ export function protocolName(given: string): string {
 
 const DAY_MS = 86_400_000
 const UNIT_DAYS = { days: 1, weeks: 7, months: 30, years: 365 } as const
-export type PeriodUnit = keyof typeof UNIT_DAYS
+type PeriodUnit = keyof typeof UNIT_DAYS
 export const PERIOD_UNITS = ['days', 'weeks', 'months', 'years'] as const satisfies readonly PeriodUnit[]
 
 export function isPeriodUnit(unit: string): unit is PeriodUnit {

@@ -8,13 +8,12 @@ import { defineAction } from '../registry/action.ts'
 import { isJsonObject, type JsonObject } from '../registry/fields.ts'
 import { commandsFor, type DefinitionCommands } from './commands-for.ts'
 import { definitionLabel, type Section } from './definition-document.ts'
+import type { ImportOptions } from './definition-fields.ts'
 import { definitionSections } from './export-definitions.ts'
-import type { ImportOptions } from './import-context.ts'
-import { abridged, DEFINITIONS_INPUT, optionsOf } from './import-definitions.ts'
-import { type PreparedImport, prepareImport } from './prepare-import.ts'
+import { abridged, DEFINITIONS_INPUT, optionsOf, type PreparedImport, prepareImport } from './import-definitions.ts'
 
 /** `name` identifies the object within its section. `before` and `after` contain no passwords. */
-export type ComparedDefinition = {
+type ComparedDefinition = {
   readonly section: string
   readonly name: string
   readonly before?: Json

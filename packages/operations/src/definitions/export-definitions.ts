@@ -15,8 +15,8 @@ import {
   VHOST_LIMITS,
   type VhostRecord,
 } from '@warren/model'
-import { hashingAlgorithm } from '../lists/password-hashes.ts'
-import type { NodeSnapshot } from '../node/node-snapshot.ts'
+import { hashingAlgorithm } from '../access/users.ts'
+import type { NodeSnapshot } from '../node/node-reports.ts'
 import { COMPONENTS } from '../parameters/components.ts'
 import { limitsOf } from '../parameters/limits.ts'
 import { migrationShovel } from '../parameters/migration-shovel.ts'
@@ -26,7 +26,7 @@ import { OPERATOR_POLICY, PRODUCT_NAME } from './definition-document.ts'
 
 const LISTED: ReadonlySet<string> = new Set([VHOST_LIMITS, ...COMPONENTS])
 
-export interface DefinitionSection {
+interface DefinitionSection {
   readonly name: string
   readonly items: Iterable<JsonObject>
 }

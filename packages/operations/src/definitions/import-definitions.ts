@@ -9,26 +9,35 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Unavailable } from '@warren/cluster'
 import { fail, ok, type Result, type VhostName } from '@warren/kernel'
-import { type DomainError, domainErrorText, validateCommand } from '@warren/model'
+import { type DomainError, domainErrorText, type Json, type Metadata, validateCommand } from '@warren/model'
 import { z } from 'zod'
 import type { Place } from '../node/node-control.ts'
 import { type ActionContext, defineAction, unavailable } from '../registry/action.ts'
-import { JSON_OBJECT, type JsonObject, VHOST } from '../registry/fields.ts'
+import { isJsonObject, JSON_OBJECT, type JsonObject, VHOST } from '../registry/fields.ts'
 import { commandsFor } from './commands-for.ts'
-import { definitionLabel, type Section } from './definition-document.ts'
-import type { ImportOptions } from './import-context.ts'
-import { type PreparedImport, prepareImport } from './prepare-import.ts'
+import {
+  definitionLabel,
+  OPERATOR_POLICY,
+  PRODUCT_NAME,
+  rabbitmqVersionOf,
+  SECTIONS,
+  type Section,
+  sectionOf,
+  withObjects,
+} from './definition-document.ts'
+import type { ImportOptions } from './definition-fields.ts'
+import { translatePolicy } from './rabbitmq-policy.ts'
 
 export type { ImportOptions }
 
-export interface ImportError {
+interface ImportError {
   /** Names the object and the reason. */
   readonly text: string
   /** Absent if the object could not be read. */
   readonly cause?: DomainError | Unavailable
 }
 
-export interface Imported {
+interface Imported {
   /** Each names an object that was translated or skipped, or that may surprise the operator. */
   readonly warnings: readonly string[]
 }
@@ -143,4 +152,68 @@ function labelled(label: string, cause: string | DomainError | Unavailable): Imp
   if (typeof cause === 'string') return { text: `${label}: ${cause.trim()}` }
   if (cause.kind === 'noSuchVhost') return { text: `${label}: virtual host '${cause.vhost}' does not exist`, cause }
   return { text: `${label}: ${cause.kind === 'unavailable' ? cause.text : domainErrorText(cause).text.trim()}`, cause }
+}
+
+export interface PreparedImport {
+  /** In the order of import. */
+  readonly sections: ReadonlyMap<Section, readonly JsonObject[]>
+  readonly options: ImportOptions
+  readonly warnings: readonly string[]
+}
+
+/** An import into one vhost skips these sections, as in RabbitMQ. */
+const CLUSTER_SECTIONS: readonly Section[] = [
+  'users',
+  'vhosts',
+  'permissions',
+  'topic_permissions',
+  'global_parameters',
+]
+/** Lists that exports of a single vhost have beside the sections. */
+const OTHER_LISTS = ['limits', 'tags']
+
+/** The steps that concern the file as a whole, before its objects are imported or compared. */
+export function prepareImport(metadata: Metadata, document: JsonObject, options: ImportOptions): PreparedImport {
+  const warnings: string[] = []
+  const sections = new Map(SECTIONS.map((section) => [section, sectionOf(document, section)]))
+  for (const [key, value] of Object.entries(document)) {
+    const isKnown = sections.has(key as Section) || OTHER_LISTS.includes(key)
+    if (!isKnown && Array.isArray(value) && value.length > 0) warnings.push(`"${key}" is skipped: unknown section`)
+  }
+  for (const section of options.vhost === undefined ? [] : CLUSTER_SECTIONS) {
+    if (sections.get(section)?.length !== 0) warnings.push(`"${section}" is skipped in an import into one vhost`)
+    sections.delete(section)
+  }
+  const version = rabbitmqVersionOf(document)
+  if (version !== undefined) {
+    for (const section of ['policies', 'parameters'] as const) {
+      const items = sectionOf(document, section).flatMap((item, index) => {
+        const { items: translated, changes } = translate(metadata, version, section, item)
+        for (const change of changes) warnings.push(`${definitionLabel(section, item, index)}: ${change}`)
+        return translated
+      })
+      sections.set(section, items)
+    }
+  }
+  const isCopy = options.isCopy === true || document['product_name'] === PRODUCT_NAME
+  return { sections, options: { ...options, isCopy, isFromRabbitmq: version !== undefined }, warnings }
+}
+
+function translate(
+  metadata: Metadata,
+  version: string,
+  section: 'policies' | 'parameters',
+  item: JsonObject,
+): { readonly items: readonly JsonObject[]; readonly changes: readonly string[] } {
+  const isMember = (node: Json): boolean => [...metadata.members()].some(({ name }) => name === node)
+  const isOperatorPolicy = section === 'parameters'
+  const rule = withObjects(isOperatorPolicy ? (item['value'] ?? null) : item)
+  const isPolicy = !isOperatorPolicy || item['component'] === OPERATOR_POLICY
+  if (!isPolicy || !isJsonObject(rule) || typeof item['name'] !== 'string') return { items: [item], changes: [] }
+  const { policies, changes } = translatePolicy(
+    { ...rule, name: item['name'] },
+    { version, isOperatorPolicy, isMember },
+  )
+  const items = isOperatorPolicy ? policies.map(({ name = '', ...value }) => ({ ...item, name, value })) : policies
+  return { items, changes }
 }

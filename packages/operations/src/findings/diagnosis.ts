@@ -10,12 +10,11 @@ import { alarmsOf } from '../cluster/health.ts'
 import { gatherRows } from '../lists/clients.ts'
 import type { AppControl, Place } from '../node/node-control.ts'
 import { deadLetterTargets } from '../queues/dead-letter-sources.ts'
-import { holdersOf } from '../queues/holders.ts'
+import { holdersOf } from '../queues/queue-clients.ts'
 import { isQueueDown, messagesIn } from '../queues/queue-view.ts'
 import { type ActionContext, defineAction, defineQueueAction, type Outcome, refusal } from '../registry/action.ts'
 import { NO_INPUT, VHOST } from '../registry/fields.ts'
-import { memberNamed, membersOf } from '../registry/members.ts'
-import { proposeAll, runOnAllNodes, runOnQueue } from '../registry/run-action.ts'
+import { memberNamed, membersOf, proposeAll, runOnAllNodes, runOnQueue } from '../registry/run-action.ts'
 import { type Finding, MUTE_PREFIX, type Severity, worstFirst } from './finding.ts'
 import { flowFindings, replicaFindings } from './queue-findings.ts'
 
@@ -61,7 +60,7 @@ function withoutHiddenConsumer(finding: Finding, seesUser: (user: string) => boo
   return { ...finding, facts: { ...finding.facts, last_consumer: null } }
 }
 
-export interface AttentionScope {
+interface AttentionScope {
   /** Whether findings about the queues of a vhost are included. */
   readonly sees: (vhost: VhostName) => boolean
   /** Whether findings about nodes are included. */

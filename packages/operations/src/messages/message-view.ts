@@ -1,23 +1,25 @@
-/** The JSON form of a queued message, and the filters that select messages. */
+/** The JSON form of a message and its properties, and the filters that select messages. */
 import type { PeekedMessage } from '@warren/broker'
 import {
+  type BasicProperties,
   contentBodyBytes,
   contentBodyOffset,
   contentExchange,
   contentHeaderOffset,
   contentRoutingKey,
   copyBodyPart,
+  exactInteger,
   type FieldTable,
   FRAME_OVERHEAD_BYTES,
   fieldToPlain,
   readContentHeaders,
   readContentProperties,
   tableLookup,
+  tableToPlain,
 } from '@warren/codec'
 import type { Json } from '@warren/model'
 import { z } from 'zod'
 import { isJsonObject } from '../registry/fields.ts'
-import { propertiesJson } from './message-properties.ts'
 
 /** The consumer that has received a message and not acknowledged it. */
 export type MessageHolder = {
@@ -66,7 +68,7 @@ export const MESSAGE_FILTER = z.object({
 })
 export type MessageFilter = z.output<typeof MESSAGE_FILTER>
 
-export type PayloadForm = {
+type PayloadForm = {
   readonly bytesMax: number
   /** Encodes the payload in base64 even if it is UTF-8. */
   readonly isBase64: boolean
@@ -131,4 +133,44 @@ function containsText(source: Buffer, start: number, end: number, text: string):
   const frames = end - contentBodyOffset(source, contentHeaderOffset(source, start))
   if (frames <= contentBodyBytes(source, start) + FRAME_OVERHEAD_BYTES) return false
   return copyBodyPart(source, start, end, { from: 0, bytesMax: SEARCHED_BYTES_MAX }).includes(text)
+}
+
+export const TEXT_PROPERTIES = {
+  content_type: 'contentType',
+  content_encoding: 'contentEncoding',
+  correlation_id: 'correlationId',
+  reply_to: 'replyTo',
+  expiration: 'expiration',
+  message_id: 'messageId',
+  type: 'type',
+  user_id: 'userId',
+  app_id: 'appId',
+  cluster_id: 'clusterId',
+} as const
+export const NUMBER_PROPERTIES = {
+  delivery_mode: 'deliveryMode',
+  priority: 'priority',
+  timestamp: 'timestamp',
+} as const
+
+/** Returns `[]` for a message without properties, as RabbitMQ does. */
+export function propertiesJson(properties: BasicProperties): Json {
+  const shown: Record<string, Json> = {}
+  for (const [name, field] of Object.entries(TEXT_PROPERTIES)) {
+    const value = properties[field]
+    if (value !== undefined) shown[name] = value
+  }
+  for (const [name, field] of Object.entries(NUMBER_PROPERTIES)) {
+    const value = properties[field]
+    if (value !== undefined) shown[name] = typeof value === 'bigint' ? (exactInteger(value) as Json) : value
+  }
+  // Has no bigints.
+  if (properties.headers !== undefined) shown['headers'] = tableToPlain(properties.headers, exactInteger) as Json
+  return Object.keys(shown).length === 0 ? [] : shown
+}
+
+/** The strings of an array field such as the `CC` header; empty for any other field. */
+export function stringsIn(table: FieldTable, name: string): readonly string[] {
+  const value = tableLookup(table, name)
+  return value?.type === 'array' ? value.value.flatMap((one) => (one.type === 'longstr' ? [one.value] : [])) : []
 }

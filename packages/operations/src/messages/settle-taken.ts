@@ -5,8 +5,7 @@ import { z } from 'zod'
 import type { Place } from '../node/node-control.ts'
 import type { SettledBatch, TakenAnswer } from '../node/taken-messages.ts'
 import { defineAction, type Outcome } from '../registry/action.ts'
-import { runningNodeNamed } from '../registry/members.ts'
-import { runOnNode } from '../registry/run-action.ts'
+import { runningNodeNamed, runOnNode } from '../registry/run-action.ts'
 
 const TAGS = z.union([z.literal('all'), z.array(z.number()).readonly()])
 

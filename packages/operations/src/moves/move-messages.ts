@@ -3,14 +3,13 @@
 import { type ExchangeName, type NodeId, ok, type QueueName, type QueueUid } from '@warren/kernel'
 import { type Metadata, NAME_BYTES_MAX, type QueueRecord } from '@warren/model'
 import { z } from 'zod'
-import type { JobFacts } from '../node/jobs.ts'
+import type { JobFacts, SkipReason } from '../node/jobs.ts'
 import type { Place } from '../node/node-control.ts'
 import { defineAction, defineQueueAction, type Outcome, refusal, unavailable } from '../registry/action.ts'
 import { NO_INPUT } from '../registry/fields.ts'
-import { runningNodeNamed } from '../registry/members.ts'
-import { runOnAllNodes, runOnNode, runOnQueue } from '../registry/run-action.ts'
+import { runningNodeNamed, runOnAllNodes, runOnNode, runOnQueue } from '../registry/run-action.ts'
 import { forecastMove, MoveJob } from './move-job.ts'
-import { MOVE_INPUT, MOVE_ORDER, type MoveForecast, type MoveOrder } from './move-order.ts'
+import { MOVE_INPUT, MOVE_ORDER, type MoveForecast, type MoveOrder, type MoveSelection } from './move-order.ts'
 
 type Started =
   | { readonly refused: keyof typeof LEADER_REFUSALS }
@@ -136,4 +135,29 @@ export async function stopJob(place: Place, id: string): Promise<Outcome<JobFact
 
 function nodeOfJob(place: Place, id: string): NodeId | undefined {
   return runningNodeNamed(place, id.slice(id.indexOf('.') + 1))
+}
+
+/** Messages that do not match the filter were never selected, so they are no shortfall. */
+const SKIP_REASON_TEXTS: Readonly<Record<Exclude<SkipReason, 'not_matched'>, string>> = {
+  no_origin: 'never dead-lettered, so the original queue is unknown',
+  gone: 'the destination queue no longer exists',
+  unroutable: 'not routed to any queue',
+  refused: 'no write permission on the destination',
+  invalid_deliver_at: 'the delayed-message exchange cannot read the x-deliver-at header',
+  unacked: 'delivered to a consumer and not yet acknowledged',
+  not_found: 'not in the queue',
+}
+
+/** One line per problem; empty if the job handled every selected message. */
+export function jobShortfall(job: JobFacts, select: MoveSelection): readonly string[] {
+  const problems =
+    job.state === 'done' ? [] : [`job ${job.id} ${job.state}${job.reason === null ? '' : `: ${job.reason}`}`]
+  if (select.kind === 'first' && job.done >= select.count) return problems
+  const counts: Readonly<Record<string, number | undefined>> | undefined = job.skipped_reasons
+  if (counts === undefined) {
+    // An older leader reports no reasons, and counts the messages that did not match the filter as skipped too.
+    return job.skipped > 0 && select.kind !== 'found' ? [...problems, `${job.skipped} skipped`] : problems
+  }
+  const skipped = Object.entries(SKIP_REASON_TEXTS).filter(([reason]) => counts[reason] !== undefined)
+  return [...problems, ...skipped.map(([reason, text]) => `${counts[reason]} skipped (${reason}): ${text}`)]
 }

@@ -10,15 +10,14 @@ import {
   retainedFrom,
 } from '@warren/model'
 import type { Place } from '../node/node-control.ts'
-import { queueNumbers } from '../queues/queue-numbers.ts'
-import { messagesIn } from '../queues/queue-view.ts'
+import { messagesIn, queueNumbers } from '../queues/queue-view.ts'
 import { defineQueueAction, type Outcome, refusal } from '../registry/action.ts'
 import { NO_INPUT } from '../registry/fields.ts'
 import { runOnQueue } from '../registry/run-action.ts'
 import { moveMessages } from './move-messages.ts'
 import { JOB_INPUT } from './move-order.ts'
 
-export type RetainedRow = {
+type RetainedRow = {
   readonly vhost: string
   readonly queue: string
   /** Null if the leader does not respond. */

@@ -22,16 +22,21 @@ import type {
   MemberRole,
   Metadata,
   QueueRecord,
+  QueueType,
   UserRecord,
 } from '@warren/model'
 import type { Broker } from '@warren/session'
 import type { CarriedReport, FederationLinkStatus, ShovelStatus } from '@warren/shovel'
 import type { Jobs } from './jobs.ts'
-import type { LeaderQueueState, LeaderStatistics, NodeView } from './node-reports.ts'
-import type { NodeSettings } from './node-settings.ts'
-import type { ListenerSnapshot, NodeSnapshot } from './node-snapshot.ts'
-import type { NodeTotals } from './node-totals.ts'
-import type { ScrapedFacts } from './scraped-facts.ts'
+import type {
+  LeaderQueueState,
+  LeaderStatistics,
+  ListenerSnapshot,
+  NodeSnapshot,
+  NodeTotals,
+  NodeView,
+  ScrapedFacts,
+} from './node-reports.ts'
 import type { TakenMessages } from './taken-messages.ts'
 
 /** `expect` also accepts the new cookie, `use` switches to it, `settle` keeps only it, and `giveUp` only the old one. */
@@ -260,4 +265,32 @@ export interface NodeControl {
   verifyPassword(storedHash: string, password: string): boolean
   /** Whether this is a hash of `default_pass`. */
   isDefaultPassword(storedHash: string): boolean
+}
+
+/** A fraction of the machine's memory. */
+type MemoryShare = { readonly kind: 'relative'; readonly factor: number }
+export type Amount = MemoryShare | { readonly kind: 'absolute'; readonly bytes: number }
+
+export type LogLevelName = 'debug' | 'info' | 'warn' | 'error' | 'silent'
+
+/** The settings that can change while a node runs. A change lasts until the process ends. */
+export interface NodeSettings {
+  /** The limit on the cluster's vhosts, checked when one is added through this node. Undefined means no limit. */
+  readonly vhostsMax: number | undefined
+  /** For queues that are declared without a type in a vhost that has no default of its own. */
+  readonly defaultQueueType: QueueType
+  /** Why `credential_validator` refuses a new password; undefined if it accepts it. */
+  passwordProblem(password: string): string | undefined
+  /** Publishers are blocked while resident memory is above this amount. */
+  setMemoryLimit(amount: Amount): void
+  /** Publishers are blocked while free disk space is below this amount. */
+  setDiskFreeLimit(amount: Amount): void
+  /** Log scopes that have their own level keep it. */
+  setLogLevel(level: LogLevelName): void
+  /** Runs a full garbage collection, which pauses the node for a few hundred milliseconds. */
+  collectGarbage(): void
+  /** The last lines of the log, oldest first, from a bounded buffer. */
+  logTail(lines: number): readonly string[]
+  /** Calls `listener` with each new log line. Returns a function that unsubscribes. */
+  onLogLine(listener: (line: string) => void): () => void
 }

@@ -1,7 +1,9 @@
-/** A node's reports on the cluster and on the queues that it leads. */
+/** A node's reports on its process, its counters, the cluster and the queues that it leads. */
 
 import type {
+  DeadByType,
   DeduplicationFacts,
+  Histogram,
   LostMessages,
   QueueContents,
   QueueStatistics,
@@ -9,6 +11,7 @@ import type {
   QueueWaits,
   RecentRates,
 } from '@warren/broker'
+import type { NodeName } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 
 /** One node's view of the cluster. */
@@ -62,3 +65,201 @@ export type LeaderStatistics = QueueStatistics &
 
 /** The statistics are plain numbers, so nodes exchange them unchanged. */
 export type StatisticsJson = { readonly [Field in keyof LeaderStatistics]: LeaderStatistics[Field] }
+
+export type ListenerSnapshot = {
+  /** `[::]`, `127.0.0.1`. */
+  readonly interface: string
+  readonly port: number
+  /** `amqp`, `clustering`, `http`. */
+  readonly protocol: string
+  readonly purpose: string
+  /** The expiry of the listener's certificate, in milliseconds since 1970. */
+  readonly expiresAtMs?: number
+}
+
+export type KeptAside = {
+  readonly vhost: string
+  readonly queue: string
+  /** The messages that have not been republished yet. */
+  readonly messages: number
+  readonly file: string
+  readonly state: 'publishing' | 'waiting' | 'kept'
+  /** Why republishing is waiting, or empty. */
+  readonly reason: string
+  /** The messages republished since the node started. */
+  readonly published: number
+}
+
+/** Totals since the process started. */
+export type DiskWork = { readonly count: number; readonly bytes: number; readonly tookMs: number }
+
+/** A synchronous write also counts as a sync. */
+export type DiskSnapshot = { readonly reads: DiskWork; readonly writes: DiskWork; readonly syncs: DiskWork }
+
+export type LocalAlarm = 'memory' | 'disk' | 'file_descriptor_limit'
+
+/** The state of a node's process. Nodes send it to each other as JSON. */
+export type NodeSnapshot = {
+  readonly name: string
+  readonly osProcessId: number
+  readonly operatingSystem: string
+  readonly uptimeSeconds: number
+  /** The version of Warren. */
+  readonly version: string
+  /** The RabbitMQ version that the node reports to clients. */
+  readonly rabbitmqVersion: string
+  /** `process.version`, shown in place of the Erlang version. */
+  readonly runtimeVersion: string
+  readonly dataDirectory: string
+  readonly configFiles: readonly string[]
+  /** `<stdout>` for standard output. */
+  readonly logFiles: readonly string[]
+  readonly alarms: readonly LocalAlarm[]
+  /** When each alarm was raised, in milliseconds since 1970. Absent from older nodes. */
+  readonly alarmsSinceMs?: Readonly<Record<string, number>>
+  readonly listeners: readonly ListenerSnapshot[]
+  /** Resident memory, and its known parts. */
+  readonly memory: { readonly totalBytes: number; readonly parts: readonly (readonly [string, number])[] }
+  /** 0 means no limit. */
+  readonly memoryLimitBytes: number
+  readonly diskFreeBytes: number
+  /** 0 means no limit. */
+  readonly diskFreeLimitBytes: number
+  /** Absent from older nodes, and from a node with in-memory storage. */
+  readonly disk?: DiskSnapshot
+  readonly fileDescriptors: {
+    readonly total: number
+    readonly totalLimit: number
+    readonly sockets: number
+    readonly socketsLimit: number
+  }
+  readonly netTicktimeSeconds: number
+  /** The SASL mechanisms offered to clients. Absent from older nodes. */
+  readonly authMechanisms?: readonly string[]
+  /** The number of CPUs. Absent from older nodes. */
+  readonly processors?: number
+  readonly connectionCount: number
+  /** `cluster_formation.target_cluster_size_hint`; absent from older nodes. */
+  readonly targetClusterSize?: number
+  /** The longest event loop delay in each of the last 60 seconds, newest last. */
+  readonly loopDelayMsBySecond: readonly number[]
+  /** An upper bound on the CPU time within each of those delays. For the remainder, the thread was not scheduled. */
+  readonly loopDelayCpuMsBySecond: readonly number[]
+  /** The messages that this node saved for republishing, as the losing side of a partition. */
+  readonly keptAside: readonly KeptAside[]
+}
+
+type LoginCounts = { readonly succeeded: number; readonly failed: number }
+
+/** Deliveries to a node's clients since it started. */
+export type DeliveryTotals = {
+  /** To consumers and by `basic.get`. */
+  readonly delivered: number
+  /** The part of `delivered` that needed no acknowledgement. */
+  readonly deliveredNoAck: number
+  /** The part of `delivered` by `basic.get`, with and without acknowledgement. */
+  readonly got: number
+  readonly gotNoAck: number
+  readonly getsEmpty: number
+  readonly acknowledged: number
+  readonly redelivered: number
+}
+
+/** A node's gauges, and its counters since it started. Nodes send them to each other as JSON. */
+export type NodeTotals = DeliveryTotals & {
+  readonly connections: number
+  readonly channels: number
+  readonly consumers: number
+  /** Channels that have published. */
+  readonly publishers: number
+  /** The message counts cover the queues that the node leads. */
+  readonly messagesReady: number
+  readonly messagesUnacknowledged: number
+  /** Absent from older nodes. */
+  readonly messagesDelayed?: number
+  readonly messagesDeadLettered?: number
+  readonly messageBytesReady: number
+  readonly messageBytesUnacknowledged: number
+  readonly queueConsumers: number
+  /**
+   * Messages that are only on disk, those of mirrors included. A message in several queues counts once. Absent from
+   * older nodes.
+   */
+  readonly messagesPagedOut?: number
+
+  /** By protocol, since the last reset. Absent from older nodes. */
+  readonly logins?: { readonly amqp091: LoginCounts; readonly http: LoginCounts }
+
+  readonly connectionsOpened: number
+  readonly connectionsClosed: number
+  readonly channelsOpened: number
+  readonly channelsClosed: number
+  readonly queuesDeclared: number
+  readonly queuesCreated: number
+  readonly queuesDeleted: number
+
+  readonly published: number
+  /** The part of `published` that requested a confirm. */
+  readonly publishedConfirm: number
+  readonly confirmed: number
+  readonly dropped: number
+  readonly returned: number
+  /** The deliveries from quorum queues. Absent from older nodes. */
+  readonly ofQuorum?: DeliveryTotals
+  /** Into queues while this node was their leader. */
+  readonly enqueued: number
+  readonly diskWrites: number
+  /** Reads of paged-out messages from the message log. Absent from older nodes. */
+  readonly diskReads?: number
+  /** Traffic of closed connections. Absent from older nodes. */
+  readonly vhostBytes?: readonly (readonly [vhost: string, received: number, sent: number])[]
+}
+
+/** The figures that a node's metrics show in addition to its `NodeTotals`. */
+export interface ScrapedFacts {
+  /** The body sizes of published messages since the node started. */
+  readonly messageBytes: Histogram
+  /** The time from enqueue to first delivery, since the node started. */
+  readonly waitsMs: Histogram
+  /** The age of the oldest ready message in the queues that the node leads; 0 without one. */
+  readonly oldestWaitMs: number
+  /** The trace spans that a collector accepted, and those that were dropped. */
+  readonly spans: { readonly sent: number; readonly lost: number }
+  readonly deadLettered: DeadByType
+  /** Messages that were discarded because their queue has no dead letter exchange. */
+  readonly dropped: DeadByType
+  /** Messages that were damaged on this node's disk and had no other replica, since the node started. */
+  readonly damaged: number
+  readonly connections: ConnectionSums
+  readonly channels: ChannelSums
+  /** This node's state of the metadata Raft group. */
+  readonly raft: {
+    readonly term: number
+    readonly commitIndex: number
+    readonly appliedIndex: number
+    readonly lastIndex: number
+    readonly snapshotIndex: number
+    readonly commitLatencyMs: number
+  }
+  readonly peers: readonly { readonly name: NodeName; readonly reachable: boolean }[]
+}
+
+export interface ConnectionSums {
+  /** The four counters are totals since the node started. */
+  readonly receivedBytes: number
+  readonly receivedCount: number
+  readonly sentBytes: number
+  readonly sentCount: number
+  /** The current value. */
+  readonly sendPending: number
+}
+
+/** Current values. */
+export interface ChannelSums {
+  readonly messagesUnacknowledged: number
+  readonly messagesUnconfirmed: number
+  readonly messagesUncommitted: number
+  readonly acksUncommitted: number
+  readonly prefetchCount: number
+  readonly globalPrefetchCount: number
+}

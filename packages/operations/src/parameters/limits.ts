@@ -1,6 +1,6 @@
-/** Validates and stores the limits of vhosts and users. */
+/** Validates and stores the limits of vhosts and users, and sums their usage over all nodes. */
 
-import { fail, ok, type Result, stringifyJson, type VhostName } from '@warren/kernel'
+import { fail, grouped, ok, type Result, stringifyJson, type VhostName } from '@warren/kernel'
 import {
   type Command,
   erlangTermOfJson,
@@ -11,6 +11,9 @@ import {
   VHOST_LIMITS,
 } from '@warren/model'
 import { z } from 'zod'
+import { gatherRows, USAGE_COLUMNS } from '../lists/clients.ts'
+import type { Row } from '../lists/columns.ts'
+import type { Place } from '../node/node-control.ts'
 import { defineAction, refusal } from '../registry/action.ts'
 import { isJsonObject, JSON_VALUE, type JsonObject } from '../registry/fields.ts'
 
@@ -19,7 +22,7 @@ export type LimitOwner = { readonly kind: 'vhost' | 'user'; readonly name: strin
 /** RabbitMQ does not have these limits. */
 const VOLUMES = ['max-messages-per-second', 'max-bytes-per-second', 'max-length-bytes']
 
-export const LIMIT_NAMES: { readonly [kind in LimitOwner['kind']]: readonly string[] } = {
+const LIMIT_NAMES: { readonly [kind in LimitOwner['kind']]: readonly string[] } = {
   vhost: ['max-connections', 'max-queues', ...VOLUMES],
   user: ['max-connections', 'max-channels', ...VOLUMES],
 }
@@ -37,7 +40,7 @@ export function limitsOf(metadata: Metadata, owner: LimitOwner): JsonObject {
   return parameter === undefined ? {} : parsedLimits(parameter.value)
 }
 
-export function parsedLimits(value: string): JsonObject {
+function parsedLimits(value: string): JsonObject {
   const limits = JSON.parse(value) as Json // Validated when it was set.
   return isJsonObject(limits) ? limits : {}
 }
@@ -92,4 +95,95 @@ function limitsCommand(owner: LimitOwner, limits: JsonObject): Command {
   return Object.keys(limits).length === 0
     ? { kind: 'clearParameter', ...parameter }
     : { kind: 'setParameter', ...parameter, value: stringifyJson(limits) }
+}
+
+type LimitUsage = {
+  readonly name: string
+  /** The configured limits by name. */
+  readonly limits: JsonObject
+  /** The usage by limit name. A rate is measured only while it is limited. */
+  readonly used: Readonly<Record<string, number>>
+}
+
+interface LimitUsages {
+  readonly usages: readonly LimitUsage[]
+  /** One for each node that did not respond, whose usage is missing. */
+  readonly warnings: readonly string[]
+}
+
+export async function limitUsages(
+  place: Place,
+  kind: LimitOwner['kind'],
+  names: readonly string[],
+): Promise<LimitUsages> {
+  const { metadata } = place.app
+  const query = { what: 'usage', columns: Object.keys(USAGE_COLUMNS) } as const
+  const { rows, warnings } = await gatherRows(place, query)
+  const byName = grouped(
+    rows.filter((row) => row['kind'] === kind),
+    ({ name }) => name,
+  )
+  const known = limitsByName(metadata, kind)
+  const usages = names.map((name): LimitUsage => {
+    const limits = known.get(name) ?? {}
+    return { name, limits, used: usedOf(metadata, { kind, name }, limits, byName.get(name) ?? []) }
+  })
+  return { usages, warnings }
+}
+
+/** Reads all limits in one pass, because there may be a parameter for each vhost or user. */
+function limitsByName(metadata: Metadata, kind: LimitOwner['kind']): ReadonlyMap<string, JsonObject> {
+  const found = new Map<string, JsonObject>()
+  for (const { component, vhost, name, value } of metadata.parameters())
+    if (component === (kind === 'vhost' ? VHOST_LIMITS : USER_LIMITS))
+      found.set(kind === 'vhost' ? vhost : name, parsedLimits(value))
+  return found
+}
+
+/** One row for each configured limit, highest relative usage first. */
+export async function limitRows(
+  place: Place,
+): Promise<{ readonly rows: readonly Row[]; readonly warnings: readonly string[] }> {
+  const { metadata } = place.app
+  const owners: Readonly<Record<LimitOwner['kind'], Iterable<{ readonly name: string }>>> = {
+    vhost: metadata.vhosts(),
+    user: metadata.users(),
+  }
+  const found = await Promise.all(
+    (['vhost', 'user'] as const).map(async (kind) => {
+      const names = Array.from(owners[kind], ({ name }) => name)
+      const { usages, warnings } = await limitUsages(place, kind, names)
+      const rows = usages.flatMap(({ name, limits, used }) =>
+        Object.entries(limits).map(([limit, max]) => ({ kind, name, limit, used: used[limit] ?? 0, max })),
+      )
+      return { rows, warnings }
+    }),
+  )
+  // A negative limit means no limit.
+  const share = ({ used, max }: { readonly used: number; readonly max: Json }): number =>
+    Number(max) < 0 ? 0 : used / Math.max(1, Number(max))
+  const rows = found.flatMap((one) => one.rows).sort((one, other) => share(other) - share(one))
+  return { rows, warnings: found[0]?.warnings ?? [] }
+}
+
+function usedOf(
+  metadata: Metadata,
+  { kind, name }: LimitOwner,
+  limits: JsonObject,
+  rows: readonly Row[],
+): Readonly<Record<string, number>> {
+  const used: Record<string, number> = {}
+  for (const limit of LIMIT_NAMES[kind]) {
+    if (limit.endsWith('-per-second') && limits[limit] === undefined) continue
+    used[limit] =
+      limit === 'max-queues'
+        ? metadata.queueCountIn(name as VhostName) // Only looked up.
+        : rows.reduce((sum, row) => sum + numberOf(row[limit]), 0)
+  }
+  return used
+}
+
+/** The cell is blank if the node does not measure that usage. */
+function numberOf(value: Json | undefined): number {
+  return typeof value === 'number' ? value : 0
 }

@@ -1,12 +1,12 @@
-/** `change_queue --dry-run`: validates a change as the real command does, and describes it without applying it. */
+/** Describes the consequences of new settings for a queue, for `change_queue --dry-run` and previews of policies. */
 
 import { tableToPlain } from '@warren/codec'
 import { type NodeId, ok } from '@warren/kernel'
-import type { Json, QueueRecord } from '@warren/model'
+import type { Json, QueueRecord, QueueSettings } from '@warren/model'
+import type { StatisticsJson } from '../node/node-reports.ts'
 import { changeCommand, QUEUE_CHANGE } from '../queues/change-queue.ts'
-import { queueNumbers } from '../queues/queue-numbers.ts'
+import { queueNumbers } from '../queues/queue-view.ts'
 import { defineQueueAction } from '../registry/action.ts'
-import { queueEffects } from './queue-effects.ts'
 
 export const previewQueueChange = defineQueueAction({
   name: 'previewQueueChange',
@@ -35,4 +35,97 @@ function factsOf({ name, former, settings, arguments: declared, policy, operator
     policy: policy ?? null,
     operator_policy: operatorPolicy ?? null,
   }
+}
+
+interface QueueChange {
+  readonly before: QueueRecord
+  readonly after: QueueRecord
+}
+
+/** `numbers` is undefined if the leader of the queue is down or did not respond. */
+export function queueEffects(
+  change: QueueChange,
+  numbers: StatisticsJson | undefined,
+  nameOf: (node: NodeId) => string,
+): string[] {
+  const [old, now] = [change.before.settings, change.after.settings]
+  return [
+    ...replicaEffects(change, nameOf),
+    ...limitEffects(now, numbers),
+    ...lifetimeEffects(old, now),
+    ...orderEffects(old, now),
+  ]
+}
+
+/** The effects that discard messages which the queue already contains. */
+export function queueLosses({ before, after }: QueueChange, numbers: StatisticsJson | undefined): string[] {
+  const { overflow, expiresMs = Infinity } = after.settings
+  const isAtRisk = numbers === undefined || (numbers.messagesReady > 0 && numbers.consumers === 0)
+  const expiresSooner = isAtRisk && expiresMs < (before.settings.expiresMs ?? Infinity)
+  return [
+    ...(overflow === 'drop-head' ? limitEffects(after.settings, numbers) : []),
+    ...(expiresSooner ? [`is deleted with its messages after ${expiresMs} ms without use`] : []),
+  ]
+}
+
+function replicaEffects({ before, after }: QueueChange, nameOf: (node: NodeId) => string): string[] {
+  const added = after.mirrors.filter((node) => !before.mirrors.includes(node) && node !== before.leader)
+  const removed = before.mirrors.filter((node) => !after.mirrors.includes(node) && node !== after.leader)
+  return [
+    ...(after.leader === before.leader ? [] : [`moves the leader to ${nameOf(after.leader)}`]),
+    ...added.map((node) => `adds a mirror on ${nameOf(node)}`),
+    ...removed.map((node) => `drops the mirror on ${nameOf(node)}`),
+  ]
+}
+
+function limitEffects(settings: QueueSettings, numbers: StatisticsJson | undefined): string[] {
+  const { messagesMax = Infinity, messageBytesMax = Infinity, overflow } = settings
+  const { messagesReady = 0, messageBytesReady = 0 } = numbers ?? {}
+  const [tooMany, tooLarge] = [messagesReady - messagesMax, messageBytesReady - messageBytesMax]
+  if (overflow !== 'drop-head') return tooMany >= 0 || tooLarge >= 0 ? ['is full, and refuses messages'] : []
+  if (numbers === undefined && Math.min(messagesMax, messageBytesMax) < Infinity) {
+    return ['may drop messages: the length of the queue is unknown']
+  }
+  return [
+    ...(tooMany > 0 ? [`drops ${tooMany} messages`] : []),
+    ...(tooLarge > 0 ? [`drops messages of ${tooLarge} bytes`] : []),
+  ]
+}
+
+function lifetimeEffects(old: QueueSettings, now: QueueSettings): string[] {
+  const { messageTtlMs: ttlMs, expiresMs, deadLetterExchange: exchange } = now
+  const effects: string[] = []
+  if (ttlMs !== old.messageTtlMs) {
+    effects.push(ttlMs === undefined ? 'new messages do not expire' : `new messages expire after ${ttlMs} ms`)
+  }
+  if (expiresMs !== old.expiresMs) {
+    effects.push(
+      expiresMs === undefined ? 'does not expire when unused' : `is deleted after ${expiresMs} ms without use`,
+    )
+  }
+  if (exchange !== old.deadLetterExchange) {
+    effects.push(
+      exchange === undefined
+        ? 'has no dead-letter exchange'
+        : `dead-letters messages to ${exchange || 'the default exchange'}`,
+    )
+  }
+  return effects
+}
+
+function orderEffects(old: QueueSettings, now: QueueSettings): string[] {
+  const { priorityMax, groupKey, singleActiveConsumer: isSingle } = now
+  const effects: string[] = []
+  if (priorityMax !== old.priorityMax) {
+    effects.push(
+      priorityMax === undefined ? 'has no maximum priority' : `orders messages by priority, up to ${priorityMax}`,
+    )
+  }
+  if (groupKey !== old.groupKey) {
+    effects.push(groupKey === undefined ? 'has no message groups' : `groups messages by ${groupKey}`)
+  }
+  if ((isSingle === true) !== (old.singleActiveConsumer === true)) {
+    effects.push(isSingle === true ? 'has a single active consumer' : 'delivers to all consumers')
+  }
+  return effects
 }

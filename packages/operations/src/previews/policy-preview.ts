@@ -14,14 +14,13 @@ import {
 } from '@warren/model'
 import { z } from 'zod'
 import type { Place } from '../node/node-control.ts'
-import { queueNumbers } from '../queues/queue-numbers.ts'
-import { isQueueDown } from '../queues/queue-view.ts'
+import { isQueueDown, queueNumbers } from '../queues/queue-view.ts'
 import { defineAction } from '../registry/action.ts'
 import { POLICY, VHOST } from '../registry/fields.ts'
-import { membersOf } from '../registry/members.ts'
-import { queueEffects, queueLosses } from './queue-effects.ts'
+import { membersOf } from '../registry/run-action.ts'
+import { queueEffects, queueLosses } from './change-preview.ts'
 
-export type PolicyEffect = {
+type PolicyEffect = {
   readonly object: { readonly kind: 'queue' | 'exchange'; readonly vhost: string; readonly name: string }
   readonly before: Followed
   readonly after: Followed

@@ -132,3 +132,18 @@ export async function proposeAll({ app }: Place, commands: readonly Command[]): 
   }
   return ok(undefined)
 }
+
+export function memberNamed({ app }: Place, name: string): MemberRecord | undefined {
+  return [...app.metadata.members()].find((member) => member.name === name)
+}
+
+/** Undefined unless that node can run an action now. */
+export function runningNodeNamed(place: Place, name: string): NodeId | undefined {
+  if (name === place.node.name) return place.node.id
+  const member = memberNamed(place, name)
+  return member?.running === true ? member.id : undefined
+}
+
+export function membersOf({ app }: Pick<Place, 'app'>): ReadonlyMap<NodeId, MemberRecord> {
+  return new Map([...app.metadata.members()].map((member) => [member.id, member]))
+}

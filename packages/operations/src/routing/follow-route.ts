@@ -3,14 +3,13 @@
 import { type FieldTable, tableToPlain } from '@warren/codec'
 import type { ExchangeName, VhostName } from '@warren/kernel'
 import { type BindingRecord, isBelowMinimum, type Json, type QueueRecord } from '@warren/model'
-import { stringsIn } from '../messages/message-properties.ts'
+import { stringsIn } from '../messages/message-view.ts'
 import type { Place } from '../node/node-control.ts'
 import type { StatisticsJson } from '../node/node-reports.ts'
-import { queueNumbers } from '../queues/queue-numbers.ts'
-import { isQueueDown } from '../queues/queue-view.ts'
-import { membersOf } from '../registry/members.ts'
+import { isQueueDown, queueNumbers } from '../queues/queue-view.ts'
+import { membersOf } from '../registry/run-action.ts'
 
-export interface SampleMessage {
+interface SampleMessage {
   readonly exchange: ExchangeName
   readonly routingKey: string
   readonly headers: FieldTable
@@ -25,7 +24,7 @@ export interface SampleMessage {
  * `drops_first`: the queue accepts the message and drops its oldest one. `expires`: the message expires unless a
  * consumer is waiting. `unsafe`: too few replicas are in sync, so the message would not be confirmed.
  */
-export type RouteOutcomeCode =
+type RouteOutcomeCode =
   | ('taken' | 'drops_first' | 'expires' | 'refused' | 'refused_dead_lettered')
   | ('unsafe' | 'down' | 'unknown')
 

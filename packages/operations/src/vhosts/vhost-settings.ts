@@ -4,9 +4,11 @@ import { fail, type VhostName } from '@warren/kernel'
 import {
   type Command,
   DEFAULT_QUEUE_TYPE,
+  EVENT_EXCHANGE_PARAMETER,
   isQueueType,
   type Metadata,
   type QueueType,
+  RABBITMQ_4_DEFINITIONS,
   TRACING,
   VHOST_DESCRIPTION,
   VHOST_PROTECTION,
@@ -16,7 +18,7 @@ import {
 import { z } from 'zod'
 import type { Place } from '../node/node-control.ts'
 import { defineAction, refusal } from '../registry/action.ts'
-import { STRINGS, VHOST } from '../registry/fields.ts'
+import { NO_INPUT, STRINGS, VHOST } from '../registry/fields.ts'
 import { proposeAll } from '../registry/run-action.ts'
 
 export interface VhostFacts {
@@ -153,5 +155,52 @@ export const deleteVhost = defineAction({
     return isProtected
       ? refusal('protected', `Refusing to delete virtual host '${name}' because it is protected from deletion`)
       : app.propose({ kind: 'deleteVhost', name })
+  },
+})
+
+/** Enables `amq.rabbitmq.event` for the whole cluster (RabbitMQ: the plugin `rabbitmq_event_exchange`). */
+const EVENT_PARAMETER = { component: EVENT_EXCHANGE_PARAMETER, name: EVENT_EXCHANGE_PARAMETER }
+
+/** The vhosts that have the event exchange. */
+export function eventExchangeVhosts(metadata: Metadata): readonly (VhostName | '')[] {
+  return [...metadata.parameters()]
+    .filter(({ component }) => component === EVENT_PARAMETER.component)
+    .map(({ vhost }) => vhost)
+}
+
+export function eventExchangeCommand(vhost: VhostName): Command {
+  return { kind: 'setParameter', ...EVENT_PARAMETER, vhost, value: 'true' }
+}
+
+/** Creates the vhost if it is missing, as RabbitMQ does. */
+export const enableEventExchange = defineAction({
+  name: 'enableEventExchange',
+  summary: 'Enable the event exchange',
+  input: z.object({ vhost: VHOST }),
+  permission: { tag: 'administrator' },
+  runsOn: 'thisNode',
+  async run({ app }, { vhost }) {
+    const flag = RABBITMQ_4_DEFINITIONS.name
+    if (!app.metadata.featureFlags.has(flag)) return fail({ kind: 'featureFlagDisabled', flag })
+    if (app.metadata.vhost(vhost) === undefined) {
+      const added = await app.propose({ kind: 'addVhost', name: vhost, description: '', tags: [] })
+      if (!added.ok && added.error.kind !== 'vhostExists') return added
+    }
+    return app.propose(eventExchangeCommand(vhost))
+  },
+})
+
+export const disableEventExchange = defineAction({
+  name: 'disableEventExchange',
+  summary: 'Delete the event exchange with its bindings',
+  input: NO_INPUT,
+  permission: { tag: 'administrator' },
+  runsOn: 'thisNode',
+  run(place) {
+    const vhosts = eventExchangeVhosts(place.app.metadata)
+    return proposeAll(
+      place,
+      vhosts.map((vhost) => ({ kind: 'clearParameter', ...EVENT_PARAMETER, vhost })),
+    )
   },
 })

@@ -17,7 +17,7 @@ import {
 import { z } from 'zod'
 import type { Call } from '../../endpoint/call.ts'
 import { FREE_OBJECT, QUERY_FLAG, type Resources, strictEndpoint } from '../../endpoint/endpoint.ts'
-import { importRefusals } from '../../endpoint/protected-definitions.ts'
+import { importRefusals } from '../../endpoint/permissions.ts'
 import { badRequest, HttpError, missing, unavailable } from '../../http/http-error.ts'
 import { json, type Reply } from '../../http/reply.ts'
 import type { JsonObject } from '../../http/request-body.ts'

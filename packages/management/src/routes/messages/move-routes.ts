@@ -1,26 +1,34 @@
-/** Jobs that move, copy or delete the messages of a queue. */
+/** Jobs that move, copy or delete messages, and messages that are dropped, scheduled, delayed or damaged. */
 import type { ExchangeName, VhostName } from '@warren/kernel'
+import type { QueueRecord } from '@warren/model'
 import {
+  endPauses,
+  forgetDamaged,
   type JobFacts,
+  listDamaged,
   listJobs,
+  listRetained,
   type MessageFilter,
   type MoveDestination,
   type MoveOrder,
   moveMessages,
   parseSelection,
+  restoreDropped,
   runOnQueue,
+  scheduleQueue,
   stopJob,
 } from '@warren/operations'
 import { z } from 'zod'
 import { hasTag, maySee } from '../../access/caller.ts'
-import { accepted, contextOf, permittedQueue } from '../../endpoint/action-endpoint.ts'
+import { accepted, contextOf, permittedQueue, strictActionEndpoint } from '../../endpoint/action-endpoint.ts'
 import { type Call, parameter } from '../../endpoint/call.ts'
 import { FREE_OBJECT, PAGE_QUERY, type Resources, strictEndpoint } from '../../endpoint/endpoint.ts'
-import { exchangeName } from '../../endpoint/lookups.ts'
+import { exchangeName, exchangeOf, queueOf, queuesOf, vhostsOf } from '../../endpoint/lookups.ts'
 import { requireAccess, requirePublish, seesUser } from '../../endpoint/permissions.ts'
 import { badRequest, existing, notAuthorised } from '../../http/http-error.ts'
-import { json, NO_CONTENT, type Reply } from '../../http/reply.ts'
+import { json, list, NO_CONTENT, type Reply } from '../../http/reply.ts'
 import { selected } from '../../views/selection.ts'
+import { MESSAGES_QUERY, messagesPage } from './browse-routes.ts'
 
 /** `"all"` is short for `{"all":true}`, and `"origin"` for `{"origin":true}`. */
 function withShorthand<Schema extends z.ZodType>(word: string, schema: Schema) {
@@ -52,22 +60,22 @@ const TO = withShorthand(
   }),
 )
 
-export const JOB_BODY = z.strictObject({
+const JOB_BODY = z.strictObject({
   select: SELECT,
   rate: z.number().positive().nullish().describe('The maximum number of messages per second'),
   dry_run: z.boolean().optional().describe('Only count the messages'),
 })
-export const RESTORE_BODY = JOB_BODY.extend({ select: SELECT.default({ all: true }) })
+const RESTORE_BODY = JOB_BODY.extend({ select: SELECT.default({ all: true }) })
 const MOVE_BODY = JOB_BODY.extend({
   to: TO,
   copy: z.boolean().optional().describe('Keep the messages in the source queue'),
 })
 
-export type JobBody = z.infer<typeof JOB_BODY>
+type JobBody = z.infer<typeof JOB_BODY>
 type MoveBody = z.infer<typeof MOVE_BODY>
 
 /** Throws HttpError, like the other functions of this file. */
-export function jobOptions(body: JobBody): Pick<MoveOrder, 'select' | 'rate' | 'isDryRun'> {
+function jobOptions(body: JobBody): Pick<MoveOrder, 'select' | 'rate' | 'isDryRun'> {
   const { found, ...criteria } = body.select
   const select = parseSelection({ ...criteria, filter: found && filterOf(found) })
   if (!select.ok) throw badRequest(`invalid field "select": ${select.error}`)
@@ -95,6 +103,10 @@ function destinationOf(to: MoveBody['to']): MoveDestination {
   return { kind: origin === true ? 'origin' : 'nowhere' }
 }
 
+const DROPPED = {
+  GET: strictEndpoint('management', 'List retained dropped messages', listDropped, { query: PAGE_QUERY }),
+}
+
 export const MOVE_ROUTES: Resources = {
   '/queues/:vhost/:name/messages/move': {
     POST: strictEndpoint('management', 'Start a job that moves, copies or deletes messages', move, {
@@ -111,6 +123,36 @@ export const MOVE_ROUTES: Resources = {
     GET: strictEndpoint('management', 'Get a job', async (call) => json(await jobOf(call))),
     DELETE: strictEndpoint('management', 'Stop a job', stop),
   },
+  '/dropped': DROPPED,
+  '/dropped/:vhost': DROPPED,
+  '/queues/:vhost/:name/dropped/restore': {
+    POST: strictEndpoint('management', 'Restore retained dropped messages to their queue', restore, {
+      body: RESTORE_BODY,
+      permissions: 'read and publish to the queue',
+    }),
+  },
+  '/queues/:vhost/:name/pauses': {
+    DELETE: strictActionEndpoint(endPauses, { reply: (messages) => json({ messages }), status: [200] }),
+  },
+  '/exchanges/:vhost/:name/scheduled': {
+    GET: strictEndpoint(
+      'management',
+      'Browse the scheduled messages of a delayed exchange',
+      async (call) => messagesPage(call, await readableSchedule(call)),
+      { query: MESSAGES_QUERY, permissions: 'read the exchange' },
+    ),
+  },
+  '/exchanges/:vhost/:name/scheduled/cancel': {
+    POST: strictEndpoint('management', 'Cancel scheduled messages', cancel, {
+      body: JOB_BODY,
+      permissions: 'read the exchange',
+    }),
+  },
+  '/damaged-messages': { GET: strictEndpoint('management', 'List messages damaged on disk', allDamaged) },
+  '/damaged-messages/:vhost/:name': {
+    GET: strictEndpoint('management', 'List the damaged messages of a queue', damagedOfQueue),
+    DELETE: strictActionEndpoint(forgetDamaged),
+  },
 }
 
 async function move(call: Call, body: MoveBody): Promise<Reply> {
@@ -122,7 +164,7 @@ async function move(call: Call, body: MoveBody): Promise<Reply> {
 }
 
 /** A move publishes: to the exchange, or through the default exchange to a queue. The job checks each message again. */
-export async function requireTarget(call: Call, to: MoveDestination): Promise<void> {
+async function requireTarget(call: Call, to: MoveDestination): Promise<void> {
   if (to.kind === 'nowhere') return
   const { app, caller, vhost } = call
   const exchange = (to.kind === 'exchange' ? to.name : '') as ExchangeName // Looked up only.
@@ -151,4 +193,39 @@ async function stop(call: Call): Promise<Reply> {
     throw notAuthorised('User not authorised to access object')
   accepted(await stopJob(call, id))
   return NO_CONTENT
+}
+
+async function listDropped(call: Call): Promise<Reply> {
+  const { rows } = await listRetained(call, queuesOf(call))
+  return selected(rows, call.query)
+}
+
+async function restore(call: Call, body: JobBody): Promise<Reply> {
+  const record = await permittedQueue(call, 'read')
+  await requireTarget(call, { kind: 'queue', name: record.name })
+  return json(accepted(await runOnQueue(contextOf(call), restoreDropped, record, jobOptions(body))))
+}
+
+async function cancel(call: Call, body: JobBody): Promise<Reply> {
+  const input = { ...jobOptions(body), to: { kind: 'nowhere' }, isCopy: false } as const
+  return json(accepted(await runOnQueue(contextOf(call), moveMessages, await readableSchedule(call), input)))
+}
+
+/** Listing and cancelling need the read permission on the exchange, as getting and purging do on a queue. */
+async function readableSchedule(call: Call): Promise<QueueRecord> {
+  const exchange = exchangeOf(call)
+  await requireAccess(call, 'read', 'exchange', exchange.name)
+  return accepted(scheduleQueue(call.app.metadata, exchange))
+}
+
+async function allDamaged(call: Call): Promise<Reply> {
+  const vhosts = new Set<unknown>(vhostsOf(call))
+  const { rows } = await listDamaged(call)
+  return list(rows.filter(({ vhost }) => vhosts.has(vhost)))
+}
+
+async function damagedOfQueue(call: Call): Promise<Reply> {
+  const { vhost, name } = queueOf(call)
+  const { rows } = await listDamaged(call)
+  return list(rows.filter((row) => row['vhost'] === vhost && row['queue'] === name))
 }

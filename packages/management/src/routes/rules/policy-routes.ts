@@ -10,7 +10,7 @@ import {
   setPolicy,
 } from '@warren/operations'
 import { z } from 'zod'
-import { actionEndpoint, perform } from '../../endpoint/action-endpoint.ts'
+import { actionEndpoint, perform, withWarnings } from '../../endpoint/action-endpoint.ts'
 import { type Call, parameter } from '../../endpoint/call.ts'
 import {
   endpoint,
@@ -21,7 +21,6 @@ import {
   type Resources,
 } from '../../endpoint/endpoint.ts'
 import { vhostsOf } from '../../endpoint/lookups.ts'
-import { withWarnings } from '../../endpoint/warnings.ts'
 import { badRequest, escaped, existing, type HttpError } from '../../http/http-error.ts'
 import { CREATED, json, NO_CONTENT, type Reply } from '../../http/reply.ts'
 import { type JsonObject, textOf } from '../../http/request-body.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { acceptsGzip } from './accept-encoding.ts'
+import { acceptsGzip } from './reply.ts'
 
 test.each(['gzip', 'deflate, GZIP', 'br;q=1.0, gzip; q=0.5', '*'])('%j allows gzip', (header) => {
   expect(acceptsGzip(header)).toBe(true)

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { diskJson } from './disk-json.ts'
+import { diskJson } from './node-json.ts'
 import { Rates } from './rates.ts'
 
 const NONE = { count: 0, bytes: 0, tookMs: 0 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { parseSelection, type SelectionCriteria } from './move-selection.ts'
+import { parseSelection, type SelectionCriteria } from './move-order.ts'
 
 const filter = { contains: 'bob' }
 
