@@ -4,10 +4,8 @@ import { isOwnRow, isWaitQueue } from './carrying/carried-queue.ts'
 import type { RabbitmqConsumer, RabbitmqQueue } from './rabbitmq/rabbitmq-api.ts'
 import { keyOf, type NamedQueue } from './state/migration-exchanges.ts'
 
-export type ClientWarning = {
+export type ClientWarning = NamedQueue & {
   readonly kind: string
-  readonly vhost: string
-  readonly name: string
   readonly means: string
 }
 

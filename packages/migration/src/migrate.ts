@@ -238,7 +238,12 @@ async function cleanUpRabbitmq({ api }: MigrationRecord): Promise<readonly strin
   const found = RabbitmqApi.at(api)
   if (!found.ok) return [found.error]
   const rabbitmq = found.value
+  /** The last error of each object, by `keyOf` kind, vhost and name. */
   const refusals = new Map<string, string>()
+  const remove = async ({ kind, vhost, name }: MigrationObject): Promise<void> => {
+    const removed = await rabbitmq.remove(kind, { vhost, name })
+    if (!removed.ok) refusals.set(keyOf(kind, vhost, name), removed.error)
+  }
   for (let round = 0; ; round += 1) {
     const definitions = await rabbitmq.definitions()
     if (!definitions.ok) return [`the migration's exchanges and queues may remain on RabbitMQ: ${definitions.error}`]
@@ -252,24 +257,9 @@ async function cleanUpRabbitmq({ api }: MigrationRecord): Promise<readonly strin
         const reason = refusals.get(keyOf(kind, vhost, name)) ?? 'RabbitMQ reported it as deleted, but still lists it'
         return `${kind.slice(0, -1)} "${name}" in vhost "${vhost}" remains on RabbitMQ: ${reason}`
       })
-    for (const kind of KINDS)
-      await removeAll(
-        rabbitmq,
-        left.filter((way) => way.kind === kind),
-        refusals,
-      )
+    for (const kind of KINDS) {
+      const ofKind = left.filter((one) => one.kind === kind)
+      for (let at = 0; at < ofKind.length; at += AT_ONCE) await Promise.all(ofKind.slice(at, at + AT_ONCE).map(remove))
+    }
   }
-}
-
-/** Records the last error of each object in `refusals`, by `keyOf` kind, vhost and name. */
-async function removeAll(
-  rabbitmq: RabbitmqApi,
-  ways: readonly MigrationObject[],
-  refusals: Map<string, string>,
-): Promise<void> {
-  const remove = async ({ kind, vhost, name }: MigrationObject): Promise<void> => {
-    const removed = await rabbitmq.remove(kind, { vhost, name })
-    if (!removed.ok) refusals.set(keyOf(kind, vhost, name), removed.error)
-  }
-  for (let at = 0; at < ways.length; at += AT_ONCE) await Promise.all(ways.slice(at, at + AT_ONCE).map(remove))
 }

@@ -252,15 +252,12 @@ function flagObstacles(metadata: Metadata): readonly string[] {
   return [`the feature flag ${SHOVELS.name} is not enabled on Warren: ctl enable_feature_flag ${SHOVELS.name}`]
 }
 
-function otherMigration(record: MigrationRecord | undefined, rabbitmq: RabbitmqApi): readonly string[] {
-  if (record === undefined || isSameBroker(record, rabbitmq)) return []
+/** Only the brokers are compared, not the credentials. */
+function otherMigration(record: MigrationRecord | undefined, { address }: RabbitmqApi): readonly string[] {
+  if (record === undefined) return []
+  const known = parseApiAddress(record.api)
+  if (known.ok && known.value.shown === address.shown) return []
   return ['a migration from another broker is in progress: see ctl migrate status, or end it with ctl migrate finish']
-}
-
-/** Ignores the credentials. */
-function isSameBroker({ api }: MigrationRecord, { address }: RabbitmqApi): boolean {
-  const known = parseApiAddress(api)
-  return known.ok && known.value.shown === address.shown
 }
 
 function diskObstacles({ node }: Place, queues: readonly RabbitmqQueue[]): readonly string[] {

@@ -15,9 +15,7 @@ import { keyOf, type NamedQueue, UNROUTED } from './state/migration-exchanges.ts
 import { type MigrationRecord, migrationOf, NO_MIGRATION, type Side } from './state/migration-record.ts'
 import { exclusionBy } from './state/migration-request.ts'
 
-export type MigratedQueue = {
-  readonly vhost: string
-  readonly name: string
+export type MigratedQueue = NamedQueue & {
   /** Where the queue's shovel moves messages; null when the queue has no shovel. */
   readonly to: Side | null
   readonly excluded: boolean

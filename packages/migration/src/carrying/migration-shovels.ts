@@ -89,11 +89,8 @@ async function directionsOf(
   const { record, consumers } = situation
   const waiting = record.goal === 'there' ? await waitingOnWarren(place, queues, situation) : new Set<string>()
   return queues.map(({ vhost, name }) => {
-    return {
-      vhost,
-      name,
-      to: waiting.has(keyOf(vhost, name)) ? 'here' : directionOf(consumers(vhost, name), record.goal),
-    }
+    const to = waiting.has(keyOf(vhost, name)) ? 'here' : directionOf(consumers(vhost, name), record.goal)
+    return { vhost, name, to }
   })
 }
 

@@ -6,9 +6,7 @@ import { isJsonObject, type JsonObject } from '@warren/operations'
 import { HttpClient, HttpError, NETWORK_ERRORS } from '@warren/platform'
 import { keyOf, type NamedQueue } from '../state/migration-exchanges.ts'
 
-export interface RabbitmqQueue {
-  readonly vhost: string
-  readonly name: string
+export interface RabbitmqQueue extends NamedQueue {
   readonly type: string
   /** False if RabbitMQ reports no counts, because the queue's node is down or has no statistics. They are then 0. */
   readonly isCounted: boolean
@@ -88,9 +86,9 @@ export class RabbitmqApi {
   }
 
   async overview(): Promise<Result<RabbitmqOverview, string>> {
-    const who = await this.#get('/whoami')
+    const who = await this.#ask('/whoami')
     if (!who.ok) return who
-    const overview = await this.#get('/overview')
+    const overview = await this.#ask('/overview')
     if (!overview.ok) return overview
     if (!isJsonObject(who.value) || !isJsonObject(overview.value) || overview.value['rabbitmq_version'] === undefined)
       return fail(`${this.address.shown}: ${NOT_RABBITMQ}`)
@@ -111,7 +109,7 @@ export class RabbitmqApi {
   }
 
   async definitions(): Promise<Result<JsonObject, string>> {
-    const answer = await this.#get('/definitions')
+    const answer = await this.#ask('/definitions')
     if (!answer.ok) return answer
     return isJsonObject(answer.value) ? ok(answer.value) : fail(`${this.address.shown}: ${NOT_RABBITMQ}`)
   }
@@ -123,115 +121,71 @@ export class RabbitmqApi {
   }
 
   /** A queue is deleted only if it is empty. */
-  async remove(kind: 'queues' | 'exchanges', { vhost, name }: NamedQueue): Promise<Result<void, string>> {
+  remove(kind: 'queues' | 'exchanges', { vhost, name }: NamedQueue): Promise<Result<unknown, string>> {
     const path = [vhost, name].map(encodeURIComponent).join('/')
-    const answer = await this.#ask(`/${kind}/${path}${kind === 'queues' ? '?if-empty=true' : ''}`, { method: 'DELETE' })
-    return answer.ok ? ok(undefined) : answer
+    return this.#ask(`/${kind}/${path}${kind === 'queues' ? '?if-empty=true' : ''}`, { method: 'DELETE' })
   }
 
   /** The counts are up to five seconds old. */
-  async queues(): Promise<Result<readonly RabbitmqQueue[], string>> {
-    const answer = await this.#get(`/queues?columns=${QUEUE_COLUMNS}`)
-    if (!answer.ok) return answer
-    return ok(
-      objects(answer.value).map((queue) => {
-        const { effective_policy_definition: policy, arguments: given } = queue
-        const declared = Object.entries(isJsonObject(given) ? given : {}).map(([key, value]) => [
-          key.replace(/^x-/, ''),
-          value,
-        ])
-        return {
-          vhost: String(queue['vhost']),
-          name: String(queue['name']),
-          type: String(queue['type'] ?? 'classic'),
-          messages: numberIn(queue, 'messages'),
-          messageBytes: numberIn(queue, 'message_bytes'),
-          settings: { ...(isJsonObject(policy) ? policy : {}), ...Object.fromEntries(declared) },
-          isPolled: GET_COUNTERS.some((counter) => numberIn(queue, 'message_stats', counter) > 0),
-          isCounted: typeof queue['messages'] === 'number',
-          published: numberIn(queue, 'message_stats', 'publish_details', 'rate'),
-          isMirrored: isJsonObject(policy) && policy['ha-mode'] !== undefined,
-        }
-      }),
-    )
+  queues(): Promise<Result<readonly RabbitmqQueue[], string>> {
+    return this.#list(`/queues?columns=${QUEUE_COLUMNS}`, (queues) => queues.map(readQueue))
   }
 
-  async consumers(): Promise<Result<readonly RabbitmqConsumer[], string>> {
-    const answer = await this.#get('/consumers?columns=queue.name,queue.vhost,arguments,exclusive')
-    if (!answer.ok) return answer
-    return ok(
-      objects(answer.value).flatMap(({ queue, arguments: given, exclusive }) =>
-        isJsonObject(queue)
-          ? [
-              {
-                vhost: String(queue['vhost']),
-                queue: String(queue['name']),
-                isExclusive: exclusive === true,
-                arguments: isJsonObject(given) ? given : {},
-              },
-            ]
-          : [],
-      ),
-    )
+  consumers(): Promise<Result<readonly RabbitmqConsumer[], string>> {
+    const path = '/consumers?columns=queue.name,queue.vhost,arguments,exclusive'
+    return this.#list(path, (consumers) => consumers.flatMap((consumer) => readConsumer(consumer) ?? []))
   }
 
   /** The plugin stores messages per node, and counts only those of the node that answers. */
-  async delayedExchanges(): Promise<Result<readonly DelayedExchange[], string>> {
-    const answer = await this.#get('/exchanges?columns=vhost,name,type,messages_delayed')
-    if (!answer.ok) return answer
-    const delayed = objects(answer.value).filter(({ type }) => type === 'x-delayed-message')
-    return ok(
-      delayed.map((one) => ({
-        vhost: String(one['vhost']),
-        name: String(one['name']),
-        messages: numberIn(one, 'messages_delayed'),
-      })),
+  delayedExchanges(): Promise<Result<readonly DelayedExchange[], string>> {
+    return this.#list('/exchanges?columns=vhost,name,type,messages_delayed', (exchanges) =>
+      exchanges
+        .filter(({ type }) => type === 'x-delayed-message')
+        .map((one) => ({ ...namesOf(one), messages: numberIn(one, 'messages_delayed') })),
     )
   }
 
   /**
    * Publish counts by `keyOf` vhost and exchange. They are a few seconds old, and absent if statistics are disabled.
    */
-  async publishedThrough(): Promise<Result<ReadonlyMap<string, number>, string>> {
-    const answer = await this.#get('/exchanges?columns=vhost,name,message_stats.publish_in')
-    if (!answer.ok) return answer
-    const counted = objects(answer.value).filter((exchange) => isJsonObject(exchange['message_stats']))
-    return ok(
-      new Map(counted.map((one) => [keyOf(one['vhost'], one['name']), numberIn(one, 'message_stats', 'publish_in')])),
-    )
+  publishedThrough(): Promise<Result<ReadonlyMap<string, number>, string>> {
+    return this.#list('/exchanges?columns=vhost,name,message_stats.publish_in', (exchanges) => {
+      const counted = exchanges.filter((exchange) => isJsonObject(exchange['message_stats']))
+      return new Map(
+        counted.map((one) => [keyOf(one['vhost'], one['name']), numberIn(one, 'message_stats', 'publish_in')]),
+      )
+    })
   }
 
-  async nodeCount(): Promise<Result<number, string>> {
-    const answer = await this.#get('/nodes?columns=name')
-    return answer.ok ? ok(objects(answer.value).length) : answer
+  nodeCount(): Promise<Result<number, string>> {
+    return this.#list('/nodes?columns=name', (nodes) => nodes.length)
   }
 
   /** When the most recently started node started, in milliseconds since 1970 on this machine's clock. */
-  async startedMs(): Promise<Result<number, string>> {
-    const answer = await this.#get('/nodes?columns=name,uptime')
-    if (!answer.ok) return answer
-    return ok(Math.max(0, ...objects(answer.value).map((node) => Date.now() - numberIn(node, 'uptime'))))
+  startedMs(): Promise<Result<number, string>> {
+    return this.#list('/nodes?columns=name,uptime', (nodes) =>
+      Math.max(0, ...nodes.map((node) => Date.now() - numberIn(node, 'uptime'))),
+    )
   }
 
   /** The user, peer host and connection name of each connection. */
-  async connections(): Promise<Result<readonly { readonly client: string; readonly name: string }[], string>> {
-    const answer = await this.#get('/connections?columns=user,peer_host,client_properties.connection_name')
-    if (!answer.ok) return answer
-    return ok(
-      objects(answer.value).map(({ user, peer_host: host, client_properties: properties }) => ({
+  connections(): Promise<Result<readonly { readonly client: string; readonly name: string }[], string>> {
+    return this.#list('/connections?columns=user,peer_host,client_properties.connection_name', (connections) =>
+      connections.map(({ user, peer_host: host, client_properties: properties }) => ({
         client: `${String(user)} from ${String(host)}`,
         name: isJsonObject(properties) ? String(properties['connection_name'] ?? '') : '',
       })),
     )
   }
 
-  #get(path: string): Promise<Result<Json, string>> {
-    return this.#ask(path, {})
+  async #list<Value>(path: string, read: (items: readonly JsonObject[]) => Value): Promise<Result<Value, string>> {
+    const answer = await this.#ask(path)
+    return answer.ok ? ok(read(objects(answer.value))) : answer
   }
 
   async #ask(
     path: string,
-    request: { readonly method?: string; readonly body?: string },
+    request: { readonly method?: string; readonly body?: string } = {},
   ): Promise<Result<Json, string>> {
     const { shown, user, password } = this.address
     const headers = {
@@ -257,6 +211,35 @@ export class RabbitmqApi {
     if (status === 404) return 'HTTP API not found: enable the plugin rabbitmq_management'
     return `request failed with status ${status}: ${text.slice(0, 500)}`
   }
+}
+
+function readQueue(queue: JsonObject): RabbitmqQueue {
+  const { effective_policy_definition: policy, arguments: given } = queue
+  const declared = Object.entries(isJsonObject(given) ? given : {}).map(([key, value]) => [
+    key.replace(/^x-/, ''),
+    value,
+  ])
+  return {
+    ...namesOf(queue),
+    type: String(queue['type'] ?? 'classic'),
+    messages: numberIn(queue, 'messages'),
+    messageBytes: numberIn(queue, 'message_bytes'),
+    settings: { ...(isJsonObject(policy) ? policy : {}), ...Object.fromEntries(declared) },
+    isPolled: GET_COUNTERS.some((counter) => numberIn(queue, 'message_stats', counter) > 0),
+    isCounted: typeof queue['messages'] === 'number',
+    published: numberIn(queue, 'message_stats', 'publish_details', 'rate'),
+    isMirrored: isJsonObject(policy) && policy['ha-mode'] !== undefined,
+  }
+}
+
+function readConsumer({ queue, arguments: given, exclusive }: JsonObject): RabbitmqConsumer | undefined {
+  if (!isJsonObject(queue)) return undefined
+  const { vhost, name } = namesOf(queue)
+  return { vhost, queue: name, isExclusive: exclusive === true, arguments: isJsonObject(given) ? given : {} }
+}
+
+function namesOf({ vhost, name }: JsonObject): NamedQueue {
+  return { vhost: String(vhost), name: String(name) }
 }
 
 function reasonOf(error: unknown): string {

@@ -7,7 +7,7 @@
 import type { Json } from '@warren/model'
 import { isJsonObject, type JsonObject, sectionOf } from '@warren/operations'
 
-export interface NamedQueue {
+export type NamedQueue = {
   readonly vhost: string
   readonly name: string
 }
