@@ -1,6 +1,6 @@
 /** Looks up the objects that a path names. The API's read barrier has made the metadata current. */
 import type { ExchangeName, QueueName, UserName, VhostName } from '@warren/kernel'
-import type { ExchangeRecord, MemberRecord, Metadata, QueueRecord, UserRecord } from '@warren/model'
+import type { ExchangeRecord, Metadata, QueueRecord, UserRecord } from '@warren/model'
 import { isQueueDown, membersOf, type QueueNumbers, type QueueView, queueNumbers } from '@warren/operations'
 import { maySee } from '../access/caller.ts'
 import { existing } from '../http/http-error.ts'
@@ -62,10 +62,6 @@ export function userOf(call: Call): UserRecord {
 export function usersOf(call: Call): readonly UserName[] {
   const users = call.parameters['user'] === undefined ? call.app.metadata.users() : [userOf(call)]
   return Array.from(users, ({ name }) => name)
-}
-
-export function memberNamed({ app }: Call, name: string): MemberRecord | undefined {
-  return [...app.metadata.members()].find((member) => member.name === name)
 }
 
 /** Gathers the statistics of the queues that are not down from their leaders. */

@@ -7,27 +7,17 @@ import { createGzip, gunzipSync, gzipSync } from 'node:zlib'
 import { stringifyJson } from '@warren/kernel'
 import type { Json } from '@warren/model'
 
-export type Reply =
-  | { readonly kind: 'empty'; readonly status: number; readonly headers?: Headers }
-  | { readonly kind: 'json'; readonly status?: number; readonly value: Json; readonly headers?: Headers }
+export type Reply = Content & { readonly headers?: Headers }
+type Content =
+  | { readonly kind: 'empty'; readonly status: number }
+  | { readonly kind: 'json'; readonly status?: number; readonly value: Json }
   /** `before` and `after` are the JSON around the list. */
-  | {
-      readonly kind: 'list'
-      readonly items: Iterable<Json>
-      readonly before?: string
-      readonly after?: string
-      readonly headers?: Headers
-    }
+  | { readonly kind: 'list'; readonly items: Iterable<Json>; readonly before?: string; readonly after?: string }
   /** `bytes` is the total length. The response is aborted if `parts` throws. */
-  | {
-      readonly kind: 'binary'
-      readonly bytes: number
-      readonly parts: AsyncIterable<Buffer>
-      readonly headers?: Headers
-    }
-  | { readonly kind: 'text'; readonly type: string; readonly parts: Iterable<string>; readonly headers?: Headers }
+  | { readonly kind: 'binary'; readonly bytes: number; readonly parts: AsyncIterable<Buffer> }
+  | { readonly kind: 'text'; readonly type: string; readonly parts: Iterable<string> }
   /** Content that is already compressed with gzip. */
-  | { readonly kind: 'gzipped'; readonly type: string; readonly bytes: Buffer; readonly headers: Headers }
+  | { readonly kind: 'gzipped'; readonly type: string; readonly bytes: Buffer }
 type Headers = Readonly<Record<string, string>>
 
 export const NO_CONTENT: Reply = { kind: 'empty', status: 204 }

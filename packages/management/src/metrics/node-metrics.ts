@@ -11,15 +11,7 @@ import {
   type Row,
   type ScrapedFacts,
 } from '@warren/operations'
-import {
-  familyLines,
-  type Labels,
-  labelText,
-  type Metric,
-  type MetricType,
-  metrics,
-  type Sample,
-} from './exposition.ts'
+import { familyLines, type Labels, labelText, type MetricType, metrics, type Sample } from './exposition.ts'
 
 export interface NodeSubject {
   readonly snapshot: NodeSnapshot
@@ -287,30 +279,25 @@ function one(prefix: string, family: Family, value: number): Iterable<string> {
 /** The scraped path. Dashboards select one by this label. */
 type MetricsEndpoint = 'aggregated' | 'per-object' | 'detailed'
 
-const BUILD = { name: 'build_info', type: 'untyped', help: 'Versions of the node' } as const
-const IDENTITY = { name: 'identity_info', type: 'untyped', help: 'Identity of node and cluster' } as const
-
 export function* identityLines(
   prefix: string,
   node: NodeControl,
   { app, endpoint }: { readonly app: AppControl; readonly endpoint: MetricsEndpoint },
 ): Iterable<string> {
   const { rabbitmqVersion, version, runtimeVersion } = node.snapshot()
-  yield* info(prefix, BUILD, {
+  const build = {
     rabbitmq_version: rabbitmqVersion,
     prometheus_plugin_version: rabbitmqVersion,
     prometheus_client_version: version,
     erlang_version: runtimeVersion,
-  })
-  yield* info(prefix, IDENTITY, {
+  }
+  yield* lines(prefix, ['build_info', 'untyped', 'Versions of the node'], [sample(build, 1)])
+  const identity = {
     rabbitmq_node: node.name,
     rabbitmq_cluster: app.metadata.clusterName,
     rabbitmq_endpoint: endpoint,
     // The oldest member identifies the cluster.
     rabbitmq_cluster_permanent_id: `rabbitmq-cluster-id-${[...app.metadata.members()][0]?.id ?? ''}`,
-  })
-}
-
-function info(prefix: string, metric: Omit<Metric<never>, 'value'>, labels: Labels): Iterable<string> {
-  return familyLines(prefix, metric, [{ labels: labelText(labels), value: 1 }])
+  }
+  yield* lines(prefix, ['identity_info', 'untyped', 'Identity of node and cluster'], [sample(identity, 1)])
 }

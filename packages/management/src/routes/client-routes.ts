@@ -57,9 +57,13 @@ const CONNECTIONS_QUERY = {
 }
 const CONSUMERS_QUERY = { ...RATES_QUERY, queue: QUERY_TEXT.describe('Only consumers of this queue') }
 const LIST_CONNECTIONS = {
-  GET: endpoint('management', 'List connections', listConnections, { query: CONNECTIONS_QUERY }),
+  GET: endpoint('management', 'List connections', (call) => listClients(call, 'connections'), {
+    query: CONNECTIONS_QUERY,
+  }),
 }
-const LIST_CHANNELS = { GET: endpoint('management', 'List channels', listChannels, { query: PAGED_RATES_QUERY }) }
+const LIST_CHANNELS = {
+  GET: endpoint('management', 'List channels', (call) => listClients(call, 'channels'), { query: PAGED_RATES_QUERY }),
+}
 const LIST_CONSUMERS = { GET: listEndpoint('management', 'List consumers', listConsumers, CONSUMERS_QUERY) }
 const APPLICATIONS = {
   GET: strictEndpoint('management', 'List connections grouped by application', listApplications, {
@@ -116,8 +120,9 @@ const PLAIN_KEYS: { readonly [what in What]: ReadonlySet<string> } = {
   ]),
 }
 
-async function listClients(call: Call, what: What, show: typeof connectionJson): Promise<Reply> {
+async function listClients(call: Call, what: What): Promise<Reply> {
   const { query, growthOf } = call
+  const show = what === 'connections' ? connectionJson : channelJson
   const page = pageOf(query)
   const [key, ...inner] = sortPath(query)
   if (page === undefined || inner.length > 0 || (key !== undefined && !PLAIN_KEYS[what].has(key))) {
@@ -139,7 +144,7 @@ async function listClients(call: Call, what: What, show: typeof connectionJson):
 }
 
 /** Returns the caller's own rows, or all rows with the monitoring tag. */
-export async function rowsOf(
+async function rowsOf(
   call: Call,
   what: What,
   asked: Pick<ListQuery, 'columns' | 'pids'> = { columns: COLUMNS[what] },
@@ -158,14 +163,6 @@ function applicationFilter(query: URLSearchParams): (row: Row) => boolean {
   return (row) =>
     (user === null || row['user'] === user) &&
     (application === null || applicationOf(String(row['user_provided_name'])) === application)
-}
-
-function listConnections(call: Call): Promise<Reply> {
-  return listClients(call, 'connections', connectionJson)
-}
-
-function listChannels(call: Call): Promise<Reply> {
-  return listClients(call, 'channels', channelJson)
 }
 
 async function listConsumers(call: Call): Promise<Items> {

@@ -9,7 +9,7 @@ import {
   parseDefinitions,
 } from '@warren/operations'
 import { actionEndpoint, withWarnings } from '../endpoint/action-endpoint.ts'
-import { type Call, parameter } from '../endpoint/call.ts'
+import type { Call } from '../endpoint/call.ts'
 import { endpoint, QUERY_TEXT, type Resource, type Resources } from '../endpoint/endpoint.ts'
 import { badRequest, HttpError, missing } from '../http/http-error.ts'
 import { NO_CONTENT, type Reply } from '../http/reply.ts'
@@ -33,9 +33,8 @@ export const DEFINITION_ROUTES: Resources = {
   '/definitions/:of': OF_CLUSTER,
 }
 
-function vhostOf(call: Call): VhostName | undefined {
-  const name = call.parameters['of']
-  return name === undefined ? undefined : (parameter(call, 'of') as VhostName) // Looked up.
+function vhostOf({ parameters }: Call): VhostName | undefined {
+  return parameters['of'] as VhostName | undefined // Looked up.
 }
 
 function exportDefinitions(call: Call): Reply {

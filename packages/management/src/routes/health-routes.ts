@@ -1,4 +1,5 @@
 /** Health checks for load balancers, orchestrators and monitors. A failed check responds with 503. */
+
 import { isBelowMinimum, type Json } from '@warren/model'
 import {
   alarmsOf,
@@ -6,6 +7,7 @@ import {
   expiringListeners,
   isPeriodUnit,
   isQueueDown,
+  memberNamed,
   membersOf,
   mirrorCriticalQueues,
   type NodeAlarm,
@@ -16,7 +18,7 @@ import {
 } from '@warren/operations'
 import { type Call, parameter } from '../endpoint/call.ts'
 import { endpoint, type Resource, type Resources, type Run } from '../endpoint/endpoint.ts'
-import { memberNamed, queuesOf } from '../endpoint/lookups.ts'
+import { queuesOf } from '../endpoint/lookups.ts'
 import { badRequest, existing, HttpError } from '../http/http-error.ts'
 import { json, type Reply } from '../http/reply.ts'
 import type { JsonObject } from '../http/request-body.ts'

@@ -1,4 +1,5 @@
 /** Nodes, and the cluster as a whole. */
+
 import { type Json, type Metadata, type QueueRecord, routingProperties } from '@warren/model'
 import {
   actionErrorText,
@@ -9,6 +10,7 @@ import {
   followRoute,
   gatherRows,
   loginRows,
+  memberNamed,
   type NodeTotals,
   rebalanceQueues,
   resetLoginCounts,
@@ -32,7 +34,7 @@ import {
   type Resources,
   strictEndpoint,
 } from '../endpoint/endpoint.ts'
-import { exchangeOf, memberNamed, statisticsOf, vhostsOf } from '../endpoint/lookups.ts'
+import { exchangeOf, statisticsOf, vhostsOf } from '../endpoint/lookups.ts'
 import { seesUser } from '../endpoint/permissions.ts'
 import { badRequest, existing, notFound } from '../http/http-error.ts'
 import { json, NO_CONTENT, type Reply } from '../http/reply.ts'
@@ -269,7 +271,7 @@ function resetStatistics(call: Call): Reply {
 }
 
 function listFeatureFlags({ app }: Call): Items {
-  const flags = featureFlagFacts(app.metadata).map(({ name, description, state, stability }) => ({
+  return featureFlagFacts(app.metadata).map(({ name, description, state, stability }) => ({
     name,
     desc: description,
     doc_url: '',
@@ -277,7 +279,6 @@ function listFeatureFlags({ app }: Call): Items {
     stability,
     provided_by: 'warren',
   }))
-  return flags
 }
 
 /** Responds immediately, as RabbitMQ does, because rebalancing can take long. */

@@ -1,4 +1,5 @@
 /** Listing, declaring, changing, deleting and purging queues, and managing their mirrors and replicas. */
+
 import { permissionsToChangeQueue, permissionsToDeclareQueue } from '@warren/broker'
 import type { FieldTable } from '@warren/codec'
 import type { QueueName } from '@warren/kernel'
@@ -16,6 +17,7 @@ import {
   isSpread,
   joinQueue,
   listReplicas,
+  memberNamed,
   membersOf,
   previewQueueChange,
   type QueueView,
@@ -42,7 +44,7 @@ import {
   required,
   strictEndpoint,
 } from '../endpoint/endpoint.ts'
-import { consumerTimeouts, memberNamed, queueOf, queuesOf, queueViews, statisticsOf } from '../endpoint/lookups.ts'
+import { consumerTimeouts, queueOf, queuesOf, queueViews, statisticsOf } from '../endpoint/lookups.ts'
 import { requirePermissions } from '../endpoint/permissions.ts'
 import { badRequest, HttpError, notFound } from '../http/http-error.ts'
 import { CREATED, json, list, NO_CONTENT, type Reply } from '../http/reply.ts'

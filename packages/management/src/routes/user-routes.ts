@@ -2,21 +2,23 @@
 
 import { mayAccess, mayEnter, type ResourceKind } from '@warren/broker'
 import type { UserName, VhostName } from '@warren/kernel'
-import type { Access, Json, Metadata, PermissionRecord, TopicPermissionRecord, UserRecord } from '@warren/model'
+import type { Access, Json, PermissionRecord, TopicPermissionRecord, UserRecord } from '@warren/model'
 import {
   type ActionError,
   type ActionInput,
   addUser,
+  byUserAndVhost,
   clearPermissions,
   clearTopicPermissions,
   deleteUser,
   gatherRows,
   hashingAlgorithm,
   LOGIN_COLUMNS,
-  limitsOf,
   setPermissions,
   setTopicPermissions,
+  sortedUsers,
   updateUser,
+  userDefinition,
 } from '@warren/operations'
 import { z } from 'zod'
 import { hasTag } from '../access/caller.ts'
@@ -120,26 +122,6 @@ export const USER_ROUTES: Resources = {
   },
 }
 
-function byName(users: UserRecord[]): readonly UserRecord[] {
-  return users.sort((left, right) => (left.name < right.name ? -1 : 1))
-}
-
-function byUser(permissions: PermissionRecord[]): readonly PermissionRecord[] {
-  const key = ({ user, vhost }: PermissionRecord): string => `${user}\0${vhost}`
-  return permissions.sort((left, right) => (key(left) < key(right) ? -1 : 1))
-}
-
-function userJson(metadata: Metadata, { name, passwordHash, tags }: UserRecord): JsonObject {
-  const hashing_algorithm = `rabbit_password_hashing_${hashingAlgorithm(passwordHash)}`
-  return {
-    name,
-    password_hash: passwordHash,
-    hashing_algorithm,
-    tags,
-    limits: limitsOf(metadata, { kind: 'user', name }),
-  }
-}
-
 /** Each user's last login on any running node; null if there was none since the nodes started. */
 async function lastLogins(call: Call): Promise<(user: UserRecord) => JsonObject> {
   const { rows } = await gatherRows(call, { what: 'logins', columns: Object.keys(LOGIN_COLUMNS) })
@@ -151,18 +133,20 @@ async function lastLogins(call: Call): Promise<(user: UserRecord) => JsonObject>
 async function listUsers(call: Call): Promise<Items> {
   const { metadata } = call.app
   const loginOf = await lastLogins(call)
-  return byName([...metadata.users()]).map((user) => ({ ...userJson(metadata, user), ...loginOf(user) }))
+  return sortedUsers(metadata).map((user) => ({ ...userDefinition(metadata, user), ...loginOf(user) }))
 }
 
 async function showUser(call: Call): Promise<Reply> {
   const user = userOf(call)
-  return json({ ...userJson(call.app.metadata, user), ...(await lastLogins(call))(user) })
+  return json({ ...userDefinition(call.app.metadata, user), ...(await lastLogins(call))(user) })
 }
 
 function usersWithoutPermissions(call: Call): Items {
   const { metadata } = call.app
   const known = new Set([...metadata.permissions()].map(({ user }) => user))
-  return [...metadata.users()].filter(({ name }) => !known.has(name)).map((user) => userJson(call.app.metadata, user))
+  return [...metadata.users()]
+    .filter(({ name }) => !known.has(name))
+    .map((user) => userDefinition(call.app.metadata, user))
 }
 
 async function putUser(call: Call, body: JsonObject): Promise<Reply> {
@@ -209,7 +193,7 @@ function permissionJson({ user, vhost, configure, write, read }: PermissionRecor
 function listPermissions(call: Call): Items {
   const { vhost, app } = call
   const permissions = [...app.metadata.permissions()].filter((one) => vhost === '' || one.vhost === vhost)
-  return byUser(permissions).map(permissionJson)
+  return byUserAndVhost(permissions).map(permissionJson)
 }
 
 function userRows(call: Call, table: 'permissions' | 'topicPermissions'): Items {
@@ -230,14 +214,11 @@ function showPermission(call: Call): Reply {
 }
 
 function permissionInput(call: Call, body: JsonObject): ActionInput<typeof setPermissions> {
-  const text = (field: string): string => textOf(body[field], field)
-  return {
-    user: parameter(call, 'user'),
-    vhost: call.vhost,
-    configure: text('configure'),
-    write: text('write'),
-    read: text('read'),
-  }
+  return { configure: textOf(body['configure'], 'configure'), ...grantOf(call, body) }
+}
+
+function grantOf(call: Call, { write, read }: JsonObject): Omit<ActionInput<typeof setPermissions>, 'configure'> {
+  return { user: parameter(call, 'user'), vhost: call.vhost, write: textOf(write, 'write'), read: textOf(read, 'read') }
 }
 
 function permissionRefused(error: ActionError): HttpError | undefined {
@@ -256,14 +237,7 @@ function listTopicPermissions(call: Call): Items {
 }
 
 function topicInput(call: Call, body: JsonObject): ActionInput<typeof setTopicPermissions> {
-  const text = (field: string): string => textOf(body[field], field)
-  return {
-    user: parameter(call, 'user'),
-    vhost: call.vhost,
-    exchange: text('exchange'),
-    write: text('write'),
-    read: text('read'),
-  }
+  return { exchange: textOf(body['exchange'], 'exchange'), ...grantOf(call, body) }
 }
 
 function topicPermissionsOf(call: Call): readonly TopicPermissionRecord[] {

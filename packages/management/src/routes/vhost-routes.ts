@@ -1,4 +1,5 @@
 /** Virtual hosts. */
+
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { VhostName } from '@warren/kernel'
 import { isQueueType, type QueueType, type VhostRecord } from '@warren/model'
@@ -8,6 +9,7 @@ import {
   clusterTotals,
   deleteVhost,
   gatherRows,
+  memberNamed,
   membersOf,
   setPermissions,
   updateVhost,
@@ -19,7 +21,7 @@ import { actionEndpoint, perform } from '../endpoint/action-endpoint.ts'
 import { flag, tagList } from '../endpoint/body-fields.ts'
 import { type Call, parameter } from '../endpoint/call.ts'
 import { endpoint, type Items, listEndpoint, RATES_QUERY, type Resources, TAG_LIST } from '../endpoint/endpoint.ts'
-import { memberNamed, statisticsOf, vhostsOf } from '../endpoint/lookups.ts'
+import { statisticsOf, vhostsOf } from '../endpoint/lookups.ts'
 import { badRequest, existing } from '../http/http-error.ts'
 import { CREATED, json, NO_CONTENT, type Reply } from '../http/reply.ts'
 import { type JsonObject, textOf } from '../http/request-body.ts'

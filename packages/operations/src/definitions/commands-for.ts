@@ -34,19 +34,10 @@ import {
 import { hashingAlgorithm } from '../access/users.ts'
 import type { Place } from '../node/node-control.ts'
 import { componentCommand } from '../parameters/components.ts'
-import { checkLimits, type LimitOwner, limitsParameter } from '../parameters/limits.ts'
+import { checkLimits, type LimitOwner, limitsCommand } from '../parameters/limits.ts'
 import { deliveryLimitWarning } from '../previews/policy-preview.ts'
 import type { JsonObject } from '../registry/fields.ts'
-import {
-  defaultQueueTypeCommand,
-  eventExchangeCommand,
-  tracingCommand,
-  vhostDescriptionCommand,
-  vhostFacts,
-  vhostLimitReached,
-  vhostProtectionCommand,
-  vhostTagsCommand,
-} from '../vhosts/vhost-settings.ts'
+import { eventExchangeCommand, vhostFacts, vhostLimitReached, vhostSettingCommand } from '../vhosts/vhost-settings.ts'
 import { OPERATOR_POLICY, type Section, withObjects } from './definition-document.ts'
 import {
   flagField,
@@ -169,19 +160,20 @@ function vhostCommands({ place, user }: ImportContext, item: JsonObject): readon
       commands.push({ kind: 'setPermissions', user, vhost: name, configure: '.*', write: '.*', read: '.*' })
     }
   } else {
-    if (description !== now.description) commands.push(vhostDescriptionCommand(name, description))
-    if (tags.join() !== now.tags.join()) commands.push(vhostTagsCommand(name, tags))
+    if (description !== now.description) commands.push(vhostSettingCommand(name, 'description', description))
+    if (tags.join() !== now.tags.join()) commands.push(vhostSettingCommand(name, 'tags', tags))
   }
   const type = textField(fields, 'default_queue_type', '')
-  if (isQueueType(type)) commands.push(defaultQueueTypeCommand(name, type))
+  if (isQueueType(type)) commands.push(vhostSettingCommand(name, 'defaultQueueType', type))
   // RabbitMQ 3.13 exports the word "undefined" for a vhost without a default.
   else if (type !== '' && type !== 'undefined') {
     throw new InvalidDefinition(`"default_queue_type" must be "classic" or "quorum", not "${type}"`)
   }
   const { isTraced = false, isProtected = false } = now ?? {}
-  if (flagField(fields, 'tracing', isTraced) !== isTraced) commands.push(tracingCommand(name, !isTraced))
+  if (flagField(fields, 'tracing', isTraced) !== isTraced)
+    commands.push(vhostSettingCommand(name, 'isTraced', !isTraced))
   if (flagField(fields, 'protected_from_deletion', isProtected) !== isProtected) {
-    commands.push(vhostProtectionCommand(name, !isProtected))
+    commands.push(vhostSettingCommand(name, 'isProtected', !isProtected))
   }
   return commands
 }
@@ -239,8 +231,7 @@ function limitCommands(owner: LimitOwner, limits: JsonObject): readonly Command[
   if (Object.keys(limits).length === 0) return []
   const checked = checkLimits(owner.kind, limits)
   if (!checked.ok) throw new InvalidDefinition(checked.error)
-  const { component, vhost, name } = limitsParameter(owner)
-  return [{ kind: 'setParameter', component, vhost: vhost as VhostName, name, value: stringifyJson(limits) }]
+  return [limitsCommand(owner, limits)]
 }
 
 /** `item` has the name and the vhost, and `rule` has the other fields. */

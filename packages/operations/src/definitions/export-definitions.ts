@@ -10,8 +10,10 @@ import {
   isInternalQueue,
   type Json,
   type Metadata,
+  type ParameterRecord,
   type PolicyRecord,
   type QueueRecord,
+  type UserRecord,
   VHOST_LIMITS,
   type VhostRecord,
 } from '@warren/model'
@@ -19,12 +21,13 @@ import { hashingAlgorithm } from '../access/users.ts'
 import type { NodeSnapshot } from '../node/node-reports.ts'
 import { COMPONENTS } from '../parameters/components.ts'
 import { limitsOf } from '../parameters/limits.ts'
-import { migrationShovel } from '../parameters/migration-shovel.ts'
+import { migrationShovel, shownParameterValue } from '../parameters/migration-shovel.ts'
 import type { JsonObject } from '../registry/fields.ts'
 import { type VhostFacts, vhostFacts } from '../vhosts/vhost-settings.ts'
 import { OPERATOR_POLICY, PRODUCT_NAME } from './definition-document.ts'
 
-const LISTED: ReadonlySet<string> = new Set([VHOST_LIMITS, ...COMPONENTS])
+/** The components whose parameters are listed and exported. */
+export const LISTED_COMPONENTS: ReadonlySet<string> = new Set([VHOST_LIMITS, ...COMPONENTS])
 
 interface DefinitionSection {
   readonly name: string
@@ -70,21 +73,16 @@ export function definitionSections(metadata: Metadata, vhost?: VhostName): reado
   const operatorPolicies = names.flatMap((name) => [...metadata.operatorPolicies(name)])
   const included: ReadonlySet<string> = new Set(names)
   const limits = [...metadata.parameters()]
-    .filter((one) => LISTED.has(one.component) && included.has(one.vhost))
+    .filter((one) => LISTED_COMPONENTS.has(one.component) && included.has(one.vhost))
     // The shovels of a migration are temporary, and hold the password of RabbitMQ's administrator.
     .filter((one) => migrationShovel(one) === undefined)
-    .map(({ component, vhost: of, name, value }) => ({
-      value: parseTrustedJson(value) as Json,
-      vhost: of,
-      component,
-      name,
-    }))
+    .map(parameterDefinition)
   const policies = names.flatMap((name) => [...metadata.policies(name)])
   // As in RabbitMQ, the export of one vhost names the vhost only in policies and parameters.
   const within = (of: VhostName): JsonObject => (vhost === undefined ? { vhost: of } : {})
   return [
     ...(vhost === undefined ? accessSections(metadata, vhosts) : []),
-    { name: 'parameters', items: [...limits, ...mapped(operatorPolicies, operatorPolicyJson)] },
+    { name: 'parameters', items: [...limits, ...mapped(operatorPolicies, operatorPolicyDefinition)] },
     ...(vhost === undefined ? [{ name: 'global_parameters', items: globalParameters(metadata) }] : []),
     { name: 'policies', items: mapped(policies, policyDefinition) },
     {
@@ -125,20 +123,23 @@ export function definitionSections(metadata: Metadata, vhost?: VhostName): reado
 }
 
 function accessSections(metadata: Metadata, vhosts: readonly VhostRecord[]): DefinitionSection[] {
-  const users = sorted([...metadata.users()], ({ name }) => name).map(({ name, passwordHash, tags }) => {
-    const hashing_algorithm = `rabbit_password_hashing_${hashingAlgorithm(passwordHash)}`
-    const limits = limitsOf(metadata, { kind: 'user', name })
-    return { name, password_hash: passwordHash, hashing_algorithm, tags, limits }
-  })
+  const users = sortedUsers(metadata).map((user) => userDefinition(metadata, user))
   return [
     { name: 'users', items: users },
     { name: 'vhosts', items: vhostFacts(metadata, vhosts).map(vhostDefinition) },
-    { name: 'permissions', items: sorted([...metadata.permissions()], accessKey).map((one) => ({ ...one })) },
-    {
-      name: 'topic_permissions',
-      items: sorted([...metadata.topicPermissions()], accessKey).map((one) => ({ ...one })),
-    },
+    { name: 'permissions', items: byUserAndVhost(metadata.permissions()).map((one) => ({ ...one })) },
+    { name: 'topic_permissions', items: byUserAndVhost(metadata.topicPermissions()).map((one) => ({ ...one })) },
   ]
+}
+
+export function sortedUsers(metadata: Metadata): readonly UserRecord[] {
+  return [...metadata.users()].sort((left, right) => (left.name < right.name ? -1 : 1))
+}
+
+export function userDefinition(metadata: Metadata, { name, passwordHash, tags }: UserRecord): JsonObject {
+  const hashing_algorithm = `rabbit_password_hashing_${hashingAlgorithm(passwordHash)}`
+  const limits = limitsOf(metadata, { kind: 'user', name })
+  return { name, password_hash: passwordHash, hashing_algorithm, tags, limits }
 }
 
 /** A vhost without settings of its own has only its name, as in RabbitMQ 3.10. */
@@ -162,19 +163,30 @@ function globalParameters(metadata: Metadata): JsonObject[] {
     .map(({ name, value }) => ({ name, value: parseTrustedJson(value) as Json }))
 }
 
-function accessKey({ user, vhost }: { readonly user: string; readonly vhost: string }): string {
-  return `${user}\0${vhost}`
+export function byUserAndVhost<Item extends { readonly user: string; readonly vhost: string }>(
+  items: Iterable<Item>,
+): Item[] {
+  const keyOf = ({ user, vhost }: Item): string => `${user}\0${vhost}`
+  return [...items].sort((left, right) => (keyOf(left) < keyOf(right) ? -1 : 1))
 }
 
-function sorted<Item>(items: Item[], keyOf: (item: Item) => string): readonly Item[] {
-  return items.sort((left, right) => (keyOf(left) < keyOf(right) ? -1 : 1))
+export function parameterDefinition(parameter: ParameterRecord): JsonObject {
+  const { vhost, component, name } = parameter
+  return { value: parseTrustedJson(shownParameterValue(parameter)) as Json, vhost, component, name }
 }
 
-function policyDefinition({ vhost, name, pattern, applyTo, definition, priority }: PolicyRecord): JsonObject {
+export function policyDefinition({ vhost, name, pattern, applyTo, definition, priority }: PolicyRecord): JsonObject {
   return { vhost, name, pattern, 'apply-to': applyTo, definition: definition as Json, priority } // Parsed from JSON.
 }
 
-function operatorPolicyJson({ vhost, name, pattern, applyTo, definition, priority }: PolicyRecord): JsonObject {
+export function operatorPolicyDefinition({
+  vhost,
+  name,
+  pattern,
+  applyTo,
+  definition,
+  priority,
+}: PolicyRecord): JsonObject {
   const value = { pattern, 'apply-to': applyTo, definition: definition as Json, priority } // Parsed from JSON.
   return { value, vhost, component: OPERATOR_POLICY, name }
 }

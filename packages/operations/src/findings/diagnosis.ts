@@ -15,7 +15,7 @@ import { isQueueDown, messagesIn } from '../queues/queue-view.ts'
 import { type ActionContext, defineAction, defineQueueAction, type Outcome, refusal } from '../registry/action.ts'
 import { NO_INPUT, VHOST } from '../registry/fields.ts'
 import { memberNamed, membersOf, proposeAll, runOnAllNodes, runOnQueue } from '../registry/run-action.ts'
-import { type Finding, MUTE_PREFIX, type Severity, worstFirst } from './finding.ts'
+import { type Finding, type FindingCode, MUTE_PREFIX, type Severity, worstFirst } from './finding.ts'
 import { flowFindings, replicaFindings } from './queue-findings.ts'
 
 /** Per response. */
@@ -277,19 +277,6 @@ async function ofCluster(place: Place): Promise<readonly Finding[]> {
   const { app } = place
   const members = [...app.metadata.members()]
   const snapshots = await snapshotsOf(place)
-  const node = (
-    code: 'alarm' | 'partition' | 'node_down',
-    name: string,
-    severity: Severity,
-    facts: Finding['facts'],
-    since: number | null = null,
-  ): Finding => ({
-    code,
-    severity,
-    object: { kind: 'node', name },
-    since,
-    facts,
-  })
   const alarms = alarmsOf(snapshots)
   const blocked = alarms.length === 0 ? 0 : await blockedConnections(place)
   const { quorumAdvice } = app
@@ -298,34 +285,25 @@ async function ofCluster(place: Place): Promise<readonly Finding[]> {
     const times = names.flatMap((name) => missed.get(name) ?? [])
     return times.length === 0 ? null : Math.min(...times)
   }
-  const undecided: readonly Finding[] =
-    quorumAdvice === undefined
-      ? []
-      : [
-          {
-            code: 'no_majority',
-            severity: 'error',
-            since: null,
-            facts: { way_out: quorumAdvice },
-            object: { kind: 'cluster', name: app.metadata.clusterName },
-          },
-        ]
-  return [
-    ...undecided,
-    ...alarms.map(({ node: name, resource, sinceMs = null }) =>
-      node('alarm', name, 'error', { resource, connections_blocked: blocked }, sinceMs),
-    ),
-    ...app
-      .partitions()
-      .map(({ node: name, cannotReach }) =>
-        node('partition', name, 'error', { cannot_reach: cannotReach }, firstMissed(cannotReach)),
-      ),
-    ...members
-      .filter((member) => !member.running)
-      .map(({ name, isDraining }) =>
-        node('node_down', name, 'warning', { maintenance: isDraining }, firstMissed([name])),
-      ),
-  ]
+  const found: Finding[] = []
+  const add = (code: FindingCode, name: string, since: number | null, facts: Finding['facts']): void => {
+    const severity = code === 'node_down' ? 'warning' : 'error'
+    found.push({ code, severity, object: { kind: 'node', name }, since, facts })
+  }
+  if (quorumAdvice !== undefined) {
+    const object = { kind: 'cluster', name: app.metadata.clusterName } as const
+    found.push({ code: 'no_majority', severity: 'error', since: null, facts: { way_out: quorumAdvice }, object })
+  }
+  for (const { node, resource, sinceMs = null } of alarms) {
+    add('alarm', node, sinceMs, { resource, connections_blocked: blocked })
+  }
+  for (const { node, cannotReach } of app.partitions()) {
+    add('partition', node, firstMissed(cannotReach), { cannot_reach: cannotReach })
+  }
+  for (const { name, running, isDraining } of members) {
+    if (!running) add('node_down', name, firstMissed([name]), { maintenance: isDraining })
+  }
+  return found
 }
 
 async function blockedConnections(place: Place): Promise<number> {

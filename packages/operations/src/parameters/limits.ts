@@ -89,7 +89,7 @@ export const clearLimits = defineAction({
   },
 })
 
-function limitsCommand(owner: LimitOwner, limits: JsonObject): Command {
+export function limitsCommand(owner: LimitOwner, limits: JsonObject): Command {
   const { component, vhost, name } = limitsParameter(owner)
   const parameter = { component, vhost: vhost as VhostName, name } // Validated with the command.
   return Object.keys(limits).length === 0

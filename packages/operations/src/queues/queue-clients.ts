@@ -5,6 +5,7 @@ import type { QueueRecord } from '@warren/model'
 import { z } from 'zod'
 import { gatherRows } from '../lists/clients.ts'
 import type { Row } from '../lists/columns.ts'
+import type { MessageHolder } from '../messages/message-view.ts'
 import type { AppControl, Place } from '../node/node-control.ts'
 import { defineAction } from '../registry/action.ts'
 import { QUEUE_UID } from '../registry/fields.ts'
@@ -13,15 +14,8 @@ import { runOnAllNodes } from '../registry/run-action.ts'
 /** Per node. */
 const HOLDERS_MAX = 500
 
-export type Holder = {
-  readonly channel: string
-  /** Empty for `basic.get`. */
-  readonly consumer_tag: string
-  readonly user: string
-  readonly messages: number
-  /** The age of the oldest unacknowledged delivery; up to a minute too low. */
-  readonly held_ms: number
-}
+/** `held_ms` is the age of the oldest unacknowledged delivery. */
+export type Holder = MessageHolder & { readonly messages: number }
 
 /** This node's consumers, those with the most messages first. O(unacknowledged messages). */
 function localHolders(app: AppControl, uid: QueueUid): readonly Holder[] {

@@ -3,7 +3,7 @@
  */
 
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { type NodeId, ok, type QueueUid } from '@warren/kernel'
+import { grouped, type NodeId, ok, type QueueUid } from '@warren/kernel'
 import { isBelowMinimum, type MemberRecord, type PolicyDefinition, type QueueRecord, replicasMin } from '@warren/model'
 import { z } from 'zod'
 import { showProcessId } from '../lists/process-id.ts'
@@ -137,17 +137,12 @@ export async function queueNumbers(
   records: readonly QueueRecord[],
   options: { readonly contents: boolean; readonly warnings: string[] },
 ): Promise<QueueNumbers> {
-  const byLeader = new Map<NodeId, QueueUid[]>()
-  for (const { leader, uid } of records) {
-    const uids = byLeader.get(leader)
-    if (uids === undefined) byLeader.set(leader, [uid])
-    else uids.push(uid)
-  }
+  const byLeader = grouped(records, ({ leader }) => leader)
   const found = new Map<QueueUid, StatisticsJson>()
-  const ask = async (leader: NodeId, uids: readonly QueueUid[]): Promise<void> => {
-    for (let at = 0; at < uids.length; at += ASKED_AT_ONCE) {
+  const ask = async (leader: NodeId, led: readonly QueueRecord[]): Promise<void> => {
+    for (let at = 0; at < led.length; at += ASKED_AT_ONCE) {
       if (at > 0) await nextTurn()
-      const batch = uids.slice(at, at + ASKED_AT_ONCE)
+      const batch = led.slice(at, at + ASKED_AT_ONCE).map(({ uid }) => uid)
       const answers = await runOnNode(place, queueStatistics, leader, { uids: batch, contents: options.contents })
       if (!answers.ok) {
         options.warnings.push(actionErrorText(answers.error))
@@ -159,7 +154,7 @@ export async function queueNumbers(
       })
     }
   }
-  await Promise.all([...byLeader].map(([leader, uids]) => ask(leader, uids)))
+  await Promise.all([...byLeader].map(([leader, led]) => ask(leader, led)))
   return found
 }
 

@@ -40,7 +40,7 @@ export function vhostFacts(metadata: Metadata, records: Iterable<VhostRecord>): 
     if (component === TRACING) traced.add(vhost)
     else if (component === VHOST_PROTECTION) guarded.add(vhost)
     else if (component === VHOST_TAGS)
-      tags.set(vhost, JSON.parse(value) as string[]) // Written by `vhostTagsCommand`.
+      tags.set(vhost, JSON.parse(value) as string[]) // Written by `vhostSettingCommand`.
     else if (component === VHOST_DESCRIPTION) descriptions.set(vhost, String(JSON.parse(value)))
   }
   return [...records].map((record) => ({
@@ -62,36 +62,27 @@ export function vhostLimitReached({ node, app }: Place, name: string): string | 
   return `cannot create vhost '${name}': vhost limit of ${vhostsMax} is reached`
 }
 
-/** Switches the firehose, which copies published and delivered messages to `amq.rabbitmq.trace` on every node. */
-export function tracingCommand(vhost: VhostName, isOn: boolean): Command {
-  const place = { component: TRACING, vhost, name: TRACING }
-  return isOn ? { kind: 'setParameter', ...place, value: 'true' } : { kind: 'clearParameter', ...place }
+/** The parameter component of each setting, in the order in which an update applies them. */
+const SETTINGS = {
+  description: VHOST_DESCRIPTION,
+  tags: VHOST_TAGS,
+  /** The firehose, which copies published and delivered messages to `amq.rabbitmq.trace` on every node. */
+  isTraced: TRACING,
+  /** Applies to queues that are declared later without a type. */
+  defaultQueueType: DEFAULT_QUEUE_TYPE,
+  isProtected: VHOST_PROTECTION,
 }
+type Setting = keyof typeof SETTINGS
 
-/** Applies to queues that are declared later without a type. */
-export function defaultQueueTypeCommand(vhost: VhostName, type: QueueType): Command {
-  return {
-    kind: 'setParameter',
-    component: DEFAULT_QUEUE_TYPE,
-    vhost,
-    name: DEFAULT_QUEUE_TYPE,
-    value: JSON.stringify(type),
-  }
-}
-
-/** Replaces all tags. */
-export function vhostTagsCommand(vhost: VhostName, tags: readonly string[]): Command {
-  return { kind: 'setParameter', component: VHOST_TAGS, vhost, name: VHOST_TAGS, value: JSON.stringify(tags) }
-}
-
-export function vhostDescriptionCommand(vhost: VhostName, description: string): Command {
-  const value = JSON.stringify(description)
-  return { kind: 'setParameter', component: VHOST_DESCRIPTION, vhost, name: VHOST_DESCRIPTION, value }
-}
-
-export function vhostProtectionCommand(vhost: VhostName, isProtected: boolean): Command {
-  const place = { component: VHOST_PROTECTION, vhost, name: VHOST_PROTECTION }
-  return isProtected ? { kind: 'setParameter', ...place, value: 'true' } : { kind: 'clearParameter', ...place }
+/** A switch that is off has no parameter. */
+export function vhostSettingCommand<Name extends Setting>(
+  vhost: VhostName,
+  setting: Name,
+  value: NonNullable<VhostFacts[Name]>,
+): Command {
+  const parameter = { component: SETTINGS[setting], vhost, name: SETTINGS[setting] }
+  if (value === false) return { kind: 'clearParameter', ...parameter }
+  return { kind: 'setParameter', ...parameter, value: JSON.stringify(value) }
 }
 
 const QUEUE_TYPE = z.custom<QueueType>(isQueueType, 'expected a queue type').optional()
@@ -105,7 +96,8 @@ export const addVhost = defineAction({
   run(place, { defaultQueueType, ...vhost }) {
     const obstacle = vhostLimitReached(place, vhost.name)
     if (obstacle !== undefined) return refusal('rejected', obstacle)
-    const typed = defaultQueueType === undefined ? [] : [defaultQueueTypeCommand(vhost.name, defaultQueueType)]
+    const typed =
+      defaultQueueType === undefined ? [] : [vhostSettingCommand(vhost.name, 'defaultQueueType', defaultQueueType)]
     return proposeAll(place, [{ kind: 'addVhost', ...vhost }, ...typed])
   },
 })
@@ -124,15 +116,14 @@ export const updateVhost = defineAction({
   }),
   permission: { tag: 'administrator' },
   runsOn: 'thisNode',
-  run(place, { name, description, tags, isTraced, defaultQueueType, isProtected }) {
+  run(place, { name, ...changes }) {
     const { metadata } = place.app
     if (metadata.vhost(name) === undefined) return fail({ kind: 'noSuchVhost', vhost: name })
     const commands: Command[] = []
-    if (description !== undefined) commands.push(vhostDescriptionCommand(name, description))
-    if (tags !== undefined) commands.push(vhostTagsCommand(name, tags))
-    if (isTraced !== undefined) commands.push(tracingCommand(name, isTraced))
-    if (defaultQueueType !== undefined) commands.push(defaultQueueTypeCommand(name, defaultQueueType))
-    if (isProtected !== undefined) commands.push(vhostProtectionCommand(name, isProtected))
+    for (const setting of Object.keys(SETTINGS) as Setting[]) {
+      const value = changes[setting]
+      if (value !== undefined) commands.push(vhostSettingCommand(name, setting, value))
+    }
     // All changes are checked first, so that an invalid one does not leave the others applied.
     for (const command of commands) {
       const checked = metadata.evaluate(command)

@@ -2,6 +2,7 @@
  * Publishing and getting messages. RabbitMQ's routes handle single messages, for testing and debugging. Warren's serve
  * clients without AMQP: they publish batches with confirms, and fetch messages to settle later.
  */
+
 import type { ContentParts } from '@warren/codec'
 import type { ExchangeName, QueueName } from '@warren/kernel'
 import { deliverAtProblem, isDelayQueue, type QueueRecord, stripLineBreaks } from '@warren/model'
@@ -10,6 +11,7 @@ import {
   propertiesJson,
   type SettledBatch,
   settleTaken,
+  stringsIn,
   type TakenAnswer,
   type TakenTags,
 } from '@warren/operations'
@@ -30,8 +32,7 @@ import {
   openSession,
 } from '../../messaging/http-session.ts'
 import { publishBatch } from '../../messaging/publish-batch.ts'
-import { getMessage, type Received } from '../../messaging/take-messages.ts'
-import { HeldBatch, takeMessages } from '../../messaging/take-messages.ts'
+import { getMessage, HeldBatch, type Received, takeMessages } from '../../messaging/take-messages.ts'
 
 const ACK_MODES = z.enum(['ack_requeue_true', 'ack_requeue_false', 'reject_requeue_true', 'reject_requeue_false'])
 const PUBLISH_BODY = z.object({
@@ -250,23 +251,14 @@ function delayProblem({ app, vhost }: Call, exchange: ExchangeName, message: Con
   const problem = deliverAtProblem(headers)
   if (problem === undefined || app.metadata.exchange(vhost, exchange)?.type === 'x-delayed-message') return problem
   const reached: QueueRecord[] = []
-  app.metadata.router.route(
-    vhost,
-    exchange,
-    message.routingKey,
-    () => headers,
-    reached,
-    routingKeysOf(message).slice(1),
-  )
+  const extraKeys = routingKeysOf(message).slice(1)
+  app.metadata.router.route(vhost, exchange, message.routingKey, () => headers, reached, extraKeys)
   return reached.some(({ name }) => isDelayQueue(name)) ? problem : undefined
 }
 
 /** Topic permissions also apply to the keys in the headers CC and BCC. */
 function routingKeysOf({ routingKey, properties: { headers = [] } }: ContentParts): readonly string[] {
-  const selected = headers.flatMap(({ name, value }) =>
-    (name === 'CC' || name === 'BCC') && value.type === 'array' ? value.value : [],
-  )
-  return [routingKey, ...selected.flatMap((key) => (key.type === 'longstr' ? [key.value] : []))]
+  return [routingKey, ...stringsIn(headers, 'CC'), ...stringsIn(headers, 'BCC')]
 }
 
 function outgoingOf(exchange: string, json: unknown, at: number): ContentParts {

@@ -1,21 +1,24 @@
 /** Runtime parameters, and the limits that are stored as parameters. */
+
 import { parseTrustedJson } from '@warren/kernel'
 import { type Json, type ParameterRecord, VHOST_LIMITS } from '@warren/model'
 import {
   type ActionError,
   type ActionInput,
-  COMPONENTS,
   clearLimits,
   clearOperatorPolicy,
   clearParameter,
+  LISTED_COMPONENTS,
   type LimitOwner,
   limitsOf,
   limitsParameter,
   limitUsages,
+  OPERATOR_POLICY,
+  operatorPolicyDefinition,
+  parameterDefinition,
   setGlobalParameter,
   setLimits,
   setParameter,
-  shownParameterValue,
 } from '@warren/operations'
 import { z } from 'zod'
 import { actionEndpoint, perform } from '../../endpoint/action-endpoint.ts'
@@ -36,19 +39,20 @@ import { badRequest, existing, type HttpError, notFound } from '../../http/http-
 import { CREATED, json, NO_CONTENT, type Reply } from '../../http/reply.ts'
 import { isObject, type JsonObject } from '../../http/request-body.ts'
 import { selected } from '../../views/selection.ts'
-import { escapedRefusal, POLICY_BODY, policyJson, policyOf, putPolicy } from './policy-routes.ts'
+import { escapedRefusal, POLICY_BODY, policyOf, putPolicy } from './policy-routes.ts'
 
-const OPERATOR_POLICY = 'operator_policy'
 const VALUE_BODY = z.object({ value: z.unknown() })
 const LIMIT_BODY = z.object({ value: z.int() })
 const PARAMETERS = { GET: listEndpoint('policymaker', 'List runtime parameters', parametersOf) }
-const OF_VHOSTS = { GET: listEndpoint('management', 'List virtual host limits', listVhostLimits) }
-const OF_USERS = { GET: listEndpoint('administrator', 'List user limits', listUserLimits) }
+const OF_VHOSTS = { GET: listEndpoint('management', 'List virtual host limits', (call) => listLimits(call, 'vhost')) }
+const OF_USERS = { GET: listEndpoint('administrator', 'List user limits', (call) => listLimits(call, 'user')) }
 const VHOST_USAGE = {
-  GET: strictEndpoint('management', 'List virtual host limits and their usage', vhostUsage, { query: SORT_QUERY }),
+  GET: strictEndpoint('management', 'List virtual host limits and their usage', usageOf('vhost'), {
+    query: SORT_QUERY,
+  }),
 }
 const USER_USAGE = {
-  GET: strictEndpoint('administrator', 'List user limits and their usage', userUsage, { query: SORT_QUERY }),
+  GET: strictEndpoint('administrator', 'List user limits and their usage', usageOf('user'), { query: SORT_QUERY }),
 }
 
 export const PARAMETER_ROUTES: Resources = {
@@ -74,7 +78,9 @@ export const PARAMETER_ROUTES: Resources = {
       return NO_CONTENT
     },
   ),
-  '/global-parameters': { GET: listEndpoint('policymaker', 'List global parameters', listGlobal) },
+  '/global-parameters': {
+    GET: listEndpoint('policymaker', 'List global parameters', (call) => globals(call).map(globalJson)),
+  },
   '/global-parameters/:name': {
     GET: endpoint('policymaker', 'Get a global parameter', (call) => json(globalJson(existing(globalOf(call))))),
     PUT: actionEndpoint(setGlobalParameter, (call, { value = null }) => ({ name: parameter(call, 'name'), value }), {
@@ -96,8 +102,6 @@ export const PARAMETER_ROUTES: Resources = {
   '/limits/users': USER_USAGE,
   '/limits/users/:user': USER_USAGE,
 }
-
-const LISTED: ReadonlySet<string> = new Set([VHOST_LIMITS, ...COMPONENTS])
 
 function operatorComponent(component: string, put: Run, remove: Run): Resource {
   const withComponent =
@@ -130,20 +134,12 @@ async function putLimitsParameter(call: Call, body: JsonObject): Promise<Reply> 
 function parametersOf(call: Call): readonly JsonObject[] {
   const vhosts = new Set<string>(vhostsOf(call))
   const limits = [...call.app.metadata.parameters()]
-    .filter(({ component, vhost }) => LISTED.has(component) && vhosts.has(vhost))
-    .map((one) => ({
-      value: parseTrustedJson(shownParameterValue(one)) as Json,
-      vhost: one.vhost,
-      component: one.component,
-      name: one.name,
-    }))
+    .filter(({ component, vhost }) => LISTED_COMPONENTS.has(component) && vhosts.has(vhost))
+    .map(parameterDefinition)
   const policies = vhostsOf(call).flatMap((vhost) => [...call.app.metadata.operatorPolicies(vhost)])
-  const operators = policies.map((policy) => {
-    const { vhost, name, ...value } = policyJson(policy)
-    return { value, vhost: vhost ?? '', component: OPERATOR_POLICY, name: name ?? '' }
-  })
+  const operators = policies.map(operatorPolicyDefinition)
   const component = call.parameters['component']
-  return [...limits, ...operators].filter((one) => component === undefined || one.component === component)
+  return [...limits, ...operators].filter((one) => component === undefined || one['component'] === component)
 }
 
 function findParameter(call: Call): JsonObject | undefined {
@@ -172,28 +168,17 @@ function globalJson({ name, value }: ParameterRecord): JsonObject {
   return { name, value: parseTrustedJson(value) as Json }
 }
 
-function listGlobal(call: Call): Items {
-  return globals(call).map(globalJson)
-}
-
 function globalOf(call: Call): ParameterRecord | undefined {
   return globals(call).find(({ name }) => name === parameter(call, 'name'))
 }
 
-function listVhostLimits(call: Call): Items {
-  const { metadata } = call.app
-  const all = vhostsOf(call).map((vhost) => ({ vhost, value: limitsOf(metadata, { kind: 'vhost', name: vhost }) }))
-  return all.filter(hasSome)
+function listLimits(call: Call, kind: LimitOwner['kind']): Items {
+  const all = ownersOf(call, kind).map((name) => ({ [kind]: name, value: limitsOf(call.app.metadata, { kind, name }) }))
+  return all.filter(({ value }) => Object.keys(value).length > 0)
 }
 
-function listUserLimits(call: Call): Items {
-  const { metadata } = call.app
-  const all = usersOf(call).map((user) => ({ user, value: limitsOf(metadata, { kind: 'user', name: user }) }))
-  return all.filter(hasSome)
-}
-
-function hasSome({ value }: { readonly value: JsonObject }): boolean {
-  return Object.keys(value).length > 0
+function ownersOf(call: Call, kind: LimitOwner['kind']): readonly string[] {
+  return kind === 'vhost' ? vhostsOf(call) : usersOf(call)
 }
 
 function limitResource(noun: 'virtual host' | 'user', ownerOf: (call: Call) => LimitOwner): Resource {
@@ -227,18 +212,10 @@ function userLimitRefused(error: ActionError): HttpError | undefined {
   return badRequest(error.text.replace(/^Validation failed\n\n|\n$/g, '').replace(/in limits$/, 'in user-limits'))
 }
 
-async function vhostUsage(call: Call): Promise<Reply> {
-  const { usages } = await limitUsages(call, 'vhost', vhostsOf(call))
-  return selected(
-    usages.map(({ name: vhost, limits, used }) => ({ vhost, limits, used })),
-    call.query,
-  )
-}
-
-async function userUsage(call: Call): Promise<Reply> {
-  const { usages } = await limitUsages(call, 'user', usersOf(call))
-  return selected(
-    usages.map(({ name: user, limits, used }) => ({ user, limits, used })),
-    call.query,
-  )
+function usageOf(kind: LimitOwner['kind']): Run<unknown> {
+  return async (call) => {
+    const { usages } = await limitUsages(call, kind, ownersOf(call, kind))
+    const items = usages.map(({ name, limits, used }) => ({ [kind]: name, limits, used }))
+    return selected(items, call.query)
+  }
 }

@@ -1,11 +1,13 @@
 /** Policies and operator policies. */
+
 import { stringifyJson } from '@warren/kernel'
-import type { Json, PolicyRecord } from '@warren/model'
+import type { PolicyRecord } from '@warren/model'
 import {
   type ActionError,
   actionErrorText,
   clearOperatorPolicy,
   clearPolicy,
+  policyDefinition,
   setOperatorPolicy,
   setPolicy,
 } from '@warren/operations'
@@ -57,19 +59,14 @@ function policyResource(table: Table): Resource {
   const { set, clear } = POLICY_ACTIONS[table]
   const noun = table === 'policies' ? 'a policy' : 'an operator policy'
   return {
-    GET: endpoint('management', `Get ${noun}`, (call) => json(policyJson(policyOf(call, table)))),
+    GET: endpoint('management', `Get ${noun}`, (call) => json(policyDefinition(policyOf(call, table)))),
     PUT: endpoint(set.permission.tag, set.summary, (call, body) => putPolicy(call, body, table), { body: POLICY_BODY }),
     DELETE: actionEndpoint(clear, (call) => policyOf(call, table)),
   }
 }
 
-export function policyJson({ vhost, name, pattern, applyTo, definition, priority }: PolicyRecord): JsonObject {
-  // The definition was parsed from JSON.
-  return { vhost, name, pattern, 'apply-to': applyTo, definition: definition as Json, priority }
-}
-
 function listPolicies(call: Call, table: Table): Items {
-  return vhostsOf(call).flatMap((vhost) => [...call.app.metadata[table](vhost)].map(policyJson))
+  return vhostsOf(call).flatMap((vhost) => [...call.app.metadata[table](vhost)].map(policyDefinition))
 }
 
 function find(call: Call, table: Table): PolicyRecord | undefined {
