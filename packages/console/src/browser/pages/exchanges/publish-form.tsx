@@ -48,7 +48,7 @@ export function PublishForm({ vhost, exchange, type = '', routingKey }: PublishP
   const [encoding, setEncoding] = useState<'string' | 'base64'>(draft?.encoding ?? 'string')
   const [isPersistent, setPersistent] = useState(draft?.properties['delivery_mode'] !== 1)
   const [properties, setProperties] = useState(() => rowsOf(draft?.properties, MESSAGE_PROPERTIES, /^delivery_mode$/))
-  const [headers, setHeaders] = useState(() => rowsOf(draft?.headers, MESSAGE_PROPERTIES, /^delivery_mode$/))
+  const [headers, setHeaders] = useState(() => rowsOf(draft?.headers, []))
   const [sent, setSent] = useState<{ readonly count: number; readonly isRouted: boolean }>({ count: 0, isRouted: true })
   const known = propertiesOf(properties)
   const table = argumentTable(headers)
