@@ -127,6 +127,27 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await page.getByLabel('Reason').fill('it hangs')
     await page.getByRole('dialog').getByRole('button', { name: 'Close connection' }).click()
     expect(String(await closed)).toContain('it hangs')
+    await page.waitForURL(/#\/channels$/)
+  })
+
+  test('an action that ends after the user has moved to another page does not navigate', async () => {
+    const { page } = visited
+    await console.api('PUT', 'vhosts/leaving')
+    const { promise: hasMoved, resolve: moved } = Promise.withResolvers<void>()
+    await page.route('**/api/vhosts/leaving', async (route) => {
+      if (route.request().method() === 'DELETE') await hasMoved
+      await route.continue()
+    })
+    await page.goto(`${base}#/vhosts/leaving`)
+    await page.getByRole('button', { name: /^Delete/ }).click()
+    const dialog = page.getByRole('dialog')
+    await dialog.getByLabel(/^Type/).fill('leaving')
+    await dialog.getByRole('button', { name: /^Delete/ }).click()
+    await page.goto(`${base}#/policies`)
+    moved()
+    await dialog.waitFor({ state: 'detached' })
+    expect(page.url()).toBe(`${base}#/policies`)
+    await page.unrouteAll()
   })
 
   test('a node page shows its listeners', async () => {

@@ -3,6 +3,7 @@
 import { signal } from '@preact/signals'
 import type { JSX } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
+import { watchPage } from '../state/address-bar.ts'
 import { callApi, reasonOf } from '../state/api.ts'
 import { clusterName } from '../state/cluster.ts'
 import { refreshAll } from '../state/live.ts'
@@ -28,9 +29,9 @@ export interface Confirmation {
   readonly steps: readonly Step[]
   /** Adds a reason field, whose value the steps read from `reason`. */
   readonly hasReason?: boolean
-  /** Called if all steps succeeded. */
+  /** Called if all steps succeeded. Like `onDone`, it is skipped if the user has left the page meanwhile. */
   readonly onSuccess?: () => void
-  /** Called in any case, with the names of the failed steps. */
+  /** Called with the names of the failed steps, if any. */
   readonly onDone?: (failed: readonly string[]) => void
 }
 
@@ -65,6 +66,7 @@ function Dialog(confirmed: Confirmation): JSX.Element {
   const run = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault()
     setBusy(true)
+    const isSamePage = watchPage()
     const failed: (readonly [string, string])[] = []
     for (const [index, step] of steps.entries()) {
       await step.run().catch((error: unknown) => failed.push([step.name, reasonOf(error)]))
@@ -72,8 +74,10 @@ function Dialog(confirmed: Confirmation): JSX.Element {
     }
     setBusy(false)
     setFailures(failed)
-    if (failed.length === 0) onSuccess?.()
-    onDone?.(failed.map(([name]) => name))
+    if (isSamePage()) {
+      if (failed.length === 0) onSuccess?.()
+      onDone?.(failed.map(([name]) => name))
+    }
     setTimeout(refreshAll) // Deferred, so that a deleted object's page is no longer shown.
     if (failed.length === 0) close()
   }

@@ -13,6 +13,13 @@ export function go(hash: string): void {
   address.value = parseAddress(hash) // The hashchange event is asynchronous.
 }
 
+/** Returns a test of whether the page that is shown now is still shown. Query parameters may change. */
+export function watchPage(): () => boolean {
+  const page = (): string => hashOf(parseAddress(location.hash).path)
+  const began = page()
+  return () => page() === began
+}
+
 /** Updates query parameters; undefined removes one. `isStep` adds a history entry. */
 export function changeQuery(changes: Readonly<Record<string, string | undefined>>, isStep = false): void {
   const { path, query } = address.value

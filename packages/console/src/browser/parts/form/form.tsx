@@ -1,7 +1,7 @@
 /** Forms and the side panel that they open in. */
 import type { ComponentChildren, JSX } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
-import { address, changeQuery } from '../../state/address-bar.ts'
+import { address, changeQuery, watchPage } from '../../state/address-bar.ts'
 import { callApi, reasonOf } from '../../state/api.ts'
 import { refreshAll } from '../../state/live.ts'
 import { hashOf } from '../../text/address.ts'
@@ -48,9 +48,10 @@ export function Form({
   const [error, setError] = useState('')
   const [isBusy, setBusy] = useState(false)
   const run = async (): Promise<void> => {
+    const isSamePage = watchPage()
     const answer = await send(request)
     if (next !== undefined) await send(next)
-    onDone(answer)
+    if (isSamePage()) onDone(answer)
   }
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault()
