@@ -154,6 +154,12 @@ export class Consumer implements ConsumerSink {
     else this.#handle.cancel(left, this.#delaysHandOver)
   }
 
+  /** Cancels a subscription that the queue accepted after this consumer had left. Deliveries in transit return first. */
+  abandon(handle: ConsumerHandle): void {
+    const delaysHandOver = this.source.queue.record.settings.singleActiveConsumer
+    handle.cancel(() => delaysHandOver && handle.handOver(), delaysHandOver)
+  }
+
   /** Lets the next single active consumer start, after this one's messages were requeued. */
   handOver(): void {
     if (this.#delaysHandOver) this.#handle?.handOver()

@@ -91,7 +91,7 @@ export class Consumers {
           scope.broker.events.consumer('created', scope, consumer.options)
           done()
         },
-        () => result.ok && result.value.cancel(() => {}),
+        () => result.ok && consumer.abandon(result.value),
       )
     })
   }

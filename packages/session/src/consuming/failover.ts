@@ -63,7 +63,7 @@ export function followQueue(
         return
       }
       if (isWanted()) consumer.subscribed(result.value)
-      else result.value.cancel(() => {})
+      else consumer.abandon(result.value)
     })
   }
   timers.soon(tryNow) // The caller is still processing the loss of the leader.
