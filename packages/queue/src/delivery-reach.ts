@@ -9,6 +9,8 @@
 const EVERYTHING = Number.POSITIVE_INFINITY
 
 export class DeliveryReach {
+  /** No message above this index is delivered, whatever its watermark. Finite while deliveries wait for replication. */
+  ceiling = EVERYTHING
   /** The highest delivered index of each priority. */
   #reached: Float64Array
   #limits: Float64Array
@@ -22,6 +24,11 @@ export class DeliveryReach {
 
   get isLimited(): boolean {
     return this.#isLimited
+  }
+
+  /** False if `allows` is true for every message. */
+  get mayWithhold(): boolean {
+    return this.#isLimited || this.ceiling !== EVERYTHING
   }
 
   /** A lower bound for the watermarks of all priorities. */
@@ -41,7 +48,7 @@ export class DeliveryReach {
 
   /** Hot path. */
   allows(index: number, priority: number): boolean {
-    return index <= (this.#limits[priority] as number)
+    return index <= (this.#limits[priority] as number) && index <= this.ceiling
   }
 
   /** True if the message may have been delivered. A priority above the maximum counts as the maximum. */

@@ -92,6 +92,8 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
    * the next ones.
    */
   #isSettling = false
+  /** Messages that a single active consumer holds from an earlier leader, and that never reached this replica. */
+  #absent: Set<number> | undefined = undefined
   /** The message that `get` took. */
   gotIndex = 0 as LogIndex
   gotPosition = 0 as Position
@@ -149,7 +151,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   /** True if `reach` does not allow the next message yet. */
   get isFirstWithheld(): boolean {
     const ready = this.#ready
-    return this.reach.isLimited && ready.size > 0 && !this.reach.allows(ready.nextIndex, ready.nextPriority)
+    return this.reach.mayWithhold && ready.size > 0 && !this.reach.allows(ready.nextIndex, ready.nextPriority)
   }
   /** True if the contents of the next message must be loaded first. */
   get isFirstPagedOut(): boolean {
@@ -357,6 +359,18 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   }
 
   /**
+   * A client holds this message from an earlier leader. Returns true if the client's settlement is expected. A single
+   * active consumer's successor waits for it even if this replica never received the message (M11).
+   */
+  claim(index: LogIndex): boolean {
+    if (this.pull(index)) return true
+    if (!this.#roster.isSingleActive || this.held.has(index)) return false
+    this.#absent ??= new Set()
+    this.#absent.add(index)
+    return true
+  }
+
+  /**
    * Ends a message whose contents can no longer be read. Returns false, without effect, if it is unacked or unknown.
    */
   lose(index: LogIndex): boolean {
@@ -368,7 +382,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
 
   /** Returns false, without effect, if the message is not unacked. A retry delay starts at `nowMs`. */
   settle(index: LogIndex, outcome: MachineOutcome, nowMs: number): boolean {
-    if (!this.#unacked.take(index)) return false
+    if (!this.#unacked.take(index)) return this.#absent?.delete(index) === true
     const { takenPosition: position, takenMeta: meta } = this.#unacked.table
     if (outcome === 'requeue' || outcome === 'release') {
       const delayMs = this.returns.add(index, outcome === 'requeue')
@@ -418,14 +432,14 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     const { counts, reach, deliverer } = this
     const { hasPagedOut } = this.#contents // Nothing is paged out during this call.
     if (this.#isSettling || this.#roster.displaced !== undefined) {
-      if (this.#unacked.table.size > 0) return true // M11
+      if (this.#unacked.table.size + (this.#absent?.size ?? 0) > 0) return true // M11
       this.#isSettling = false
       this.#roster.displaced = undefined
     }
     this.groups?.renewReadBudget()
     for (let left = budget; left > 0; left -= 1) {
       if (ready.size === 0) return true
-      if (reach.isLimited && !reach.allows(ready.nextIndex, ready.nextPriority)) {
+      if (reach.mayWithhold && !reach.allows(ready.nextIndex, ready.nextPriority)) {
         this.#withheldCount = groups.totalCredit(WITHHELD_MAX)
         return true
       }

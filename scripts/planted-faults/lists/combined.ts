@@ -1,4 +1,4 @@
-/** Faults that show only when features, leader changes and timing meet. The combined workload catches them. */
+/** Faults that show only when features, leader changes and timing meet. */
 import type { PlantedFault } from '../planted-fault.ts'
 
 export const COMBINED_FAULTS: readonly PlantedFault[] = [
@@ -8,5 +8,12 @@ export const COMBINED_FAULTS: readonly PlantedFault[] = [
     original: 'running && id !== nodeId)',
     faulty: 'running && queue.record.mirrors.includes(id))',
     test: 'test/sim/combined.test.ts',
+  },
+  {
+    name: 'combined/delivers-a-group-before-it-is-replicated',
+    file: 'packages/broker/src/queues/local/pump/delivery-notes.ts',
+    original: 'reach.ceiling = 0',
+    faulty: 'return',
+    test: 'packages/amqp/src/channel/delivering/holders.test.ts',
   },
 ]

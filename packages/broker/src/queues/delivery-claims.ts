@@ -11,6 +11,8 @@
  *    asked closes the channels that hold messages of a group before that (`abortIfUnclaimed` in session), and a node
  *    that is cut off closes them before it is declared down (`Broker.abortGroupHolders`).
  * C5 A holder that subscribes again continues with its groups, or as the single active consumer, at once.
+ * C6 A new leader can read the group of every claimed message, because a queue with groups delivers only what its sync
+ *    set has (D6 in `DeliveryNotes`).
  *
  * Claims live in memory only. An older node answers with an error, which counts as no claims.
  */
@@ -77,9 +79,9 @@ export class DeliveryClaims {
     timers.soon(() => {
       if (queue.isClosed || this.#isStopped) return
       for (const claim of this.#claim(queue)) {
-        consumerRegistry.noteClaim({ ...claim, indexes: claim.indexes.filter((index) => machine.pull(index)) })
+        consumerRegistry.noteClaim({ ...claim, indexes: claim.indexes.filter((index) => machine.claim(index)) })
       }
-      for (const { id } of peers) this.#ask(queue, id, (index) => machine.pull(index), answered)
+      for (const { id } of peers) this.#ask(queue, id, (index) => machine.claim(index), answered)
       answered()
     })
   }

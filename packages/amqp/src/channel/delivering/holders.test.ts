@@ -182,6 +182,65 @@ test.each(HOLDERS.flatMap(([node, change]) => [SINGLE, GROUPS].map((declared) =>
   },
 )
 
+test('a grouped message is delivered only once the mirror has it, so that the next leader knows its group', async () => {
+  const { cluster, uid, publish, consumer } = await open(GROUPS)
+  const holder = await consumer(c, 1)
+  await publish('a1')
+  holder.send(1, ack(1))
+  expect(await received(holder)).toBe('a1')
+  cluster.network.port(a).hold(b)
+  await publish('a2')
+  expect(await received(holder)).toBe('')
+  cluster.network.port(a).release(b)
+  expect(await received(holder)).toBe('a2')
+  const other = await consumer(b, 0, 1)
+  await cluster.commit({ kind: 'transferLeader', uid, to: b })
+  await publish('a3')
+  await cluster.pass(3_000)
+  expect(await received(other)).toBe('')
+})
+
+test('a single active consumer keeps its turn while it holds a message that the new leader never received', async () => {
+  const scene = await open(SINGLE)
+  const { cluster, consumer, publish } = scene
+  const [holder, other] = [await consumer(c, 1), await consumer(b, 0)]
+  cluster.network.port(a).hold(b)
+  const publisher = await cluster.open(a)
+  await publisher.channel(1)
+  publisher.publish(1, 'q', 'unreplicated')
+  expect(await received(holder)).toBe('unreplicated')
+  await CHANGES['a failover']?.(scene)
+  await cluster.pass(1_000)
+  await publish('next')
+  expect([await received(holder), await received(other)]).toEqual(['', ''])
+  holder.send(1, CLOSE)
+  expect(await received(other)).toBe('next')
+})
+
+test('a single active consumer that leaves while it subscribes again returns its messages in order', async () => {
+  const { cluster, publish, consumer } = await open(SINGLE)
+  const leaving = await consumer(c, 2)
+  cluster.network.break(a, c)
+  await cluster.quiet()
+  cluster.network.connect(a, c)
+  await cluster.quiet()
+  cluster.network.port(a).hold(c)
+  await cluster.pass(200)
+  const successor = await consumer(b, 0)
+  leaving.vanish()
+  await cluster.quiet()
+  // The answer arrives, and the cancel that it causes crosses the first deliveries.
+  cluster.network.port(c).hold(a)
+  cluster.network.port(a).release(c)
+  await cluster.quiet()
+  cluster.network.port(a).hold(c)
+  await publish(...'abcde')
+  cluster.network.port(c).release(a)
+  await cluster.quiet()
+  cluster.network.port(a).release(c)
+  expect(await received(successor)).toBe('a b c d e')
+})
+
 test('a group continues with its holder when an earlier message of it is redelivered after a transfer', async () => {
   const { cluster, uid, publish, consumer } = await open(GROUPS)
   const holder = await consumer(c, 10)

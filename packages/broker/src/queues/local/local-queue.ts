@@ -128,6 +128,7 @@ export class LocalQueue implements QueueOperations {
     this.admission.recall({ lastIndex: this.lastIndex, isRestart: recovered !== undefined })
     this.#beginEpoch()
     this.#updateMirrors()
+    this.pump.notes.update()
     if (this.mirrors !== undefined) this.pump.notes.doubtMirrors()
     this.#inheritance.beginEra()
     this.pump.markIfBusy()
@@ -181,6 +182,7 @@ export class LocalQueue implements QueueOperations {
     this.admission.update(record)
     if (isNew) this.#beginEpoch()
     this.#updateMirrors()
+    this.pump.notes.update()
     this.#inheritance.beginEra()
     this.pump.markIfBusy()
     if (isSyncedFromNow) this.mirrors?.sync() // Includes mirrors that the previous policy left to a manual sync.

@@ -12,6 +12,8 @@
  * D4 During deliveries the watermark runs ahead by the consumers' credit and, at high rates, by a few milliseconds'
  * worth of messages. A crash marks at most that many messages as redelivered that never were.
  * D5 A full disk cannot store the watermark, and only consuming frees it. So deliveries do not wait for a full disk.
+ * D6 A mirrored queue with message groups delivers a message only once the sync set has it. Otherwise the next leader
+ * could not know which group a consumer holds. A safe watermark proves this for all messages that precede it.
  *
  * Exclusive queues, and transient messages in queues without mirrors, need no watermark, because they are never
  * recovered. Transient mirrored queues have none either: after a leader change all their messages count as delivered.
@@ -61,6 +63,8 @@ export class DeliveryNotes implements ConfirmParts {
   #watermarkText: string | undefined = undefined
   /** The delivery limit that applies once the pending watermark is safe. Undefined for no limit. */
   #extension: Extension | undefined = undefined
+  /** The index that orders the pending watermark among the messages that are sent to the mirrors. */
+  #awaitedIndex = 0
   #attempt = 0
   #awaitsLog = false
   #awaitsMirrors = false
@@ -133,6 +137,14 @@ export class DeliveryNotes implements ConfirmParts {
   doubtMirrors(): void {
     this.#isDoubtful = this.#machine.readyCount > 0
     if (this.#isDoubtful) this.#machine.reach.holdAll()
+  }
+
+  /** D6. The queue's settings or mirrors may have changed. */
+  update(): void {
+    const { reach } = this.#machine
+    const { mirrors, settings } = this.#queue.record
+    if (mirrors.length === 0 || settings.groupKey === undefined) reach.ceiling = Number.POSITIVE_INFINITY
+    else if (reach.ceiling === Number.POSITIVE_INFINITY) reach.ceiling = 0
   }
 
   /** Called after the queue has delivered what it may. Returns true if more may be delivered now. */
@@ -211,6 +223,7 @@ export class DeliveryNotes implements ConfirmParts {
     const { reach } = this.#machine
     if (this.#extension === undefined) reach.free()
     else reach.limitTo(this.#extension.index, this.#extension.priority)
+    if (reach.ceiling < this.#awaitedIndex) reach.ceiling = this.#awaitedIndex
     this.#isDoubtful = false
     this.#hasExtended = true
     this.#pump.mark()
@@ -255,6 +268,7 @@ export class DeliveryNotes implements ConfirmParts {
     this.#attempt += 1
     const part = this.#attempt * 2
     const index = mirrors === undefined ? undefined : this.#machine.skipIndex()
+    this.#awaitedIndex = index ?? 0
     this.#write(index)
     const sequence = messageLog.appendedSequence
     this.#awaitsLog = true
