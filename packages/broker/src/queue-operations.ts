@@ -13,6 +13,7 @@ export interface ConsumerSink {
    * Takes one message. `source` holds its content (wire form) from `contentStart` to `contentEnd` during this call only:
    * the sink copies what it needs. Unless the consumer is no_ack, `index` is to be settled exactly once.
    * `isAsStored` is true if the queue has not changed the content, so that a mirror's copy is the same.
+   * `ttlLeftMs` is what remains of the message's own TTL; absent or `NO_TTL` if it has none.
    */
   deliver(
     index: LogIndex,
@@ -21,6 +22,7 @@ export interface ConsumerSink {
     contentStart: number,
     contentEnd: number,
     isAsStored?: boolean,
+    ttlLeftMs?: number,
   ): void
   /** The broker has cancelled the consumer. Its unacknowledged messages stay with it, and settling them is harmless. */
   cancelled(reason: CancelReason): void
@@ -38,6 +40,8 @@ export interface ConsumeOptions {
   readonly arguments: FieldTable
   /** The tightest prefetch limit that applies, 0 for none. Bounds what the leader sends ahead to another node. */
   readonly prefetch: number
+  /** `ConsumerHandle.setCredit` takes the place of `prefetch`. The credit starts at 0. */
+  readonly usesCredit?: boolean
   readonly connectionId: string
   readonly channelName: string
   readonly user: string
@@ -61,6 +65,16 @@ export interface ConsumerHandle {
   creditAvailable(): void
   /** The sink's limit was raised to `prefetch` (0 for none), so a remote leader may send further ahead. */
   widen(prefetch: number): void
+  /**
+   * With `usesCredit`: the sink takes this many further deliveries, which may be fewer than before. The sink still
+   * enforces that in `hasCredit`. A remote leader sends no further ahead, and gets back what exceeds a lowered credit.
+   */
+  setCredit(credit: number): void
+  /**
+   * Calls `done` once the sink has received every available message, or has refused one. It may never be called if the
+   * consumer is cancelled meanwhile.
+   */
+  afterDeliveries(done: () => void): void
 }
 
 /** A message taken by basic.get. `source` is valid during the callback only. */

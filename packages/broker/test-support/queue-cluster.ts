@@ -293,7 +293,7 @@ export class TestSink implements ConsumerSink {
   }
 }
 
-type Wishes = Partial<Pick<ConsumeOptions, 'noAck' | 'exclusive' | 'priority' | 'prefetch'>>
+type Wishes = Partial<Pick<ConsumeOptions, 'noAck' | 'exclusive' | 'priority' | 'prefetch' | 'usesCredit'>>
 
 /** Subscribes; the sink's handle is set, or `refused` tells why not. */
 export function consume(queue: QueueHandle, sink: TestSink, wishes: Wishes = {}): { refused: QueueError | undefined } {

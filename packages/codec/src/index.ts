@@ -21,6 +21,7 @@ export {
   readContentProperties,
 } from './content/content.ts'
 export { ContentAssembler } from './content/content-assembler.ts'
+export * from './content/content-extension.ts'
 export { rewriteContent } from './content/content-rewriter.ts'
 export * from './content/delivery-writer.ts'
 export { PropertyEditor } from './content/property-editor.ts'

@@ -144,6 +144,15 @@ export class OpenChannel {
     this.#scope.request(() => this.#consumers.cancel(consumerTag, done))
   }
 
+  /**
+   * Sets how many further deliveries a consumer with `usesCredit` takes. It is no request, so the channel may be busy.
+   * With `drained`, the credit that the available messages do not use is then removed, and `drained` is called, unless
+   * the credit is set again or the consumer ends first. Both survive a change of the queue's leader.
+   */
+  setCredit(consumerTag: string, credit: number, drained?: () => void): void {
+    this.#consumers.byTag.get(consumerTag)?.credit?.set(credit, drained)
+  }
+
   get(queue: string, noAck: boolean, done: Got): void {
     this.#scope.request(() => this.#consumers.get(queue, noAck, done))
   }

@@ -1,5 +1,6 @@
 /** Writes the frames of one channel straight into the connection's outbox: methods, deliveries, returns and confirms. */
 import {
+  contentFramesEnd,
   contentHasFullFrames,
   deliverPrefix,
   deliveryBytes,
@@ -52,7 +53,8 @@ export class ChannelWriter implements ConfirmSink {
       this.method({ kind: 'basic.get-empty' })
       return
     }
-    const { source, contentStart: start, contentEnd: end, redelivered, remaining } = message
+    const { source, contentStart: start, redelivered, remaining } = message
+    const end = contentFramesEnd(source, message.contentEnd)
     const { outbox, frameBytesMax } = this.#output
     const prefix = this.#getOkPrefix
     const isWhole = isOneCopy(source, start, end, frameBytesMax)
@@ -64,7 +66,8 @@ export class ChannelWriter implements ConfirmSink {
     if (!isWhole) writeBody(outbox, this.#number, frameBytesMax, source, start, end, true)
   }
 
-  returned(source: Buffer, start: number, end: number): void {
+  returned(source: Buffer, start: number, contentEnd: number): void {
+    const end = contentFramesEnd(source, contentEnd)
     const { outbox, frameBytesMax } = this.#output
     const isWhole = contentHasFullFrames(source, start, end, frameBytesMax)
     const headEnd = isWhole ? end : bodyOffset(source, start)
@@ -100,7 +103,8 @@ class ConsumerWriter implements DeliverySink {
     this.#prefix = deliverPrefix(number, consumerTag)
   }
 
-  deliver(tag: number, redelivered: boolean, source: Buffer, start: number, end: number): void {
+  deliver(tag: number, redelivered: boolean, source: Buffer, start: number, contentEnd: number): void {
+    const end = contentFramesEnd(source, contentEnd)
     const { outbox, frameBytesMax } = this.#output
     const prefix = this.#prefix
     const isWhole = isOneCopy(source, start, end, frameBytesMax)

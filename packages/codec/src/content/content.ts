@@ -1,10 +1,11 @@
 /**
  * The wire form of a message, which is the same in memory, on disk and between nodes:
  *
- *   shortstr exchange | shortstr routingKey | u8 publish bits | CE | header frame | body frame*
+ *   shortstr exchange | shortstr routingKey | u8 publish bits | CE | header frame | body frame* | extension?
  *
  * These are the bytes that the client sent, starting at the exchange of its basic.publish. Readers ignore the publish
  * bits and channel numbers. The functions here trust their input, because only well-formed publishes become content.
+ * Only other protocols than AMQP 0-9-1 add an extension (content-extension.ts).
  */
 import { assert, ok, type Result } from '@warren/kernel'
 import { ByteReader } from '../bytes/byte-reader.ts'

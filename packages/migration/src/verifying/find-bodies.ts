@@ -5,7 +5,7 @@
 
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { MessagePeek, PeekedMessage } from '@warren/broker'
-import { contentBodyBytes, contentBodyOffset, contentHeaderOffset } from '@warren/codec'
+import { contentBodyBytes, contentBodyOffset, contentFramesEnd, contentHeaderOffset } from '@warren/codec'
 import { ok, type QueueName, type VhostName } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import {
@@ -101,7 +101,7 @@ async function walk(
 function isLike({ source, contentStart, contentEnd }: PeekedMessage, { bytes, hash }: BodySample): boolean {
   if (contentBodyBytes(source, contentStart) !== bytes) return false
   const body = contentBodyOffset(source, contentHeaderOffset(source, contentStart))
-  return fingerprint(source, body, contentEnd).hash === hash
+  return fingerprint(source, body, contentFramesEnd(source, contentEnd)).hash === hash
 }
 
 export interface SoughtSamples {

@@ -146,6 +146,12 @@ export const PORTABLE_QUEUE_CHANGES = stableFlag(
   'In-place queue changes survive partitions and the export and import of definitions',
 )
 
+/** Older members would send a content's extension to AMQP 0-9-1 clients, and do not know link credit. */
+export const PROTOCOL_EXTENSIONS = stableFlag(
+  'protocol_extensions',
+  'Messages keep their AMQP 1.0 sections and MQTT properties, and consumers can use link credit',
+)
+
 /** All flags that this version supports. A flag is never removed or renamed, because clusters have it enabled. */
 export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   stableFlag('cluster_member_rename', 'Renaming nodes with rename_cluster_node', ['renameMember']),
@@ -181,6 +187,7 @@ export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   NEWER_POLICIES,
   PORTABLE_QUEUE_CHANGES,
   RABBITMQ_4_DEFINITIONS,
+  PROTOCOL_EXTENSIONS,
   stableFlag('parameters', 'Runtime parameters and limits of vhosts and users', ['setParameter', 'clearParameter']),
 ]
 

@@ -5,6 +5,7 @@ import {
   contentBodyBytes,
   contentBodyOffset,
   contentExchange,
+  contentFramesEnd,
   contentHeaderOffset,
   contentRoutingKey,
   copyBodyPart,
@@ -128,7 +129,8 @@ function hasHeader(headers: FieldTable, name: string, text: string): boolean {
 }
 
 /** Searches the wire form first. The body is copied only if it spans several frames, which could split the text. */
-function containsText(source: Buffer, start: number, end: number, text: string): boolean {
+function containsText(source: Buffer, start: number, contentEnd: number, text: string): boolean {
+  const end = contentFramesEnd(source, contentEnd)
   if (source.subarray(start, Math.min(end, start + SEARCHED_BYTES_MAX)).includes(text)) return true
   const frames = end - contentBodyOffset(source, contentHeaderOffset(source, start))
   if (frames <= contentBodyBytes(source, start) + FRAME_OVERHEAD_BYTES) return false

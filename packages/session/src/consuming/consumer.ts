@@ -2,14 +2,18 @@
 
 import type { CancelReason, ConsumerHandle, ConsumerSink, QueueHandle } from '@warren/broker'
 import type { FieldTable } from '@warren/codec'
-import type { LogIndex } from '@warren/kernel'
+import { type LogIndex, NO_TTL } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { Deliveries, DeliverySource } from './deliveries.ts'
+import { LinkCredit } from './link-credit.ts'
 
 /** The protocol's side of a consumer. */
 export interface DeliverySink {
-  /** Hot path. The content is valid only during the call, unless it has at least `STABLE_CONTENT_BYTES_MIN`. */
-  deliver(tag: number, redelivered: boolean, source: Buffer, start: number, end: number): void
+  /**
+   * Hot path. The content is valid only during the call, unless it has at least `STABLE_CONTENT_BYTES_MIN`. It may end
+   * with an extension. `ttlLeftMs` is what remains of its `expiration`, or `NO_TTL`.
+   */
+  deliver(tag: number, redelivered: boolean, source: Buffer, start: number, end: number, ttlLeftMs: number): void
   /** The queue was deleted or has no leader. Unacknowledged deliveries can still be settled. */
   cancelled(): void
 }
@@ -20,6 +24,7 @@ interface ConsumerOptions {
   readonly exclusive: boolean
   /** 0 is no limit. */
   readonly prefetch: number
+  readonly usesCredit: boolean
   readonly priority: number
   readonly arguments: FieldTable
   readonly record: QueueRecord
@@ -30,6 +35,8 @@ interface ConsumerOptions {
 export class Consumer implements ConsumerSink {
   readonly options: ConsumerOptions
   readonly sink: DeliverySink
+  /** Undefined for a consumer with a prefetch limit. */
+  readonly credit: LinkCredit | undefined
   source: DeliverySource
   /** Counted since the subscription began, across leader changes. */
   delivered = 0
@@ -59,6 +66,7 @@ export class Consumer implements ConsumerSink {
     this.#deliveries = deliveries
     this.#onCancelled = onCancelled
     this.sink = sink
+    this.credit = options.usesCredit ? new LinkCredit(() => this.#isStarved) : undefined
     this.source = deliveries.addSource(queue, this)
   }
 
@@ -66,20 +74,29 @@ export class Consumer implements ConsumerSink {
   subscribed(handle: ConsumerHandle): void {
     this.#handle = handle
     handle.widen(effectivePrefetch(this.options, this.#deliveries.globalPrefetch)) // The limit may have changed meanwhile.
+    this.credit?.attach(handle)
   }
 
   hasCredit(): boolean {
-    if (this.#isStopped) return false
+    if (this.#isStopped || this.credit?.left === 0) return false
     if (this.#deliveries.hasRoomFor(this)) return true
     this.#isStarved = true
     return false
   }
 
   room(): number {
-    return this.#deliveries.roomFor(this)
+    return this.credit?.left ?? this.#deliveries.roomFor(this)
   }
 
-  deliver(index: LogIndex, redelivered: boolean, source: Buffer, contentStart: number, contentEnd: number): void {
+  deliver(
+    index: LogIndex,
+    redelivered: boolean,
+    source: Buffer,
+    contentStart: number,
+    contentEnd: number,
+    _isAsStored?: boolean,
+    ttlLeftMs: number = NO_TTL,
+  ): void {
     if (this.#isStopped) {
       // The message was in flight when the client cancelled.
       if (!this.options.noAck) this.source.queue.settle(index, 'return')
@@ -87,7 +104,8 @@ export class Consumer implements ConsumerSink {
     }
     const tag = this.#deliveries.nextTag(this.options.noAck ? undefined : this.source, index)
     if (redelivered) this.#deliveries.redelivered += 1
-    this.sink.deliver(tag, redelivered, source, contentStart, contentEnd)
+    this.credit?.use()
+    this.sink.deliver(tag, redelivered, source, contentStart, contentEnd, ttlLeftMs)
     if (!this.options.noAck) this.#deliveries.rememberId(tag, this.source.queue, source, contentStart)
     this.delivered += 1
     this.source.typeCounts?.consumed(this.options.noAck, redelivered)
@@ -98,6 +116,7 @@ export class Consumer implements ConsumerSink {
   cancelled(reason: CancelReason): void {
     if (this.#isStopped || this.#isLeaving) return
     this.#isStopped = true
+    this.credit?.attach(undefined)
     this.#onCancelled(this, reason)
   }
 
@@ -136,6 +155,7 @@ export class Consumer implements ConsumerSink {
     if (!this.#isStarved || this.#isStopped) return
     this.#isStarved = false
     this.#handle?.creditAvailable()
+    this.credit?.resumeDrain()
   }
 
   /**
@@ -144,6 +164,7 @@ export class Consumer implements ConsumerSink {
    */
   cancel(done: () => void): void {
     this.#isLeaving = true
+    this.credit?.attach(undefined)
     this.beginMove() // Ends any attempt to follow the queue.
     const left = (): void => {
       this.#isStopped = true

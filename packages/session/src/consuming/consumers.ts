@@ -8,7 +8,7 @@ import {
   REPLY_QUEUE,
 } from '@warren/broker'
 import { type FieldTable, fieldInteger, tableLookup } from '@warren/codec'
-import type { LogIndex } from '@warren/kernel'
+import { type LogIndex, NO_TTL } from '@warren/kernel'
 import { QUEUE_TYPES } from '@warren/model'
 import { Refusal, type SessionError } from '../node/session-error.ts'
 import { whenAll } from '../node/when-all.ts'
@@ -25,6 +25,8 @@ export interface ConsumerSpec {
   readonly noAck: boolean
   readonly exclusive: boolean
   readonly arguments: FieldTable
+  /** `setCredit` takes the place of a prefetch limit. Needs the feature flag `PROTOCOL_EXTENSIONS`. */
+  readonly usesCredit?: boolean
 }
 
 /** Receives the result of a get: undefined for an empty queue. The message's content is valid only during the call. */
@@ -48,7 +50,7 @@ export class Consumers {
     const { config, counters } = scope.broker
     this.#scope = scope
     this.#abort = abort
-    this.deliveries = new Deliveries(scope.host.output, scope.tap, counters.ofQuorum)
+    this.deliveries = new Deliveries(scope.sink.output ?? scope.host.output, scope.tap, counters.ofQuorum)
     this.prefetch = config.isDefaultPrefetchGlobal ? 0 : config.defaultConsumerPrefetch
     if (config.isDefaultPrefetchGlobal) this.deliveries.limit(config.defaultConsumerPrefetch)
   }
@@ -196,7 +198,8 @@ export class Consumers {
       tag: spec.consumerTag,
       noAck: spec.noAck,
       exclusive: spec.exclusive && allows.exclusiveConsumers,
-      prefetch: this.prefetch,
+      prefetch: spec.usesCredit ? 0 : this.prefetch,
+      usesCredit: spec.usesCredit === true,
       priority,
       arguments: spec.arguments,
       record,
@@ -212,7 +215,8 @@ export class Consumers {
     const { broker, host } = this.#scope
     const name = broker.replies.open((source, start, end) => {
       // Replies do not wait for credit, so a client that does not read loses them.
-      if (!host.output.isFull()) sink.deliver(this.deliveries.nextTag(undefined, NO_INDEX), false, source, start, end)
+      if (!host.output.isFull())
+        sink.deliver(this.deliveries.nextTag(undefined, NO_INDEX), false, source, start, end, NO_TTL)
     })
     this.replyConsumer = { tag, name }
   }
@@ -228,6 +232,7 @@ export class Consumers {
       consumerTag: options.tag,
       arguments: options.arguments,
       prefetch: effectivePrefetch(options, this.deliveries.globalPrefetch),
+      usesCredit: options.usesCredit,
       connectionId: host.ownerId,
       channelName: name,
       user: host.user,

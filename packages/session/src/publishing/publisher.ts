@@ -16,6 +16,9 @@ import {
 import {
   bytesEqual,
   contentBitsOffset,
+  contentFramesEnd,
+  EXTENSION_NONE,
+  extensionKind,
   FLAG_EXPIRATION,
   FLAG_HEADERS,
   FLAG_REPLY_TO,
@@ -26,6 +29,7 @@ import {
   readU32,
 } from '@warren/codec'
 import { MessageRef, NO_TTL } from '@warren/kernel'
+import { PROTOCOL_EXTENSIONS } from '@warren/model'
 import type { Consumers } from '../consuming/consumers.ts'
 import { copyContent } from '../node/copy-content.ts'
 import { Refusal, type SessionError } from '../node/session-error.ts'
@@ -49,7 +53,7 @@ export interface Publisher {
   /**
    * Hot path. Publishes the content from `start` to `end` (see `encodeContent` in codec), which is needed only during the
    * call. `bits` is the offset of its publish bits (`contentBitsOffset`). The channel may be busy afterwards. A refused
-   * publish gets no sequence number.
+   * publish gets no sequence number. An extension is dropped until the cluster has enabled `PROTOCOL_EXTENSIONS`.
    */
   publish(source: Buffer, start: number, bits: number, end: number): void
 }
@@ -134,7 +138,8 @@ export class ChannelPublisher implements Publisher {
     return bytes <= max
   }
 
-  publish(source: Buffer, start: number, bits: number, end: number): void {
+  publish(source: Buffer, start: number, bits: number, contentEnd: number): void {
+    const end = extensionKind(source, contentEnd) === EXTENSION_NONE ? contentEnd : this.#storedEnd(source, contentEnd)
     try {
       const scan = this.#properties
       const header = bits + 2
@@ -164,6 +169,11 @@ export class ChannelPublisher implements Publisher {
       this.#isFresh = false
       this.#scope.failed(thrown)
     }
+  }
+
+  #storedEnd(source: Buffer, end: number): number {
+    const { featureFlags } = this.#scope.broker.metadata.metadata
+    return featureFlags.has(PROTOCOL_EXTENSIONS.name) ? end : contentFramesEnd(source, end)
   }
 
   /** Retries the publish until the refusal is based on current metadata and permissions, and then throws. */

@@ -36,6 +36,8 @@ const DENIALS: ErrorKinds = new Set([
 
 /** The protocol's side of a channel. Any method may be called during a request. */
 export interface ChannelSink {
+  /** Replaces the connection's backpressure, for a protocol with a window per channel. See `outputDrained`. */
+  readonly output?: Backpressure
   /** The channel is no longer busy and accepts the next request. */
   ready(): void
   /** The current request failed, and its `done` is not called. The channel remains usable. */

@@ -142,6 +142,10 @@ export class ConsumerRegistry {
       machine.handOver(consumer)
       pump.markIfBusy()
     }
+    const creditAvailable = (): void => {
+      machine.creditAvailable(consumer)
+      pump.markIfBusy()
+    }
     return {
       cancel: (done, delaysHandOver = false) => {
         consumer.delaysHandOver ||= delaysHandOver
@@ -153,10 +157,9 @@ export class ConsumerRegistry {
         this.#remove(consumer, undefined)
       },
       deliverNow: () => pump.deliverNow(),
-      creditAvailable: () => {
-        machine.creditAvailable(consumer)
-        pump.markIfBusy()
-      },
+      creditAvailable,
+      setCredit: creditAvailable,
+      afterDeliveries: (done) => pump.afterDeliveries(done),
       widen: () => {}, // A local queue sends nothing ahead: it asks the sink before each delivery.
     }
   }

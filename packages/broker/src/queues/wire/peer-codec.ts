@@ -8,16 +8,17 @@
  *   publish     u64 sequence, 0 for no answer | u16 count | count x u64 uid | head and content (message-head.ts)
  *   settle      u64 uid | u8 outcome | u32 count | count x (u64 first, u32 length) | u8 1 if a requeue is a release
  *   credit      u32 consumer | u32 messages | u32 bytes that the sink has taken
- *   consume     request | u32 consumer | u8 flags (bit 0 no_ack, bit 1 exclusive) | i32 priority | u32 prefetch
- *               | names | arguments
+ *   consume     request | u32 consumer | u8 flags (bit 0 no_ack, bit 1 exclusive, bit 2 reads TTLs, bit 3 link credit)
+ *               | i32 priority | u32 prefetch | names | arguments
+ *   withdraw    request | u32 consumer | u32 link credit to take back | u8 1: reply after the possible deliveries
  *   cancel      request | u32 consumer | optional u8 1: its successor waits for a second cancel. Older nodes ignore it.
  *   delete      request | u8 flags (bit 0 if-unused, bit 1 if-empty)
  *   get, purge, statistics, consumers, declared   request
  * From the leader:
  *   settled     u8 failed | u32 count | count x (u64 first, u32 length) of publish sequences
  *   flow        u8 stopped: the log or a mirror is behind, so publishers must wait
- *   deliver     u32 consumer | u64 index | u8 flags (bit 0 redelivered, bit 1 use the receiver's replica)
- *               | content, or with bit 1 its u32 length
+ *   deliver     u32 consumer | u64 index | u8 flags (bit 0 redelivered, bit 1 use the receiver's replica, bit 2 TTL)
+ *               | with bit 2 u64 remaining TTL | content, or with bit 1 its u32 length
  *   claims      request | u32 epoch. Older nodes reply that the leader is down. The reply has u32 count
  *               | count x (connection | channel | consumer tag | u32 n | n x u64 index).
  *   cancelled   u32 consumer | u8 1 if the queue has a new leader, 0 if it was deleted
@@ -64,6 +65,7 @@ export const KIND_STATISTICS = 21
 export const KIND_CONSUMERS = 22
 export const KIND_DECLARED = 23
 export const KIND_CLAIMS = 24
+export const KIND_WITHDRAW = 29
 
 export const PUBLISH_HEADER_BYTES = 10
 export const UID_BYTES = 8
@@ -71,6 +73,8 @@ export const HISTORY_BYTES = 8
 export const DELIVER_HEADER_BYTES = 13
 export const DELIVER_REDELIVERED = 1
 export const DELIVER_FROM_REPLICA = 2
+export const DELIVER_HAS_TTL = 4
+export const DELIVER_TTL_BYTES = 8
 export const RANGES_HEADER_BYTES = 4
 export const RANGE_BYTES = 12
 export const GOT_REPLY_HEADER_BYTES = 26
@@ -157,6 +161,9 @@ export interface ConsumeRecord {
   readonly exclusive: boolean
   readonly priority: number
   readonly prefetch: number
+  readonly usesCredit?: boolean
+  /** Older nodes cannot read a deliver record with a TTL. */
+  readonly readsTtl?: boolean
   readonly consumerTag: string
   readonly connectionId: string
   readonly channelName: string
@@ -166,6 +173,8 @@ export interface ConsumeRecord {
 
 const CONSUME_NO_ACK = 1
 const CONSUME_EXCLUSIVE = 2
+const CONSUME_READS_TTL = 4
+const CONSUME_USES_CREDIT = 8
 
 export function writeConsume(record: ConsumeRecord, writer: ByteWriter): void {
   writer.u32(record.consumerId)
@@ -180,7 +189,8 @@ export function readConsume(reader: ByteReader): ConsumeRecord {
 type ConsumerFields = Omit<ConsumeRecord, 'consumerId'>
 
 function writeConsumerFields(record: ConsumerFields, writer: ByteWriter): void {
-  writer.u8((record.noAck ? CONSUME_NO_ACK : 0) | (record.exclusive ? CONSUME_EXCLUSIVE : 0))
+  const added = (record.readsTtl ? CONSUME_READS_TTL : 0) | (record.usesCredit ? CONSUME_USES_CREDIT : 0)
+  writer.u8((record.noAck ? CONSUME_NO_ACK : 0) | (record.exclusive ? CONSUME_EXCLUSIVE : 0) | added)
   writer.u32(record.priority >>> 0)
   writer.u32(record.prefetch)
   writer.longstr(record.consumerTag)
@@ -195,6 +205,8 @@ function readConsumerFields(reader: ByteReader): ConsumerFields {
   return {
     noAck: (flags & CONSUME_NO_ACK) !== 0,
     exclusive: (flags & CONSUME_EXCLUSIVE) !== 0,
+    ...((flags & CONSUME_READS_TTL) !== 0 && { readsTtl: true }),
+    ...((flags & CONSUME_USES_CREDIT) !== 0 && { usesCredit: true }),
     priority: reader.i32(),
     prefetch: reader.u32(),
     consumerTag: reader.longstr(),

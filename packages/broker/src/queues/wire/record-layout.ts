@@ -33,10 +33,9 @@ export function isWellFormed(kind: number, buffer: Buffer, start: number, end: n
     case peer.KIND_PUBLISH:
       return isMessage(buffer, start + peer.PUBLISH_HEADER_BYTES + readU16(buffer, start + 8) * peer.UID_BYTES, end)
     case peer.KIND_DELIVER: {
-      const content = start + peer.DELIVER_HEADER_BYTES
-      return hasFlag(buffer, content - 1, peer.DELIVER_FROM_REPLICA)
-        ? content + 4 <= end
-        : isContent(buffer, content, end)
+      const flags = start + peer.DELIVER_HEADER_BYTES - 1
+      const content = flags + 1 + (hasFlag(buffer, flags, peer.DELIVER_HAS_TTL) ? peer.DELIVER_TTL_BYTES : 0)
+      return hasFlag(buffer, flags, peer.DELIVER_FROM_REPLICA) ? content + 4 <= end : isContent(buffer, content, end)
     }
     case mirror.KIND_MIRROR_MESSAGE: {
       const numberBytes = hasFlag(buffer, body + 8, mirror.MIRROR_NUMBERED) ? mirror.MIRROR_NUMBER_BYTES : 0

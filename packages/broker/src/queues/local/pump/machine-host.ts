@@ -75,8 +75,10 @@ export class MachineHost implements QueueHost<LocalRequest> {
   /** Hot. */
   deliver(consumer: QueueConsumer<LocalRequest>, index: LogIndex, position: Position, redelivered: boolean): void {
     const content = this.locate(index, position, redelivered, false)
-    const isAsStored = content === this.#dependencies.messageLog.located
-    consumer.sink.deliver(index, redelivered, content.buffer, content.contentStart, content.contentEnd, isAsStored)
+    const { located } = this.#dependencies.messageLog
+    const { buffer, contentStart, contentEnd } = content
+    const ttlLeftMs = this.waits.ttlLeftMs(located)
+    consumer.sink.deliver(index, redelivered, buffer, contentStart, contentEnd, content === located, ttlLeftMs)
   }
 
   /**

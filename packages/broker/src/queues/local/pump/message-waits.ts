@@ -1,5 +1,5 @@
 /** How long the messages of a queue wait, and how many of them are paged out. */
-import { headArrival } from '@warren/kernel'
+import { headArrival, headTtlMs, NO_TTL } from '@warren/kernel'
 import type { QueueMachine } from '@warren/queue'
 import type { LocatedMessage, MessageLog } from '@warren/storage'
 import type { LocalRequest } from '../../../queue-operations.ts'
@@ -43,6 +43,12 @@ export class MessageWaits {
     this.#waitedCount += 1
     this.#waitedMs += waitedMs
     this.#dependencies.counts.waits.add(waitedMs)
+  }
+
+  /** Hot. What remains of the message's own TTL, or `NO_TTL`. */
+  ttlLeftMs({ buffer, recordStart }: LocatedMessage): number {
+    const ttlMs = headTtlMs(buffer, recordStart)
+    return ttlMs === NO_TTL ? NO_TTL : Math.max(0, Math.ceil(ttlMs - this.#since(headArrival(buffer, recordStart))))
   }
 
   /** Avoids spreads, which would dominate the cost of listing ten thousand queues. */

@@ -53,6 +53,7 @@ import {
   KIND_PUBLISH,
   KIND_REPLY,
   KIND_SETTLED,
+  KIND_WITHDRAW,
   PUBLISH_HEADER_BYTES,
   RANGE_BYTES,
   RANGES_HEADER_BYTES,
@@ -85,6 +86,7 @@ export class PeerClient implements ConsumerPeer {
   readonly #lane: PeerLane
   readonly #mark: () => void
   readonly replicas: LocatesReplicated
+  readonly clock: Clock
   readonly #afterPublishes: PeerClientOptions['afterPublishes']
   readonly #requests: PeerRequests
   readonly #publishes = new RemotePublishes()
@@ -103,6 +105,7 @@ export class PeerClient implements ConsumerPeer {
     this.#lane = options.lane
     this.#mark = options.mark
     this.replicas = options.replicas
+    this.clock = options.clock
     this.#afterPublishes = options.afterPublishes
     this.#requests = new PeerRequests(options.clock, options.timers)
   }
@@ -211,7 +214,7 @@ export class PeerClient implements ConsumerPeer {
       },
     )
     const body = this.#begin(request, uid, REQUEST_TIMEOUT_MS)
-    writeConsume({ ...options, consumerId: consumer.id }, body)
+    writeConsume({ ...options, consumerId: consumer.id, readsTtl: true }, body)
     this.#send(KIND_CONSUME)
   }
 
@@ -242,6 +245,14 @@ export class PeerClient implements ConsumerPeer {
     writeU32(writer.buffer, writer.offset + 8, bytes)
     writer.end()
     this.#mark()
+  }
+
+  withdrawCredit(consumer: RemoteConsumer, messages: number, done: () => void): void {
+    this.#sendWithdraw(consumer, messages, false, done)
+  }
+
+  drain(consumer: RemoteConsumer, done: () => void): void {
+    this.#afterPublishes(consumer.settles.uid, () => this.#sendWithdraw(consumer, 0, true, done))
   }
 
   cancelConsumer(consumer: RemoteConsumer, done: () => void, delaysHandOver: boolean): void {
@@ -359,6 +370,17 @@ export class PeerClient implements ConsumerPeer {
     body.u32(consumer.id)
     if (delaysHandOver) body.u8(1)
     this.#send(KIND_CANCEL)
+  }
+
+  /** Any failure but a timeout also ends the consumer, so `done` is not called. */
+  #sendWithdraw(consumer: RemoteConsumer, messages: number, isDrain: boolean, done: () => void): void {
+    if (!this.#lane.isOpen || !this.#consumers.has(consumer.id)) return
+    const request = new AnsweredRequest(done, (error) => error.kind === 'timeout' && done())
+    const body = this.#begin(request, consumer.settles.uid, REQUEST_TIMEOUT_MS)
+    body.u32(consumer.id)
+    body.u32(messages)
+    body.u8(isDrain ? 1 : 0)
+    this.#send(KIND_WITHDRAW)
   }
 
   #begin(request: PendingRequest, uid: QueueUid, timeoutMs: number): ByteWriter {

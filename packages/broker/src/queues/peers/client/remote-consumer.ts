@@ -4,9 +4,12 @@
  *
  * The leader treats no_ack deliveries as unacknowledged until this node reports that the sink has taken them. So a
  * broken lane loses none of them, although some may be delivered twice.
+ *
+ * With link credit the window is the sink's credit. If that is lowered, deliveries in transit are stashed until the
+ * leader has answered, and the excess is then returned. No later delivery is in transit then, so the order is kept.
  */
 import { readU32, readU64 } from '@warren/codec'
-import { fail, type LogIndex, type QueueUid, type Result } from '@warren/kernel'
+import { type Clock, fail, type LogIndex, NO_TTL, type QueueUid, type Result } from '@warren/kernel'
 import type { LocatedMessage } from '@warren/storage'
 import type {
   CancelReason,
@@ -16,7 +19,13 @@ import type {
   QueueError,
 } from '../../../queue-operations.ts'
 import type { OutgoingSettles } from '../../wire/outgoing-settles.ts'
-import { DELIVER_FROM_REPLICA, DELIVER_HEADER_BYTES, DELIVER_REDELIVERED } from '../../wire/peer-codec.ts'
+import {
+  DELIVER_FROM_REPLICA,
+  DELIVER_HAS_TTL,
+  DELIVER_HEADER_BYTES,
+  DELIVER_REDELIVERED,
+  DELIVER_TTL_BYTES,
+} from '../../wire/peer-codec.ts'
 
 /** The most messages in transit to a consumer without a prefetch limit. */
 export const WINDOW_MESSAGES = 2_000
@@ -39,10 +48,17 @@ export interface LocatesReplicated {
 /** The part of `PeerClient` that its consumers use. */
 export interface ConsumerPeer {
   readonly replicas: LocatesReplicated
+  readonly clock: Clock
   settle(settles: OutgoingSettles, index: LogIndex, outcome: 'ack' | 'return'): void
   /** Schedules `takeStash` for the end of the turn. */
   wakeLater(consumer: RemoteConsumer): void
   sendCredit(consumerId: number, messages: number, bytes: number): void
+  /** `done` follows the deliveries that the leader sent before. */
+  withdrawCredit(consumer: RemoteConsumer, messages: number, done: () => void): void
+  /** `done` follows the deliveries that the leader can make with the consumer's credit. */
+  drain(consumer: RemoteConsumer, done: () => void): void
+  /** Writes the collected settlements before any later record. */
+  writeSettles(): void
   cancelConsumer(consumer: RemoteConsumer, done: () => void, delaysHandOver: boolean): void
   handOver(consumer: RemoteConsumer): void
 }
@@ -54,6 +70,8 @@ interface StashedMessage {
   readonly redelivered: boolean
   /** The content, or only its size if the message is paged out in this node's replica. */
   readonly content: Buffer | number
+  /** By this node's monotonic clock; `NO_TTL` if the message has no TTL of its own. */
+  readonly expiresAtMs: number
 }
 
 export class RemoteConsumer implements ConsumerHandle {
@@ -78,6 +96,13 @@ export class RemoteConsumer implements ConsumerHandle {
   #isGone = false
   /** The most unsettled messages that the leader may have sent to this consumer. */
   #messagesMax: number
+  readonly #usesCredit: boolean
+  /** The link credit that the leader has, or has used for messages that the sink has not taken yet. */
+  #credit = 0
+  /** Withdrawals of link credit that the leader has not answered. */
+  #withdrawals = 0
+  /** A drain that waits for a paged-out message of the replica. */
+  #drained: (() => void) | undefined = undefined
 
   constructor(
     id: number,
@@ -92,7 +117,8 @@ export class RemoteConsumer implements ConsumerHandle {
     this.#client = client
     this.#sink = options.sink
     this.#noAck = options.noAck
-    this.#isCreditedWhenTaken = isCreditedWhenTaken(options.noAck, options.prefetch)
+    this.#usesCredit = options.usesCredit === true
+    this.#isCreditedWhenTaken = !this.#usesCredit && isCreditedWhenTaken(options.noAck, options.prefetch)
     this.#messagesMax = options.prefetch === 0 ? UNLIMITED_MESSAGES : options.prefetch
   }
 
@@ -101,9 +127,11 @@ export class RemoteConsumer implements ConsumerHandle {
     const index = readU64(record, start + 4) as LogIndex
     const flags = record[start + 12] as number // `isWellFormed` has checked the length.
     const isRedelivered = (flags & DELIVER_REDELIVERED) !== 0
-    const contentStart = start + DELIVER_HEADER_BYTES
+    const hasTtl = (flags & DELIVER_HAS_TTL) !== 0
+    const ttlLeftMs = hasTtl ? readU64(record, start + DELIVER_HEADER_BYTES) : NO_TTL
+    const contentStart = start + DELIVER_HEADER_BYTES + (hasTtl ? DELIVER_TTL_BYTES : 0)
     if ((flags & DELIVER_FROM_REPLICA) === 0) {
-      this.deliver(index, isRedelivered, record, contentStart, end, isOwned)
+      this.deliver(index, isRedelivered, record, contentStart, end, isOwned, ttlLeftMs)
       return
     }
     if (this.#isGone) {
@@ -113,23 +141,31 @@ export class RemoteConsumer implements ConsumerHandle {
     const { replicas } = this.#client
     const bytes = readU32(record, contentStart)
     if (replicas.fetchIfPagedOut(this.settles.uid, index, this.#arrived)) {
-      this.#stash.push({ index, redelivered: isRedelivered, content: bytes })
+      this.#stash.push({ index, redelivered: isRedelivered, content: bytes, expiresAtMs: this.#expiry(ttlLeftMs) })
       if (this.#isLeaving) this.leave() // As in `deliver`.
       return
     }
     const located = replicas.locate(this.settles.uid, index)
     if (located === undefined) this.#giveBack(index, bytes)
-    else this.deliver(index, isRedelivered, located.buffer, located.contentStart, located.contentEnd, false)
+    else this.deliver(index, isRedelivered, located.buffer, located.contentStart, located.contentEnd, false, ttlLeftMs)
   }
 
   /** Hot. Passes a delivery to the sink, stashes it, or returns it. */
-  deliver(index: LogIndex, redelivered: boolean, source: Buffer, start: number, end: number, isOwned: boolean): void {
+  deliver(
+    index: LogIndex,
+    redelivered: boolean,
+    source: Buffer,
+    start: number,
+    end: number,
+    isOwned: boolean,
+    ttlLeftMs: number = NO_TTL,
+  ): void {
     if (this.#isGone) {
       this.#client.settle(this.settles, index, 'return')
       return
     }
     if (this.#stash.length === 0 && this.#sink.hasCredit()) {
-      this.#hand(index, redelivered, source, start, end)
+      this.#hand(index, redelivered, source, start, end, ttlLeftMs)
       return
     }
     if (this.#isLeaving) {
@@ -138,7 +174,12 @@ export class RemoteConsumer implements ConsumerHandle {
       return
     }
     const view = source.subarray(start, end)
-    this.#stash.push({ index, redelivered, content: isOwned ? view : Buffer.from(view) })
+    this.#stash.push({
+      index,
+      redelivered,
+      content: isOwned ? view : Buffer.from(view),
+      expiresAtMs: this.#expiry(ttlLeftMs),
+    })
   }
 
   deliverNow(): void {}
@@ -154,18 +195,43 @@ export class RemoteConsumer implements ConsumerHandle {
     this.#messagesMax = messagesMax
   }
 
+  setCredit(credit: number): void {
+    if (this.#isGone) return
+    const change = credit - this.#credit
+    this.#credit = credit
+    if (change > 0) this.#client.sendCredit(this.id, change, 0)
+    if (change < 0) {
+      this.#withdrawals += 1
+      this.#client.withdrawCredit(this, -change, () => this.#withdrawn())
+    }
+    this.creditAvailable()
+  }
+
+  afterDeliveries(done: () => void): void {
+    this.#client.drain(this, () => {
+      this.#drained = done
+      this.takeStash()
+    })
+  }
+
   /** Passes stashed messages to the sink while it has credit. The sink may cancel the consumer meanwhile. */
   takeStash(): void {
     while (this.#stashHead < this.#stash.length && this.#sink.hasCredit()) {
-      const { index, redelivered, content } = this.#stash[this.#stashHead] as StashedMessage // Checked above.
+      const { index, redelivered, content, expiresAtMs } = this.#stash[this.#stashHead] as StashedMessage // Checked above.
       const isStored = typeof content === 'number'
       if (isStored && this.#client.replicas.fetchIfPagedOut(this.settles.uid, index, this.#arrived)) break
       this.#stashHead += 1
-      if (isStored) this.#handStored(index, redelivered, content)
-      else this.#hand(index, redelivered, content, 0, content.length)
+      const ttlLeftMs =
+        expiresAtMs === NO_TTL ? NO_TTL : Math.max(0, Math.ceil(expiresAtMs - this.#client.clock.nowMs()))
+      if (isStored) this.#handStored(index, redelivered, content, ttlLeftMs)
+      else this.#hand(index, redelivered, content, 0, content.length, ttlLeftMs)
     }
     this.#stash = this.#stash.slice(this.#stashHead)
     this.#stashHead = 0
+    const drained = this.#drained
+    if (drained === undefined || (this.#stash.length > 0 && this.#sink.hasCredit())) return
+    this.#drained = undefined
+    drained()
   }
 
   cancel(done: () => void, delaysHandOver = false): void {
@@ -216,20 +282,39 @@ export class RemoteConsumer implements ConsumerHandle {
     if (this.#stash.length > 0) this.#client.wakeLater(this)
   }
 
-  #handStored(index: LogIndex, redelivered: boolean, bytes: number): void {
+  #expiry(ttlLeftMs: number): number {
+    return ttlLeftMs === NO_TTL ? NO_TTL : this.#client.clock.nowMs() + ttlLeftMs
+  }
+
+  #withdrawn(): void {
+    this.#withdrawals -= 1
+    if (this.#withdrawals > 0) return
+    const excess = this.#stash.splice(this.#credit)
+    if (excess.length === 0) return
+    let bytes = 0
+    for (const { index, content } of excess) {
+      this.#client.settle(this.settles, index, 'return')
+      bytes += typeof content === 'number' ? content : content.length
+    }
+    this.#client.writeSettles()
+    this.#client.sendCredit(this.id, excess.length, bytes)
+  }
+
+  #handStored(index: LogIndex, redelivered: boolean, bytes: number, ttlLeftMs: number): void {
     const located = this.#client.replicas.locate(this.settles.uid, index)
     if (located === undefined) this.#giveBack(index, bytes)
-    else this.#hand(index, redelivered, located.buffer, located.contentStart, located.contentEnd)
+    else this.#hand(index, redelivered, located.buffer, located.contentStart, located.contentEnd, ttlLeftMs)
   }
 
   /** Returns a message, and its credit, that the leader wrongly expected in this node's replica. */
   #giveBack(index: LogIndex, bytes: number): void {
     this.#client.settle(this.settles, index, 'return')
-    this.#client.sendCredit(this.id, this.#isCreditedWhenTaken ? 1 : 0, bytes)
+    this.#client.sendCredit(this.id, this.#isCreditedWhenTaken || this.#usesCredit ? 1 : 0, bytes)
   }
 
-  #hand(index: LogIndex, redelivered: boolean, source: Buffer, start: number, end: number): void {
-    this.#sink.deliver(index, redelivered, source, start, end)
+  #hand(index: LogIndex, redelivered: boolean, source: Buffer, start: number, end: number, ttlLeftMs: number): void {
+    if (this.#usesCredit) this.#credit -= 1
+    this.#sink.deliver(index, redelivered, source, start, end, false, ttlLeftMs)
     if (this.#noAck) this.#client.settle(this.settles, index, 'ack')
     if (this.#isCreditedWhenTaken) this.#takenMessages += 1
     this.#takenBytes += end - start

@@ -1,17 +1,19 @@
 /**
  * The leader's view of a consumer on another node: a sink with credit that writes deliveries to the peer's lane. Byte
  * credit returns when the remote sink has taken a message. Message credit returns then too, or with the settlement
- * (`isCreditedWhenTaken`).
+ * (`isCreditedWhenTaken`). Link credit never returns by itself: the peer grants and withdraws it.
  */
 import { writeU32, writeU64 } from '@warren/codec'
-import type { LogIndex } from '@warren/kernel'
+import { type LogIndex, NO_TTL } from '@warren/kernel'
 import type { CancelReason, ConsumerSink } from '../../../queue-operations.ts'
 import type { LocalConsumer } from '../../local/consumer-registry.ts'
 import {
   type ConsumeRecord,
   DELIVER_FROM_REPLICA,
+  DELIVER_HAS_TTL,
   DELIVER_HEADER_BYTES,
   DELIVER_REDELIVERED,
+  DELIVER_TTL_BYTES,
   KIND_DELIVER,
 } from '../../wire/peer-codec.ts'
 import type { PeerLane } from '../../wire/peer-lane.ts'
@@ -29,13 +31,17 @@ interface PeerConsumerOptions {
 export class PeerConsumer implements ConsumerSink {
   readonly id: number
   readonly held: HeldMessages
-  readonly isCreditedWhenTaken: boolean
+  readonly isCreditedWhenSettled: boolean
   /** Set once the queue has accepted the consumer. */
   handle: LocalConsumer | undefined = undefined
   readonly #lane: PeerLane
   readonly #mark: () => void
   readonly #onCancelled: (consumer: PeerConsumer, reason: CancelReason) => void
+  readonly #readsTtl: boolean
+  /** Negative if link credit was withdrawn after it had been used. */
   #messages: number
+  /** A drain that waits for byte credit or for the lane. */
+  #drained: (() => void) | undefined = undefined
   #bytes = WINDOW_BYTES
   /** A delivery was refused because the lane was congested, so `resume` must wake the queue. */
   isBlocked = false
@@ -44,8 +50,9 @@ export class PeerConsumer implements ConsumerSink {
     const { record } = options
     this.id = record.consumerId
     this.held = options.held
-    this.isCreditedWhenTaken = isCreditedWhenTaken(record.noAck, record.prefetch)
-    this.#messages = record.prefetch === 0 ? WINDOW_MESSAGES : record.prefetch
+    this.isCreditedWhenSettled = !record.usesCredit && !isCreditedWhenTaken(record.noAck, record.prefetch)
+    this.#messages = record.usesCredit ? 0 : record.prefetch || WINDOW_MESSAGES
+    this.#readsTtl = record.readsTtl === true
     this.#lane = options.lane
     this.#mark = options.mark
     this.#onCancelled = options.onCancelled
@@ -70,6 +77,7 @@ export class PeerConsumer implements ConsumerSink {
     contentStart: number,
     contentEnd: number,
     isAsStored = false,
+    ttlLeftMs: number = NO_TTL,
   ): void {
     const bytes = contentEnd - contentStart
     this.#messages -= 1
@@ -78,13 +86,17 @@ export class PeerConsumer implements ConsumerSink {
     // If the peer mirrors the queue and has received the message on this lane, only the index is sent.
     const isThere = isAsStored && this.held.queue.mirrors?.isAt(this.#lane.peer, index) === true
     const writer = this.#lane.writer
-    writer.begin(KIND_DELIVER, DELIVER_HEADER_BYTES + (isThere ? 4 : bytes))
+    const hasTtl = ttlLeftMs !== NO_TTL && this.#readsTtl
+    const headerBytes = hasTtl ? DELIVER_HEADER_BYTES + DELIVER_TTL_BYTES : DELIVER_HEADER_BYTES
+    writer.begin(KIND_DELIVER, headerBytes + (isThere ? 4 : bytes))
     const at = writer.offset
     writeU32(writer.buffer, at, this.id)
     writeU64(writer.buffer, at + 4, index)
-    writer.buffer[at + 12] = (redelivered ? DELIVER_REDELIVERED : 0) | (isThere ? DELIVER_FROM_REPLICA : 0)
-    if (isThere) writeU32(writer.buffer, at + DELIVER_HEADER_BYTES, bytes)
-    else source.copy(writer.buffer, at + DELIVER_HEADER_BYTES, contentStart, contentEnd)
+    writer.buffer[at + 12] =
+      (redelivered ? DELIVER_REDELIVERED : 0) | (isThere ? DELIVER_FROM_REPLICA : 0) | (hasTtl ? DELIVER_HAS_TTL : 0)
+    if (hasTtl) writeU64(writer.buffer, at + DELIVER_HEADER_BYTES, ttlLeftMs)
+    if (isThere) writeU32(writer.buffer, at + headerBytes, bytes)
+    else source.copy(writer.buffer, at + headerBytes, contentStart, contentEnd)
     writer.end()
     this.#mark()
   }
@@ -97,13 +109,31 @@ export class PeerConsumer implements ConsumerSink {
   credit(messages: number, bytes: number): void {
     this.#messages += messages
     this.#bytes += bytes
-    this.handle?.creditAvailable()
+    this.#wake()
+  }
+
+  withdraw(messages: number): void {
+    this.#messages -= messages
+  }
+
+  /** Calls `done` once the link credit is used up, or no message is available. It replaces an earlier call. */
+  afterDeliveries(done: () => void): void {
+    this.#drained = undefined
+    this.handle?.afterDeliveries(() => {
+      if (this.#messages > 0 && (this.#bytes <= 0 || this.isBlocked)) this.#drained = done
+      else done()
+    })
   }
 
   /** The lane is writable again. */
   resume(): void {
     if (!this.isBlocked) return
     this.isBlocked = false
+    this.#wake()
+  }
+
+  #wake(): void {
     this.handle?.creditAvailable()
+    if (this.#drained !== undefined) this.afterDeliveries(this.#drained)
   }
 }

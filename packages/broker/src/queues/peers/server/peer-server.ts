@@ -50,6 +50,7 @@ import {
   KIND_PURGE,
   KIND_SETTLE,
   KIND_STATISTICS,
+  KIND_WITHDRAW,
   PUBLISH_HEADER_BYTES,
   readConsume,
   UID_BYTES,
@@ -240,7 +241,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
   readonly #creditSettled = (consumerId: number, messages: number): void => {
     if (consumerId === 0 || messages === 0) return
     const consumer = this.#consumers.get(consumerId)
-    if (consumer !== undefined && !consumer.isCreditedWhenTaken) consumer.credit(messages, 0)
+    if (consumer?.isCreditedWhenSettled) consumer.credit(messages, 0)
   }
 
   #request(kind: number, buffer: Buffer, start: number, end: number): boolean {
@@ -249,6 +250,10 @@ export class PeerServer implements ConfirmParts, GateWaiter {
     const reader = new ByteReader(buffer, start + 12, end)
     if (kind === KIND_CANCEL) {
       this.#cancel(id, reader.u32(), reader.remaining > 0)
+      return true
+    }
+    if (kind === KIND_WITHDRAW) {
+      this.#withdraw(id, reader)
       return true
     }
     if (kind === KIND_CLAIMS) {
@@ -341,6 +346,18 @@ export class PeerServer implements ConfirmParts, GateWaiter {
     // The consumer receives messages until the cancel completes. It stays registered, so that `close` can remove it.
     if (handle === undefined) answer()
     else handle.cancel(answer, delaysHandOver)
+  }
+
+  #withdraw(id: number, reader: ByteReader): void {
+    const consumer = this.#consumers.get(reader.u32())
+    if (consumer === undefined) {
+      this.#answers.status(id, { kind: 'notFound' })
+      return
+    }
+    const answer = (): void => this.#answers.status(id, undefined)
+    consumer.withdraw(reader.u32())
+    if (reader.u8() === 1) consumer.afterDeliveries(answer)
+    else answer()
   }
 
   #consumerCancelled(consumer: PeerConsumer, reason: CancelReason): void {
