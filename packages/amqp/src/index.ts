@@ -1,2 +1,2 @@
+export { toAmqpError } from '@warren/session'
 export { AMQP_0_9_1 } from './connection/connection.ts'
-export { toAmqpError } from './session-errors.ts'

@@ -1,9 +1,9 @@
 /** Runs the scenarios that all protocols share over AMQP 0-9-1. */
 import { ReplyCode } from '@warren/codec'
+import { toAmqpError } from '@warren/session'
 import { runScenarios, type ScenarioClient, type ScenarioLogin } from '../../session/test-support/scenarios.ts'
 import type { BrokerCluster } from '../test-support/broker-cluster.ts'
 import { consumeOf, queueDeclare, type Received, startOk } from '../test-support/test-client.ts'
-import { toAmqpError } from './session-errors.ts'
 
 const EVENTS: Readonly<Record<string, string>> = {
   'basic.return': 'returned',

@@ -12,15 +12,16 @@ import {
   extensionKind,
   plainToTable,
 } from '@warren/codec'
+import type { Incarnation, NodeId } from '@warren/kernel'
 import type { BrokerCluster } from '../../amqp/test-support/broker-cluster.ts'
-import type { SessionChannel } from '../src/index.ts'
+import type { ConnectionSink, CreateChannel, DeliverySink, SessionChannel, SessionError } from '../src/index.ts'
 
 export class TestChannel {
-  readonly received = []
-  readonly errors = []
+  readonly received: { body: string; ttlLeftMs?: number }[] = []
+  readonly errors: SessionError[] = []
   /** Whether the client keeps up with its output. */
   hasRoom = true
-  channel: SessionChannel
+  channel!: SessionChannel
   readonly #cluster: BrokerCluster
 
   private constructor(cluster: BrokerCluster) {
@@ -30,13 +31,19 @@ export class TestChannel {
   static async open(cluster: BrokerCluster, node: string): Promise<TestChannel> {
     const client = new TestChannel(cluster)
     const nothing = () => {}
-    const refused = (error) => client.errors.push(error)
+    const refused = (error: SessionError) => client.errors.push(error)
     const facts = { peerHost: '127.0.0.1', peerPort: 1, host: '127.0.0.1', port: 2 }
     const transport = { facts, pauseReading: nothing, resumeReading: nothing, destroy: nothing }
     const output = { hasRoom: () => client.hasRoom, isFull: () => false }
-    const sink = { output, refused, holdInput: nothing, resumeInput: nothing, tick: () => false }
+    const sink = {
+      output,
+      refused,
+      holdInput: nothing,
+      resumeInput: nothing,
+      tick: () => false,
+    } as unknown as ConnectionSink
     const connection = cluster.node(node).broker.connect({ name: 'test', metricsLabel: 'test' }, transport, sink)
-    const opened = (create) => {
+    const opened = (create: CreateChannel) => {
       client.channel = create(1, { ready: nothing, refused, aborted: refused, returned: nothing })
     }
     connection.authenticate('PLAIN', { user: 'guest', password: 'guest' }, () =>
@@ -61,11 +68,12 @@ export class TestChannel {
 
   /** The consumer tag is the queue's name. */
   async subscribe(queue: string, options = {}) {
-    const deliver = (tag, redelivered, source, start, end, ttlLeftMs) => {
+    const deliver: DeliverySink['deliver'] = (tag, redelivered, source, start, end, ttlLeftMs) => {
       const hasExtension = extensionKind(source, end) !== EXTENSION_NONE
       const payloadEnd = hasExtension ? end - EXTENSION_TRAILER_BYTES : end
       const extension = source.toString('utf8', contentFramesEnd(source, end), payloadEnd)
-      this.received.push({ tag, redelivered, body: copyBody(source, start, end).toString(), extension, ttlLeftMs })
+      const delivery = { tag, redelivered, body: copyBody(source, start, end).toString(), extension, ttlLeftMs }
+      this.received.push(delivery)
     }
     const spec = { queue, consumerTag: queue, noAck: false, exclusive: false, arguments: [], ...options }
     this.channel.subscribe(spec, { deliver, cancelled() {} }, () => {})
@@ -87,11 +95,11 @@ export class TestChannel {
 export function declareMirrored(cluster: BrokerCluster, name: string, declared = {}) {
   const flags = { durable: true, autoDelete: false, exclusive: false, serverNamed: false }
   const queue = { vhost: '/', name, arguments: plainToTable(declared), leader: 'a', mirrors: ['b'] }
-  return cluster.commit({ kind: 'declareQueue', ...queue, ...flags })
+  return cluster.commit({ kind: 'declareQueue', ...queue, ...flags } as never)
 }
 
 export async function failNodeA(cluster: BrokerCluster) {
-  for (const node of ['b', 'c']) cluster.network.break('a', node)
-  await cluster.commit({ kind: 'nodeDown', node: 'a', incarnation: 1 })
+  for (const node of ['b', 'c']) cluster.network.break('a' as NodeId, node as NodeId)
+  await cluster.commit({ kind: 'nodeDown', node: 'a' as NodeId, incarnation: 1 as Incarnation })
   await cluster.pass(2_000)
 }

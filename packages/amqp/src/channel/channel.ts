@@ -38,7 +38,7 @@ import type {
   SessionChannel,
   SessionError,
 } from '@warren/session'
-import { toAmqpError } from '../session-errors.ts'
+import { toAmqpError } from '@warren/session'
 import { Backlog } from './backlog.ts'
 import { ChannelWriter, type FrameOutput } from './channel-writer.ts'
 import { Methods } from './methods.ts'

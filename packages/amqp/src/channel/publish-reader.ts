@@ -18,7 +18,7 @@ import {
   undecodableMethod,
 } from '@warren/codec'
 import type { Publisher, Session } from '@warren/session'
-import { toAmqpError } from '../session-errors.ts'
+import { toAmqpError } from '@warren/session'
 
 /** Every channel may keep an assembly buffer of this size between messages. */
 const CHANNEL_KEPT_BYTES_MAX = 65_536

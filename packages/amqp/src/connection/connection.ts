@@ -41,8 +41,8 @@ import {
   type Session,
   type SessionError,
   type Transport,
+  toAmqpError,
 } from '@warren/session'
-import { toAmqpError } from '../session-errors.ts'
 import { Channels } from './channels.ts'
 import { ConnectionJournal } from './connection-journal.ts'
 import { FrameIntake } from './frame-intake.ts'

@@ -2,13 +2,14 @@ import { describe, expect, test } from 'vitest'
 import { BrokerCluster } from '../../../amqp/test-support/broker-cluster.ts'
 import { declareMirrored, failNodeA, TestChannel } from '../../test-support/test-channel.ts'
 
-async function start(node, bodies, options = {}) {
+async function start(node: string, bodies: Iterable<string>, options = {}) {
   const cluster = await BrokerCluster.open(['a', 'b', 'c'])
   await declareMirrored(cluster, 'q')
   const client = await TestChannel.open(cluster, node)
   for (const body of bodies) await client.publish('q', body)
   await client.subscribe('q', { usesCredit: true, ...options })
-  const drain = (credit) => client.channel.setCredit('q', credit, () => client.received.push({ body: 'drained' }))
+  const drain = (credit: number) =>
+    client.channel.setCredit('q', credit, () => client.received.push({ body: 'drained' }))
   return { cluster, client, drain }
 }
 

@@ -31,7 +31,7 @@ test('an extension survives a delay, a counted requeue, dead-lettering and a fai
   const { cluster, client } = await start({ ...dead, 'x-delivery-limit': 5, 'x-queue-type': 'quorum' })
   await declareMirrored(cluster, 'dead')
   const exchange = { exchange: 'later', type: 'x-delayed-message', durable: true, autoDelete: false, internal: false }
-  const binding = { source: 'later', destination: { kind: 'queue', name: 'q' }, routingKey: '', arguments: [] }
+  const binding = { source: 'later', destination: { kind: 'queue', name: 'q' }, routingKey: '', arguments: [] } as const
   client.channel.declareExchange({ ...exchange, arguments: plainToTable({ 'x-delayed-type': 'fanout' }) }, () =>
     client.channel.changeBinding('bind', binding, () => {}),
   )
@@ -52,7 +52,8 @@ test('an extension survives a delay, a counted requeue, dead-lettering and a fai
 
 test('an extension is not stored until the feature flag is enabled', async () => {
   const { cluster, client } = await start()
-  cluster.node('c').metadata.metadata.featureFlags.delete('protocol_extensions')
+  const flags = cluster.node('c').metadata.metadata.featureFlags as Set<string>
+  flags.delete('protocol_extensions')
   await client.publish('q', 'm', { extension })
   await client.subscribe('q')
   expect(await client.take()).toMatchObject([{ body: 'm', extension: '' }])

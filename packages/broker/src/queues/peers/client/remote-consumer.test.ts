@@ -15,6 +15,10 @@ function consumer(located: LocatedMessage | undefined, seen: string[]): RemoteCo
     settle: (_settles, index, outcome) => seen.push(`${outcome} ${index}`),
     wakeLater: () => {},
     sendCredit: (_id, messages, bytes) => seen.push(`credit ${messages} ${bytes}`),
+    clock: { nowMs: () => 0, wallMs: () => 0 },
+    withdrawCredit: () => {},
+    drain: () => {},
+    writeSettles: () => {},
     handOver: () => {},
     cancelConsumer: () => {},
   }

@@ -1,7 +1,10 @@
-/** The table from a `SessionError` to its reply code and RabbitMQ 3.10's text. The model has the table for its errors. */
+/**
+ * The table from a `SessionError` to its AMQP 0-9-1 reply code and RabbitMQ 3.10's text, from which the other protocols
+ * derive theirs. The model has the table for its errors.
+ */
 import { AmqpError, decodeErrorToAmqp, ReplyCode } from '@warren/codec'
 import { type DomainError, domainErrorText, entityText, type QueueRecord } from '@warren/model'
-import type { SessionError } from '@warren/session'
+import type { SessionError } from '../node/session-error.ts'
 
 type OwnError = Exclude<SessionError, DomainError | { kind: 'malformedContent' | 'unverified' }>
 type Reply<Error> = readonly [code: ReplyCode, text: (error: Error) => string | undefined]
