@@ -100,7 +100,7 @@ export class Broker {
   readonly turn: Turn
   readonly directory: QueueDirectory
   /** The node's services that a protocol needs besides its sessions. */
-  readonly services: Pick<BrokerContext, 'config' | 'clock' | 'timers' | 'log' | 'channelLog' | 'writer'>
+  readonly services: Pick<BrokerContext, 'config' | 'clock' | 'timers' | 'log' | 'channelLog' | 'writer' | 'secrets'>
   readonly #context: BrokerContext
   readonly #outboxPool = new OutboxPool()
   readonly #messageLog: MessageLog
@@ -196,6 +196,15 @@ export class Broker {
 
   get clusterName(): string {
     return this.#context.metadata.metadata.clusterName
+  }
+
+  get isStopped(): boolean {
+    return this.#state === 'stopped'
+  }
+
+  /** The JSON value of a global parameter. */
+  globalParameter(name: string): string | undefined {
+    return this.#context.metadata.metadata.parameter({ component: '', vhost: '', name })?.value
   }
 
   /** A buffer that sends one write per turn. `drained` is called when it has room again after refusing. */
