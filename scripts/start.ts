@@ -3,7 +3,15 @@ import { randomBytes } from 'node:crypto'
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { findRegisteredNode } from '@warren/node-files'
-import { freeClusterPorts, LocalNode, portTaken } from '@warren/testkit/nodes'
+import {
+  freeClusterPorts,
+  freePort,
+  LocalNode,
+  type LocalNodeOptions,
+  PROTOCOLS,
+  type ProtocolName,
+  portTaken,
+} from '@warren/testkit/nodes'
 import { buildConsole } from '../packages/console/build-console.js'
 
 const NODES = 3
@@ -15,6 +23,17 @@ const CLUSTER_PORT = Number(process.env['WARREN_START_CLUSTER_PORT'] ?? (await f
 const NAME = process.env['WARREN_START_NAME'] ?? 'rabbit'
 const folder = resolve(process.env['WARREN_START_FOLDER'] ?? join(import.meta.dirname, '..', '.warren'))
 
+/** The first node's ports. RabbitMQ's WebSocket ports begin at 15674, which is the third node's HTTP API here. */
+const PROTOCOL_PORTS: Readonly<Record<ProtocolName, number>> = {
+  mqtt: 1883,
+  stomp: 61_613,
+  stream: 5552,
+  'web-stomp': 15_680,
+  'web-mqtt': 15_683,
+  'web-amqp': 15_686,
+}
+const protocolPorts = await chooseProtocolPorts()
+
 let stopping = false
 const nodes = Array.from(
   { length: NODES },
@@ -25,6 +44,7 @@ const nodes = Array.from(
       cookieFile: join(folder, 'cookie'),
       amqpPort: AMQP_PORT + index,
       clusterPort: CLUSTER_PORT + index,
+      ports: protocolPorts[index] ?? {},
       flags: [
         ...['--amqp-host', '127.0.0.1', '--cluster-host', '127.0.0.1'],
         ...['--http-host', '127.0.0.1', '--http-port', String(HTTP_PORT + index)],
@@ -46,6 +66,22 @@ try {
     console.error(error instanceof Error ? error.message : String(error))
     await stop(1)
   }
+}
+
+/** A port that is in use, for example by Mosquitto, is replaced by a free one. So are all ports of a second cluster. */
+async function chooseProtocolPorts(): Promise<readonly NonNullable<LocalNodeOptions['ports']>[]> {
+  const isSecondCluster = process.env['WARREN_START_AMQP_PORT'] !== undefined
+  const firstPorts = [AMQP_PORT, HTTP_PORT, HTTP_PORT + METRICS_OFFSET, CLUSTER_PORT]
+  const isReserved = (port: number): boolean => firstPorts.some((first) => port >= first && port < first + NODES)
+  const chosen = Array.from({ length: NODES }, (): { [protocol in ProtocolName]?: number } => ({}))
+  for (const [index, ports] of chosen.entries()) {
+    for (const protocol of PROTOCOLS) {
+      let port = isSecondCluster ? await freePort() : PROTOCOL_PORTS[protocol] + index
+      while (isReserved(port) || (await portTaken(port))) port = await freePort()
+      ports[protocol] = port
+    }
+  }
+  return chosen
 }
 
 async function refuseTakenNames(): Promise<void> {
@@ -114,12 +150,23 @@ function welcome(): string {
     const api = `http://127.0.0.1:${HTTP_PORT + index}/api`
     return `  ${node.name}   ${node.uri}   ${api}   log: ${node.logFile}`
   })
+  const protocolRows = PROTOCOLS.map((protocol) => {
+    const addresses = nodes.map((node) => {
+      const address = `127.0.0.1:${node.port(protocol)}`
+      return protocol.startsWith('web-') ? `ws://${address}/ws` : address
+    })
+    return `  ${protocol.padEnd(9)}   ${addresses.map((address) => address.padEnd(24)).join('  ')}`.trimEnd()
+  })
   return `
 The cluster is running. See it in a browser (guest / guest):
 
   http://127.0.0.1:${HTTP_PORT}/
 
 ${rows.join('\n')}
+
+AMQP 1.0 uses the AMQP ports above. The other protocols, for each node:
+
+${protocolRows.join('\n')}
 
 Clients log in as guest / guest from this machine, on any node. Things to try in another terminal:
 

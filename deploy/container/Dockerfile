@@ -24,5 +24,7 @@ USER rabbitmq
 VOLUME /var/lib/rabbitmq
 # AMQP, HTTP API, metrics, inter-node traffic.
 EXPOSE 5672 15672 15692 25672
+# MQTT, streams, Web STOMP, Web MQTT, Web AMQP and STOMP, which are closed until their plugins are enabled.
+EXPOSE 1883 5552 15674 15675 15678 61613
 HEALTHCHECK --interval=15s --timeout=10s --start-period=60s --retries=3 CMD ["ctl", "--silent", "check_running"]
 CMD ["rabbitmq-server"]

@@ -11,6 +11,10 @@ data:
     cluster_formation.peer_discovery_backend = k8s
     cluster_formation.discovery_retry_limit = 120
     cluster_partition_handling = pause_minority
+  # Add rabbitmq_mqtt, rabbitmq_stomp, rabbitmq_stream, rabbitmq_web_amqp, rabbitmq_web_mqtt or rabbitmq_web_stomp to
+  # open their ports.
+  enabled_plugins: |
+    [rabbitmq_management,rabbitmq_prometheus].
 ---
 # Gives each pod a DNS name such as warren-0.warren-nodes. Nodes must resolve each other before they are ready.
 apiVersion: v1
@@ -37,6 +41,12 @@ spec:
     - { name: amqp, port: 5672, targetPort: amqp }
     - { name: http, port: 15672, targetPort: http }
     - { name: metrics, port: 15692, targetPort: metrics }
+    - { name: mqtt, port: 1883, targetPort: mqtt }
+    - { name: stomp, port: 61613, targetPort: stomp }
+    - { name: stream, port: 5552, targetPort: stream }
+    - { name: web-amqp, port: 15678, targetPort: web-amqp }
+    - { name: web-mqtt, port: 15675, targetPort: web-mqtt }
+    - { name: web-stomp, port: 15674, targetPort: web-stomp }
 ---
 # Voluntary disruptions, such as draining a machine, evict one pod at a time.
 apiVersion: policy/v1
@@ -102,6 +112,12 @@ spec:
             - { name: http, containerPort: 15672 }
             - { name: metrics, containerPort: 15692 }
             - { name: nodes, containerPort: 25672 }
+            - { name: mqtt, containerPort: 1883 }
+            - { name: stomp, containerPort: 61613 }
+            - { name: stream, containerPort: 5552 }
+            - { name: web-amqp, containerPort: 15678 }
+            - { name: web-mqtt, containerPort: 15675 }
+            - { name: web-stomp, containerPort: 15674 }
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -134,6 +150,7 @@ spec:
           volumeMounts:
             - { name: data, mountPath: /var/lib/rabbitmq }
             - { name: configuration, mountPath: /etc/rabbitmq/rabbitmq.conf, subPath: rabbitmq.conf }
+            - { name: configuration, mountPath: /etc/rabbitmq/enabled_plugins, subPath: enabled_plugins }
             - { name: temporary, mountPath: /tmp }
       volumes:
         - name: configuration

@@ -19,6 +19,8 @@ export interface TlsFacts {
     readonly validity: string
     /** The user name for the EXTERNAL mechanism. Undefined if the certificate has no name of the configured kind. */
     readonly userName: string | undefined
+    /** The name that an MQTT client identifier must equal, if `mqtt.ssl_cert_client_id_from` is set. */
+    readonly clientId?: string | undefined
   }
 }
 
@@ -31,6 +33,9 @@ export interface TransportFacts {
   readonly port: number
   /** Absent on a plain connection. */
   readonly tls?: TlsFacts
+  readonly isWebSocket?: true
+  /** The plugin whose listener accepted the connection. Absent on the AMQP ports. */
+  readonly plugin?: string
 }
 
 export type ConnectionState =
@@ -50,6 +55,12 @@ export interface ConnectionFacts {
   /** `127.0.0.1:53072 -> 127.0.0.1:5672`: the client's end first. */
   readonly name: string
   readonly transport: TransportFacts
+  /** The `protocol` label of metrics, such as `amqp091` or `mqtt`. */
+  readonly protocolLabel: string
+  /** The protocol and its version as lists show them, such as `Web STOMP 1.2`. Absent for AMQP 0-9-1. */
+  readonly protocol?: string
+  /** The values that only this protocol has, by the names of their columns in ctl. */
+  readonly details?: Readonly<Record<string, string | number | boolean>>
   readonly state: ConnectionState
   /** Empty before login, as are the next two. */
   readonly user: string

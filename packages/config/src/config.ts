@@ -18,6 +18,13 @@ import {
   type SingleSignOnConfig,
   singleSignOnOf,
 } from './login/single-sign-on-settings.ts'
+import { type PLUGIN_LISTENER_SETTINGS, type PluginListener, pluginListenersOf } from './protocols/plugin-listeners.ts'
+import {
+  type CLIENT_PROTOCOL_SETTINGS,
+  certificateClientIdOf,
+  type ProtocolConfigs,
+  protocolsOf,
+} from './protocols/protocol-settings.ts'
 import type { SettingValues } from './setting-source.ts'
 import { type HTTP_ANSWER_SETTINGS, type HttpAnswers, httpAnswersOf } from './settings/http-answer-settings.ts'
 import type { LOG_SETTINGS } from './settings/log-settings.ts'
@@ -25,6 +32,7 @@ import { checkPasswordRules } from './settings/password-settings.ts'
 import { type RESOURCE_SETTINGS, type ResourceLimits, resourceLimitsOf } from './settings/resource-settings.ts'
 import { type TRACING_SETTINGS, type TracingConfig, tracingOf } from './settings/tracing-settings.ts'
 import { type VhostDefaults, vhostDefaultsOf } from './settings/vhost-default-settings.ts'
+import type { TlsDependencies } from './tls/tls-options.ts'
 import { type TLS_PORT_SETTINGS, type TlsPorts, tlsPortsOf } from './tls/tls-ports.ts'
 import type { Address } from './values/address.ts'
 import type { Findings } from './values/setting.ts'
@@ -49,6 +57,8 @@ type Derived =
   | keyof typeof TRACING_SETTINGS
   | Exclude<keyof typeof HTTP_ANSWER_SETTINGS, 'httpLogDirectory'>
   | Exclude<keyof typeof TLS_PORT_SETTINGS, 'tlsHandshakeMs' | 'isHttpsOnly'>
+  | keyof typeof PLUGIN_LISTENER_SETTINGS
+  | keyof typeof CLIENT_PROTOCOL_SETTINGS
   | keyof typeof LOGIN_SETTINGS
   | 'backends'
   | 'cachedBackend'
@@ -61,7 +71,7 @@ type Derived =
   | Exclude<keyof typeof LOG_SETTINGS, 'logLevel' | 'logFormat' | 'auditDirectory'>
   | Exclude<keyof typeof PARTITION_SETTINGS, 'salvage'>
 
-export interface Config extends Omit<SettingValues, Derived>, ResourceLimits, TlsPorts {
+export interface Config extends Omit<SettingValues, Derived>, ResourceLimits, TlsPorts, PluginState {
   readonly nodeName: NodeName
   /** The operator gave the name; it was not derived from the host name. */
   readonly isNodeNamed: boolean
@@ -86,6 +96,11 @@ export interface Config extends Omit<SettingValues, Derived>, ResourceLimits, Tl
   readonly preLoginLimits: { readonly inAll: number; readonly perAddress: number }
   readonly authMechanisms: readonly AuthMechanism[]
   readonly certificateName: CertificateName
+  /** The part of a client certificate that an MQTT client identifier must equal. */
+  readonly certificateClientId: CertificateName | undefined
+  /** The listeners of the protocol plugins, including those that are not enabled. */
+  readonly pluginListeners: readonly PluginListener[]
+  readonly protocols: ProtocolConfigs
   readonly defaultUserTags: readonly string[]
   readonly defaultPermissions: { readonly configure: string; readonly write: string; readonly read: string }
   readonly formation: FormationConfig | undefined
@@ -105,8 +120,17 @@ export interface Config extends Omit<SettingValues, Derived>, ResourceLimits, Tl
   readonly staticShovels: readonly StaticShovel[]
 }
 
+interface PluginState {
+  /** The plugins that are enabled by name. */
+  readonly plugins: readonly string[]
+  /** The file in which the node stores changes of `plugins`. Undefined if a variable overrides the file. */
+  readonly pluginsFile: string | undefined
+  /** By plugin: an unsupported setting that prevents enabling it. */
+  readonly pluginRefusals: ReadonlyMap<string, string>
+}
+
 /** The inputs of a configuration that are not values of settings. */
-interface Dependencies {
+interface Dependencies extends PluginState {
   /** The host part of node names on this machine. */
   readonly ownHost: string
   /** Undefined if the user has no home directory. */
@@ -115,7 +139,6 @@ interface Dependencies {
   /** The memory of the machine or container. */
   readonly memoryBytes: number
   readonly configFiles: readonly string[]
-  readonly plugins: readonly string[]
   readonly staticShovels: readonly StaticShovel[]
   /** The AMQP TLS port that environment variables ask for. It replaces the default plain listener. */
   readonly tlsPort: number | undefined
@@ -133,18 +156,17 @@ const GUEST = 'guest'
 export function assembleConfig(values: SettingValues, dependencies: Dependencies, findings: Findings): Config {
   const { workingDirectory, ownHost, configFiles } = dependencies
   const { problems, warnings } = findings
-  const nodeName = values.nodeName ?? (`rabbit@${ownHost}` as NodeName)
+  const nodeName = nodeNameOf(values, ownHost)
   const amqpListeners = listeners(values, dependencies)
   const absolute = (path: string): string => resolve(workingDirectory, path)
-  const dataDirectory = absolute(values.dataDirectory ?? `.warren/${nodeName}`)
+  const dataDirectory = absolute(dataDirectoryOf(values, ownHost))
   const { defaultConfigure: configure, defaultWrite: write, defaultRead: read } = values
-  const fromVariables = { clients: dependencies.tlsPort, http: dependencies.httpsPort }
-  const tlsPorts = tlsPortsOf(values, { absolute, fromVariables, problems, warnings })
+  const ports = portsOf(values, dependencies, { absolute, problems, warnings })
   const backends = backendsOf(values, problems)
   const oauth2 = oauth2Of(values, { absolute, isUsed: uses(backends, 'oauth2'), problems, warnings })
   checkPasswordRules(values, problems)
   const authMechanisms = mechanismsOf(values, findings)
-  if (authMechanisms.includes('EXTERNAL') && tlsPorts.clientTls?.asksCertificate !== true) {
+  if (authMechanisms.includes('EXTERNAL') && ports.clientTls?.asksCertificate !== true) {
     warnings.push(
       'auth_mechanisms: EXTERNAL cannot authenticate any client without listeners.ssl and ssl_options.verify = verify_peer',
     )
@@ -181,7 +203,7 @@ export function assembleConfig(values: SettingValues, dependencies: Dependencies
     defaultPermissions: Object.freeze({ configure, write, read }),
     formation: formationOf(values, nodeName, findings),
     interNodeTls: interNodeTlsOf(values, absolute, problems),
-    ...tlsPorts,
+    ...ports,
     httpAnswers: Object.freeze(httpAnswersOf(values)),
     httpLogDirectory: values.httpLogDirectory === undefined ? undefined : absolute(values.httpLogDirectory),
     partitionHandling: partitionHandlingOf(values, problems),
@@ -192,6 +214,31 @@ export function assembleConfig(values: SettingValues, dependencies: Dependencies
     staticShovels: dependencies.staticShovels,
     warnings,
   })
+}
+
+function nodeNameOf({ nodeName }: SettingValues, ownHost: string): NodeName {
+  return nodeName ?? (`rabbit@${ownHost}` as NodeName)
+}
+
+/** Relative to the working directory. */
+export function dataDirectoryOf(values: SettingValues, ownHost: string): string {
+  return values.dataDirectory ?? `.warren/${nodeNameOf(values, ownHost)}`
+}
+
+/** The TLS ports, and the listeners and settings of the protocol plugins. */
+function portsOf(values: SettingValues, dependencies: Dependencies, tls: TlsDependencies) {
+  const { plugins, pluginsFile, pluginRefusals, tlsPort, httpsPort } = dependencies
+  const pluginListeners = pluginListenersOf(values, tls)
+  const hasPluginListener = pluginListeners.some(({ usesClientTls }) => usesClientTls)
+  return {
+    ...tlsPortsOf(values, { ...tls, hasPluginListener, fromVariables: { clients: tlsPort, http: httpsPort } }),
+    plugins,
+    pluginsFile,
+    pluginRefusals,
+    pluginListeners,
+    protocols: protocolsOf(values),
+    certificateClientId: certificateClientIdOf(values),
+  }
 }
 
 /** In the home directory, as in RabbitMQ. A missing home directory is a problem unless the cookie itself was given. */

@@ -1,4 +1,5 @@
 /** The effective configuration by key, for `ctl environment`. */
+import { grouped } from '@warren/kernel'
 import type { Json } from '@warren/rpc'
 import { describePartitionHandling } from './cluster/partition-settings.ts'
 import type { Config } from './load-config.ts'
@@ -51,6 +52,11 @@ export function describeConfig(config: Config): { readonly [key: string]: Json }
   if (config.vhostsMax !== undefined) described['vhost_max'] = config.vhostsMax
   for (const [scope, level] of Object.entries(config.scopeLevels)) described[`log.${scope}.level`] = level
   if (config.tracing !== undefined) described['otlp.endpoint'] = config.tracing.shownAddress
+  for (const [setting, listeners] of grouped(
+    config.pluginListeners.filter(({ isNamed }) => isNamed),
+    (one) => one.setting,
+  ))
+    described[setting] = listeners.map(({ address }) => showAddress(address))
   if (config.clusterName !== undefined) described['cluster_name'] = config.clusterName
   Object.assign(described, describeFormation(config), describeInterNodeTls(config), ...describePorts(config))
   return Object.fromEntries(Object.entries(described).sort(([a], [b]) => (a < b ? -1 : 1)))

@@ -1,10 +1,11 @@
 /** Turns flags, environment, files and defaults into one frozen `Config`. All file access goes through `ConfigSources`. */
+import { join, resolve } from 'node:path'
 import { fail, ok, type Result } from '@warren/kernel'
 import { mergeErlangSettings, readErlangFile } from './advanced/advanced-config.ts'
 import { readErlangArguments } from './advanced/erlang-arguments.ts'
 import { staticShovelsOf } from './advanced/static-shovels.ts'
 import { parseCommandLine } from './command-line.ts'
-import { assembleConfig, type Config } from './config.ts'
+import { assembleConfig, type Config, dataDirectoryOf } from './config.ts'
 import { type FileSources, matchingFiles, readConfigFiles, readOptionalFile } from './file/config-files.ts'
 import { findConfigFiles, readEnabledPlugins } from './rabbitmq/config-locations.ts'
 import { rabbitmqVariables } from './rabbitmq/variables.ts'
@@ -36,6 +37,8 @@ interface ConfigRefusal {
   readonly exitCode: number
   readonly problems: readonly string[]
 }
+
+export const PLUGINS_FILE = 'enabled_plugins'
 
 const EXIT_USAGE = 64
 const EXIT_CONFIG = 78
@@ -72,8 +75,6 @@ function readConfig(flags: ReadonlyMap<string, string>, given: ConfigSources, fi
   ]
   const { entries, erlangFiles } = readConfigFiles(configFiles, sources, problems)
   const advanced = readOptionalFile(located.advanced, sources, problems)
-  const pluginsFile = readOptionalFile(located.plugins, sources, problems)
-  const plugins = variables.plugins ?? (pluginsFile === undefined ? [] : readEnabledPlugins(pluginsFile, findings))
   const fromFiles = [...erlangFiles, ...(advanced === undefined ? [] : [advanced])].flatMap((file) =>
     readErlangFile(file, problems),
   )
@@ -94,6 +95,8 @@ function readConfig(flags: ReadonlyMap<string, string>, given: ConfigSources, fi
   const { homeDirectory, workingDirectory, memoryBytes = 0 } = sources
   const { tlsPort, httpsPort } = variables
   const staticShovels = staticShovelsOf(merged.shovels, problems)
+  const values = withMetricsListener(reader.values())
+  const pluginRefusals = new Map<string, string>()
   const dependencies = {
     ownHost,
     homeDirectory,
@@ -101,12 +104,33 @@ function readConfig(flags: ReadonlyMap<string, string>, given: ConfigSources, fi
     memoryBytes,
     configFiles,
     staticShovels,
-    plugins,
+    ...findPlugins(variables.plugins, located.plugins, dataDirectoryOf(values, ownHost), sources, findings),
+    pluginRefusals,
     tlsPort,
     httpsPort,
   }
-  const config = assembleConfig(withMetricsListener(reader.values()), dependencies, findings)
-  reportUnsupported(reader.ignored, config, findings)
+  const config = assembleConfig(values, dependencies, findings)
+  reportUnsupported(reader.ignored, config, findings, pluginRefusals)
   Object.freeze(warnings)
   return config
+}
+
+/** A node without an `enabled_plugins` file in RabbitMQ's place keeps one in its data directory. */
+function findPlugins(
+  fromVariable: readonly string[] | undefined,
+  located: string | undefined,
+  dataDirectory: string,
+  sources: ConfigSources,
+  findings: Findings,
+): Pick<Config, 'plugins' | 'pluginsFile'> {
+  if (fromVariable !== undefined) return { plugins: fromVariable, pluginsFile: undefined }
+  const own = sources.environment['RABBITMQ_ENABLED_PLUGINS_FILE'] || join(dataDirectory, PLUGINS_FILE)
+  // An unreadable data directory is reported when the node opens it.
+  const found =
+    readOptionalFile(located, sources, findings.problems) ??
+    (own === located ? undefined : readOptionalFile(own, sources, []))
+  return {
+    plugins: found === undefined ? [] : readEnabledPlugins(found, findings),
+    pluginsFile: resolve(sources.workingDirectory, found?.file ?? own),
+  }
 }

@@ -34,7 +34,11 @@ ${table([
   ['`conf.d/*.conf`', '`RABBITMQ_CONFIG_FILES`', 'keys that override the main file'],
   ['`advanced.config`', '`RABBITMQ_ADVANCED_CONFIG_FILE`', 'Erlang terms that override all keys'],
   ['`rabbitmq-env.conf`', '`RABBITMQ_CONF_ENV_FILE`', 'defaults for environment variables'],
-  ['`enabled_plugins`', '`RABBITMQ_ENABLED_PLUGINS_FILE`', 'plugins; those that Warren lacks are logged'],
+  [
+    '`enabled_plugins`',
+    '`RABBITMQ_ENABLED_PLUGINS_FILE`',
+    'plugins, such as `rabbitmq_mqtt`; those that Warren lacks are logged',
+  ],
 ])}
 
 Every RabbitMQ key on this page can also be written in Erlang terms, under RabbitMQ's name for it: in

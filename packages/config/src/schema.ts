@@ -13,6 +13,8 @@ import { LDAP_SETTINGS } from './login/ldap-settings.ts'
 import { LOGIN_SETTINGS } from './login/login-settings.ts'
 import { OAUTH2_SETTINGS } from './login/oauth2-settings.ts'
 import { SINGLE_SIGN_ON_SETTINGS } from './login/single-sign-on-settings.ts'
+import { PLUGIN_LISTENER_SETTINGS } from './protocols/plugin-listeners.ts'
+import { CLIENT_PROTOCOL_SETTINGS } from './protocols/protocol-settings.ts'
 import { FIRST_BOOT_SETTINGS } from './settings/first-boot-settings.ts'
 import { HTTP_ANSWER_SETTINGS } from './settings/http-answer-settings.ts'
 import { LIMIT_SETTINGS } from './settings/limit-settings.ts'
@@ -46,6 +48,8 @@ export function settingsTable(ownHost: string) {
     ...HTTP_ANSWER_SETTINGS,
     ...TLS_PORT_SETTINGS,
     ...PROTOCOL_SETTINGS,
+    ...PLUGIN_LISTENER_SETTINGS,
+    ...CLIENT_PROTOCOL_SETTINGS,
     ...LOGIN_SETTINGS,
     ...BACKEND_SETTINGS,
     ...HTTP_BACKEND_SETTINGS,
@@ -130,7 +134,7 @@ const LISTENER_SETTINGS = {
   amqpHost: optional({
     type: HOST,
     defaultText: 'all interfaces, or the addresses in listeners.tcp',
-    text: 'Address to listen on for AMQP clients. Overrides the addresses in all `listeners.tcp` keys.',
+    text: 'Address to listen on for AMQP clients. Overrides the addresses in all `listeners.tcp` keys. Listeners of other protocols use it unless their keys name an address.',
     flag: '--amqp-host <address>',
     environment: ['WARREN_AMQP_HOST', 'RABBITMQ_NODE_IP_ADDRESS'],
   }),

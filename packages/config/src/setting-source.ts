@@ -47,7 +47,7 @@ export class SettingReader {
 
   fromFile(entries: readonly ConfigEntry[]): void {
     // As in RabbitMQ, `listeners.tcp = none` closes the port wherever the line stands.
-    const closesPort = ({ key }: ConfigEntry): number => Number(key === 'listeners.tcp' || key === 'listeners.ssl')
+    const closesPort = ({ key }: ConfigEntry): number => Number(/(?:^|\.)listeners\.(?:tcp|ssl)$/.test(key))
     for (const entry of entries.toSorted((one, other) => closesPort(one) - closesPort(other))) this.#fromEntry(entry)
   }
 

@@ -6,6 +6,7 @@ import { grouped } from '@warren/kernel'
 import type { Config } from './config.ts'
 import type { ConfigEntry } from './file/config-files.ts'
 import { uses } from './login/backend-settings.ts'
+import { withDependencies } from './rabbitmq/built-in-plugins.ts'
 import type { Findings } from './values/setting.ts'
 
 interface Hazard {
@@ -38,7 +39,7 @@ export const HAZARDS: readonly Hazard[] = [
     consequence: 'accept certificates that it rejects',
   },
   {
-    key: /^(?:ssl_options|(?:management|prometheus)\.ssl)\.peer_verification$/,
+    key: /^(?:ssl_options|(?:management|prometheus|web_\w+)\.ssl)\.peer_verification$/,
     harmless: /^verify_none$/,
     applies: isInUse,
     settings: '`peer_verification` of a listener',
@@ -99,21 +100,58 @@ export const HAZARDS: readonly Hazard[] = [
     settings: '`max_connections` of HTTP listeners',
     consequence: 'lift a connection limit',
   },
+  {
+    key: /^(?:mqtt|stomp|stream)\.(?:tcp|ssl)_listen_options\.(?:ip|ifaddr|bind_to_device)$/,
+    settings: '`ip` in the `tcp_listen_options` of MQTT, STOMP and streams',
+    harmless: /^(?:0\.0\.0\.0|0(?::0){7})$/,
+    consequence: 'listen on other interfaces. Give the address with the port of the listener',
+  },
+  {
+    key: /^web_\w+\.(?:tcp|ssl)\.max_connections$/,
+    harmless: /^infinity$/,
+    settings: '`max_connections` of one WebSocket listener',
+    consequence: 'lift a connection limit. Set max_connections of the plugin',
+  },
+  {
+    key: /^mqtt\.retained_message_store\.max_|^stream\.(?:initial_frame_max|max_\w+)$/,
+    harmless: /^infinity$/,
+    settings: 'the limits that RabbitMQ 4.3 adds to MQTT and streams, unless they are listed under Keys',
+    consequence: 'lift a limit',
+  },
 ]
 
-/** `ignored`: the entries that match no setting. */
-export function reportUnsupported(ignored: readonly ConfigEntry[], config: Config, findings: Findings): void {
+/**
+ * `ignored`: the entries that match no setting. A hazard of a protocol plugin that is off does not prevent the start. It
+ * is added to `pluginRefusals`, so that the plugin cannot be enabled later.
+ */
+export function reportUnsupported(
+  ignored: readonly ConfigEntry[],
+  config: Config,
+  findings: Findings,
+  pluginRefusals: Map<string, string>,
+): void {
   const names = new Set<string>()
   for (const { key, value, place, erlangName = key } of ignored) {
     const hazard = HAZARDS.find(
       (one) => one.key.test(key) && one.harmless?.test(value) !== true && one.applies?.(config, key, value) !== false,
     )
     const name = erlangName.replace(/^erl\.(?=[-+])/, '')
-    if (hazard === undefined) names.add(name)
-    else findings.problems.push(`${place}: ${name} is not supported, and ignoring it would ${hazard.consequence}`)
+    const problem = hazard && `${place}: ${name} is not supported, and ignoring it would ${hazard.consequence}`
+    const plugin = `rabbitmq_${key.split('.')[0]}`
+    if (problem !== undefined && !isOff(plugin, config)) findings.problems.push(problem)
+    else {
+      names.add(name)
+      if (problem !== undefined) pluginRefusals.set(plugin, problem)
+    }
   }
   if (names.size > 0)
     findings.warnings.push(`RabbitMQ settings without effect on Warren: ${summarised(names).join(', ')}`)
+}
+
+/** True for a protocol plugin that opens no listener at the start. */
+function isOff(name: string, { plugins, pluginListeners }: Config): boolean {
+  const listeners = pluginListeners.filter(({ plugin }) => plugin === name)
+  return listeners.length > 0 && !listeners.some(({ isNamed }) => isNamed) && !withDependencies(plugins).includes(name)
 }
 
 /** True if the listener or authentication backend that the key belongs to is enabled. */
@@ -121,6 +159,8 @@ function isInUse(config: Config, key: string): boolean {
   const backend = (['ldap', 'http', 'oauth2'] as const).find((kind) => key.startsWith(`auth_${kind}.`))
   if (backend !== undefined) return uses(config.backends, backend)
   if (key.startsWith('ssl_options.')) return config.clientTls !== undefined
+  if (key.startsWith('web_'))
+    return config.pluginListeners.some(({ setting }) => setting === `${key.split('.')[0]}.ssl.port`)
   if (key.startsWith('management.')) return config.https !== undefined
   return key.startsWith('prometheus.') && config.metricsTls !== undefined
 }

@@ -7,6 +7,7 @@ export class FakeSettings implements NodeSettings {
   vhostsMax: number | undefined = undefined
   defaultQueueType: NodeSettings['defaultQueueType'] = 'classic'
   passwordProblem: NodeSettings['passwordProblem'] = () => undefined
+  readonly plugins: NodeSettings['plugins'] = { enabled: [], change: async () => ({ ok: true, value: [] }) }
   readonly changes: Json[] = []
   readonly lines: string[] = []
   readonly #listeners = new Set<(line: string) => void>()

@@ -166,8 +166,11 @@ export class OpenConnection implements SessionHost {
 
   facts(): ConnectionFacts {
     const facts = this.sink.facts()
+    const isWebSocket = this.#transport.facts.isWebSocket === true
     return {
       ...facts,
+      ...(isWebSocket && facts.protocol !== undefined ? { protocol: `Web ${facts.protocol}` } : {}),
+      protocolLabel: this.#protocol.metricsLabel,
       serial: this.serial,
       name: this.name,
       transport: this.#transport.facts,

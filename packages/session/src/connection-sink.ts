@@ -6,7 +6,16 @@ import type { Backpressure } from './transport/outbox.ts'
 /** The parts of `ConnectionFacts` that only the protocol knows. The session refines the state `running`. */
 export type ProtocolFacts = Omit<
   ConnectionFacts,
-  'serial' | 'name' | 'transport' | 'user' | 'vhost' | 'authMechanism' | 'channels' | 'connectedAtMs' | 'blocked'
+  | 'serial'
+  | 'name'
+  | 'transport'
+  | 'protocolLabel'
+  | 'user'
+  | 'vhost'
+  | 'authMechanism'
+  | 'channels'
+  | 'connectedAtMs'
+  | 'blocked'
 >
 
 /** The protocol's side of a connection. */

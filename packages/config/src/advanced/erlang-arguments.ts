@@ -49,8 +49,12 @@ export function readErlangArguments(
   return { settings, cookie }
 }
 
-/** Double quotes around a list of listeners were meant for a shell. Any other setting may be a string in brackets. */
+/**
+ * Double quotes around a list of listeners were meant for a shell. Any other setting may be a string in brackets. An
+ * advertised host is often written without quotes.
+ */
 function termText(name: string, word: string): string {
+  if (/^advertised_(?:tls_)?host$/.test(name) && /^[\w.-]+$/.test(word)) return `"${word}"`
   return /^(?:tcp|ssl)_listeners$/.test(name) && /^"\[.*\]"$/s.test(word)
     ? word.slice(1, -1).replaceAll('\\"', '"')
     : word

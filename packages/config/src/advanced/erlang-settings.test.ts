@@ -224,8 +224,10 @@ test('Erlang arguments: several pairs after one flag, quotes for a shell, the co
   })
   expect(warnings(given(flags))).toEqual(['RabbitMQ settings without effect on Warren: +S'])
   expect(config(given('"-rabbit heartbeat 7"')).heartbeatSeconds).toBe(7)
-  expect(warnings(given('-rabbitmq_stream advertised_host rabbit-1.local'))).toEqual([
-    'RabbitMQ settings without effect on Warren: rabbitmq_stream.advertised_host',
+  const { stream } = config(given('-rabbitmq_stream advertised_host rabbit-1.local')).protocols
+  expect(stream.advertisedHost).toBe('rabbit-1.local')
+  expect(warnings(given('-rabbitmq_top host rabbit-1.local'))).toEqual([
+    'RabbitMQ settings without effect on Warren: rabbitmq_top.host',
   ])
   expect(problems(given('-rabbit load_definitions /d.json'))[0]).toContain(
     '-rabbit load_definitions is not an Erlang term',

@@ -29,6 +29,7 @@ type Converter = (key: string, value: ErlangTerm) => readonly Pair[] | undefined
 /** The key prefix of each application. Those of other applications are their own names, which match no key. */
 const PREFIXES: ReadonlyMap<string, string> = new Map([
   ['rabbit', ''],
+  ['rabbitmq_amqp1_0', 'amqp1_0.'],
   ['rabbitmq_auth_backend_cache', 'auth_cache.'],
   ['rabbitmq_auth_backend_http', 'auth_http.'],
   ['rabbitmq_auth_backend_ldap', 'auth_ldap.'],
@@ -36,17 +37,25 @@ const PREFIXES: ReadonlyMap<string, string> = new Map([
   ['rabbitmq_event_exchange', 'event_exchange.'],
   ['rabbitmq_management', 'management.'],
   ['rabbitmq_management_agent', 'management_agent.'],
+  ['rabbitmq_mqtt', 'mqtt.'],
   ['rabbitmq_prometheus', 'prometheus.'],
   ['rabbitmq_shovel', 'shovel.'],
+  ['rabbitmq_stomp', 'stomp.'],
+  ['rabbitmq_stream', 'stream.'],
   ['rabbitmq_trust_store', 'trust_store.'],
+  ['rabbitmq_web_amqp', 'web_amqp.'],
   ['rabbitmq_web_dispatch', 'http_dispatch.'],
+  ['rabbitmq_web_mqtt', 'web_mqtt.'],
+  ['rabbitmq_web_stomp', 'web_stomp.'],
 ])
 
 /** Applied to a key each time it gains a name; the first pattern that matches wins. */
 const RENAMES: readonly (readonly [RegExp, string])[] = [
-  [/^tcp_listeners$/, 'listeners.tcp'],
-  [/^ssl_listeners$/, 'listeners.ssl'],
-  [/^num_(tcp|ssl)_acceptors$/, 'num_acceptors.$1'],
+  [/^((?:mqtt|stomp|stream)\.|)(tcp|ssl)_listeners$/, '$1listeners.$2'],
+  [/^(\w+\.|)num_(tcp|ssl)_acceptors$/, '$1num_acceptors.$2'],
+  [/^stomp\.default_user\.login$/, 'stomp.default_user'],
+  [/^stomp\.default_user\.passcode$/, 'stomp.default_pass'],
+  [/^(web_\w+)\.cowboy_ws_opts$/, '$1.ws_opts'],
   [/^cluster_nodes$/, 'cluster_formation.classic_config.nodes'],
   [/^cluster_formation\.peer_discovery_(dns|k8s)$/, 'cluster_formation.$1'],
   [/^cluster_formation\.(k8s|node_cleanup)\.(?:k8s|cleanup)_/, 'cluster_formation.$1.'],
@@ -66,7 +75,7 @@ const RENAMES: readonly (readonly [RegExp, string])[] = [
   [/^kernel\.net_ticktime$/, 'net_ticktime'],
   [/^kernel\.inet_dist_listen_(min|max)$/, 'distribution.listener.port_range.$1'],
   [/^kernel\.inet_dist_use_interface$/, 'distribution.listener.interface'],
-  [/^(management|prometheus)\.(tcp|ssl)_config$/, '$1.$2'],
+  [/^(management|prometheus|web_\w+)\.(tcp|ssl)_config$/, '$1.$2'],
   [/^management\.listener\.cowboy_opts$/, 'management.listener.server'],
   [/^((?:management|prometheus)\.(?:tcp|ssl))\.(?:cowboy|ssl)_opts$/, '$1'],
   [/^management\.max_http_body_size$/, 'management.http.max_body_size'],
@@ -88,7 +97,9 @@ const RENAMES: readonly (readonly [RegExp, string])[] = [
 ]
 
 const CONVERTERS: readonly (readonly [RegExp, Converter])[] = [
-  [/^listeners\.(?:tcp|ssl)$/, listeners],
+  [/^(?:(?:mqtt|stomp|stream)\.)?listeners\.(?:tcp|ssl)$/, listeners],
+  [/^web_\w+\.(?:tcp|ssl)$/, (key, value) => whenEmpty(value, [`${key}.listener`, 'none'])],
+  [/^stomp\.default_user$/, (key, value) => whenEmpty(value, [key, 'none'])],
   [/^(?:http_dispatch\.)?auth_backends$/, (key, value) => each(key, value, backend)],
   [/^auth_cache\.cached_backend$/, backend],
   [/^(?:loopback_users|default_user_tags)$/, names],
@@ -103,7 +114,7 @@ const CONVERTERS: readonly (readonly [RegExp, Converter])[] = [
     /^log\.console\.formatter$/,
     (key, value) => [[key, /json/.test(String(tupleOf(value)?.[0])) ? 'json' : 'plaintext']],
   ],
-  [/^prometheus\.tcp$/, (key, value) => (isList(value) && value.length === 0 ? [[`${key}.port`, 'none']] : undefined)],
+  [/^prometheus\.tcp$/, (key, value) => whenEmpty(value, [`${key}.port`, 'none'])],
   [/\.(?:ip|interface)$/, (key, value) => scalar(key, address(value))],
   [
     /\.ciphers$/,
@@ -161,10 +172,14 @@ function plainValue(key: string, value: ErlangTerm): readonly Pair[] | undefined
   if (typeof value !== 'object') return scalar(key, value)
   if (!isList(value)) return undefined
   // The empty list is also the empty string, which must not leave the default user or password in force.
-  if (value.length === 0 && /^default_(?:user|pass)$/.test(key)) return [[key, '']]
+  if (value.length === 0 && /(?:^|\.)(?:default|anonymous_login)_(?:user|pass)$/.test(key)) return [[key, '']]
   if (value.length === 0) return isKnownKey(`${key}.1`) ? [[key, 'none']] : []
   if (value.every((item) => typeof item === 'number')) return scalar(key, value)
   return value.every((item) => typeof item === 'string') ? numbered(key, value) : undefined
+}
+
+function whenEmpty(value: ErlangTerm, pair: Pair): readonly Pair[] | undefined {
+  return isList(value) && value.length === 0 ? [pair] : undefined
 }
 
 function scalar(key: string, value: ErlangTerm | undefined): readonly Pair[] | undefined {

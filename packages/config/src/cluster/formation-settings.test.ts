@@ -81,7 +81,8 @@ test.each([
 ])('pods of a StatefulSet find each other by their numbers: %s', (name, nodes) => {
   const file =
     'cluster_formation.peer_discovery_backend = rabbit_peer_discovery_k8s\ncluster_formation.k8s.host = kubernetes'
-  const loaded = loadConfig({ ...SOURCES, argv: ['--config', 'warren.conf', '--name', name], readFile: () => ok(file) })
+  const readFile = (path: string) => ok(path.endsWith('warren.conf') ? file : '')
+  const loaded = loadConfig({ ...SOURCES, argv: ['--config', 'warren.conf', '--name', name], readFile })
   if (!loaded.ok || loaded.value.kind !== 'config') throw new Error(JSON.stringify(loaded))
   expect(loaded.value.config.formation).toMatchObject({ backend: 'classic_config', nodes })
   expect(loaded.value.config.warnings).toEqual([])

@@ -1,4 +1,6 @@
-// This file is the entry point `@warren/config/plugins`. It imports nothing, because ctl loads it at every start.
+// This file is the entry point `@warren/config/plugins`. It imports little, because ctl loads it at every start.
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { errorMessage, fail, ok, type Result } from '@warren/kernel'
 
 /** The RabbitMQ plugins whose features are built into every node. They are always enabled. */
 export interface BuiltInPlugin {
@@ -8,6 +10,8 @@ export interface BuiltInPlugin {
   readonly isImplicit: boolean
   /** The configuration key that closes its port. */
   readonly portKey?: string
+  /** The protocol plugin that is enabled together with this one. */
+  readonly requires?: string
 }
 
 function plugin(name: string, description: string, portKey?: string): BuiltInPlugin {
@@ -20,6 +24,7 @@ function dependency(name: string, description: string): BuiltInPlugin {
 
 /** Sorted by name, as `rabbitmq-plugins list` shows them. */
 export const BUILT_IN_PLUGINS: readonly BuiltInPlugin[] = [
+  plugin('amqp1_0', 'AMQP 1.0 on the AMQP ports'),
   plugin('auth_backend_cache', 'Cache for authentication and authorisation backends'),
   plugin('auth_backend_http', 'HTTP authentication backend'),
   plugin('auth_backend_ldap', 'LDAP authentication backend'),
@@ -50,3 +55,60 @@ export const EVENT_EXCHANGE_PLUGIN: BuiltInPlugin = plugin(
   'event_exchange',
   'Publishes broker events to amq.rabbitmq.event',
 )
+
+/** Built in too, but off until they are enabled on a node, because they open ports. */
+export const PROTOCOL_PLUGINS: readonly BuiltInPlugin[] = [
+  plugin('mqtt', 'MQTT 3.1, 3.1.1 and 5.0'),
+  plugin('stomp', 'STOMP 1.0 to 1.2'),
+  plugin('stream', 'The stream protocol'),
+  { ...plugin('stream_management', 'Streams in the HTTP API'), requires: 'rabbitmq_stream' },
+  plugin('web_amqp', 'AMQP 1.0 over WebSocket'),
+  { ...plugin('web_mqtt', 'MQTT over WebSocket'), requires: 'rabbitmq_mqtt' },
+  { ...plugin('web_stomp', 'STOMP over WebSocket'), requires: 'rabbitmq_stomp' },
+]
+
+/** The protocol plugins among `names`, and those that they require. */
+export function withDependencies(names: readonly string[]): readonly string[] {
+  const named = PROTOCOL_PLUGINS.filter(({ name }) => names.includes(name))
+  return [...new Set(named.flatMap(({ name, requires }) => (requires === undefined ? name : [requires, name])))]
+}
+
+/** The protocol plugins among `names`, and those that require them. */
+export function withDependents(names: readonly string[]): readonly string[] {
+  const affected = PROTOCOL_PLUGINS.filter(
+    ({ name, requires = name }) => names.includes(name) || names.includes(requires),
+  )
+  return affected.map(({ name }) => name)
+}
+
+/** A missing file lists no plugins. */
+export function readPluginsFile(file: string): Result<readonly string[], string> {
+  try {
+    const text = existsSync(file) ? readFileSync(file, 'utf8').replaceAll(/%.*/g, '').trim() : ''
+    const isList = text === '' || /^\[[\w\s,']*\]\s*\.$/.test(text)
+    return isList
+      ? ok(text.match(/\w+/g) ?? [])
+      : fail(`${file} is not a list of plugins such as [rabbitmq_management].`)
+  } catch (error) {
+    return fail(`${file} cannot be read: ${errorMessage(error)}`)
+  }
+}
+
+/** Keeps the other plugins in the file. Returns the names that were added or removed. */
+export function changePluginsFile(
+  file: string,
+  enable: readonly string[],
+  disable: readonly string[],
+): Result<readonly string[], string> {
+  const names = readPluginsFile(file)
+  if (!names.ok) return names
+  const added = [...new Set(enable)].filter((name) => !names.value.includes(name))
+  const removed = disable.filter((name) => names.value.includes(name))
+  if (added.length + removed.length === 0) return ok([])
+  try {
+    writeFileSync(file, `[${[...names.value, ...added].filter((name) => !removed.includes(name)).join(',')}].\n`)
+    return ok([...added, ...removed])
+  } catch (error) {
+    return fail(`${file} cannot be written: ${errorMessage(error)}`)
+  }
+}

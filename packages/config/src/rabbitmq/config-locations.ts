@@ -1,13 +1,13 @@
 /**
  * Finds the configuration files in the way RabbitMQ does, and reads `enabled_plugins`. Warren's plugins are built in,
- * and all but the event exchange are always on.
+ * and all but the event exchange and the protocol plugins are always on.
  */
 import { basename, dirname, join, resolve } from 'node:path'
 import { isList, readErlangTerm } from '../erlang/erlang-terms.ts'
 import type { ConfigFile, FileSources } from '../file/config-files.ts'
 import { isAbsent } from '../file/file-system.ts'
 import type { Findings } from '../values/setting.ts'
-import { BUILT_IN_PLUGINS, EVENT_EXCHANGE_PLUGIN } from './built-in-plugins.ts'
+import { BUILT_IN_PLUGINS, EVENT_EXCHANGE_PLUGIN, PROTOCOL_PLUGINS } from './built-in-plugins.ts'
 
 /** Paths as the operator wrote them. Only `main` has to exist. */
 interface ConfigLocations {
@@ -69,7 +69,7 @@ export function readEnabledPlugins({ file, text }: ConfigFile, { warnings }: Fin
     )
     return []
   }
-  const known = new Set([...BUILT_IN_PLUGINS, EVENT_EXCHANGE_PLUGIN].map(({ name }) => name))
+  const known = new Set([...BUILT_IN_PLUGINS, EVENT_EXCHANGE_PLUGIN, ...PROTOCOL_PLUGINS].map(({ name }) => name))
   const absent = names.value.map(String).filter((name) => !known.has(name))
   if (absent.length > 0) warnings.push(`${file}: Warren does not have these plugins: ${absent.join(', ')}`)
   return names.value.map(String)

@@ -15,7 +15,7 @@ export const TLS_GROUPS = `
 amqp10_client.ssl_options amqp_client.ssl_options auth_http.ssl_options auth_ldap.ssl_options auth_oauth2.https
 auth_oauth2.oauth_providers.$.https cluster_formation.consul.ssl_options cluster_formation.etcd.ssl_options
 definitions.tls log.syslog.ssl_options management.listener.ssl_opts management.ssl prometheus.ssl ssl_options
-trust_store.ssl_options web_mqtt.ssl web_stomp.ssl`
+trust_store.ssl_options web_amqp.ssl web_mqtt.ssl web_stomp.ssl`
 
 export const TCP_OPTIONS = `
 backlog buffer delay_send dontroute exit_on_close fd high_msgq_watermark high_watermark keepalive linger.on
@@ -208,6 +208,8 @@ sysmon_handler: triggers.process.long_scheduled_execution
 tracing: dir password username
 trust_store: directory https_request_timeout providers.$ refresh_interval ssl_options url
 vm_memory_high_watermark: absolute relative
+web_amqp: allow_origins allow_origins.$ cowboy_opts.$ max_connections num_acceptors.ssl num_acceptors.tcp proxy_protocol
+web_amqp: tcp.backlog tcp.ip tcp.listener tcp.port ws_opts.compress ws_opts.idle_timeout ws_opts.max_frame_size ws_path
 web_mqtt: allow_origins allow_origins.$ cowboy_opts.idle_timeout cowboy_opts.max_empty_lines
 web_mqtt: cowboy_opts.max_header_name_length cowboy_opts.max_header_value_length cowboy_opts.max_headers
 web_mqtt: cowboy_opts.max_keepalive cowboy_opts.max_request_line_length cowboy_opts.timeout hsts.policy

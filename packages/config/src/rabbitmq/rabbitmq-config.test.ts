@@ -370,17 +370,17 @@ describe('enabled_plugins', () => {
 
   test('is read beside rabbitmq.conf, and plugins that Warren lacks are named', () => {
     expect(warnings(withPlugins('[rabbitmq_management,rabbitmq_event_exchange].\n'))).toEqual([])
-    expect(warnings(withPlugins('[rabbitmq_management,rabbitmq_mqtt,rabbitmq_stomp].'))).toEqual([
-      '/etc/rabbitmq/enabled_plugins: Warren does not have these plugins: rabbitmq_mqtt, rabbitmq_stomp',
+    expect(warnings(withPlugins('[rabbitmq_management,rabbitmq_mqtt,rabbitmq_top,rabbitmq_sharding].'))).toEqual([
+      '/etc/rabbitmq/enabled_plugins: Warren does not have these plugins: rabbitmq_top, rabbitmq_sharding',
     ])
     expect(warnings(withPlugins('[rabbitmq_mqtt]'))[0]).toContain('enabled_plugins line 1, column 16: expected "."')
     expect(warnings(withPlugins('%% none\n'))).toEqual([])
   })
 
   test("is found by RabbitMQ's variable, too", () => {
-    const files = { '/plugins': '[rabbitmq_stomp].' }
+    const files = { '/plugins': '[rabbitmq_top].' }
     const environment = { RABBITMQ_ENABLED_PLUGINS_FILE: '/plugins' }
-    expect(warnings({ files, environment })).toEqual(['/plugins: Warren does not have these plugins: rabbitmq_stomp'])
+    expect(warnings({ files, environment })).toEqual(['/plugins: Warren does not have these plugins: rabbitmq_top'])
   })
 })
 

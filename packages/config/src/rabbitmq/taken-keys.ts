@@ -2,7 +2,6 @@
 
 /** The values that qualify, by key. `*` is any value, and `$` in a key is any name. */
 export const TAKEN_KEYS: Readonly<Record<string, string>> = {
-  anonymous_login_user: 'none',
   background_gc_enabled: 'false',
   'classic_queue.default_version': '*',
   'cluster_formation.k8s.$': '*',
@@ -29,8 +28,8 @@ export const TAKEN_KEYS: Readonly<Record<string, string>> = {
   'management.tcp.max_keepalive': '*',
   'management.tcp.request_timeout': '*',
   'management.tcp.shutdown_timeout': '*',
-  'mqtt.listeners.ssl': 'none',
-  'mqtt.listeners.tcp': 'none',
+  'mqtt.retained_message_store': 'rabbit_mqtt_retained_msg_store_dets rabbit_mqtt_retained_msg_store_ets',
+  'mqtt.retained_message_store_dets_sync_interval': '*',
   'num_acceptors.ssl': '*',
   'num_acceptors.tcp': '*',
   password_hashing_module: 'rabbit_password_hashing_sha256',
@@ -38,14 +37,29 @@ export const TAKEN_KEYS: Readonly<Record<string, string>> = {
   'queue_types.stream.enabled': 'false',
   reverse_dns_lookups: 'false',
   ssl_options: 'none',
-  'stomp.listeners.ssl': 'none',
-  'stomp.listeners.tcp': 'none',
-  'stream.listeners.ssl': 'none',
-  'stream.listeners.tcp': 'none',
   tcp_listen_options: 'none',
   'tcp_listen_options.backlog': '*',
   'tcp_listen_options.nodelay': 'true',
   vm_memory_calculation_strategy: 'rss',
+  ...inGroups('mqtt stomp stream', {
+    'num_acceptors.$': '*',
+    tcp_listen_options: 'none',
+    'tcp_listen_options.backlog': '*',
+    'tcp_listen_options.nodelay': 'true',
+  }),
+  ...inGroups('web_amqp web_mqtt web_stomp', {
+    'num_acceptors.$': '*',
+    'ssl.backlog': '*',
+    'tcp.backlog': '*',
+    'ws_opts.compress': 'false',
+  }),
+}
+
+function inGroups(groups: string, keys: Readonly<Record<string, string>>): Record<string, string> {
+  const entries = Object.entries(keys)
+  return Object.fromEntries(
+    groups.split(' ').flatMap((group) => entries.map(([key, values]) => [`${group}.${key}`, values])),
+  )
 }
 
 export function isTaken(key: string, value: string): boolean {

@@ -59,7 +59,7 @@ export const LIMIT_SETTINGS = {
     key: 'connections_without_login_max',
     type: wholeNumber(10, 1e6, 10_000),
     default: 10_000,
-    text: 'Maximum number of unauthenticated connections on all AMQP listeners. Further connections are closed at once.',
+    text: 'Maximum number of unauthenticated connections on all client listeners. Further connections are closed at once.',
   }),
   unauthenticatedPerAddressMax: single({
     key: 'connections_without_login_per_address_max',

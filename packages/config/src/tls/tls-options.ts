@@ -1,4 +1,4 @@
-/** The TLS options of listeners. `ssl_options.*`, `management.ssl.*` and `prometheus.ssl.*` have the same options. */
+/** The TLS options of listeners. `ssl_options.*`, `management.ssl.*` and the other groups have the same options. */
 
 import { getCiphers } from 'node:tls'
 import { type FamilyValue, family, optional, prefixed, type Setting, single, type ValuesOf } from '../values/setting.ts'
@@ -9,6 +9,9 @@ const GROUPS = {
   clientTls: { key: 'ssl_options', asked: 'listeners.ssl' },
   https: { key: 'management.ssl', asked: 'management.ssl.port' },
   metricsTls: { key: 'prometheus.ssl', asked: 'prometheus.ssl.port' },
+  webStompTls: { key: 'web_stomp.ssl', asked: 'web_stomp.ssl.port' },
+  webMqttTls: { key: 'web_mqtt.ssl', asked: 'web_mqtt.ssl.port' },
+  webAmqpTls: { key: 'web_amqp.ssl', asked: 'web_amqp.ssl.port' },
 } as const
 export type TlsGroup = keyof typeof GROUPS
 
@@ -73,7 +76,7 @@ export interface TlsConfig {
 
 type HostFiles = Pick<TlsConfig, 'certFile' | 'keyFile'>
 
-type TlsValues = ValuesOf<ReturnType<typeof tlsSettings<TlsGroup>>>
+type TlsValues<Group extends TlsGroup> = ValuesOf<ReturnType<typeof tlsSettings<Group>>>
 
 /** The settings of a group. `aliases`: other names of the group. */
 export function tlsSettings<Name extends TlsGroup>(name: Name, aliases: readonly string[] = []) {
@@ -203,7 +206,13 @@ export interface TlsDependencies {
 }
 
 /** The TLS configuration of an enabled listener. Reports a problem and returns undefined if it has no certificate. */
-export function tlsOf(group: TlsGroup, values: TlsValues, dependencies: TlsDependencies): TlsConfig | undefined {
+export function tlsOf<Group extends TlsGroup>(
+  name: Group,
+  given: TlsValues<Group>,
+  dependencies: TlsDependencies,
+): TlsConfig | undefined {
+  const group: TlsGroup = name
+  const values = given as TlsValues<TlsGroup> // Only the fields of this group are read.
   const { absolute, problems } = dependencies
   const { key, asked } = GROUPS[group]
   const certFile = values[`${group}CertFile`]
@@ -213,7 +222,7 @@ export function tlsOf(group: TlsGroup, values: TlsValues, dependencies: TlsDepen
     return undefined
   }
   const asksCertificate = values[`${group}Verify`] === 'verifyPeer'
-  if (asksCertificate && caCertFile === undefined && group === 'clientTls') {
+  if (asksCertificate && caCertFile === undefined && group !== 'https' && group !== 'metricsTls') {
     // A certificate can authenticate a user, so trusting the system's CAs would admit any holder of a public
     // certificate.
     problems.push(`${key}.verify = verify_peer needs ${key}.cacertfile`)

@@ -4,7 +4,7 @@ import { type Address, HOST, LISTENER } from '../values/address.ts'
 import { duration } from '../values/amount.ts'
 import { family, optional, single, type ValuesOf } from '../values/setting.ts'
 import { BOOLEAN, PORT } from '../values/setting-type.ts'
-import { type TlsConfig, type TlsDependencies, type TlsGroup, tlsOf, tlsSettings } from './tls-options.ts'
+import { type TlsConfig, type TlsDependencies, tlsOf, tlsSettings } from './tls-options.ts'
 
 /** RabbitMQ's default port. */
 const HTTPS_PORT = 15_671
@@ -65,7 +65,7 @@ export const TLS_PORT_SETTINGS = {
 }
 
 export interface TlsPorts {
-  /** Undefined if there is no TLS listener for AMQP. */
+  /** Undefined if there is no listener that uses `ssl_options`. */
   readonly clientTls: TlsConfig | undefined
   readonly tlsListeners: readonly Address[]
   readonly https: TlsPort | undefined
@@ -80,6 +80,8 @@ interface OptionalAddress {
 }
 
 interface TlsPortDependencies extends TlsDependencies {
+  /** A listener of another protocol uses `ssl_options`. */
+  readonly hasPluginListener: boolean
   /** The ports that environment variables enable. */
   readonly fromVariables: { readonly clients: number | undefined; readonly http: number | undefined }
 }
@@ -89,12 +91,17 @@ export function tlsPortsOf(values: TlsPortValues, dependencies: TlsPortDependenc
   const named = [...(values.tlsListeners?.values() ?? [])]
   const isAsked = values.tlsListeners === undefined && clients !== undefined
   const tlsListeners = isAsked ? [{ host: values.amqpHost, port: clients }] : named
-  if (values.tlsListeners === undefined && !isAsked && values.clientTlsCertFile !== undefined) {
+  if (
+    values.tlsListeners === undefined &&
+    !isAsked &&
+    !dependencies.hasPluginListener &&
+    values.clientTlsCertFile !== undefined
+  ) {
     dependencies.warnings.push(
       'ssl_options are set, but there is no TLS listener: listeners.ssl.default = 5671 opens one',
     )
   }
-  const port = (group: TlsGroup, address: OptionalAddress): TlsPort | undefined => {
+  const port = (group: 'https' | 'metricsTls', address: OptionalAddress): TlsPort | undefined => {
     if (address.port === undefined) return undefined
     const tls = tlsOf(group, values, dependencies)
     return tls && Object.freeze({ host: address.host, port: address.port, tls })
@@ -103,7 +110,10 @@ export function tlsPortsOf(values: TlsPortValues, dependencies: TlsPortDependenc
     ? { host: values.httpHost, port: plainPort(values.httpPort) ?? HTTPS_PORT }
     : { host: values.httpHost, port: dependencies.fromVariables.http }
   return {
-    clientTls: tlsListeners.length === 0 ? undefined : tlsOf('clientTls', values, dependencies),
+    clientTls:
+      tlsListeners.length === 0 && !dependencies.hasPluginListener
+        ? undefined
+        : tlsOf('clientTls', values, dependencies),
     tlsListeners: Object.freeze(tlsListeners.map((address) => Object.freeze(address))),
     https: port('https', values.httpsPort === undefined ? old : { host: values.httpsHost, port: values.httpsPort }),
     metricsTls: port('metricsTls', { host: values.metricsTlsHost, port: values.metricsTlsPort }),

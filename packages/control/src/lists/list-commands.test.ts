@@ -24,6 +24,7 @@ const CONNECTION: ConnectionFacts = {
   state: 'running',
   user: 'guest',
   vhost: '/',
+  protocolLabel: 'amqp091',
   authMechanism: 'PLAIN',
   channels: 2,
   channelMax: 2047,

@@ -25,9 +25,16 @@ test("the list has what the node has, in RabbitMQ's form", async () => {
  Configured: E = explicitly enabled; e = implicitly enabled
  | Status: * = running on rabbit@hare
  |/
-[  ] rabbitmq_event_exchange   3.13.7
-[E*] rabbitmq_management       3.13.7
-[e*] rabbitmq_management_agent 3.13.7
+[  ] rabbitmq_event_exchange    3.13.7
+[E*] rabbitmq_management        3.13.7
+[e*] rabbitmq_management_agent  3.13.7
+[  ] rabbitmq_mqtt              3.13.7
+[  ] rabbitmq_stomp             3.13.7
+[  ] rabbitmq_stream            3.13.7
+[  ] rabbitmq_stream_management 3.13.7
+[  ] rabbitmq_web_amqp          3.13.7
+[  ] rabbitmq_web_mqtt          3.13.7
+[  ] rabbitmq_web_stomp         3.13.7
 `,
   ])
   expect(await plugins(['list', '-E', '-m', '-q'])).toEqual([0, 'rabbitmq_management\n'])
@@ -48,9 +55,9 @@ test('what is built in is enabled, whether a node runs or not', async () => {
 })
 
 test('what is not there cannot be enabled, and what is cannot be disabled', async () => {
-  expect(await plugins(['-q', 'enable', 'rabbitmq_mqtt'])).toEqual([
+  expect(await plugins(['-q', 'enable', 'rabbitmq_top'])).toEqual([
     70,
-    'Error:\n{:plugins_not_found, [:rabbitmq_mqtt]}\n',
+    'Error:\n{:plugins_not_found, [:rabbitmq_top]}\n',
   ])
   expect(await plugins(['-q', 'is_enabled', 'rabbitmq_mqtt'])).toEqual([69, expect.stringContaining('is not enabled')])
   expect(await plugins(['-q', 'disable', 'rabbitmq_management'])).toEqual([

@@ -1,9 +1,17 @@
 /** Runs the commands of rabbitmq-plugins. Without a running node, the plugins of ctl's own release are reported. */
 
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { BUILT_IN_PLUGINS, type BuiltInPlugin, EVENT_EXCHANGE_PLUGIN } from '@warren/config/plugins'
-import { fail, ok, type Result } from '@warren/kernel'
+import {
+  BUILT_IN_PLUGINS,
+  type BuiltInPlugin,
+  changePluginsFile,
+  EVENT_EXCHANGE_PLUGIN,
+  PROTOCOL_PLUGINS,
+  readPluginsFile,
+  withDependencies,
+  withDependents,
+} from '@warren/config/plugins'
+import type { Result } from '@warren/kernel'
 import type { ControlFailure, Json } from '@warren/rpc/client'
 import { factList, factText, isFacts } from '../output/facts.ts'
 import type { Output } from '../output/terminal-safe.ts'
@@ -15,7 +23,9 @@ export interface PluginRun {
   readonly environment: Readonly<Record<string, string | undefined>>
   readonly version: string
   /** Sends the `plugins` command, which returns the enabled plugins and the version of the node. */
-  readonly ask: (options: { readonly 'event-exchange'?: boolean }) => Promise<Result<Json | undefined, ControlFailure>>
+  readonly ask: (
+    options: Readonly<Record<string, string | boolean>>,
+  ) => Promise<Result<Json | undefined, ControlFailure>>
 }
 
 export interface PluginOutcome {
@@ -30,7 +40,13 @@ interface Installed {
   readonly isRunning: boolean
 }
 
-const ALL_PLUGINS = [...BUILT_IN_PLUGINS, EVENT_EXCHANGE_PLUGIN].sort((a, b) => (a.name < b.name ? -1 : 1))
+interface Change {
+  readonly enable: readonly string[]
+  readonly disable: readonly string[]
+}
+
+const OPTIONAL_PLUGINS = [EVENT_EXCHANGE_PLUGIN, ...PROTOCOL_PLUGINS]
+const ALL_PLUGINS = [...BUILT_IN_PLUGINS, ...OPTIONAL_PLUGINS].sort((a, b) => (a.name < b.name ? -1 : 1))
 
 /** Returns `failure` if the node must respond and does not. The caller prints that failure. */
 export async function runPlugins(
@@ -53,60 +69,96 @@ export async function runPlugins(
     case 'is_enabled':
       return isEnabled(invocation, unknown, known)
     case 'disable':
-      return refusalToDisable(invocation, installed) ?? setEventExchange(invocation, installed, run)
+      return refusalToDisable(invocation, installed) ?? change(invocation, installed, run)
     default: {
-      const missing = unknown.filter((name) => name !== EVENT_EXCHANGE_PLUGIN.name)
-      return missing.length > 0 ? notFound(missing) : setEventExchange(invocation, installed, run)
+      const missing = unknown.filter((name) => !OPTIONAL_PLUGINS.some((plugin) => plugin.name === name))
+      return missing.length > 0 ? notFound(missing) : change(invocation, installed, run)
     }
   }
 }
 
-/** The event exchange is the only plugin that `enable`, `set` and `disable` can change. */
-async function setEventExchange(
+/** The optional plugins that the command enables and disables. `set` leaves the cluster's event exchange enabled. */
+function changeOf({ spec, options, arguments: names }: Invocation, { plugins, isRunning }: Installed): Change {
+  const isSelected = (plugin: BuiltInPlugin): boolean =>
+    names.includes(plugin.name) || (options['all'] === true && (isRunning || plugin !== EVENT_EXCHANGE_PLUGIN))
+  const selected = OPTIONAL_PLUGINS.filter(isSelected).map(({ name }) => name)
+  if (spec.name === 'disable') return { enable: [], disable: [...new Set([...selected, ...withDependents(selected)])] }
+  const kept = withDependencies(selected)
+  const others = PROTOCOL_PLUGINS.filter((plugin) => plugins.includes(plugin) && !kept.includes(plugin.name))
+  return { enable: selected, disable: spec.name === 'set' ? others.map(({ name }) => name) : [] }
+}
+
+async function change(
   invocation: Invocation,
   installed: Installed,
   run: PluginRun,
 ): Promise<PluginOutcome | { readonly failure: ControlFailure }> {
-  const { spec, options, arguments: names, node } = invocation
-  const { name } = EVENT_EXCHANGE_PLUGIN
-  const isWanted = spec.name !== 'disable'
-  const isSelected = names.includes(name) || (options['all'] === true && installed.isRunning)
-  if (!isSelected) return success(unchanged(invocation, installed))
-  if (!installed.isRunning) return setEventExchangeOffline(isWanted, run) ?? success(unchanged(invocation, installed))
-  const answer = await run.ask({ 'event-exchange': isWanted })
+  const { enable, disable } = changeOf(invocation, installed)
+  if (enable.length + disable.length === 0) return success(unchanged(invocation, installed))
+  if (!installed.isRunning) return changeOffline({ enable, disable }, run) ?? success(unchanged(invocation, installed))
+  const events = EVENT_EXCHANGE_PLUGIN.name
+  const answer = await run.ask({
+    enable: enable.join(','),
+    disable: disable.join(','),
+    ...([...enable, ...disable].includes(events) ? { 'event-exchange': enable.includes(events) } : {}),
+  })
   if (!answer.ok) return { failure: answer.error }
-  const hasEvents = ({ plugins }: Installed): boolean => plugins.includes(EVENT_EXCHANGE_PLUGIN)
-  // An older node ignores the option.
-  if (hasEvents(installedBy(answer.value, run)) !== isWanted) return notFound([name])
-  if (hasEvents(installed) === isWanted) return success(unchanged(invocation, installed))
-  const verb = isWanted ? 'enabled' : 'disabled'
-  return success(`Applying plugin configuration to ${node}...\nThe following plugins have been ${verb}:\n  ${name}`)
+  const before = installed.plugins.map(({ name }) => name)
+  const after = installedBy(answer.value, run).plugins.map(({ name }) => name)
+  // An older node ignores the options.
+  const ignored = [...enable.filter((name) => !after.includes(name)), ...disable.filter((name) => after.includes(name))]
+  if (ignored.length > 0) return notFound(ignored)
+  const changes = [
+    ...section(
+      'enabled',
+      after.filter((name) => !before.includes(name)),
+    ),
+    ...section(
+      'disabled',
+      before.filter((name) => !after.includes(name)),
+    ),
+  ]
+  if (changes.length === 0) return success(unchanged(invocation, installed))
+  const notes = isFacts(answer.value) ? factList(answer.value, 'notes').map(String) : []
+  return success([`Applying plugin configuration to ${invocation.node}...`, ...changes, ...notes].join('\n'))
 }
 
 /** Returns undefined if the `enabled_plugins` file needs no change. */
-function setEventExchangeOffline(isWanted: boolean, { environment }: PluginRun): PluginOutcome | undefined {
-  const { name } = EVENT_EXCHANGE_PLUGIN
+function changeOffline({ enable, disable }: Change, { environment }: PluginRun): PluginOutcome | undefined {
   const file = findPluginsFile(environment)
   if (file === undefined) {
-    const text = `Cannot change ${name}: no enabled_plugins file is in use. Run this command against a running node, or set RABBITMQ_ENABLED_PLUGINS_FILE (and not RABBITMQ_ENABLED_PLUGINS) for this command and for the node.`
+    const text = `Cannot change ${[...enable, ...disable].join(', ')}: no enabled_plugins file is in use. Run this command against a running node, or set RABBITMQ_ENABLED_PLUGINS_FILE (and not RABBITMQ_ENABLED_PLUGINS) for this command and for the node.`
     return refused(`Error:\n${text}`, EXIT_UNAVAILABLE)
   }
-  const changed = setInPluginsFile(file, name, isWanted)
+  const changed = changePluginsFile(file, enable, disable)
   if (!changed.ok) return refused(`Error:\n${changed.error}`, EXIT_UNAVAILABLE)
-  if (!changed.value) return undefined
+  if (changed.value.length === 0) return undefined
+  const removed = changed.value.filter((name) => disable.includes(name))
   return success(
-    isWanted
-      ? `The following plugins have been enabled in ${file}:\n  ${name}\nOffline change; changes will take effect at broker restart.`
-      : `The following plugins have been disabled in ${file}:\n  ${name}\nA cluster that already has the event exchange keeps it until this command is run against a running node.`,
+    [
+      ...section(
+        `enabled in ${file}`,
+        changed.value.filter((name) => enable.includes(name)),
+      ),
+      ...section(`disabled in ${file}`, removed),
+      removed.includes(EVENT_EXCHANGE_PLUGIN.name)
+        ? 'A cluster that already has the event exchange keeps it until this command is run against a running node.'
+        : 'Offline change; changes will take effect at broker restart.',
+    ].join('\n'),
   )
+}
+
+function section(verb: string, names: readonly string[]): readonly string[] {
+  return names.length === 0 ? [] : [`The following plugins have been ${verb}:`, ...names.map((name) => `  ${name}`)]
 }
 
 function installedBy(value: Json | undefined, { version, environment }: PluginRun): Installed {
   if (!isFacts(value)) {
     const file = findPluginsFile(environment)
     const listed = file === undefined ? undefined : readPluginsFile(file)
-    const hasEvents = listed?.ok === true && listed.value.includes(EVENT_EXCHANGE_PLUGIN.name)
-    return { plugins: hasEvents ? ALL_PLUGINS : BUILT_IN_PLUGINS, version, isRunning: false }
+    const names = listed?.ok === true ? [...listed.value, ...withDependencies(listed.value)] : []
+    const plugins = ALL_PLUGINS.filter((plugin) => !OPTIONAL_PLUGINS.includes(plugin) || names.includes(plugin.name))
+    return { plugins, version, isRunning: false }
   }
   const names = factList(value, 'plugins')
   const plugins = ALL_PLUGINS.filter(({ name }) => names.includes(name))
@@ -120,7 +172,7 @@ function listText(
   const matches = new RegExp(pattern)
   const showsDisabled = options['enabled'] !== true && options['implicitly-enabled'] !== true
   const plugins = ALL_PLUGINS.filter((plugin) => {
-    const isListed = all.plugins.includes(plugin) || (showsDisabled && plugin === EVENT_EXCHANGE_PLUGIN)
+    const isListed = all.plugins.includes(plugin) || (showsDisabled && OPTIONAL_PLUGINS.includes(plugin))
     return isListed && matches.test(plugin.name) && !(options['enabled'] === true && plugin.isImplicit)
   })
   if (formatter === 'json') return JSON.stringify(listJson(plugins, all))
@@ -165,7 +217,7 @@ function isEnabled(
 }
 
 function refusalToDisable({ arguments: names, options }: Invocation, installed: Installed): PluginOutcome | undefined {
-  const fixed = installed.plugins.filter((plugin) => plugin !== EVENT_EXCHANGE_PLUGIN)
+  const fixed = installed.plugins.filter((plugin) => !OPTIONAL_PLUGINS.includes(plugin))
   const meant = fixed.filter(({ name }) => names.includes(name) || options['all'] === true)
   if (meant.length === 0) return undefined
   const how = meant.flatMap(({ name, portKey }) =>
@@ -212,31 +264,4 @@ function findPluginsFile(environment: Readonly<Record<string, string | undefined
   return (
     environment['RABBITMQ_ENABLED_PLUGINS_FILE'] || (isStandard ? join(dirname(main), 'enabled_plugins') : undefined)
   )
-}
-
-/** A missing file lists no plugins. */
-function readPluginsFile(file: string): Result<readonly string[], string> {
-  try {
-    const text = existsSync(file) ? readFileSync(file, 'utf8').replaceAll(/%.*/g, '').trim() : ''
-    const isList = text === '' || /^\[[\w\s,']*\]\s*\.$/.test(text)
-    return isList
-      ? ok(text.match(/\w+/g) ?? [])
-      : fail(`${file} is not a list of plugins such as [rabbitmq_management].`)
-  } catch (error) {
-    return fail(`${file} cannot be read: ${error instanceof Error ? error.message : String(error)}`)
-  }
-}
-
-/** Keeps the other plugins in the file. Returns whether the file has changed. */
-function setInPluginsFile(file: string, plugin: string, isEnabled: boolean): Result<boolean, string> {
-  const names = readPluginsFile(file)
-  if (!names.ok) return names
-  if (names.value.includes(plugin) === isEnabled) return ok(false)
-  const changed = isEnabled ? [...names.value, plugin] : names.value.filter((name) => name !== plugin)
-  try {
-    writeFileSync(file, `[${changed.join(',')}].\n`)
-    return ok(true)
-  } catch (error) {
-    return fail(`${file} cannot be written: ${error instanceof Error ? error.message : String(error)}`)
-  }
 }

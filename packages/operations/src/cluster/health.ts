@@ -29,7 +29,11 @@ export async function clusterAlarms(
 
 /** Converts a protocol name that an operator typed to the name that listeners use. */
 export function protocolName(given: string): string {
-  return /^amqp(?:_?091|0[._-]9[._-]1)?$/i.test(given) ? 'amqp' : given.toLowerCase()
+  const name = given.toLowerCase()
+  const [, protocol, tls] = /^(amqp|mqtt|stomp|stream)(?:_?v?\d[\d._-]*)?(s|[/+](?:ssl|tls))?$/.exec(name) ?? []
+  if (protocol !== undefined) return tls === undefined || name === 'streams' ? protocol : `${protocol}/ssl`
+  const [, webProtocol, webTls] = /^web[-_](amqp|mqtt|stomp)([/+](?:ssl|tls))?$/.exec(name) ?? []
+  return webProtocol === undefined ? name : `${webTls === undefined ? 'http' : 'https'}/web-${webProtocol}`
 }
 
 const DAY_MS = 86_400_000

@@ -273,8 +273,17 @@ export type Amount = MemoryShare | { readonly kind: 'absolute'; readonly bytes: 
 
 export type LogLevelName = 'debug' | 'info' | 'warn' | 'error' | 'silent'
 
+/** The protocol plugins of one node. */
+export interface PluginControl {
+  readonly enabled: readonly string[]
+  /** Opens and closes their listeners, and stores the change. Resolves to warnings, or to the reason for the refusal. */
+  change(enable: readonly string[], disable: readonly string[]): Promise<Result<readonly string[], string>>
+}
+
 /** The settings that can change while a node runs. A change lasts until the process ends. */
 export interface NodeSettings {
+  /** Unlike the other settings, these changes outlast the process. */
+  readonly plugins: PluginControl
   /** The limit on the cluster's vhosts, checked when one is added through this node. Undefined means no limit. */
   readonly vhostsMax: number | undefined
   /** For queues that are declared without a type in a vhost that has no default of its own. */

@@ -6,21 +6,26 @@ import type { TlsFacts } from '@warren/broker'
 import type { CertificateName } from '@warren/config'
 import { certificateNames, commonName, distinguishedName, type Name } from './distinguished-name.ts'
 
-export function tlsFacts(socket: TLSSocket, userName: CertificateName): TlsFacts {
+export function tlsFacts(socket: TLSSocket, userName: CertificateName, clientId?: CertificateName): TlsFacts {
   const certificate = socket.getPeerX509Certificate()
   return Object.freeze({
     protocol: (socket.getProtocol() ?? '').toLowerCase(),
     ...suiteFacts(socket.getCipher().standardName),
-    ...(certificate === undefined ? {} : { peer: peerFacts(certificate, userName) }),
+    ...(certificate === undefined ? {} : { peer: peerFacts(certificate, userName, clientId) }),
   })
 }
 
-function peerFacts(certificate: X509Certificate, userName: CertificateName): NonNullable<TlsFacts['peer']> {
+function peerFacts(
+  certificate: X509Certificate,
+  userName: CertificateName,
+  clientId: CertificateName | undefined,
+): NonNullable<TlsFacts['peer']> {
   const { subject = [], issuer = [] } = certificateNames(certificate.raw) ?? {}
   return Object.freeze({
     subject: distinguishedName(subject),
     issuer: distinguishedName(issuer),
     userName: certificateUser(certificate, subject, userName),
+    ...(clientId === undefined ? {} : { clientId: certificateUser(certificate, subject, clientId) }),
     validity: `${isoTime(certificate.validFrom)} - ${isoTime(certificate.validTo)}`,
   })
 }

@@ -6,7 +6,6 @@
 
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { crc32 } from 'node:zlib'
-import { AMQP_0_9_1 } from '@warren/amqp'
 import { openBackends } from '@warren/auth-backends'
 import { DirectorySalvagePort, Salvager, SalvageStore, saveForSalvage, takeContent } from '@warren/broker'
 import {
@@ -26,7 +25,6 @@ import { type Disk, errorMessage, fail, type Lineage, type Log, type NodeId, ok,
 import type { MemberRecord, Metadata } from '@warren/model'
 import type { StartRefusal } from '@warren/operations'
 import {
-  type CertificateReloader,
   errorWithAdvice,
   type Fence,
   hashPassword,
@@ -42,12 +40,13 @@ import { openExporter, type SpanOutlet } from '@warren/tracing'
 import { type NodeShovels, startShovels } from '../links/node-shovels.ts'
 import { ClientListeners } from '../listeners/client-listeners.ts'
 import { PreLoginLimiter } from '../listeners/pre-login-limiter.ts'
-import type { ListenerSpec } from '../listeners/tcp-listener.ts'
 import { restoreLostDefinitions } from '../partitions/lost-definitions.ts'
 import { openFence, PartitionHandler } from '../partitions/partition-handler.ts'
 import { brokerConfig } from '../settings/broker-settings.ts'
 import { declarationLimitsFilter } from '../settings/declaration-limits.ts'
+import type { EnabledPlugins } from '../settings/enabled-plugins.ts'
 import { vhostDefaultsFilter } from '../settings/vhost-defaults.ts'
+import { type ClientCertificates, ListenerTable } from './listener-table.ts'
 import { openRaftSource, type RaftSource, randomSalt } from './raft-source.ts'
 import { otherNodes, type ResourceLimits, ResourceMonitor, type Stores } from './resource-monitor.ts'
 
@@ -65,8 +64,8 @@ export interface ApplicationOptions {
   readonly limits: ResourceLimits
   readonly self: LocalMember
   readonly contacts: readonly Peer[]
-  /** Undefined if no client listener uses TLS. */
-  readonly clientTls: CertificateReloader | undefined
+  readonly certificates: ClientCertificates
+  readonly plugins: EnabledPlugins
   readonly noteLogin: BrokerOptions['noteLogin']
   readonly lineage: Lineage | undefined
   /** Set for a forced start, which continues without the other members and removes those in `forget`. */
@@ -161,16 +160,14 @@ async function startSteps(
   await settled(metadata, broker, self)
   const fence = openFence(metadata, options)
   undo.push({ name: 'fence', run: async () => fence.stop() })
-  const clientListeners = makeListeners(options, broker, fence)
-  undo.push({ name: 'listeners', run: async () => clientListeners.close('stopped') })
-  await clientListeners.open()
+  const clientListeners = await openListeners(options, broker, fence, undo)
   const partitions = new PartitionHandler({ metadata, broker, fence, clientListeners, log })
   undo.push({ name: 'partition handler', run: async () => partitions.stop() })
   const salvager = await startSalvage(options, metadata, broker)
   undo.push({ name: 'salvage', run: () => salvager.stop() })
   const shovels = startShovels({ metadata, broker, self: self.id, staticShovels: config.staticShovels, log })
   undo.push({ name: 'shovels', run: async () => shovels.stop() })
-  log.info('application started', { node: self.name, amqp: clientListeners.listeners.map((listener) => listener.port) })
+  log.info('application started', { node: self.name, ...clientListeners.ports })
   const stop = (): Promise<void> => unwind(undo, log)
   return ok({ metadata, broker, messageLog, clientListeners, resources, salvager, shovels, spans, stop })
 }
@@ -372,23 +369,35 @@ async function unwind(undo: Undo[], log: Log): Promise<void> {
   }
 }
 
-/** The listeners are not open yet. */
-function makeListeners(options: ApplicationOptions, broker: Broker, fence: Fence): ClientListeners {
-  const { config, log } = options
-  return new ClientListeners(listenerTable(options), {
+/** Opens the client listeners, and keeps them in line with the enabled plugins. */
+async function openListeners(
+  options: ApplicationOptions,
+  broker: Broker,
+  fence: Fence,
+  undo: Undo[],
+): Promise<ClientListeners> {
+  const { config, log, plugins } = options
+  const table = new ListenerTable(config, options.certificates)
+  const listeners = new ClientListeners(table.rows(plugins.listeners), {
     broker,
     fence,
     log: log.scope('connection'),
     preLoginLimiter: new PreLoginLimiter(config.preLoginLimits),
     proxyTimeoutMs: config.isProxied ? config.handshakeTimeoutMs : undefined,
   })
-}
-
-/** A new protocol adds its rows here. */
-function listenerTable({ config, clientTls: keeper }: ApplicationOptions): readonly ListenerSpec[] {
-  const protocol = AMQP_0_9_1
-  const plain = config.amqpListeners.map((address) => ({ protocol, address, setting: '--amqp-port' }))
-  if (keeper === undefined) return plain
-  const tls = { keeper, handshakeMs: config.tlsHandshakeMs, userName: config.certificateName }
-  return [...plain, ...config.tlsListeners.map((address) => ({ protocol, address, tls, setting: 'listeners.ssl' }))]
+  plugins.applyListeners = async () => {
+    await listeners.setTable(table.rows(plugins.listeners))
+    const { enabled } = plugins
+    broker.closeConnections(
+      'plugin disabled',
+      ({ transport: { plugin } }) => plugin !== undefined && !enabled.includes(plugin),
+    )
+  }
+  const close = async (): Promise<void> => {
+    plugins.applyListeners = undefined
+    listeners.close('stopped')
+  }
+  undo.push({ name: 'listeners', run: close })
+  await listeners.open()
+  return listeners
 }

@@ -1,5 +1,8 @@
 /** The API for running a broker inside another program. This file is published as it is, so it imports nothing. */
 
+/** The protocols that have a port of their own. AMQP 1.0 shares the AMQP port. */
+export type BrokerProtocol = 'mqtt' | 'stomp' | 'stream' | 'web-amqp' | 'web-mqtt' | 'web-stomp'
+
 export interface BrokerOptions {
   /** The AMQP port. Default: a free port. In a cluster it applies to the first node; the others use free ports. */
   readonly port?: number
@@ -11,6 +14,8 @@ export interface BrokerOptions {
   readonly nodes?: number
   /** Enables the HTTP API, on a free port (`true`) or on the given one. Default: disabled. */
   readonly http?: boolean | number
+  /** Enables these protocols, each on a free port. For a fixed port, put the listener's key in `settings` instead. */
+  readonly protocols?: readonly BrokerProtocol[]
   /** Keys of `rabbitmq.conf` with their values. */
   readonly settings?: { readonly [key: string]: string | number | boolean }
   /** The level of the log on standard output. Default: silent. */
@@ -23,6 +28,8 @@ export interface BrokerNode {
   readonly port: number
   /** The URL of the HTTP API, if it is enabled. */
   readonly httpUrl: string | undefined
+  /** The addresses of the enabled protocols, as in `mqtt://127.0.0.1:40124` and `ws://127.0.0.1:40125/ws`. */
+  readonly urls: { readonly [protocol in BrokerProtocol]?: string }
 }
 
 /** A running broker. In a cluster, `url` and `port` are those of the first node. */

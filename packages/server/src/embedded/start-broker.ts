@@ -13,13 +13,21 @@ import type { IdentityFiles } from '../membership/identity-store.ts'
 import { removals } from '../node/data-removal.ts'
 import { type OpenNode, openNode } from '../node/open-node.ts'
 import { startRefusalText } from '../node/start-error.ts'
-import type { Broker, BrokerNode, BrokerOptions } from './api.ts'
+import type { Broker, BrokerNode, BrokerOptions, BrokerProtocol } from './api.ts'
 
 const HOST = '127.0.0.1'
 const NODES_MAX = 16
 /** The host application owns standard output, so an embedded broker does not guard against a stalled reader. */
 const OUTPUT: LogSink = { write: (line) => process.stdout.write(line) }
 const RAFT = 'raft'
+const URL_SCHEMES: Readonly<Record<BrokerProtocol, string>> = {
+  mqtt: 'mqtt',
+  stomp: 'stomp',
+  stream: 'rabbitmq-stream',
+  'web-amqp': 'ws',
+  'web-mqtt': 'ws',
+  'web-stomp': 'ws',
+}
 
 interface StartedNode extends BrokerNode {
   readonly index: number
@@ -60,7 +68,7 @@ export async function startBroker(options: BrokerOptions = {}): Promise<Broker> 
     throw error
   }
   const inOrder = nodes.toSorted((a, b) => a.index - b.index)
-  const shown = inOrder.map(({ url, port, httpUrl }): BrokerNode => ({ url, port, httpUrl }))
+  const shown = inOrder.map(({ url, port, httpUrl, urls }): BrokerNode => ({ url, port, httpUrl, urls }))
   const [first] = shown
   if (first === undefined) throw new Error('no node was started')
   return { ...first, nodes: shown, stop }
@@ -147,8 +155,18 @@ async function startNode(
     url: `amqp://${login}@${host}:${portOf('amqp')}`,
     port: portOf('amqp'),
     httpUrl: httpPort === 'none' ? undefined : `http://${host}:${portOf('http')}`,
+    urls: protocolUrls(config, host, portOf),
     stop,
   }
+}
+
+function protocolUrls({ pluginListeners }: Config, host: string, portOf: (name: string) => number): BrokerNode['urls'] {
+  const urls = Object.entries(URL_SCHEMES).flatMap(([name, scheme]) => {
+    const port = portOf(scheme === 'ws' ? `http/${name}` : name)
+    const listener = pluginListeners.find(({ plugin }) => plugin === `rabbitmq_${name.replace('-', '_')}`)
+    return port === 0 ? [] : [[name, `${scheme}://${host}:${port}${listener?.webSocket?.path ?? ''}`]]
+  })
+  return Object.fromEntries(urls)
 }
 
 async function start(node: OpenNode, { nodeName }: Config, seed: string | undefined): Promise<void> {
@@ -181,9 +199,12 @@ const FILE = 'settings'
 
 /** Builds the configuration without reading the machine's files or variables. Throws with one sentence per problem. */
 function embeddedConfig(
-  { host = HOST, settings = {}, log = 'silent' }: BrokerOptions,
+  { host = HOST, settings = {}, log = 'silent', protocols = [] }: BrokerOptions,
   { name, port, httpPort, directory, clusterPort }: Place,
 ): Config {
+  const unknown = protocols.find((protocol) => !Object.hasOwn(URL_SCHEMES, protocol))
+  if (unknown !== undefined)
+    throw new Error(`protocols must be among ${Object.keys(URL_SCHEMES).join(', ')}, not ${unknown}`)
   const flags = {
     name,
     config: FILE,
@@ -197,6 +218,7 @@ function embeddedConfig(
     'http-port': httpPort,
     'http-host': host,
     'metrics-port': 'none',
+    ...Object.fromEntries(protocols.map((protocol) => [`${protocol}-port`, 0])),
   }
   const lines = Object.entries(settings).map(([key, value]) => `${key} = ${value}\n`)
   const loaded = loadConfig({
@@ -206,7 +228,7 @@ function embeddedConfig(
     homeDirectory: undefined,
     workingDirectory: '/',
     memoryBytes: memoryBytes(),
-    readFile: (file) => (file.endsWith(FILE) ? ok(lines.join('')) : fail('there is no such file')),
+    readFile: (file) => (file.endsWith(FILE) ? ok(lines.join('')) : fail('ENOENT: there is no such file')),
   })
   if (!loaded.ok) throw new Error(loaded.error.problems.join('\n'))
   if (loaded.value.kind !== 'config') throw new Error('the settings did not produce a configuration')

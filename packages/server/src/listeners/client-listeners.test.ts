@@ -85,9 +85,9 @@ test('a closure closes also what is open while the next port is being opened', a
   const { port } = await createClientListeners()
   const { listen } = TcpListener
   let openSecond: () => void = () => undefined
-  vi.spyOn(TcpListener, 'listen').mockImplementation(async (options) => {
+  vi.spyOn(TcpListener, 'listen').mockImplementation(async (options, dependencies) => {
     if (options.address.port !== port) await new Promise<void>((open) => (openSecond = open)) // Its host name is being looked up.
-    return listen(options)
+    return listen(options, dependencies)
   })
   clientListeners = new ClientListeners([listenerOn(port), listenerOn(0)], RECEPTION)
   const opening = clientListeners.open()

@@ -1,12 +1,12 @@
 /** The listeners of all client protocols: closed while the node may not serve, and opened again on the same ports. */
 import { openWhenFree } from '@warren/platform'
-import { type ListenerDependencies, type ListenerOptions, type ListenerSpec, TcpListener } from './tcp-listener.ts'
+import { type ListenerDependencies, type ListenerSpec, TcpListener } from './tcp-listener.ts'
 
 /** The reasons for which the node accepts no connections. */
 export type Closure = 'paused' | 'drained' | 'suspended' | 'stopped'
 
 export class ClientListeners {
-  readonly #table: readonly ListenerSpec[]
+  #table: readonly ListenerSpec[]
   readonly #dependencies: ListenerDependencies
   #listeners: readonly TcpListener[] = []
   /** The listeners opened so far by an opening that is in progress. */
@@ -24,6 +24,16 @@ export class ClientListeners {
     return this.#listeners
   }
 
+  /** The open ports by protocol, for the log. TLS ports are listed with the plain ones. */
+  get ports(): Readonly<Record<string, readonly number[]>> {
+    const ports: Record<string, readonly number[]> = { amqp: [] }
+    for (const { spec, port } of this.#listeners) {
+      const name = spec.webSocket?.name ?? spec.protocol.name
+      ports[name] = [...(ports[name] ?? []), port]
+    }
+    return ports
+  }
+
   get isClosed(): boolean {
     return this.#closures.size > 0
   }
@@ -39,6 +49,12 @@ export class ClientListeners {
     return opening
   }
 
+  /** Opens the new rows and closes the removed ones. The other listeners are not interrupted. */
+  setTable(table: readonly ListenerSpec[]): Promise<void> {
+    this.#table = table
+    return this.open()
+  }
+
   /** Existing connections stay open. */
   close(closure: Closure): void {
     this.#closures.add(closure)
@@ -48,18 +64,20 @@ export class ClientListeners {
   }
 
   async #listen(): Promise<void> {
-    if (this.isClosed || this.#listeners.length > 0) return
+    if (this.isClosed) return
+    for (const listener of this.#listeners) if (!this.#table.includes(listener.spec)) listener.close()
+    this.#listeners = this.#listeners.filter(({ spec }) => this.#table.includes(spec))
+    const missing = this.#table.filter((row) => !this.#listeners.some(({ spec }) => spec === row))
     const opened: TcpListener[] = []
     this.#underWay = opened
     try {
-      for (const spec of this.#table) {
-        const options = { ...spec, ...this.#dependencies }
-        const listener = await listen(options, () => this.#underWay === opened)
+      for (const spec of missing) {
+        const listener = await listen(spec, this.#dependencies, () => this.#underWay === opened)
         // `close` was called meanwhile. The next opening waits until this one returns.
         if (this.#underWay !== opened) return listener.close()
         opened.push(listener)
       }
-      this.#listeners = opened
+      this.#listeners = [...this.#listeners, ...opened]
     } catch (error) {
       for (const listener of opened) listener.close()
       throw error
@@ -69,16 +87,22 @@ export class ClientListeners {
   }
 }
 
-async function listen(options: ListenerOptions, isWanted: () => boolean): Promise<TcpListener> {
+async function listen(
+  spec: ListenerSpec,
+  dependencies: ListenerDependencies,
+  isWanted: () => boolean,
+): Promise<TcpListener> {
   try {
-    return await openWhenFree({ ...options, ...options.address, isWanted }, () => TcpListener.listen(options))
+    return await openWhenFree({ ...spec.address, log: dependencies.log, isWanted }, () =>
+      TcpListener.listen(spec, dependencies),
+    )
   } catch (error) {
     const code = error instanceof Error && 'code' in error ? error.code : undefined
-    const { host, port } = options.address
-    const where = `${options.protocol.name.toUpperCase()} ${host === undefined ? `port ${port}` : `${host}:${port}`}`
+    const { host, port } = spec.address
+    const where = `${spec.protocol.name.toUpperCase()} ${host === undefined ? `port ${port}` : `${host}:${port}`}`
     const problem =
       code === 'EADDRINUSE'
-        ? `is in use; stop the process that uses it or choose another port with ${options.setting}`
+        ? `is in use; stop the process that uses it or choose another port with ${spec.setting}`
         : `cannot be opened: ${error instanceof Error ? error.message : String(error)}`
     throw new Error(`${where} ${problem}`, { cause: error })
   }

@@ -1,6 +1,5 @@
-/** The broker's Transport over one accepted socket. */
-import type { Socket } from 'node:net'
-import type { TransportFacts } from '@warren/broker'
+/** The broker's Transport over one accepted socket or WebSocket. */
+import type { Credentials, TransportFacts } from '@warren/broker'
 import type { Fence } from '@warren/platform'
 import type { Transport } from '@warren/session'
 
@@ -10,10 +9,21 @@ import type { Transport } from '@warren/session'
  */
 const READ_BYTES_PER_TURN = 524_288
 
+/** What a transport needs of a TCP socket, a TLS socket or a WebSocket. */
+export interface ClientSocket {
+  readonly destroyed: boolean
+  write(buffer: Buffer, done: () => void): unknown
+  pause(): unknown
+  resume(): unknown
+  end(): unknown
+  destroy(): unknown
+}
+
 export class SocketTransport implements Transport {
   readonly facts: TransportFacts
   readonly loggedIn: () => void
-  readonly #socket: Socket
+  httpCredentials: Credentials | undefined = undefined
+  readonly #socket: ClientSocket
   readonly #fence: Fence
   /** Paused by the broker. The per-turn limit and the fence pause the socket independently. */
   #isPaused = false
@@ -22,7 +32,7 @@ export class SocketTransport implements Transport {
   #isHeld = false
 
   /** `loggedIn` is called when the client has opened a session. */
-  constructor(socket: Socket, fence: Fence, facts: TransportFacts, loggedIn: () => void) {
+  constructor(socket: ClientSocket, fence: Fence, facts: TransportFacts, loggedIn: () => void) {
     this.#socket = socket
     this.#fence = fence
     this.facts = facts
@@ -76,7 +86,7 @@ export class SocketTransport implements Transport {
   }
 
   end(): void {
-    const end = () => this.#socket.end()
+    const end = (): void => void this.#socket.end()
     if (this.#fence.isShut) this.#fence.wait(end, end)
     else end()
   }

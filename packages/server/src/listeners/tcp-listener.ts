@@ -7,18 +7,20 @@
  * the handle, use ordinary 'data' events.
  */
 import { createServer, type Server, Socket } from 'node:net'
-import type { TlsFacts } from '@warren/broker'
+import type { TlsFacts, TransportFacts } from '@warren/broker'
 import type { Address } from '@warren/config'
 import type { Log } from '@warren/kernel'
 import type { ListenerSnapshot } from '@warren/operations'
 import type { Fence } from '@warren/platform'
 import { RepeatedLines } from '@warren/platform'
 import type { Broker, Protocol, ProtocolConnection } from '@warren/session'
+import { HeaderSwitch } from './header-switch.ts'
 import type { PreLoginLimiter } from './pre-login-limiter.ts'
 import type { Endpoints } from './proxy-header.ts'
 import { takeProxyHeader } from './proxy-reader.ts'
 import { SocketTransport } from './socket-transport.ts'
 import { type ListenerTls, TlsAcceptor } from './tls-acceptor.ts'
+import type { WebSocketAcceptor, WebSocketOptions } from './web-socket/web-socket-acceptor.ts'
 
 const READ_BYTES = 262_144
 /** The system caps the accept backlog at `net.core.somaxconn`. */
@@ -43,9 +45,21 @@ export interface ListenerSpec {
   readonly tls?: ListenerTls | undefined
   /** The setting that chooses the port, for the error about a port in use. */
   readonly setting: string
+  /** Serves the clients whose protocol header asks for AMQP 1.0. */
+  readonly amqp10?: Protocol | undefined
+  readonly webSocket?: WebSocketOptions | undefined
+  /** The plugin that the listener belongs to. */
+  readonly plugin?: string
+  /** If present, it replaces the value in `ListenerDependencies`. */
+  readonly proxyTimeoutMs?: number | undefined
+  readonly connections?: ConnectionCount | undefined
 }
 
-export type ListenerOptions = ListenerDependencies & ListenerSpec
+/** A connection limit that several listeners share. */
+export interface ConnectionCount {
+  readonly max: number
+  open: number
+}
 
 /** An accepted client before the protocol takes it. */
 export interface AcceptedClient {
@@ -58,17 +72,24 @@ export interface AcceptedClient {
 type Client = { connection: ProtocolConnection | undefined; transport: SocketTransport | undefined }
 
 export class TcpListener {
-  readonly #spec: ListenerSpec
+  readonly spec: ListenerSpec
   readonly #server: Server
   readonly #dependencies: ListenerDependencies
   readonly #refusals: RepeatedLines
   readonly #readBuffer = Buffer.allocUnsafeSlow(READ_BYTES)
   readonly #tls: TlsAcceptor | undefined
+  readonly #webSocket: WebSocketAcceptor | undefined
 
-  private constructor(options: ListenerOptions) {
-    const { log, tls } = options
-    this.#spec = options
-    this.#dependencies = options
+  private constructor(
+    spec: ListenerSpec,
+    dependencies: ListenerDependencies,
+    webSocket: WebSocketAcceptor | undefined,
+  ) {
+    const { log } = dependencies
+    const { tls } = spec
+    this.spec = spec
+    this.#dependencies = { ...dependencies, ...spec }
+    this.#webSocket = webSocket
     this.#refusals = new RepeatedLines(log)
     this.#server = createServer({ pauseOnConnect: true, noDelay: true, allowHalfOpen: false })
     this.#server.on('connection', (accepted) => this.#arrive(accepted))
@@ -78,15 +99,17 @@ export class TcpListener {
   }
 
   /** Resolves once the port accepts; rejects with the system's error (EADDRINUSE, EACCES, ...). */
-  static async listen(options: ListenerOptions): Promise<TcpListener> {
-    const listener = new TcpListener(options)
+  static async listen(spec: ListenerSpec, dependencies: ListenerDependencies): Promise<TcpListener> {
+    const webSocket =
+      spec.webSocket && new (await import('./web-socket/web-socket-acceptor.ts')).WebSocketAcceptor(spec.webSocket)
+    const listener = new TcpListener(spec, dependencies, webSocket)
     await new Promise<void>((resolve, reject) => {
       listener.#server.once('error', reject)
-      const { host, port } = options.address
+      const { host, port } = spec.address
       listener.#server.listen({ port, backlog: BACKLOG, ...(host === undefined ? {} : { host }) }, () => {
         listener.#server.off('error', reject)
         // A later error is one failed accept, for example without a free file descriptor. The listener continues.
-        listener.#server.on('error', (error) => options.log.error('accept failed', { reason: error.message }))
+        listener.#server.on('error', (error) => dependencies.log.error('accept failed', { reason: error.message }))
         resolve()
       })
     })
@@ -100,11 +123,15 @@ export class TcpListener {
 
   /** The entry for `status`, health checks and the HTTP API. */
   snapshot(): ListenerSnapshot {
-    const { protocol, address, tls } = this.#spec
+    const { protocol, address, tls, webSocket } = this.spec
     const place = { interface: address.host ?? '[::]', port: this.port }
-    if (tls === undefined) return { ...place, protocol: protocol.name, purpose: protocol.title }
+    const purpose = webSocket === undefined ? protocol.title : `${protocol.title} over WebSockets`
+    if (tls === undefined)
+      return { ...place, protocol: webSocket === undefined ? protocol.name : `http/${webSocket.name}`, purpose }
     const { expiresAtMs } = tls.keeper.current
-    return { ...place, protocol: `${protocol.name}/ssl`, purpose: `${protocol.title} over TLS`, expiresAtMs }
+    if (webSocket === undefined)
+      return { ...place, protocol: `${protocol.name}/ssl`, purpose: `${purpose} over TLS`, expiresAtMs }
+    return { ...place, protocol: `https/${webSocket.name}`, purpose: `${purpose} with TLS`, expiresAtMs }
   }
 
   /** Stops accepting. Existing connections stay open. */
@@ -118,6 +145,10 @@ export class TcpListener {
     const own = endpointsOf(accepted)
     if (own === undefined) {
       accepted.destroy() // The client has already disconnected.
+      return
+    }
+    if (!this.#count(accepted)) {
+      this.#refuse(accepted, own, `max_connections of ${this.spec.plugin} reached`)
       return
     }
     if (proxyTimeoutMs === undefined) {
@@ -139,6 +170,18 @@ export class TcpListener {
     })
   }
 
+  /** Returns false at the plugin's connection limit. */
+  #count(accepted: Socket): boolean {
+    const { connections } = this.spec
+    if (connections === undefined) return true
+    if (connections.open >= connections.max) return false
+    connections.open += 1
+    accepted.once('close', () => {
+      connections.open -= 1
+    })
+    return true
+  }
+
   /** `rest` is the input that was read together with the PROXY header. */
   #enter(accepted: Socket, endpoints: Endpoints, rest: Buffer): void {
     const settled = this.#dependencies.preLoginLimiter.admit(endpoints.peerHost)
@@ -148,13 +191,14 @@ export class TcpListener {
     }
     accepted.once('close', settled)
     const acceptedClient = { endpoints, settled }
-    if (this.#tls === undefined) this.#accept(accepted, acceptedClient, rest)
-    else this.#tls.accept(accepted, acceptedClient, rest)
+    if (this.#tls !== undefined) this.#tls.accept(accepted, acceptedClient, rest)
+    else if (this.#webSocket !== undefined) this.#upgrade(accepted, acceptedClient, rest, undefined)
+    else this.#accept(accepted, acceptedClient, rest)
   }
 
-  #refuse(accepted: Socket, { peerHost, peerPort }: Endpoints): void {
+  #refuse(accepted: Socket, { peerHost, peerPort }: Endpoints, reason = 'too many unauthenticated connections'): void {
     accepted.destroy()
-    this.#refusals.warn('connection refused', `${peerHost}:${peerPort}`, 'too many unauthenticated connections')
+    this.#refusals.warn('connection refused', `${peerHost}:${peerPort}`, reason)
   }
 
   #accept(accepted: Socket, acceptedClient: AcceptedClient, rest: Buffer): void {
@@ -170,6 +214,10 @@ export class TcpListener {
 
   /** Starts a connection after its TLS handshake. */
   #begin(socket: Socket, acceptedClient: AcceptedClient, tls: TlsFacts): void {
+    if (this.#webSocket !== undefined) {
+      this.#upgrade(socket, acceptedClient, NO_BYTES, tls)
+      return
+    }
     const client: Client = { connection: undefined, transport: undefined }
     this.#connect(socket, client, acceptedClient, tls)
     this.#listenTo(socket, client)
@@ -183,9 +231,55 @@ export class TcpListener {
       failure = error
     })
     socket.on('close', () => client.connection?.transportClosed(failure))
-    const facts = Object.freeze(tls === undefined ? endpoints : { ...endpoints, tls })
-    client.transport = new SocketTransport(socket, this.#dependencies.fence, facts, settled)
-    client.connection = this.#spec.protocol.accept(client.transport, this.#dependencies.broker)
+    this.#serve(client, new SocketTransport(socket, this.#dependencies.fence, this.#facts(endpoints, tls), settled))
+  }
+
+  /** The client counts as unauthenticated during the HTTP upgrade too. */
+  #upgrade(socket: Socket, { endpoints, settled }: AcceptedClient, rest: Buffer, tls: TlsFacts | undefined): void {
+    const peer = `${endpoints.peerHost}:${endpoints.peerPort}`
+    this.#webSocket?.accept(socket, rest, {
+      refused: (reason) => this.#refusals.warn('connection refused', peer, reason),
+      upgraded: (stream, credentials) => {
+        const client: Client = { connection: undefined, transport: undefined }
+        const transport = new SocketTransport(stream, this.#dependencies.fence, this.#facts(endpoints, tls), () => {
+          settled()
+          stream.loggedIn()
+        })
+        transport.httpCredentials = credentials
+        stream.listen(
+          (chunk) => this.#received(client, chunk, chunk.length),
+          (error) => client.connection?.transportClosed(error),
+        )
+        this.#serve(client, transport)
+      },
+    })
+  }
+
+  #facts(endpoints: Endpoints, tls: TlsFacts | undefined): TransportFacts {
+    const { plugin, webSocket } = this.spec
+    return Object.freeze({
+      ...endpoints,
+      ...(tls === undefined ? {} : { tls }),
+      ...(plugin === undefined ? {} : { plugin }),
+      ...(webSocket === undefined ? {} : { isWebSocket: true as const }),
+    })
+  }
+
+  #serve(client: Client, transport: SocketTransport): void {
+    const { broker } = this.#dependencies
+    const { protocol, amqp10 } = this.spec
+    client.transport = transport
+    client.connection = protocol.accept(transport, broker)
+    if (amqp10 === undefined) return
+    const startOther = (): ProtocolConnection => {
+      // The AMQP 0-9-1 connection that this one replaces is not counted.
+      broker.counters.connectionsOpened -= 1
+      broker.counters.connectionsClosed -= 1
+      return amqp10.accept(transport, broker)
+    }
+    client.connection = new HeaderSwitch(client.connection, startOther, (connection) => {
+      client.connection = connection
+    })
   }
 
   #listenTo(socket: Socket, client: Client): void {

@@ -13,6 +13,8 @@ export interface ListenerTls {
   readonly handshakeMs: number
   /** The certificate field that holds the user name. */
   readonly userName: CertificateName
+  /** The certificate field that holds an MQTT client identifier. */
+  readonly clientId?: CertificateName | undefined
 }
 
 export class TlsAcceptor {
@@ -27,7 +29,7 @@ export class TlsAcceptor {
 
   /** `secured` is called after the handshake, once any required client certificate has been verified. */
   constructor(
-    { keeper, handshakeMs, userName }: ListenerTls,
+    { keeper, handshakeMs, userName, clientId }: ListenerTls,
     log: Log,
     secured: (socket: TLSSocket, acceptedClient: AcceptedClient, facts: TlsFacts) => void,
   ) {
@@ -43,7 +45,7 @@ export class TlsAcceptor {
       const acceptedClient = accepted && this.#acceptedClients.get(accepted)
       if (socket.destroyed) return
       if (acceptedClient === undefined) socket.destroy()
-      else secured(socket, acceptedClient, tlsFacts(socket, userName))
+      else secured(socket, acceptedClient, tlsFacts(socket, userName, clientId))
     })
   }
 

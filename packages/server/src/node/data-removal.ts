@@ -1,6 +1,7 @@
 /** Removes files from the data directory after a reset, or when the node follows another lineage. */
 import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { PLUGINS_FILE } from '@warren/config'
 import { LOCK_FILE } from '@warren/node-files'
 import type { NodeDisk } from '@warren/platform'
 import { IDENTITY_FILE } from '../membership/identity.ts'
@@ -8,7 +9,7 @@ import type { IdentityFiles } from '../membership/identity-store.ts'
 
 /** In the data directory. A detached node has no terminal to log to. */
 export const DETACHED_LOG_FILE = 'warren.log'
-const KEPT_FILES: readonly string[] = [IDENTITY_FILE, DETACHED_LOG_FILE]
+const KEPT_FILES: readonly string[] = [IDENTITY_FILE, DETACHED_LOG_FILE, PLUGINS_FILE]
 
 /** Each removal is synced before it resolves, because the identity file then records it as done. */
 export function removals(

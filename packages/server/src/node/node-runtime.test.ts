@@ -67,7 +67,7 @@ async function open(settings = '', contacts: readonly Peer[] = []): Promise<void
   const controlHandler = { execute: () => Promise.reject(new Error('not asked')) }
   endpoint = await PeerEndpoint.open({ host: '127.0.0.1', port: 0, cookie, identity, controlHandler, log: SILENT_LOG })
   runtime = new NodeRuntime({
-    clientTls: undefined,
+    certificates: new Map(),
     noteLogin: undefined,
     config,
     identity,

@@ -47,7 +47,7 @@ import { nodeSnapshot } from '../operator/process-facts.ts'
 import type { RunningSettings } from '../operator/running-settings.ts'
 import { applyConfiguredTopology } from './load-definitions.ts'
 
-interface NodeRuntimeOptions extends IdentityFiles, Pick<ApplicationOptions, 'clientTls' | 'noteLogin'> {
+interface NodeRuntimeOptions extends IdentityFiles, Pick<ApplicationOptions, 'certificates' | 'noteLogin'> {
   readonly config: Config
   readonly environment: { readonly [key: string]: Json }
   readonly cookie: CookieControl
@@ -239,7 +239,7 @@ export class NodeRuntime implements NodeControl {
   }
 
   async #start(): Promise<Result<void, StartRefusal>> {
-    const { config, disk, interNode, log, clientTls, noteLogin } = this.#options
+    const { config, disk, interNode, log, certificates, noteLogin } = this.#options
     const state: AppLife = {
       kind: 'booting',
       service: undefined,
@@ -263,7 +263,8 @@ export class NodeRuntime implements NodeControl {
         limits: this.settings,
         noteLogin,
         config,
-        clientTls,
+        certificates,
+        plugins: this.settings.plugins,
         disk,
         log,
         contacts,

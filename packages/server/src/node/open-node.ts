@@ -11,6 +11,7 @@ import { MigrationSupervisor } from '@warren/migration'
 import type { ListenerSnapshot, NodeControl, StartRefusal } from '@warren/operations'
 import { CertificateReloader, type LogControl, type LoopMonitor, type NodeNames, openWhenFree } from '@warren/platform'
 import { type ControlHandler, Cookie, type Json, PeerEndpoint, type TlsIdentity } from '@warren/rpc'
+import type { ClientCertificates } from '../application/listener-table.ts'
 import { AuditLog } from '../auditing/audit-log.ts'
 import { probePeer } from '../formation/peer-discovery.ts'
 import { type Identity, type InterNode, newIdentity, readIdentity, writeIdentity } from '../membership/identity.ts'
@@ -57,10 +58,10 @@ export async function openNode(dependencies: NodeDependencies): Promise<OpenNode
   const otherListeners: ListenerSnapshot[] = []
   const { auditDirectory } = config
   const audit = auditDirectory === undefined ? undefined : new AuditLog(auditDirectory, config.nodeName, log)
-  const clientTls = keeperOf(config, log.scope('connection'))
+  const certificates = loadCertificates(config, log.scope('connection'))
   const runtime = new NodeRuntime({
     config,
-    clientTls,
+    certificates,
     noteLogin: audit?.login,
     identity,
     disk,
@@ -101,15 +102,23 @@ export async function openNode(dependencies: NodeDependencies): Promise<OpenNode
     close: async () => {
       migration.stop()
       closeHttp()
-      clientTls?.close()
+      for (const certificate of certificates.values()) certificate.close()
       await endpoint.close()
       await audit?.flush()
     },
   }
 }
 
-function keeperOf({ clientTls: config }: Config, log: Log): CertificateReloader | undefined {
-  return config && new CertificateReloader({ config, purpose: 'AMQP listener', log })
+function loadCertificates({ clientTls, pluginListeners }: Config, log: Log): ClientCertificates {
+  const listeners = [
+    { config: clientTls, purpose: 'AMQP listener' },
+    ...pluginListeners.map(({ plugin, webSocket }) => ({ config: webSocket?.tls, purpose: `listener of ${plugin}` })),
+  ]
+  return new Map(
+    listeners.flatMap(({ config, purpose }) =>
+      config === undefined ? [] : [[config, new CertificateReloader({ config, purpose, log })] as const],
+    ),
+  )
 }
 
 async function ownIdentity(disk: Disk, config: Config): Promise<Identity> {

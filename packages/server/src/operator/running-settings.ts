@@ -4,11 +4,13 @@ import { type Config, passwordProblem } from '@warren/config'
 import type { Amount, LogLevelName, NodeSettings } from '@warren/operations'
 import { collectGarbage, type LogControl } from '@warren/platform'
 import { memoryBytes, type ResourceLimits } from '../application/resource-monitor.ts'
+import { EnabledPlugins } from '../settings/enabled-plugins.ts'
 
 export class RunningSettings implements NodeSettings, ResourceLimits {
   memoryRelative: number
   memoryAbsolute: number | undefined
   diskFreeBytesMin: number
+  readonly plugins: EnabledPlugins
   readonly dataDirectory: string
   readonly vhostsMax: number | undefined
   readonly defaultQueueType: NodeSettings['defaultQueueType']
@@ -19,6 +21,7 @@ export class RunningSettings implements NodeSettings, ResourceLimits {
     this.memoryRelative = config.memoryRelative
     this.memoryAbsolute = config.memoryAbsolute
     this.diskFreeBytesMin = config.diskFreeBytesMin
+    this.plugins = new EnabledPlugins(config)
     this.dataDirectory = config.dataDirectory
     this.vhostsMax = config.vhostsMax
     this.defaultQueueType = config.defaultQueueType

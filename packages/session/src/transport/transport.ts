@@ -1,5 +1,5 @@
 /** A byte stream to one client as a port: TCP or TLS in the server, memory in tests and in the simulator. */
-import type { Principal, TransportFacts } from '@warren/broker'
+import type { Credentials, Principal, TransportFacts } from '@warren/broker'
 
 /** What the node needs of any client's connection, including one that carries no bytes. */
 export interface ClientTransport {
@@ -20,6 +20,8 @@ export interface ClientTransport {
  * after `end` and `destroy`. It calls neither from inside a method of the transport.
  */
 export interface Transport extends ClientTransport {
+  /** From the `Authorization` header of a WebSocket's upgrade request. They have not been checked. */
+  readonly httpCredentials?: Credentials | undefined
   /** Sends `buffer` in order. Its bytes belong to the transport until `done`, which is called even after a failure. */
   write(buffer: Buffer, done: () => void): void
   /** Sends the queued output, then closes. */

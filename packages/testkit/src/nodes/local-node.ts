@@ -23,12 +23,18 @@ process.on('exit', () => {
   for (const child of running) child.kill('SIGKILL')
 })
 
+/** The protocols that have a port of their own. */
+export const PROTOCOLS = ['mqtt', 'stomp', 'stream', 'web-amqp', 'web-mqtt', 'web-stomp'] as const
+export type ProtocolName = (typeof PROTOCOLS)[number]
+
 export interface LocalNodeOptions {
   readonly name: string
   readonly folder: string
   readonly cookieFile: string
   readonly amqpPort: number
   readonly clusterPort: number
+  /** Enables these protocols. */
+  readonly ports?: { readonly [protocol in ProtocolName]?: number }
   /** Further flags of `warren`. */
   readonly flags?: readonly string[]
   /** The address of its ports. The default is the loopback address. */
@@ -81,6 +87,12 @@ export class LocalNode {
     return `amqp://guest:guest@${this.#address}:${this.options.amqpPort}`
   }
 
+  port(protocol: ProtocolName): number {
+    const port = this.options.ports?.[protocol]
+    if (port === undefined) throw new Error(`${this.name} was not started with ${protocol}`)
+    return port
+  }
+
   /** Starts the process. Use `ready` to wait until it serves. */
   start(): void {
     if (this.#child !== undefined) return
@@ -100,6 +112,7 @@ export class LocalNode {
         cookieFile,
       ],
       ...['--amqp-port', String(amqpPort), '--cluster-port', String(clusterPort)],
+      ...Object.entries(this.options.ports ?? {}).flatMap(([protocol, port]) => [`--${protocol}-port`, String(port)]),
       ...['--http-port', '--metrics-port'].flatMap((flag) => (flags?.includes(flag) === true ? [] : [flag, 'none'])),
       ...[...this.#tlsFlags('--cluster-tls'), ...(flags ?? [])],
     ])
@@ -340,9 +353,16 @@ export function portTaken(port: number): Promise<boolean> {
 }
 
 /** Nodes `rabbit1@localhost` .. `rabbitN@localhost` on free ports below `folder`, not yet started. */
-export async function localNodes(count: number, folder: string, flags: readonly string[] = []): Promise<LocalNode[]> {
+export async function localNodes(
+  count: number,
+  folder: string,
+  flags: readonly string[] = [],
+  protocols: readonly ProtocolName[] = [],
+): Promise<LocalNode[]> {
   const nodes: LocalNode[] = []
   for (let number = 1; number <= count; number += 1) {
+    const ports: { [protocol in ProtocolName]?: number } = {}
+    for (const protocol of protocols) ports[protocol] = await freePort()
     nodes.push(
       new LocalNode({
         name: `rabbit${number}@localhost`,
@@ -350,6 +370,7 @@ export async function localNodes(count: number, folder: string, flags: readonly 
         cookieFile: join(folder, 'cookie'),
         amqpPort: await freePort(),
         clusterPort: await freePort(),
+        ports,
         flags,
       }),
     )

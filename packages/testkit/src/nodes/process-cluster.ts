@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { type LocalNode, localNodes, nodeNumber } from './local-node.ts'
+import { type LocalNode, localNodes, nodeNumber, type ProtocolName } from './local-node.ts'
 
 export interface ProcessCluster {
   readonly nodes: readonly LocalNode[]
@@ -14,11 +14,11 @@ export interface ProcessCluster {
 /** `count` standalone nodes, started and serving; `joined` makes them one cluster. */
 export async function startCluster(
   count: number,
-  options: { joined: boolean; flags?: readonly string[] },
+  options: { joined: boolean; flags?: readonly string[]; protocols?: readonly ProtocolName[] },
 ): Promise<ProcessCluster> {
   const folder = mkdtempSync(join(tmpdir(), 'warren-test-'))
   writeFileSync(join(folder, 'cookie'), 'TESTCOOKIE', { mode: 0o600 })
-  const nodes = await localNodes(count, folder, options.flags)
+  const nodes = await localNodes(count, folder, options.flags, options.protocols)
   const close = async (): Promise<void> => {
     await Promise.all(nodes.map((node) => node.kill()))
     rmSync(folder, { recursive: true, force: true })

@@ -1,7 +1,8 @@
 /** The commands that report a node's status, configuration, version, plugins, memory use, certificates and log. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { BUILT_IN_PLUGINS, EVENT_EXCHANGE_PLUGIN } from '@warren/config/plugins'
+import { BUILT_IN_PLUGINS, EVENT_EXCHANGE_PLUGIN, PROTOCOL_PLUGINS } from '@warren/config/plugins'
+import { ok } from '@warren/kernel'
 import {
   type CertifiedListener,
   certifiedListeners,
@@ -79,7 +80,7 @@ async function status({ node, app }: AppContext): Promise<ControlReply> {
   const { fileDescriptors, memory } = snapshot
   const warnings = quorumLossWarnings(app.quorumAdvice)
   return done({
-    active_plugins: BUILT_IN_PLUGINS.map(({ name }) => name),
+    active_plugins: [...BUILT_IN_PLUGINS.map(({ name }) => name), ...node.settings.plugins.enabled],
     alarms: snapshot.alarms.map((alarm) => alarmFact(alarm, snapshot.name)),
     config_files: snapshot.configFiles,
     data_directory: snapshot.dataDirectory,
@@ -139,9 +140,14 @@ export function listenerFact(listener: ListenerSnapshot, node: string): Json {
 
 const WITHIN = 4
 
-/** Lists the enabled plugins. With the option `event-exchange`, first enables or disables that plugin. */
+/** Lists the enabled plugins, after the changes that the options `event-exchange`, `enable` and `disable` ask for. */
 async function plugins({ node, request }: CommandContext): Promise<ControlReply> {
   const app = node.app()
+  const named = (option: string): readonly string[] =>
+    PROTOCOL_PLUGINS.map(({ name }) => name).filter((name) => textOption(request, option)?.split(',').includes(name))
+  const [enable, disable] = [named('enable'), named('disable')]
+  const changed = enable.length + disable.length === 0 ? ok([]) : await node.settings.plugins.change(enable, disable)
+  if (!changed.ok) return refused(changed.error)
   if (request.options['event-exchange'] !== undefined) {
     if (app === undefined) return wrongState('running')
     const settings = node.environment()
@@ -154,7 +160,11 @@ async function plugins({ node, request }: CommandContext): Promise<ControlReply>
   }
   const hasEvents = app !== undefined && eventExchangeVhosts(app.metadata).length > 0
   const enabled = [...BUILT_IN_PLUGINS, ...(hasEvents ? [EVENT_EXCHANGE_PLUGIN] : [])]
-  return done({ plugins: enabled.map(({ name }) => name), version: node.snapshot().rabbitmqVersion })
+  return done({
+    plugins: [...enabled.map(({ name }) => name), ...node.settings.plugins.enabled],
+    version: node.snapshot().rabbitmqVersion,
+    ...(changed.value.length === 0 ? {} : { notes: [...changed.value] }),
+  })
 }
 
 /** Resident memory by purpose, the largest part first. */

@@ -1,5 +1,5 @@
 /**
- * The commands of rabbitmq-plugins. All plugins are built in, and only the event exchange can be enabled or disabled.
+ * The commands of rabbitmq-plugins. All plugins are built in, and only the event exchange and the protocols are optional.
  */
 
 import { badArgument, type CommandDeclaration, type Invocation, type Refusal } from '../../spec/command-spec.ts'
@@ -43,7 +43,7 @@ export const PLUGIN_SPECS: readonly CommandDeclaration[] = [
   {
     ...PLAIN,
     name: 'enable',
-    summary: 'Enables plugins. All built-in plugins except rabbitmq_event_exchange are always enabled',
+    summary: 'Enables plugins. All except the event exchange, MQTT, STOMP, streams and WebSocket are always enabled',
     usage: '<plugin1> [ <plugin2>] | --all [--offline] [--online]',
     check: requirePlugins,
     options: [ALL, OFFLINE, ONLINE],
@@ -61,7 +61,7 @@ export const PLUGIN_SPECS: readonly CommandDeclaration[] = [
   {
     ...PLAIN,
     name: 'set',
-    summary: 'Like enable: built-in plugins that are not listed stay enabled',
+    summary: 'Enables the listed plugins, and disables the protocol plugins that are not listed',
     usage: '[<plugin1> [ <plugin2>]] [--offline] [--online]',
     banner: ({ node, arguments: names }) => [`Enabling plugins on node ${node}:`, ...names],
   },

@@ -1,0 +1,222 @@
+/** The listeners of STOMP, MQTT, the stream protocol and AMQP 1.0 over WebSocket. All of them are off by default. */
+import { fail, ok } from '@warren/kernel'
+import { type TlsConfig, type TlsDependencies, tlsOf, tlsSettings } from '../tls/tls-options.ts'
+import { type Address, HOST, LISTENER } from '../values/address.ts'
+import { byteCount } from '../values/amount.ts'
+import { family, optional, prefixed, single, type ValuesOf } from '../values/setting.ts'
+import { BOOLEAN, oneOf, PORT, type SettingType, strict, text, wholeNumber, withWords } from '../values/setting-type.ts'
+
+const MIB = 1024 ** 2
+/** The maximum is the largest packet of MQTT, and the default is the size limit of a message in RabbitMQ 4. */
+const WEB_SOCKET_BYTES = { max: 256 * MIB, preset: 16 * MIB }
+
+/** The plugins with listeners of their own, by the prefix of their keys. The ports are RabbitMQ's. */
+const TCP_PLUGINS = {
+  stomp: { title: 'STOMP', port: 61_613, tlsPort: 61_614 },
+  mqtt: { title: 'MQTT', port: 1883, tlsPort: 8883 },
+  stream: { title: 'stream protocol', port: 5552, tlsPort: 5551 },
+} as const
+const WEB_PLUGINS = {
+  webStomp: { key: 'web_stomp', protocol: 'stomp', title: 'STOMP', port: 15_674, tlsPort: 15_673 },
+  webMqtt: { key: 'web_mqtt', protocol: 'mqtt', title: 'MQTT', port: 15_675, tlsPort: 15_676 },
+  webAmqp: { key: 'web_amqp', protocol: 'amqp10', title: 'AMQP 1.0', port: 15_678, tlsPort: 15_677 },
+} as const
+type TcpPlugin = keyof typeof TCP_PLUGINS
+type WebPlugin = keyof typeof WEB_PLUGINS
+
+export interface WebSocketConfig {
+  readonly path: string
+  /** The limit on one WebSocket message from a client. */
+  readonly messageBytesMax: number
+  /** The origins from which browsers may connect. Undefined: any origin. */
+  readonly origins: readonly string[] | undefined
+  /** Output that is valid UTF-8 is sent in text messages. */
+  readonly sendsText: boolean
+  /** The TLS options of a `wss` listener. */
+  readonly tls: TlsConfig | undefined
+}
+
+export interface PluginListener {
+  readonly plugin: string
+  readonly protocol: TcpPlugin | 'amqp10'
+  readonly address: Address
+  /** A key or a flag names this listener, so it is open without its plugin being enabled. */
+  readonly isNamed: boolean
+  /** The key that chooses the port. */
+  readonly setting: string
+  /** The listener uses `ssl_options`. */
+  readonly usesClientTls: boolean
+  readonly isProxied: boolean
+  /** The limit on the connections of all listeners of the plugin. */
+  readonly connectionsMax: number | undefined
+  readonly webSocket: WebSocketConfig | undefined
+}
+
+const PATH: SettingType<string> = {
+  right: 'a path that begins with /',
+  example: '/ws',
+  parse: (value) => (/^\/[^\s?#]*$/.test(value) ? ok(value) : fail('invalid path')),
+}
+
+function commonSettings(key: string, title: string) {
+  return {
+    IsProxied: single({
+      key: `${key}.proxy_protocol`,
+      type: BOOLEAN,
+      default: false,
+      text: `Whether ${title} connections start with a PROXY protocol header.`,
+    }),
+    ConnectionsMax: optional({
+      key: `${key}.max_connections`,
+      type: withWords(wholeNumber(0, 1e9, 5000), { infinity: undefined }),
+      defaultText: 'no limit',
+      text: `Maximum number of ${title} connections on this node. Further connections are closed at once.`,
+    }),
+  }
+}
+
+function portFlag(key: string) {
+  return { flag: `--${key.replace('_', '-')}-port <port>`, environment: [`WARREN_${key.toUpperCase()}_PORT`] }
+}
+
+function tcpSettings<Name extends TcpPlugin>(key: Name) {
+  const { title, port, tlsPort } = TCP_PLUGINS[key]
+  return prefixed(key, {
+    Port: optional({
+      ...portFlag(key),
+      type: PORT,
+      defaultText: `${port} if the plugin rabbitmq_${key} is enabled`,
+      text: `Opens this port for ${title} clients; 0 picks a free port. Overrides all \`${key}.listeners.tcp\` keys.`,
+    }),
+    Listeners: family({
+      key: `${key}.listeners.tcp`,
+      memberName: 'name',
+      type: LISTENER,
+      defaultText: `${port} if the plugin rabbitmq_${key} is enabled`,
+      text: `Opens ${title} listeners, each a port or an address and a port: \`${key}.listeners.tcp.default = ${port}\`.`,
+    }),
+    TlsListeners: family({
+      key: `${key}.listeners.ssl`,
+      memberName: 'name',
+      type: LISTENER,
+      text: `Opens ${title} listeners with TLS: \`${key}.listeners.ssl.default = ${tlsPort}\`. They use \`ssl_options\`.`,
+    }),
+    ...commonSettings(key, title),
+  })
+}
+
+function webSettings<Name extends WebPlugin>(name: Name) {
+  const { key, title, port, tlsPort } = WEB_PLUGINS[name]
+  const host = { type: HOST, defaultText: 'all interfaces, or the address in --amqp-host' }
+  const switchType = oneOf({ none: 'none' }, 'none')
+  return prefixed(name, {
+    Port: optional({
+      ...portFlag(key),
+      key: `${key}.tcp.port`,
+      aliases: [`${key}.port`],
+      type: PORT,
+      defaultText: `${port} if the plugin rabbitmq_${key} is enabled`,
+      text: `Opens this port for ${title} over WebSocket; 0 picks a free port.`,
+    }),
+    Host: optional({ ...host, key: `${key}.tcp.ip`, text: 'The address of that listener.' }),
+    Off: optional({ key: `${key}.tcp.listener`, type: switchType, text: '`none` closes the listener without TLS.' }),
+    SecurePort: optional({
+      key: `${key}.ssl.port`,
+      type: PORT,
+      text: `Opens this port, usually ${tlsPort}, for ${title} over WebSocket with TLS. \`${key}.ssl.certfile\` and the other options work like those of \`ssl_options\`.`,
+    }),
+    SecureHost: optional({ ...host, key: `${key}.ssl.ip`, text: 'The address of the TLS listener.' }),
+    SecureOff: optional({ key: `${key}.ssl.listener`, type: switchType, text: '`none` closes the TLS listener.' }),
+    Path: single({ key: `${key}.ws_path`, type: PATH, default: '/ws', text: 'The path of the WebSocket endpoint.' }),
+    MessageBytesMax: single({
+      key: `${key}.ws_opts.max_frame_size`,
+      type: withWords(strict(byteCount(1024, WEB_SOCKET_BYTES.max, '16MiB')), { infinity: WEB_SOCKET_BYTES.max }),
+      default: WEB_SOCKET_BYTES.preset,
+      text: 'Maximum size of one WebSocket message from a client. A larger message closes the connection with code 1009.',
+    }),
+    Origins: family({
+      key: `${key}.allow_origins`,
+      memberName: 'number',
+      type: text('an origin', 'https://app.example.org'),
+      defaultText: 'any origin',
+      text: 'The origins of the web pages that may connect; `*` or `none` allows any. Clients that send no `Origin` header are not restricted.',
+    }),
+    ...commonSettings(key, `Web ${title}`),
+  })
+}
+
+export const PLUGIN_LISTENER_SETTINGS = {
+  ...tcpSettings('stomp'),
+  ...tcpSettings('mqtt'),
+  ...tcpSettings('stream'),
+  ...webSettings('webStomp'),
+  ...tlsSettings('webStompTls'),
+  webStompFrames: single({
+    key: 'web_stomp.ws_frame',
+    type: oneOf({ text: 'text', binary: 'binary' }, 'text'),
+    default: 'text',
+    text: 'The type of the WebSocket messages that the node sends. Output that is not valid UTF-8 is always sent as binary.',
+  }),
+  ...webSettings('webMqtt'),
+  ...tlsSettings('webMqttTls'),
+  ...webSettings('webAmqp'),
+  ...tlsSettings('webAmqpTls'),
+}
+
+type ListenerValues = ValuesOf<typeof PLUGIN_LISTENER_SETTINGS> & { readonly amqpHost: string | undefined }
+
+/** Every listener that can be opened, whether or not its plugin is enabled. */
+export function pluginListenersOf(values: ListenerValues, dependencies: TlsDependencies): readonly PluginListener[] {
+  return Object.freeze([
+    ...(['stomp', 'mqtt', 'stream'] as const).flatMap((key) => tcpListenersOf(key, values)),
+    ...(['webStomp', 'webMqtt', 'webAmqp'] as const).flatMap((name) => webListenersOf(name, values, dependencies)),
+  ])
+}
+
+function tcpListenersOf(key: TcpPlugin, values: ListenerValues): readonly PluginListener[] {
+  const port = values[`${key}Port`]
+  const named = port === undefined ? values[`${key}Listeners`]?.values() : [{ host: undefined, port }]
+  const listener = (address: Address, usesClientTls: boolean): PluginListener => ({
+    plugin: `rabbitmq_${key}`,
+    protocol: key,
+    address: { host: address.host ?? values.amqpHost, port: address.port },
+    isNamed: usesClientTls || named !== undefined,
+    setting: `${key}.listeners.${usesClientTls ? 'ssl' : 'tcp'}`,
+    usesClientTls,
+    isProxied: values[`${key}IsProxied`],
+    connectionsMax: values[`${key}ConnectionsMax`],
+    webSocket: undefined,
+  })
+  return [
+    ...[...(named ?? [{ host: undefined, port: TCP_PLUGINS[key].port }])].map((address) => listener(address, false)),
+    ...[...(values[`${key}TlsListeners`]?.values() ?? [])].map((address) => listener(address, true)),
+  ]
+}
+
+function webListenersOf(name: WebPlugin, values: ListenerValues, dependencies: TlsDependencies): PluginListener[] {
+  const { key, protocol, port: defaultPort } = WEB_PLUGINS[name]
+  const origins = [...(values[`${name}Origins`]?.values() ?? [])].map((origin) => origin.toLowerCase())
+  const listener = (host: string | undefined, port: number | undefined, tls?: TlsConfig): PluginListener => ({
+    plugin: `rabbitmq_${key}`,
+    protocol,
+    address: { host: host ?? values.amqpHost, port: port ?? defaultPort },
+    isNamed: port !== undefined,
+    setting: `${key}.${tls === undefined ? 'tcp' : 'ssl'}.port`,
+    usesClientTls: false,
+    isProxied: values[`${name}IsProxied`],
+    connectionsMax: values[`${name}ConnectionsMax`],
+    webSocket: {
+      path: values[`${name}Path`],
+      messageBytesMax: values[`${name}MessageBytesMax`],
+      origins: origins.length === 0 || origins.includes('*') ? undefined : origins,
+      sendsText: name === 'webStomp' && values.webStompFrames === 'text',
+      tls,
+    },
+  })
+  const securePort = values[`${name}SecureOff`] === undefined ? values[`${name}SecurePort`] : undefined
+  const tls = securePort === undefined ? undefined : tlsOf(`${name}Tls`, values, dependencies)
+  return [
+    ...(values[`${name}Off`] === undefined ? [listener(values[`${name}Host`], values[`${name}Port`])] : []),
+    ...(tls === undefined ? [] : [listener(values[`${name}SecureHost`], securePort, tls)]),
+  ]
+}

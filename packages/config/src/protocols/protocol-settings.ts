@@ -1,0 +1,368 @@
+/** The settings of STOMP, MQTT, the stream protocol and AMQP 1.0, other than their listeners. */
+import type { Credentials } from '@warren/broker'
+import { ALTERNATIVE_NAMES, type CertificateName, type LOGIN_SETTINGS, NAME_FROM } from '../login/login-settings.ts'
+import { byteCount, duration } from '../values/amount.ts'
+import { optional, single, type ValuesOf } from '../values/setting.ts'
+import { BOOLEAN, oneOf, strict, text, wholeNumber, withWords } from '../values/setting-type.ts'
+
+const KIB = 1024
+const MIB = 1024 ** 2
+const GUEST = 'guest'
+/** The user name that disables anonymous logins. */
+const NO_USER = 'none'
+const USER = text('a user name', 'guest')
+const PASSWORD = text('a password', 'secret')
+const VHOST = text('a virtual host', '/')
+const EXCHANGE = text('an exchange', 'amq.topic')
+const LOGIN_TIMEOUT = duration('ms', 100, 600_000, 10_000)
+const HOST_NAME = text('a host name', 'mq.example.org')
+const ADVERTISED_PORT = strict(wholeNumber(1, 65_535, 5552))
+
+function flag(key: string, preset: boolean, description: string) {
+  return single({ key, type: BOOLEAN, default: preset, text: description })
+}
+
+function size(key: string, preset: number, max: number, description: string) {
+  return single({ key, type: strict(byteCount(128, max, String(preset))), default: preset, text: description })
+}
+
+const ANONYMOUS_SETTINGS = {
+  anonymousUser: single({
+    key: 'anonymous_login_user',
+    type: USER,
+    default: GUEST,
+    text: 'The user of MQTT and AMQP 1.0 clients that give no credentials. `none` refuses such clients. `loopback_users` applies to this user too.',
+  }),
+  anonymousPassword: single({
+    key: 'anonymous_login_pass',
+    type: PASSWORD,
+    default: GUEST,
+    text: 'The password of that user.',
+    isSecret: true,
+  }),
+}
+
+const STOMP_SETTINGS = {
+  stompUser: single({
+    key: 'stomp.default_user',
+    type: USER,
+    default: GUEST,
+    text: 'The user of STOMP clients that send no `login` header. `none` refuses such clients.',
+  }),
+  stompPassword: single({
+    key: 'stomp.default_pass',
+    type: PASSWORD,
+    default: GUEST,
+    text: 'The password of that user.',
+    isSecret: true,
+  }),
+  stompVhost: single({
+    key: 'stomp.default_vhost',
+    type: VHOST,
+    default: '/',
+    text: 'The virtual host of STOMP clients that name none.',
+  }),
+  stompTopicExchange: single({
+    key: 'stomp.default_topic_exchange',
+    type: EXCHANGE,
+    default: 'amq.topic',
+    text: 'The exchange behind `/topic/` destinations.',
+  }),
+  stompRequeues: flag('stomp.default_nack_requeue', true, 'Whether a NACK without a `requeue` header requeues.'),
+  stompImplicitConnect: flag(
+    'stomp.implicit_connect',
+    false,
+    'Whether a first frame other than CONNECT logs in the default user, or the user of the client certificate.',
+  ),
+  stompCertificateLogin: flag(
+    'stomp.ssl_cert_login',
+    false,
+    'Whether a STOMP client that sends no `login` header is authenticated by its certificate.',
+  ),
+  stompHidesServer: flag('stomp.hide_server_info', false, 'Whether CONNECTED omits the `server` header.'),
+  stompLoginTimeoutMs: single({
+    key: 'stomp.login_timeout',
+    type: LOGIN_TIMEOUT,
+    default: 10_000,
+    text: 'Time that a STOMP client has to log in.',
+  }),
+  stompFrameBytesMax: size('stomp.max_frame_size', 4 * MIB, 512 * MIB, 'Maximum size of a STOMP frame.'),
+  stompLoginFrameBytesMax: size(
+    'stomp.max_frame_size_unauthenticated',
+    64 * KIB,
+    16 * MIB,
+    'Maximum size of a STOMP frame before the login.',
+  ),
+  stompHttpLogin: flag(
+    'web_stomp.use_http_auth',
+    false,
+    'Whether a Web STOMP client that sends no `login` header is authenticated by the `Authorization: Basic` header of its upgrade request.',
+  ),
+}
+
+const MQTT_SETTINGS = {
+  mqttAllowsAnonymous: flag('mqtt.allow_anonymous', true, 'Whether MQTT clients may connect without credentials.'),
+  mqttUser: optional({
+    key: 'mqtt.default_user',
+    type: USER,
+    defaultText: 'the value of anonymous_login_user',
+    text: 'The user of MQTT clients without credentials, as in RabbitMQ 3.',
+  }),
+  mqttPassword: optional({
+    key: 'mqtt.default_pass',
+    type: PASSWORD,
+    defaultText: 'the value of anonymous_login_pass',
+    text: 'The password of that user.',
+    isSecret: true,
+  }),
+  mqttVhost: single({
+    key: 'mqtt.vhost',
+    type: VHOST,
+    default: '/',
+    text: 'The virtual host of MQTT clients for which neither the user name nor a global parameter selects one.',
+  }),
+  mqttExchange: single({
+    key: 'mqtt.exchange',
+    type: EXCHANGE,
+    default: 'amq.topic',
+    text: 'The topic exchange of MQTT clients.',
+  }),
+  mqttSessionExpirySecondsMax: single({
+    key: 'mqtt.max_session_expiry_interval_seconds',
+    type: withWords(duration('s', 0, 0xffff_ffff, 86_400), { infinity: Number.POSITIVE_INFINITY }),
+    default: 86_400,
+    text: 'Maximum time that a session outlives its connection. It is also the lifetime of persistent MQTT 3 sessions.',
+  }),
+  mqttPrefetch: single({
+    key: 'mqtt.prefetch',
+    type: wholeNumber(1, 65_535, 10),
+    default: 10,
+    text: 'Maximum number of unacknowledged deliveries to one MQTT client.',
+  }),
+  mqttQueueType: single({
+    key: 'mqtt.durable_queue_type',
+    type: oneOf({ classic: 'classic', quorum: 'quorum' } as const, 'quorum'),
+    default: 'classic' as const,
+    text: 'The queue type of persistent sessions.',
+  }),
+  mqttMailboxSoftLimit: single({
+    key: 'mqtt.mailbox_soft_limit',
+    type: wholeNumber(0, 1e9, 200),
+    default: 200,
+    text: 'Number of waiting QoS 0 messages above which further ones are dropped for a client that does not read.',
+  }),
+  mqttLoginPacketBytesMax: size(
+    'mqtt.max_packet_size_unauthenticated',
+    64 * KIB,
+    256 * MIB,
+    'Maximum size of a CONNECT packet.',
+  ),
+  mqttPacketBytesMax: size('mqtt.max_packet_size_authenticated', 16 * MIB, 256 * MIB, 'Maximum size of other packets.'),
+  mqttTopicAliasMax: single({
+    key: 'mqtt.topic_alias_maximum',
+    type: wholeNumber(0, 65_535, 16),
+    default: 16,
+    text: 'Maximum number of topic aliases of one MQTT 5 connection.',
+  }),
+  mqttLoginTimeoutMs: single({
+    key: 'mqtt.login_timeout',
+    type: LOGIN_TIMEOUT,
+    default: 10_000,
+    text: 'Time that an MQTT client has to log in.',
+  }),
+  mqttDisconnects: flag(
+    'mqtt.disconnect_on_unauthorized',
+    true,
+    'Whether a publish or subscription without permission closes the connection.',
+  ),
+  mqttCertificateLogin: flag(
+    'mqtt.ssl_cert_login',
+    false,
+    'Whether an MQTT client without a user name is authenticated by its certificate.',
+  ),
+  mqttClientIdFrom: optional({
+    key: 'mqtt.ssl_cert_client_id_from',
+    type: oneOf(NAME_FROM, 'subject_alternative_name' as never),
+    text: 'The part of the client certificate that the client identifier must equal.',
+  }),
+  mqttClientIdType: single({
+    key: 'mqtt.ssl_cert_login_san_type',
+    type: oneOf(ALTERNATIVE_NAMES, 'dns'),
+    default: 'dns' as const,
+    text: 'For `subject_alternative_name`: the type of the name.',
+  }),
+  mqttClientIdIndex: single({
+    key: 'mqtt.ssl_cert_login_san_index',
+    type: wholeNumber(0, 1000, 0),
+    default: 0,
+    text: 'For `subject_alternative_name`: the index among the names of that type, starting at 0.',
+  }),
+  mqttSparkplug: flag('mqtt.sparkplug', false, 'Whether the dot in `spBv1.0/` becomes `___` in routing keys.'),
+}
+
+const STREAM_SETTINGS = {
+  streamFrameMax: single({
+    key: 'stream.frame_max',
+    type: withWords(byteCount(4096, 512 * MIB, '1048576'), { 0: 512 * MIB }),
+    default: MIB,
+    text: 'Maximum frame size proposed to stream clients.',
+  }),
+  streamHeartbeatSeconds: single({
+    key: 'stream.heartbeat',
+    type: duration('s', 0, 65_535, 60),
+    default: 60,
+    text: 'Heartbeat interval proposed to stream clients; 0 proposes no heartbeats.',
+  }),
+  streamInitialCredits: single({
+    key: 'stream.initial_credits',
+    type: wholeNumber(1, 1e9, 50_000),
+    default: 50_000,
+    text: 'Number of unconfirmed messages at which the node stops reading from a stream connection.',
+  }),
+  streamHost: optional({
+    key: 'stream.advertised_host',
+    type: HOST_NAME,
+    text: 'The host that stream clients are sent to.',
+  }),
+  streamAdvertisedPort: optional({
+    key: 'stream.advertised_port',
+    type: ADVERTISED_PORT,
+    text: 'The port that stream clients are sent to.',
+  }),
+  streamTlsHost: optional({
+    key: 'stream.advertised_tls_host',
+    type: HOST_NAME,
+    text: 'The host that stream clients with TLS are sent to.',
+  }),
+  streamAdvertisedTlsPort: optional({
+    key: 'stream.advertised_tls_port',
+    type: ADVERTISED_PORT,
+    text: 'The port that stream clients with TLS are sent to.',
+  }),
+}
+
+const AMQP_1_0_SETTINGS = {
+  sessionsMax: single({
+    key: 'session_max_per_connection',
+    type: wholeNumber(1, 65_535, 64),
+    default: 64,
+    text: 'Maximum number of sessions on one AMQP 1.0 connection.',
+  }),
+  linksMax: single({
+    key: 'link_max_per_session',
+    type: wholeNumber(1, 0xffff_ffff, 256),
+    default: 256,
+    text: 'Maximum number of links in one AMQP 1.0 session.',
+  }),
+  amqp10User: optional({
+    key: 'amqp1_0.default_user',
+    type: USER,
+    defaultText: 'the value of anonymous_login_user',
+    text: 'The user of anonymous AMQP 1.0 clients, as in RabbitMQ 3. `none` refuses them.',
+  }),
+  amqp10Vhost: optional({
+    key: 'amqp1_0.default_vhost',
+    type: VHOST,
+    defaultText: 'the value of default_vhost',
+    text: 'The virtual host of AMQP 1.0 clients that name none.',
+  }),
+}
+
+export const CLIENT_PROTOCOL_SETTINGS = {
+  ...ANONYMOUS_SETTINGS,
+  ...STOMP_SETTINGS,
+  ...MQTT_SETTINGS,
+  ...STREAM_SETTINGS,
+  ...AMQP_1_0_SETTINGS,
+}
+
+type ProtocolValues = ValuesOf<typeof CLIENT_PROTOCOL_SETTINGS> &
+  Pick<ValuesOf<typeof LOGIN_SETTINGS>, 'mechanisms'> & { readonly defaultVhost: string }
+
+/** Each part has the shape of the configuration that its protocol's package declares. */
+export type ProtocolConfigs = ReturnType<typeof protocolsOf>
+
+export function protocolsOf(values: ProtocolValues) {
+  return Object.freeze({
+    stomp: stompOf(values),
+    mqtt: mqttOf(values),
+    stream: streamOf(values),
+    amqp10: amqp10Of(values),
+  })
+}
+
+/** The part of a client certificate that an MQTT client identifier must equal. Undefined: any identifier is allowed. */
+export function certificateClientIdOf(values: ProtocolValues): CertificateName | undefined {
+  const { mqttClientIdFrom: from, mqttClientIdType: type, mqttClientIdIndex: index } = values
+  return from === undefined ? undefined : Object.freeze({ from, type, index })
+}
+
+function loginOf(user: string, password: string): Credentials | undefined {
+  return user === NO_USER ? undefined : Object.freeze({ user, password })
+}
+
+/** `anonymous_login_user = none` also overrides the users that RabbitMQ 3 configures per protocol. */
+function anonymousLoginOf(values: ProtocolValues, user?: string, password?: string): Credentials | undefined {
+  if (values.anonymousUser === NO_USER) return undefined
+  return loginOf(user ?? values.anonymousUser, password ?? values.anonymousPassword)
+}
+
+function stompOf(values: ProtocolValues) {
+  return Object.freeze({
+    defaultLogin: loginOf(values.stompUser, values.stompPassword),
+    defaultVhost: values.stompVhost,
+    topicExchange: values.stompTopicExchange,
+    requeuesOnNack: values.stompRequeues,
+    implicitConnect: values.stompImplicitConnect,
+    certificateLogin: values.stompCertificateLogin,
+    httpLogin: values.stompHttpLogin,
+    hidesServer: values.stompHidesServer,
+    loginTimeoutMs: values.stompLoginTimeoutMs,
+    frameBytesMax: values.stompFrameBytesMax,
+    loginFrameBytesMax: values.stompLoginFrameBytesMax,
+  })
+}
+
+function mqttOf(values: ProtocolValues) {
+  return Object.freeze({
+    allowAnonymous: values.mqttAllowsAnonymous,
+    anonymousLogin: anonymousLoginOf(values, values.mqttUser, values.mqttPassword),
+    vhost: values.mqttVhost,
+    exchange: values.mqttExchange,
+    sessionExpirySecondsMax: values.mqttSessionExpirySecondsMax,
+    prefetch: values.mqttPrefetch,
+    packetBytesMaxUnauthenticated: values.mqttLoginPacketBytesMax,
+    packetBytesMax: values.mqttPacketBytesMax,
+    topicAliasMax: values.mqttTopicAliasMax,
+    loginTimeoutMs: values.mqttLoginTimeoutMs,
+    disconnectOnUnauthorized: values.mqttDisconnects,
+    sslCertLogin: values.mqttCertificateLogin,
+    sslCertClientId: values.mqttClientIdFrom !== undefined,
+    sparkplug: values.mqttSparkplug,
+    durableQueueType: values.mqttQueueType,
+    mailboxSoftLimit: values.mqttMailboxSoftLimit,
+  })
+}
+
+function streamOf(values: ProtocolValues) {
+  return Object.freeze({
+    frameMax: values.streamFrameMax,
+    heartbeatSeconds: values.streamHeartbeatSeconds,
+    initialCredits: values.streamInitialCredits,
+    advertisedHost: values.streamHost,
+    advertisedPort: values.streamAdvertisedPort,
+    advertisedTlsHost: values.streamTlsHost,
+    advertisedTlsPort: values.streamAdvertisedTlsPort,
+  })
+}
+
+function amqp10Of(values: ProtocolValues) {
+  const mechanisms = [...(values.mechanisms?.values() ?? [])]
+  const offersAnonymous = values.mechanisms === undefined || mechanisms.includes('ANONYMOUS')
+  return Object.freeze({
+    sessionsMax: values.sessionsMax,
+    linksMax: values.linksMax,
+    defaultVhost: values.amqp10Vhost ?? values.defaultVhost,
+    anonymousLogin: offersAnonymous ? anonymousLoginOf(values, values.amqp10User) : undefined,
+  })
+}

@@ -1,0 +1,100 @@
+/** The node's client listeners: which protocol each address serves, and over which transport. */
+import { AMQP_0_9_1 } from '@warren/amqp'
+import type { Config, PluginListener, ProtocolConfigs, TlsConfig, WebSocketConfig } from '@warren/config'
+import { present } from '@warren/kernel'
+import type { CertificateReloader } from '@warren/platform'
+import type { Protocol } from '@warren/session'
+import type { ConnectionCount, ListenerSpec } from '../listeners/tcp-listener.ts'
+import type { ListenerTls } from '../listeners/tls-acceptor.ts'
+
+type ProtocolName = PluginListener['protocol']
+
+/** A new protocol adds its line here. */
+const PROTOCOLS: { readonly [Name in ProtocolName]?: (configs: ProtocolConfigs) => Protocol } = {
+  // amqp10
+  // mqtt
+  // stomp
+  // stream
+}
+
+/** STOMP clients may omit the subprotocol. The other protocols' specifications require theirs. */
+const SUBPROTOCOLS: Readonly<Record<ProtocolName, readonly string[]>> = {
+  amqp10: ['amqp'],
+  mqtt: ['mqtt', 'mqttv3.1'],
+  stomp: ['v12.stomp', 'v11.stomp', 'v10.stomp'],
+  stream: [],
+}
+/** The least that an unauthenticated client may send in one WebSocket message. */
+const LOGIN_BYTES_MIN = 131_072
+
+/** The certificates of the client listeners, by the options that they were loaded with. */
+export type ClientCertificates = ReadonlyMap<TlsConfig, CertificateReloader>
+
+export class ListenerTable {
+  readonly #config: Config
+  readonly #certificates: ClientCertificates
+  readonly #protocols = new Map<ProtocolName, Protocol | undefined>()
+  readonly #counts = new Map<string, ConnectionCount>()
+  readonly #amqpRows: readonly ListenerSpec[]
+  readonly #pluginRows: ReadonlyMap<PluginListener, ListenerSpec | undefined>
+
+  constructor(config: Config, certificates: ClientCertificates) {
+    this.#config = config
+    this.#certificates = certificates
+    const amqp = { protocol: AMQP_0_9_1, amqp10: this.#protocol('amqp10') }
+    const tls = this.#tls(config.clientTls)
+    this.#amqpRows = [
+      ...config.amqpListeners.map((address) => ({ ...amqp, address, setting: '--amqp-port' })),
+      ...config.tlsListeners.map((address) => ({ ...amqp, address, tls, setting: 'listeners.ssl' })),
+    ]
+    this.#pluginRows = new Map(config.pluginListeners.map((listener) => [listener, this.#pluginRow(listener)]))
+  }
+
+  /** The AMQP listeners and those of `wanted`. A listener's row is the same object on every call. */
+  rows(wanted: readonly PluginListener[]): readonly ListenerSpec[] {
+    return [...this.#amqpRows, ...wanted.flatMap((listener) => this.#pluginRows.get(listener) ?? [])]
+  }
+
+  #pluginRow(listener: PluginListener): ListenerSpec | undefined {
+    const { plugin, address, setting, webSocket, isProxied, connectionsMax } = listener
+    const protocol = this.#protocol(listener.protocol)
+    if (protocol === undefined) return undefined
+    if (connectionsMax !== undefined && !this.#counts.has(plugin))
+      this.#counts.set(plugin, { max: connectionsMax, open: 0 })
+    return {
+      protocol,
+      plugin,
+      address,
+      setting,
+      tls: this.#tls(listener.usesClientTls ? this.#config.clientTls : webSocket?.tls),
+      proxyTimeoutMs: isProxied ? this.#config.handshakeTimeoutMs : undefined,
+      connections: this.#counts.get(plugin),
+      webSocket: webSocket && this.#webSocket(listener, webSocket),
+    }
+  }
+
+  #webSocket({ plugin, protocol }: PluginListener, config: WebSocketConfig): ListenerSpec['webSocket'] {
+    const { handshakeTimeoutMs, protocols } = this.#config
+    const { mqtt, stomp } = protocols
+    return {
+      ...config,
+      name: plugin.replace('rabbitmq_web_', 'web-'),
+      subprotocols: SUBPROTOCOLS[protocol],
+      needsSubprotocol: protocol !== 'stomp',
+      upgradeTimeoutMs: handshakeTimeoutMs,
+      loginBytesMax: Math.max(LOGIN_BYTES_MIN, mqtt.packetBytesMaxUnauthenticated, stomp.loginFrameBytesMax),
+    }
+  }
+
+  #protocol(name: ProtocolName): Protocol | undefined {
+    if (!this.#protocols.has(name)) this.#protocols.set(name, PROTOCOLS[name]?.(this.#config.protocols))
+    return this.#protocols.get(name)
+  }
+
+  #tls(options: TlsConfig | undefined): ListenerTls | undefined {
+    if (options === undefined) return undefined
+    const { tlsHandshakeMs, certificateName, certificateClientId } = this.#config
+    const keeper = present(this.#certificates.get(options), 'the certificates of all TLS listeners are loaded')
+    return { keeper, handshakeMs: tlsHandshakeMs, userName: certificateName, clientId: certificateClientId }
+  }
+}

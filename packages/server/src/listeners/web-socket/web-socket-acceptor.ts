@@ -1,0 +1,120 @@
+/** Performs the HTTP upgrade of accepted connections. This module and `ws` are loaded only for a WebSocket listener. */
+import { createServer, type IncomingMessage, type Server, STATUS_CODES } from 'node:http'
+import type { Socket } from 'node:net'
+import type { Credentials } from '@warren/broker'
+import type { WebSocketConfig } from '@warren/config'
+import { WebSocketServer } from 'ws'
+import { WebSocketStream } from './web-socket-stream.ts'
+
+/** Leaves room for cookies and tokens. */
+const REQUEST_HEADER_BYTES_MAX = 32_768
+
+export interface WebSocketOptions extends Omit<WebSocketConfig, 'tls'> {
+  /** The listener's name in lists, such as `web-mqtt`. */
+  readonly name: string
+  /** In order of preference. */
+  readonly subprotocols: readonly string[]
+  /** A client that offers none of the subprotocols is refused. */
+  readonly needsSubprotocol: boolean
+  readonly upgradeTimeoutMs: number
+  /** The limit on one WebSocket message before the login. */
+  readonly loginBytesMax: number
+}
+
+interface UpgradeCallbacks {
+  /** `credentials` are those of the request's `Authorization: Basic` header. */
+  readonly upgraded: (stream: WebSocketStream, credentials: Credentials | undefined) => void
+  /** Called after the socket has been closed. */
+  readonly refused: (reason: string) => void
+}
+
+export class WebSocketAcceptor {
+  readonly #options: WebSocketOptions
+  /** Parses the requests. It does not listen itself. */
+  readonly #http: Server
+  readonly #server: WebSocketServer
+  readonly #waiting = new WeakMap<object, UpgradeCallbacks>()
+
+  constructor(options: WebSocketOptions) {
+    this.#options = options
+    this.#server = new WebSocketServer({
+      noServer: true,
+      clientTracking: false,
+      perMessageDeflate: false,
+      autoPong: false,
+      maxPayload: options.messageBytesMax,
+      handleProtocols: (offered) => options.subprotocols.find((name) => offered.has(name)) ?? false,
+    })
+    this.#http = createServer({ maxHeaderSize: REQUEST_HEADER_BYTES_MAX })
+    this.#http.on('request', (request) =>
+      this.#refuse(request, this.#refusalOfPath(request) ?? [426, 'this endpoint only accepts WebSocket connections']),
+    )
+    this.#http.on('upgrade', (request, _socket, head) => this.#upgrade(request, head))
+  }
+
+  /** `rest` is the input that was read together with the PROXY header. */
+  accept(socket: Socket, rest: Buffer, { upgraded, refused }: UpgradeCallbacks): void {
+    const timer = setTimeout(() => {
+      socket.destroy()
+      refused('WebSocket upgrade timed out')
+    }, this.#options.upgradeTimeoutMs)
+    socket.once('close', () => clearTimeout(timer))
+    socket.on('error', () => undefined) // 'close' follows.
+    this.#waiting.set(socket, {
+      refused,
+      upgraded: (stream, credentials) => {
+        clearTimeout(timer)
+        upgraded(stream, credentials)
+      },
+    })
+    this.#http.emit('connection', socket)
+    if (rest.length > 0) socket.unshift(rest)
+    socket.resume()
+  }
+
+  #upgrade(request: IncomingMessage, head: Buffer): void {
+    const { socket } = request
+    const refusal = this.#refusalOfPath(request) ?? this.#refusalOfHeaders(request)
+    const callbacks = this.#waiting.get(socket)
+    if (refusal !== undefined) this.#refuse(request, refusal)
+    else if (callbacks !== undefined) {
+      this.#server.handleUpgrade(request, socket, head, (webSocket) => {
+        this.#waiting.delete(socket)
+        callbacks.upgraded(new WebSocketStream(webSocket, socket, this.#options), basicCredentials(request))
+      })
+    }
+  }
+
+  #refusalOfPath({ url = '' }: IncomingMessage): Refusal | undefined {
+    const { path } = this.#options
+    return url.split('?')[0] === path ? undefined : [404, `the WebSocket path is ${path}`]
+  }
+
+  #refusalOfHeaders({ headers }: IncomingMessage): Refusal | undefined {
+    const { origins, subprotocols, needsSubprotocol } = this.#options
+    const { origin } = headers
+    if (origin !== undefined && origins?.includes(origin.toLowerCase()) === false) return [403, 'origin not allowed']
+    const offered = (headers['sec-websocket-protocol'] ?? '').split(',').map((name) => name.trim())
+    if (!needsSubprotocol || subprotocols.some((name) => offered.includes(name))) return undefined
+    return [400, `the WebSocket subprotocol must be ${subprotocols.join(' or ')}`]
+  }
+
+  /** Only the first request of a connection is answered. */
+  #refuse({ socket }: IncomingMessage, [status, reason]: Refusal): void {
+    const callbacks = this.#waiting.get(socket)
+    if (callbacks === undefined) return
+    this.#waiting.delete(socket)
+    const head = `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\nConnection: close\r\nContent-Type: text/plain`
+    socket.end(`${head}\r\nContent-Length: ${Buffer.byteLength(reason)}\r\n\r\n${reason}`, () => socket.destroy())
+    callbacks.refused(reason)
+  }
+}
+
+type Refusal = readonly [status: number, reason: string]
+
+function basicCredentials({ headers }: IncomingMessage): Credentials | undefined {
+  const [, encoded] = /^Basic +(\S+)$/i.exec(headers.authorization ?? '') ?? []
+  if (encoded === undefined) return undefined
+  const [user = '', ...password] = Buffer.from(encoded, 'base64').toString().split(':')
+  return { user, password: password.join(':') }
+}

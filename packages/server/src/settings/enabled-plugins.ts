@@ -1,0 +1,81 @@
+/** The protocol plugins that are enabled on this node. Changes apply at once and are stored in `enabled_plugins`. */
+import type { Config, PluginListener } from '@warren/config'
+import { changePluginsFile, withDependencies, withDependents } from '@warren/config/plugins'
+import { errorMessage, fail, ok, type Result } from '@warren/kernel'
+import type { PluginControl } from '@warren/operations'
+
+type PluginConfig = Pick<Config, 'plugins' | 'pluginsFile' | 'pluginListeners' | 'pluginRefusals'>
+
+interface PluginState {
+  /** Enabled by name, which also opens their default ports. */
+  readonly listed: readonly string[]
+  /** Disabled since the process started. Their listeners stay closed even if keys name them. */
+  readonly disabled: readonly string[]
+}
+
+export class EnabledPlugins implements PluginControl {
+  /** Set while the application runs. Opens and closes listeners, and rejects with a text for the operator. */
+  applyListeners: (() => Promise<void>) | undefined = undefined
+  readonly #config: PluginConfig
+  #state: PluginState
+  /** Changes run one at a time. */
+  #last: Promise<unknown> = Promise.resolve()
+
+  constructor(config: PluginConfig) {
+    this.#config = config
+    this.#state = { listed: config.plugins, disabled: [] }
+  }
+
+  get enabled(): readonly string[] {
+    return [...new Set([...withDependencies(this.#state.listed), ...this.listeners.map(({ plugin }) => plugin)])]
+  }
+
+  /** The listeners that should be open. */
+  get listeners(): readonly PluginListener[] {
+    const listed = withDependencies(this.#state.listed)
+    return this.#config.pluginListeners.filter(
+      ({ plugin, isNamed }) => listed.includes(plugin) || (isNamed && !this.#state.disabled.includes(plugin)),
+    )
+  }
+
+  change(enable: readonly string[], disable: readonly string[]): Promise<Result<readonly string[], string>> {
+    const changed = this.#last.then(() => this.#change(enable, withDependents(disable)))
+    this.#last = changed
+    return changed
+  }
+
+  async #change(enable: readonly string[], disable: readonly string[]): Promise<Result<readonly string[], string>> {
+    const { pluginsFile, pluginRefusals } = this.#config
+    const refusal = withDependencies(enable).flatMap((plugin) => pluginRefusals.get(plugin) ?? [])[0]
+    if (refusal !== undefined) return fail(refusal)
+    const before = this.#state
+    const applied = await this.#apply({
+      listed: [...before.listed, ...enable].filter((name) => !disable.includes(name)),
+      disabled: [...before.disabled.filter((name) => !enable.includes(name)), ...disable],
+    })
+    const stored = applied.ok && pluginsFile !== undefined ? changePluginsFile(pluginsFile, enable, disable) : applied
+    if (stored.ok) return ok(this.#warnings(disable))
+    await this.#apply(before)
+    return stored
+  }
+
+  async #apply(state: PluginState): Promise<Result<undefined, string>> {
+    this.#state = state
+    try {
+      await this.applyListeners?.()
+      return ok(undefined)
+    } catch (error) {
+      return fail(errorMessage(error))
+    }
+  }
+
+  /** The parts of a change that a restart will undo. */
+  #warnings(disabled: readonly string[]): readonly string[] {
+    const { pluginsFile, pluginListeners } = this.#config
+    const named = pluginListeners.filter(({ plugin, isNamed }) => isNamed && disabled.includes(plugin))
+    return [
+      ...(pluginsFile === undefined ? ['RABBITMQ_ENABLED_PLUGINS is set, so this change lasts until a restart'] : []),
+      ...named.map(({ setting }) => `${setting} or its flag is set, so that listener opens again after a restart`),
+    ]
+  }
+}
