@@ -4,6 +4,7 @@ export type { DecodeError } from './bytes/decode-error.ts'
 export { readU16, readU32, readU64, writeU16, writeU32, writeU64 } from './bytes/integers.ts'
 export { type BasicProperties, decodeProperties, encodeProperties } from './content/basic-properties.ts'
 export {
+  BODY_PAYLOAD_BYTES_MAX,
   type ContentParts,
   contentBitsOffset,
   contentBodyBytes,

@@ -94,7 +94,7 @@ export function encodeTable(table: FieldTable, writer: ByteWriter): void {
 
 export function encodeEntry({ name, value }: FieldEntry, writer: ByteWriter): void {
   writer.shortstr(name)
-  writeValue(value, writer)
+  encodeFieldValue(value, writer)
 }
 
 /** Reads the length of a table or array and returns its end offset, or -1 after a failure. */
@@ -181,7 +181,7 @@ function readLongstr(reader: ByteReader): FieldValue {
   return { type: 'longstr', value }
 }
 
-function writeValue(field: FieldValue, writer: ByteWriter): void {
+export function encodeFieldValue(field: FieldValue, writer: ByteWriter): void {
   writer.u8(TAGS[field.type])
   switch (field.type) {
     case 'bool':
@@ -238,6 +238,6 @@ function writeValue(field: FieldValue, writer: ByteWriter): void {
 
 function writeArray(values: readonly FieldValue[], writer: ByteWriter): void {
   const lengthAt = writer.reserve(4)
-  for (const value of values) writeValue(value, writer)
+  for (const value of values) encodeFieldValue(value, writer)
   writer.patchU32(lengthAt, writer.length - lengthAt - 4)
 }

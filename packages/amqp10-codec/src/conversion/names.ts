@@ -1,0 +1,30 @@
+/** The annotation and header names that the conversions treat specially, as bytes. */
+import { rangeEquals } from '../values/encoded.ts'
+
+export const X_EXCHANGE: Buffer = Buffer.from('x-exchange')
+export const X_ROUTING_KEY: Buffer = Buffer.from('x-routing-key')
+export const X_BASIC_TYPE: Buffer = Buffer.from('x-basic-type')
+/** See `CarriedProperties`. */
+export const X_BASIC_PROPERTIES: Buffer = Buffer.from('x-basic-properties')
+export const X_CC: Buffer = Buffer.from('x-cc')
+export const X_OPT_DEATHS: Buffer = Buffer.from('x-opt-deaths')
+export const X_STREAM_OFFSET: Buffer = Buffer.from('x-stream-offset')
+export const CC: Buffer = Buffer.from('CC')
+export const X_DEATH: Buffer = Buffer.from('x-death')
+/** The type of an AMQP 0-9-1 message whose body is encoded AMQP 1.0 sections. */
+export const ENCODED_BODY_TYPE: Buffer = Buffer.from('amqp-1.0')
+
+/** The annotations that stand for something other than a header of the same name. */
+const RESERVED = [X_EXCHANGE, X_ROUTING_KEY, X_BASIC_TYPE, X_BASIC_PROPERTIES, X_CC, X_OPT_DEATHS]
+
+export function isReservedName(buffer: Buffer, start: number, end: number): boolean {
+  for (let index = 0; index < RESERVED.length; index += 1) {
+    if (rangeEquals(buffer, start, end, RESERVED[index] as Buffer)) return true
+  }
+  return false
+}
+
+/** Whether a name begins with `x-`. Such a header is a message annotation; any other is an application property. */
+export function isAnnotationName(buffer: Buffer, start: number, end: number): boolean {
+  return end - start >= 2 && buffer[start] === 0x78 && buffer[start + 1] === 0x2d
+}
