@@ -13,7 +13,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   'node-files': ['kernel'],
   raft: ['kernel'],
   queue: ['kernel'],
-  storage: ['kernel'],
+  storage: ['kernel', 'codec'],
   model: ['kernel', 'codec'],
   cluster: ['kernel', 'raft', 'model', 'storage'],
   broker: ['kernel', 'codec', 'amqp10-codec', 'model', 'queue', 'storage', 'cluster'],

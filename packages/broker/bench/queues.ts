@@ -42,6 +42,7 @@ class NullDisk implements Disk {
       read: async () => 0,
       size: async () => files.get(name) ?? 0,
       preallocate: async (bytes) => void files.set(name, bytes),
+      truncate: async (bytes) => void files.set(name, bytes),
       close: async () => {},
     }
   }
@@ -50,6 +51,14 @@ class NullDisk implements Disk {
   async remove(name: string): Promise<void> {
     this.#files.delete(name)
   }
+  async sizeOf(name: string): Promise<number> {
+    return this.#files.get(name) ?? 0
+  }
+  async rename(): Promise<void> {}
+  async listDirectories(): Promise<readonly string[]> {
+    return []
+  }
+  async removeDirectory(): Promise<void> {}
   async syncDirectory(): Promise<void> {}
   async subdirectory(): Promise<Disk> {
     return new NullDisk()

@@ -2,6 +2,11 @@ export { ByteReader, bytesEqual } from './bytes/byte-reader.ts'
 export { ByteWriter } from './bytes/byte-writer.ts'
 export type { DecodeError } from './bytes/decode-error.ts'
 export { readU16, readU32, readU64, writeU16, writeU32, writeU64 } from './bytes/integers.ts'
+export * from './chunks/chunk.ts'
+export { ChunkBuilder, type ChunkPlace } from './chunks/chunk-builder.ts'
+export { cutChunk } from './chunks/cut-chunk.ts'
+export { EntryCursor } from './chunks/entry-cursor.ts'
+export * from './chunks/tracking-entry.ts'
 export { type BasicProperties, decodeProperties, encodeProperties } from './content/basic-properties.ts'
 export {
   BODY_PAYLOAD_BYTES_MAX,

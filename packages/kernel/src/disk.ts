@@ -40,6 +40,8 @@ export interface DiskFile {
    * Rejects with a `DiskFullError` if there is not enough space.
    */
   preallocate(bytes: number): Promise<void>
+  /** Durably shortens the file to `bytes`. */
+  truncate(bytes: number): Promise<void>
   close(): Promise<void>
 }
 
@@ -56,10 +58,18 @@ export interface Disk {
    */
   replaceFile(name: string, ...parts: readonly Uint8Array[]): Promise<void>
   remove(name: string): Promise<void>
+  /** The size of an existing file in bytes. */
+  sizeOf(name: string): Promise<number>
+  /** Atomically renames a file or a subdirectory that is not open. The new name must be unused. */
+  rename(name: string, newName: string): Promise<void>
   /** Makes creations, renames and removals in this directory durable. */
   syncDirectory(): Promise<void>
   /** Creates the subdirectory if it does not exist. */
   subdirectory(name: string): Promise<Disk>
+  /** Names of the subdirectories, sorted. */
+  listDirectories(): Promise<readonly string[]>
+  /** Removes a subdirectory and its contents, if it exists. A crash may leave any part of it. */
+  removeDirectory(name: string): Promise<void>
   /** Resolves when it is worth retrying after a `DiskFullError`. Meanwhile the node logs that the disk is full. */
   waitForSpace(missing: DiskFullError): Promise<void>
 }

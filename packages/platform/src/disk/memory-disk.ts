@@ -37,6 +37,20 @@ export class MemoryDisk implements Disk {
     if (!this.#files.delete(name)) throw new Error(`${name}: no such file`)
   }
 
+  async sizeOf(name: string): Promise<number> {
+    return (await this.open(name, 'existing')).size()
+  }
+
+  async rename(name: string, newName: string): Promise<void> {
+    const file = this.#files.get(name)
+    const directory = this.#directories.get(name)
+    if (file !== undefined) this.#files.set(newName, file)
+    else if (directory !== undefined) this.#directories.set(newName, directory)
+    else throw new Error(`${name}: no such file`)
+    this.#files.delete(name)
+    this.#directories.delete(name)
+  }
+
   async syncDirectory(): Promise<void> {}
 
   async subdirectory(name: string): Promise<Disk> {
@@ -55,7 +69,11 @@ export class MemoryDisk implements Disk {
     for (const name of this.#files.keys()) if (!kept.includes(name)) this.#files.delete(name)
   }
 
-  removeDirectory(name: string): void {
+  async listDirectories(): Promise<readonly string[]> {
+    return [...this.#directories.keys()].sort()
+  }
+
+  async removeDirectory(name: string): Promise<void> {
     this.#directories.delete(name)
   }
 }
@@ -98,6 +116,14 @@ class MemoryFile implements DiskFile {
 
   async preallocate(bytes: number): Promise<void> {
     this.#bytes = Math.max(this.#bytes, bytes)
+  }
+
+  async truncate(bytes: number): Promise<void> {
+    for (const [index, page] of this.#pages) {
+      if (index * PAGE_BYTES >= bytes) this.#pages.delete(index)
+      else page.fill(0, Math.min(PAGE_BYTES, bytes - index * PAGE_BYTES))
+    }
+    this.#bytes = bytes
   }
 
   async close(): Promise<void> {}

@@ -4,7 +4,7 @@
  */
 
 import { constants, fdatasync, writev } from 'node:fs'
-import { type FileHandle, mkdir, open, readdir, readFile, rename, rm } from 'node:fs/promises'
+import { type FileHandle, mkdir, open, readdir, readFile, rename, rm, stat } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { assert, type Disk, type DiskDone, type DiskFile, DiskFullError, type Log } from '@warren/kernel'
 import { whenDescriptorFree } from '../resources/file-descriptors.ts'
@@ -112,12 +112,37 @@ export class NodeDisk implements Disk {
     await rm(this.#pathOf(name))
   }
 
+  async sizeOf(name: string): Promise<number> {
+    return (await stat(this.#pathOf(name))).size
+  }
+
+  async rename(name: string, newName: string): Promise<void> {
+    await rename(this.#pathOf(name), this.#pathOf(newName)).catch((error: unknown) => {
+      throw fileError(this.#pathOf(newName), error)
+    })
+  }
+
   async syncDirectory(): Promise<void> {
     await syncDirectoryAt(this.#path, this.counts)
   }
 
   async subdirectory(name: string): Promise<Disk> {
-    return NodeDisk.#open(this.#pathOf(name), this.#spaceWaiter, this.counts)
+    return NodeDisk.#open(this.#pathOf(name), this.#spaceWaiter, this.counts).catch((error: unknown) => {
+      throw fileError(this.#pathOf(name), error)
+    })
+  }
+
+  async listDirectories(): Promise<readonly string[]> {
+    const directories = (await listEntries(this.#path)).filter((entry) => entry.isDirectory())
+    return directories.map((entry) => entry.name).sort()
+  }
+
+  async removeDirectory(name: string): Promise<void> {
+    const path = this.#pathOf(name)
+    // One file at a time, because a recursive removal would occupy every thread of the pool.
+    const entries = await listEntries(path).catch(() => [])
+    for (const entry of entries) if (entry.isFile()) await rm(join(path, entry.name), { force: true })
+    await rm(path, { recursive: true, force: true })
   }
 
   waitForSpace(missing: DiskFullError): Promise<void> {
@@ -230,6 +255,15 @@ class NodeDiskFile implements DiskFile {
       await this.#fillWithZeroes(from, bytes)
     } catch (error) {
       await this.#handle.truncate(from) // Frees the remaining disk space for other files.
+      throw fileError(this.#path, error)
+    }
+  }
+
+  async truncate(bytes: number): Promise<void> {
+    try {
+      await this.#handle.truncate(bytes)
+      await syncWhole(this.#handle, this.#counts)
+    } catch (error) {
       throw fileError(this.#path, error)
     }
   }

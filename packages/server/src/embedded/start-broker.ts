@@ -185,7 +185,7 @@ function inMemory(): NodeFiles {
   return {
     disk,
     wipe: async () => disk.clear([IDENTITY_FILE]),
-    forgetRaft: async () => disk.removeDirectory(RAFT),
+    forgetRaft: () => disk.removeDirectory(RAFT),
   }
 }
 

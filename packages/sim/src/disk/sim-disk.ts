@@ -145,6 +145,38 @@ export class SimDisk implements Disk {
     if (!this.#directory.remove(name)) throw new Error(`${name}: no such file`)
   }
 
+  async sizeOf(name: string): Promise<number> {
+    await this.#names(name)
+    const inode = this.#directory.get(name)
+    if (inode === undefined) throw new Error(`${name}: no such file`)
+    return inode.bytes
+  }
+
+  /** The name of a subdirectory is durable at once. */
+  async rename(name: string, newName: string): Promise<void> {
+    await this.#names(name)
+    if (!this.#isHeld) return never()
+    const inode = this.#directory.get(name)
+    const subdirectory = this.#subdirectories.get(name)
+    if (inode !== undefined) this.#directory.set(newName, inode)
+    else if (subdirectory !== undefined) this.#addSubdirectory(newName, subdirectory)
+    else throw new Error(`${name}: no such file`)
+    this.#directory.remove(name)
+    this.#subdirectories.delete(name)
+  }
+
+  async listDirectories(): Promise<readonly string[]> {
+    await this.#names('.')
+    return [...this.#subdirectories.keys()].sort()
+  }
+
+  async removeDirectory(name: string): Promise<void> {
+    const subdirectory = this.#subdirectories.get(name)
+    for (const file of (await subdirectory?.list()) ?? []) await subdirectory?.remove(file)
+    if (!this.#isHeld) return never()
+    this.#subdirectories.delete(name)
+  }
+
   async syncDirectory(): Promise<void> {
     const names = this.#directory.beginSync()
     await this.perform('sync', '.')
@@ -152,7 +184,7 @@ export class SimDisk implements Disk {
     this.#directory.completeSync(names)
   }
 
-  async subdirectory(name: string): Promise<Disk> {
+  async subdirectory(name: string): Promise<SimDisk> {
     const known = this.#subdirectories.get(name)
     if (known !== undefined) return known
     const made = this.#sameKind(new SimDirectory())
@@ -275,6 +307,14 @@ class SimFile implements DiskFile {
     }
     if (!this.#disk.isHeld) return never()
     this.#inode.extendDurably(bytes)
+  }
+
+  async truncate(bytes: number): Promise<void> {
+    if (!this.#disk.isHeld) return never()
+    this.#inode.resize(bytes)
+    await new Promise<void>((resolve, reject) =>
+      this.sync((error) => (error === undefined ? resolve() : reject(error))),
+    )
   }
 
   async close(): Promise<void> {

@@ -86,9 +86,31 @@ export class MemoryDisk implements Disk {
     this.files.delete(name)
   }
 
+  async sizeOf(name: string): Promise<number> {
+    return this.files.get(name)?.length ?? 0
+  }
+
+  async rename(name: string, newName: string): Promise<void> {
+    const file = this.files.get(name)
+    const directory = this.#subdirectories.get(name)
+    if (file !== undefined) this.files.set(newName, file)
+    else if (directory !== undefined) this.#subdirectories.set(newName, directory)
+    else throw new Error(`${name} does not exist`)
+    this.files.delete(name)
+    this.#subdirectories.delete(name)
+  }
+
+  async listDirectories(): Promise<readonly string[]> {
+    return [...this.#subdirectories.keys()].sort()
+  }
+
+  async removeDirectory(name: string): Promise<void> {
+    this.#subdirectories.delete(name)
+  }
+
   async syncDirectory(): Promise<void> {}
 
-  async subdirectory(name: string): Promise<Disk> {
+  async subdirectory(name: string): Promise<MemoryDisk> {
     const known = this.#subdirectories.get(name) ?? new MemoryDisk()
     this.#subdirectories.set(name, known)
     return known
@@ -134,6 +156,10 @@ class MemoryFile implements DiskFile {
     }
     this.#disk.checkRoom(this.name, bytes)
     this.#resize(Math.max(this.#bytes.length, bytes))
+  }
+
+  async truncate(bytes: number): Promise<void> {
+    this.#resize(bytes)
   }
 
   async close(): Promise<void> {

@@ -1,0 +1,156 @@
+/** The public interface of the stream log. The codec's `chunk.ts` defines chunks, offsets and indexes. */
+import type { ChunkBuilder, EntryCursor } from '@warren/codec'
+import type { Clock, Disk, Log } from '@warren/kernel'
+import type { Crc32 } from '../block.ts'
+
+export interface StreamStoreOptions {
+  /** The directory that holds one subdirectory per stream. */
+  readonly disk: Disk
+  readonly crc32: Crc32
+  readonly clock: Clock
+  readonly log: Log
+  /** The size of the thread pool that performs disk I/O. Streams leave a quarter of it free. The default is 4. */
+  readonly threads?: number
+  /** The size of the cache of recent chunks, for all streams together. The default is 16 MiB. */
+  readonly cacheBytes?: number
+  /** The distance between index entries. The default is 64 KiB. */
+  readonly indexIntervalBytes?: number
+  /** The most that one disk read fetches, unless a chunk is larger. The default is 1 MiB. */
+  readonly readBytes?: number
+  /** The memory for the keys of one compaction pass. The default is 32 MiB. */
+  readonly compactionKeyBytes?: number
+  /** Called at most once, after a failed write or sync. Nothing becomes durable afterwards, so the node must stop. */
+  onFailure(error: Error): void
+}
+
+export interface StreamSettings {
+  readonly segmentBytes: number
+  readonly maxBytes?: number | undefined
+  readonly maxAgeMs?: number | undefined
+  readonly compaction?: StreamCompaction | undefined
+}
+
+export interface StreamCompaction {
+  /** Returns the key of a simple entry, or undefined to keep the entry. It must not throw, whatever the entry holds. */
+  keyOf(entry: EntryCursor): { readonly key: string; readonly isDeletion: boolean } | undefined
+  /** How long a deletion stays in the stream. The default is one day. */
+  readonly deletionMs?: number
+  /** The shortest time between automatic passes. The default is one minute. */
+  readonly intervalMs?: number
+}
+
+export interface EpochStart {
+  /** Identifies one leadership. Epochs are compared only for equality. */
+  readonly epoch: number
+  readonly firstIndex: number
+}
+
+/** The last value of each tracking entry, including those that are not committed yet. */
+export interface StreamTracking {
+  readonly sequences: ReadonlyMap<string, bigint>
+  readonly offsets: ReadonlyMap<string, bigint>
+  readonly states: ReadonlyMap<string, string>
+}
+
+/** Chunks that cannot be read. The ends are exclusive. */
+export interface StreamDamage {
+  readonly firstIndex: number
+  readonly endIndex: number
+  readonly firstOffset: number
+  readonly endOffset: number
+}
+
+/** One or more whole, verified chunks, back to back. */
+export interface ChunkBatch {
+  /** Must not be modified. */
+  readonly bytes: Buffer
+  /** Allows the memory to be reused; call it once nothing refers to `bytes`. It is optional, but makes replay faster. */
+  release(): void
+}
+
+/**
+ * A reader from an offset gets the chunk that contains it, and skips the earlier messages itself. It jumps over
+ * removed messages, except inside a sub-batch. A reader from an index is for replication: it gets the stored
+ * chunks unchanged, and stops if retention overtakes it, which shows as `nextIndex < log.firstIndex`.
+ */
+export type ReadFrom = { readonly offset: number } | { readonly index: number }
+
+export interface StreamReader {
+  /** The end of the last chunk that was returned. For a reader from an index, it is initially that index. */
+  readonly nextIndex: number
+  /** Set while the reader is stopped at damaged chunks. It continues after a repair or `skipDamage`. */
+  readonly damage: StreamDamage | undefined
+  /**
+   * Returns the next chunks that end at or before `limitIndex`: at most `bytesMax`, but at least one chunk. They include
+   * chunks without messages. Returns undefined if there are none, or if they are being read from disk; in that case the
+   * reader's callback follows. Appends and commits do not call back.
+   */
+  read(limitIndex: number, bytesMax?: number): ChunkBatch | undefined
+  skipDamage(): void
+  close(): void
+}
+
+export interface StreamLog {
+  /** The first stored index. A replica that ends before it must start over from `base()`. */
+  readonly firstIndex: number
+  /** The first offset that retention and head truncation have left. */
+  readonly firstOffset: number
+  /** The index and offset that the next chunk gets. */
+  readonly endIndex: number
+  readonly endOffset: number
+  /** Everything below these is durable. */
+  readonly syncedIndex: number
+  readonly syncedOffset: number
+  /** The highest value passed to `commit` since the log was opened. */
+  readonly commitIndex: number
+  /** The time of the last chunk, or 0. Chunk times never decrease. */
+  readonly lastTimeMs: number
+  /** The first offset of the last chunk that has messages, or -1. */
+  readonly lastChunkOffset: number
+  readonly epochs: readonly EpochStart[]
+  readonly tracking: StreamTracking
+  /** The damage found so far that has been neither repaired nor removed. */
+  readonly damaged: readonly StreamDamage[]
+  readonly diskBytes: number
+  readonly segmentCount: number
+  readonly unsyncedBytes: number
+  /** Called after `syncedIndex` has advanced. */
+  onSynced: () => void
+  /** Called once for each range that a read finds damaged. Damage found while opening is only in `damaged`. */
+  onDamage: (damage: StreamDamage) => void
+
+  configure(settings: StreamSettings): void
+  /** On the leader: seals the builder's content as the next chunk, and returns the chunk. */
+  append(builder: ChunkBuilder, epoch: number): Buffer
+  /**
+   * On a replica: appends chunks from the leader's log, and keeps `chunks`, which must not change afterwards. The part
+   * below `endIndex` is ignored, and gaps are accepted, because compaction leaves them. Returns false and appends
+   * nothing if a chunk is invalid.
+   */
+  appendChunks(chunks: Buffer): boolean
+  /** Starts to write and sync the appended chunks. Call it once per turn. */
+  flush(): void
+  /** Declares that the log below `index` will never be truncated. Retention and compaction stay below it. */
+  commit(index: number): void
+  /** The index up to which this log equals another log of the same stream. */
+  commonIndex(epochs: readonly EpochStart[], endIndex: number): number
+  /** Durably removes the chunks that end after `index`. Nothing may be appended until the promise resolves. */
+  truncate(index: number): Promise<void>
+  /** The place, epochs and tracking state at `firstIndex`, encoded for another replica's `reset`. */
+  base(): Promise<{ readonly index: number; readonly bytes: Buffer }>
+  /**
+   * Durably removes everything, and continues from another log's base, or from index 0. Nothing may be appended until
+   * the promise resolves. Resolves to false, and changes nothing, if the base is invalid.
+   */
+  reset(base?: Buffer): Promise<boolean>
+  /** `onReadable` is called when a `read` that returned undefined is worth repeating. */
+  reader(from: ReadFrom, onReadable: () => void): StreamReader
+  /** The first offset of the first chunk written at or after `timeMs`, from `firstOffset` to `endOffset`. */
+  offsetAt(timeMs: number): Promise<number>
+  /** The time of the first message at or after `offset`, if there is one. */
+  timeAt(offset: number): Promise<number | undefined>
+  /** Replaces damaged chunks with all chunks that another replica has in that range. False if they were not used. */
+  repair(damage: StreamDamage, chunks: Buffer): Promise<boolean>
+  /** Compacts the committed messages now, if compaction is configured. */
+  compact(): Promise<void>
+}
