@@ -1,7 +1,7 @@
 /** The public interface of the stream log. The codec's `chunk.ts` defines chunks, offsets and indexes. */
 import type { ChunkBuilder, EntryCursor } from '@warren/codec'
 import type { Clock, Disk, Log } from '@warren/kernel'
-import type { Crc32 } from '../block.ts'
+import type { Crc32 } from '../../block.ts'
 
 export interface StreamStoreOptions {
   /** The directory that holds one subdirectory per stream. */

@@ -1,0 +1,42 @@
+import { chunkBytes, chunkEndIndex, chunkEndOffset, chunkTimeMs } from '@warren/codec'
+
+/** A boundary between chunks: the index, offset and time at which the earlier chunk ends. All three only grow. */
+export interface Boundary {
+  readonly index: number
+  readonly offset: number
+  readonly timeMs: number
+}
+
+/** A boundary and its position in a segment file. */
+export interface Mark extends Boundary {
+  readonly position: number
+}
+
+/** A condition that is false up to some boundary of a log and true from there on. */
+export type IsPast = (boundary: Boundary) => boolean
+
+export function markAt({ index, offset, timeMs }: Boundary, position: number): Mark {
+  return { index, offset, timeMs, position }
+}
+
+/** The mark after the chunk at `at` in `buffer`, which starts at `position` in its file. */
+export function markAfter(buffer: Buffer, at: number, position: number): Mark {
+  return {
+    index: chunkEndIndex(buffer, at),
+    offset: chunkEndOffset(buffer, at),
+    timeMs: chunkTimeMs(buffer, at),
+    position: position + chunkBytes(buffer, at),
+  }
+}
+
+/** Binary search: the first number from `from` to `to` for which `isPast` holds, or `to`. */
+export function firstPast(from: number, to: number, isPast: (n: number) => boolean): number {
+  let low = from
+  let high = to
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if (isPast(middle)) high = middle
+    else low = middle + 1
+  }
+  return low
+}

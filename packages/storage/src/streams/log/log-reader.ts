@@ -1,0 +1,224 @@
+import { chunkBytes, chunkEndIndex, chunkEndOffset, chunkFirstOffset, chunkRecords, cutChunk } from '@warren/codec'
+import type { Boundary, Mark } from '../files/mark.ts'
+import type { Segment } from '../files/segment.ts'
+import { isDamage, type Run, readRun } from '../files/segment-scan.ts'
+import type { StreamDirectory } from '../files/stream-directory.ts'
+import type { ReadBuffers } from '../shared/read-buffers.ts'
+import type { ChunkBatch, ReadFrom, StreamDamage, StreamReader } from '../shared/stream-types.ts'
+import type { DamageList } from './damage-list.ts'
+import type { LogTail } from './log-tail.ts'
+
+export interface ReadableLog {
+  readonly directory: StreamDirectory
+  readonly tail: LogTail
+  readonly damage: DamageList
+  readonly firstIndex: number
+  readonly firstOffset: number
+  /** Whether the log is closed or is being truncated. Its readers are woken after a truncation. */
+  readonly isPaused: boolean
+  readerClosed(reader: LogReader): void
+}
+
+/** A run in a buffer that returns to the pool when the reader and all batches have released it. */
+class LoadedRun {
+  readonly run: Run
+  /** The position of the first chunk that the reader has not passed. */
+  at = 0
+  readonly #buffers: ReadBuffers
+  readonly #target: Buffer
+  #users = 1
+
+  constructor(run: Run, target: Buffer, buffers: ReadBuffers) {
+    this.run = run
+    this.#target = target
+    this.#buffers = buffers
+    buffers.heldBytes += target.length
+  }
+
+  batch(start: number, end: number): ChunkBatch {
+    let isReleased = false
+    this.#users += 1
+    const release = (): void => {
+      if (!isReleased) this.#release()
+      isReleased = true
+    }
+    return { bytes: this.run.bytes.subarray(start, end), release }
+  }
+
+  drop(): void {
+    this.#buffers.heldBytes -= this.#target.length
+    this.#release()
+  }
+
+  #release(): void {
+    this.#users -= 1
+    if (this.#users === 0) this.#buffers.give(this.#target)
+  }
+}
+
+const KEEP = (): void => undefined
+
+/** Reads from the tail in memory where it can, and otherwise from disk, one run ahead of the caller. */
+export class LogReader implements StreamReader {
+  nextIndex: number
+  damage: StreamDamage | undefined = undefined
+  readonly #log: ReadableLog
+  readonly #onReadable: () => void
+  readonly #isReplication: boolean
+  /** Chunks that end at or before this offset are skipped. It is -1 for replication. */
+  #offset: number
+  #runs: LoadedRun[] = []
+  /** The place of the next disk read. */
+  #cursor: { readonly segment: Segment; readonly mark: Mark } | undefined = undefined
+  #readBytes = 0
+  #truncations: number
+  /** Increases when the runs are discarded, so that a read in progress is discarded too. */
+  #resets = 0
+  #isLoading = false
+  #isWaiting = false
+  #isClosed = false
+
+  constructor(log: ReadableLog, from: ReadFrom, onReadable: () => void) {
+    this.#log = log
+    this.#onReadable = onReadable
+    this.#isReplication = 'index' in from
+    this.nextIndex = 'index' in from ? from.index : 0
+    this.#offset = 'index' in from ? -1 : from.offset
+    this.#truncations = log.directory.truncations
+  }
+
+  read(limitIndex: number, bytesMax = Number.POSITIVE_INFINITY): ChunkBatch | undefined {
+    const log = this.#log
+    if (this.#isClosed || log.isPaused || this.nextIndex >= limitIndex) return undefined
+    if (this.#isReplication && this.nextIndex < log.firstIndex) return undefined
+    if (this.#truncations !== log.directory.truncations) this.#reset()
+    if (!this.#isReplication && log.firstOffset > this.#offset) this.#jumpTo(log.firstOffset)
+    for (let loaded = this.#runs[0]; loaded !== undefined; loaded = this.#runs[0]) {
+      if (this.#isWanted(loaded.run.end)) return this.#take(loaded, limitIndex, bytesMax)
+      this.#runs.shift()?.drop()
+      this.damage = undefined
+    }
+    if (this.#isWanted(log.tail.start)) {
+      this.#isWaiting = true
+      this.#load()
+      return undefined
+    }
+    this.#cursor = undefined
+    const { chunk } = log.tail.find(this.#isWanted)
+    if (chunk === undefined || chunkEndIndex(chunk) > limitIndex) return undefined
+    this.nextIndex = chunkEndIndex(chunk)
+    return this.#withoutRemoved(chunk, 0) ?? { bytes: chunk, release: KEEP }
+  }
+
+  skipDamage(): void {
+    if (this.damage !== undefined) this.nextIndex = this.damage.endIndex
+    this.damage = undefined
+  }
+
+  close(): void {
+    if (this.#isClosed) return
+    this.#isClosed = true
+    this.#reset()
+    this.#log.readerClosed(this)
+  }
+
+  /** Called when damage has been repaired or removed, and after a truncation. */
+  wake(): void {
+    this.#reset()
+    this.#onReadable()
+  }
+
+  readonly #isWanted = (end: Boundary): boolean => end.index > this.nextIndex && end.offset > this.#offset
+
+  #jumpTo(offset: number): void {
+    this.#offset = offset
+    if (this.#cursor !== undefined && this.#cursor.mark.offset < offset) this.#reset()
+  }
+
+  #take(loaded: LoadedRun, limitIndex: number, bytesMax: number): ChunkBatch | undefined {
+    const { run } = loaded
+    if (isDamage(run)) {
+      this.damage = this.#log.damage.report(run)
+      return undefined
+    }
+    if (this.#runs.length === 1 && this.#cursor !== undefined && this.#cursor.mark.index < limitIndex) this.#load()
+    const { bytes } = run
+    let start = loaded.at
+    while (chunkEndIndex(bytes, start) <= this.nextIndex || chunkEndOffset(bytes, start) <= this.#offset) {
+      start += chunkBytes(bytes, start)
+    }
+    const cut = this.#withoutRemoved(bytes, start)
+    let end = start
+    while (end < bytes.length && chunkEndIndex(bytes, end) <= limitIndex) {
+      if (end > start && (cut !== undefined || end + chunkBytes(bytes, end) - start > bytesMax)) break
+      this.nextIndex = chunkEndIndex(bytes, end)
+      end += chunkBytes(bytes, end)
+    }
+    loaded.at = end
+    return end === start ? undefined : (cut ?? loaded.batch(start, end))
+  }
+
+  /** Returns the rest of a chunk whose first messages a head truncation has removed. */
+  #withoutRemoved(buffer: Buffer, at: number): ChunkBatch | undefined {
+    const { firstOffset, directory } = this.#log
+    if (this.#isReplication || chunkFirstOffset(buffer, at) >= firstOffset || chunkRecords(buffer, at) === 0) {
+      return undefined
+    }
+    const { crc32 } = directory.shared
+    const pieces = cutChunk(buffer, at, { keeps: (entry) => entry.offset + entry.records > firstOffset }, crc32)
+    return { bytes: Buffer.concat(pieces), release: KEEP }
+  }
+
+  #load(): void {
+    if (this.#isLoading) return
+    this.#isLoading = true
+    void this.#loadRun().then(() => {
+      this.#isLoading = false
+      if (!this.#isWaiting || this.#isClosed) return
+      this.#isWaiting = false
+      this.#onReadable()
+    })
+  }
+
+  async #loadRun(): Promise<void> {
+    const { directory } = this.#log
+    const { buffers } = directory.shared
+    const resets = this.#resets
+    const cursor = await this.#nextPlace()
+    if (cursor === undefined) return
+    const { segment, mark } = cursor
+    this.#readBytes = buffers.sizeAfter(this.#readBytes)
+    const target = buffers.take(this.#readBytes)
+    const run = await readRun(directory, segment, mark, target)
+    if (segment.isGone || resets !== this.#resets || this.#truncations !== directory.truncations) {
+      this.#cursor = undefined
+      return buffers.give(target)
+    }
+    this.#cursor = { segment, mark: run.end }
+    this.#runs.push(new LoadedRun(run, target, buffers))
+  }
+
+  /** Continues at the cursor. A read ahead leaves any seek to the next `read`, which knows what is wanted by then. */
+  async #nextPlace(): Promise<{ readonly segment: Segment; readonly mark: Mark } | undefined> {
+    const { directory } = this.#log
+    const cursor = this.#cursor
+    if (cursor !== undefined && !cursor.segment.isGone) {
+      if (cursor.mark.index < cursor.segment.end.index) return cursor
+      const next = directory.segments[directory.segments.indexOf(cursor.segment) + 1]
+      if (next !== undefined && !next.isEmpty) return { segment: next, mark: next.start }
+    }
+    const segment = this.#runs.length === 0 ? directory.segmentFor(this.#isWanted) : undefined
+    if (segment === undefined) return undefined
+    const index = await directory.readIndex(segment)
+    return { segment, mark: index.lastBefore(this.#isWanted) ?? segment.start }
+  }
+
+  #reset(): void {
+    for (const loaded of this.#runs) loaded.drop()
+    this.#runs = []
+    this.#cursor = undefined
+    this.damage = undefined
+    this.#resets += 1
+    this.#truncations = this.#log.directory.truncations
+  }
+}

@@ -1,0 +1,47 @@
+/** Computes a stream's state from the nearest stored state and the chunks after it. */
+import { chunkBytes } from '@warren/codec'
+import { CorruptLogError } from '../../corrupt-log-error.ts'
+import type { Mark } from '../files/mark.ts'
+import type { Segment } from '../files/segment.ts'
+import { isDamage, scan } from '../files/segment-scan.ts'
+import type { StreamDirectory } from '../files/stream-directory.ts'
+import type { StreamState } from '../files/stream-state.ts'
+import type { DamageList } from './damage-list.ts'
+
+export class StateReplay {
+  /** The segments whose damage a replay has skipped. The states after them may lack entries until it is repaired. */
+  readonly incomplete = new Set<number>()
+  readonly #directory: StreamDirectory
+  readonly #damage: DamageList
+
+  constructor(directory: StreamDirectory, damage: DamageList) {
+    this.#directory = directory
+    this.#damage = damage
+  }
+
+  /** If the segment's state file is damaged, the state is rebuilt from the previous segment. */
+  async atStart(segment: Segment): Promise<StreamState> {
+    const { name, segments } = this.#directory
+    const stored = await this.#directory.readState(segment, 'state')
+    if (stored !== undefined) return stored
+    const previous = segments[segments.indexOf(segment) - 1]
+    if (previous !== undefined) return this.atEnd(previous)
+    throw new CorruptLogError(`${name}/${segment.fileName('state')}`, 0, 'the stored offsets and sequences are lost')
+  }
+
+  async atEnd(segment: Segment): Promise<StreamState> {
+    return this.advance(await this.atStart(segment), segment, segment.start)
+  }
+
+  /** Applies the chunks from `from` to the segment's end to `state`. */
+  async advance(state: StreamState, segment: Segment, from: Mark): Promise<StreamState> {
+    for await (const run of scan(this.#directory, segment, from)) {
+      for (let at = 0; at < run.bytes.length; at += chunkBytes(run.bytes, at)) state.apply(run.bytes, at)
+      if (!isDamage(run)) continue
+      this.incomplete.add(segment.start.index)
+      this.#damage.report(run)
+    }
+    state.moveTo(segment.end)
+    return state
+  }
+}

@@ -1,0 +1,98 @@
+/**
+ * Removes a stream's oldest messages. Expired and truncated messages become unreadable at once, and their files go when
+ * a whole segment is unreadable. The size limit removes whole segments, never the last. Nothing uncommitted is removed.
+ */
+import type { Segment } from '../files/segment.ts'
+import type { LogCore } from '../log/log-core.ts'
+
+/** Finding the first unexpired chunk takes two reads, so it is repeated after 1 % of the age, or at most this long. */
+const AGE_CHECK_MS_MAX = 60_000
+
+export class Retention {
+  readonly #core: LogCore
+  /** No message expires before the cut-off time passes this. */
+  #oldestTimeMs = 0
+
+  constructor(core: LogCore) {
+    this.#core = core
+  }
+
+  /** Forgets what is known about the oldest message. */
+  restart(): void {
+    this.#oldestTimeMs = 0
+  }
+
+  get isDue(): boolean {
+    return this.#isAgeDue() || this.#removable() !== undefined || this.#isRollDue()
+  }
+
+  async run(): Promise<void> {
+    const { writer } = this.#core
+    if (this.#isAgeDue()) await this.#expire()
+    await this.#removeSegments()
+    if (!this.#isRollDue()) return
+    await writer.jobs.attempt(() => writer.roll())
+    await this.#removeSegments()
+  }
+
+  #cutOffMs(): number {
+    const { directory, settings } = this.#core
+    return directory.shared.clock.wallMs() - (settings.maxAgeMs ?? Number.POSITIVE_INFINITY)
+  }
+
+  #isAgeDue(): boolean {
+    const core = this.#core
+    return (
+      core.commitIndex > 0 && core.firstOffset < core.writer.durable.offset && this.#cutOffMs() > this.#oldestTimeMs
+    )
+  }
+
+  async #expire(): Promise<void> {
+    const core = this.#core
+    const { truncations } = core.directory
+    const cutOffMs = this.#cutOffMs()
+    const limitIndex = Math.min(core.commitIndex, core.writer.durable.index)
+    const { start, end } = await core.find(({ index, timeMs }) => timeMs >= cutOffMs || index > limitIndex)
+    if (core.isPaused || truncations !== core.directory.truncations) return
+    core.removedOffset = Math.max(core.removedOffset, start.offset)
+    const pauseMs = Math.min((core.settings.maxAgeMs ?? 0) / 100, AGE_CHECK_MS_MAX)
+    this.#oldestTimeMs = Math.max(end?.timeMs ?? 0, cutOffMs + pauseMs)
+  }
+
+  #removable(): Segment | undefined {
+    const { directory, settings, commitIndex, removedOffset } = this.#core
+    const [oldest, next] = directory.segments
+    if (oldest === undefined || next === undefined || oldest.end.index > commitIndex) return undefined
+    const isUnreadable = oldest.end.offset <= Math.max(removedOffset, oldest.start.offset)
+    return isUnreadable || (settings.maxBytes !== undefined && directory.bytes > settings.maxBytes) ? oldest : undefined
+  }
+
+  /** A last segment with removed messages is closed, so that it can go although the stream is idle or slow. */
+  #isRollDue(): boolean {
+    const last = this.#core.directory.segments.at(-1)
+    return last !== undefined && !last.isEmpty && last.start.offset < this.#core.removedOffset
+  }
+
+  async #removeSegments(): Promise<void> {
+    const { writer } = this.#core
+    // One job per segment lets writes proceed in between.
+    while (this.#removable() !== undefined) {
+      if ((await writer.jobs.attempt(() => this.#removeOldest())) !== 'done') return
+    }
+  }
+
+  async #removeOldest(): Promise<void> {
+    const { directory, damage, replay } = this.#core
+    const oldest = this.#removable()
+    const next = directory.segments[1]
+    if (oldest === undefined || next === undefined) return
+    // The next segment's state becomes the only record of the tracking entries that are removed.
+    if ((await directory.readState(next, 'state')) === undefined) {
+      const state = await replay.atEnd(oldest).catch(() => undefined)
+      if (state !== undefined) await directory.writeState(next, 'state', state)
+    }
+    await directory.removeSegment(oldest)
+    replay.incomplete.delete(oldest.start.index)
+    damage.remove(0, oldest.end.index)
+  }
+}

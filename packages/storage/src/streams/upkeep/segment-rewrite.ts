@@ -1,0 +1,118 @@
+/**
+ * Replaces consecutive closed segments with one new segment, while the stream goes on. The new file gets its name only
+ * when it is complete and durable, and that name makes recovery discard the old files (see `Segment.replaces`).
+ */
+import { DiskFullError, present } from '@warren/kernel'
+import { type Boundary, type Mark, markAfter, markAt } from '../files/mark.ts'
+import { Segment, segmentHeader } from '../files/segment.ts'
+import { encodeMarks } from '../files/segment-index.ts'
+import { writeAndSync } from '../files/stream-directory.ts'
+import type { LogCore } from '../log/log-core.ts'
+
+/** Collects the content of the new segment. Added buffers must stay unchanged until `write` has resolved. */
+export class SegmentOutput {
+  readonly marks: Mark[] = []
+  end: Mark
+  readonly #intervalBytes: number
+  readonly #write: (buffers: Buffer[], position: number) => Promise<void>
+  #buffers: Buffer[]
+  #writtenBytes = 0
+
+  constructor(core: LogCore, start: Mark, write: (buffers: Buffer[], position: number) => Promise<void>) {
+    this.end = start
+    this.#intervalBytes = core.directory.shared.indexIntervalBytes
+    this.#write = write
+    this.#buffers = [segmentHeader(core.directory.shared.crc32)]
+  }
+
+  addChunk(chunk: Buffer): void {
+    this.#buffers.push(chunk)
+    this.end = markAfter(chunk, 0, this.end.position)
+    if (this.end.position - (this.marks.at(-1)?.position ?? 0) >= this.#intervalBytes) this.markEnd()
+  }
+
+  /** Carries damaged bytes over, with a mark after them, so that reads find the same range. */
+  addDamage(bytes: Buffer, end: Boundary): void {
+    this.markEnd()
+    this.#buffers.push(bytes)
+    this.end = markAt(end, this.end.position + bytes.length)
+    this.markEnd()
+  }
+
+  markEnd(): void {
+    if (this.marks.at(-1) !== this.end) this.marks.push(this.end)
+  }
+
+  async write(): Promise<void> {
+    if (this.#buffers.length > 0) await this.#write(this.#buffers, this.#writtenBytes)
+    this.#buffers = []
+    this.#writtenBytes = this.end.position
+  }
+}
+
+/**
+ * `fill` produces the content and may return false to give up. Resolves to the new segment, or to undefined if nothing
+ * was replaced, for example because the disk is full or the sources have changed.
+ */
+export async function rewriteSegments(
+  core: LogCore,
+  sources: readonly Segment[],
+  temporary: string,
+  fill: (output: SegmentOutput) => Promise<boolean>,
+): Promise<Segment | undefined> {
+  const { directory, writer } = core
+  const { truncations } = directory
+  const last = present(sources.at(-1), 'a segment to rewrite')
+  const generation = sources.reduce((highest, source) => Math.max(highest, source.generation), 0) + 1
+  const segment = new Segment(sources[0]?.start ?? last.start, generation, last.through)
+  const output = await writeTemporary(core, segment, temporary, fill)
+  let isReplaced = false
+  await writer.jobs.attempt(async () => {
+    const isStale = truncations !== directory.truncations || sources.some((source) => source.isGone)
+    if (output?.end.index !== last.end.index || isStale) return
+    segment.end = output.end
+    await directory.disk.replaceFile(segment.fileName('index'), encodeMarks(output.marks, directory.shared.crc32))
+    await directory.disk.rename(temporary, segment.fileName('segment'))
+    isReplaced = true
+    await replace(core, sources, segment)
+  })
+  if (isReplaced) return segment
+  await writer.jobs.attempt(() => directory.removeFiles([temporary]))
+  return undefined
+}
+
+async function writeTemporary(
+  core: LogCore,
+  segment: Segment,
+  temporary: string,
+  fill: (output: SegmentOutput) => Promise<boolean>,
+): Promise<SegmentOutput | undefined> {
+  const { disk, shared } = core.directory
+  try {
+    const file = await disk.open(temporary, 'create')
+    try {
+      const output = new SegmentOutput(core, segment.start, (buffers, position) => {
+        return shared.writes.run(() => writeAndSync(file, buffers, position))
+      })
+      if (!(await fill(output))) return undefined
+      output.markEnd()
+      await output.write()
+      return output
+    } finally {
+      await file.close()
+    }
+  } catch (error) {
+    if (!(error instanceof DiskFullError || core.writer.jobs.isClosed)) shared.fail(error)
+    return undefined
+  }
+}
+
+async function replace({ directory }: LogCore, sources: readonly Segment[], segment: Segment): Promise<void> {
+  await directory.disk.syncDirectory().catch((error: unknown) => {
+    // The directory now has both versions, and going on with either could lose data after a crash.
+    throw new Error(`${directory.name}: cannot sync the directory`, { cause: error })
+  })
+  directory.segments.splice(directory.segments.indexOf(sources[0] as Segment), sources.length, segment)
+  for (const source of sources) source.isGone = true
+  for (const source of sources) await directory.removeSegment(source, source === sources[0])
+}
