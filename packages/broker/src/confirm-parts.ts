@@ -67,3 +67,29 @@ export class SplitPublish implements ConfirmParts {
     this.partDone(piece)
   }
 }
+
+/** Tracks a single publish, and calls `done` once, when all its parts have settled. */
+export class SinglePublish implements ConfirmParts {
+  readonly #done: (isSafe: boolean) => void
+  #left = 0
+  #isSafe = true
+
+  constructor(done: (isSafe: boolean) => void) {
+    this.#done = done
+  }
+
+  expect(_seqNo: number, parts: number): void {
+    this.#left = parts
+    if (parts === 0) this.#done(true)
+  }
+
+  partDone(): void {
+    this.#left -= 1
+    if (this.#left === 0) this.#done(this.#isSafe)
+  }
+
+  partFailed(): void {
+    this.#isSafe = false
+    this.partDone()
+  }
+}

@@ -16,13 +16,18 @@ export {
   type ResourceKind,
 } from './auth/principal.ts'
 export type * from './client-facts.ts'
-export type { ConfirmParts } from './confirm-parts.ts'
+export { type ConfirmParts, SinglePublish } from './confirm-parts.ts'
 export type { FlowGate } from './flow-gate.ts'
 export { ConnectionLimiter, type FullPlace, type LimitSlot } from './limits/connection-limiter.ts'
 export { LimitTable } from './limits/limit-table.ts'
 export { limitUsage, type OwnerUsage } from './limits/limit-usage.ts'
 export type { PublishMeter } from './limits/publish-meter.ts'
 export { PublishMeters } from './limits/publish-meters.ts'
+export { BatchedRequest } from './mqtt/batched-request.ts'
+export { EXPIRES_AT_HEADER, expiryOf } from './mqtt/retained-index.ts'
+export { type IndexRange, RetainedLeader, type RetainedList, type RetainedMatches } from './mqtt/retained-leader.ts'
+export { type SessionChange, type SessionNotes, type SessionState, serveSessionNotes } from './mqtt/session-notes.ts'
+export { TopicTree } from './mqtt/topic-tree.ts'
 export type {
   CancelReason,
   Claim,

@@ -1,6 +1,6 @@
 /** Dispatches a command to the function that decides it. */
 
-import { decideBind, decideUnbind } from './apply/binding.ts'
+import { decideBind, decideChangeBindings, decideUnbind } from './apply/binding.ts'
 import { decideChangeQueue } from './apply/change-queue.ts'
 import { decideBootstrap, decideEnableFeatureFlag, decideSetClusterName, decideStartLineage } from './apply/cluster.ts'
 import { decideDeclareExchange, decideDeleteExchange } from './apply/exchange.ts'
@@ -52,6 +52,7 @@ const DECIDERS: Deciders = {
   changeQueue: decideChangeQueue,
   bind: decideBind,
   unbind: decideUnbind,
+  changeBindings: decideChangeBindings,
   addVhost: decideAddVhost,
   deleteVhost: decideDeleteVhost,
   addUser: decideAddUser,

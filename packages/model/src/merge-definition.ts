@@ -131,6 +131,10 @@ export function decideSettleDefinitions(state: MetadataState, { upTo }: SettleDe
  */
 export function noteDefinition(state: MetadataState, { command, proposer, sequence }: Proposal, index: number): void {
   if (!state.featureFlags.has(MERGED_DEFINITIONS.name) || !hasSeveralDiscs(state)) return
+  if (command.kind === 'changeBindings') {
+    for (const one of command.changes) noteDefinition(state, { command: one, proposer, sequence, floor: 0 }, index)
+    return
+  }
   const isMerged = command.kind === 'mergeDefinition'
   const definition = isMerged ? command.command : command
   if (!isDurableChange(state, definition)) return

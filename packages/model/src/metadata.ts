@@ -293,6 +293,12 @@ export class Metadata {
     }
   }
 
+  /** The explicit bindings to one queue, oldest first, even if the queue is down. */
+  bindingsTo({ uid }: QueueRecord): readonly BindingRecord[] {
+    const node = this.#state.queuesByUid.get(uid)
+    return node?.isBound === true ? Array.from(node.inbound.values(), ({ record }) => record) : []
+  }
+
   /** Iterates over the policies of one vhost, or of all, in order of creation. */
   *policies(vhost?: VhostName): Iterable<PolicyRecord> {
     for (const table of this.#state.policies.values()) {

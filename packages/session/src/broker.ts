@@ -39,6 +39,7 @@ import type { ConnectionSink } from './connection-sink.ts'
 import { ConnectionTimer } from './connection-timer.ts'
 import { EventExchange } from './events/event-exchange.ts'
 import { Firehose } from './events/firehose.ts'
+import { MqttService } from './mqtt/mqtt-service.ts'
 import { type AlarmKind, Alarms } from './node/alarms.ts'
 import type { BrokerConfig } from './node/broker-config.ts'
 import type { BrokerContext } from './node/broker-context.ts'
@@ -99,6 +100,7 @@ export class Broker {
   readonly counters = new BrokerCounters()
   readonly turn: Turn
   readonly directory: QueueDirectory
+  readonly mqtt: MqttService
   /** The node's services that a protocol needs besides its sessions. */
   readonly services: Pick<BrokerContext, 'config' | 'clock' | 'timers' | 'log' | 'channelLog' | 'writer' | 'secrets'>
   readonly #context: BrokerContext
@@ -165,16 +167,14 @@ export class Broker {
       counters: this.counters,
       exchangeCounts: new ExchangeCounts(metadata),
       writer: new ByteWriter(),
-      nextSerial: () => {
-        serial += 1
-        return serial
-      },
+      nextSerial: () => ++serial,
       routesOf: (vhost, user) =>
         user.rights === undefined ? this.#routesOf(routes, vhost, user) : new RouteCache(this.#context, vhost, user),
       releaseOwner: (ownerId, done) => this.#releaseOwner(ownerId, done),
     }
     this.services = this.#context
     this.directory.open()
+    this.mqtt = new MqttService(this.#context)
     this.#unsubscribe = this.#follow(metadata, nodeId)
   }
 
@@ -379,6 +379,7 @@ export class Broker {
       waiting.cancel()
       giveUp.cancel()
       this.#connectionTimer.end()
+      this.mqtt.stop()
       this.turn.run()
       this.#unsubscribe()
       this.directory.close()

@@ -40,9 +40,9 @@ export class OpenSession implements ChannelHost {
   readonly name: string
   readonly ownerId: string
   readonly user: UserName
-  readonly principal: Principal
+  principal: Principal
   readonly vhost: VhostName
-  readonly routes: RouteCache
+  routes: RouteCache
   readonly output: Backpressure
   readonly channels = new Set<OpenChannel>()
   isClosed = false
@@ -175,6 +175,11 @@ export class OpenSession implements ChannelHost {
 
   waitAtGate(gate: FlowGate): void {
     this.#host.reading.waitAtGate(gate)
+  }
+
+  /** Holds the connection's input until `start` calls back. */
+  holdInput(start: (resume: () => void) => void): void {
+    this.#host.wait<void>(start, () => {})
   }
 
   /** The metadata may now hold an exclusive queue that has to be deleted with this session. */

@@ -4,7 +4,7 @@
  * tries the operation once more.
  */
 import type { ExchangeName, UserName, VhostName } from '@warren/kernel'
-import { type Access, type Metadata, servedResource } from '@warren/model'
+import { type Access, isMqttQueue, type Metadata, servedResource } from '@warren/model'
 
 export type ResourceKind = 'queue' | 'exchange'
 
@@ -13,6 +13,8 @@ export interface Principal {
   readonly tags: readonly string[]
   /** Undefined if the permissions in the metadata apply. */
   readonly rights?: BackendPermissions
+  /** The value of `{client_id}` in topic permissions; only for an MQTT connection. */
+  readonly clientId?: string
 }
 
 export interface BackendPermissions {
@@ -37,7 +39,10 @@ export function mayEnter(metadata: Metadata, { name, rights }: Principal, vhost:
   return rights === undefined ? metadata.access.mayEnter(name, vhost) : rights.mayEnter(vhost)
 }
 
-/** An internal queue (`amq.delayed.X`, `amq.dropped.X`) has the permissions of the exchange or queue that it serves. */
+/**
+ * An internal queue (`amq.delayed.X`, `amq.dropped.X`) has the permissions of the exchange or queue that it serves. No user
+ * has access to `amq.mqtt.X`, which would bypass topic permissions.
+ */
 export function mayAccess(
   metadata: Metadata,
   { name: user, rights }: Principal,
@@ -45,6 +50,7 @@ export function mayAccess(
   access: Access,
 ): boolean {
   const { vhost } = resource
+  if (resource.kind === 'queue' && isMqttQueue(resource.name)) return false
   const { kind, name } = (resource.kind === 'queue' ? servedResource(resource.name) : undefined) ?? resource
   if (rights === undefined) return metadata.access.mayAccess(user, vhost, access, name)
   return rights.mayAccess(vhost, access, kind, name === '' ? 'amq.default' : name)
@@ -58,11 +64,11 @@ export function isReadRevoked({ rights }: Principal, vhost: VhostName, queue: st
 
 export function mayAccessTopic(
   metadata: Metadata,
-  { name: user, rights }: Principal,
+  { name: user, rights, clientId }: Principal,
   { vhost, name }: { readonly vhost: VhostName; readonly name: ExchangeName },
   access: 'write' | 'read',
   routingKey: string,
 ): boolean {
-  if (rights === undefined) return metadata.access.mayAccessTopic(user, vhost, name, access, routingKey)
+  if (rights === undefined) return metadata.access.mayAccessTopic(user, vhost, name, access, routingKey, clientId)
   return rights.mayAccessTopic(vhost, name, access, routingKey)
 }

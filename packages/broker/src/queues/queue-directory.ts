@@ -11,6 +11,7 @@ import type { DataLanes, MetadataAccess } from '@warren/cluster'
 import type { Clock, Log, LogIndex, NodeId, QueueUid, Random, Timer, Timers } from '@warren/kernel'
 import type { MetadataEvent, QueueRecord } from '@warren/model'
 import type { MessageLog, RecoveredQueues } from '@warren/storage'
+import { SinglePublish } from '../confirm-parts.ts'
 import { LimitTable } from '../limits/limit-table.ts'
 import type { PublishingDependencies } from '../publishing/internal-publisher.ts'
 import type { NodeCounts } from '../statistics/node-counts.ts'
@@ -25,6 +26,7 @@ import type { WatchEndings } from './local/pump/machine-host.ts'
 import { MessageDispatcher, type QueueHandle } from './message-dispatcher.ts'
 import type { Replica } from './mirror/replica.ts'
 import { MirrorRegistry } from './mirror-registry.ts'
+import type { Note } from './notes/queue-notes.ts'
 import { OwnLeadership } from './own-leadership.ts'
 import { PeerConnections } from './peers/peer-connections.ts'
 import type { ServedQueues } from './peers/server/peer-server.ts'
@@ -199,6 +201,21 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     if (known !== undefined || !this.#isOpen) return known
     const record = this.#metadata.metadata.queueByUid(uid)
     return record !== undefined && this.#leadership.covers(record) ? this.#roles.openLocal(record) : undefined
+  }
+
+  /** Calls `done` once the queue's present messages are safe, or with false if this node stops leading it first. */
+  whenSafe(queue: LocalQueue, done: (isSafe: boolean) => void): void {
+    const tracker = new SinglePublish((isSafe) => done(isSafe && !queue.isClosed))
+    tracker.expect(0, this.#publisher.repeat(queue, true) + 1)
+    this.#publisher.awaitParts(tracker, 0)
+    tracker.partDone()
+  }
+
+  /** Sets a note. As `whenSafe`, which then includes the note and all earlier notes and settlements. */
+  noteSafely(queue: LocalQueue, [key, text]: Note, done: (isSafe: boolean) => void): void {
+    queue.pump.flush()
+    queue.note(key, text, queue.mirrors === undefined ? undefined : queue.machine.skipIndex())
+    this.whenSafe(queue, done)
   }
 
   /** The open queues that this node leads. */

@@ -4,7 +4,7 @@ import { bindingIdentity } from '../routing/graph/binding-identity.ts'
 import type { BindingNode, ExchangeNode, QueueNode } from '../routing/graph/node.ts'
 import { invalidWeight } from '../routing/matchers/consistent-hash-matcher.ts'
 import { invalidXMatch } from '../routing/matchers/headers-matcher.ts'
-import type { Bind, Unbind } from '../schema/command.ts'
+import type { Bind, ChangeBindings, Unbind } from '../schema/command.ts'
 import type { LocalBindingProblem } from '../schema/domain-error.ts'
 import { DEFAULT_EXCHANGE, internalQueueName } from '../schema/names.ts'
 import type { BindingRecord, ExchangeRecord, QueueRecord } from '../schema/record.ts'
@@ -61,6 +61,20 @@ export function decideUnbind(state: MetadataState, command: Unbind): Decision {
   if (binding === undefined) return keep()
   if (target.kind === 'queue' && isLockedFor(target.record, command.connection)) return refuse(locked(target.record))
   return change((performed) => removeBinding(performed, binding))
+}
+
+export function decideChangeBindings(state: MetadataState, { changes }: ChangeBindings): Decision {
+  const decideOne = (one: Bind | Unbind) => (one.kind === 'bind' ? decideBind(state, one) : decideUnbind(state, one))
+  const decisions = changes.map(decideOne)
+  const refusal = decisions.find((decision) => !decision.ok)
+  if (refusal !== undefined) return refusal
+  if (decisions.every((decision) => decision.ok && decision.kind === 'keep')) return keep()
+  return change((target) => {
+    for (const one of changes) {
+      const decision = decideOne(one) // Again, because an earlier change may have deleted an auto-delete exchange.
+      if (decision.ok && decision.kind === 'change') decision.perform(target)
+    }
+  })
 }
 
 /** Removes a binding, and its source if that is an auto-delete exchange without further bindings. */

@@ -56,6 +56,11 @@ const READERS: Readers = {
     const message = embedded<'Binding'>(command.unbind)
     return { kind: 'unbind', ...readBinding(message), ...optionalConnection(message.connection) }
   },
+  changeBindings(command) {
+    const { changes } = embedded<'ChangeBindings'>(command.changeBindings)
+    const read = changes.map((one) => readCommand(embedded<'Command'>(one)))
+    return { kind: 'changeBindings', changes: read.filter((one) => one.kind === 'bind' || one.kind === 'unbind') }
+  },
   addVhost: (command) => ({ kind: 'addVhost', ...readVhost(embedded<'AddVhost'>(command.addVhost)) }),
   deleteVhost(command) {
     return { kind: 'deleteVhost', name: embedded<'DeleteVhost'>(command.deleteVhost).name as VhostName }

@@ -19,6 +19,7 @@ const WRITERS: Writers = {
   },
   bind: (command) => ({ bind: { ...writeBinding(command), connection: command.connection ?? null } }),
   unbind: (command) => ({ unbind: { ...writeBinding(command), connection: command.connection ?? null } }),
+  changeBindings: ({ changes }) => ({ changeBindings: { changes: changes.map(writeCommand) } }),
   addVhost: (command) => ({ addVhost: writeVhost(command) }),
   deleteVhost: (command) => ({ deleteVhost: command }),
   connectionClosed: (command) => ({ connectionClosed: command }),

@@ -2,7 +2,7 @@
 
 import { assert, type PolicyName, type VhostName } from '@warren/kernel'
 import { compilePattern, type Pattern } from '../patterns/pattern.ts'
-import { isDelayQueue, retainedFrom } from '../schema/names.ts'
+import { isDelayQueue, isMqttQueue, retainedFrom } from '../schema/names.ts'
 import { QUEUE_TYPE_NAMES, QUEUE_TYPES } from '../schema/queue-types.ts'
 import type { PolicyRecord, QueueType } from '../schema/record.ts'
 import { isForQueueType } from './policy-definition.ts'
@@ -82,6 +82,7 @@ export class Policy {
   }
 
   isFor(subject: PolicySubject, name: string): boolean {
+    if (isMqttQueue(name)) return false // A TTL or a length limit would drop retained messages.
     if (subject === 'exchange') return this.#subjects.has(subject) && this.#pattern.matches(name)
     // No policy applies to a delay queue. A queue of dropped messages is matched by the name of its source queue.
     return this.#subjects.has(subject) && !isDelayQueue(name) && this.#pattern.matches(retainedFrom(name) ?? name)

@@ -114,6 +114,12 @@ export interface Unbind extends BindingFacts {
   readonly kind: 'unbind'
 }
 
+/** Adds and removes several bindings in order, or none of them if one is refused. Each binding occurs once. */
+export interface ChangeBindings {
+  readonly kind: 'changeBindings'
+  readonly changes: readonly (Bind | Unbind)[]
+}
+
 export interface AddVhost extends VhostRecord {
   readonly kind: 'addVhost'
 }
@@ -330,6 +336,7 @@ export type Command =
   | ChangeQueue
   | Bind
   | Unbind
+  | ChangeBindings
   | AddVhost
   | DeleteVhost
   | AddUser
@@ -386,6 +393,7 @@ const GROWING_COMMANDS: ReadonlySet<Command['kind']> = new Set<Command['kind']>(
   'declareExchange',
   'declareQueue',
   'bind',
+  'changeBindings',
   'addVhost',
   'addUser',
   'setPermissions',

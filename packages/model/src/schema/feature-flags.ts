@@ -152,6 +152,11 @@ export const PROTOCOL_EXTENSIONS = stableFlag(
   'Messages keep their AMQP 1.0 sections and MQTT properties, and consumers can use link credit',
 )
 
+/** Older members do not answer for MQTT sessions and retained messages, and would apply policies to their queues. */
+export const MQTT_SESSIONS = stableFlag('mqtt_sessions', 'MQTT sessions, subscriptions and retained messages', [
+  'changeBindings',
+])
+
 /** All flags that this version supports. A flag is never removed or renamed, because clusters have it enabled. */
 export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   stableFlag('cluster_member_rename', 'Renaming nodes with rename_cluster_node', ['renameMember']),
@@ -188,6 +193,7 @@ export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   PORTABLE_QUEUE_CHANGES,
   RABBITMQ_4_DEFINITIONS,
   PROTOCOL_EXTENSIONS,
+  MQTT_SESSIONS,
   stableFlag('parameters', 'Runtime parameters and limits of vhosts and users', ['setParameter', 'clearParameter']),
 ]
 

@@ -28,6 +28,9 @@ const HISTORY = 'amq.recent-history.'
 const DELAYED = 'amq.delayed.'
 /** The prefix of the queue that stores another queue's dropped messages (dropped-queue.ts). */
 const RETENTION = 'amq.dropped.'
+/** The prefix of the queues with a vhost's retained MQTT messages, and with the messages for a node's MQTT clients. */
+export const MQTT_QUEUE_PREFIX = 'amq.mqtt.'
+export const MQTT_RETAINED_QUEUE = `${MQTT_QUEUE_PREFIX}retained` as QueueName
 const PREFIXES: { readonly [type in ExchangeType]?: string } = {
   'x-recent-history': HISTORY,
   'x-delayed-message': DELAYED,
@@ -49,9 +52,13 @@ export function isDelayQueue(name: string): boolean {
   return name.startsWith(DELAYED)
 }
 
-/** True for an internal queue, which the broker declares for an exchange or for dropped messages. */
+export function isMqttQueue(name: string): boolean {
+  return name.startsWith(MQTT_QUEUE_PREFIX)
+}
+
+/** True for an internal queue, which the broker declares for an exchange, for dropped messages or for MQTT. */
 export function isInternalQueue(name: string): boolean {
-  return isHistoryQueue(name) || isDelayQueue(name) || name.startsWith(RETENTION)
+  return isHistoryQueue(name) || isDelayQueue(name) || name.startsWith(RETENTION) || isMqttQueue(name)
 }
 
 /** The exchange or queue that an internal queue serves, and whose permissions it takes. Undefined for other queues. */

@@ -64,6 +64,7 @@ const RULES: { readonly [Kind in Command['kind']]: Rule<Kind> } = {
   shrinkSyncSet: 'transient',
   transferLeader: 'transient',
   settleDefinitions: 'transient',
+  changeBindings: 'transient', // Each binding is remembered under its own key.
   mergeDefinition: 'transient', // The command inside is remembered under its own key.
 }
 

@@ -65,11 +65,17 @@ export class AccessControl {
     exchange: ExchangeName,
     access: 'write' | 'read',
     routingKey: string,
+    clientId?: string,
   ): boolean {
     const permission = this.#source.topicPermission(user, vhost, exchange)
     if (permission === undefined) return true
     const pattern = access === 'write' ? permission.write : permission.read
-    return this.#matches(expandPlaceholders(pattern, user, vhost), routingKey)
+    return this.#matches(expandPlaceholders(pattern, user, vhost, clientId), routingKey)
+  }
+
+  /** Whether the user's permission to publish to the exchange depends on the MQTT client id. */
+  dependsOnClientId(user: UserName, vhost: VhostName, exchange: ExchangeName): boolean {
+    return this.#source.topicPermission(user, vhost, exchange)?.write.includes('{client_id}') === true
   }
 
   #matches(text: string, name: string): boolean {
@@ -98,7 +104,10 @@ function patternFor(permission: PermissionRecord, access: Access): string {
 }
 
 /** The values are escaped, so that a user's name cannot widen its own permission. */
-function expandPlaceholders(pattern: string, user: UserName, vhost: VhostName): string {
+function expandPlaceholders(pattern: string, user: UserName, vhost: VhostName, clientId: string | undefined): string {
   if (!pattern.includes('{')) return pattern
-  return pattern.replaceAll('{username}', () => escapePattern(user)).replaceAll('{vhost}', () => escapePattern(vhost))
+  return pattern.replace(/\{(?:username|vhost|client_id)\}/g, (placeholder) => {
+    const value = placeholder === '{username}' ? user : placeholder === '{vhost}' ? vhost : clientId
+    return value === undefined ? placeholder : escapePattern(value)
+  })
 }

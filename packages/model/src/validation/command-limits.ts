@@ -38,6 +38,7 @@ const LIMITS: Limits = {
       : (amqpName('queue name', command.name) ?? routingArguments(command.arguments) ?? formerQueue(command)),
   changeQueue: (command) => amqpName('queue name', command.name) ?? routingArguments(command.arguments),
   bind: (command) => invalid('routing key', lengthProblem(command.routingKey, NAME_BYTES_MAX)),
+  changeBindings: ({ changes }) => changes.map(exceededLimit).find((problem) => problem !== undefined),
   addVhost: (command) =>
     requiredName('vhost name', command.name) ??
     invalid('description', lengthProblem(command.description, DESCRIPTION_BYTES_MAX)) ??

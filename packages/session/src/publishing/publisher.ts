@@ -56,6 +56,10 @@ export interface Publisher {
    * publish gets no sequence number. An extension is dropped until the cluster has enabled `PROTOCOL_EXTENSIONS`.
    */
   publish(source: Buffer, start: number, bits: number, end: number): void
+  /** While set, publishes get neither a sequence number nor a confirm, although confirms are enabled. */
+  skipConfirms(isSkipping: boolean): void
+  /** Until the next call, `extend` may add queues to the route of each publish. */
+  extendRoutes(extend: ((route: Route) => Route) | undefined): void
 }
 
 type RefusedRoute = Pick<Route, 'exchange' | 'outcome'> & { readonly routingKey: string }
@@ -76,6 +80,9 @@ export class ChannelPublisher implements Publisher {
   #lastAddressBytes = 0
   #lastRoute: Route | undefined = undefined
   #confirms: ConfirmTracker | undefined = undefined
+  /** Holds the tracker while confirms are skipped. */
+  #skippedConfirms: ConfirmTracker | undefined = undefined
+  #extend: ((route: Route) => Route) | undefined = undefined
   #lastSeqNo = 0
   readonly #tally = new ExchangeTally()
   /** The difference to the route's number of queues, summed over messages that were routed by their headers. */
@@ -98,7 +105,7 @@ export class ChannelPublisher implements Publisher {
   }
 
   get confirms(): ConfirmTracker | undefined {
-    return this.#confirms
+    return this.#confirms ?? this.#skippedConfirms
   }
 
   /** Adds the messages of the last route to its exchange's counters. */
@@ -127,8 +134,19 @@ export class ChannelPublisher implements Publisher {
     this.transaction ??= new Transaction(this.#scope, this.#consumers.deliveries)
   }
 
+  skipConfirms(isSkipping: boolean): void {
+    const { confirms } = this
+    this.#confirms = isSkipping ? undefined : confirms
+    this.#skippedConfirms = isSkipping ? confirms : undefined
+  }
+
+  extendRoutes(extend: ((route: Route) => Route) | undefined): void {
+    if (extend !== this.#extend) this.#lastAddressBytes = 0
+    this.#extend = extend
+  }
+
   close(): void {
-    this.#confirms?.close()
+    this.confirms?.close()
     this.transaction?.rollback()
   }
 
@@ -266,7 +284,8 @@ export class ChannelPublisher implements Publisher {
       return last
     }
     this.countRoute()
-    const route = routes.find(source, start, bits)
+    const found = routes.find(source, start, bits)
+    const route = this.#extend === undefined ? found : this.#extend(found)
     source.copy(this.#lastAddress, 0, start, bits)
     this.#lastAddressBytes = bytes
     this.#lastRoute = route
@@ -323,9 +342,9 @@ export class ChannelPublisher implements Publisher {
   }
 }
 
-function routeError(
+export function routeError(
   { exchange, routingKey, outcome }: RefusedRoute,
-  { vhost, user }: ChannelScope['host'],
+  { vhost, user }: Pick<ChannelScope['host'], 'vhost' | 'user'>,
 ): SessionError {
   switch (outcome) {
     case 'accessRefused':

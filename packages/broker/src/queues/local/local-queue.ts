@@ -375,6 +375,12 @@ export class LocalQueue implements QueueOperations {
     this.note(returnsNote(index), '0')
   }
 
+  /** Acknowledges a message, whether it is ready or a consumer holds it. */
+  remove(index: LogIndex): void {
+    this.machine.pull(index)
+    this.settle(index, 'ack')
+  }
+
   /** Drops a message whose content cannot be read. Returns false while a client holds it. */
   lose(index: LogIndex): boolean {
     if (this.#host.end !== undefined || !this.machine.lose(index)) return false

@@ -1,0 +1,136 @@
+/**
+ * The retained MQTT messages of one vhost, by topic. They are the messages of an internal quorum queue, and this index is
+ * the leader's view of them, which each new leader builds again.
+ *
+ * T1 The last message of a topic counts. One with an empty body clears the topic.
+ * T2 A message is indexed, and its predecessor removed, only once it is safe. So no failover loses both.
+ * T3 A lookup follows `catchUp`, and so includes every message that was confirmed before.
+ */
+import { contentBodyBytes, fieldInteger, MqttContent, readContentHeaders, tableLookup } from '@warren/codec'
+import type { LogIndex, Timers } from '@warren/kernel'
+import { isBelowMinimum } from '@warren/model'
+import type { LocalQueue } from '../queues/local/local-queue.ts'
+import type { PeekedMessage } from '../queues/local/message-peek.ts'
+import type { QueueDirectory } from '../queues/queue-directory.ts'
+import { TopicTree } from './topic-tree.ts'
+
+/** The wall time at which a retained message expires. The queue must not expire it itself, because of T1. */
+export const EXPIRES_AT_HEADER = 'x-mqtt-expires-at'
+/** About a millisecond of work. */
+const INDEXED_PER_TURN = 256
+
+export interface RetainedFacts {
+  readonly topic: string
+  readonly index: LogIndex
+  readonly qos: number
+  readonly bytes: number
+  readonly arrivedMs: number
+  readonly expiresMs: number | undefined
+}
+
+type CaughtUp = (isCurrent: boolean) => void
+
+export class RetainedIndex {
+  readonly queue: LocalQueue
+  readonly #directory: QueueDirectory
+  readonly #timers: Timers
+  readonly #content = new MqttContent()
+  readonly #tree = new TopicTree<RetainedFacts>()
+  readonly #all = new Set<RetainedFacts>()
+  #indexedTo = 0
+  /** The callers that wait for the next round. Undefined while no round runs. */
+  #waiting: CaughtUp[] | undefined = undefined
+
+  constructor(queue: LocalQueue, directory: QueueDirectory) {
+    this.queue = queue
+    this.#directory = directory
+    this.#timers = directory.timers
+  }
+
+  /** Indexes all messages that the queue has now. */
+  catchUp(done: CaughtUp): void {
+    if (this.#waiting !== undefined) this.#waiting.push(done)
+    else if (this.#indexedTo === this.queue.lastIndex) done(!this.queue.isClosed)
+    else this.#runRound([done])
+  }
+
+  /** The unexpired messages that match the filter, or all of them, oldest first. */
+  find(filter: string | undefined, wallMs: number): RetainedFacts[] {
+    const found = filter === undefined ? [...this.#all] : this.#tree.matchingFilter(filter)
+    return found.filter((facts) => this.#isLive(facts, wallMs)).sort((one, other) => one.index - other.index)
+  }
+
+  remove(facts: RetainedFacts): void {
+    this.#tree.delete(facts.topic)
+    this.#all.delete(facts)
+    this.queue.remove(facts.index)
+  }
+
+  /** O(messages). */
+  removeExpired(wallMs: number): void {
+    for (const facts of this.#all) if (!this.#isLive(facts, wallMs)) this.remove(facts)
+  }
+
+  /** An operator may have purged the queue. */
+  #isLive({ index, expiresMs = Number.POSITIVE_INFINITY }: RetainedFacts, wallMs: number): boolean {
+    return expiresMs > wallMs && this.queue.holds(index)
+  }
+
+  #runRound(callers: readonly CaughtUp[]): void {
+    const upTo = this.queue.lastIndex
+    this.#waiting = []
+    const end: CaughtUp = (isCurrent) => {
+      if (isCurrent) this.#indexedTo = upTo
+      for (const done of callers) done(isCurrent)
+      const next = this.#waiting ?? []
+      this.#waiting = undefined
+      if (next.length > 0) this.#runRound(next)
+    }
+    if (isBelowMinimum(this.queue.record)) this.#timers.soon(() => end(false))
+    else {
+      // Deferred, because the queue must not change in the middle of reporting its safe messages.
+      this.#directory.whenSafe(this.queue, (isSafe) =>
+        this.#timers.soon(() => (isSafe ? this.#indexSlice(upTo, end) : end(false))),
+      ) // T2
+    }
+  }
+
+  #indexSlice(upTo: number, end: CaughtUp): void {
+    const peek = this.queue.peek()
+    const indexes = peek.near(this.#indexedTo + 1, false, INDEXED_PER_TURN).filter((index) => index <= upTo)
+    const readFrom = (at: number): void => {
+      const index = indexes[at]
+      if (this.queue.isClosed || indexes.length === 0) end(!this.queue.isClosed)
+      else if (index === undefined) this.#timers.soon(() => this.#indexSlice(upTo, end))
+      else {
+        peek.read(index, (message) => {
+          if (message !== undefined) this.#add(message)
+          this.#indexedTo = index
+          readFrom(at + 1)
+        })
+      }
+    }
+    readFrom(0)
+  }
+
+  #add({ index, arrivedMs, source, contentStart, contentEnd }: PeekedMessage): void {
+    const content = this.#content.read(source, contentStart, contentEnd)
+    const topic = content.topicText()
+    const bytes = contentBodyBytes(source, contentStart)
+    const facts = { topic, index, qos: content.qos, bytes, arrivedMs, expiresMs: expiryOf(source, contentStart) }
+    const before = this.#tree.get(topic)
+    if (before !== undefined) this.remove(before)
+    if (bytes === 0) this.queue.remove(index)
+    else {
+      this.#tree.set(topic, facts)
+      this.#all.add(facts)
+    }
+  }
+}
+
+/** The wall time at which a stored retained message expires, if it does. */
+export function expiryOf(source: Buffer, start: number): number | undefined {
+  const headers = readContentHeaders(source, start)
+  const value = headers.ok ? tableLookup(headers.value, EXPIRES_AT_HEADER) : undefined
+  return value === undefined ? undefined : Number(fieldInteger(value))
+}

@@ -1,0 +1,140 @@
+/** Answers questions about the retained MQTT messages whose queue this node leads, and removes replaced and expired ones. */
+import type { Clock, LogIndex, QueueUid } from '@warren/kernel'
+import { MQTT_RETAINED_QUEUE } from '@warren/model'
+import type { LocalQueue } from '../queues/local/local-queue.ts'
+import type { QueueDirectory } from '../queues/queue-directory.ts'
+import { type Answered, BatchedRequest, type RequestDependencies } from './batched-request.ts'
+import { type RetainedFacts, RetainedIndex } from './retained-index.ts'
+
+/** The most indexes in one answer; 64 such answers take about 3 MB. */
+const MATCHES_MAX = 4_096
+/** An answer ends with the message that exceeds this size. */
+const READ_BYTES_MAX = 131_072
+const EXPIRY_CHECK_MS = 60_000
+/** A note whose only purpose is to make earlier removals safe. */
+const DELETED_NOTE = 'mqtt deleted'
+
+interface MatchQuestion {
+  readonly uid: QueueUid
+  readonly filter: string
+  /** Continues an earlier answer. */
+  readonly range?: IndexRange | undefined
+}
+
+export interface IndexRange {
+  readonly after: number
+  readonly upTo: number
+}
+
+export interface RetainedMatches {
+  readonly indexes: readonly LogIndex[]
+  /** The range that has further matches. It ends where the queue ended at the first question. */
+  readonly rest: IndexRange | undefined
+}
+
+interface OperatorQuestion {
+  readonly uid: QueueUid
+  /** Undefined selects all topics, including those that begin with `$`. */
+  readonly filter: string | undefined
+  /** The most messages to list. */
+  readonly limit: number
+  readonly deletes: boolean
+}
+
+export interface RetainedList {
+  readonly total: number
+  /** In the order of their topics. */
+  readonly messages: readonly RetainedFacts[]
+}
+
+export class RetainedLeader {
+  readonly match: BatchedRequest<MatchQuestion, RetainedMatches>
+  /** Returns the contents of the first indexes in base64; the empty text for a message that is gone. */
+  readonly read: BatchedRequest<{ readonly uid: QueueUid; readonly indexes: readonly LogIndex[] }, readonly string[]>
+  readonly manage: BatchedRequest<OperatorQuestion, RetainedList>
+  readonly #dependencies: RequestDependencies & { readonly clock: Clock }
+  readonly #directory: QueueDirectory
+  readonly #indexes = new WeakMap<LocalQueue, RetainedIndex>()
+  #expiryCheckedAtMs = 0
+
+  constructor(dependencies: RequestDependencies & { readonly clock: Clock }, directory: QueueDirectory) {
+    this.#dependencies = dependencies
+    this.#directory = directory
+    this.match = new BatchedRequest(dependencies, { name: 'mqtt.retained.match', batchMax: 64 }, (question, done) =>
+      this.#whenCurrent(question.uid, (index) => done(index && this.#match(index, question))),
+    )
+    this.read = new BatchedRequest(dependencies, { name: 'mqtt.retained.read', batchMax: 1 }, (question, done) =>
+      this.#read(question.uid, question.indexes, done),
+    )
+    this.manage = new BatchedRequest(dependencies, { name: 'mqtt.retained.manage', batchMax: 1 }, (question, done) =>
+      this.#whenCurrent(question.uid, (index) => (index ? this.#manage(index, question, done) : done(undefined))),
+    )
+  }
+
+  /** Called every second. O(vhosts). */
+  tick(): void {
+    const { metadata, clock } = this.#dependencies
+    const isExpiryDue = clock.nowMs() - this.#expiryCheckedAtMs >= EXPIRY_CHECK_MS
+    if (isExpiryDue) this.#expiryCheckedAtMs = clock.nowMs()
+    for (const { name } of metadata.metadata.vhosts()) {
+      const record = metadata.metadata.queue(name, MQTT_RETAINED_QUEUE)
+      const index = record && this.#indexOf(record.uid)
+      index?.catchUp((isCurrent) => isCurrent && isExpiryDue && index.removeExpired(clock.wallMs()))
+    }
+  }
+
+  #indexOf(uid: QueueUid): RetainedIndex | undefined {
+    const queue = this.#directory.localQueue(uid)
+    if (queue === undefined) return undefined
+    const index = this.#indexes.get(queue) ?? new RetainedIndex(queue, this.#directory)
+    this.#indexes.set(queue, index)
+    return index
+  }
+
+  /** The read barrier keeps a replaced leader from answering with old messages. */
+  #whenCurrent(uid: QueueUid, done: Answered<RetainedIndex>): void {
+    this.#dependencies.metadata.barrier((error) => {
+      const index = error === undefined ? this.#indexOf(uid) : undefined
+      if (index === undefined) done(undefined)
+      else index.catchUp((isCurrent) => done(isCurrent ? index : undefined))
+    })
+  }
+
+  #match(index: RetainedIndex, { filter, range }: MatchQuestion): RetainedMatches {
+    const { after, upTo } = range ?? { after: 0, upTo: index.queue.lastIndex }
+    const found = index.find(filter, this.#dependencies.clock.wallMs())
+    const all = found.map((facts) => facts.index).filter((each) => each > after && each <= upTo)
+    const indexes = all.slice(0, MATCHES_MAX)
+    return { indexes, rest: all.length > indexes.length ? { after: indexes.at(-1) ?? upTo, upTo } : undefined }
+  }
+
+  #read(uid: QueueUid, indexes: readonly LogIndex[], done: Answered<readonly string[]>): void {
+    const queue = this.#directory.localQueue(uid)
+    const contents: string[] = []
+    const readNext = (bytes: number): void => {
+      const index = indexes[contents.length]
+      if (queue === undefined || queue.isClosed) done(undefined)
+      else if (index === undefined || bytes >= READ_BYTES_MAX) done(contents)
+      else {
+        queue.peek().read(index, (message) => {
+          const text = message?.source.toString('base64', message.contentStart, message.contentEnd) ?? ''
+          contents.push(text)
+          readNext(bytes + text.length)
+        })
+      }
+    }
+    readNext(0)
+  }
+
+  #manage(index: RetainedIndex, { filter, limit, deletes }: OperatorQuestion, done: Answered<RetainedList>): void {
+    const found = index.find(filter, this.#dependencies.clock.wallMs())
+    if (!deletes) {
+      done({ total: found.length, messages: found.sort((a, b) => (a.topic < b.topic ? -1 : 1)).slice(0, limit) })
+      return
+    }
+    for (const facts of found) index.remove(facts)
+    this.#directory.noteSafely(index.queue, [DELETED_NOTE, '1'], (isSafe) =>
+      done(isSafe ? { total: found.length, messages: [] } : undefined),
+    )
+  }
+}

@@ -1,0 +1,99 @@
+/**
+ * The state of a persistent MQTT session besides its messages and subscriptions: its owner and its open QoS 2 exchanges.
+ * The leader of the session's queue keeps it in the queue's notes, so it is stored and replicated with the messages.
+ *
+ * N1 Only the owner changes the state. A claim names the generation that it replaces, so a delayed claim has no effect.
+ * N2 The owner numbers its writes. A delayed write has no effect, and a repeated one the same effect.
+ * N3 An answer is sent only when the state that it reflects, and every message in the queue, is safe.
+ * N4 An outgoing packet id is recorded only for a message that the queue holds. The message is removed before PUBREL is
+ * sent, so a recorded id needs a PUBLISH while its message is held, and a PUBREL afterwards.
+ */
+import type { LogIndex, QueueUid } from '@warren/kernel'
+import { isBelowMinimum } from '@warren/model'
+import type { LocalQueue } from '../queues/local/local-queue.ts'
+import type { QueueDirectory } from '../queues/queue-directory.ts'
+import { type Answered, BatchedRequest, type RequestDependencies } from './batched-request.ts'
+
+/** The text is `generation sequence owner`. */
+const OWNER = 'mqtt owner'
+/** The packet id follows in the key. The text is the deduplication id of the client's message. */
+const INCOMING = 'mqtt in '
+/** The packet id follows in the key. The text is the message's index, or 0 if the message is not from this queue. */
+const OUTGOING = 'mqtt out '
+
+export type SessionChange =
+  /** An empty text forgets the packet id. */
+  | { readonly kind: 'incoming'; readonly packetId: number; readonly text: string }
+  | { readonly kind: 'sent'; readonly packetId: number; readonly index: number }
+  | { readonly kind: 'received'; readonly index: number }
+  | { readonly kind: 'completed'; readonly packetId: number }
+
+type SessionQuestion = { readonly uid: QueueUid; readonly owner: string } & (
+  | { readonly kind: 'claim'; readonly generation: number }
+  | { readonly kind: 'write'; readonly sequence: number; readonly changes: readonly SessionChange[] }
+)
+
+export interface SessionState {
+  readonly incoming: readonly (readonly [packetId: number, text: string])[]
+  /** The index is 0 once the queue no longer holds the message. */
+  readonly outgoing: readonly (readonly [packetId: number, index: number])[]
+}
+
+type SessionAnswer =
+  | { readonly kind: 'otherOwner'; readonly generation: number }
+  | { readonly kind: 'claimed'; readonly state: SessionState }
+  /** `missing` has the indexes of the `sent` changes that were not recorded (N4). */
+  | { readonly kind: 'written'; readonly missing: readonly number[] }
+
+export type SessionNotes = BatchedRequest<SessionQuestion, SessionAnswer>
+
+export function serveSessionNotes(dependencies: RequestDependencies, directory: QueueDirectory): SessionNotes {
+  return new BatchedRequest(dependencies, { name: 'mqtt.session', batchMax: 64 }, (question, done) => {
+    const queue = directory.localQueue(question.uid)
+    if (queue === undefined || isBelowMinimum(queue.record)) done(undefined)
+    else answer(directory, queue, question, done)
+  })
+}
+
+function answer(
+  directory: QueueDirectory,
+  queue: LocalQueue,
+  question: SessionQuestion,
+  done: Answered<SessionAnswer>,
+): void {
+  const [generationText = 0, sequenceText = 0, owner] = queue.notes.get(OWNER)?.split(' ') ?? []
+  const [generation, sequence] = [Number(generationText), Number(sequenceText)]
+  const record = (text: string, result: SessionAnswer): void =>
+    directory.noteSafely(queue, [OWNER, `${text} ${question.owner}`], (isSafe) => done(isSafe ? result : undefined)) // N3
+  const isOwner = owner === question.owner
+  if (!isOwner && (question.kind === 'write' || question.generation !== generation)) {
+    done({ kind: 'otherOwner', generation }) // N1
+  } else if (question.kind === 'claim') {
+    record(isOwner ? `${generation} ${sequence}` : `${generation + 1} 0`, { kind: 'claimed', state: stateOf(queue) })
+  } else if (question.sequence < sequence) {
+    done(undefined) // N2
+  } else {
+    const missing = question.changes.flatMap((change) => apply(queue, change) ?? [])
+    record(`${generation} ${question.sequence}`, { kind: 'written', missing })
+  }
+}
+
+/** Returns the index of a message that is missing. */
+function apply(queue: LocalQueue, change: SessionChange): number | undefined {
+  if (change.kind === 'incoming') queue.note(INCOMING + change.packetId, change.text)
+  else if (change.kind === 'completed') queue.note(OUTGOING + change.packetId, '')
+  else if (change.kind === 'received') queue.remove(change.index as LogIndex)
+  else if (change.index !== 0 && !queue.holds(change.index as LogIndex)) return change.index
+  else queue.note(OUTGOING + change.packetId, String(change.index))
+  return undefined
+}
+
+function stateOf(queue: LocalQueue): SessionState {
+  const byPacketId = (prefix: string): (readonly [number, string])[] =>
+    queue.notes.startingWith(prefix).map(([key, text]) => [Number(key.slice(prefix.length)), text])
+  const outgoing = byPacketId(OUTGOING)
+    .map(([packetId, text]) => [packetId, Number(text) as LogIndex] as const)
+    .sort(([, one], [, other]) => one - other)
+    .map(([packetId, index]) => [packetId, index !== 0 && queue.holds(index) ? index : 0] as const)
+  return { incoming: byPacketId(INCOMING), outgoing }
+}

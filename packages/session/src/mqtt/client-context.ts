@@ -1,0 +1,33 @@
+/** What the parts of one MQTT connection share. `MqttClient` implements it. */
+import type { RetainedLeader, SessionNotes } from '@warren/broker'
+import type { BrokerContext } from '../node/broker-context.ts'
+import type { NodePublisher } from './cluster/node-publisher.ts'
+import type { Wills } from './cluster/wills.ts'
+import type { Hub } from './delivery/hub.ts'
+import type { DeliveryTotals } from './delivery/outbound.ts'
+import type { SourceClient } from './delivery/queue-source.ts'
+import type { MqttSink } from './rules/contract.ts'
+import type { HostSession } from './rules/host-session.ts'
+import type { TopicSpace } from './rules/names.ts'
+import type { MqttPermissions } from './rules/permissions.ts'
+
+/** The services that the MQTT clients of a node share. */
+export interface MqttNode {
+  readonly broker: BrokerContext
+  readonly notes: SessionNotes
+  readonly retained: RetainedLeader
+  readonly publisher: NodePublisher
+  readonly wills: Wills
+  readonly totals: DeliveryTotals
+  hubOf(space: TopicSpace): Hub
+}
+
+export interface ClientContext extends SourceClient {
+  readonly node: MqttNode
+  readonly session: HostSession
+  readonly space: TopicSpace
+  readonly clientId: string
+  readonly sink: MqttSink
+  readonly permissions: MqttPermissions
+  readonly expirySeconds: number
+}

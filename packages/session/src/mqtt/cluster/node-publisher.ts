@@ -1,0 +1,139 @@
+/** Publishes that need no open connection: retained messages to their store, wills, and a closed connection's last messages. */
+import { EXPIRES_AT_HEADER, SinglePublish, takeContent } from '@warren/broker'
+import {
+  ByteWriter,
+  contentRoutingKey,
+  type FieldTable,
+  MqttContent,
+  plainToTable,
+  readContentHeaders,
+  rewriteContent,
+} from '@warren/codec'
+import { MessageRef, NO_TTL, type VhostName } from '@warren/kernel'
+import { MQTT_RETAINED_QUEUE, type QueueRecord } from '@warren/model'
+import type { BrokerContext } from '../../node/broker-context.ts'
+import { whenAll } from '../../node/when-all.ts'
+import { exactKey, isSubscriberQueue, type TopicSpace } from '../rules/names.ts'
+import { propose, retry } from '../rules/retry.ts'
+import { declareQuorumQueue } from './durable-queues.ts'
+
+/** The limits of one vhost. The leader's index takes about 600 bytes of memory for each message. */
+const RETAINED_LIMITS = { 'x-max-length': 250_000, 'x-max-length-bytes': 1024 ** 3, 'x-overflow': 'reject-publish' }
+/** A retained message travels to its subscribers' node in one response of at most 16 MiB. */
+export const RETAINED_BYTES_MAX = 4 * 1024 ** 2
+
+export class NodePublisher {
+  readonly #broker: BrokerContext
+  readonly #isRunning: () => boolean
+  readonly #message = new MessageRef()
+  readonly #content = new MqttContent()
+  /** The callers that wait for the retained queue of a vhost. */
+  readonly #declaring = new Map<VhostName, (() => void)[]>()
+
+  constructor(broker: BrokerContext, isRunning: () => boolean) {
+    this.#broker = broker
+    this.#isRunning = isRunning
+  }
+
+  /** Declares the vhost's retained queue if necessary. `done` is also called if that fails. */
+  prepareRetained(vhost: VhostName, done: () => void): void {
+    const waiting = this.#declaring.get(vhost)
+    if (waiting !== undefined) waiting.push(done)
+    else if (this.#retainedQueue(vhost) !== undefined) done()
+    else {
+      const callers = [done]
+      this.#declaring.set(vhost, callers)
+      const end = (): void => {
+        this.#declaring.delete(vhost)
+        for (const caller of callers) caller()
+      }
+      const command = declareQuorumQueue(
+        this.#broker,
+        { vhost, name: MQTT_RETAINED_QUEUE },
+        plainToTable(RETAINED_LIMITS),
+      )
+      retry(this.#broker, { subject: MQTT_RETAINED_QUEUE, isWanted: this.#isRunning, failed: end }, (again) =>
+        propose(this.#broker, command, { again, failed: end }, end),
+      )
+    }
+  }
+
+  /** Follows `prepareRetained`. `done` means the same as a confirm or a nack. */
+  retain(vhost: VhostName, content: Buffer, done: (isSafe: boolean) => void): void {
+    const queue = this.#retainedQueue(vhost)
+    if (queue === undefined || content.length > RETAINED_BYTES_MAX) {
+      done(false)
+      return
+    }
+    takeContent(this.#message, content, 0, content.length)
+    const { ttlMs } = this.#message
+    const expiry = ttlMs === NO_TTL ? [] : plainToTable({ [EXPIRES_AT_HEADER]: this.#broker.clock.wallMs() + ttlMs })
+    this.#send(queue, expiry.length === 0 ? content : withHeaders(content, expiry, true), done)
+  }
+
+  /** The queues of sessions and shared subscriptions for a topic that has a dot in a level. */
+  exactTargets(space: TopicSpace, topic: string): QueueRecord[] {
+    const records: QueueRecord[] = []
+    const { router } = this.#broker.metadata.metadata
+    router.routeInternally(space.vhost, space.exchange, exactKey(topic, space), () => [], records)
+    return records.filter(({ name }) => isSubscriberQueue(name))
+  }
+
+  /** Publishes a message whose permissions were checked. A queue that does not confirm it is tried again for a while. */
+  publish(space: TopicSpace, content: Buffer, done: () => void): void {
+    const { retain, qos } = this.#content.read(content, 0, content.length)
+    const topic = this.#content.topicText()
+    const insist = (send: (sent: (isSafe: boolean) => void) => void, ended: () => void): void => {
+      const failed = (): void => {
+        this.#broker.log.warn('MQTT message of a closed connection was not confirmed', { vhost: space.vhost, topic })
+        ended()
+      }
+      retry(this.#broker, { subject: topic, isWanted: this.#isRunning, failed }, (again) =>
+        send((isSafe) => this.#broker.timers.soon(isSafe || qos === 0 ? ended : again)),
+      )
+    }
+    const route = (): void => {
+      const targets = this.#route(space, content, topic)
+      whenAll(targets, (queue, ended) => insist((sent) => this.#send(queue, content, sent), ended), done)
+    }
+    if (retain)
+      this.prepareRetained(space.vhost, () => insist((sent) => this.retain(space.vhost, content, sent), route))
+    else route()
+  }
+
+  #route(space: TopicSpace, content: Buffer, topic: string): QueueRecord[] {
+    const records: QueueRecord[] = []
+    const { router } = this.#broker.metadata.metadata
+    router.route(space.vhost, space.exchange, contentRoutingKey(content, 0), () => headersOf(content), records)
+    return topic.includes('.') ? [...new Set([...records, ...this.exactTargets(space, topic)])] : records
+  }
+
+  #send(queue: QueueRecord, content: Buffer, done: (isSafe: boolean) => void): void {
+    const { dispatcher, directory } = this.#broker
+    takeContent(this.#message, content, 0, content.length)
+    dispatcher.publish([directory.get(queue)], 1, this.#message, new SinglePublish(done), 0)
+    this.#message.dropSource()
+  }
+
+  #retainedQueue(vhost: VhostName): QueueRecord | undefined {
+    return this.#broker.metadata.metadata.queue(vhost, MQTT_RETAINED_QUEUE)
+  }
+}
+
+/** A copy of the content with further headers, which take precedence. */
+export function withHeaders(content: Buffer, added: FieldTable, isWithoutExpiration = false): Buffer {
+  const writer = new ByteWriter(content.length + 128)
+  rewriteContent(
+    content,
+    0,
+    content.length,
+    { headers: [...added, ...headersOf(content)], isWithoutExpiration },
+    writer,
+  )
+  return writer.buffer.subarray(0, writer.length)
+}
+
+function headersOf(content: Buffer): FieldTable {
+  const headers = readContentHeaders(content, 0)
+  return headers.ok ? headers.value : []
+}

@@ -1,0 +1,70 @@
+/**
+ * One connection's writes to the notes of its persistent session (`session-notes.ts` in broker). One write is in progress
+ * at a time, and it is repeated until the queue's leader has answered. The changes that arrive meanwhile form the next.
+ */
+import type { SessionChange, SessionNotes } from '@warren/broker'
+import type { QueueUid } from '@warren/kernel'
+import type { BrokerContext } from '../../node/broker-context.ts'
+import type { MqttEnd } from '../rules/contract.ts'
+import { retry } from '../rules/retry.ts'
+
+/** Receives the indexes of `sent` changes whose messages are gone. */
+type Written = (missing: readonly number[]) => void
+
+export interface StoreOwner {
+  readonly ownerId: string
+  readonly isOpen: boolean
+  end(reason: MqttEnd): void
+}
+
+export class SessionStore {
+  readonly #broker: BrokerContext
+  readonly #notes: SessionNotes
+  readonly #uid: QueueUid
+  readonly #owner: StoreOwner
+  #changes: SessionChange[] = []
+  #waiting: Written[] = []
+  #sequence = 0
+  #isWriting = false
+
+  constructor(broker: BrokerContext, notes: SessionNotes, uid: QueueUid, owner: StoreOwner) {
+    this.#broker = broker
+    this.#notes = notes
+    this.#uid = uid
+    this.#owner = owner
+  }
+
+  /** `done` is called once the changes are safe, which also shows that the connection still owns the session. */
+  write(changes: readonly SessionChange[], done: Written = () => {}): void {
+    for (const change of changes) this.#changes.push(change)
+    this.#waiting.push(done)
+    if (this.#isWriting) return
+    this.#isWriting = true
+    this.#broker.timers.soon(() => this.#writeNext())
+  }
+
+  #writeNext(): void {
+    const [owner, uid, changes, waiting] = [this.#owner, this.#uid, this.#changes, this.#waiting]
+    this.#isWriting = waiting.length > 0
+    if (!this.#isWriting) return
+    this.#changes = []
+    this.#waiting = []
+    this.#sequence += 1
+    const question = { kind: 'write', uid, owner: owner.ownerId, sequence: this.#sequence, changes } as const
+    const attempts = {
+      subject: 'MQTT session',
+      isWanted: () => owner.isOpen,
+      failed: (error: MqttEnd) => owner.end(error),
+    }
+    retry(this.#broker, attempts, (again) => {
+      this.#notes.askLeader(question, (answer) => {
+        if (answer?.kind === 'written') {
+          for (const done of waiting) if (owner.isOpen) done(answer.missing)
+          this.#writeNext()
+        } else if (answer !== undefined) owner.end({ kind: 'takenOver' })
+        else if (this.#broker.metadata.metadata.queueByUid(uid) === undefined) owner.end({ kind: 'sessionDeleted' })
+        else again()
+      })
+    })
+  }
+}

@@ -1,0 +1,182 @@
+/**
+ * The wills of this node's MQTT clients, from the CONNECT until they are published or discarded. One other node, the
+ * backup, has a copy of each in memory, and publishes it when this node is declared down.
+ *
+ * W1 A client that connects again anywhere discards the copy, so a late will does not follow its new messages.
+ * W2 The copy is discarded after the will has been published. A failure in between publishes the will twice.
+ * W3 A will is lost if its node and the backup fail together, or if the cluster has only one node.
+ */
+import { BatchedRequest } from '@warren/broker'
+import type { NodeId, Timer } from '@warren/kernel'
+import type { MemberRecord } from '@warren/model'
+import type { BrokerContext } from '../../node/broker-context.ts'
+import type { TopicSpace } from '../rules/names.ts'
+import type { NodePublisher } from './node-publisher.ts'
+
+/** The longest delay of a timer: about 24 days. */
+const DELAY_MS_MAX = 2 ** 31 - 1
+/** Keeps the requests that a new backup receives from crowding out others. */
+const COPIED_AT_ONCE = 1_024
+
+export interface Will {
+  readonly space: TopicSpace
+  readonly content: Buffer
+  /** Already limited to the session's expiry interval. */
+  readonly delayMs: number
+}
+
+interface Incarnation {
+  readonly id: NodeId
+  readonly incarnation: number
+}
+
+/** `key` identifies the client. Without `will`, the copy is discarded. */
+interface Copy {
+  readonly from: Incarnation
+  /** Increases with each change of any will, so that a delayed request has no effect. */
+  readonly version: number
+  readonly key: string
+  readonly will: (Omit<Will, 'content'> & { readonly content: string }) | undefined
+}
+
+export class Wills {
+  readonly #broker: BrokerContext
+  readonly #publisher: NodePublisher
+  readonly #request: BatchedRequest<Copy, true>
+  /** By client. The timer is set once the connection has ended. */
+  readonly #own = new Map<string, { readonly will: Will; timer: Timer | undefined }>()
+  readonly #copies = new Map<string, Copy>()
+  /** The clients whose will the backup may not know correctly. */
+  readonly #changed = new Set<string>()
+  #backup: Incarnation | undefined = undefined
+  #version = 0
+  #unanswered = 0
+
+  constructor(broker: BrokerContext, publisher: NodePublisher) {
+    this.#broker = broker
+    this.#publisher = publisher
+    this.#request = new BatchedRequest(broker, { name: 'mqtt.will', batchMax: 256 }, (copy, done) => {
+      const known = this.#copies.get(copy.key)
+      const isSameSource = known?.from.id === copy.from.id && known.from.incarnation === copy.from.incarnation
+      if (!isSameSource || known.version < copy.version) {
+        if (copy.will !== undefined) this.#copies.set(copy.key, copy)
+        else if (isSameSource) this.#copies.delete(copy.key)
+      }
+      done(true)
+    })
+  }
+
+  connected(key: string, will: Will): void {
+    this.#own.set(key, { will, timer: undefined })
+    this.#copyLater(key)
+  }
+
+  /** False once a later connection of the client has replaced the will. */
+  has(key: string, will: Will): boolean {
+    return this.#own.get(key)?.will === will
+  }
+
+  discard(key: string): void {
+    this.#own.get(key)?.timer?.cancel()
+    if (this.#own.delete(key)) this.#copyLater(key)
+  }
+
+  /** The connection has ended. `done` is called once the will is published, or at once if it is delayed. */
+  disconnected(key: string, delayMsMax: number, done: () => void): void {
+    const own = this.#own.get(key)
+    const delayMs = Math.min(own?.will.delayMs ?? 0, delayMsMax, DELAY_MS_MAX)
+    if (own === undefined || delayMs === 0) this.#publish(key, done)
+    else {
+      own.timer = this.#broker.timers.after(delayMs, () => this.#publish(key, () => {}))
+      done()
+    }
+  }
+
+  /** The client has connected again. A delayed will is published only if its session ends (MQTT-3.1.3-9). */
+  reconnected(key: string, endsSession: boolean, done: () => void): void {
+    this.#copies.delete(key) // W1
+    const isDelayed = this.#own.get(key)?.timer !== undefined
+    if (isDelayed && endsSession) this.#publish(key, done)
+    else {
+      if (isDelayed) this.discard(key)
+      done()
+    }
+  }
+
+  /** Called every second: publishes the wills of failed nodes, and replaces a failed backup. O(copies). */
+  tick(): void {
+    for (const [key, { from, will }] of this.#copies) {
+      if (will === undefined || !this.#hasEnded(from)) continue
+      this.#copies.delete(key)
+      if (this.#own.has(key)) continue
+      this.connected(key, { ...will, content: Buffer.from(will.content, 'base64') })
+      this.disconnected(key, Number.POSITIVE_INFINITY, () => {})
+    }
+    this.#copy()
+  }
+
+  stop(): void {
+    for (const { timer } of this.#own.values()) timer?.cancel()
+  }
+
+  #publish(key: string, done: () => void): void {
+    const own = this.#own.get(key)
+    if (own === undefined) {
+      done()
+      return
+    }
+    own.timer?.cancel()
+    own.timer = undefined
+    this.#publisher.publish(own.will.space, own.will.content, () => {
+      if (this.#own.get(key) === own) this.discard(key) // W2
+      done()
+    })
+  }
+
+  #copyLater(key: string): void {
+    this.#changed.add(key)
+    if (this.#changed.size === 1) this.#broker.timers.soon(() => this.#copy())
+  }
+
+  #copy(): void {
+    if (this.#unanswered > 0) return
+    const backup = this.#currentBackup()
+    if (backup === undefined) this.#changed.clear()
+    const from = { id: this.#broker.nodeId, incarnation: this.#broker.incarnation }
+    for (const key of this.#changed) {
+      if (backup === undefined || this.#unanswered === COPIED_AT_ONCE) break
+      const own = this.#own.get(key)?.will
+      const will = own && { ...own, content: own.content.toString('base64') }
+      this.#changed.delete(key)
+      this.#unanswered += 1
+      this.#version += 1
+      this.#request.ask(backup.id, { from, version: this.#version, key, will }, (answer) => {
+        this.#unanswered -= 1
+        if (answer === undefined)
+          this.#changed.add(key) // The next tick tries again.
+        else this.#copy()
+      })
+    }
+  }
+
+  /** The backup stays the same for as long as it runs. A new one is the next running node in the order of their ids. */
+  #currentBackup(): Incarnation | undefined {
+    if (this.#backup !== undefined && !this.#hasEnded(this.#backup)) return this.#backup
+    const { metadata, nodeId } = this.#broker
+    const others = [...metadata.metadata.members()].filter(({ id, running }) => running && id !== nodeId)
+    others.sort((one, other) => (one.id < other.id ? -1 : 1))
+    const next: MemberRecord | undefined = others.find(({ id }) => id > nodeId) ?? others[0]
+    this.#backup = next && { id: next.id, incarnation: next.incarnation }
+    if (next !== undefined) for (const key of this.#own.keys()) this.#changed.add(key)
+    return this.#backup
+  }
+
+  #hasEnded({ id, incarnation }: Incarnation): boolean {
+    const member = this.#broker.metadata.metadata.member(id)
+    return (
+      member === undefined ||
+      member.incarnation > incarnation ||
+      (member.incarnation === incarnation && !member.running)
+    )
+  }
+}

@@ -1,0 +1,142 @@
+/** Consumes a durable queue for one MQTT connection, and follows it to each new leader. */
+import type { CancelReason, ConsumerHandle, ConsumerSink, QueueHandle } from '@warren/broker'
+import type { LogIndex, QueueUid } from '@warren/kernel'
+import type { BrokerContext } from '../../node/broker-context.ts'
+import type { MqttEnd } from '../rules/contract.ts'
+import { retry } from '../rules/retry.ts'
+import { IN_FLIGHT_MAX } from './flights.ts'
+import type { Grant, OfferedMessage } from './offered-message.ts'
+import type { Outbound } from './outbound.ts'
+
+/** An earlier connection has sent the message at QoS 2, whatever the subscriptions are now. */
+const RESUMED: Grant = { qos: 2, retainAsPublished: false, subscriptionIds: [] }
+
+export interface SourceClient {
+  readonly broker: BrokerContext
+  readonly session: { readonly ownerId: string; readonly name: string; readonly user: string }
+  readonly outbound: Outbound
+  readonly offered: OfferedMessage
+  readonly receiveMaximum: number
+  readonly isOpen: boolean
+  end(reason: MqttEnd): void
+}
+
+export interface SourceRules {
+  /** Undefined for a message that no subscription matches. Bindings match more topics than their filters do. */
+  grantFor(message: OfferedMessage): Grant | undefined
+  /** Only for the session's own queue: calls `done` if the connection still owns the session. */
+  readonly confirmOwner?: (done: () => void) => void
+}
+
+export class QueueSource implements ConsumerSink {
+  readonly #client: SourceClient
+  readonly #uid: QueueUid
+  readonly #rules: SourceRules
+  #consumer: { readonly queue: QueueHandle; readonly handle: ConsumerHandle } | undefined = undefined
+  #isStarved = false
+  #isStopped = false
+
+  constructor(client: SourceClient, uid: QueueUid, rules: SourceRules) {
+    this.#client = client
+    this.#uid = uid
+    this.#rules = rules
+  }
+
+  /** The first delivery follows `done`. A failure ends the connection. */
+  start(done: () => void, isOwnerConfirmed = true): void {
+    const client = this.#client
+    const isWanted = (): boolean => client.isOpen && !this.#isStopped
+    let isConfirmed = isOwnerConfirmed
+    retry(client.broker, { subject: 'MQTT session queue', isWanted, failed: (error) => client.end(error) }, (again) => {
+      const consume = (): void => this.#consume(isWanted, again, done)
+      if (isConfirmed || this.#rules.confirmOwner === undefined) consume()
+      else this.#rules.confirmOwner(consume)
+      isConfirmed = false
+    })
+  }
+
+  /** Messages that the client has received can still be acknowledged. */
+  stop(done: () => void): void {
+    const consumer = this.#consumer
+    this.#isStopped = true
+    this.#consumer = undefined
+    this.#client.outbound.withdraw((origin) => origin !== undefined && origin.queue === consumer?.queue)
+    if (consumer === undefined) done()
+    else consumer.handle.cancel(done)
+  }
+
+  capacityReturned(): void {
+    if (!this.#isStarved) return
+    this.#isStarved = false
+    this.#consumer?.handle.creditAvailable()
+  }
+
+  hasCredit(): boolean {
+    const hasCredit = this.#consumer !== undefined && this.#client.isOpen && this.#client.outbound.hasCapacity
+    if (!hasCredit) this.#isStarved = true
+    return hasCredit
+  }
+
+  deliver(
+    index: LogIndex,
+    redelivered: boolean,
+    source: Buffer,
+    start: number,
+    end: number,
+    _isAsStored?: boolean,
+    ttlLeftMs?: number,
+  ): void {
+    const queue = this.#consumer?.queue
+    if (queue === undefined) return // `hasCredit` has refused it.
+    const { outbound, offered } = this.#client
+    const origin = { queue, index, isOwn: this.#rules.confirmOwner !== undefined }
+    if (origin.isOwn && outbound.flights.adopt(origin)) return
+    const grant = this.#rules.grantFor(offered.take(source, start, end, ttlLeftMs))
+    if (origin.isOwn && outbound.flights.isExpected(index))
+      outbound.offer(offered, { ...(grant ?? RESUMED), qos: 2 }, origin, true)
+    else if (grant === undefined) queue.settle(index, 'ack')
+    else outbound.offer(offered, grant, origin, redelivered && origin.isOwn)
+  }
+
+  cancelled(reason: CancelReason): void {
+    const queue = this.#consumer?.queue
+    if (queue === undefined) return
+    this.#consumer = undefined
+    this.#client.broker.timers.soon(() => {
+      this.#client.outbound.withdraw((origin) => origin?.queue === queue)
+      if (reason === 'queueDeleted') this.#client.end({ kind: 'sessionDeleted' })
+      else this.start(() => {}, false)
+    })
+  }
+
+  #consume(isWanted: () => boolean, again: () => void, done: () => void): void {
+    const { broker, session, receiveMaximum } = this.#client
+    const record = broker.metadata.metadata.queueByUid(this.#uid)
+    if (record === undefined) {
+      this.#client.end({ kind: 'sessionDeleted' })
+      return
+    }
+    const queue = broker.directory.get(record)
+    const options = {
+      sink: this,
+      noAck: false,
+      exclusive: this.#rules.confirmOwner !== undefined,
+      priority: 0,
+      consumerTag: 'mqtt',
+      arguments: [],
+      prefetch: Math.min(receiveMaximum, IN_FLIGHT_MAX),
+      connectionId: session.ownerId,
+      channelName: session.name,
+      user: session.user,
+    }
+    queue.consume(options, (result) => {
+      if (!result.ok) again()
+      else if (!isWanted()) result.value.cancel(() => {})
+      else {
+        this.#consumer = { queue, handle: result.value }
+        done()
+        this.capacityReturned()
+      }
+    })
+  }
+}

@@ -1,0 +1,124 @@
+/**
+ * Sends the retained messages of new subscriptions to one client, a page at a time. Other messages wait meanwhile. A
+ * message is retained before it is routed, and a subscription is active before its retained messages are looked up. So
+ * the client misses no value, and the last one that it receives for a topic is the current one.
+ */
+import { expiryOf, type IndexRange, type RetainedLeader, type RetainedMatches } from '@warren/broker'
+import type { LogIndex, QueueUid } from '@warren/kernel'
+import { whenAll } from '../../node/when-all.ts'
+import type { MqttSubscription } from '../rules/contract.ts'
+import { retry } from '../rules/retry.ts'
+import type { Waiting } from './outbound.ts'
+import type { SourceClient } from './queue-source.ts'
+
+/** The filters that are looked up together, and the messages that are requested together. */
+const PAGE = 256
+/** A client that subscribes faster than it reads its retained messages is disconnected at this many filters. */
+const FILTERS_MAX = 20_000
+
+interface Lookup {
+  readonly subscription: MqttSubscription
+  /** Undefined until the filter has been looked up. */
+  matches: RetainedMatches | undefined
+}
+
+export class RetainedReplay {
+  readonly #client: SourceClient
+  readonly #leader: RetainedLeader
+  readonly #uid: QueueUid
+  #lookups: Lookup[] = []
+
+  constructor(client: SourceClient, leader: RetainedLeader, uid: QueueUid) {
+    this.#client = client
+    this.#leader = leader
+    this.#uid = uid
+  }
+
+  get isDone(): boolean {
+    return this.#lookups.length === 0
+  }
+
+  add(subscriptions: readonly MqttSubscription[]): void {
+    const { isDone } = this
+    for (const subscription of subscriptions) this.#lookups.push({ subscription, matches: undefined })
+    if (this.#lookups.length > FILTERS_MAX) this.#client.end({ kind: 'backlogLimit' })
+    else if (isDone) this.#client.outbound.sendRetained([], () => this.#continue())
+  }
+
+  #continue(): void {
+    const isFinished = ({ matches }: Lookup): boolean => matches?.indexes.length === 0 && matches.rest === undefined
+    this.#lookups = this.#lookups.filter((lookup) => !isFinished(lookup))
+    const [lookup] = this.#lookups
+    if (lookup === undefined) this.#client.outbound.endRetained()
+    else if (lookup.matches === undefined) {
+      const unknown = this.#lookups.slice(0, PAGE).filter(({ matches }) => matches === undefined)
+      whenAll(
+        unknown,
+        (each, done) => this.#match(each, undefined, done),
+        () => this.#continue(),
+      )
+    } else if (lookup.matches.indexes.length === 0) this.#match(lookup, lookup.matches.rest, () => this.#continue())
+    else this.#read(lookup, lookup.matches)
+  }
+
+  #match(lookup: Lookup, range: IndexRange | undefined, done: () => void): void {
+    const question = { uid: this.#uid, filter: lookup.subscription.filter, range }
+    const nothing: RetainedMatches = { indexes: [], rest: undefined }
+    this.#ask(
+      (answered) => this.#leader.match.askLeader(question, answered),
+      nothing,
+      (matches) => {
+        lookup.matches = matches
+        done()
+      },
+    )
+  }
+
+  #read(lookup: Lookup, { indexes, rest }: RetainedMatches): void {
+    const page: readonly LogIndex[] = indexes.slice(0, PAGE)
+    const nothing: readonly string[] = page.map(() => '')
+    this.#ask(
+      (answered) => this.#leader.read.askLeader({ uid: this.#uid, indexes: page }, answered),
+      nothing,
+      (texts) => {
+        lookup.matches = { indexes: indexes.slice(texts.length), rest }
+        const messages = texts.filter((text) => text !== '').map((text) => this.#waiting(text, lookup.subscription))
+        this.#client.outbound.sendRetained(messages, () => this.#continue())
+      },
+    )
+  }
+
+  #waiting(text: string, { qos, id }: MqttSubscription): Waiting {
+    const { offered, broker } = this.#client
+    const content = Buffer.from(text, 'base64')
+    const published = offered.take(content, 0, content.length).content.qos
+    const ttlLeftMs = (expiryOf(content, 0) ?? Number.POSITIVE_INFINITY) - broker.clock.wallMs()
+    return {
+      content,
+      qos: published < qos ? published : qos,
+      retain: true,
+      subscriptionIds: id === 0 ? [] : [id],
+      expiresAtMs: broker.clock.nowMs() + ttlLeftMs,
+      origin: undefined,
+      isDuplicate: false,
+    }
+  }
+
+  /** `ifDeleted` is the answer if the queue of retained messages no longer exists. */
+  #ask<Answer>(
+    ask: (answered: (answer: Answer | undefined) => void) => void,
+    ifDeleted: Answer,
+    done: (answer: Answer) => void,
+  ): void {
+    const client = this.#client
+    const { broker } = client
+    const isWanted = (): boolean => client.isOpen
+    retry(broker, { subject: 'retained MQTT messages', isWanted, failed: (error) => client.end(error) }, (again) =>
+      ask((answer) => {
+        if (answer !== undefined) done(answer)
+        else if (broker.metadata.metadata.queueByUid(this.#uid) === undefined) done(ifDeleted)
+        else again()
+      }),
+    )
+  }
+}

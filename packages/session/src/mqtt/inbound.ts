@@ -1,0 +1,339 @@
+/**
+ * The messages that one MQTT client publishes. Most go straight to the channel's publisher. The others pass through two
+ * lines, which keep their order while many are in progress: the first until they may be stored, the second until they are.
+ *
+ * P1 A retained message is safe in the retained store before it is routed.
+ * P2 In a persistent session, a QoS 2 message gets a deduplication id, which is recorded under its packet id before the
+ * message goes anywhere. A repeated PUBLISH gets the same id on any node, so MQTT's queues discard it.
+ * P3 That record is deleted before PUBCOMP is sent, so the next message with that packet id gets a new id.
+ */
+import type { Route, SessionState } from '@warren/broker'
+import {
+  contentBitsOffset,
+  contentRoutingKey,
+  EXTENSION_MQTT,
+  extensionKind,
+  PUBLISH_MANDATORY,
+  plainToTable,
+} from '@warren/codec'
+import { copyContent } from '../node/copy-content.ts'
+import type { SessionError } from '../node/session-error.ts'
+import type { ConfirmSink } from '../publishing/confirm-tracker.ts'
+import type { ChannelSink } from '../requests/channel-scope.ts'
+import type { ClientContext } from './client-context.ts'
+import { RETAINED_BYTES_MAX, withHeaders } from './cluster/node-publisher.ts'
+import type { SessionStore } from './cluster/session-store.ts'
+import type { PublishOutcome } from './rules/contract.ts'
+import type { PublishingChannel } from './rules/host-session.ts'
+
+/** The connection is not read while more than this waits in the lines. */
+const WAITING_MAX = 256
+const WAITING_BYTES_MAX = 1024 ** 2
+/** Replaces the deduplication id in the record once all queues have the message. */
+const ROUTED = 'routed'
+
+interface Publish {
+  content: Buffer
+  readonly packetId: number
+  readonly retain: boolean
+  /** The first line has `recording` to `allowed`, and the second line the others. */
+  step: 'recording' | 'new' | 'checking' | 'allowed' | 'storing' | 'ready' | 'answered'
+}
+
+/** An open QoS 2 exchange. `unanswered` counts the PUBLISH packets of this connection that wait for their PUBREC. */
+interface Exchange {
+  id: string
+  unanswered: number
+}
+
+export class Inbound implements ChannelSink, ConfirmSink {
+  readonly #client: ClientContext
+  readonly #store: SessionStore | undefined
+  readonly #exchanges = new Map<number, Exchange>()
+  /** Packet ids by sequence number; negative for a message that reached no queue. */
+  readonly #unconfirmed = new Map<number, number>()
+  readonly #arrived: Publish[] = []
+  readonly #admitted: Publish[] = []
+  #channel: PublishingChannel | undefined = undefined
+  #waitingBytes = 0
+  #lastSeqNo = 0
+  #confirmedTo = 0
+  /** The packet id of the publish that the channel has, or had last. */
+  #packetId = 0
+  #resumeInput: (() => void) | undefined = undefined
+  #whenIdle: (() => void) | undefined = undefined
+  #isAdvancing = false
+
+  constructor(client: ClientContext, store: SessionStore | undefined, incoming: SessionState['incoming']) {
+    this.#client = client
+    this.#store = store
+    for (const [packetId, id] of incoming) this.#exchanges.set(packetId, { id, unanswered: 0 })
+  }
+
+  /** Hot path. */
+  publish(source: Buffer, start: number, end: number, packetId: number): void {
+    const hasExtension = extensionKind(source, end) === EXTENSION_MQTT
+    const content = hasExtension ? this.#client.offered.content.read(source, start, end) : undefined
+    const isClear = this.#waitingBytes === 0 && this.#channel?.isBusy === false
+    if (isClear && (content === undefined || (content.qos < 2 && !content.retain))) {
+      this.#send(source, start, end, packetId)
+      return
+    }
+    const publish: Publish = {
+      content: copyContent(source, start, end),
+      packetId,
+      retain: content?.retain === true,
+      step: 'new',
+    }
+    if (content?.qos === 2 && !this.#beginExchange(publish)) return
+    this.#arrived.push(publish)
+    this.#waitingBytes += publish.content.length
+    if (this.#channel === undefined && this.#arrived.length + this.#admitted.length === 1) this.#openChannel()
+    this.#advance()
+    if (this.#isFull && this.#resumeInput === undefined) this.#holdInput()
+  }
+
+  release(packetId: number, done: (wasKnown: boolean) => void): void {
+    const isKnown = this.#exchanges.get(packetId)?.unanswered === 0
+    if (isKnown) this.#exchanges.delete(packetId)
+    if (this.#store === undefined) done(isKnown)
+    else this.#store.write(isKnown ? [{ kind: 'incoming', packetId, text: '' }] : [], () => done(isKnown)) // P3
+  }
+
+  /** Calls `done` once the earlier publishes have been routed. The caller holds the input. */
+  whenIdle(done: () => void): void {
+    if (this.#waitingBytes === 0) done()
+    else this.#whenIdle = done
+  }
+
+  /** The messages that were not routed yet, and that the client will not send again: it may not have waited for them. */
+  takeUnsent(): readonly Buffer[] {
+    const { permissions, broker } = this.#client
+    const unsent = [...this.#admitted.splice(0), ...this.#arrived.splice(0)]
+    return unsent
+      .filter(({ step, packetId }) => step !== 'answered' && (packetId === 0 || this.#store === undefined))
+      .map(({ content }) => content)
+      .filter((content) => broker.alarms.reason === undefined && content.length <= broker.config.messageBytesMax)
+      .filter((content) => permissions.toPublish(contentRoutingKey(content, 0)) === undefined)
+  }
+
+  ready(): void {
+    this.#advance()
+  }
+
+  refused(error: SessionError): void {
+    if (this.#packetId !== 0) {
+      this.#unconfirmed.delete(this.#lastSeqNo)
+      this.#lastSeqNo -= 1
+    }
+    this.#answer(this.#packetId, error)
+  }
+
+  aborted(error: SessionError): void {
+    this.#client.end(error)
+  }
+
+  returned(seqNo: number): void {
+    const packetId = this.#unconfirmed.get(seqNo)
+    if (packetId !== undefined) this.#unconfirmed.set(seqNo, -Math.abs(packetId))
+  }
+
+  /** Hot path. */
+  confirmed(seqNo: number, isMultiple: boolean): void {
+    for (let each = isMultiple ? this.#confirmedTo + 1 : seqNo; each <= seqNo; each += 1) {
+      const packetId = this.#unconfirmed.get(each)
+      if (packetId === undefined) continue
+      this.#unconfirmed.delete(each)
+      this.#answer(Math.abs(packetId), packetId < 0 ? 'unroutable' : 'accepted')
+    }
+    if (isMultiple || seqNo === this.#confirmedTo + 1) this.#confirmedTo = seqNo
+  }
+
+  rejected(seqNo: number): void {
+    const packetId = this.#unconfirmed.get(seqNo)
+    this.#unconfirmed.delete(seqNo)
+    if (packetId !== undefined) this.#answer(Math.abs(packetId), 'rejected')
+  }
+
+  get #isFull(): boolean {
+    return this.#arrived.length + this.#admitted.length >= WAITING_MAX || this.#waitingBytes >= WAITING_BYTES_MAX
+  }
+
+  #holdInput(): void {
+    this.#client.session.holdInput((resume) => {
+      this.#resumeInput = resume
+    })
+  }
+
+  #openChannel(): void {
+    this.#client.session.admitChannel((create) => {
+      const channel = create(1, this)
+      channel.enableConfirms(this, () => {})
+      this.#channel = channel
+      this.#advance()
+    })
+  }
+
+  /** False for a repeated PUBLISH that must not be routed again (MQTT-4.3.3-10). */
+  #beginExchange(publish: Publish): boolean {
+    const { packetId } = publish
+    const { session, broker, sink } = this.#client
+    const known = this.#exchanges.get(packetId)
+    const exchange = known ?? { id: `${session.ownerId}:${broker.nextSerial()}`, unanswered: 0 }
+    if (exchange.id === ROUTED) {
+      sink.published(packetId, 'accepted')
+      return false
+    }
+    this.#exchanges.set(packetId, exchange)
+    exchange.unanswered += 1
+    if (exchange.unanswered > 1) return false
+    if (this.#store === undefined) return true
+    publish.content = withHeaders(publish.content, plainToTable({ 'x-deduplication-header': exchange.id }))
+    publish.step = 'recording'
+    this.#store.write([{ kind: 'incoming', packetId, text: exchange.id }], () => this.#step(publish, 'new')) // P2
+    return true
+  }
+
+  #answer(packetId: number, outcome: PublishOutcome | SessionError): void {
+    const client = this.#client
+    const exchange = this.#exchanges.size === 0 ? undefined : this.#exchanges.get(packetId)
+    if (exchange === undefined || exchange.unanswered === 0) {
+      this.#report(packetId, outcome, 1)
+      return
+    }
+    const isRouted = outcome === 'accepted' || outcome === 'unroutable'
+    if (outcome === 'rejected' && this.#store !== undefined) {
+      // Some queues may have the message. The client sends it again after it has reconnected, under the same id.
+      client.end({ kind: 'timedOut', subject: 'QoS 2 message', reason: 'a queue did not confirm it' })
+      return
+    }
+    const { unanswered } = exchange
+    exchange.id = ROUTED
+    exchange.unanswered = 0
+    if (!isRouted) this.#exchanges.delete(packetId)
+    const changes = [{ kind: 'incoming', packetId, text: isRouted ? ROUTED : '' } as const]
+    if (isRouted || this.#store === undefined) {
+      this.#store?.write(changes)
+      this.#report(packetId, outcome, unanswered)
+    } else this.#store.write(changes, () => this.#report(packetId, outcome, unanswered))
+  }
+
+  #report(packetId: number, outcome: PublishOutcome | SessionError, times: number): void {
+    const { sink } = this.#client
+    for (let left = times; left > 0 && this.#client.isOpen; left -= 1) {
+      if (typeof outcome !== 'string') sink.publishRefused(packetId, outcome)
+      else if (packetId !== 0) sink.published(packetId, outcome)
+    }
+  }
+
+  #step(publish: Publish, step: Publish['step']): void {
+    publish.step = step
+    this.#advance()
+  }
+
+  #advance(): void {
+    if (this.#isAdvancing) return
+    this.#isAdvancing = true
+    while (this.#client.isOpen && (this.#admitNext() || this.#sendNext()));
+    this.#isAdvancing = false
+    const [resume, idle] = [this.#resumeInput, this.#whenIdle]
+    if (resume !== undefined && !this.#isFull) {
+      this.#resumeInput = undefined
+      resume()
+    }
+    if (idle !== undefined && this.#waitingBytes === 0) {
+      this.#whenIdle = undefined
+      idle()
+    }
+  }
+
+  /** Advances the first message of the first line, and returns whether it could. */
+  #admitNext(): boolean {
+    const [publish] = this.#arrived
+    if (publish === undefined || publish.step === 'recording' || publish.step === 'checking') return false
+    if (publish.retain && publish.step === 'new') {
+      this.#check(publish)
+      return true
+    }
+    this.#arrived.shift()
+    this.#admitted.push(publish)
+    if (publish.step === 'new') publish.step = 'ready'
+    if (publish.step !== 'allowed') return true
+    publish.step = 'storing'
+    this.#client.node.publisher.retain(this.#client.space.vhost, publish.content, (isSafe) => {
+      // The store's queue must not be published to while it reports.
+      this.#client.broker.timers.soon(() => {
+        if (!isSafe) this.#answer(publish.packetId, 'rejected')
+        this.#step(publish, isSafe || publish.packetId === 0 ? 'ready' : 'answered') // P1
+      })
+    })
+    return true
+  }
+
+  /** The checks of a publish, which must precede its retention. */
+  #check(publish: Publish): void {
+    const { session, permissions, node, space, broker } = this.#client
+    const max = Math.min(RETAINED_BYTES_MAX, broker.config.messageBytesMax)
+    const { length: bytes } = publish.content
+    const key = contentRoutingKey(publish.content, 0)
+    publish.step = 'checking'
+    if (session.holdsPublishes()) {
+      session.whenAlarmsEnd(() => this.#step(publish, 'new'))
+      return
+    }
+    permissions.whenDecided(
+      () => permissions.toPublish(key),
+      () => {
+        const error = bytes > max ? ({ kind: 'messageTooLarge', bytes, max } as const) : permissions.toPublish(key)
+        if (error === undefined) node.publisher.prepareRetained(space.vhost, () => this.#step(publish, 'allowed'))
+        else {
+          this.#answer(publish.packetId, error)
+          this.#step(publish, 'answered')
+        }
+      },
+    )
+  }
+
+  /** Routes the first message of the second line, and returns whether it could. */
+  #sendNext(): boolean {
+    const [publish] = this.#admitted
+    if (publish === undefined || publish.step === 'storing' || this.#channel?.isBusy !== false) return false
+    const { content, packetId, step } = publish
+    this.#admitted.shift()
+    this.#waitingBytes -= content.length
+    if (step === 'ready') this.#send(content, 0, content.length, packetId)
+    return true
+  }
+
+  /** Hot path. */
+  #send(source: Buffer, start: number, end: number, packetId: number): void {
+    const publisher = this.#channel?.publisher
+    if (publisher === undefined) return
+    const bits = contentBitsOffset(source, start)
+    this.#packetId = packetId
+    if (packetId !== 0) {
+      this.#lastSeqNo += 1
+      this.#unconfirmed.set(this.#lastSeqNo, packetId)
+      source[bits] = PUBLISH_MANDATORY
+    }
+    publisher.skipConfirms(packetId === 0)
+    publisher.extendRoutes(
+      extensionKind(source, end) === EXTENSION_MQTT ? this.#extension(source, start, end) : undefined,
+    )
+    publisher.publish(source, start, bits, end)
+  }
+
+  /** The routing key of a topic with dots has more words than the topic has levels, so `*` does not stand for `+`. */
+  #extension(source: Buffer, start: number, end: number): ((route: Route) => Route) | undefined {
+    const { offered, node, space, broker } = this.#client
+    const topic = offered.content.read(source, start, end).topicText()
+    if (!topic.includes('.')) return undefined
+    return (route) => {
+      if (route.outcome !== 'routed' && route.outcome !== 'unroutable') return route
+      const exact = node.publisher.exactTargets(space, topic).map((record) => broker.directory.get(record))
+      return exact.length === 0
+        ? route
+        : { ...route, outcome: 'routed', targets: [...new Set([...route.targets, ...exact])] }
+    }
+  }
+}

@@ -1,0 +1,314 @@
+/** The node's side of one MQTT connection: it joins the session's parts, and takes them through opening and closing. */
+import type { SessionState } from '@warren/broker'
+import { contentRoutingKey } from '@warren/codec'
+import { present } from '@warren/kernel'
+import type { QueueRecord } from '@warren/model'
+import type { BrokerContext } from '../node/broker-context.ts'
+import type { SessionError } from '../node/session-error.ts'
+import { whenAll } from '../node/when-all.ts'
+import type { Backpressure } from '../transport/outbox.ts'
+import type { ClientContext, MqttNode } from './client-context.ts'
+import { changeExpiry } from './cluster/durable-queues.ts'
+import { SessionStore } from './cluster/session-store.ts'
+import type { Will } from './cluster/wills.ts'
+import type { OfferedMessage } from './delivery/offered-message.ts'
+import { Outbound } from './delivery/outbound.ts'
+import { QueueSource } from './delivery/queue-source.ts'
+import { Inbound } from './inbound.ts'
+import { type ClaimedSession, deletionOf, openSession, sessionQueues, sessionRefusal } from './open-session.ts'
+import type {
+  MqttEnd,
+  MqttOptions,
+  MqttSession,
+  MqttSink,
+  MqttSubscription,
+  MqttWill,
+  SubscribeOutcome,
+  UnsubscribeOutcome,
+} from './rules/contract.ts'
+import type { HostSession } from './rules/host-session.ts'
+import type { TopicSpace } from './rules/names.ts'
+import { MqttPermissions } from './rules/permissions.ts'
+import { Subscriptions } from './subscriptions.ts'
+
+const NO_STATE: SessionState = { incoming: [], outgoing: [] }
+
+export interface ClientRegistry extends MqttNode {
+  /** Ends every other connection with the client's id in the cluster, and registers this one. */
+  takeOver(client: MqttClient, endsSession: boolean, done: () => void): void
+  forget(client: MqttClient): void
+}
+
+/** The objects that all clients of one vhost share. */
+export interface VhostParts {
+  readonly space: TopicSpace
+  readonly offered: OfferedMessage
+}
+
+export class MqttClient implements MqttSession, ClientContext {
+  readonly node: ClientRegistry
+  readonly broker: BrokerContext
+  readonly session: HostSession
+  readonly space: TopicSpace
+  readonly offered: OfferedMessage
+  readonly sink: MqttSink
+  readonly output: Backpressure
+  readonly permissions: MqttPermissions
+  readonly clientId: string
+  readonly receiveMaximum: number
+  expirySeconds: number
+  isOpen = true
+  /** These two exist once the session is open. */
+  #outbound: Outbound | undefined = undefined
+  #subscriptions: Subscriptions | undefined = undefined
+  /** Created by the first publish, unless the session is persistent. */
+  #inbound: Inbound | undefined = undefined
+  #queue: QueueRecord | undefined = undefined
+  #source: QueueSource | undefined = undefined
+  #importedSource: QueueSource | undefined = undefined
+  #will: Will | undefined = undefined
+  #isTakenOver = false
+  /** The callers that wait for the end of `close`. Undefined before it begins, and `closed` afterwards. */
+  #closing: (() => void)[] | 'closed' | undefined = undefined
+
+  constructor(node: ClientRegistry, session: HostSession, vhost: VhostParts, options: MqttOptions, sink: MqttSink) {
+    this.node = node
+    this.broker = node.broker
+    this.session = session
+    this.space = vhost.space
+    this.offered = vhost.offered
+    this.sink = sink
+    this.output = session.output
+    this.permissions = new MqttPermissions(node.broker, vhost.space, session.principal)
+    this.clientId = options.clientId
+    this.receiveMaximum = options.receiveMaximum
+    this.expirySeconds = options.expirySeconds
+  }
+
+  get key(): string {
+    return clientKey(this.space.vhost, this.clientId)
+  }
+
+  get ownerId(): string {
+    return this.session.ownerId
+  }
+
+  get outbound(): Outbound {
+    return present(this.#outbound, 'the session is open')
+  }
+
+  get subscriptionCount(): number {
+    return this.#subscriptions?.count ?? 0
+  }
+
+  get unacknowledgedCount(): number {
+    return this.#outbound?.flights.count ?? 0
+  }
+
+  get isPersistent(): boolean {
+    return this.#queue !== undefined
+  }
+
+  /** Permissions are checked first, so that a refused client disturbs nobody. */
+  open({ cleanStart, will }: MqttOptions): void {
+    const check = (): SessionError | undefined => {
+      const willRefusal = will && this.permissions.toPublish(contentRoutingKey(will.content, 0))
+      return sessionRefusal(this, cleanStart) ?? willRefusal
+    }
+    this.session.holdInput((resume) => {
+      const decided = (): void => {
+        const refusal = check()
+        if (refusal !== undefined) this.end(refusal)
+        if (!this.isOpen) return
+        this.node.takeOver(this, cleanStart, () =>
+          openSession(this, cleanStart, (claimed) => this.#begin(claimed, will, resume)),
+        )
+      }
+      this.broker.timers.soon(() => this.permissions.whenDecided(check, decided))
+    })
+  }
+
+  publish(source: Buffer, start: number, end: number, packetId: number): void {
+    if (!this.isOpen) return
+    this.#inbound ??= new Inbound(this, undefined, NO_STATE.incoming)
+    this.#inbound.publish(source, start, end, packetId)
+  }
+
+  release(packetId: number, done: (wasKnown: boolean) => void): void {
+    if (!this.isOpen) return
+    if (this.#inbound === undefined) done(false)
+    else this.#inbound.release(packetId, done)
+  }
+
+  acknowledged(packetId: number, isError: boolean): void {
+    this.#outbound?.flights.acknowledged(packetId, isError)
+    this.outputDrained()
+  }
+
+  received(packetId: number, isError: boolean): boolean {
+    if (!this.isOpen) return true // Without an answer, the client keeps the id for its next connection.
+    const isKnown = this.outbound.flights.received(packetId, isError)
+    if (isError) this.outputDrained()
+    return isKnown
+  }
+
+  completed(packetId: number): void {
+    this.#outbound?.flights.completed(packetId)
+    this.outputDrained()
+  }
+
+  subscribe(subscriptions: readonly MqttSubscription[], done: (outcomes: readonly SubscribeOutcome[]) => void): void {
+    this.#request(done, (answer) => this.#subscriptions?.subscribe(subscriptions, answer))
+  }
+
+  unsubscribe(filters: readonly string[], done: (outcomes: readonly UnsubscribeOutcome[]) => void): void {
+    this.#request(done, (answer) => this.#subscriptions?.unsubscribe(filters, answer))
+  }
+
+  outputDrained(): void {
+    if (this.isOpen) this.#outbound?.drain()
+  }
+
+  capacityReturned(): void {
+    this.#source?.capacityReturned()
+    this.#importedSource?.capacityReturned()
+    this.#subscriptions?.capacityReturned()
+  }
+
+  /** The protocol learns of it later, because a queue may be in the middle of a delivery. */
+  end(reason: MqttEnd): void {
+    if (!this.isOpen) return
+    this.isOpen = false
+    this.#isTakenOver = reason.kind === 'takenOver'
+    this.broker.timers.soon(() => {
+      this.sink.ended(reason)
+      this.close(true)
+    })
+  }
+
+  close(publishesWill: boolean, expirySeconds: number = this.expirySeconds): void {
+    if (this.#closing !== undefined) return
+    const waiting: (() => void)[] = []
+    const isChanged = expirySeconds !== this.expirySeconds
+    this.#closing = waiting
+    this.isOpen = false
+    this.expirySeconds = expirySeconds
+    const unsent = this.#inbound?.takeUnsent() ?? []
+    const steps: ((done: () => void) => void)[] = [
+      (done) => this.#publishLast(unsent, publishesWill, done),
+      (done) => this.#stopDeliveries(() => this.#settleExpiry(isChanged, done)),
+    ]
+    const closed = (): void => {
+      this.#closing = 'closed'
+      this.node.forget(this)
+      for (const done of waiting) done()
+    }
+    // The protocol may close the connection during a delivery or a confirm.
+    this.broker.timers.soon(() => whenAll(steps, (step, done) => step(done), closed))
+  }
+
+  /** Calls `done` once the connection has returned its messages and published its will. */
+  whenClosed(done: () => void): void {
+    if (this.#closing === 'closed') done()
+    else if (this.#closing === undefined) this.broker.timers.soon(() => this.whenClosed(done))
+    else this.#closing.push(done)
+  }
+
+  #begin(claimed: ClaimedSession | undefined, will: MqttWill | undefined, resume: () => void): void {
+    const { broker, node, space } = this
+    const store = claimed && new SessionStore(broker, node.notes, claimed.queue.uid, this)
+    const subscriptions = new Subscriptions(this, claimed?.queue)
+    this.#outbound = new Outbound(this, store, node.totals, broker.clock)
+    this.#subscriptions = subscriptions
+    this.#queue = claimed?.queue
+    const opened = (): void => {
+      if (will !== undefined) {
+        const delayMs = 1000 * Math.min(will.delaySeconds, this.expirySeconds)
+        this.#will = { space, content: will.content, delayMs }
+        node.wills.connected(this.key, this.#will)
+      }
+      this.sink.opened(claimed?.isPresent === true)
+      if (claimed !== undefined) this.#resume(claimed, subscriptions)
+      resume()
+    }
+    if (claimed === undefined || store === undefined) {
+      opened()
+      return
+    }
+    this.#inbound = new Inbound(this, store, claimed.state.incoming)
+    this.#source = new QueueSource(this, claimed.queue.uid, {
+      grantFor: (message) => subscriptions.grantFor(message),
+      confirmOwner: (done) => store.write([], done),
+    })
+    // A session that is resumed must be read with the subscriptions that other nodes have made for it.
+    broker.metadata.barrier(() => this.#source?.start(opened))
+  }
+
+  #resume({ queue, state }: ClaimedSession, subscriptions: Subscriptions): void {
+    this.outbound.flights.resume(state.outgoing)
+    subscriptions.resume()
+    const imported = sessionQueues(this).find(({ uid }) => uid !== queue.uid)
+    if (imported === undefined) return
+    this.#importedSource = new QueueSource(this, imported.uid, {
+      grantFor: (message) => {
+        const grant = subscriptions.grantFor(message)
+        return grant && { ...grant, qos: 0 }
+      },
+    })
+    this.#importedSource.start(() => {})
+  }
+
+  /** Runs a request after the earlier publishes, and holds later packets until it is answered. */
+  #request<Outcome>(done: (outcome: Outcome) => void, run: (answer: (outcome: Outcome) => void) => void): void {
+    if (!this.isOpen) return
+    this.session.holdInput((resume) => {
+      const start = (): void =>
+        run((outcome) => {
+          if (this.isOpen) done(outcome)
+          resume()
+        })
+      if (this.#inbound === undefined) start()
+      else this.#inbound.whenIdle(start)
+    })
+  }
+
+  #publishLast(unsent: readonly Buffer[], publishesWill: boolean, done: () => void): void {
+    const { publisher, wills } = this.node
+    const [next, ...rest] = unsent
+    if (next !== undefined) publisher.publish(this.space, next, () => this.#publishLast(rest, publishesWill, done))
+    else if (this.#will === undefined || !wills.has(this.key, this.#will)) done()
+    else if (publishesWill && this.permissions.toPublish(contentRoutingKey(this.#will.content, 0)) === undefined)
+      wills.disconnected(this.key, 1000 * this.expirySeconds, done)
+    else {
+      wills.discard(this.key)
+      done()
+    }
+  }
+
+  #stopDeliveries(done: () => void): void {
+    this.#outbound?.close()
+    const parts = [this.#source, this.#importedSource].filter((source) => source !== undefined)
+    whenAll(
+      parts,
+      (source, stopped) => source.stop(stopped),
+      () => {
+        if (this.#subscriptions === undefined) done()
+        else this.#subscriptions.close(done)
+      },
+    )
+  }
+
+  /** Deletes a session that ends now, or stores the expiry interval of the DISCONNECT. */
+  #settleExpiry(isChanged: boolean, done: () => void): void {
+    const { metadata } = this.broker
+    const queue = this.#queue && metadata.metadata.queueByUid(this.#queue.uid)
+    const changes = queue !== undefined && isChanged ? [changeExpiry(queue, this.expirySeconds) ?? []].flat() : []
+    const commands = queue !== undefined && this.expirySeconds === 0 ? sessionQueues(this).map(deletionOf) : changes
+    whenAll(this.#isTakenOver ? [] : commands, (command, ended) => metadata.propose(command, ended), done)
+  }
+}
+
+/** Client ids are unique within a vhost. */
+export function clientKey(vhost: string, clientId: string): string {
+  return `${vhost.length}:${vhost}${clientId}`
+}

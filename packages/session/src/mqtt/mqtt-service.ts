@@ -1,0 +1,161 @@
+/**
+ * The MQTT state of one node: its connected clients, and the services that they share.
+ *
+ * A connecting client asks every reachable node to end its earlier connection, and waits for their answers. A node that
+ * does not answer cannot keep a persistent session, because the session's queue accepts only its latest owner.
+ */
+import { BatchedRequest, RetainedLeader, RouteCache, type SessionNotes, serveSessionNotes } from '@warren/broker'
+import type { ExchangeName, Timer } from '@warren/kernel'
+import type { BrokerContext } from '../node/broker-context.ts'
+import { whenAll } from '../node/when-all.ts'
+import { NodePublisher } from './cluster/node-publisher.ts'
+import { Wills } from './cluster/wills.ts'
+import { Hub } from './delivery/hub.ts'
+import { OfferedMessage } from './delivery/offered-message.ts'
+import { DeliveryTotals } from './delivery/outbound.ts'
+import { type ClientRegistry, MqttClient, type VhostParts } from './mqtt-client.ts'
+import { MqttOperations } from './mqtt-operations.ts'
+import type { MqttOptions, MqttSession, MqttSink } from './rules/contract.ts'
+import type { HostSession } from './rules/host-session.ts'
+import type { TopicSpace } from './rules/names.ts'
+
+const TICK_MS = 1_000
+/** Unused bindings and queues of hubs are removed this often, so that short connections do not recreate them each time. */
+const SWEEP_TICKS = 30
+const REVOCATION_TICKS = 5
+
+interface Takeover {
+  readonly key: string
+  readonly endsSession: boolean
+}
+
+export class MqttService implements ClientRegistry {
+  readonly broker: BrokerContext
+  readonly notes: SessionNotes
+  readonly retained: RetainedLeader
+  readonly publisher: NodePublisher
+  readonly wills: Wills
+  readonly totals = new DeliveryTotals()
+  readonly operations: MqttOperations
+  readonly #takeovers: BatchedRequest<Takeover, true>
+  readonly #clients = new Map<string, MqttClient>()
+  readonly #vhosts = new Map<string, VhostParts>()
+  readonly #hubs = new Map<TopicSpace, Hub>()
+  #timer: Timer | undefined = undefined
+  #ticks = 0
+
+  constructor(broker: BrokerContext) {
+    this.broker = broker
+    this.notes = serveSessionNotes(broker, broker.directory)
+    this.retained = new RetainedLeader(broker, broker.directory)
+    this.publisher = new NodePublisher(broker, () => this.#timer !== undefined)
+    this.wills = new Wills(broker, this.publisher)
+    this.#takeovers = new BatchedRequest(broker, { name: 'mqtt.takeover', batchMax: 256 }, (takeover, done) =>
+      this.#evict(takeover, this.#clients.get(takeover.key), () => done(true)),
+    )
+    this.operations = new MqttOperations(this, this.#clients, (key, done) =>
+      this.#evictEverywhere({ key, endsSession: true }, this.#clients.get(key), done),
+    )
+    this.#tickLater()
+  }
+
+  /** Opens the MQTT session of a connection. The outcome is `MqttSink.opened` or `MqttSink.ended`. */
+  open(given: Pick<HostSession, 'user' | 'vhost'>, options: MqttOptions, sink: MqttSink): MqttSession {
+    const session = given as HostSession // Protocols see only a part of the session.
+    const parts = this.#partsOf({
+      vhost: session.vhost,
+      exchange: options.exchange as ExchangeName,
+      isSparkplug: options.isSparkplug,
+    })
+    const { principal, user, vhost } = session
+    if (principal.rights === undefined) {
+      session.principal = { ...principal, clientId: options.clientId }
+      if (this.broker.metadata.metadata.access.dependsOnClientId(user, vhost, parts.space.exchange))
+        session.routes = new RouteCache(this.broker, vhost, session.principal)
+    }
+    const client = new MqttClient(this, session, parts, options, sink)
+    client.open(options)
+    return client
+  }
+
+  hubOf(space: TopicSpace): Hub {
+    const known = this.#hubs.get(space)
+    const hub = known?.isOpen === true ? known : new Hub(this.broker, space)
+    this.#hubs.set(space, hub)
+    return hub
+  }
+
+  takeOver(client: MqttClient, endsSession: boolean, done: () => void): void {
+    const { key } = client
+    const earlier = this.#clients.get(key)
+    this.#clients.set(key, client)
+    this.#evictEverywhere({ key, endsSession }, earlier, done)
+  }
+
+  forget(client: MqttClient): void {
+    if (this.#clients.get(client.key) === client) this.#clients.delete(client.key)
+  }
+
+  stop(): void {
+    this.#timer?.cancel()
+    this.#timer = undefined
+    this.wills.stop()
+  }
+
+  #evictEverywhere(takeover: Takeover, earlier: MqttClient | undefined, done: () => void): void {
+    const { metadata, nodeId } = this.broker
+    const nodes = [...metadata.metadata.members()].filter(
+      ({ id, running }) => running && id !== nodeId && metadata.reachable(id),
+    )
+    whenAll(
+      [nodeId, ...nodes.map(({ id }) => id)],
+      (node, ended) =>
+        node === nodeId ? this.#evict(takeover, earlier, ended) : this.#takeovers.ask(node, takeover, ended),
+      done,
+    )
+  }
+
+  #evict({ key, endsSession }: Takeover, client: MqttClient | undefined, done: () => void): void {
+    const closed = (): void => this.wills.reconnected(key, endsSession, done)
+    client?.end({ kind: 'takenOver' })
+    if (client === undefined) closed()
+    else client.whenClosed(closed)
+  }
+
+  #partsOf(space: TopicSpace): VhostParts {
+    const key = JSON.stringify(space)
+    const parts = this.#vhosts.get(key) ?? { space, offered: new OfferedMessage(space.isSparkplug) }
+    this.#vhosts.set(key, parts)
+    return parts
+  }
+
+  #tickLater(): void {
+    this.#timer = this.broker.timers.after(TICK_MS, () => {
+      this.#ticks += 1
+      this.retained.tick()
+      this.wills.tick()
+      if (this.#ticks % REVOCATION_TICKS === 0) this.#endRevoked()
+      if (this.#ticks % SWEEP_TICKS === 0) this.#sweep()
+      this.#tickLater()
+    })
+  }
+
+  /** An expired token, or a backend's revocation, ends the connection. Deliveries check nothing. */
+  #endRevoked(): void {
+    for (const client of this.#clients.values()) {
+      const { principal, vhost, user } = client.session
+      if (principal.rights?.isRevoked?.(vhost) === true)
+        client.end({ kind: 'accessRevoked', queue: undefined, vhost, user })
+    }
+  }
+
+  #sweep(): void {
+    for (const [space, hub] of this.#hubs) {
+      hub.sweep()
+      if (!hub.isOpen) this.#hubs.delete(space)
+    }
+    for (const [key, { space }] of this.#vhosts) {
+      if (this.broker.metadata.metadata.vhost(space.vhost) === undefined) this.#vhosts.delete(key)
+    }
+  }
+}

@@ -1,0 +1,101 @@
+/** Finds, creates or discards the queue of a persistent MQTT session, and makes a connection its owner. */
+import type { SessionState } from '@warren/broker'
+import { type Command, MQTT_SESSIONS, PROTOCOL_EXTENSIONS, type QueueRecord } from '@warren/model'
+import type { SessionError } from '../node/session-error.ts'
+import type { ClientContext } from './client-context.ts'
+import { changeExpiry, declareQuorumQueue, expiryArguments } from './cluster/durable-queues.ts'
+import { sessionQueueName, subscriptionOf } from './rules/names.ts'
+import { propose, retry } from './rules/retry.ts'
+
+export interface ClaimedSession {
+  readonly queue: QueueRecord
+  readonly state: SessionState
+  readonly isPresent: boolean
+}
+
+type SessionClient = Pick<ClientContext, 'broker' | 'space' | 'clientId'>
+
+/** The queues of a client's persistent session that exist, the `qos1` queue last. */
+export function sessionQueues({ broker, space, clientId }: SessionClient): readonly QueueRecord[] {
+  return ([0, 1] as const).flatMap(
+    (qos) => broker.metadata.metadata.queue(space.vhost, sessionQueueName(clientId, qos)) ?? [],
+  )
+}
+
+export function deletionOf({ vhost, name, uid }: QueueRecord): Command {
+  return { kind: 'deleteQueue', vhost, name, uid, force: true }
+}
+
+/** Why the client may not have the session. Another user's session needs the permissions for all its subscriptions. */
+export function sessionRefusal(client: ClientContext, cleanStart: boolean): SessionError | undefined {
+  const { broker, permissions, session, clientId, expirySeconds } = client
+  const { metadata } = broker.metadata
+  const flag = [MQTT_SESSIONS, PROTOCOL_EXTENSIONS].find(({ name }) => !metadata.featureFlags.has(name))
+  if (flag !== undefined) return { kind: 'featureFlagDisabled', flag: flag.name }
+  const refusals = sessionQueues(client).flatMap((queue) => {
+    const { name, exclusiveOwner, declaredBy, vhost } = queue
+    if (exclusiveOwner !== undefined) return [{ kind: 'resourceLocked', queue: name, vhost } as const]
+    const inherited = cleanStart || declaredBy === session.user ? [] : metadata.bindingsTo(queue)
+    return [
+      permissions.toUseQueue(name),
+      ...inherited.map((each) => permissions.toSubscribe(name, subscriptionOf(each).filter)),
+    ]
+  })
+  if (expirySeconds > 0) refusals.push(permissions.toUseQueue(sessionQueueName(clientId)))
+  return refusals.find((refusal) => refusal !== undefined)
+}
+
+/** `done` receives undefined for a session that ends with its connection. A failure ends the connection. */
+export function openSession(
+  client: ClientContext,
+  cleanStart: boolean,
+  done: (claimed: ClaimedSession | undefined) => void,
+): void {
+  const { broker, space, session, clientId, expirySeconds } = client
+  const name = sessionQueueName(clientId)
+  const failed = (error: SessionError): void => client.end(error)
+  /** The queue that this connection has declared. */
+  let created: QueueRecord | undefined
+  retry(broker, { subject: `MQTT session '${clientId}'`, isWanted: () => client.isOpen, failed }, (again) => {
+    const change = (command: Command): void =>
+      propose(broker, command, { again, failed }, (isChanged) => {
+        if (command.kind === 'declareQueue' && isChanged) created = broker.metadata.metadata.queue(space.vhost, name)
+        if (client.isOpen) step()
+      })
+    const step = (): void => {
+      const queues = sessionQueues(client)
+      const old = queues.find(({ uid }) => uid !== created?.uid)
+      const queue = queues.find((each) => each.name === name)
+      const refusal = sessionRefusal(client, cleanStart) // The queue may have appeared since the first check.
+      const expiry = queue !== undefined && expirySeconds > 0 ? changeExpiry(queue, expirySeconds) : undefined
+      if (refusal !== undefined) failed(refusal)
+      else if (cleanStart && old !== undefined) change(deletionOf(old))
+      else if (queue === undefined && expirySeconds === 0) done(undefined)
+      else if (queue === undefined)
+        change(
+          declareQuorumQueue(broker, { vhost: space.vhost, name, user: session.user }, expiryArguments(expirySeconds)),
+        )
+      else if (expiry !== undefined) change(expiry)
+      else claim(client, queue, 0, again, (state) => done({ queue, state, isPresent: old !== undefined }))
+    }
+    step()
+  })
+}
+
+function claim(
+  client: ClientContext,
+  queue: QueueRecord,
+  generation: number,
+  again: () => void,
+  done: (state: SessionState) => void,
+): void {
+  client.node.notes.askLeader(
+    { kind: 'claim', uid: queue.uid, owner: client.session.ownerId, generation },
+    (answer) => {
+      if (!client.isOpen) return
+      if (answer?.kind === 'claimed') done(answer.state)
+      else if (answer?.kind === 'otherOwner') claim(client, queue, answer.generation, again, done)
+      else again()
+    },
+  )
+}

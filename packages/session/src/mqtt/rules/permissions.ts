@@ -1,0 +1,68 @@
+/** The permissions that MQTT clients need, as in RabbitMQ. They are the same whether or not the named queue exists. */
+import { mayAccessTopic, missingPermission, type Principal, publishRefusal } from '@warren/broker'
+import type { BrokerContext } from '../../node/broker-context.ts'
+import type { SessionError } from '../../node/session-error.ts'
+import { routeError } from '../../publishing/publisher.ts'
+import { isShared, permissionKey, sharedQueueName, type TopicSpace } from './names.ts'
+
+export class MqttPermissions {
+  readonly #broker: Pick<BrokerContext, 'metadata'>
+  readonly #space: TopicSpace
+  readonly #principal: Principal
+
+  constructor(broker: Pick<BrokerContext, 'metadata'>, space: TopicSpace, principal: Principal) {
+    this.#broker = broker
+    this.#space = space
+    this.#principal = principal
+  }
+
+  /** Calls `done` once a refusal by `check` would be final: after a read barrier, or the backend's answers. */
+  whenDecided(check: () => SessionError | undefined, done: () => void): void {
+    const { rights } = this.#principal
+    if (check() === undefined) done()
+    else if (rights === undefined) this.#broker.metadata.barrier(() => done())
+    else rights.settle(done)
+  }
+
+  toPublish(routingKey: string): SessionError | undefined {
+    const { vhost, exchange } = this.#space
+    const { metadata } = this.#broker.metadata
+    const outcome = publishRefusal(metadata, this.#principal, { vhost, name: exchange }, routingKey)
+    return outcome && routeError({ exchange, routingKey, outcome }, { vhost, user: this.#principal.name })
+  }
+
+  /** To create, resume or discard a session. */
+  toUseQueue(name: string): SessionError | undefined {
+    return this.#missing([
+      { access: 'configure', kind: 'queue', name },
+      { access: 'read', kind: 'queue', name },
+    ])
+  }
+
+  toSubscribe(sessionQueue: string, filter: string): SessionError | undefined {
+    const { vhost, exchange } = this.#space
+    const name = isShared(filter) ? sharedQueueName(filter) : sessionQueue
+    const routingKey = permissionKey(filter, this.#space)
+    const { metadata } = this.#broker.metadata
+    // Each check runs, so that an authentication backend is asked all its questions at once.
+    const refusals = [
+      this.toUseQueue(name),
+      this.#missing([
+        { access: 'write', kind: 'queue', name },
+        { access: 'read', kind: 'exchange', name: exchange },
+      ]),
+      mayAccessTopic(metadata, this.#principal, { vhost, name: exchange }, 'read', routingKey)
+        ? undefined
+        : ({ kind: 'topicAccessRefused', routingKey, exchange, vhost, user: this.#principal.name } as const),
+    ]
+    return refusals.find((refusal) => refusal !== undefined)
+  }
+
+  #missing(required: Parameters<typeof missingPermission>[3]): SessionError | undefined {
+    const { vhost } = this.#space
+    const missing = missingPermission(this.#broker.metadata.metadata, this.#principal, vhost, required)
+    return (
+      missing && { kind: 'accessRefused', entity: missing.kind, name: missing.name, vhost, user: this.#principal.name }
+    )
+  }
+}
