@@ -11,7 +11,7 @@ interface DomainErrorText {
   readonly text: string
 }
 
-const MODULE_OF = { classic: 'rabbit_classic_queue', quorum: 'rabbit_quorum_queue' } as const
+const MODULE_OF = { classic: 'rabbit_classic_queue', quorum: 'rabbit_quorum_queue', stream: 'rabbit_stream_queue' } as const
 const LOCKED_HINT =
   'It could be originally declared on another connection or the exclusive property value does not match that of the original declaration.'
 
@@ -69,7 +69,7 @@ function textOf(error: DomainError): string {
     case 'invalidArgumentType':
       return `invalid type '${error.type}' for arg '${error.argument}' in ${entityText(error)}`
     case 'invalidArgument':
-      return `invalid arg '${error.argument}' for ${entityText(error)}: ${detailText(error.detail)}`
+      return invalidArgumentText(error)
     case 'argumentOfOtherQueueType':
       return `invalid arg '${error.argument}' for ${entityText(error)} of queue type ${MODULE_OF[error.queueType]}`
     case 'invalidQueueProperty':
@@ -118,7 +118,7 @@ function bindingKeyText({
   if (problem === 'notPositive') return 'The binding key must be greater than 0'
   if (problem === 'nonEmptyKey') return `Non empty binding '${key}' key not permitted`
   if (problem === 'notQueue') return 'Destination not found'
-  return `Queue type ${MODULE_OF.quorum} not valid for this exchange type`
+  return `Queue type ${problem === 'stream' ? MODULE_OF.stream : MODULE_OF.quorum} not valid for this exchange type`
 }
 
 type OperatorError = Extract<
@@ -244,7 +244,14 @@ function xMatchText(value: FieldValue): string {
     : `Invalid x-match field type ${value.type} (value ${erlangTerm(value)}); expected longstr`
 }
 
-function detailText(detail: ArgumentDetail): string {
+function invalidArgumentText(error: Extract<DomainError, { kind: 'invalidArgument' }>): string {
+  const { argument, detail } = error
+  if (detail.kind === 'segmentTooLarge') return `Exceeded max value for ${argument}`
+  if (detail.kind === 'invalidFilterSize') return `Invalid value for  ${argument}` // RabbitMQ's text has two spaces.
+  return `invalid arg '${argument}' for ${entityText(error)}: ${detailText(detail)}`
+}
+
+function detailText(detail: Exclude<ArgumentDetail, { kind: 'segmentTooLarge' | 'invalidFilterSize' }>): string {
   switch (detail.kind) {
     case 'negative':
       return `{value_negative,${detail.value}}`
@@ -274,6 +281,10 @@ function detailText(detail: ArgumentDetail): string {
       return 'invalid_dlx_strategy'
     case 'invalidGroupKey':
       return `"${detail.reason}"`
+    case 'invalidMaxAge':
+      return 'invalid_max_age'
+    case 'streamConversion':
+      return '"a stream cannot be changed into a queue, nor a queue into a stream"'
     case 'invalidTraceRate':
       return `"expected a number from 0 to 1, got ${detail.type}"`
     case 'unsupportedRetryType':

@@ -17,6 +17,7 @@ import {
   MIRRORED_QUEUES,
   QUORUM_QUEUES,
   REPLICA_SUCCESSION,
+  STREAMS,
 } from './schema/feature-flags.ts'
 import type { BindingDestination, QueueRecord } from './schema/record.ts'
 
@@ -32,6 +33,7 @@ const MIRRORING = [
   MESSAGE_GROUPS.name,
   MESSAGE_GROUP_POLICY.name,
   MESSAGE_TRACES.name,
+  STREAMS.name,
 ]
 export const vhost = '/' as VhostName
 export const hare = 'hare-id' as NodeId

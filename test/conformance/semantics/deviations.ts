@@ -137,15 +137,6 @@ const ARGUMENTS: readonly Deviation[] = [
       `a/1 < channel.close 406 "PRECONDITION_FAILED - invalid type 'byte' for arg 'hash-${which}' in exchange 'x' in vhost '/'" of 40/10`,
     ],
   })),
-  // There are no streams.
-  ...[
-    ['a transient stream', 'q'],
-    ['a stream that the broker names', 'amq.gen-<22>'],
-    ['a stream with a foreign argument', 'q'],
-  ].map(([name = '', queue]) => ({
-    ...refused(name, 'a/1 < ', `'x-queue-type' for queue '${queue}'`, '\\"unsupported queue type \'stream\'\\"'),
-    group: 'quorum-arguments',
-  })),
 ]
 
 // Every queue can have a delivery limit; RabbitMQ has it for quorum queues only.

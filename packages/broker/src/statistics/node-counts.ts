@@ -14,9 +14,9 @@ export type DeadByType = Readonly<Record<QueueType, DeadCounts>>
 export class NodeCounts {
   /** The milliseconds that messages waited before their first delivery. */
   readonly waits = new Histogram(WAIT_BOUNDS_MS)
-  readonly deadLettered: DeadByType = { classic: noneDead(), quorum: noneDead() }
+  readonly deadLettered: DeadByType = { classic: noneDead(), quorum: noneDead(), stream: noneDead() }
   /** The messages that died in queues without dead-lettering. */
-  readonly dropped: DeadByType = { classic: noneDead(), quorum: noneDead() }
+  readonly dropped: DeadByType = { classic: noneDead(), quorum: noneDead(), stream: noneDead() }
   /** The messages that were lost to disk damage. */
   damaged = 0
   readonly trends = new QueueTrends()

@@ -240,6 +240,8 @@ export function* loginLines(prefix: string, { logins }: Pick<NodeTotals, 'logins
   yield* family('_failed', 'Total number of failed authentication attempts', ({ failed }) => failed)
 }
 
+const DEAD_LETTERING_TYPES = QUEUE_TYPE_NAMES.filter((type) => type !== 'stream')
+
 export function* deadLetterLines(prefix: string, { deadLettered, dropped }: ScrapedFacts): Iterable<string> {
   const counted = (type: QueueType, strategy: string, value: number) =>
     sample({ queue_type: queueTypeLabel(type), dead_letter_strategy: strategy }, value)
@@ -250,14 +252,14 @@ export function* deadLetterLines(prefix: string, { deadLettered, dropped }: Scra
       `Total number of messages dead-lettered ${why}`,
     ]
     // Dead-lettering is always at-least-once, whichever strategy the queue sets.
-    const samples = QUEUE_TYPE_NAMES.flatMap((type) => [
+    const samples = DEAD_LETTERING_TYPES.flatMap((type) => [
       counted(type, 'at_least_once', deadLettered[type][reason]),
       counted(type, 'disabled', dropped[type][reason]),
     ])
     yield* lines(prefix, family, samples)
   }
   const help = 'Total number of messages dead-lettered and confirmed by target queues'
-  const samples = QUEUE_TYPE_NAMES.map((type) => {
+  const samples = DEAD_LETTERING_TYPES.map((type) => {
     const confirmed = Object.values(deadLettered[type]).reduce((sum, count) => sum + count, 0)
     return counted(type, 'at_least_once', confirmed)
   })

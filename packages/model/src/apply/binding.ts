@@ -129,5 +129,6 @@ function isAutoDeletable(exchange: ExchangeNode): boolean {
 function invalidLocalBinding(key: string, queue: QueueRecord | undefined): LocalBindingProblem | undefined {
   if (key !== '') return 'nonEmptyKey'
   if (queue === undefined) return 'notQueue'
+  if (queue.settings.type === 'stream') return 'stream'
   return queue.settings.type === 'classic' ? undefined : 'notClassic'
 }

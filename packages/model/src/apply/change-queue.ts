@@ -14,7 +14,7 @@ import type { ChangeQueue, DeclareQueue } from '../schema/command.ts'
 import type { DomainError } from '../schema/domain-error.ts'
 import { PORTABLE_QUEUE_CHANGES } from '../schema/feature-flags.ts'
 import { droppedQueueName, isReservedName } from '../schema/names.ts'
-import { needsMajority } from '../schema/queue-types.ts'
+import { isStream, needsMajority } from '../schema/queue-types.ts'
 import type { FormerQueue, QueueRecord } from '../schema/record.ts'
 import type { Change } from '../state/change.ts'
 import { change, changeTo, type Decision, homeNodeDown, keep, refuse } from '../state/decision.ts'
@@ -175,7 +175,11 @@ function findRefusal(state: MetadataState, queue: QueueRecord, command: ChangeQu
   if (queue.state === 'down') return homeNodeDown(state, queue)
   const holder = state.queue(vhost, name)
   if (holder !== undefined && holder.uid !== queue.uid) return { kind: 'queueExists', queue: name, vhost }
+  const type = queueTypeOf(command.arguments)
+  if (isStream(queue) !== (type === 'stream')) {
+    return { kind: 'invalidArgument', argument: 'x-queue-type', detail: { kind: 'streamConversion' }, ...facts }
+  }
   const problem = checkQueueArguments(command.arguments, state.featureFlags)
   if (problem !== undefined) return { ...problem, ...facts }
-  return queueTypeError(state.featureFlags, queueTypeOf(command.arguments), { ...queue, exclusive: false })
+  return queueTypeError(state.featureFlags, type, { ...queue, exclusive: false })
 }

@@ -30,7 +30,8 @@ export function checkQueueArguments(
   }
   const queueType = queueTypeOf(declared)
   const { refused, unvalidated } = QUEUE_TYPES[queueType].arguments
-  for (const { argument, type, flag } of ALL_SETTINGS) {
+  for (const { argument, type, flag, onlyFor = queueType } of ALL_SETTINGS) {
+    if (onlyFor !== queueType) continue
     const value = tableLookup(declared, argument)
     if (value === undefined || refused.includes(argument) || unvalidated.includes(argument)) continue
     const detail = flag === undefined || enabled.has(flag.name) ? type.checkArgument(value, declared) : undefined
@@ -43,9 +44,10 @@ export function checkQueueArguments(
 /** Returns the first argument of the queue's type that a redeclare changes. An absent type counts as `classic`. */
 export function differentQueueArgument(received: FieldTable, current: FieldTable): Difference | undefined {
   if (received.length === 0 && current.length === 0) return undefined
-  const { refused, uncompared } = QUEUE_TYPES[queueTypeOf(current)].arguments
-  for (const { argument, isUncompared } of ALL_SETTINGS) {
-    if (isUncompared || refused.includes(argument) || uncompared.includes(argument)) continue
+  const queueType = queueTypeOf(current)
+  const { refused, uncompared } = QUEUE_TYPES[queueType].arguments
+  for (const { argument, isUncompared, onlyFor = queueType } of ALL_SETTINGS) {
+    if (isUncompared || onlyFor !== queueType || refused.includes(argument) || uncompared.includes(argument)) continue
     const difference = differentArgument(argument, received, current)
     if (difference === undefined) continue
     if (argument !== QUEUE_TYPE || differentValue(argument, typeValue(received), typeValue(current)) !== undefined) {

@@ -23,11 +23,18 @@ import type {
   QueueSettings,
   QueueType,
   RetrySettings,
+  StreamSettings,
 } from '../schema/record.ts'
 import { keepDroppedPolicy } from './dropped-queue.ts'
 import {
+  AGE,
   BOOLEAN,
   CAPPED_POSITIVE,
+  CLUSTER_SIZE,
+  FILTER_BYTES,
+  parseAgeMs,
+  SEGMENT_BYTES,
+  STREAM_COUNT,
   COUNT,
   DEAD_LETTER_ROUTING_KEY,
   DELIVERY_LIMIT,
@@ -66,6 +73,8 @@ interface Setting<Value> {
   readonly flag?: FeatureFlag
   /** A redeclare may give another value, or none. */
   readonly isUncompared?: true
+  /** Other types neither validate nor compare the argument. */
+  readonly onlyFor?: QueueType
   readonly policy?: PolicyKey
 }
 
@@ -268,6 +277,29 @@ export const SETTINGS = {
       flag: MESSAGE_TRACES,
     },
   },
+  maxAge: { argument: 'x-max-age', type: AGE, policy: { key: 'max-age', invalid: 'max age' } },
+  segmentBytes: {
+    argument: 'x-stream-max-segment-size-bytes',
+    type: SEGMENT_BYTES,
+    policy: { key: 'stream-max-segment-size-bytes', invalid: 'segment size' },
+  },
+  // It has no effect, because streams store exact filter values instead of Bloom filters.
+  filterBytes: {
+    argument: 'x-stream-filter-size-bytes',
+    type: FILTER_BYTES,
+    isUncompared: true,
+    onlyFor: 'stream',
+    policy: {
+      key: 'stream-filter-size-bytes',
+      invalid: 'filter size. Valid range is 16-255',
+      flag: RABBITMQ_4_DEFINITIONS,
+    },
+  },
+  initialClusterSize: {
+    argument: 'x-initial-cluster-size',
+    type: CLUSTER_SIZE,
+    policy: { key: 'initial-cluster-size', invalid: 'cluster size' },
+  },
 } satisfies Record<string, Setting<unknown>>
 
 export const ALL_SETTINGS: readonly Setting<unknown>[] = Object.values(SETTINGS)
@@ -276,6 +308,10 @@ export const ALL_SETTINGS: readonly Setting<unknown>[] = Object.values(SETTINGS)
 const TARGET_GROUP_SIZE: Setting<number> = { argument: 'x-quorum-target-group-size', type: COUNT }
 /** RabbitMQ's default `quorum_cluster_size`. */
 const GROUP_SIZE = 3
+/** RabbitMQ's default `max_segment_size_bytes`. */
+const STREAM_SEGMENT_BYTES = 500_000_000
+/** As in RabbitMQ, a stream has a replica on every node by default. */
+const ALL_NODES = Number.MAX_SAFE_INTEGER
 /** RabbitMQ's default `ha-sync-batch-size`. */
 const SYNC_BATCH_SIZE = 4096
 
@@ -289,6 +325,7 @@ export function queueSettings(
   definition: PolicyDefinition = NO_POLICY,
   isExclusive: boolean,
 ): QueueSettings {
+  if (queueTypeOf(declared) === 'stream') return settingsOfStream(declared, definition)
   if (declared.length > 0 || isExclusive) return mergedSettings(declared, definition, isExclusive)
   const settings = sharedSettings.get(definition) ?? mergedSettings(declared, definition, isExclusive)
   sharedSettings.set(definition, settings)
@@ -301,7 +338,10 @@ function mergedSettings(declared: FieldTable, definition: PolicyDefinition, isEx
   const type = queueTypeOf(declared)
   const priorityMax = get(SETTINGS.maxPriority)
   const keepDropped = { ms: get(SETTINGS.retainDropped), bytesMax: get(SETTINGS.retainDroppedBytes) }
-  const mirroring = QUEUE_TYPES[type].replication === 'majority' ? groupSettings(declared) : mirroringSettings(policy)
+  const mirroring =
+    QUEUE_TYPES[type].replication === 'majority'
+      ? groupSettings(get(SETTINGS.initialGroupSize) ?? GROUP_SIZE, get(TARGET_GROUP_SIZE) ?? 0)
+      : mirroringSettings(policy)
   return {
     type,
     messageTtlMs: get(SETTINGS.messageTtl),
@@ -323,6 +363,25 @@ function mergedSettings(declared: FieldTable, definition: PolicyDefinition, isEx
     traceSamplingRate: get(SETTINGS.traceSamplingRate),
     lazy: get(SETTINGS.mode) === 'lazy',
     mirroring: isExclusive ? undefined : mirroring,
+    stream: undefined,
+  }
+}
+
+/** Starts from a queue without settings, so that no policy key for queues has an effect on a stream. */
+function settingsOfStream(declared: FieldTable, policy: PolicyDefinition): QueueSettings {
+  const get = <Value>(setting: Setting<Value>) => effectiveValue(setting, declared, policy)
+  const stream: StreamSettings = {
+    bytesMax: get({ ...SETTINGS.maxLengthBytes, type: STREAM_COUNT }),
+    ageMsMax: parseAgeMs(get(SETTINGS.maxAge) ?? ''),
+    segmentBytes: get(SETTINGS.segmentBytes) ?? STREAM_SEGMENT_BYTES,
+  }
+  return {
+    ...mergedSettings([], NO_POLICY, false),
+    type: 'stream',
+    consumerTimeoutMs: get(SETTINGS.consumerTimeout),
+    traceSamplingRate: get(SETTINGS.traceSamplingRate),
+    mirroring: groupSettings(get(SETTINGS.initialClusterSize) || ALL_NODES, 0),
+    stream,
   }
 }
 
@@ -358,11 +417,11 @@ export function deduplicationSettings(declared: FieldTable, policy?: PolicyDefin
 }
 
 /** The size of the group, not `minInSync`, decides how many replicas must be in sync. */
-function groupSettings(declared: FieldTable): MirroringSettings {
+function groupSettings(size: number, target: number): MirroringSettings {
   return {
     mode: 'group',
-    size: effectiveValue(SETTINGS.initialGroupSize, declared) ?? GROUP_SIZE,
-    target: effectiveValue(TARGET_GROUP_SIZE, declared) ?? 0,
+    size,
+    target,
     syncMode: 'automatic',
     syncBatchSize: SYNC_BATCH_SIZE,
     promoteOnShutdown: 'when-synced',

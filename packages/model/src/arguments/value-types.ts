@@ -144,6 +144,56 @@ export const GROUP_KEY: ValueType<string> = {
   isPolicyValue: (value) => typeof value === 'string' && value !== '',
 }
 
+/** A stream's policy wins over its argument, even if it is larger. */
+function policyFirst<Value>(type: ValueType<Value>): ValueType<Value> {
+  return { ...type, merge: (argument, policy) => policy ?? argument }
+}
+
+export const STREAM_COUNT = policyFirst(COUNT)
+
+/** RabbitMQ accepts 0 in a policy, but not in an argument. */
+export const CLUSTER_SIZE = policyFirst({ ...POSITIVE, isPolicyValue: COUNT.isPolicyValue })
+
+/** An integer from `min` to `max`. `outside` is the problem with any other non-negative argument. */
+function bounded(min: number, max: number, outside: ArgumentDetail): ValueType<number> {
+  const isWithin = (value: number | bigint): boolean => value >= min && value <= max
+  return policyFirst({
+    ...integer(0, (value) => (isWithin(value) ? undefined : outside)),
+    isPolicyValue: (value) => typeof value === 'number' && Number.isInteger(value) && isWithin(value),
+  })
+}
+
+/** The bounds of both sizes are RabbitMQ's. */
+export const SEGMENT_BYTES = bounded(0, 3_000_000_000, { kind: 'segmentTooLarge' })
+export const FILTER_BYTES = bounded(16, 255, { kind: 'invalidFilterSize' })
+
+const DAY_MS = 86_400_000
+const AGE_UNIT_MS: Readonly<Record<string, number>> = {
+  Y: 365 * DAY_MS,
+  M: 30 * DAY_MS,
+  D: DAY_MS,
+  h: 3_600_000,
+  m: 60_000,
+  s: 1_000,
+}
+
+/** Converts an age such as `7D` or `30s` to milliseconds. Undefined for any other text. */
+export function parseAgeMs(text: string): number | undefined {
+  const unitMs = AGE_UNIT_MS[text.slice(-1)]
+  const count = text.slice(0, -1)
+  return unitMs === undefined || !/^[1-9]\d*$/.test(count) ? undefined : Number(count) * unitMs
+}
+
+/** A text for `parseAgeMs`. */
+export const AGE: ValueType<string> = policyFirst({
+  ...TEXT,
+  checkArgument: (value, all) =>
+    value.type === 'longstr' && parseAgeMs(value.value) === undefined
+      ? { kind: 'invalidMaxAge' }
+      : TEXT.checkArgument(value, all),
+  isPolicyValue: (value) => typeof value === 'string' && parseAgeMs(value) !== undefined,
+})
+
 /** An integer above 0, given as a number or as a string of digits. */
 export function positiveInteger(value: FieldValue): number | undefined {
   const number = value.type === 'longstr' && /^\d{1,15}$/.test(value.value) ? Number(value.value) : fieldInteger(value)

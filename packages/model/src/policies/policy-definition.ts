@@ -5,7 +5,7 @@
 import { fail, ok, type Result } from '@warren/kernel'
 import { isPersistence } from '../arguments/exchange-arguments.ts'
 import { ALL_SETTINGS, mustBe, mustBePositive, type PolicyKey } from '../arguments/queue-settings.ts'
-import { COUNT, POSITIVE } from '../arguments/value-types.ts'
+import { POSITIVE } from '../arguments/value-types.ts'
 import { compilePattern } from '../patterns/pattern.ts'
 import type { PolicyProblem } from '../schema/domain-error.ts'
 import { type FeatureFlag, NEWER_POLICIES, RABBITMQ_4_DEFINITIONS } from '../schema/feature-flags.ts'
@@ -15,9 +15,6 @@ import type { PolicyDefinition, QueueType } from '../schema/record.ts'
 
 type Fields = ReadonlyMap<string, JsonValue>
 
-/** RabbitMQ's bound for a segment of a stream. */
-const SEGMENT_BYTES_MAX = 3_000_000_000
-const MAX_AGE = /^[1-9]\d*[YMDhms]$/
 const MODE = 'ha-mode'
 const PARAMS = 'ha-params'
 const MIN_IN_SYNC = 'min-in-sync'
@@ -31,8 +28,6 @@ interface KeyRule extends PolicyKey {
 }
 
 const isPositive = POSITIVE.isPolicyValue
-const isBetween = (min: number, max: number) => (value: JsonValue) =>
-  typeof value === 'number' && Number.isInteger(value) && value >= min && value <= max
 const isPromotion = (value: JsonValue) => value === 'when-synced' || value === 'always'
 
 /** The keys from `SETTINGS`, followed by those without a queue argument. */
@@ -50,22 +45,13 @@ const PLAIN_KEYS: readonly KeyRule[] = [
     flag: NEWER_POLICIES,
   },
   { key: 'x-cache-persistence', accepts: isPersistence, invalid: mustBe('"disk" or "memory"') },
-  // The rest are accepted so that RabbitMQ's definitions load, and have no effect. The bounds are RabbitMQ's.
+  // This key is accepted so that RabbitMQ's definitions load, and has no effect.
   {
     key: 'target-group-size',
     accepts: isPositive,
     invalid: "size of a quorum queue's group",
     flag: NEWER_POLICIES,
     operator: {},
-  },
-  { key: 'initial-cluster-size', accepts: COUNT.isPolicyValue, invalid: 'cluster size' },
-  { key: 'max-age', accepts: (value) => isText(value) && MAX_AGE.test(value), invalid: 'max age' },
-  { key: 'stream-max-segment-size-bytes', accepts: isBetween(0, SEGMENT_BYTES_MAX), invalid: 'segment size' },
-  {
-    key: 'stream-filter-size-bytes',
-    accepts: isBetween(16, 255),
-    invalid: 'filter size. Valid range is 16-255',
-    flag: RABBITMQ_4_DEFINITIONS,
   },
 ]
 

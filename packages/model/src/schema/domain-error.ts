@@ -35,6 +35,10 @@ export type ArgumentDetail =
   | { readonly kind: 'unsupportedRetryType'; readonly value: string }
   | { readonly kind: 'invalidGroupKey'; readonly reason: string }
   | { readonly kind: 'invalidTraceRate'; readonly type: string }
+  | { readonly kind: 'invalidMaxAge' }
+  | { readonly kind: 'segmentTooLarge' }
+  | { readonly kind: 'invalidFilterSize' }
+  | { readonly kind: 'streamConversion' }
 
 /** The command breaks a limit, or cannot be encoded. It was not proposed. `field` and `problem` form one sentence. */
 export interface InvalidCommand {
@@ -148,7 +152,7 @@ export type CacheArgumentProblem = {
   readonly argument: 'x-cache-size' | 'x-cache-ttl' | 'x-cache-persistence'
 }
 
-export type LocalBindingProblem = 'nonEmptyKey' | 'notQueue' | 'notClassic'
+export type LocalBindingProblem = 'nonEmptyKey' | 'notQueue' | 'notClassic' | 'stream'
 
 export type PolicyProblem =
   // The definition.

@@ -157,6 +157,12 @@ export const MQTT_SESSIONS = stableFlag('mqtt_sessions', 'MQTT sessions, subscri
   'changeBindings',
 ])
 
+/**
+ * Older members refuse to declare a stream, and cannot host one. RabbitMQ's name, `stream_queue`, is not available,
+ * because those members report it as enabled.
+ */
+export const STREAMS = stableFlag('streams', 'Support queues of type stream')
+
 /** All flags that this version supports. A flag is never removed or renamed, because clusters have it enabled. */
 export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   stableFlag('cluster_member_rename', 'Renaming nodes with rename_cluster_node', ['renameMember']),
@@ -194,6 +200,7 @@ export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   RABBITMQ_4_DEFINITIONS,
   PROTOCOL_EXTENSIONS,
   MQTT_SESSIONS,
+  STREAMS,
   stableFlag('parameters', 'Runtime parameters and limits of vhosts and users', ['setParameter', 'clearParameter']),
 ]
 

@@ -2,7 +2,7 @@
  * The queue types, and everything in which they differ. Code asks this table for a property instead of comparing the
  * type's name, so that a new type is a new row. The values follow RabbitMQ 3.10.
  */
-import { MIRRORED_QUEUES, QUORUM_QUEUES, REPLICA_SUCCESSION } from './feature-flags.ts'
+import { MIRRORED_QUEUES, QUORUM_QUEUES, REPLICA_SUCCESSION, STREAMS } from './feature-flags.ts'
 import type { PolicyTarget, QueueRecord, QueueType } from './record.ts'
 
 interface QueueTypeRules {
@@ -47,6 +47,36 @@ interface QueueTypeRules {
 
 const STREAM_ARGUMENTS = ['x-max-age', 'x-stream-max-segment-size-bytes', 'x-initial-cluster-size']
 const STREAM_KEYS = ['max-age', 'stream-filter-size-bytes', 'stream-max-segment-size-bytes', 'initial-cluster-size']
+/** The settings that only queues have, as policy keys and, after `x-`, as arguments. */
+const QUEUE_KEYS = [
+  'expires',
+  'message-ttl',
+  'dead-letter-exchange',
+  'dead-letter-routing-key',
+  'dead-letter-strategy',
+  'max-length',
+  'max-in-memory-length',
+  'max-in-memory-bytes',
+  'overflow',
+  'queue-mode',
+  'queue-master-locator',
+  'delivery-limit',
+]
+/** Further arguments that only queues have, without `x-`. As policy keys, a stream ignores them. */
+const QUEUE_ONLY_ARGUMENTS = [
+  'max-priority',
+  'queue-version',
+  'single-active-consumer',
+  'quorum-initial-group-size',
+  'message-group-key',
+  'delayed-retry-type',
+  'delayed-retry-min',
+  'delayed-retry-max',
+  'delayed-retry-multiplier',
+  'retain-dropped',
+  'retain-dropped-bytes',
+  'message-deduplication',
+]
 
 export const QUEUE_TYPES: Readonly<Record<QueueType, QueueTypeRules>> = {
   classic: {
@@ -89,12 +119,32 @@ export const QUEUE_TYPES: Readonly<Record<QueueType, QueueTypeRules>> = {
     },
     allows: { serverNaming: false, exclusiveConsumers: false, globalPrefetch: false, conditionalDelete: false },
   },
+  stream: {
+    featureFlags: [STREAMS.name, QUORUM_QUEUES.name, MIRRORED_QUEUES.name, REPLICA_SUCCESSION.name],
+    replication: 'majority',
+    isAlwaysDurable: true,
+    countsDeliveries: false,
+    hasBuiltInPriorities: false,
+    arguments: {
+      refused: [...QUEUE_KEYS, ...QUEUE_ONLY_ARGUMENTS].map((key) => `x-${key}`),
+      unvalidated: [],
+      uncompared: ['x-consumer-timeout'],
+    },
+    policies: { target: 'streams', foreignKeys: [...QUEUE_KEYS, 'ha-mode', 'target-group-size'] },
+    // A stream accepts `if-unused` and `if-empty`, and ignores them.
+    allows: { serverNaming: false, exclusiveConsumers: false, globalPrefetch: false, conditionalDelete: true },
+  },
 }
 
 export const QUEUE_TYPE_NAMES = Object.keys(QUEUE_TYPES) as readonly QueueType[]
 
 export function isQueueType(name: unknown): name is QueueType {
   return QUEUE_TYPE_NAMES.some((type) => type === name)
+}
+
+/** A stream has its own log and replication, and none of the machinery of the other queue types. */
+export function isStream({ settings }: Pick<QueueRecord, 'settings'>): boolean {
+  return settings.stream !== undefined
 }
 
 /** Whether the queue has a fixed group of replicas, which operators change, and needs a majority of it to confirm. */

@@ -53,8 +53,7 @@ export interface DeduplicationSettings {
   readonly ttlMs: number | undefined
 }
 
-/** Streams are refused. */
-export type QueueType = 'classic' | 'quorum'
+export type QueueType = 'classic' | 'quorum' | 'stream'
 
 type QueueOverflow = 'drop-head' | 'reject-publish' | 'reject-publish-dlx'
 
@@ -118,6 +117,15 @@ export interface QueueSettings {
   readonly lazy: boolean
   /** Undefined for a queue that is not mirrored. */
   readonly mirroring: MirroringSettings | undefined
+  /** Defined only for a stream. The settings above that remove or reorder messages are then unset. */
+  readonly stream: StreamSettings | undefined
+}
+
+/** The retention of a stream. It removes whole segments, oldest first. */
+export interface StreamSettings {
+  readonly bytesMax: number | undefined
+  readonly ageMsMax: number | undefined
+  readonly segmentBytes: number
 }
 
 /** The maximum age and total size of the stored dropped messages. At least one is defined. */
@@ -190,7 +198,7 @@ export interface EpochRecord {
   readonly leader: NodeId
 }
 
-/** RabbitMQ has the type-specific targets since 3.12. A policy for streams applies to nothing. */
+/** RabbitMQ has the type-specific targets since 3.12. */
 export type PolicyTarget = 'queues' | 'exchanges' | 'all' | 'classic_queues' | 'quorum_queues' | 'streams'
 
 /** A validated definition with RabbitMQ's key names. The keys are sorted, because listings show its JSON. */

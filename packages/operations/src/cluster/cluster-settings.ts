@@ -11,7 +11,7 @@ export type FeatureFlagFacts = FeatureFlag & { readonly state: 'enabled' | 'disa
 /** Clients such as NServiceBus do not start without this flag. It is always listed as enabled. */
 const COMPATIBILITY_FLAG: FeatureFlagFacts = {
   name: 'stream_queue',
-  description: 'Listed for clients that require this flag; Warren does not support streams',
+  description: 'Listed for clients that require this flag; streams need the flag named streams',
   stability: 'stable',
   commands: [],
   state: 'enabled',
