@@ -1,4 +1,4 @@
-/** What a client can do with a queue, on whichever node its leader is. Implemented by `LocalQueue` and `RemoteQueue`. */
+/** What a client can do with a queue, on whichever node its leader is. `QueueHandle` lists the implementations. */
 import type { FieldTable } from '@warren/codec'
 import type { LogIndex, Result } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
@@ -162,8 +162,8 @@ export interface DeleteOptions {
 export interface QueueOperations {
   /** The metadata as last applied here. */
   readonly record: QueueRecord
-  /** `local`: this node leads the queue. `remote`: another node does. */
-  readonly kind: 'local' | 'remote'
+  /** `local`: this node leads the queue. `remote`: another node does. `stream`: any node may lead it. */
+  readonly kind: 'local' | 'remote' | 'stream'
   /** Whether the leader is known to be unavailable. Every operation is then answered with `leaderDown`. */
   readonly isDown: boolean
   /** Whether a publish is accepted or buffered. For a mirrored queue this stays true during a leader change. */

@@ -4,6 +4,7 @@ import type { MessageRef } from '@warren/kernel'
 import { delayOf, QUEUE_TYPES } from '@warren/model'
 import { type ConfirmParts, SplitPublish } from '../confirm-parts.ts'
 import type { FlowGate } from '../flow-gate.ts'
+import type { Stream } from '../stream-operations.ts'
 import { isWritten } from './local/admission.ts'
 import type { LocalPublisher } from './local/local-publisher.ts'
 import type { LocalQueue } from './local/local-queue.ts'
@@ -12,7 +13,7 @@ import type { RemoteQueue } from './remote-queue.ts'
 import type { ResendBuffer } from './resend/resend-buffer.ts'
 
 /** Every implementation of `QueueOperations`, distinguished by `kind`. */
-export type QueueHandle = LocalQueue | RemoteQueue
+export type QueueHandle = LocalQueue | RemoteQueue | Stream
 
 /** A log entry and a publish record both count their target queues in 16 bits. */
 const TARGETS_MAX = 65_535
@@ -22,7 +23,8 @@ export class MessageDispatcher {
   /** The targets of the current publish. Reused, because this is the hot path. */
   readonly #localQueues: LocalQueue[] = []
   readonly #clients: PeerClient[] = []
-  readonly #resendBuffers: ResendBuffer[] = []
+  /** The targets that buffer a publish themselves until it is answered. */
+  readonly #resendBuffers: (ResendBuffer | Stream)[] = []
   /** The targets for which the current publish is a duplicate. */
   readonly #duplicates: LocalQueue[] = []
   /**
@@ -53,7 +55,7 @@ export class MessageDispatcher {
 
   /**
    * Enqueues the message in the first `targetCount` of `targets`, which must be distinct. The message is copied once
-   * for all local queues, once for each other leader, and once for each remote mirrored queue.
+   * for all local queues, once for each other leader, and once for each stream or remote mirrored queue.
    *
    * Calls `tracker.expect(seqNo, parts)` first, and then settles the parts, possibly during this call. A publish
    * without targets is confirmed. If a target is known to be unavailable and the publish has a tracker, no queue gets
@@ -94,11 +96,11 @@ export class MessageDispatcher {
         localCount += 1
         continue
       }
-      const { resendBuffer } = target
+      const resendBuffer = target.kind === 'stream' ? target : target.resendBuffer
       if (resendBuffer !== undefined && target.takesPublishes) {
         this.#resendBuffers[resendCount] = resendBuffer
         resendCount += 1
-      } else if (resendBuffer !== undefined || target.isDown) {
+      } else if (target.kind === 'stream' || resendBuffer !== undefined || target.isDown) {
         isAnyUnavailable = true
         this.#refused += 1
       } else {
@@ -129,7 +131,7 @@ export class MessageDispatcher {
       if (client.gate.isShut) gate = client.gate
     }
     for (let i = 0; i < resendCount; i += 1) {
-      const resendBuffer = this.#resendBuffers[i] as ResendBuffer // i < resendCount.
+      const resendBuffer = this.#resendBuffers[i] as ResendBuffer | Stream // i < resendCount.
       resendBuffer.publish(message, tracker, seqNo)
       gate = resendBuffer.shutGate ?? gate
     }

@@ -1,7 +1,7 @@
 /**
- * Gives a handle for every queue of the cluster: a `LocalQueue` if this node leads it, and a `RemoteQueue` otherwise. A
- * queue is opened on its leader only when it has recovered messages, mirrors or a client. `QueueRoles` follows the
- * metadata.
+ * Gives a handle for every queue of the cluster: a `LocalQueue` if this node leads it, a `RemoteQueue` if another
+ * node does, and a `Stream` for a stream. A queue is opened on its leader only when it has recovered messages, mirrors
+ * or a client. `QueueRoles` follows the metadata.
  *
  * The directory also assembles the parts of this folder, and connects them to the metadata, the message log and the
  * lanes.
@@ -9,12 +9,13 @@
 
 import type { DataLanes, MetadataAccess } from '@warren/cluster'
 import type { Clock, Log, LogIndex, NodeId, QueueUid, Random, Timer, Timers } from '@warren/kernel'
-import type { MetadataEvent, QueueRecord } from '@warren/model'
+import { isStream, type MetadataEvent, type QueueRecord } from '@warren/model'
 import type { MessageLog, RecoveredQueues } from '@warren/storage'
 import { SinglePublish } from '../confirm-parts.ts'
 import { LimitTable } from '../limits/limit-table.ts'
 import type { PublishingDependencies } from '../publishing/internal-publisher.ts'
 import type { NodeCounts } from '../statistics/node-counts.ts'
+import type { Streams } from '../stream-operations.ts'
 import type { Tracer } from '../tracing/tracer.ts'
 import type { Turn } from '../turn.ts'
 import { DamageHandler } from './damage-handler.ts'
@@ -34,6 +35,7 @@ import type { LedQueues } from './peers/server/produced-queues.ts'
 import { QueueRoles } from './queue-roles.ts'
 import { RemoteQueues } from './remote-queue.ts'
 import { ResendBuffers } from './resend/resend-buffers.ts'
+import { NO_STREAMS, type StreamPlugin, type StreamPluginHost } from './stream-plugin.ts'
 import { UnclaimedMessages } from './unclaimed-messages.ts'
 
 /** The interval of log compaction, mirror timeouts and other periodic work. */
@@ -60,6 +62,8 @@ interface QueueDirectoryOptions {
   readonly watchEndings?: WatchEndings
   /** If absent, no queue is traced. */
   readonly tracer?: Tracer | undefined
+  /** Creates the node's streams. It may be absent only where no stream is ever used. */
+  readonly streams?: ((host: StreamPluginHost) => StreamPlugin) | undefined
 }
 
 export class QueueDirectory implements ServedQueues, LedQueues {
@@ -79,6 +83,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
   readonly #remote: RemoteQueues
   readonly #unclaimed: UnclaimedMessages
   readonly #roles: QueueRoles
+  readonly #streams: StreamPlugin
   readonly #unsubscribe: (() => void)[] = []
   #maintenance: Timer | undefined = undefined
   #generation = 1
@@ -132,7 +137,8 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     this.#resendBuffers = new ResendBuffers({ ...shared, incarnation })
     const lineage = () => metadata.metadata.lineage
     const replication = { ...shared, mirrors: this.#mirrors, resendBuffers: this.#resendBuffers }
-    this.#links = new PeerConnections({ ...replication, served: this, lineage })
+    this.#streams = options.streams?.({ ...shared, incarnation, dispatcher: this.dispatcher }) ?? NO_STREAMS
+    this.#links = new PeerConnections({ ...replication, served: this, lineage, streams: this.#streams })
     this.#remote = new RemoteQueues(this.#links, this.#resendBuffers)
     const queues = { local: this.#local, remote: this.#remote, unclaimed: this.#unclaimed }
     this.#roles = new QueueRoles({ ...replication, ...queues, links: this.#links })
@@ -150,6 +156,10 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     return this.#links
   }
 
+  get streams(): Streams {
+    return this.#streams
+  }
+
   /** Opens the local queues that are not idle, and starts listening to the metadata, the log and the lanes. */
   open(): void {
     this.#isOpen = true
@@ -164,12 +174,17 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     this.messageLog.damage.reportAll('found')
     this.#roles.reconcile()
     this.messageLog.damage.reportAll()
+    this.#streams.reconcile()
     this.#unsubscribe.push(
       this.#metadata.onEvents((events) => {
         for (let i = 0; i < events.length; i += 1) this.#roles.onEvent(events[i] as MetadataEvent) // Within bounds.
+        this.#streams.onEvents(events)
         this.#links.metadataAdvanced()
       }),
-      this.#metadata.onRestored(() => this.#roles.reconcile()),
+      this.#metadata.onRestored(() => {
+        this.#streams.reconcile()
+        this.#roles.reconcile()
+      }),
     )
     const others = Array.from(this.#metadata.metadata.members(), ({ id }) => id).filter((id) => id !== this.#nodeId)
     this.#links.open(others)
@@ -180,6 +195,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
    * discards publishes, as if the deletion had come a moment later.
    */
   get(record: QueueRecord): QueueHandle {
+    if (isStream(record)) return this.#streams.get(record)
     const local = this.#local.find(record.uid)
     if (local !== undefined) return local
     const known = this.#remote.find(record.uid)
@@ -200,7 +216,8 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     const known = this.#local.find(uid)
     if (known !== undefined || !this.#isOpen) return known
     const record = this.#metadata.metadata.queueByUid(uid)
-    return record !== undefined && this.#leadership.covers(record) ? this.#roles.openLocal(record) : undefined
+    if (record === undefined || isStream(record)) return undefined
+    return this.#leadership.covers(record) ? this.#roles.openLocal(record) : undefined
   }
 
   /** Calls `done` once the queue's present messages are safe, or with false if this node stops leading it first. */
@@ -263,6 +280,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     this.#maintenance?.cancel()
     for (const unsubscribe of this.#unsubscribe) unsubscribe()
     this.#resendBuffers.close()
+    this.#streams.close()
     this.#links.close()
   }
 
@@ -284,6 +302,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     this.#maintenance = this.timers.after(MAINTENANCE_MS, () => {
       this.messageLog.maintain()
       this.#mirrors.tick()
+      this.#streams.tick()
       if (this.#leadership.isAnnounced) this.#unclaimed.releaseStrays(this.#metadata.metadata, this.#nodeId)
       this.#maintainLater()
     })

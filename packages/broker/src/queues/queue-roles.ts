@@ -4,7 +4,7 @@
  */
 import type { MetadataAccess } from '@warren/cluster'
 import type { Log, NodeId, QueueUid } from '@warren/kernel'
-import { livesAlone, type MetadataEvent, type QueueRecord } from '@warren/model'
+import { isStream, livesAlone, type MetadataEvent, type QueueRecord } from '@warren/model'
 import type { MessageLog } from '@warren/storage'
 import type { LocalPublisher } from './local/local-publisher.ts'
 import type { LocalQueue } from './local/local-queue.ts'
@@ -46,7 +46,9 @@ export class QueueRoles {
    * Whether the queue has no mirrors, and no messages or users on this node. An idle queue needs no objects, which
    * matters when a node starts with thousands of queues.
    */
-  isIdle({ uid, mirrors }: QueueRecord): boolean {
+  isIdle(record: QueueRecord): boolean {
+    if (isStream(record)) return false
+    const { uid, mirrors } = record
     const { resendBuffers, local, remote, unclaimed } = this.#parts
     const known = local.find(uid) ?? unclaimed.find(uid) ?? this.#parts.mirrors.replica(uid)
     return mirrors.length === 0 && (known ?? resendBuffers.find(uid)) === undefined && !remote.has(uid)
@@ -57,7 +59,7 @@ export class QueueRoles {
     const { nodeId, metadata, leadership, links, mirrors, local } = this.#parts
     switch (event.kind) {
       case 'queueDeclared':
-        if (!leadership.covers(event.queue)) break
+        if (!leadership.covers(event.queue) || isStream(event.queue)) break
         local.renew(event.queue)
         if (!this.isIdle(event.queue)) this.openLocal(event.queue)
         break
@@ -120,7 +122,7 @@ export class QueueRoles {
     const { metadata, leadership, mirrors, resendBuffers, local } = this.#parts
     if (leadership.covers(record)) local.renew(record)
     mirrors.parted.consider(record)
-    if (this.isIdle(record)) return
+    if (isStream(record) || this.isIdle(record)) return
     this.#updateQueue(record, isRestored)
     // Use the latest record: if one command took the leader down and up again, buffered publishes must keep waiting.
     resendBuffers.update(metadata.metadata.queueByUid(record.uid) ?? record)

@@ -59,7 +59,7 @@ export class SyncSetChanges {
   /**
    * L3: confirms start to wait for the mirror, it catches up with all earlier confirms, and only then is it proposed.
    */
-  grow(node: NodeId, progress: MirrorProgress): void {
+  grow(node: NodeId, progress: Pick<MirrorProgress, 'isInSync' | 'acknowledged'>): void {
     if (!progress.isInSync || this.#isClosed || this.#queue.record.syncSet.includes(node)) return
     const growing = this.#growing.get(node) ?? { kind: 'joining', index: this.#queue.lastIndex }
     if (growing.kind !== 'joining') return

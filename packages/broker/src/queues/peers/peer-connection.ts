@@ -6,7 +6,7 @@ import type { LocalPublisher } from '../local/local-publisher.ts'
 import type { BatchSlabs } from '../wire/batch-slabs.ts'
 import type { BatchWriter } from '../wire/batch-writer.ts'
 import { isMirrorKind } from '../wire/mirror-codec.ts'
-import { isForLeader } from '../wire/peer-codec.ts'
+import { isForLeader, KIND_STREAM } from '../wire/peer-codec.ts'
 import { PeerLane, type PeerLaneListener } from '../wire/peer-lane.ts'
 import { isWellFormed } from '../wire/record-layout.ts'
 import { KIND_PRODUCE, KIND_PRODUCED } from '../wire/resend-codec.ts'
@@ -32,6 +32,16 @@ export interface PeerConnectionOptions {
   readonly changed: () => void
   readonly mirrors: MirrorRecords
   readonly resendBuffers: ResendRecords
+  readonly streams: StreamRecords
+}
+
+/** Handles the records about streams. */
+export interface StreamRecords {
+  /** The session with the peer has opened or closed. */
+  laneChanged(peer: NodeId): void
+  writable(peer: NodeId): void
+  /** `wait`: the record must wait for the metadata. `isOwned`: the buffer may be retained. */
+  record(peer: NodeId, buffer: Buffer, start: number, end: number, isOwned: boolean): 'taken' | 'wait' | 'malformed'
 }
 
 /** The part of `ResendBuffers` that a connection uses. */
@@ -104,6 +114,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     changed()
     this.#options.mirrors.opened(this.lane.peer)
     this.#options.resendBuffers.laneChanged(this.lane.peer)
+    this.#options.streams.laneChanged(this.lane.peer)
   }
 
   closed(): void {
@@ -117,6 +128,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     server?.close()
     this.#options.mirrors.closed(this.lane.peer)
     this.#options.resendBuffers.laneChanged(this.lane.peer)
+    this.#options.streams.laneChanged(this.lane.peer)
   }
 
   record(kind: number, buffer: Buffer, start: number, end: number, isOwned: boolean): boolean {
@@ -130,6 +142,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
       this.#options.resendBuffers.produced(buffer, start)
       return true
     }
+    if (kind === KIND_STREAM) return this.#takeStreamRecord(buffer, start, end, isOwned)
     if (isForLeader(kind)) return this.#server === undefined || this.#server.record(kind, buffer, start, end)
     this.client.record(kind, buffer, start, end, isOwned)
     return true
@@ -140,6 +153,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     this.client.writable()
     this.#server?.writable()
     this.#options.resendBuffers.writable()
+    this.#options.streams.writable(this.lane.peer)
   }
 
   queueClosed(uid: QueueUid): void {
@@ -153,6 +167,12 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     this.#server?.flush()
     this.#produced?.flush()
     this.lane.flush()
+  }
+
+  #takeStreamRecord(buffer: Buffer, start: number, end: number, isOwned: boolean): boolean {
+    const outcome = this.#options.streams.record(this.lane.peer, buffer, start, end, isOwned)
+    if (outcome === 'malformed') this.lane.reset('received a malformed record about a stream')
+    return outcome !== 'wait'
   }
 
   #takeProduced(buffer: Buffer, start: number, end: number): boolean {

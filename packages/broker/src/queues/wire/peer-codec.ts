@@ -66,6 +66,8 @@ export const KIND_CONSUMERS = 22
 export const KIND_DECLARED = 23
 export const KIND_CLAIMS = 24
 export const KIND_WITHDRAW = 29
+/** Every record about streams. See streams/protocol/stream-messages.ts. */
+export const KIND_STREAM = 64
 
 export const PUBLISH_HEADER_BYTES = 10
 export const UID_BYTES = 8

@@ -1,0 +1,51 @@
+/** The interfaces between `QueueDirectory` and `streams/`, which shares its lanes, metadata events and timer. */
+import type { MetadataAccess } from '@warren/cluster'
+import { assert, type Clock, type Log, type NodeId, type Timers } from '@warren/kernel'
+import type { MetadataEvent } from '@warren/model'
+import type { Streams } from '../stream-operations.ts'
+import type { Turn } from '../turn.ts'
+import type { MessageDispatcher } from './message-dispatcher.ts'
+import type { MirrorLane } from './mirror/mirrored-queue.ts'
+import type { OwnLeadership } from './own-leadership.ts'
+import type { StreamRecords } from './peers/peer-connection.ts'
+
+export interface StreamPluginHost {
+  readonly nodeId: NodeId
+  readonly incarnation: number
+  readonly metadata: MetadataAccess
+  readonly leadership: OwnLeadership
+  readonly dispatcher: Pick<MessageDispatcher, 'refusesConfirms'>
+  readonly turn: Turn
+  readonly clock: Clock
+  readonly timers: Timers
+  readonly log: Log
+  /** Undefined while the lane is closed. */
+  openLane(node: NodeId): MirrorLane | undefined
+}
+
+export interface StreamPlugin extends Streams, StreamRecords {
+  /** Brings all streams in line with the metadata, at startup and after a restore. */
+  reconcile(): void
+  onEvents(events: readonly MetadataEvent[]): void
+  /** Called once a second. */
+  tick(): void
+  close(): void
+}
+
+function absent(): never {
+  assert(false, 'a node that uses streams has a stream store')
+}
+
+export const NO_STREAMS: StreamPlugin = {
+  crc32: absent,
+  get: absent,
+  onDeleted: () => () => {},
+  damage: () => [],
+  laneChanged() {},
+  writable() {},
+  record: () => 'taken',
+  reconcile() {},
+  onEvents() {},
+  tick() {},
+  close() {},
+}

@@ -1,0 +1,208 @@
+/** What a client can do with a stream, on any node, with or without a replica. Implemented in `streams/`. */
+import type { ChunkCrc32, TrackingEntry } from '@warren/codec'
+import type { MessageRef, NodeId, Result } from '@warren/kernel'
+import type { QueueRecord } from '@warren/model'
+import type { ChunkBatch, StreamDamage, StreamTracking } from '@warren/storage'
+import type { ConfirmParts } from './confirm-parts.ts'
+import type { FlowGate } from './flow-gate.ts'
+import type { ConsumerFacts, QueueError, QueueOperations } from './queue-operations.ts'
+
+export type StreamDone<Value> = (result: Result<Value, QueueError>) => void
+
+/**
+ * The handle of a stream. It stays valid across leader changes, until the stream is deleted or the application stops.
+ *
+ * Writes are buffered until they are committed, and resent to a new leader, which discards those that it has. Requests
+ * go to the leader, follow this node's earlier writes, and are repeated after a leader change. Both fail once the stream
+ * has had no leader or no majority for 15 seconds. No `done` is called before its method returns.
+ */
+export interface Stream extends QueueOperations {
+  readonly kind: 'stream'
+  readonly isDeleted: boolean
+  /** The latest commit point that this node knows of. It is current while the node has a replica or a reader. */
+  readonly committed: CommitPoint
+  /** The protocols add to these counts, which reach the stream's statistics within a second or two. */
+  readonly counts: { delivered: number; acknowledged: number }
+  /** The gate at which a publisher must wait now, if any. */
+  readonly shutGate: FlowGate | undefined
+
+  /** Hot. Appends AMQP 0-9-1 content as an AMQP 1.0 message. Use it through `MessageDispatcher`. */
+  publish(message: MessageRef, tracker: ConfirmParts | undefined, seqNo: number): void
+  /**
+   * Hot. Appends one validated entry, simple or sub-batch, including its header. Check `takesPublishes` first, and call
+   * `confirm` after the last entry of a frame. `source` is read only during the call.
+   *
+   * `publisher` is empty, or the name under which entries are deduplicated: an entry is dropped, and still confirmed,
+   * unless the u64 at `idAt` is above all earlier ones. `filterStart` is -1 for an entry without a filter value.
+   */
+  append(
+    publisher: string,
+    source: Buffer,
+    start: number,
+    end: number,
+    idAt: number,
+    filterStart: number,
+    filterEnd: number,
+  ): void
+  /**
+   * Calls `partDone(seqNo)` once everything appended so far is committed, or `partFailed(seqNo)` if its outcome is
+   * unknown. Answers come in the order of the calls. `expect` is not called.
+   */
+  confirm(tracker: ConfirmParts, seqNo: number): void
+  /** Stores or deletes offsets and states atomically. `done` is called once they are committed. */
+  track(entries: readonly TrackingEntry[], done?: StreamDone<void>): void
+  /** The committed value of a publisher's sequence or a consumer's offset. */
+  tracked(kind: 'sequence' | 'offset', name: string, done: StreamDone<bigint | undefined>): void
+  /** All committed sequences, offsets and states. */
+  tracking(done: StreamDone<StreamTracking>): void
+
+  /** Converts a specification to an offset from the stream's first offset to its end. */
+  resolve(spec: OffsetSpec, done: StreamDone<number>): void
+  /** The time at which the first message at or after `offset` was written, if there is one. */
+  timeAt(offset: number, done: StreamDone<number | undefined>): void
+  /** Reads from `offset` on. It needs no leader if this node has a replica. 0 is the oldest message that remains. */
+  openReader(offset: number, listener: ChunkListener): ChunkReader
+  /** Lists a consumer of any protocol in `consumers` and in the statistics, until the returned function is called. */
+  addConsumer(facts: () => ConsumerFacts): () => void
+
+  status(done: StreamDone<StreamStatus>): void
+  /** Removes the messages below `offset`, and reports their number. `purge` removes all. */
+  truncate(offset: number, done: StreamDone<number>): void
+  /** Compacts the leader's log now. The other replicas follow on their own schedule. */
+  compact(done: StreamDone<void>): void
+  /** Connects to the stream's coordinator, and to each later one. All links of a node receive all of its messages. */
+  linkCoordinator(listener: CoordinatorListener): CoordinatorLink
+}
+
+export interface CommitPoint {
+  readonly index: number
+  /** The offset after the last committed message. */
+  readonly endOffset: number
+  /** The first offset of the last committed chunk of messages, or -1. */
+  readonly chunkOffset: number
+}
+
+export type OffsetSpec =
+  /** `last` is the start of the last chunk of messages. */
+  | { readonly kind: 'first' | 'last' | 'next' }
+  | { readonly kind: 'offset'; readonly offset: number }
+  /** The first chunk that was written then or later. */
+  | { readonly kind: 'timestamp'; readonly timeMs: number }
+
+/** A reader is pulled: its user calls `read` while it has credit. It buffers at most one batch. */
+export interface ChunkReader {
+  /** The offset after the last chunk that was returned, or the offset at which the reader was opened. */
+  readonly nextOffset: number
+  /**
+   * Returns the next committed chunks, back to back: about `bytesMax`, and at least one. The user skips the chunks
+   * without messages, and the messages before its start offset in the first chunk. Offsets jump where retention,
+   * compaction or unrepairable damage has removed messages. After undefined, `readable` is called when there may be more.
+   */
+  read(bytesMax?: number): ChunkBatch | undefined
+  close(): void
+}
+
+export interface ChunkListener {
+  /** Never called during `read`. */
+  readable(): void
+  /** The stream was deleted, and the reader is closed. */
+  deleted(): void
+}
+
+/** The leader's view of a stream. */
+export interface StreamStatus {
+  readonly epoch: number
+  readonly firstOffset: number
+  /** The offset after the last message, committed or not. */
+  readonly endOffset: number
+  /** The first offset of the last chunk of messages, committed or not, or -1. */
+  readonly lastChunkOffset: number
+  readonly committed: CommitPoint
+  /** Absent for an empty stream. */
+  readonly firstTimeMs?: number | undefined
+  readonly lastTimeMs?: number | undefined
+  readonly diskBytes: number
+  readonly segments: number
+  /** The number of open readers on each node that has any. */
+  readonly readers: Readonly<Record<NodeId, number>>
+  /** The leader first. */
+  readonly replicas: readonly ReplicaStatus[]
+}
+
+export interface ReplicaStatus {
+  readonly node: NodeId
+  readonly role: 'leader' | 'replica'
+  readonly isInSync: boolean
+  /** Absent if the leader is not connected to the replica. */
+  readonly log?: ReplicaLogFacts | undefined
+}
+
+export interface ReplicaLogFacts {
+  readonly firstOffset: number
+  /** The offset after the last synced message. */
+  readonly syncedOffset: number
+  readonly diskBytes: number
+  readonly segments: number
+  readonly damaged: readonly StreamDamage[]
+}
+
+/**
+ * A service that runs at a stream's leader, for one epoch. It starts with its first message, once the leader's whole log
+ * is committed. Messages are JSON values. They arrive in order, and never during a call of `send`.
+ */
+export interface StreamCoordinator {
+  received(from: NodeId, message: unknown): void
+  /** The connection to the node broke, and messages may be lost. The node's links will report `connected` again. */
+  disconnected(node: NodeId): void
+  /** This node no longer leads the stream. */
+  close(): void
+}
+
+/** What a coordinator may use of its leader. */
+export interface CoordinatorHost {
+  readonly record: QueueRecord
+  /** Includes the entries that are not committed yet. */
+  readonly tracking: StreamTracking
+  readonly firstOffset: number
+  readonly committed: CommitPoint
+  /**
+   * Appends the entries in this epoch, and returns false if they exceed the limit of names. `committed` is never called
+   * if the epoch ends first. A call shows that no later leader had committed anything when the entries were appended.
+   */
+  track(entries: readonly TrackingEntry[], committed?: () => void): boolean
+  send(to: NodeId, message: unknown): void
+}
+
+export interface CoordinatorListener {
+  /** Messages can be sent from now on. The coordinator may be a new one, which knows nothing of this node. */
+  connected(): void
+  received(message: unknown): void
+  /** The leader has changed or is unreachable. Also called when the stream is deleted. */
+  disconnected(): void
+}
+
+export interface CoordinatorLink {
+  readonly isConnected: boolean
+  /** The message is dropped while the link is not connected. */
+  send(message: unknown): void
+  close(): void
+}
+
+/** The streams of a node. */
+export interface Streams {
+  readonly crc32: ChunkCrc32
+  /** The handle of a deleted stream discards publishes, and answers `notFound`. */
+  get(record: QueueRecord): Stream
+  /** Calls `listener` after each deletion of a stream that has a handle, until the returned function is called. */
+  onDeleted(listener: (stream: Stream) => void): () => void
+  /** The problems of this node's replicas that need an operator. */
+  damage(): readonly StreamDamageFacts[]
+}
+
+export interface StreamDamageFacts {
+  readonly record: QueueRecord
+  /** The chunks that no other replica has supplied. */
+  readonly ranges: readonly StreamDamage[]
+  /** Why the log cannot be opened at all, if that is so. */
+  readonly failure: string | undefined
+}
