@@ -64,7 +64,7 @@ the node refuses to start if ignoring a setting would admit more clients or lift
 
 ${table([['Settings', 'Ignoring them would'], ...HAZARDS.map(({ settings, consequence }) => [settings, consequence])])}
 
-The node also refuses \`default_queue_type = stream\`, the peer discovery backends \`aws\`, \`consul\` and \`etcd\`, and
+The node also refuses the peer discovery backends \`aws\`, \`consul\` and \`etcd\`, and
 authentication backends that it does not have.
 
 These settings are accepted without a warning, because the node already behaves in that way:

@@ -210,7 +210,14 @@ const PROTOCOL_SETTINGS = {
   defaultQueueType: single<QueueType>({
     key: 'default_queue_type',
     type: oneOf(
-      { classic: 'classic', rabbit_classic_queue: 'classic', quorum: 'quorum', rabbit_quorum_queue: 'quorum' },
+      {
+        classic: 'classic',
+        rabbit_classic_queue: 'classic',
+        quorum: 'quorum',
+        rabbit_quorum_queue: 'quorum',
+        stream: 'stream',
+        rabbit_stream_queue: 'stream',
+      },
       'quorum',
     ),
     default: 'classic',

@@ -11,7 +11,11 @@ interface DomainErrorText {
   readonly text: string
 }
 
-const MODULE_OF = { classic: 'rabbit_classic_queue', quorum: 'rabbit_quorum_queue', stream: 'rabbit_stream_queue' } as const
+const MODULE_OF = {
+  classic: 'rabbit_classic_queue',
+  quorum: 'rabbit_quorum_queue',
+  stream: 'rabbit_stream_queue',
+} as const
 const LOCKED_HINT =
   'It could be originally declared on another connection or the exclusive property value does not match that of the original declaration.'
 

@@ -387,5 +387,5 @@ describe('enabled_plugins', () => {
 test('default_queue_type is obeyed, whatever RabbitMQ calls the types', () => {
   expect(config('default_queue_type = quorum').defaultQueueType).toBe('quorum')
   expect(config('default_queue_type = rabbit_classic_queue').defaultQueueType).toBe('classic')
-  expect(problems('default_queue_type = stream')).toHaveLength(1)
+  expect(problems('default_queue_type = log')).toHaveLength(1)
 })

@@ -34,7 +34,6 @@ export const TAKEN_KEYS: Readonly<Record<string, string>> = {
   'num_acceptors.tcp': '*',
   password_hashing_module: 'rabbit_password_hashing_sha256',
   'product.name': 'RabbitMQ',
-  'queue_types.stream.enabled': 'false',
   reverse_dns_lookups: 'false',
   ssl_options: 'none',
   tcp_listen_options: 'none',

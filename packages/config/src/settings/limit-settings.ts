@@ -35,6 +35,7 @@ const DECLARATION_LIMIT_SETTINGS = {
     'queue_types.quorum.enabled',
     'Whether new quorum queues can be declared through this node.',
   ),
+  allowsStreams: allowed('queue_types.stream.enabled', 'Whether new streams can be declared through this node.'),
   allowsTransientQueues: allowed(
     'deprecated_features.permit.transient_nonexcl_queues',
     'Whether new queues that are neither durable nor exclusive can be declared through this node.',

@@ -107,7 +107,11 @@ function disabledFeature(limits: DeclarationLimits, metadata: Metadata, command:
       : undefined
   if (command.kind !== 'declareQueue' && command.kind !== 'changeQueue') return undefined
   const type = queueTypeOf(command.arguments)
-  const isEnabled = { classic: limits.allowsClassicQueues, quorum: limits.allowsQuorumQueues }[type]
+  const isEnabled = {
+    classic: limits.allowsClassicQueues,
+    quorum: limits.allowsQuorumQueues,
+    stream: limits.allowsStreams,
+  }[type]
   if (command.kind === 'changeQueue') {
     const queue = metadata.queueByUid(command.uid)
     return isEnabled || queue === undefined || queue.settings.type === type
