@@ -16,6 +16,7 @@ export { clientSocketsMax, descriptorLimit, httpSocketsMax, openDescriptors } fr
 export { freeDiskSpace } from './resources/free-disk-space.ts'
 export { LoopMonitor } from './resources/loop-monitor.ts'
 export { memoryUsage, residentBytes } from './resources/process-memory.ts'
+export { enlargeThreadPool, poolThreads } from './resources/thread-pool.ts'
 export { Fence } from './sockets/fence.ts'
 export { accepts, NETWORK_ERRORS, openWhenFree, resolves } from './sockets/ports.ts'
 export { contentRange, elementsOf, MalformedError } from './tls/ber.ts'

@@ -3,6 +3,7 @@ import { hostname } from 'node:os'
 import { FILES, loadConfig, VERSION } from '@warren/config'
 import { redact } from '@warren/kernel'
 import { homeDirectory } from '@warren/node-files'
+import { enlargeThreadPool } from '@warren/platform'
 import { memoryBytes } from './application/resource-monitor.ts'
 import { DETACHED_FLAGS, startDetached } from './process/detach.ts'
 import { runNode } from './process/run-node.ts'
@@ -42,5 +43,6 @@ if (!loaded.ok) {
 } else if (isDetached) {
   process.exitCode = await startDetached(argv, loaded.value.config.dataDirectory)
 } else {
+  enlargeThreadPool()
   await runNode(loaded.value.config)
 }

@@ -6,12 +6,14 @@ import { DEDUPLICATION_FAULTS } from './deduplication.ts'
 import { MIRROR_FAULTS } from './mirror.ts'
 import { RAFT_FAULTS } from './raft.ts'
 import { STORAGE_FAULTS } from './storage.ts'
+import { STREAM_FAULTS } from './streams.ts'
 
 export const PLANTED_FAULTS: readonly PlantedFault[] = [
   ...RAFT_FAULTS,
   ...CLUSTER_FAULTS,
   ...MIRROR_FAULTS,
   ...STORAGE_FAULTS,
+  ...STREAM_FAULTS,
   ...DEDUPLICATION_FAULTS,
   ...DEAD_LETTER_FAULTS,
   ...COMBINED_FAULTS,

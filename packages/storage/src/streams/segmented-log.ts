@@ -20,6 +20,7 @@ import type {
   StreamTracking,
 } from './shared/stream-types.ts'
 import { CompactionSchedule } from './upkeep/compaction-schedule.ts'
+import { DELETION_MS } from './upkeep/key-compaction.ts'
 import { rebuildIndex, repairDamage } from './upkeep/repair.ts'
 import { Retention } from './upkeep/retention.ts'
 
@@ -104,6 +105,12 @@ export class SegmentedLog implements StreamLog {
 
   get damaged(): readonly StreamDamage[] {
     return this.#core.damage.all
+  }
+
+  get mayMissDeletions(): boolean {
+    const { settings, directory } = this.#core
+    if (settings.compaction === undefined || this.endIndex === this.firstIndex) return false
+    return directory.shared.clock.wallMs() - this.lastTimeMs > (settings.compaction.deletionMs ?? DELETION_MS)
   }
 
   get diskBytes(): number {

@@ -111,6 +111,11 @@ export interface StreamLog {
   readonly tracking: StreamTracking
   /** The damage found so far that has been neither repaired nor removed. */
   readonly damaged: readonly StreamDamage[]
+  /**
+   * Whether the log is compacted and ends so long ago that other replicas may have removed later deletions. If it also
+   * lacks committed chunks, it must start over, or it would keep the deleted keys.
+   */
+  readonly mayMissDeletions: boolean
   readonly diskBytes: number
   readonly segmentCount: number
   readonly unsyncedBytes: number
