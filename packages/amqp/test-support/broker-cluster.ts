@@ -42,6 +42,7 @@ export class BrokerCluster {
   readonly spans: (Span & { readonly node: string })[] = []
   readonly #nodes = new Map<string, BrokerNode>()
   readonly #clients: TestClient[] = []
+  readonly #incarnations = new Map<string, number>()
 
   /** As many nodes as names, all connected; user `guest` with password `guest`. */
   static async open(
@@ -64,6 +65,21 @@ export class BrokerCluster {
     const node = this.#nodes.get(name)
     if (node === undefined) throw new Error(`no node ${name}`)
     return node
+  }
+
+  /** Stops the only node of a cluster, and starts it again on the same disk. Its clients must close by themselves. */
+  async restart(name = 'a'): Promise<void> {
+    const { id, broker, disk, messageLog } = this.node(name)
+    let isStopped = false
+    broker.stop(() => {
+      isStopped = true
+    })
+    while (!isStopped) await this.pass(500)
+    await messageLog.close()
+    await this.commit({ kind: 'nodeDown', node: id, incarnation: this.#incarnations.get(name) as never })
+    this.#markUp(name)
+    await this.#boot(name, broker.services.config, undefined, disk)
+    await this.quiet()
   }
 
   /** A TCP connection, nothing sent yet. */
@@ -121,23 +137,34 @@ export class BrokerCluster {
     const host = { host: name, clusterPort: 1 }
     const id = name as NodeId
     this.shared.commit({ kind: 'addMember', id, name: `rabbit@${name}` as NodeName, role: 'disc', ...host })
+    this.#markUp(name)
+  }
+
+  #markUp(name: string): void {
+    const incarnation = (this.#incarnations.get(name) ?? 0) + 1
+    this.#incarnations.set(name, incarnation)
     this.shared.commit({
       kind: 'nodeUp',
-      node: id,
-      incarnation: 1 as never,
+      node: name as NodeId,
+      incarnation: incarnation as never,
       amqpPort: 2,
       version: '0',
       hears: [],
       featureFlags,
-      ...host,
+      host: name,
+      clusterPort: 1,
     })
   }
 
-  async #boot(name: string, config: BrokerConfig, backends: readonly BackendStep[] | undefined): Promise<void> {
+  async #boot(
+    name: string,
+    config: BrokerConfig,
+    backends: readonly BackendStep[] | undefined,
+    disk = new MemoryDisk(),
+  ): Promise<void> {
     const id = name as NodeId
     const metadata = this.shared.join(id)
     metadata.catchUp()
-    const disk = new MemoryDisk()
     const logLines: string[] = []
     const log = listLog(logLines)
     const onFailure = (error: Error) => Promise.reject(error)
@@ -161,7 +188,7 @@ export class BrokerCluster {
       backends,
       nodeId: id,
       nodeName: `rabbit@${name}` as NodeName,
-      incarnation: 1,
+      incarnation: this.#incarnations.get(name) ?? 1,
     })
     this.#nodes.set(name, { id, broker, metadata, disk, messageLog: opened.log, logLines })
   }

@@ -31,13 +31,19 @@ export interface ScenarioDriver {
   connect(cluster: BrokerCluster, node: string, login: ScenarioLogin): Promise<ScenarioClient>
   /** The event by which a client of this protocol sees the error. */
   shown(error: SessionError): unknown
+  /** The events that the protocol cannot show. No scenario expects them. */
+  readonly hiddenEvents?: readonly ('returned' | 'blocked' | 'unblocked')[]
 }
 
 const vhost = '/' as VhostName
 const [a, b, c] = ['a' as NodeId, 'b' as NodeId, 'c' as NodeId]
 
 export function runScenarios(driver: ScenarioDriver): void {
-  for (const scenarios of [permissions, limits, alarms, confirms, consumers, failover]) scenarios(driver)
+  for (const scenarios of [permissions, limits, alarms, confirms, consumers, restart, failover]) scenarios(driver)
+}
+
+function visible({ hiddenEvents = [] }: ScenarioDriver, ...events: readonly string[]): readonly string[] {
+  return events.filter((event) => !hiddenEvents.some((hidden) => hidden === event))
 }
 
 /** Three nodes with the queue `q`, led by `a` and mirrored on `b`. */
@@ -132,9 +138,12 @@ function alarms(driver: ScenarioDriver): void {
     publisher.publish('q', 'first')
     publisher.publish('q', 'second')
     consumer.subscribe('q', 0)
-    expect([await publisher.events(), await consumer.events()]).toEqual([['blocked'], ['delivered before']])
+    expect([await publisher.events(), await consumer.events()]).toEqual([
+      visible(driver, 'blocked'),
+      ['delivered before'],
+    ])
     cluster.node(a).broker.setAlarm('memory', false)
-    expect(await publisher.events()).toEqual(['unblocked', 'confirmed 2', 'confirmed 3'])
+    expect(await publisher.events()).toEqual(visible(driver, 'unblocked', 'confirmed 2', 'confirmed 3'))
     expect(await consumer.events()).toEqual(['delivered first', 'delivered second'])
   })
 }
@@ -148,7 +157,7 @@ function confirms(driver: ScenarioDriver): void {
       client.publish(queue, 'm')
       outcomes.push(await client.events())
     }
-    expect(outcomes).toEqual([['confirmed 1'], ['returned', 'confirmed 2'], ['rejected 3']])
+    expect(outcomes).toEqual([['confirmed 1'], visible(driver, 'returned', 'confirmed 2'), ['rejected 3']])
   })
 
   test('a publish is not confirmed while an in-sync mirror lacks it', async () => {
@@ -167,7 +176,7 @@ function confirms(driver: ScenarioDriver): void {
     const client = await connect(a)
     cluster.node(a).metadata.doubt = 'no majority'
     client.publish('nowhere', 'm')
-    expect(await client.events()).toEqual(['returned', 'rejected 1'])
+    expect(await client.events()).toEqual(visible(driver, 'returned', 'rejected 1'))
   })
 }
 
@@ -196,6 +205,27 @@ function consumers(driver: ScenarioDriver): void {
     const next = await connect(b)
     next.subscribe('q', 0)
     expect(await next.events()).toEqual(['redelivered m'])
+  })
+}
+
+function restart(driver: ScenarioDriver): void {
+  test('a restart closes the connection, and keeps the confirmed messages that were not acknowledged', async () => {
+    const cluster = await BrokerCluster.open([a])
+    const connect = () => driver.connect(cluster, a, { user: 'guest', password: 'guest', vhost })
+    const client = await connect()
+    client.declare('q')
+    await cluster.quiet()
+    for (const body of ['1', '2', '3']) client.publish('q', body)
+    expect(await client.events()).toEqual(['confirmed 1', 'confirmed 2', 'confirmed 3'])
+    client.subscribe('q', 1)
+    expect(await client.events()).toEqual(['delivered 1'])
+    client.ack(1)
+    expect(await client.events()).toEqual(['delivered 2'])
+    await cluster.restart(a)
+    expect(await client.events()).toEqual(['closed'])
+    const next = await connect()
+    next.subscribe('q', 0)
+    expect(await next.events()).toEqual(['redelivered 2', expect.stringMatching(/delivered 3$/)])
   })
 }
 
