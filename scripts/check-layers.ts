@@ -20,6 +20,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   shovel: ['kernel', 'codec', 'model'],
   session: ['kernel', 'codec', 'amqp10-codec', 'model', 'storage', 'cluster', 'broker'],
   amqp: ['kernel', 'codec', 'model', 'session'],
+  mqtt: ['kernel', 'codec', 'session'],
   operations: ['kernel', 'codec', 'amqp10-codec', 'model', 'cluster', 'broker', 'session', 'shovel'],
   // Types only: the console runs in a browser.
   console: ['operations/types', 'migration'],
@@ -64,6 +65,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'shovel',
     'session',
     'amqp',
+    'mqtt',
     'operations',
     'management',
     'rpc',

@@ -12,6 +12,7 @@ const BENCHMARKS: Readonly<Record<string, readonly [file: string, summary: strin
   backlog: ['./backlog.ts', 'memory, disk and start time with a large backlog'],
   pressure: ['./pressure.ts', 'event loop delay with a backlog and misbehaving clients or peers'],
   'live-sync': ['./live-sync.ts', 'confirm latency while a new mirror is synchronised'],
+  devices: ['./protocols/devices.ts', 'memory and reconnect time of 50,000 MQTT clients on three nodes'],
   shovels: ['./shovels.ts', "shovel throughput, beside RabbitMQ's"],
   delayed: ['./features/delayed.ts', 'publish rate and punctuality of delayed messages'],
   redrive: ['./features/redrive.ts', 'time to move dead-lettered messages back'],

@@ -19,7 +19,7 @@ test.each(['README.md', ...pages.map((name) => join(MANUAL, name))])(
       (block) => /^(?:sh|console)$/.test(block.language) && reasonNotRun(block) === undefined,
     )
     if (examples.length === 0) return
-    const shell = await ManualShell.open()
+    const shell = await ManualShell.open(examples)
     onTestFinished(() => shell.close())
     for (const block of examples) {
       const failure = await shell.run(block).catch((error: unknown) => String(error))

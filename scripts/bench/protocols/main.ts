@@ -3,11 +3,13 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { processorMs } from '@warren/testkit/nodes'
 import { readFlags, stop, wholeNumber } from '../../command-line.ts'
 import { type PeerName, type RunningBroker, startPeer, startWarren } from './brokers.ts'
+import { MQTT_ROWS } from './mqtt-load.ts'
 import type { Row } from './row.ts'
 import { STOMP_ROWS } from './stomp-load.ts'
 
 const ROWS: Readonly<Record<string, Row>> = {
   ...STOMP_ROWS,
+  ...MQTT_ROWS,
 }
 
 const USAGE = `Usage: npm run bench -- protocols [--only PREFIX] [--seconds N] [--rounds N] [--alone]

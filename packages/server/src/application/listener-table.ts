@@ -2,6 +2,7 @@
 import { AMQP_0_9_1 } from '@warren/amqp'
 import type { Config, PluginListener, ProtocolConfigs, TlsConfig, WebSocketConfig } from '@warren/config'
 import { present } from '@warren/kernel'
+import { mqttProtocol } from '@warren/mqtt'
 import type { CertificateReloader } from '@warren/platform'
 import type { Protocol } from '@warren/session'
 import type { ConnectionCount, ListenerSpec } from '../listeners/tcp-listener.ts'
@@ -12,7 +13,7 @@ type ProtocolName = PluginListener['protocol']
 /** A new protocol adds its line here. */
 const PROTOCOLS: { readonly [Name in ProtocolName]?: (configs: ProtocolConfigs) => Protocol } = {
   // amqp10
-  // mqtt
+  mqtt: ({ mqtt }) => mqttProtocol(mqtt),
   // stomp
   // stream
 }

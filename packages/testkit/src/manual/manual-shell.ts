@@ -28,6 +28,12 @@ const PORTS_OF_OTHERS = {
   WARREN_HTTP_PORT: 'none',
   WARREN_METRICS_PORT: 'none',
 }
+/** The first node's ports after `npm start`. */
+const PROTOCOL_PORTS = [
+  ['mqtt', 1883],
+  ['stomp', 61_613],
+  ['stream', 5552],
+] as const
 /** For nodes that a page starts itself. */
 const FREE_PORTS = 6
 /** A stand-in for `systemctl`. */
@@ -64,8 +70,12 @@ export class ManualShell {
     this.#folder = join(dirname(cluster.node(1).options.folder), 'home')
   }
 
-  static async open(): Promise<ManualShell> {
-    const cluster = await startCluster(3, { joined: true, flags: ['--http-port', '0', '--metrics-port', '0'] })
+  /** Enables the protocols whose ports `examples` contain. */
+  static async open(examples: readonly CodeBlock[] = []): Promise<ManualShell> {
+    const words = examples.flatMap(({ lines }) => lines.flatMap((line) => line.split(/\W/)))
+    const protocols = PROTOCOL_PORTS.filter(([, port]) => words.includes(String(port))).map(([protocol]) => protocol)
+    const flags = ['--http-port', '0', '--metrics-port', '0']
+    const cluster = await startCluster(3, { joined: true, flags, protocols })
     const machines = await Promise.all(cluster.nodes.map(machineOf))
     const services = createServer((request, response) => {
       const [, number = '', action = ''] = (request.url ?? '').split('/')
@@ -195,6 +205,10 @@ export class ManualShell {
       [25672 + index, machine.node.options.clusterPort],
       [15672 + index, machine.httpPort],
       [15692 + index, machine.metricsPort],
+      ...PROTOCOL_PORTS.map(([protocol, port]) => [
+        port + index,
+        machine.node.options.ports?.[protocol] ?? port + index,
+      ]),
     ])
     const known = new Map(ports.map(([shown, own]) => [String(shown), String(own)]))
     for (const [, shown = ''] of text.matchAll(/-port (\d+)/g)) {

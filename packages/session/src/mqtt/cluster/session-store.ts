@@ -51,12 +51,15 @@ export class SessionStore {
     this.#waiting = []
     this.#sequence += 1
     const question = { kind: 'write', uid, owner: owner.ownerId, sequence: this.#sequence, changes } as const
+    let isFirstAttempt = true
     const attempts = {
       subject: 'MQTT session',
-      isWanted: () => owner.isOpen,
+      // A client often disconnects right after its PUBCOMP, and would otherwise get the PUBREL again.
+      isWanted: () => isFirstAttempt || owner.isOpen,
       failed: (error: MqttEnd) => owner.end(error),
     }
     retry(this.#broker, attempts, (again) => {
+      isFirstAttempt = false
       this.#notes.askLeader(question, (answer) => {
         if (answer?.kind === 'written') {
           for (const done of waiting) if (owner.isOpen) done(answer.missing)

@@ -1,0 +1,139 @@
+/**
+ * Splits a connection's input into packets. Complete packets are handled in the transport's buffer. Only an incomplete
+ * packet and input that arrives during a hold are copied, so an idle connection has no buffer, and memory follows the
+ * bytes that have arrived rather than the length that a packet announces.
+ */
+import { MqttError, malformed, Reason } from './mqtt-error.ts'
+
+export interface PacketHandler {
+  /** `first` is the packet's first byte. The bytes from `start` to `end` follow its fixed header, until the call returns. */
+  packet(first: number, buffer: Buffer, start: number, end: number): void
+  /** The start of a packet has arrived, and the rest has not. */
+  packetBegun(first: number): void
+  /** The input cannot be split, or a call above has thrown. */
+  failed(thrown: unknown): void
+}
+
+const INCOMPLETE = -1
+
+export class PacketIntake {
+  /** The limit of a whole packet, fixed header included. */
+  packetBytesMax: number
+  readonly #handler: PacketHandler
+  /** The unhandled input is from `#start` to `#end`. */
+  #pending: Buffer | undefined = undefined
+  #start = 0
+  #end = 0
+  #holds = 0
+  #isSplitting = false
+  #isStopped = false
+
+  constructor(handler: PacketHandler, packetBytesMax: number) {
+    this.#handler = handler
+    this.packetBytesMax = packetBytesMax
+  }
+
+  get isHeld(): boolean {
+    return this.#holds > 0
+  }
+
+  get pendingBytes(): number {
+    return this.#end - this.#start
+  }
+
+  receive(chunk: Buffer, length: number): void {
+    if (this.#isStopped) return
+    if (this.#pending !== undefined) {
+      this.#keep(chunk, 0, length)
+      this.#splitPending()
+      return
+    }
+    const handled = this.#split(chunk, 0, length)
+    if (handled < length && !this.#isStopped) this.#keep(chunk, handled, length)
+  }
+
+  /** No packet is handled until each hold has been followed by `resume`. */
+  hold(): void {
+    this.#holds += 1
+  }
+
+  resume(): void {
+    this.#holds -= 1
+    if (!this.#isSplitting) this.#splitPending()
+  }
+
+  /** Discards all present and future input. */
+  stop(): void {
+    this.#isStopped = true
+    this.#forget()
+  }
+
+  #splitPending(): void {
+    if (this.#pending === undefined) return
+    const handled = this.#split(this.#pending, this.#start, this.#end)
+    if (handled === this.#end || this.#isStopped) this.#forget()
+    else this.#start = handled
+  }
+
+  /** Handles complete packets until a hold, and returns the offset of the first byte that was not handled. */
+  #split(buffer: Buffer, start: number, end: number): number {
+    let at = start
+    this.#isSplitting = true
+    try {
+      while (at < end && this.#holds === 0 && !this.#isStopped) {
+        const next = this.#handlePacket(buffer, at, end)
+        if (next === INCOMPLETE) {
+          this.#handler.packetBegun(buffer[at] as number) // at < end.
+          break
+        }
+        at = next
+      }
+    } catch (thrown) {
+      this.stop()
+      this.#handler.failed(thrown)
+    }
+    this.#isSplitting = false
+    return at
+  }
+
+  /** Returns the offset after the packet. */
+  #handlePacket(buffer: Buffer, start: number, end: number): number {
+    let body = start + 1
+    let bodyBytes = 0
+    for (let shift = 0, byte = 0x80; byte >= 0x80; shift += 7) {
+      if (shift > 21) throw malformed('the remaining length is longer than four bytes')
+      if (body === end) return INCOMPLETE
+      byte = buffer[body] as number // body < end.
+      if (byte === 0 && shift > 0) throw malformed('the remaining length is longer than necessary')
+      bodyBytes |= (byte & 0x7f) << shift
+      body += 1
+    }
+    const bytes = body - start + bodyBytes
+    if (bytes > this.packetBytesMax)
+      throw new MqttError(Reason.packetTooLarge, `the packet has ${bytes} bytes; the limit is ${this.packetBytesMax}`)
+    if (bytes > end - start) return INCOMPLETE
+    this.#handler.packet(buffer[start] as number, buffer, body, start + bytes)
+    return start + bytes
+  }
+
+  /** Appends to the unhandled input, at amortised constant cost per byte. */
+  #keep(chunk: Buffer, start: number, end: number): void {
+    const old = this.#pending
+    let pending = old
+    if (pending === undefined || this.#end + end - start > pending.length) {
+      const keptBytes = this.pendingBytes
+      pending = Buffer.allocUnsafe(keptBytes * 2 + end - start)
+      old?.copy(pending, 0, this.#start, this.#end)
+      this.#pending = pending
+      this.#start = 0
+      this.#end = keptBytes
+    }
+    this.#end += chunk.copy(pending, this.#end, start, end)
+  }
+
+  #forget(): void {
+    this.#pending = undefined
+    this.#start = 0
+    this.#end = 0
+  }
+}

@@ -1,0 +1,254 @@
+/** The packets of one client after its CONNECT, in both directions. The node owns the session state (`MqttSession`). */
+import type {
+  Broker,
+  MqttDelivery,
+  MqttEnd,
+  MqttSession,
+  MqttSink,
+  MqttSubscription,
+  PublishOutcome,
+  Session,
+  SessionError,
+  SubscribeOutcome,
+  UnsubscribeOutcome,
+} from '@warren/session'
+import { readAckReason, readDisconnect, readSubscribe, readUnsubscribe } from '../codec/client-packets.ts'
+import type { FieldReader } from '../codec/field-reader.ts'
+import type { MessageView } from '../codec/message-view.ts'
+import { FAILURE_MIN, MqttError, malformed, protocolError, Reason } from '../codec/mqtt-error.ts'
+import {
+  AUTH,
+  CONNECT,
+  DISCONNECT,
+  PINGREQ,
+  PUBACK,
+  PUBCOMP,
+  PUBLISH,
+  PUBREC,
+  PUBREL,
+  SUBACK,
+  SUBSCRIBE,
+  TYPE_MASK,
+  UNSUBACK,
+  UNSUBSCRIBE,
+  type Version,
+} from '../codec/packet-types.ts'
+import { encodeFilterAck, type Output, PINGRESP_PACKET, writeAck } from '../codec/server-packets.ts'
+import { isSharedFilter, TOPIC_BYTES_MAX } from '../codec/topics.ts'
+import type { Recipient } from '../content/delivery-writer.ts'
+import { PublishResponses } from './publish-responses.ts'
+import { toMqttError } from './session-errors.ts'
+import type { SharedState } from './shared-state.ts'
+import { grantedExpiry, type Terms } from './terms.ts'
+
+const FILTER_REASONS: Readonly<Record<SubscribeOutcome | UnsubscribeOutcome, number>> = {
+  0: 0,
+  1: 1,
+  2: 2,
+  removed: Reason.success,
+  notSubscribed: Reason.noSubscriptionExisted,
+  notAuthorized: Reason.notAuthorized,
+  quotaExceeded: Reason.quotaExceeded,
+  failed: Reason.unspecifiedError,
+}
+
+/** The connection, as its client sees it. */
+export interface ClientHost {
+  readonly output: Output
+  /** Sends CONNACK. */
+  accepted(isSessionPresent: boolean): void
+  /** The client has sent DISCONNECT. */
+  disconnected(): void
+  /** Ends the connection. */
+  failed(error: unknown): void
+}
+
+export class ConnectedClient implements MqttSink, Recipient {
+  readonly output: Output
+  readonly version: Version
+  readonly packetBytesMax: number
+  readonly topicAliasMax: number
+  sentAliases: Map<string, number> | undefined = undefined
+  readonly session: MqttSession
+  readonly #shared: SharedState
+  readonly #host: ClientHost
+  readonly #terms: Terms
+  #receivedAliases: Map<number, Buffer> | undefined = undefined
+  #responses: PublishResponses | undefined = undefined
+  /** The client id once the session may have a subscription with No Local, and otherwise empty. */
+  #publisherId = ''
+
+  constructor(shared: SharedState, host: ClientHost, terms: Terms, broker: Broker, session: Session) {
+    this.#shared = shared
+    this.#host = host
+    this.#terms = terms
+    this.output = host.output
+    this.version = terms.version
+    this.packetBytesMax = terms.packetBytesMax
+    this.topicAliasMax = terms.topicAliasMax
+    this.session = broker.mqtt.open(session, terms, this)
+  }
+
+  /** Hot path. `reader` is at the end of the fixed header. */
+  receive(first: number, reader: FieldReader): void {
+    if ((first & TYPE_MASK) === PUBLISH) this.#publish(first, reader)
+    else if (first === PUBACK || first === PUBREC || first === PUBREL || first === PUBCOMP) this.#ack(first, reader)
+    else if (first === SUBSCRIBE) this.#subscribe(reader)
+    else if (first === UNSUBSCRIBE) this.#unsubscribe(reader)
+    else if (first === DISCONNECT) this.#disconnect(reader)
+    else if (first === PINGREQ) {
+      reader.finish()
+      this.output.append(PINGRESP_PACKET)
+    } else if (first === CONNECT) throw protocolError('a second CONNECT was sent')
+    else if (first === AUTH) throw protocolError('AUTH was sent without an authentication method')
+    else throw malformed(`0x${first.toString(16)} is not the first byte of a packet that a client sends`)
+  }
+
+  opened(isPresent: boolean): void {
+    const { clientId, isBridge } = this.#terms
+    if (isBridge || (isPresent && this.version === 5)) this.#publisherId = clientId
+    this.#host.accepted(isPresent)
+  }
+
+  ended(reason: MqttEnd): void {
+    this.#host.failed(toMqttError(reason))
+  }
+
+  published(packetId: number, outcome: PublishOutcome): void {
+    if (outcome === 'accepted') this.#responses?.answer(packetId, Reason.success)
+    else if (outcome === 'unroutable')
+      this.#responses?.answer(packetId, this.version === 5 ? Reason.noMatchingSubscribers : Reason.success)
+    else this.#refuse(packetId, new MqttError(Reason.implementationSpecificError, 'a queue rejected the message'))
+  }
+
+  publishRefused(packetId: number, error: SessionError): void {
+    const refusal = toMqttError(error)
+    if (refusal.reason !== Reason.notAuthorized || this.#shared.config.disconnectOnUnauthorized)
+      this.#host.failed(refusal)
+    else if (packetId !== 0) this.#refuse(packetId, refusal)
+  }
+
+  deliver(delivery: MqttDelivery, source: Buffer, start: number, end: number): boolean {
+    return this.#shared.deliveryWriter.write(this, delivery, source, start, end)
+  }
+
+  release(packetId: number): void {
+    writeAck(this.output, PUBREL, packetId, Reason.success)
+  }
+
+  /** MQTT 3 has no negative acknowledgement, and a positive one would claim that the message is safe. */
+  #refuse(packetId: number, error: MqttError): void {
+    if (this.version === 5) this.#responses?.answer(packetId, error.reason)
+    else this.#host.failed(error)
+  }
+
+  #publish(first: number, reader: FieldReader): void {
+    const { message, contentWriter } = this.#shared
+    message.readPublish(first, reader, this.version)
+    const { topicAlias } = message.properties
+    if (topicAlias !== undefined) this.#applyAlias(topicAlias, message)
+    const content = contentWriter.write(message, this.#publisherId)
+    if (message.qos > 0) {
+      this.#responses ??= new PublishResponses(this.output)
+      this.#responses.expect(message.packetId, message.qos)
+    }
+    this.session.publish(content.buffer, 0, content.length, message.packetId)
+  }
+
+  #applyAlias(alias: number, message: MessageView): void {
+    const { topicAliasMax } = this.#shared.config
+    if (alias === 0 || alias > topicAliasMax)
+      throw new MqttError(Reason.topicAliasInvalid, `the topic alias ${alias} is not from 1 to ${topicAliasMax}`)
+    this.#receivedAliases ??= new Map()
+    if (message.topicEnd > message.topicStart) {
+      // A slice of Node's buffer pool would keep the whole pool alive for as long as the connection.
+      const copy = Buffer.alloc(message.topicEnd - message.topicStart)
+      message.topic.copy(copy, 0, message.topicStart, message.topicEnd)
+      this.#receivedAliases.set(alias, copy)
+      return
+    }
+    const topic = this.#receivedAliases.get(alias)
+    if (topic === undefined) throw protocolError(`the topic alias ${alias} has no topic`)
+    message.topic = topic
+    message.topicStart = 0
+    message.topicEnd = topic.length
+  }
+
+  #ack(first: number, reader: FieldReader): void {
+    const packetId = reader.packetId()
+    const isError = readAckReason(first, reader, this.version) >= FAILURE_MIN
+    if (first === PUBACK) this.session.acknowledged(packetId, isError)
+    else if (first === PUBCOMP) this.session.completed(packetId)
+    else if (first === PUBREL) this.#releaseReceived(packetId)
+    else if (!this.session.received(packetId, isError) && !isError) this.#answerStep(PUBREL, packetId, false)
+  }
+
+  #releaseReceived(packetId: number): void {
+    this.session.release(packetId, (wasKnown) => this.#answerStep(PUBCOMP, packetId, wasKnown))
+  }
+
+  /** A step of QoS 2 is answered even for an unknown packet identifier, so that the client can finish its exchange. */
+  #answerStep(first: number, packetId: number, isKnown: boolean): void {
+    writeAck(this.output, first, packetId, isKnown || this.version !== 5 ? Reason.success : Reason.packetIdNotFound)
+  }
+
+  #subscribe(reader: FieldReader): void {
+    const { packetId, filters } = readSubscribe(reader, this.version)
+    const { clientId, isBridge } = this.#terms
+    const accepted = filters.filter(({ filter }) => isShort(filter)).map((each) => (isBridge ? ofBridge(each) : each))
+    if (accepted.some(({ noLocal }) => noLocal)) this.#publisherId = clientId
+    this.session.subscribe(accepted, (outcomes) => {
+      const texts = filters.map(({ filter }) => filter)
+      this.#answerFilters(SUBACK, packetId, reasonsOf(texts, outcomes, Reason.topicFilterInvalid))
+      const refused = accepted[outcomes.indexOf('notAuthorized')]
+      if (refused !== undefined && this.#shared.config.disconnectOnUnauthorized)
+        this.#host.failed(new MqttError(Reason.notAuthorized, `access to the topic filter '${refused.filter}' refused`))
+    })
+  }
+
+  #unsubscribe(reader: FieldReader): void {
+    const { packetId, filters } = readUnsubscribe(reader, this.version)
+    this.session.unsubscribe(filters.filter(isShort), (outcomes) => {
+      // The UNSUBACK of MQTT 3 cannot report a failure.
+      if (this.version !== 5 && outcomes.includes('failed'))
+        this.#host.failed(new MqttError(Reason.unspecifiedError, 'a subscription could not be removed'))
+      else this.#answerFilters(UNSUBACK, packetId, reasonsOf(filters, outcomes, Reason.noSubscriptionExisted))
+    })
+  }
+
+  #answerFilters(first: number, packetId: number, reasons: readonly number[]): void {
+    const packet = encodeFilterAck(first, this.version, packetId, reasons)
+    if (packet.length <= this.packetBytesMax) this.output.append(packet)
+    else
+      this.#host.failed(new MqttError(Reason.packetTooLarge, "the response exceeds the client's Maximum Packet Size"))
+  }
+
+  #disconnect(reader: FieldReader): void {
+    const { reason, sessionExpirySeconds } = readDisconnect(reader, this.version)
+    if (!this.#terms.hasAskedForExpiry && (sessionExpirySeconds ?? 0) !== 0)
+      throw protocolError('DISCONNECT cannot extend a session whose Session Expiry Interval was 0')
+    const expirySeconds =
+      sessionExpirySeconds === undefined ? undefined : grantedExpiry(sessionExpirySeconds, this.#shared.config)
+    this.session.close(reason !== Reason.success, expirySeconds)
+    this.#host.disconnected()
+  }
+}
+
+function isShort(filter: string): boolean {
+  return Buffer.byteLength(filter) <= TOPIC_BYTES_MAX
+}
+
+/** A bridge must not get its own messages back, and must forward retained messages as such. */
+function ofBridge(subscription: MqttSubscription): MqttSubscription {
+  return { ...subscription, noLocal: !isSharedFilter(subscription.filter), retainAsPublished: true }
+}
+
+/** `outcomes` covers only the filters that are short enough. */
+function reasonsOf(
+  filters: readonly string[],
+  outcomes: readonly (SubscribeOutcome | UnsubscribeOutcome)[],
+  tooLong: Reason,
+): readonly number[] {
+  const remaining = outcomes.values()
+  return filters.map((filter) => (isShort(filter) ? FILTER_REASONS[remaining.next().value ?? 'failed'] : tooLong))
+}

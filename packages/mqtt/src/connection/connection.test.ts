@@ -1,0 +1,216 @@
+/** What the specifications leave to the server: logins, vhosts, permissions, limits and other protocols' messages. */
+import { plainToTable } from '@warren/codec'
+import { expect, test } from 'vitest'
+import { raw } from '../../test-support/conformance/statements.ts'
+import { type ConnectOptions, MqttWorld, PERSISTENT } from '../../test-support/test-client.ts'
+
+const ALL = { configure: '.*', write: '.*', read: '.*' }
+const login = (username: string, password = username) => ({ username, password: Buffer.from(password) })
+const certificate = (peer: object) => ({ facts: { tls: { peer: { subject: 'CN=ann', userName: 'ann', ...peer } } } })
+
+/** The user and vhost of an accepted client, or the reason code. */
+async function outcome(world: MqttWorld, options: ConnectOptions) {
+  const client = world.attempt(options)
+  const { code } = await client.next()
+  const facts = world.cluster.node().broker.listConnections().at(-1)
+  await client.vanish()
+  return code === 0 ? `${facts.user}@${facts.vhost}` : code
+}
+
+test('the vhost comes from the user name, the port or the configuration; with a certificate in the opposite order', async () => {
+  const world = await MqttWorld.open(5, { vhost: 'default', sslCertLogin: true })
+  const { cluster } = world
+  await cluster.addUser('ann')
+  for (const vhost of ['default', 'a:b', 'port', 'certificate']) {
+    await cluster.commit({ kind: 'addVhost', name: vhost, description: '', tags: [] })
+    await cluster.commit({ kind: 'setPermissions', user: 'ann', vhost, ...ALL })
+  }
+  const map = (name: string, value: unknown) =>
+    cluster.commit({ kind: 'setParameter', component: '', vhost: '', name, value: JSON.stringify(value) })
+  const named = login('a:b:ann', 'ann')
+  const outcomes = async () => [
+    await outcome(world, login('ann')),
+    await outcome(world, named),
+    await outcome(world, certificate({})),
+    await outcome(world, { ...named, ...certificate({}) }),
+  ]
+  await map('mqtt_port_to_vhost_mapping', null)
+  expect(await outcomes()).toEqual(['ann@default', 'ann@a:b', 'ann@default', 'ann@a:b'])
+  await map('mqtt_port_to_vhost_mapping', { 1883: 'port' })
+  expect(await outcomes()).toEqual(['ann@port', 'ann@a:b', 'ann@port', 'ann@port'])
+  await map('mqtt_default_vhosts', { ann: 'certificate' })
+  expect(await outcomes()).toEqual(['ann@port', 'ann@a:b', 'ann@certificate', 'ann@certificate'])
+})
+
+test.each([
+  ['no credentials', {}, {}, 'guest@/'],
+  ['no credentials from another machine', {}, { facts: { peerHost: '192.0.2.1' } }, 0x86],
+  ['no credentials where that is disabled', { allowAnonymous: false }, {}, 0x86],
+  ['no credentials and no anonymous user', { anonymousLogin: undefined }, {}, 0x86],
+  ['a name without a password', {}, { username: 'guest' }, 0x86],
+  [
+    'a name without a password, and a certificate',
+    { sslCertLogin: true },
+    { username: 'guest', ...certificate({}) },
+    0x86,
+  ],
+  ['a certificate where that is disabled', { allowAnonymous: false }, certificate({}), 0x86],
+  ['a certificate without a user name', { sslCertLogin: true }, certificate({ userName: undefined }), 0x86],
+  [
+    "the certificate's client id",
+    { sslCertClientId: true },
+    { clientId: 'c', ...certificate({ clientId: 'c' }) },
+    'guest@/',
+  ],
+  ['a certificate that has no client id', { sslCertClientId: true }, certificate({}), 0x85],
+])('a login with %s', async (_title, config, options, expected) => {
+  expect(await outcome(await MqttWorld.open(5, config), options)).toBe(expected)
+})
+
+test('after many failed logins from an address, the refusal is delayed', async () => {
+  const world = await MqttWorld.open(4)
+  let client = world.attempt(login('guest', 'wrong'))
+  for (let i = 0; i < 100 && (await client.all()).length > 0; i += 1) client = world.attempt(login('guest', 'wrong'))
+  client.connect({ clientId: 'again' })
+  await world.cluster.pass(2_500)
+  expect(await client.all()).toEqual([])
+  await world.cluster.pass(1_000)
+  expect([await client.all(), client.isClosed]).toMatchObject([[{ cmd: 'connack', code: 4 }], true])
+})
+
+test('before the login, time and packet size are limited', async () => {
+  const world = await MqttWorld.open(4)
+  const [slow, large, accepted] = [world.dial(), world.dial(), await world.connect()]
+  slow.bytes([0x10, 100, 0])
+  large.bytes([0x10, 0xfd, 0xff, 0x03])
+  await world.cluster.pass(9_500)
+  expect([slow.isClosed, large.isClosed]).toEqual([false, true])
+  await world.cluster.pass(1_000)
+  expect([slow.isClosed, accepted.isClosed]).toEqual([true, false])
+})
+
+test('the numbers of user properties and of filters in a packet are limited', async () => {
+  const world = await MqttWorld.open(5)
+  const [publisher, subscriber] = [await world.connect(), await world.connect()]
+  publisher.publish('t', 'm', { properties: { userProperties: { name: Array(1_001).fill('value') } } })
+  await publisher.expectClosed(0x82)
+  subscriber.send({ cmd: 'unsubscribe', messageId: 1, unsubscriptions: Array(10_001).fill('t') })
+  await subscriber.expectClosed(0x97)
+})
+
+test.each([true, false])('topic permissions apply, with disconnect_on_unauthorized = %s', async (disconnects) => {
+  const world = await MqttWorld.open(5, { disconnectOnUnauthorized: disconnects })
+  await world.cluster.addUser('ann', ALL)
+  const own = '^own\\.{client_id}\\.'
+  await world.cluster.commit({
+    kind: 'setTopicPermissions',
+    user: 'ann',
+    vhost: '/',
+    exchange: 'amq.topic',
+    write: own,
+    read: own,
+  })
+  const subscriber = await world.connect({ clientId: 'a', ...login('ann') })
+  expect([await subscriber.subscribe('own/a/#'), await subscriber.subscribe('own/b/#')]).toEqual([0, 0x87])
+  const publisher = await world.connect({ clientId: 'b', ...login('ann') })
+  publisher.publish('own/b/1', 'm', { qos: 1 })
+  expect(await publisher.all()).toMatchObject([{ cmd: 'puback', code: 0 }])
+  publisher.publish('own/a/1', 'm', { qos: 1 })
+  expect(await publisher.all()).toMatchObject([{ cmd: disconnects ? 'disconnect' : 'puback', code: 0x87 }])
+  expect(await subscriber.messages()).toEqual(disconnects ? ['disconnect'] : [])
+})
+
+test('what a client sent before it closed its socket is processed after a wait', async () => {
+  const world = await MqttWorld.open(4)
+  const subscriber = await world.subscriber('#')
+  const client = world.attempt({ ...PERSISTENT, will: { topic: 'will', payload: 'gone' } })
+  client.publish('t', 'm')
+  client.send({ cmd: 'disconnect' })
+  await client.vanish()
+  expect(await subscriber.messages()).toEqual(['t m'])
+  expect(world.cluster.node().broker.connectionCount).toBe(1)
+})
+
+test('an alarm stops the reading of an incomplete message, and suspends the keep-alive', async () => {
+  const world = await MqttWorld.open(4)
+  const client = await world.subscriber('t', 0, { keepalive: 1 })
+  const { broker } = world.cluster.node()
+  const packet = raw(0x30, 't', 0x6d)
+  broker.setAlarm('memory', true)
+  client.bytes(packet.slice(0, 3))
+  await world.cluster.pass(5_000)
+  expect([client.transport.isPaused, client.isClosed]).toEqual([true, false])
+  broker.setAlarm('memory', false)
+  client.bytes(packet.slice(3))
+  expect(await client.messages()).toEqual(['t m'])
+})
+
+test('an operator sees the client, and a close or a shutdown has its reason code', async () => {
+  const world = await MqttWorld.open(5)
+  const { broker } = world.cluster.node()
+  const first = await world.subscriber('t', 1, {
+    clientId: 'one',
+    keepalive: 30,
+    properties: { userProperties: { app: 'x' } },
+  })
+  await world.publish('t', 'm', { qos: 1 })
+  await first.all()
+  expect(broker.listConnections()).toMatchObject([
+    {
+      protocol: 'MQTT 5-0',
+      heartbeatSeconds: 30,
+      clientProperties: plainToTable({ client_id: 'one', user_property: { app: 'x' } }),
+      details: { client_id: 'one', clean_sess: true, will_msg: false, messages_unacknowledged: 1 },
+    },
+  ])
+  broker.closeConnections('maintenance')
+  await first.expectClosed(0x98)
+  const second = await world.connect()
+  broker.stop(() => {})
+  await second.expectClosed(0x8b)
+})
+
+test.each([3, 4] as const)(
+  'a bridge of level %d gets no message of its own, and the retain flag as published',
+  async (version) => {
+    const world = await MqttWorld.open(version)
+    const bridge = await world.subscriber('#', 1, { bridgeMode: true, ...PERSISTENT })
+    bridge.publish('own', 'm')
+    await world.publish('other', 'm', { retain: true })
+    expect(await bridge.all()).toMatchObject([{ topic: 'other', retain: true }])
+  },
+)
+
+test("properties are converted to and from AMQP 0-9-1 by RabbitMQ's table", async () => {
+  const world = await MqttWorld.open(5)
+  const amqp = await world.cluster.open()
+  const flags = { passive: false, durable: true, exclusive: false, autoDelete: false, noWait: false }
+  amqp.send(
+    1,
+    { kind: 'channel.open' },
+    { kind: 'queue.declare', queue: 'q', ...flags, arguments: [] },
+    { kind: 'queue.bind', queue: 'q', exchange: 'amq.topic', routingKey: 'a.b.c', noWait: false, arguments: [] },
+  )
+  await amqp.all()
+  const common = {
+    contentType: 'text/plain',
+    correlationData: Buffer.of(0xff),
+    responseTopic: 'r/1',
+    messageExpiryInterval: 5,
+  }
+  await world.publish('a/b.c', 'm', { qos: 2, properties: { ...common, userProperties: { n: ['1', '2'], CC: 'x' } } })
+  amqp.send(1, { kind: 'basic.get', queue: 'q', noAck: true })
+  const [{ properties, body }] = await amqp.all()
+  expect([`${body}`, properties]).toMatchObject([
+    'm',
+    { contentType: 'text/plain', deliveryMode: 2, expiration: '5000' },
+  ])
+  const headers = properties.headers.filter(({ name }) => name !== 'x-deduplication-header')
+  expect(headers.map(({ name }) => name)).toEqual(['x-reply-to-topic', 'x-correlation-id', 'n'])
+
+  const subscriber = await world.subscriber('d/+', 2)
+  headers.push(...plainToTable({ on: true, nul: 'a\0', long: 'x'.repeat(65_536), list: [1] }))
+  amqp.publish(1, 'd.e', 'back', { exchange: 'amq.topic', properties: { ...properties, headers } })
+  const { topic, qos, properties: converted } = await subscriber.next()
+  expect([topic, qos, converted]).toEqual(['d/e', 1, { ...common, userProperties: { n: '1', on: 'true' } }])
+})

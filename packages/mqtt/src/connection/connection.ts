@@ -1,0 +1,345 @@
+/**
+ * One client's connection, from accept to close. `receive` never throws because of a client's input.
+ *
+ * M1 Any error closes this connection and no other. An MQTT 5.0 client first gets the reason code, in CONNACK before it
+ * is accepted and in DISCONNECT afterwards. An MQTT 3 client gets a CONNACK if a return code fits.
+ * M2 No packet is processed after an error or a DISCONNECT, and none is sent after the server's last.
+ * M3 Packets that preceded the end of the transport are processed within the close timeout, unless an alarm blocks them.
+ * M4 The will is published unless the client has sent DISCONNECT with the reason code 0.
+ * M5 While the broker does not read, the keep-alive does not close the connection.
+ */
+import { EMPTY_TABLE } from '@warren/codec'
+import { InvariantError, type LogFields } from '@warren/kernel'
+import {
+  type Broker,
+  type ClientConnection,
+  type ConnectionSink,
+  Liveness,
+  type Outbox,
+  type Protocol,
+  type ProtocolConnection,
+  type ProtocolFacts,
+  type Session,
+  type SessionError,
+  type Transport,
+} from '@warren/session'
+import { readConnect, readProtocolLevel } from '../codec/connect-packet.ts'
+import type { FieldReader } from '../codec/field-reader.ts'
+import { MqttError, protocolError, Reason } from '../codec/mqtt-error.ts'
+import { type PacketHandler, PacketIntake } from '../codec/packet-intake.ts'
+import { CONNECT, PUBLISH, TYPE_MASK, type Version } from '../codec/packet-types.ts'
+import { NO_PROPERTIES, type Properties } from '../codec/properties.ts'
+import { encodeConnack, encodeDisconnect } from '../codec/server-packets.ts'
+import { type ClientHost, ConnectedClient } from './connected-client.ts'
+import { chooseClientId, chooseLogin } from './login.ts'
+import type { MqttConfig } from './mqtt-config.ts'
+import { toMqttError } from './session-errors.ts'
+import { SharedState } from './shared-state.ts'
+import {
+  agreeTerms,
+  clientProperties,
+  connackProperties,
+  PACKET_BYTES_MAX,
+  PROTOCOL_TITLES,
+  packetBytesMaxOf,
+  type Terms,
+} from './terms.ts'
+
+/** How long a client has to read the last packet and close its end. */
+const LINGER_MS = 3_000
+/** `Liveness` waits for two heartbeats, and MQTT for one and a half keep-alive periods. */
+const HEARTBEATS_PER_KEEP_ALIVE = 0.75
+/** A Reason String is for people, and may quote a client's input. */
+const REASON_CHARACTERS_MAX = 1_000
+const NAMES = { name: 'mqtt', metricsLabel: 'mqtt' } as const
+
+export function mqttProtocol(config: MqttConfig): Protocol {
+  const shared = new SharedState(config)
+  return { ...NAMES, title: 'MQTT', accept: (transport, broker) => new Connection(shared, broker, transport) }
+}
+
+/** `opening`: from CONNECT to CONNACK. `closing`: until the transport has closed. */
+type ConnectionState = 'starting' | 'opening' | 'running' | 'closing' | 'closed'
+
+class Connection implements ProtocolConnection, ConnectionSink, PacketHandler, ClientHost {
+  readonly output: Outbox
+  readonly #shared: SharedState
+  readonly #broker: Broker
+  readonly #transport: Transport
+  readonly #connection: ClientConnection
+  readonly #liveness: Liveness
+  readonly #intake: PacketIntake
+  #state: ConnectionState = 'starting'
+  /** Until CONNECT states them, the forms that every client understands. */
+  #version: Version = 4
+  #packetBytesMax = PACKET_BYTES_MAX
+  #terms: Terms | undefined = undefined
+  #session: Session | undefined = undefined
+  #client: ConnectedClient | undefined = undefined
+  /** The refusal of a login, which is sent at the deadline. */
+  #delayedRefusal: MqttError | undefined = undefined
+  #isTransportClosed = false
+  /** Reading is paused until the client has read its responses. */
+  #isOutputFull = false
+  #hasReceived = false
+  #receivedBytes = 0
+  #receivedCount = 0
+
+  constructor(shared: SharedState, broker: Broker, transport: Transport) {
+    const { config } = shared
+    this.#shared = shared
+    this.#broker = broker
+    this.#transport = transport
+    this.output = broker.createOutbox(transport, () => this.#outputDrained())
+    this.#liveness = new Liveness(broker.services.clock.nowMs(), config.loginTimeoutMs)
+    this.#intake = new PacketIntake(this, config.packetBytesMaxUnauthenticated)
+    this.#connection = broker.connect(NAMES, transport, this)
+  }
+
+  receive(chunk: Buffer, length: number): void {
+    this.#hasReceived = true
+    this.#receivedBytes += length
+    this.#receivedCount += 1
+    this.#intake.receive(chunk, length)
+    if (!this.#isOutputFull && this.output.isFull()) {
+      this.#isOutputFull = true
+      this.#connection.reading.hold()
+    }
+    this.#connection.inputHandled(length)
+  }
+
+  transportClosed(error?: Error): void {
+    this.#isTransportClosed = true
+    this.output.close()
+    this.#connection.reading.releaseAll()
+    const isServed = this.#state === 'opening' || this.#state === 'running'
+    if (isServed && this.#intake.isHeld && this.#session?.isBlocked !== true)
+      this.#endWithin(this.#broker.services.config.closeTimeoutMs)
+    else this.#leave(error)
+  }
+
+  packet(first: number, buffer: Buffer, start: number, end: number): void {
+    const reader = this.#shared.reader.begin(buffer, start, end)
+    if (this.#client !== undefined) this.#client.receive(first, reader)
+    else {
+      this.packetBegun(first)
+      this.#connect(reader)
+    }
+  }
+
+  packetBegun(first: number): void {
+    if (this.#state === 'starting' && first !== CONNECT) throw protocolError('the first packet is not CONNECT')
+    // During an alarm the rest of a message is not read.
+    if ((first & TYPE_MASK) === PUBLISH) this.#session?.holdsPublishes()
+  }
+
+  accepted(isSessionPresent: boolean): void {
+    if (this.#state !== 'opening' || this.#terms === undefined) return
+    const properties = connackProperties(this.#terms, this.#shared.config)
+    if (!this.#send(encodeConnack(this.#version, Reason.success, isSessionPresent, properties))) {
+      this.failed(new MqttError(Reason.packetTooLarge, "CONNACK exceeds the client's Maximum Packet Size"))
+      return
+    }
+    this.#state = 'running'
+    this.#broker.services.log.info('connection opened', this.#names())
+  }
+
+  disconnected(): void {
+    this.#broker.services.log.info('connection closed', this.#names())
+    this.#end()
+  }
+
+  failed(thrown: unknown): void {
+    if (thrown instanceof InvariantError) throw thrown // A failed assertion stops the node.
+    if (this.#state === 'closing' || this.#state === 'closed') return
+    const error = thrown instanceof MqttError ? thrown : toMqttError({ kind: 'internal', cause: thrown })
+    const { log } = this.#broker.services
+    const fields = { ...this.#names(), reason: error.message }
+    if (error.cause !== undefined) log.error('connection crashed', { ...fields, error: error.cause })
+    else log.warn(this.#state === 'running' ? 'connection closed by the broker' : 'connection refused', fields)
+    this.#report(error)
+    this.#end()
+  }
+
+  refused(error: SessionError): void {
+    if (error.kind !== 'loginRefused') {
+      this.failed(toMqttError(error))
+      return
+    }
+    this.#broker.services.log.error(error.reason, { peer: this.#transport.facts.peerHost })
+    if (!error.isSilent) {
+      this.failed(toMqttError(error))
+      return
+    }
+    this.#intake.stop()
+    this.#delayedRefusal = toMqttError(error)
+    this.#endWithin(this.#broker.services.config.silentCloseDelayMs)
+  }
+
+  forceClose(reason: string): void {
+    if (this.#state === 'starting' || this.#state === 'closing') this.#transport.destroy()
+    else
+      this.failed(
+        new MqttError(this.#broker.isStopped ? Reason.serverShuttingDown : Reason.administrativeAction, reason),
+      )
+  }
+
+  holdInput(): void {
+    this.#intake.hold()
+  }
+
+  resumeInput(): void {
+    this.#intake.resume()
+    if (this.#isTransportClosed && !this.#intake.isHeld) this.#leave(undefined)
+  }
+
+  blocked(): void {
+    // MQTT cannot tell a client that it is blocked.
+  }
+
+  tick(nowMs: number, stallMs: number): boolean {
+    const isReadingHeld = this.#connection.reading.isHeld
+    const outcome = this.#liveness.check({
+      nowMs,
+      stallMs,
+      hasReceived: this.#hasReceived,
+      hasSent: true,
+      isReadingHeld,
+    })
+    this.#hasReceived = false
+    if (outcome === 'peerDead')
+      this.failed(new MqttError(Reason.keepAliveTimeout, 'no packet within one and a half keep-alive periods'))
+    else if (outcome !== 'deadlinePassed') return false
+    else if (this.#isTransportClosed) this.#leave(undefined)
+    else if (this.#state === 'closing') this.#transport.destroy()
+    else if (this.#delayedRefusal !== undefined) this.failed(this.#delayedRefusal)
+    else {
+      this.#broker.services.log.error('handshake timeout', { connection: this.#connection.name })
+      this.#stop()
+      this.#transport.destroy()
+    }
+    return true
+  }
+
+  facts(): ProtocolFacts {
+    const { output } = this
+    const terms = this.#terms
+    const session = this.#client?.session
+    return {
+      state: this.#state,
+      protocol: terms === undefined ? 'MQTT' : PROTOCOL_TITLES[terms.version],
+      channelMax: 0,
+      frameMax: 0,
+      heartbeatSeconds: terms?.keepAliveSeconds ?? 0,
+      clientProperties: terms === undefined ? EMPTY_TABLE : clientProperties(terms),
+      details: {
+        client_id: terms?.clientId ?? '',
+        clean_sess: terms?.cleanStart ?? true,
+        will_msg: terms?.will !== undefined,
+        exchange: this.#shared.config.exchange,
+        prefetch: terms?.receiveMaximum ?? 0,
+        subscriptions: session?.subscriptionCount ?? 0,
+        messages_unacknowledged: session?.unacknowledgedCount ?? 0,
+      },
+      receivedBytes: this.#receivedBytes,
+      receivedCount: this.#receivedCount,
+      sentBytes: output.sentBytes,
+      sentCount: output.sentPackets,
+      sendPending: output.inFlightBytes + output.offset,
+    }
+  }
+
+  /** From here to CONNACK, every wait holds the input. */
+  #connect(reader: FieldReader): void {
+    const shared = this.#shared
+    const { facts } = this.#transport
+    const level = readProtocolLevel(reader)
+    this.#state = 'opening'
+    this.#version = level.version
+    const packet = readConnect(reader, level.version)
+    this.#packetBytesMax = packetBytesMaxOf(packet)
+    if (packet.properties.authenticationMethod !== undefined)
+      throw new MqttError(Reason.badAuthenticationMethod, 'enhanced authentication is not supported')
+    const clientId = chooseClientId(this.#broker, shared.config, facts, packet, level.version)
+    const terms = agreeTerms(shared, level, packet, clientId)
+    this.#terms = terms
+    const { credentials, vhost } = chooseLogin(this.#broker, shared, facts, packet)
+    const authenticated = (): void => this.#connection.openSession(vhost, (session) => this.#open(session, terms))
+    if (credentials === undefined) this.#connection.authenticateByCertificate(authenticated)
+    else this.#connection.authenticate('PLAIN', credentials, authenticated)
+  }
+
+  #open(session: Session, terms: Terms): void {
+    this.#session = session
+    this.#intake.packetBytesMax = this.#shared.config.packetBytesMax
+    if (!this.#isTransportClosed) {
+      this.#liveness.setDeadline(undefined)
+      this.#liveness.setHeartbeat(terms.keepAliveSeconds * HEARTBEATS_PER_KEEP_ALIVE)
+    }
+    this.#client = new ConnectedClient(this.#shared, this, terms, this.#broker, session)
+  }
+
+  #outputDrained(): void {
+    if (this.#isOutputFull) this.#connection.reading.release()
+    this.#isOutputFull = false
+    this.#client?.session.outputDrained()
+  }
+
+  /** Sends the packet that tells the client of the error, if its version has one (M1). */
+  #report({ reason, message }: MqttError): void {
+    const isAccepted = this.#state === 'running'
+    if (isAccepted && this.#version !== 5) return
+    const encode = (properties: Properties): Buffer | undefined =>
+      isAccepted ? encodeDisconnect(reason, properties) : encodeConnack(this.#version, reason, false, properties)
+    const reasonString = message.slice(0, REASON_CHARACTERS_MAX).replaceAll('\0', '')
+    if (!this.#send(encode({ reasonString }))) this.#send(encode(NO_PROPERTIES))
+  }
+
+  /** Returns false if there is no packet, or the client does not accept its size. */
+  #send(packet: Buffer | undefined): boolean {
+    if (packet === undefined || packet.length > this.#packetBytesMax) return false
+    this.output.append(packet)
+    return true
+  }
+
+  /** Sends the remaining output and closes the transport. */
+  #end(): void {
+    this.output.flush()
+    this.#stop()
+    if (this.#isTransportClosed) this.#leave(undefined)
+    else this.#transport.end()
+  }
+
+  /** Ends all input, output and session activity (M2, M4). */
+  #stop(): void {
+    this.#state = 'closing'
+    this.#endWithin(LINGER_MS)
+    this.#intake.stop()
+    this.output.close()
+    this.#client?.session.close(true)
+    this.#connection.close()
+    this.#connection.reading.releaseAll()
+  }
+
+  /** Removes the connection from the node, once the transport has closed. */
+  #leave(error: Error | undefined): void {
+    if (this.#state === 'closed') return
+    if (this.#state === 'running') {
+      const fields = { ...this.#names(), ...(error === undefined ? {} : { reason: error.message }) }
+      this.#broker.services.log.warn('client closed the TCP connection unexpectedly', fields)
+    }
+    this.#stop()
+    this.#state = 'closed'
+    this.#connection.release()
+  }
+
+  #endWithin(waitMs: number): void {
+    this.#liveness.setHeartbeat(0)
+    this.#liveness.setDeadline(this.#broker.services.clock.nowMs() + waitMs)
+  }
+
+  #names(): LogFields {
+    const { user = '', vhost = '' } = this.#session ?? {}
+    return { connection: this.#connection.name, user, vhost, client_id: this.#terms?.clientId ?? '' }
+  }
+}

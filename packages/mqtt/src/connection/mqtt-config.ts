@@ -1,0 +1,42 @@
+/** The `mqtt.*` settings that concern a connection, with RabbitMQ's defaults. */
+
+export interface MqttConfig {
+  /** A client without a user name and a password logs in as `anonymousLogin`. */
+  readonly allowAnonymous: boolean
+  readonly anonymousLogin: { readonly user: string; readonly password: string } | undefined
+  /** The vhost of a client whose user name, certificate and port select none. */
+  readonly vhost: string
+  readonly exchange: string
+  /** Also the expiry of every persistent MQTT 3 session. It may be Infinity. */
+  readonly sessionExpirySecondsMax: number
+  /** The most unacknowledged deliveries of a client, unless its Receive Maximum is lower. */
+  readonly prefetch: number
+  readonly packetBytesMaxUnauthenticated: number
+  readonly packetBytesMax: number
+  /** The number of aliases in each direction. */
+  readonly topicAliasMax: number
+  readonly loginTimeoutMs: number
+  readonly disconnectOnUnauthorized: boolean
+  /** A client without a user name and a password logs in as the user of its certificate. */
+  readonly sslCertLogin: boolean
+  /** A client with a certificate must use the client id that the certificate contains. */
+  readonly sslCertClientId: boolean
+  readonly sparkplug: boolean
+}
+
+export const DEFAULT_MQTT_CONFIG: MqttConfig = Object.freeze({
+  allowAnonymous: true,
+  anonymousLogin: Object.freeze({ user: 'guest', password: 'guest' }),
+  vhost: '/',
+  exchange: 'amq.topic',
+  sessionExpirySecondsMax: 86_400,
+  prefetch: 10,
+  packetBytesMaxUnauthenticated: 65_536,
+  packetBytesMax: 16_777_216,
+  topicAliasMax: 16,
+  loginTimeoutMs: 10_000,
+  disconnectOnUnauthorized: true,
+  sslCertLogin: false,
+  sslCertClientId: false,
+  sparkplug: false,
+})

@@ -1,0 +1,40 @@
+/** The table from the node's errors to reason codes. The texts are the same in all protocols. */
+import { type MqttEnd, toAmqpError } from '@warren/session'
+import { MqttError, Reason } from '../codec/mqtt-error.ts'
+
+/** Any other error is implementation specific. */
+const REASONS: { readonly [Kind in MqttEnd['kind']]?: Reason } = {
+  loginRefused: Reason.badUserNameOrPassword,
+  noSuchVhost: Reason.badUserNameOrPassword,
+  vhostAccessRefused: Reason.notAuthorized,
+  accessRefused: Reason.notAuthorized,
+  topicAccessRefused: Reason.notAuthorized,
+  internalExchange: Reason.notAuthorized,
+  accessRevoked: Reason.notAuthorized,
+  vhostConnectionLimit: Reason.quotaExceeded,
+  userConnectionLimit: Reason.quotaExceeded,
+  userChannelLimit: Reason.quotaExceeded,
+  nodeChannelLimit: Reason.quotaExceeded,
+  messageTooLarge: Reason.packetTooLarge,
+  timedOut: Reason.serverUnavailable,
+  leaderDown: Reason.serverUnavailable,
+  unverified: Reason.serverUnavailable,
+}
+
+export function toMqttError(end: MqttEnd): MqttError {
+  switch (end.kind) {
+    case 'takenOver':
+      return new MqttError(Reason.sessionTakenOver, 'another connection uses the client id')
+    case 'sessionDeleted':
+      return new MqttError(Reason.administrativeAction, 'the session was deleted')
+    case 'backlogLimit':
+      return new MqttError(Reason.quotaExceeded, 'too many messages wait for the client')
+    case 'internal':
+      return new MqttError(Reason.unspecifiedError, 'internal error', { cause: end.cause })
+    default:
+      return new MqttError(
+        REASONS[end.kind] ?? Reason.implementationSpecificError,
+        toAmqpError(end).explanation ?? end.kind,
+      )
+  }
+}

@@ -1,0 +1,108 @@
+/** RabbitMQ's conversion between MQTT 5.0 properties and AMQP 0-9-1 properties, through which all protocols meet. */
+import {
+  type BasicProperties,
+  type FieldEntry,
+  type FieldTable,
+  type FieldValue,
+  keyToTopic,
+  longstr,
+  tableLookup,
+  topicToKey,
+} from '@warren/codec'
+import { isText } from '../codec/field-reader.ts'
+import type { Properties, UserProperty } from '../codec/properties.ts'
+
+const SHORTSTR_BYTES_MAX = 255
+const FIELD_BYTES_MAX = 65_535
+/** The longest expiration that a queue accepts: ten years. */
+const EXPIRY_SECONDS_MAX = 315_360_000
+const REPLY_TOPIC_HEADER = 'x-reply-to-topic'
+const CORRELATION_HEADER = 'x-correlation-id'
+/** A body that is a sequence of AMQP 1.0 sections. */
+const AMQP10_TYPE = 'amqp-1.0'
+const AMQP10_CONTENT_TYPE = 'message/vnd.rabbitmq.amqp'
+/** CC and BCC must be arrays of routing keys, and the broker sets the others for QoS 2 and retained messages. */
+const RESERVED_HEADER = /^(?:B?CC$|x-deduplication-header$|x-mqtt-)/
+
+/** Whatever AMQP 0-9-1 cannot hold is omitted. MQTT subscribers receive the original from the extension. */
+export function toBasicProperties(properties: Properties, deliveryMode: number): BasicProperties {
+  const { contentType, correlationData, messageExpirySeconds, responseTopic, userProperties = [] } = properties
+  const headers: FieldEntry[] = []
+  if (responseTopic !== undefined) headers.push({ name: REPLY_TOPIC_HEADER, value: longstr(topicToKey(responseTopic)) })
+  const correlationId = correlationData && shortTextOf(correlationData)
+  if (correlationData !== undefined && correlationId === undefined)
+    headers.push({ name: CORRELATION_HEADER, value: { type: 'longstr', value: '', bytes: correlationData } })
+  const names = new Set(headers.map(({ name }) => name))
+  for (const [name, value] of userProperties) {
+    if (!names.has(name) && isShort(name) && !RESERVED_HEADER.test(name)) headers.push({ name, value: longstr(value) })
+    names.add(name)
+  }
+  const isAmqp10 = contentType === AMQP10_CONTENT_TYPE
+  return {
+    contentType: contentType !== undefined && isShort(contentType) && !isAmqp10 ? contentType : undefined,
+    headers: headers.length === 0 ? undefined : headers,
+    deliveryMode,
+    correlationId,
+    expiration:
+      messageExpirySeconds === undefined ? undefined : `${Math.min(messageExpirySeconds, EXPIRY_SECONDS_MAX) * 1000}`,
+    type: isAmqp10 ? AMQP10_TYPE : undefined,
+  }
+}
+
+/** The properties of a message from another protocol, except its expiry, which depends on the time of delivery. */
+export function fromBasicProperties({ contentType, correlationId, headers = [], type }: BasicProperties): Properties {
+  const replyTopic = tableLookup(headers, REPLY_TOPIC_HEADER)
+  return {
+    contentType: type === AMQP10_TYPE ? AMQP10_CONTENT_TYPE : fitting(contentType),
+    responseTopic: replyTopic?.type === 'longstr' ? fitting(keyToTopic(replyTopic.value)) : undefined,
+    correlationData:
+      correlationId === undefined ? binaryOf(tableLookup(headers, CORRELATION_HEADER)) : Buffer.from(correlationId),
+    userProperties: userPropertiesOf(headers),
+  }
+}
+
+function userPropertiesOf(headers: FieldTable): readonly UserProperty[] {
+  return headers.flatMap(({ name, value }): UserProperty[] => {
+    const text = fitting(textOf(value))
+    const isConverted = name === REPLY_TOPIC_HEADER || name === CORRELATION_HEADER
+    return text === undefined || isConverted || fitting(name) === undefined ? [] : [[name, text]]
+  })
+}
+
+/** Undefined for a value that is not simple. */
+function textOf(value: FieldValue): string | undefined {
+  switch (value.type) {
+    case 'array':
+    case 'table':
+    case 'binary':
+    case 'void':
+      return undefined
+    case 'longstr':
+      return value.bytes === undefined ? value.value : undefined
+    case 'decimal':
+      return `${value.value / 10 ** value.scale}`
+    default:
+      return `${value.value}`
+  }
+}
+
+function binaryOf(value: FieldValue | undefined): Uint8Array | undefined {
+  if (value?.type !== 'binary' && value?.type !== 'longstr') return undefined
+  const bytes = value.type === 'binary' ? value.value : (value.bytes ?? Buffer.from(value.value))
+  return bytes.length <= FIELD_BYTES_MAX ? bytes : undefined
+}
+
+/** The text, if an MQTT string can hold it. */
+function fitting(text: string | undefined): string | undefined {
+  return text === undefined || text.includes('\0') || Buffer.byteLength(text) > FIELD_BYTES_MAX ? undefined : text
+}
+
+function isShort(text: string): boolean {
+  return Buffer.byteLength(text) <= SHORTSTR_BYTES_MAX
+}
+
+function shortTextOf(bytes: Uint8Array): string | undefined {
+  return bytes.length <= SHORTSTR_BYTES_MAX && isText(bytes, 0, bytes.length)
+    ? Buffer.from(bytes).toString()
+    : undefined
+}
