@@ -1,6 +1,6 @@
 /** Whole brokers in memory: real model, queues and message logs; no consensus, no sockets, time stands still. */
 import { crc32 } from 'node:zlib'
-import type { BackendStep, Span } from '@warren/broker'
+import { type BackendStep, openStreamStorage, type Span } from '@warren/broker'
 import {
   type Log,
   type LogFields,
@@ -169,7 +169,9 @@ export class BrokerCluster {
     const log = listLog(logLines)
     const onFailure = (error: Error) => Promise.reject(error)
     const opened = await MessageLog.open({ disk, crc32, log: SILENT_LOG, onFailure, segmentBytes: 1_048_576 })
+    const streams = await openStreamStorage({ disk: new MemoryDisk(), crc32, clock: this.time, log, onFailure })
     const broker = new Broker({
+      streams,
       metadata,
       lanes: this.network.port(id),
       messageLog: opened.log,

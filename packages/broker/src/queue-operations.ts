@@ -127,6 +127,18 @@ export interface QueueStatistics {
   readonly getsEmpty?: number
   /** Reads of paged-out messages that the queue has started. */
   readonly diskReads?: number
+  /** Present only for a stream. */
+  readonly stream?: StreamStatistics
+}
+
+export interface StreamStatistics {
+  readonly segments: number
+  readonly diskBytes: number
+  readonly firstOffset: number
+  /** The offset after the last committed message. */
+  readonly endOffset: number
+  /** The number of open readers on each node that has any, by node id. */
+  readonly readers: Readonly<Record<string, number>>
 }
 
 export type QueueError =

@@ -29,6 +29,9 @@ import type { ConfirmParts } from '../src/confirm-parts.ts'
 import type { ConsumeOptions, ConsumerHandle, ConsumerSink, GotMessage, QueueError } from '../src/queue-operations.ts'
 import type { QueueHandle } from '../src/queues/message-dispatcher.ts'
 import { QueueDirectory } from '../src/queues/queue-directory.ts'
+import type { StreamOptions } from '../src/streams/stream-directory.ts'
+import { StreamDirectory } from '../src/streams/stream-directory.ts'
+import { openStreamStorage } from '../src/streams/stream-storage.ts'
 import { Turn } from '../src/turn.ts'
 import { LaneNetwork, type LanePort } from './lane-network.ts'
 import { type NodeMetadata, SharedMetadata } from './shared-metadata.ts'
@@ -43,6 +46,7 @@ export interface QueueNode {
   readonly lanes: LanePort
   readonly turn: Turn
   readonly directory: QueueDirectory
+  readonly streams: StreamOptions
 }
 
 export class QueueCluster {
@@ -51,6 +55,8 @@ export class QueueCluster {
   readonly shared = new SharedMetadata()
   readonly nodes: QueueNode[] = []
   unsyncedBytesMax = 1_000_000
+  /** Creates the coordinators of streams. */
+  coordinator: StreamOptions['coordinator'] = undefined
 
   readonly #sizes: { readonly pageBytes?: number; readonly memoryBytes?: number }
 
@@ -101,7 +107,9 @@ export class QueueCluster {
     const turn = new Turn(this.time)
     const lanes = this.network.port(id)
     const { time } = this
+    const storage = await openStreamStorage({ ...options, disk: await disk.subdirectory('data'), clock: time })
     const directory = new QueueDirectory({
+      createStreams: (host) => new StreamDirectory(host, { ...storage, coordinator: (led) => this.coordinator?.(led) }),
       nodeId: id,
       ...(incarnation === undefined ? {} : { incarnation }),
       metadata,
@@ -116,7 +124,7 @@ export class QueueCluster {
       unsyncedBytesMax: this.unsyncedBytesMax,
     })
     directory.open()
-    const node = { id, disk, messageLog, metadata, lanes, turn, directory }
+    const node = { id, disk, messageLog, metadata, lanes, turn, directory, streams: storage }
     this.nodes.push(node)
     return node
   }

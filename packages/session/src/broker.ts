@@ -25,6 +25,8 @@ import {
   type QueueHandle,
   RouteCache,
   type SpanSink,
+  StreamDirectory,
+  type StreamOptions,
   Tracer,
   Turn,
 } from '@warren/broker'
@@ -78,6 +80,8 @@ export interface BrokerOptions {
   readonly messageLog: MessageLog
   /** The queues that `MessageLog.open` recovered. */
   readonly recovered: RecoveredQueues
+  /** From `openStreamStorage`. It may be absent only where no stream is ever used. */
+  readonly streams?: StreamOptions | undefined
   readonly clock: Clock
   readonly timers: Timers
   readonly random: Random
@@ -115,7 +119,7 @@ export class Broker {
 
   /** Queues are open when this returns; the metadata must be caught up by then. */
   constructor(options: BrokerOptions) {
-    const { metadata, lanes, messageLog, recovered, clock, timers, random, secrets, config, nodeId } = options
+    const { metadata, lanes, messageLog, recovered, streams, clock, timers, random, secrets, config, nodeId } = options
     this.#messageLog = messageLog
     this.#timers = timers
     this.#connectionTimer = new ConnectionTimer(this.#connections, { clock, timers })
@@ -137,6 +141,7 @@ export class Broker {
       random,
       log: options.log,
       unsyncedBytesMax: config.unsyncedBytesMax,
+      createStreams: streams && ((host) => new StreamDirectory(host, streams)),
     })
     const authenticator = new Authenticator({ hash: options.hash, loopbackUsers: config.loopbackUsers })
     const routes = new LRUCache<string, RouteCache>({ max: ROUTE_CACHES_MAX })

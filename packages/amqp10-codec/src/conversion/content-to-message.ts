@@ -21,7 +21,7 @@ import { BINARY8, STRING8, SYMBOL8 } from '../values/format-codes.ts'
 import type { MapEntry } from '../values/value.ts'
 import * as Write from '../values/writer.ts'
 import { writeQueueAddress, writeUuid } from './addresses.ts'
-import { BASIC_PROPERTIES, Basic, BasicFields, flagOf } from './basic-fields.ts'
+import { BASIC_PROPERTIES, Basic, BasicFields, entryEnd, entryTag, flagOf, TAG_LONGSTR } from './basic-fields.ts'
 import { HeaderSplitter, TIMESTAMP_SECONDS_MAX } from './header-splitter.ts'
 import { ENCODED_BODY_TYPE, X_BASIC_PROPERTIES, X_BASIC_TYPE, X_EXCHANGE, X_ROUTING_KEY } from './names.ts'
 
@@ -73,6 +73,20 @@ export class ContentToMessage {
     this.#writeApplicationProperties(writer)
     if (encodedBody === undefined) writeData(source, body, contentBodyBytes(source, start), writer)
     else writer.bytes(encodedBody)
+  }
+
+  /** For the content that was converted last: the offset of the length of a header that is a string, or -1. */
+  textHeader(source: Buffer, name: Buffer): number {
+    const fields = this.#fields
+    const end = fields.has(Basic.headers) ? fields.end(Basic.headers) : 0
+    for (let entry = fields.start(Basic.headers) + 4; entry < end; ) {
+      const tag = entryTag(source, entry)
+      const next = entryEnd(source, entry, end)
+      if (next < 0) break
+      if (rangeEquals(source, entry + 1, tag, name)) return source[tag] === TAG_LONGSTR ? tag + 1 : -1
+      entry = next
+    }
+    return -1
   }
 
   #isExact(source: Buffer, property: number): boolean {

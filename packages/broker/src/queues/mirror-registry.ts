@@ -6,7 +6,7 @@
 import type { MetadataAccess } from '@warren/cluster'
 import { readU32, readU64 } from '@warren/codec'
 import type { Clock, Epoch, Log, LogIndex, NodeId, QueueUid, Timers } from '@warren/kernel'
-import type { Command, QueueRecord } from '@warren/model'
+import type { QueueRecord } from '@warren/model'
 import type { IndexRuns } from '@warren/queue'
 import type { LocatedMessage, MessageLog, RecoveredQueue } from '@warren/storage'
 import type { Turn } from '../turn.ts'
@@ -16,6 +16,7 @@ import { MirrorLeader } from './mirror/mirror-leader.ts'
 import type { MirrorLane } from './mirror/mirrored-queue.ts'
 import { isCountedOn, PartedReplicas } from './mirror/parted-replicas.ts'
 import { Replica, type ReplicaHost } from './mirror/replica.ts'
+import { proposeWith } from './mirror/sync-set-changes.ts'
 import type { MirrorRecords, PeerConnection } from './peers/peer-connection.ts'
 import {
   KIND_MIRROR_ACK,
@@ -86,7 +87,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
       metadata: () => options.metadata.metadata,
       leads: options.leads,
       lane: (node) => this.#lane(node),
-      propose: (command, done) => this.#propose(command, done),
+      propose: proposeWith(this.#options.metadata),
     })
   }
 
@@ -100,7 +101,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
       lane: (node) => this.#lane(node),
       incarnationOf: (node) => this.#options.metadata.metadata.member(node)?.incarnation ?? 0,
       mark: () => queue.pump.mark(),
-      propose: (command, done) => this.#propose(command, done),
+      propose: proposeWith(this.#options.metadata),
     })
   }
 
@@ -328,13 +329,5 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
 
   #lane(node: NodeId): MirrorLane | undefined {
     return this.#options.openLane(node)
-  }
-
-  #propose(command: Command, done: (outcome: 'done' | 'refused' | 'unknown') => void): void {
-    this.#options.metadata.propose(command, (outcome) => {
-      if (outcome.ok) return done('done')
-      const { kind } = outcome.error
-      done(kind === 'unavailable' || kind === 'outcomeUnknown' ? 'unknown' : 'refused')
-    })
   }
 }

@@ -63,7 +63,7 @@ interface QueueDirectoryOptions {
   /** If absent, no queue is traced. */
   readonly tracer?: Tracer | undefined
   /** Creates the node's streams. It may be absent only where no stream is ever used. */
-  readonly streams?: ((host: StreamPluginHost) => StreamPlugin) | undefined
+  readonly createStreams?: ((host: StreamPluginHost) => StreamPlugin) | undefined
 }
 
 export class QueueDirectory implements ServedQueues, LedQueues {
@@ -137,7 +137,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     this.#resendBuffers = new ResendBuffers({ ...shared, incarnation })
     const lineage = () => metadata.metadata.lineage
     const replication = { ...shared, mirrors: this.#mirrors, resendBuffers: this.#resendBuffers }
-    this.#streams = options.streams?.({ ...shared, incarnation, dispatcher: this.dispatcher }) ?? NO_STREAMS
+    this.#streams = options.createStreams?.({ ...shared, incarnation, dispatcher: this.dispatcher }) ?? NO_STREAMS
     this.#links = new PeerConnections({ ...replication, served: this, lineage, streams: this.#streams })
     this.#remote = new RemoteQueues(this.#links, this.#resendBuffers)
     const queues = { local: this.#local, remote: this.#remote, unclaimed: this.#unclaimed }

@@ -1,6 +1,6 @@
 /** The interfaces between `QueueDirectory` and `streams/`, which shares its lanes, metadata events and timer. */
 import type { MetadataAccess } from '@warren/cluster'
-import { assert, type Clock, type Log, type NodeId, type Timers } from '@warren/kernel'
+import { assert, type Clock, type Log, type NodeId, type Random, type Timers } from '@warren/kernel'
 import type { MetadataEvent } from '@warren/model'
 import type { Streams } from '../stream-operations.ts'
 import type { Turn } from '../turn.ts'
@@ -18,6 +18,7 @@ export interface StreamPluginHost {
   readonly turn: Turn
   readonly clock: Clock
   readonly timers: Timers
+  readonly random: Random
   readonly log: Log
   /** Undefined while the lane is closed. */
   openLane(node: NodeId): MirrorLane | undefined

@@ -7,7 +7,15 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { crc32 } from 'node:zlib'
 import { openBackends } from '@warren/auth-backends'
-import { DirectorySalvagePort, Salvager, SalvageStore, saveForSalvage, takeContent } from '@warren/broker'
+import {
+  DirectorySalvagePort,
+  openStreamStorage,
+  Salvager,
+  SalvageStore,
+  type StreamOptions,
+  saveForSalvage,
+  takeContent,
+} from '@warren/broker'
 import {
   type StartRefusal as ClusterRefusal,
   type ControlLanes,
@@ -33,6 +41,7 @@ import {
   NODE_RANDOM,
   NODE_SECRETS,
   NODE_TIMERS,
+  poolThreads,
 } from '@warren/platform'
 import { Broker, type BrokerOptions } from '@warren/session'
 import { MessageLog } from '@warren/storage'
@@ -70,7 +79,7 @@ export interface ApplicationOptions {
   readonly lineage: Lineage | undefined
   /** Set for a forced start, which continues without the other members and removes those in `forget`. */
   readonly forced: { readonly forget: readonly NodeId[] } | undefined
-  /** The data directory, with the subfolders `raft` and `messages`. */
+  /** The data directory, with the subfolders `raft`, `messages` and `streams`. */
   readonly disk: Disk
   readonly control: ControlLanes
   readonly data: DataLanes
@@ -132,6 +141,7 @@ async function startSteps(
   if (!started.ok) return started
   const metadata = started.value
   await restoreLostDefinitions(disk, metadata, log.scope('cluster'))
+  const streams = await openStreams(options, undo)
   const { messageLog, recovered } = await openMessageLog(options, metadata, undo)
   const routes = { forget: (): void => undefined }
   const backends = openBackends(config, {
@@ -142,14 +152,14 @@ async function startSteps(
   undo.push({ name: 'login backends', run: async () => backends?.close() })
   const spans = openExporter(config.tracing, { name: self.name, log: log.scope('queue') })
   undo.push({ name: 'spans', run: () => spans.stop() })
-  const parts = { metadata, messageLog, recovered, backends: backends?.steps, spans }
+  const parts = { metadata, messageLog, recovered, streams, backends: backends?.steps, spans }
   const broker = openBroker(options, parts)
   routes.forget = () => broker.directory.changed()
   undo.push({ name: 'broker', run: () => new Promise<void>((resolve) => broker.stop(resolve)) })
   const resources = new ResourceMonitor({
     limits: options.limits,
     broker,
-    stores: storesOf(messageLog, source),
+    stores: storesOf(messageLog, streams, source),
     others: otherNodes(metadata, self.id),
     log,
   })
@@ -170,6 +180,19 @@ async function startSteps(
   log.info('application started', { node: self.name, ...clientListeners.ports })
   const stop = (): Promise<void> => unwind(undo, log)
   return ok({ metadata, broker, messageLog, clientListeners, resources, salvager, shovels, spans, stop })
+}
+
+async function openStreams({ config, disk, log, onFailure }: ApplicationOptions, undo: Undo[]): Promise<StreamOptions> {
+  const storage = await openStreamStorage({
+    disk,
+    crc32,
+    clock: NODE_CLOCK,
+    log: log.scope('storage'),
+    threads: poolThreads(),
+    onFailure,
+  })
+  undo.push({ name: 'stream logs', run: () => storage.store.close() })
+  return { ...storage, salvage: config.salvage }
 }
 
 /** Also sets aside the messages of queues that were on the losing side of a partition. */
@@ -261,13 +284,13 @@ async function startMetadata(
   }
 }
 
-function storesOf(messages: MessageLog, raft: RaftSource): Stores {
+function storesOf(messages: MessageLog, { store }: StreamOptions, raft: RaftSource): Stores {
   return {
     get memoryBytes() {
-      return messages.memoryBytes
+      return messages.memoryBytes + store.memoryBytes
     },
     get isDiskFull() {
-      return messages.isDiskFull || raft.isDiskFull()
+      return messages.isDiskFull || store.isDiskFull || raft.isDiskFull()
     },
   }
 }
@@ -293,7 +316,7 @@ function isThere(service: MetadataService, node: NodeId): boolean {
 
 function openBroker(
   options: ApplicationOptions,
-  parts: Pick<BrokerOptions, 'metadata' | 'messageLog' | 'recovered' | 'backends' | 'spans'>,
+  parts: Pick<BrokerOptions, 'metadata' | 'messageLog' | 'recovered' | 'streams' | 'backends' | 'spans'>,
 ): Broker {
   const { self, data, log, config } = options
   return new Broker({

@@ -2,6 +2,7 @@
  * The pending changes to a queue's sync set, as its leader proposes them. Confirms wait for a mirror that is being
  * added as if it were a member already (`MirrorLeader`, L1).
  */
+import type { MetadataAccess } from '@warren/cluster'
 import type { NodeId } from '@warren/kernel'
 import { needsMajority, type QueueRecord, replicasMin } from '@warren/model'
 import type { MirrorProgress } from '@warren/queue'
@@ -99,6 +100,17 @@ export class SyncSetChanges {
   /** This node no longer leads the queue. */
   close(): void {
     this.#isClosed = true
+  }
+}
+
+/** Reduces the outcome of a proposal to what `SyncSetChanges` needs. */
+export function proposeWith(metadata: Pick<MetadataAccess, 'propose'>): MirrorLeaderHost['propose'] {
+  return (command, done) => {
+    metadata.propose(command, (outcome) => {
+      if (outcome.ok) return done('done')
+      const { kind } = outcome.error
+      done(kind === 'unavailable' || kind === 'outcomeUnknown' ? 'unknown' : 'refused')
+    })
   }
 }
 

@@ -87,6 +87,10 @@ export class LogReader implements StreamReader {
     this.#truncations = log.directory.truncations
   }
 
+  get isLoading(): boolean {
+    return this.#isWaiting
+  }
+
   read(limitIndex: number, bytesMax = Number.POSITIVE_INFINITY): ChunkBatch | undefined {
     const log = this.#log
     if (this.#isClosed || log.isPaused || this.nextIndex >= limitIndex) return undefined

@@ -86,6 +86,8 @@ export interface StreamReader {
    * reader's callback follows. Appends and commits do not call back.
    */
   read(limitIndex: number, bytesMax?: number): ChunkBatch | undefined
+  /** Whether a `read` waits for the disk, so that the callback will follow. */
+  readonly isLoading: boolean
   skipDamage(): void
   close(): void
 }

@@ -1,0 +1,284 @@
+/**
+ * This node's writes to one stream. They are collected into numbered batches, and each batch is kept until the leader
+ * reports it as committed.
+ *
+ * P1 Every connection to a leader starts with the oldest unanswered batch and continues in order. The leader discards
+ * the batches that its log has (`ChunkIntake`), so a failover neither loses, repeats nor reorders a message.
+ * P2 A write is answered once. It fails if the stream is down, or has had no leader or no majority for too long.
+ * P3 A batch holds the simple entries of one publisher with ascending ids, or one sub-batch, or tracking entries.
+ *
+ * The batches are in memory only: if this node crashes, none of them was confirmed.
+ */
+import { ContentToMessage } from '@warren/amqp10-codec'
+import {
+  ByteWriter,
+  ChunkBuilder,
+  chunkEntries,
+  FILTER_VALUE_BYTES_MAX,
+  isSubBatch,
+  readU32,
+  type TrackingEntry,
+} from '@warren/codec'
+import { fail, type MessageRef, ok } from '@warren/kernel'
+import { isBelowMinimum } from '@warren/model'
+import type { ConfirmParts } from '../../confirm-parts.ts'
+import { FlowGate } from '../../flow-gate.ts'
+import { PendingParts } from '../../pending-parts.ts'
+import type { QueueError } from '../../queue-operations.ts'
+import type { StreamDone } from '../../stream-operations.ts'
+import type { Batch } from '../protocol/stream-messages.ts'
+import type { StreamNode } from '../replica/stream-node.ts'
+import { LEADERLESS_MS_MAX, type LeaderLink } from './leader-link.ts'
+
+/** Four batches fit a chunk. */
+const BATCH_BYTES = 250_000
+/** Publishers wait while one stream, or all together, have more unanswered bytes. It covers a slow sync at full speed. */
+const STREAM_WINDOW_BYTES = 16_777_216
+const NODE_WINDOW_BYTES = 67_108_864
+/** Writes that ignore the gate are refused beyond this. */
+const STREAM_BYTES_MAX = 268_435_456
+/** The memory of a batch besides its chunk. */
+const BATCH_OVERHEAD_BYTES = 256
+/** The stream protocol allows 255 bytes, and a consumer group adds a prefix. */
+const TRACKING_NAME_BYTES_MAX = 1024
+
+const FILTER_HEADER = Buffer.from('x-stream-filter-value')
+/** The leader gives the entries their place and checksum. */
+const NO_PLACE = { epoch: 0, firstIndex: 0, firstOffset: 0, timeMs: 0 }
+const NO_CHECKSUM = (): number => 0
+
+/** What the producers of a node share. */
+export class ProducerPool {
+  unansweredBytes = 0
+  readonly converter = new ContentToMessage()
+}
+
+interface SentBatch {
+  readonly message: Batch
+  readonly chunk: Buffer
+  readonly done: StreamDone<void> | undefined
+}
+
+export class StreamProducer {
+  readonly gate = new FlowGate()
+  readonly #node: StreamNode
+  readonly #link: LeaderLink
+  readonly #pool: ProducerPool
+  readonly #builder = new ChunkBuilder()
+  readonly #ids = new ByteWriter(0)
+  readonly #confirms = new PendingParts()
+  #publisher = ''
+  #unanswered: SentBatch[] = []
+  #unansweredBytes = 0
+  /** The number of the last sealed batch. */
+  #sequence = 0
+  #lastWithEntries = 0
+  /** The confirms up to this batch have been answered. */
+  #answered = 0
+  /** When a tick first found the stream without a leader or a majority. */
+  #stalledSinceMs: number | undefined = undefined
+  #hasGivenUp = false
+  /** An entry was dropped since the last `confirm`. */
+  #hasDropped = false
+  #isSealDue = false
+  #isClosed = false
+
+  constructor(node: StreamNode, link: LeaderLink, pool: ProducerPool) {
+    this.#node = node
+    this.#link = link
+    this.#pool = pool
+  }
+
+  get takesWrites(): boolean {
+    return !this.#hasGivenUp && this.#unansweredBytes < STREAM_BYTES_MAX
+  }
+
+  /** Hot. */
+  publish(message: MessageRef): void {
+    if (!this.#begin('', message.contentEnd - message.contentStart)) return
+    const { source } = message
+    const { converter } = this.#pool
+    const builder = this.#builder
+    converter.convert(source, message.contentStart, message.contentEnd, builder.beginMessage())
+    builder.endMessage()
+    const value = converter.textHeader(source, FILTER_HEADER)
+    if (value >= 0 && readU32(source, value) <= FILTER_VALUE_BYTES_MAX) {
+      builder.setFilter(source, value + 4, value + 4 + readU32(source, value))
+    }
+  }
+
+  /** Hot. As `Stream.append`. */
+  append(
+    publisher: string,
+    source: Buffer,
+    start: number,
+    end: number,
+    idAt: number,
+    filterStart: number,
+    filterEnd: number,
+  ): void {
+    const isAlone = isSubBatch(source, start)
+    if (isAlone || (publisher !== '' && !this.#isAscending(source, idAt))) this.seal()
+    if (!this.#begin(publisher, end - start)) return
+    this.#builder.addEntry(source, start, end)
+    if (filterStart >= 0) this.#builder.setFilter(source, filterStart, filterEnd)
+    if (publisher !== '') {
+      this.#ids.u32(readU32(source, idAt))
+      this.#ids.u32(readU32(source, idAt + 4))
+    }
+    if (isAlone) this.seal()
+  }
+
+  /** Hot. */
+  confirm(tracker: ConfirmParts, seqNo: number): void {
+    if (this.#hasDropped) {
+      this.#hasDropped = false
+      this.#confirms.failAll() // Answers must stay in order.
+      tracker.partFailed(seqNo)
+    } else if (this.#builder.entries > 0) this.#confirms.add(this.#sequence + 1, tracker, seqNo)
+    else if (this.#lastWithEntries > this.#answered) this.#confirms.add(this.#lastWithEntries, tracker, seqNo)
+    else tracker.partDone(seqNo)
+  }
+
+  track(entries: readonly TrackingEntry[], done: StreamDone<void> | undefined): void {
+    const isTooLong = entries.some(({ name }) => Buffer.byteLength(name) > TRACKING_NAME_BYTES_MAX)
+    if (isTooLong || !this.takesWrites) {
+      const text = `the name of an offset has at most ${TRACKING_NAME_BYTES_MAX} bytes`
+      this.#node.network.later(() => done?.(fail(isTooLong ? { kind: 'unavailable', text } : { kind: 'leaderDown' })))
+      return
+    }
+    this.seal()
+    for (const entry of entries) this.#builder.track(entry)
+    this.#send(done)
+  }
+
+  /** Sends the open batch. */
+  seal(): void {
+    if (this.#builder.entries === 0) return
+    this.#lastWithEntries = this.#sequence + 1
+    this.#send(undefined)
+  }
+
+  /** P1 */
+  connected(): void {
+    for (const { message, chunk } of this.#unanswered) this.#link.send(message, chunk)
+  }
+
+  committed(sequence: number): void {
+    const firstLater = this.#unanswered.findIndex(({ message }) => message.sequence > sequence)
+    const answered = this.#unanswered.splice(0, firstLater < 0 ? this.#unanswered.length : firstLater)
+    this.#answered = Math.max(this.#answered, sequence)
+    this.#confirms.settle(sequence)
+    this.#release(answered, undefined)
+  }
+
+  refused(sequence: number, text: string): void {
+    const at = this.#unanswered.findIndex(({ message }) => message.sequence === sequence)
+    if (at < 0) return
+    const { vhost, name } = this.#link.record
+    const refused = this.#unanswered.splice(at, 1)
+    if (refused[0]?.done === undefined)
+      this.#node.log.warn('stream write refused', { vhost, stream: name, reason: text })
+    // A confirm stands for all earlier entries, so the refused ones make every waiting confirm fail.
+    if (refused.some(({ chunk }) => chunkEntries(chunk) > 0)) this.#failConfirms()
+    this.#release(refused, { kind: 'unavailable', text })
+  }
+
+  /** P2. Called periodically, and when the metadata or a lane has changed. */
+  check(nowMs: number): void {
+    const { record, isConnected } = this.#link
+    if (this.#isClosed) return
+    if (isConnected && !isBelowMinimum(record)) {
+      this.#stalledSinceMs = undefined
+      this.#hasGivenUp = false
+      return
+    }
+    this.#stalledSinceMs ??= nowMs
+    const isHopeless = record.state === 'down' || nowMs - this.#stalledSinceMs >= LEADERLESS_MS_MAX
+    this.#hasGivenUp = isHopeless
+    if (!isHopeless) return
+    if (this.#unanswered.length > 0) {
+      const fields = { vhost: record.vhost, stream: record.name }
+      this.#node.log.warn('stream has no leader or no majority: rejecting pending publishes', fields)
+    }
+    this.#answerAll({ kind: 'leaderDown' })
+  }
+
+  /** If the stream was deleted on request, pending publishes are confirmed, as for a queue. */
+  close(error: QueueError, confirmsAll: boolean): void {
+    this.#isClosed = true
+    this.#hasGivenUp = true
+    if (confirmsAll) this.#confirms.settle(Number.POSITIVE_INFINITY)
+    this.#answerAll(error)
+  }
+
+  /** Hot. Makes room for an entry, and returns false if it must be dropped. */
+  #begin(publisher: string, bytes: number): boolean {
+    const builder = this.#builder
+    if (this.#hasGivenUp) {
+      this.#hasDropped = true
+      return false
+    }
+    if (publisher !== this.#publisher || builder.isFull || builder.bytes + bytes > BATCH_BYTES) this.seal()
+    this.#publisher = publisher
+    if (!this.#isSealDue) this.#sealLater()
+    return true
+  }
+
+  #sealLater(): void {
+    this.#isSealDue = true
+    this.#node.network.later(() => {
+      this.#isSealDue = false
+      this.seal()
+    })
+  }
+
+  /** Hot. Whether the u64 at `idAt` is above the last id of the open batch. */
+  #isAscending(source: Buffer, idAt: number): boolean {
+    const { buffer, length } = this.#ids
+    if (length === 0) return true
+    const difference = readU32(source, idAt) - readU32(buffer, length - 8)
+    return difference > 0 || (difference === 0 && readU32(source, idAt + 4) > readU32(buffer, length - 4))
+  }
+
+  #send(done: StreamDone<void> | undefined): void {
+    const ids = this.#ids.buffer.toString('base64', 0, this.#ids.length)
+    this.#ids.reset()
+    this.#sequence += 1
+    const { incarnation } = this.#node
+    const publisher = ids === '' ? '' : this.#publisher
+    const message: Batch = { kind: 'batch', incarnation, sequence: this.#sequence, publisher, ids }
+    const chunk = this.#builder.seal(NO_PLACE, NO_CHECKSUM)
+    this.#unanswered.push({ message, chunk, done })
+    this.#count(chunk.length + BATCH_OVERHEAD_BYTES)
+    this.#link.send(message, chunk)
+  }
+
+  #answerAll(error: QueueError): void {
+    this.#builder.reset()
+    this.#ids.reset()
+    const batches = this.#unanswered
+    this.#unanswered = []
+    this.#failConfirms()
+    this.#release(batches, error)
+  }
+
+  #failConfirms(): void {
+    if (this.#unanswered.length === 0) this.#answered = this.#sequence
+    this.#confirms.failAll()
+  }
+
+  #release(batches: readonly SentBatch[], error: QueueError | undefined): void {
+    for (const { done } of batches) done?.(error === undefined ? ok(undefined) : fail(error))
+    this.#count(-batches.reduce((sum, { chunk }) => sum + chunk.length + BATCH_OVERHEAD_BYTES, 0))
+  }
+
+  /** The gate is shut only while this stream has unanswered batches, so an answer will open it. */
+  #count(bytes: number): void {
+    this.#unansweredBytes += bytes
+    this.#pool.unansweredBytes += bytes
+    const limit = this.#pool.unansweredBytes > NODE_WINDOW_BYTES ? 0 : STREAM_WINDOW_BYTES
+    if (this.#unansweredBytes > limit) this.gate.shut()
+    else if (bytes <= 0) this.gate.open()
+  }
+}

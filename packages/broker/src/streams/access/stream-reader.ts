@@ -1,0 +1,108 @@
+/**
+ * Reads a stream on any node. Each read uses the local replica if it is in sync, and otherwise fetches from the leader.
+ * The reader's only lasting state is an offset, and a committed offset names the same message on every replica, so it can
+ * change its source at any time.
+ */
+import type { ChunkBatch } from '@warren/storage'
+import type { ChunkListener, ChunkReader, CommitPoint } from '../../stream-operations.ts'
+import type { LocalReplica } from '../replica/local-replica.ts'
+import { endOfMessages, LogCursor } from '../replica/log-cursor.ts'
+import type { LeaderLink } from './leader-link.ts'
+
+export interface ReaderSource {
+  readonly link: LeaderLink
+  /** The replica to read from, if there is a suitable one. */
+  readableReplica(): LocalReplica | undefined
+  learnCommit(point: CommitPoint): void
+  readerClosed(reader: StreamChunkReader): void
+}
+
+export class StreamChunkReader implements ChunkReader {
+  readonly #source: ReaderSource
+  readonly #listener: ChunkListener
+  #nextOffset: number
+  #cursor: LogCursor | undefined = undefined
+  /** The chunks from `nextOffset` on, fetched ahead. */
+  #fetched: Buffer | undefined = undefined
+  #isFetching = false
+  #isWaiting = false
+  #isClosed = false
+
+  constructor(source: ReaderSource, offset: number, listener: ChunkListener) {
+    this.#source = source
+    this.#nextOffset = offset
+    this.#listener = listener
+  }
+
+  get nextOffset(): number {
+    return this.#nextOffset
+  }
+
+  read(bytesMax?: number): ChunkBatch | undefined {
+    if (this.#isClosed) return undefined
+    const replica = this.#source.readableReplica()
+    const batch = replica === undefined ? this.#readFetched() : this.#readLocal(replica, bytesMax)
+    this.#isWaiting = batch === undefined
+    return batch
+  }
+
+  /** Lets a waiting user try again, because there are new messages or the source may have changed. */
+  readonly wake = (): void => {
+    if (!this.#isWaiting || this.#isClosed) return
+    this.#isWaiting = false
+    this.#listener.readable()
+  }
+
+  deleted(): void {
+    this.close()
+    this.#listener.deleted()
+  }
+
+  close(): void {
+    if (this.#isClosed) return
+    this.#isClosed = true
+    this.#closeCursor()
+    this.#source.readerClosed(this)
+  }
+
+  #readLocal(replica: LocalReplica, bytesMax: number | undefined): ChunkBatch | undefined {
+    this.#fetched = undefined
+    if (this.#cursor?.replica !== replica) this.#closeCursor()
+    this.#cursor ??= new LogCursor(replica, this.#nextOffset, this.wake)
+    const batch = this.#cursor.read(bytesMax)
+    this.#nextOffset = this.#cursor.nextOffset
+    return batch
+  }
+
+  #readFetched(): ChunkBatch | undefined {
+    const bytes = this.#fetched
+    this.#closeCursor()
+    this.#fetched = undefined
+    if (bytes !== undefined) this.#nextOffset = endOfMessages(bytes)
+    this.#fetch()
+    return bytes && { bytes, release() {} }
+  }
+
+  #fetch(): void {
+    if (this.#isFetching) return
+    this.#isFetching = true
+    const offset = this.#nextOffset
+    this.#source.link.ask<CommitPoint>({ kind: 'fetch', offset }, (result, chunks) => {
+      this.#isFetching = false
+      if (!result.ok) return // The next tick wakes the reader.
+      this.#source.learnCommit(result.value)
+      if (offset === this.#nextOffset && chunks !== undefined && chunks.length > 0) this.#fetched = chunks
+      this.wake()
+    })
+  }
+
+  /** Called periodically. */
+  retry(): void {
+    if (this.#cursor === undefined ? !this.#isFetching : this.#source.readableReplica() === undefined) this.wake()
+  }
+
+  #closeCursor(): void {
+    this.#cursor?.close()
+    this.#cursor = undefined
+  }
+}

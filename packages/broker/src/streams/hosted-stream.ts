@@ -1,0 +1,147 @@
+/** A stream that has a replica on this node, or had one. It switches the replica between leading and following. */
+import { fail, type NodeId, type QueueUid } from '@warren/kernel'
+import type { QueueRecord } from '@warren/model'
+import type { CreateCoordinator } from './leader/coordinator-slot.ts'
+import { LeaderService } from './leader/leader-service.ts'
+import type { CatchUpTurns } from './leader/replica-feed.ts'
+import { epochIdOf, StreamLeader } from './leader/stream-leader.ts'
+import type { StreamAddress, ToFollower, ToLeader } from './protocol/stream-messages.ts'
+import { LocalReplica } from './replica/local-replica.ts'
+import { StreamFollower } from './replica/stream-follower.ts'
+import type { StreamNode } from './replica/stream-node.ts'
+
+/** A leader that cannot open its log tries again, and offers the stream to another replica, at this interval. */
+const REOPEN_MS = 10_000
+
+export interface HostingOptions {
+  readonly turns: CatchUpTurns
+  readonly coordinator: CreateCoordinator | undefined
+}
+
+/** One epoch in which this node leads. */
+interface Term {
+  readonly epochId: number
+  service: LeaderService | undefined
+  /** What arrives while the log is being opened. */
+  readonly backlog: ((service: LeaderService | undefined) => void)[]
+  /** Set if the log could not be opened. */
+  reopenAtMs: number | undefined
+}
+
+export class HostedStream {
+  readonly replica: LocalReplica
+  readonly #node: StreamNode
+  readonly #options: HostingOptions
+  #term: Term | undefined = undefined
+  #follower: StreamFollower | undefined = undefined
+
+  constructor(node: StreamNode, uid: QueueUid, options: HostingOptions) {
+    this.#node = node
+    this.#options = options
+    this.replica = new LocalReplica(node, uid)
+  }
+
+  /** `record` is undefined if the metadata does not have the stream. */
+  update(record: QueueRecord | undefined): void {
+    const { leadership, nodeId } = this.#node
+    this.replica.update(record)
+    if (record?.epoch !== this.#follower?.address.epoch || record?.mirrors.includes(nodeId) !== true)
+      this.#stopFollowing()
+    if (record === undefined || !leadership.covers(record)) this.#resign()
+    else if (this.#term?.epochId === epochIdOf(record)) this.#term.service?.leader.update(record)
+    else this.#lead(record)
+  }
+
+  /** The message is of the current epoch. */
+  toLeader(from: NodeId, address: StreamAddress, message: ToLeader, bytes: Buffer): void {
+    this.#withLeader((service) => {
+      if (service === undefined) this.#refuse(from, address, message)
+      else service.receive(from, message, bytes)
+    })
+  }
+
+  /** The message is from the leader of the current epoch, and this node is one of its replicas. */
+  toFollower(from: NodeId, address: StreamAddress, message: ToFollower, bytes: Buffer): void {
+    if (message.kind !== 'open') {
+      this.#follower?.receive(message, bytes)
+      return
+    }
+    this.#stopFollowing()
+    this.#follower = new StreamFollower(this.#node, this.replica, from, address, message.session)
+    this.#follower.open(message)
+  }
+
+  laneChanged(node: NodeId, isOpen: boolean): void {
+    this.#withLeader((service) => service?.laneChanged(node, isOpen))
+  }
+
+  tick(nowMs: number): void {
+    const term = this.#term
+    term?.service?.tick(nowMs)
+    this.replica.repair?.tick()
+    if (term?.reopenAtMs !== undefined && term.reopenAtMs <= nowMs) this.#start(term)
+  }
+
+  close(): void {
+    this.#resign()
+    this.#stopFollowing()
+    this.replica.close()
+  }
+
+  #lead(record: QueueRecord): void {
+    this.#resign()
+    this.#term = { epochId: epochIdOf(record), service: undefined, backlog: [], reopenAtMs: undefined }
+    this.#start(this.#term)
+  }
+
+  #start(term: Term): void {
+    const { replica } = this
+    const node = this.#node
+    term.reopenAtMs = undefined
+    const start = async (): Promise<void> => {
+      const log = await replica.open()
+      if (this.#term !== term || replica.record === undefined) return
+      const leader = new StreamLeader(node, replica, log, replica.record, this.#options.turns)
+      term.service = new LeaderService(node, leader, this.#options.coordinator)
+      for (const action of term.backlog.splice(0)) action(term.service)
+    }
+    replica.run(start, () => this.#failedToStart(term))
+  }
+
+  #failedToStart(term: Term): void {
+    const { record } = this.replica
+    if (this.#term !== term || record === undefined) return
+    term.reopenAtMs = this.#node.clock.nowMs() + REOPEN_MS
+    const to = record.syncSet.find((member) => member !== record.leader)
+    if (to !== undefined) this.#node.metadata.propose({ kind: 'transferLeader', uid: record.uid, to }, () => {})
+    for (const action of term.backlog.splice(0)) action(undefined)
+  }
+
+  #refuse(from: NodeId, address: StreamAddress, message: ToLeader): void {
+    const { network } = this.#node
+    const text = `the stream's log cannot be opened: ${this.replica.failure}`
+    if (message.kind === 'batch')
+      network.send(from, address, { kind: 'refused', sequence: message.sequence, reason: text })
+    if (message.kind === 'askLeader')
+      network.replyTo(from, address.uid, message.id)(fail({ kind: 'unavailable', text }))
+  }
+
+  /** `action` gets undefined if the log cannot be opened. */
+  #withLeader(action: (service: LeaderService | undefined) => void): void {
+    const term = this.#term
+    if (term === undefined) return
+    if (term.service === undefined && term.reopenAtMs === undefined) term.backlog.push(action)
+    else action(term.service)
+  }
+
+  #resign(): void {
+    const service = this.#term?.service
+    this.#term = undefined
+    service?.close()
+  }
+
+  #stopFollowing(): void {
+    this.#follower?.close()
+    this.#follower = undefined
+  }
+}

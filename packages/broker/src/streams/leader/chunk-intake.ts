@@ -1,0 +1,205 @@
+/**
+ * Turns the batches of all nodes into the leader's chunks: one chunk for each turn, unless it gets too large, and one for
+ * each sub-batch, because some clients take a chunk to be either.
+ *
+ * A batch lies in one chunk, together with its node's batch sequence and its publisher's id. Any later leader therefore
+ * has both or neither, and recognises a batch that is resent or a message that a client publishes again.
+ */
+import {
+  CHUNK_ENTRIES_MAX,
+  CHUNK_HEADER_BYTES,
+  ChunkBuilder,
+  chunkDeliveredBytes,
+  chunkEntries,
+  chunkFilterBytes,
+  chunkRecords,
+  chunkTracking,
+  EntryCursor,
+  isSubBatch,
+  type TrackingEntry,
+} from '@warren/codec'
+import type { NodeId } from '@warren/kernel'
+import type { StreamTracking } from '@warren/storage'
+import type { Batch } from '../protocol/stream-messages.ts'
+import type { StreamNetwork } from '../protocol/stream-network.ts'
+import type { StreamLeader } from './stream-leader.ts'
+
+/** With its frame header, a chunk of small messages stays below the stream protocol's default frame size of 1 MiB. */
+const CHUNK_BYTES = 1_040_000
+/** Each segment starts with a snapshot of all names. Beyond this number the oldest publishers are forgotten. */
+const PUBLISHERS_MAX = 10_000
+/** A new name for an offset or a state is refused beyond this number. */
+const NAMES_MAX = 65_536
+/** The states with this prefix hold `incarnation sequence` of each node's last batch. */
+const PRODUCER_PREFIX = 'amq.producer.'
+
+export class ChunkIntake {
+  /** The messages that were appended in this epoch. */
+  published = 0
+  readonly #leader: StreamLeader
+  readonly #network: StreamNetwork
+  readonly #builder = new ChunkBuilder()
+  readonly #cursor = new EntryCursor()
+  /** The last batch of each node, the last id of each publisher and the new names, in the open chunk. */
+  readonly #batches = new Map<NodeId, Pick<Batch, 'incarnation' | 'sequence'>>()
+  readonly #ids = new Map<string, bigint>()
+  readonly #newNames = new Set<string>()
+  #waiting: (() => void)[] = []
+  #isFlushDue = false
+  #isClosed = false
+
+  constructor(leader: StreamLeader, network: StreamNetwork) {
+    this.#leader = leader
+    this.#network = network
+  }
+
+  /** Includes everything that was taken so far. */
+  get tracking(): StreamTracking {
+    this.seal()
+    return this.#leader.log.tracking
+  }
+
+  take(from: NodeId, batch: Batch, chunk: Buffer): void {
+    const { sequence } = batch
+    const leader = this.#leader
+    const tracked = chunkTracking(chunk)
+    // The limit is checked first, because a batch that an earlier leader refused would pass for a duplicate.
+    if (!this.#fits(tracked)) {
+      const reason = `a stream stores at most ${NAMES_MAX} consumer offsets`
+      this.#network.send(from, leader, { kind: 'refused', sequence, reason })
+      return
+    }
+    const isAlone = chunkEntries(chunk) > 0 && isSubBatch(chunk, CHUNK_HEADER_BYTES)
+    if (this.#isNew(from, batch)) {
+      const builder = this.#builder
+      const isFull =
+        builder.entries + chunkEntries(chunk) > CHUNK_ENTRIES_MAX || builder.bytes + chunk.length > CHUNK_BYTES
+      if (isFull || isAlone) this.seal()
+      this.#addEntries(chunk, this.#countDuplicates(batch))
+      this.#addTracking(tracked)
+      this.#batches.set(from, batch)
+    }
+    // A duplicate waits too, because its original may not be committed yet.
+    this.whenCommitted(() => this.#network.send(from, leader, { kind: 'committed', sequence }))
+    if (isAlone) this.seal()
+  }
+
+  /** Returns false, and appends nothing, if the entries exceed the limit of names. */
+  track(entries: readonly TrackingEntry[]): boolean {
+    if (!this.#fits(entries)) return false
+    this.#addTracking(entries)
+    this.#flushLater()
+    return true
+  }
+
+  /** Calls `committed` when everything taken so far is committed, but not before the end of the turn. */
+  whenCommitted(committed: () => void): void {
+    this.#waiting.push(committed)
+    this.#flushLater()
+  }
+
+  /** Appends the open chunk to the log. */
+  seal(): void {
+    const builder = this.#builder
+    if (this.#isClosed) return
+    for (const [node, { incarnation, sequence }] of this.#batches) {
+      builder.track({ kind: 'state', name: PRODUCER_PREFIX + node, value: `${incarnation} ${sequence}` })
+    }
+    this.#trackIds()
+    this.#batches.clear()
+    this.#newNames.clear()
+    if (builder.isEmpty) return
+    this.published += builder.records
+    this.#leader.append(builder)
+    this.#awaitCommit()
+  }
+
+  close(): void {
+    this.#isClosed = true
+  }
+
+  #flushLater(): void {
+    if (this.#isFlushDue) return
+    this.#isFlushDue = true
+    this.#network.later(() => {
+      this.#isFlushDue = false
+      if (this.#isClosed) return
+      this.seal()
+      this.#leader.flush()
+      this.#awaitCommit()
+    })
+  }
+
+  #awaitCommit(): void {
+    const waiting = this.#waiting
+    this.#waiting = []
+    for (const committed of waiting) this.#leader.whenCommitted(committed)
+  }
+
+  #isNew(from: NodeId, { incarnation, sequence }: Batch): boolean {
+    const last = this.#batches.get(from) ?? storedBatch(this.#leader.log.tracking.states.get(PRODUCER_PREFIX + from))
+    return incarnation !== last.incarnation || sequence > last.sequence
+  }
+
+  /** The ids of a batch ascend, so its duplicates are at its start. */
+  #countDuplicates({ publisher, ids }: Batch): number {
+    if (publisher === '') return 0
+    const bytes = Buffer.from(ids, 'base64')
+    const last = this.#ids.get(publisher) ?? this.#leader.log.tracking.sequences.get(publisher) ?? -1n
+    let at = 0
+    while (at < bytes.length && bytes.readBigUInt64BE(at) <= last) at += 8
+    if (at < bytes.length) this.#ids.set(publisher, bytes.readBigUInt64BE(bytes.length - 8))
+    return at / 8
+  }
+
+  #addEntries(chunk: Buffer, skipped: number): void {
+    const entries = chunkEntries(chunk)
+    if (skipped === 0 && entries > 0 && chunkFilterBytes(chunk) === 0) {
+      this.#builder.addEntries(chunk, CHUNK_HEADER_BYTES, chunkDeliveredBytes(chunk), entries, chunkRecords(chunk))
+      return
+    }
+    const cursor = this.#cursor.open(chunk)
+    for (let i = 0; cursor.next(); i += 1) if (i >= skipped) this.#builder.copyEntry(cursor)
+  }
+
+  #addTracking(entries: readonly TrackingEntry[]): void {
+    for (const entry of entries) {
+      if (this.#isNewName(entry)) this.#newNames.add(entry.kind + entry.name)
+      if (entry.kind === 'sequence') this.#ids.delete(entry.name)
+      this.#builder.track(entry)
+    }
+  }
+
+  #trackIds(): void {
+    const { sequences } = this.#leader.log.tracking
+    let excess = sequences.size - PUBLISHERS_MAX
+    for (const [name, value] of this.#ids) {
+      if (!sequences.has(name)) excess += 1
+      this.#builder.track({ kind: 'sequence', name, value })
+    }
+    for (const name of excess > 0 ? sequences.keys() : []) {
+      if (this.#ids.has(name)) continue
+      this.#builder.track({ kind: 'sequence', name, value: undefined })
+      excess -= 1
+      if (excess === 0) break
+    }
+    this.#ids.clear()
+  }
+
+  #fits(entries: readonly TrackingEntry[]): boolean {
+    const added = entries.filter((entry) => this.#isNewName(entry)).length
+    const { offsets, states } = this.#leader.log.tracking
+    return added === 0 || offsets.size + states.size + this.#newNames.size + added <= NAMES_MAX
+  }
+
+  #isNewName({ kind, name, value }: TrackingEntry): boolean {
+    if (value === undefined || (kind !== 'offset' && kind !== 'state')) return false
+    const { offsets, states } = this.#leader.log.tracking
+    return !(kind === 'offset' ? offsets : states).has(name) && !this.#newNames.has(kind + name)
+  }
+}
+
+function storedBatch(state = '-1 0'): Pick<Batch, 'incarnation' | 'sequence'> {
+  const [incarnation = -1, sequence = 0] = state.split(' ').map(Number)
+  return { incarnation, sequence }
+}

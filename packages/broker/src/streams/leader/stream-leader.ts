@@ -1,0 +1,186 @@
+/**
+ * Replicates a stream's log in one epoch, and decides what is committed (decision 0032). Placement, epochs, the sync set
+ * and promotion are those of a quorum queue.
+ *
+ * 1 A replica is a prefix of the leader's log. At the start of a session it removes what the leader does not have, and
+ * then copies forward. Behind the leader's retention it starts over.
+ * 2 The commit point is the end of the last chunk that the leader, the whole sync set and every joining replica have
+ * synced. It advances only while the sync set is a majority. A confirm waits for it.
+ * 3 No reader passes the commit point, because an offset that is truncated is used again.
+ * 4 Offsets have no gaps: the leader numbers the messages of each chunk from the end of its log, and tracking entries
+ * use no offset.
+ * 5 A promoted replica never truncates. It has everything that was committed, and commits the rest of its log anew.
+ * 6 Chunks name their epoch by the lineage and Raft index at which it began, so two histories never share one by
+ * accident. A replica that must truncate chunks that another history may have confirmed republishes them.
+ *
+ * A session runs: open -> have, then chunks -> ack, and commit. If a replica crashes, confirms wait until its removal
+ * from the sync set is committed. If the leader crashes, the metadata promotes a member of the sync set, and the nodes
+ * resend their unconfirmed batches to it.
+ */
+import type { ChunkBuilder } from '@warren/codec'
+import type { Epoch, LogIndex, NodeId, QueueUid } from '@warren/kernel'
+import { isBelowMinimum, type QueueRecord } from '@warren/model'
+import type { StreamLog } from '@warren/storage'
+import { ackTimeoutMs, proposeWith, SyncSetChanges } from '../../queues/mirror/sync-set-changes.ts'
+import type { CommitPoint } from '../../stream-operations.ts'
+import type { ToLeader } from '../protocol/stream-messages.ts'
+import type { LocalReplica } from '../replica/local-replica.ts'
+import type { StreamNode } from '../replica/stream-node.ts'
+import { type CatchUpTurns, ReplicaFeed } from './replica-feed.ts'
+
+/** The number by which chunks name the stream's current epoch (invariant 6). A uid is such a number too. */
+export function epochIdOf({ uid, epochs }: QueueRecord): number {
+  return epochs.at(-1)?.begunAt ?? uid
+}
+
+export class StreamLeader {
+  readonly uid: QueueUid
+  readonly epoch: Epoch
+  readonly replica: LocalReplica
+  readonly log: StreamLog
+  record: QueueRecord
+  readonly #node: StreamNode
+  readonly #turns: CatchUpTurns
+  readonly #epochId: number
+  readonly #feeds = new Map<NodeId, ReplicaFeed>()
+  readonly #changes: SyncSetChanges
+  /** The ends of the uncommitted chunks, each with the callbacks that wait for it. The first is the inherited log. */
+  readonly #uncommitted: { readonly point: CommitPoint; readonly waiting: (() => void)[] }[] = []
+  #lastSession = 0
+  #isClosed = false
+
+  constructor(node: StreamNode, replica: LocalReplica, log: StreamLog, record: QueueRecord, turns: CatchUpTurns) {
+    this.#node = node
+    this.replica = replica
+    this.log = log
+    this.record = record
+    this.#turns = turns
+    this.uid = record.uid
+    this.epoch = record.epoch
+    this.#epochId = epochIdOf(record)
+    this.#changes = new SyncSetChanges(this, proposeWith(node.metadata), () => this.#advance())
+    this.#markEnd() // Invariant 5.
+    replica.becomeCurrent(log)
+    replica.onSynced = () => this.#advance()
+    this.update(record)
+  }
+
+  /** For `SyncSetChanges`: the index that a joining replica must reach. */
+  get lastIndex(): LogIndex {
+    return this.log.endIndex as LogIndex
+  }
+
+  /** The metadata of the stream has changed within this epoch. */
+  update(record: QueueRecord): void {
+    const { mirrors, syncSet, mirrorsChangedAt } = record
+    const isChanged = mirrorsChangedAt !== this.record.mirrorsChangedAt
+    this.record = record
+    for (const [node, feed] of this.#feeds) {
+      // The replica may have been removed and created again, so what it has acknowledged no longer counts.
+      if (mirrors.includes(node) && (!isChanged || syncSet.includes(node))) continue
+      feed.close()
+      this.#feeds.delete(node)
+      this.#changes.end(node)
+    }
+    for (const node of mirrors) {
+      if (this.#feeds.has(node)) continue
+      this.#feeds.set(node, new ReplicaFeed(this.#node, this, node, this.#turns))
+      this.#open(node)
+    }
+    for (const node of syncSet) this.#changes.end(node)
+    this.#advance()
+  }
+
+  /** Seals the builder's content as the next chunk. Call `flush` after the last chunk of the turn. */
+  append(builder: ChunkBuilder): void {
+    this.log.append(builder, this.#epochId)
+    this.#markEnd()
+  }
+
+  flush(): void {
+    this.log.flush()
+    for (const feed of this.#feeds.values()) feed.pump()
+  }
+
+  /** Calls `committed`, possibly at once, when all chunks so far are committed. Never if the epoch ends first. */
+  whenCommitted(committed: () => void): void {
+    const last = this.#uncommitted.at(-1)
+    if (last === undefined) committed()
+    else last.waiting.push(committed)
+  }
+
+  receive(from: NodeId, message: Extract<ToLeader, { session: number }>): void {
+    const feed = this.#feeds.get(from)
+    if (feed?.session !== message.session) return
+    if (message.kind === 'restart') {
+      this.#endSession(from, feed) // The next tick starts another.
+      return
+    }
+    if (message.kind === 'have') feed.have(message.endIndex, message.syncedIndex)
+    else feed.acknowledge(message.syncedIndex)
+    this.#advance()
+    if (message.kind === 'have' || this.#changes.isJoining(from)) this.#changes.grow(from, feed)
+  }
+
+  laneChanged(node: NodeId): void {
+    const feed = this.#feeds.get(node)
+    if (feed === undefined) return
+    this.#endSession(node, feed)
+    this.#open(node)
+  }
+
+  /** Proposes to remove unresponsive replicas from the sync set, and to add those that have caught up. */
+  tick(nowMs: number): void {
+    const { record } = this
+    for (const [node, feed] of this.#feeds) {
+      if (feed.session === 0) this.#open(node)
+      const isOverdue = feed.isOverdue(nowMs, ackTimeoutMs(record, node))
+      // A member that has lost its disk must not be promoted.
+      const hasLostData = feed.hasReported && feed.acknowledged < this.log.commitIndex
+      if (this.#changes.isInDoubt(node)) this.#changes.shrink(node)
+      else if (record.syncSet.includes(node)) {
+        if (isOverdue || hasLostData) this.#changes.shrink(node)
+      } else if (isOverdue) this.#changes.stopJoining(node)
+      else this.#changes.grow(node, feed)
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#changes.close()
+    for (const feed of this.#feeds.values()) feed.close()
+    this.replica.isCurrent = false
+    this.replica.onSynced = () => {}
+  }
+
+  #open(node: NodeId): void {
+    this.#lastSession += 1
+    this.#feeds.get(node)?.open(this.#lastSession)
+  }
+
+  #endSession(node: NodeId, feed: ReplicaFeed): void {
+    feed.close()
+    this.#changes.stopJoining(node)
+  }
+
+  #markEnd(): void {
+    const { endIndex, endOffset, lastChunkOffset } = this.log
+    this.#uncommitted.push({ point: { index: endIndex, endOffset, chunkOffset: lastChunkOffset }, waiting: [] })
+  }
+
+  /** Invariant 2. */
+  #advance(): void {
+    if (this.#isClosed || isBelowMinimum(this.record)) return
+    let safe = this.log.syncedIndex
+    for (const [node, feed] of this.#feeds) {
+      if (this.record.syncSet.includes(node) || this.#changes.isComing(node)) safe = Math.min(safe, feed.acknowledged)
+    }
+    const firstUnsafe = this.#uncommitted.findIndex(({ point }) => point.index > safe)
+    const committed = this.#uncommitted.splice(0, firstUnsafe < 0 ? this.#uncommitted.length : firstUnsafe)
+    const point = committed.at(-1)?.point
+    if (point === undefined) return
+    this.replica.commit(point)
+    for (const feed of this.#feeds.values()) feed.commit(point)
+    for (const { waiting } of committed) for (const callback of waiting) callback()
+  }
+}

@@ -1,0 +1,130 @@
+/**
+ * The messages that nodes exchange about streams. Each is one record of the kind `KIND_STREAM` on a data lane:
+ *
+ *   u32 length | the message as JSON | bytes, usually chunks
+ *
+ * JSON is cheap enough, because a message stands for all the entries of a turn. A later version may add fields and
+ * kinds. A message with an epoch waits until the receiver's metadata has that epoch, and is dropped once it has ended.
+ */
+import { readU32, writeU32 } from '@warren/codec'
+import { type Epoch, fail, ok, type QueueUid, type Result } from '@warren/kernel'
+import type { EpochStart } from '@warren/storage'
+import type { QueueError } from '../../queue-operations.ts'
+import type { BatchWriter } from '../../queues/wire/batch-writer.ts'
+import { KIND_STREAM } from '../../queues/wire/peer-codec.ts'
+import type { CommitPoint, OffsetSpec } from '../../stream-operations.ts'
+
+export const NO_BYTES: Buffer = Buffer.alloc(0)
+
+/** The writes of one node. The bytes are a chunk without a place and without checksums. */
+export interface Batch {
+  readonly kind: 'batch'
+  readonly incarnation: number
+  /** Increases with each batch of this incarnation for this stream. */
+  readonly sequence: number
+  /** Empty unless the entries are deduplicated. */
+  readonly publisher: string
+  /** The publisher's ascending u64 ids, one for each entry, in base64. */
+  readonly ids: string
+}
+
+/** The current consumers and readers of a node, and its deliveries since its last report. */
+export interface Usage {
+  readonly kind: 'usage'
+  readonly consumers: number
+  readonly readers: number
+  readonly delivered: number
+  readonly acknowledged: number
+}
+
+export type LeaderQuestion =
+  | { readonly kind: 'statistics' | 'status' | 'tracking' | 'compact' | 'logShape' }
+  | { readonly kind: 'tracked'; readonly of: 'sequence' | 'offset'; readonly name: string }
+  | { readonly kind: 'resolve'; readonly spec: OffsetSpec }
+  | { readonly kind: 'timeAt' | 'truncate' | 'fetch'; readonly offset: number }
+
+/** Any node answers these, in any epoch. */
+export type NodeQuestion =
+  | { readonly kind: 'consumers' | 'logFacts' }
+  | { readonly kind: 'intactChunks'; readonly firstIndex: number; readonly endIndex: number }
+
+export type ToLeader =
+  | Batch
+  | Usage
+  | { readonly kind: 'askLeader'; readonly id: number; readonly question: LeaderQuestion }
+  | { readonly kind: 'toCoordinator'; readonly message: unknown }
+  /** The replica's log is now a prefix of the leader's. */
+  | { readonly kind: 'have'; readonly session: number; readonly endIndex: number; readonly syncedIndex: number }
+  | { readonly kind: 'ack'; readonly session: number; readonly syncedIndex: number }
+  /** The replica has ended the session, and needs a new one. */
+  | { readonly kind: 'restart'; readonly session: number }
+
+/** What a replica needs to compare its log with the leader's. */
+export interface LogShape {
+  readonly epochs: readonly EpochStart[]
+  readonly firstIndex: number
+  readonly commitIndex: number
+  readonly endIndex: number
+}
+
+export type ToFollower =
+  | ({ readonly kind: 'open'; readonly session: number; readonly mirrorsChangedAt: number } & LogShape)
+  /** The replica is behind the leader's retention, and starts over from the base in the bytes. */
+  | { readonly kind: 'base'; readonly session: number }
+  /** `fromIndex` is the end of the chunks that were sent before. */
+  | { readonly kind: 'chunks'; readonly session: number; readonly fromIndex: number }
+  | { readonly kind: 'commit'; readonly session: number; readonly point: CommitPoint }
+
+export type ToClient =
+  /** All batches up to this one are committed, except those that were refused. */
+  | { readonly kind: 'committed'; readonly sequence: number }
+  | { readonly kind: 'refused'; readonly sequence: number; readonly reason: string }
+  | { readonly kind: 'fromCoordinator'; readonly message: unknown }
+
+export type ToNode =
+  | { readonly kind: 'askNode'; readonly id: number; readonly question: NodeQuestion }
+  | { readonly kind: 'reply'; readonly id: number; readonly result: Result<unknown, QueueError> }
+
+export type StreamMessage = ToLeader | ToFollower | ToClient | ToNode
+
+/** The epoch is 0 for `ToNode`. */
+export interface StreamAddress {
+  readonly uid: QueueUid
+  readonly epoch: Epoch
+}
+
+export interface Envelope extends StreamAddress {
+  readonly body: StreamMessage
+}
+
+export function shapeOf({ epochs, firstIndex, commitIndex, endIndex }: LogShape): LogShape {
+  return { epochs: [...epochs], firstIndex, commitIndex, endIndex }
+}
+
+export function writeEnvelope(writer: BatchWriter, envelope: Envelope, bytes: Buffer): void {
+  const json = JSON.stringify(envelope)
+  const jsonBytes = Buffer.byteLength(json)
+  writer.begin(KIND_STREAM, 4 + jsonBytes + bytes.length)
+  const { buffer, offset } = writer
+  writeU32(buffer, offset, jsonBytes)
+  buffer.write(json, offset + 4)
+  bytes.copy(buffer, offset + 4 + jsonBytes)
+  writer.end()
+}
+
+/** Returns the envelope of a record, and the position of its bytes. */
+export function readEnvelope(
+  buffer: Buffer,
+  start: number,
+  end: number,
+): Result<{ readonly envelope: Envelope; readonly bytesStart: number }, unknown> {
+  const bytesStart = start + 4 + readU32(buffer, start)
+  if (!(bytesStart <= end)) return fail('truncated')
+  try {
+    const envelope = JSON.parse(buffer.toString('utf8', start + 4, bytesStart)) as Envelope // Peers are authenticated.
+    const isAddressed = Number.isSafeInteger(envelope.uid) && Number.isSafeInteger(envelope.epoch)
+    return isAddressed && typeof envelope.body.kind === 'string' ? ok({ envelope, bytesStart }) : fail('no address')
+  } catch (error) {
+    return fail(error)
+  }
+}

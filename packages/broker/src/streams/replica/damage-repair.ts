@@ -1,0 +1,107 @@
+/**
+ * Repairs the damaged chunks of one replica with the copies of the others. Readers wait at the damage while a replica
+ * that may have the chunks is unreachable. They skip it once every replica has answered that it has no intact copy.
+ */
+import { errorMessage, type NodeId } from '@warren/kernel'
+import type { QueueRecord } from '@warren/model'
+import type { StreamDamage, StreamLog } from '@warren/storage'
+import type { StreamNode } from './stream-node.ts'
+
+/** How often the other replicas are asked again. */
+const RETRY_MS = { waiting: 2_000, lost: 60_000 }
+
+interface RepairedReplica {
+  readonly record: QueueRecord | undefined
+  /** Whether the log is a prefix of the current leader's. */
+  readonly isCurrent: boolean
+  wakeReaders(): void
+}
+
+interface Attempt {
+  outcome: 'waiting' | 'lost' | undefined
+  retryAtMs: number
+}
+
+export class DamageRepair {
+  readonly #node: StreamNode
+  readonly #replica: RepairedReplica
+  readonly #log: StreamLog
+  /** By the first index of the damage. */
+  readonly #attempts = new Map<number, Attempt>()
+
+  constructor(node: StreamNode, replica: RepairedReplica, log: StreamLog) {
+    this.#node = node
+    this.#replica = replica
+    this.#log = log
+    log.onDamage = () => node.network.later(() => this.tick())
+  }
+
+  isLost(damage: StreamDamage): boolean {
+    return this.#attempts.get(damage.firstIndex)?.outcome === 'lost'
+  }
+
+  /** The damage that an attempt has failed to repair. */
+  get unrepaired(): readonly StreamDamage[] {
+    return this.#log.damaged.filter(({ firstIndex }) => this.#attempts.get(firstIndex)?.outcome !== undefined)
+  }
+
+  tick(): void {
+    const { record, isCurrent } = this.#replica
+    const { damaged } = this.#log
+    for (const index of this.#attempts.keys()) {
+      if (!damaged.some(({ firstIndex }) => firstIndex === index)) this.#attempts.delete(index)
+    }
+    if (record === undefined || !isCurrent) return
+    for (const damage of damaged) {
+      const attempt = this.#attempts.get(damage.firstIndex) ?? { outcome: undefined, retryAtMs: 0 }
+      if (attempt.retryAtMs > this.#node.clock.nowMs()) continue
+      this.#attempts.set(damage.firstIndex, attempt)
+      attempt.retryAtMs = Number.POSITIVE_INFINITY
+      void this.#attempt(record, damage, attempt)
+    }
+  }
+
+  async #attempt(record: QueueRecord, damage: StreamDamage, attempt: Attempt): Promise<void> {
+    const { log, clock } = this.#node
+    const { firstOffset, endOffset } = damage
+    const fields = { vhost: record.vhost, stream: record.name, firstOffset, lastOffset: endOffset - 1 }
+    const outcome = await this.#repair(record, damage).catch((error: unknown) => {
+      log.warn('stream repair failed: retrying', { ...fields, reason: errorMessage(error) })
+      return 'waiting' as const
+    })
+    if (outcome === 'repaired') {
+      this.#attempts.delete(damage.firstIndex)
+      log.warn('damaged stream chunks repaired from a replica', fields)
+    } else {
+      if (outcome !== attempt.outcome) log.error(FAILURES[outcome], fields)
+      attempt.outcome = outcome
+      attempt.retryAtMs = clock.nowMs() + RETRY_MS[outcome]
+    }
+    this.#replica.wakeReaders()
+  }
+
+  async #repair(record: QueueRecord, damage: StreamDamage): Promise<'repaired' | 'waiting' | 'lost'> {
+    let outcome: 'waiting' | 'lost' = 'lost'
+    for (const node of [record.leader, ...record.mirrors]) {
+      if (node === this.#node.nodeId) continue
+      const chunks = await this.#fetch(node, record, damage)
+      if (chunks === undefined || !this.#replica.isCurrent) outcome = 'waiting'
+      else if (chunks.length > 0 && (await this.#log.repair(damage, chunks))) return 'repaired'
+    }
+    return outcome
+  }
+
+  /** Empty if the node has no intact copy, and undefined if it cannot tell now. */
+  #fetch(node: NodeId, { uid }: QueueRecord, { firstIndex, endIndex }: StreamDamage): Promise<Buffer | undefined> {
+    return new Promise((resolve) => {
+      this.#node.network.askNode(node, uid, { kind: 'intactChunks', firstIndex, endIndex }, (result, bytes) => {
+        resolve(result.ok ? bytes : undefined)
+      })
+    })
+  }
+}
+
+const FAILURES = {
+  waiting: 'stream chunks damaged on disk: readers wait until another replica is reachable',
+  lost: 'stream chunks damaged on disk and no replica has a copy: readers skip these offsets',
+}

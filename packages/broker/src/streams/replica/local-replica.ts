@@ -1,0 +1,239 @@
+/**
+ * This node's copy of a stream, whether the node leads or follows. It opens the log on first use, runs the operations
+ * that replace parts of it one at a time, and lets readers see only its committed part (invariant 3 of `StreamLeader`).
+ */
+import { errorMessage, type QueueUid } from '@warren/kernel'
+import type { QueueRecord } from '@warren/model'
+import type { ChunkBatch, StreamLog, StreamReader } from '@warren/storage'
+import type { CommitPoint, ReplicaLogFacts } from '../../stream-operations.ts'
+import type { LogShape } from '../protocol/stream-messages.ts'
+import type { StreamName } from '../salvage/diverged-streams.ts'
+import { DamageRepair } from './damage-repair.ts'
+import { logSettings } from './log-settings.ts'
+import { readRange } from './read-range.ts'
+import type { StreamNode } from './stream-node.ts'
+
+export const NOTHING_COMMITTED: CommitPoint = { index: 0, endOffset: 0, chunkOffset: -1 }
+
+/** A repair of more than this would not fit a record between nodes. */
+const REPAIR_BYTES_MAX = 536_870_912
+
+export class LocalReplica {
+  readonly uid: QueueUid
+  /** Undefined if the metadata does not have the stream. */
+  record: QueueRecord | undefined = undefined
+  /** The leader's latest commit point. The log of a lagging replica ends before it. */
+  committed = NOTHING_COMMITTED
+  /** Whether the log is a prefix of the current leader's. The leader or the follower sets it. */
+  isCurrent = false
+  /** Why the log cannot be opened, if that is so. */
+  failure: string | undefined = undefined
+  /** Increases when the log's readers become invalid. */
+  generation = 0
+  onSynced: () => void = () => {}
+  readonly #node: StreamNode
+  readonly #name: string
+  #log: StreamLog | undefined = undefined
+  #repair: DamageRepair | undefined = undefined
+  #tasks: Promise<void> = Promise.resolve()
+  #waitingReaders = new Set<() => void>()
+  /** For a marked log, the index that must be committed before the mark is removed (D1 in diverged-streams.ts). */
+  #markedEnd = Number.POSITIVE_INFINITY
+  #isReplacing = false
+  #isClosed = false
+
+  constructor(node: StreamNode, uid: QueueUid) {
+    this.#node = node
+    this.uid = uid
+    this.#name = String(uid)
+  }
+
+  /** Undefined while the log is not open, or a part of it is being replaced. */
+  get log(): StreamLog | undefined {
+    return this.#isReplacing ? undefined : this.#log
+  }
+
+  get repair(): DamageRepair | undefined {
+    return this.#repair
+  }
+
+  get logFields(): Record<string, unknown> {
+    return { vhost: this.record?.vhost, stream: this.record?.name ?? this.uid }
+  }
+
+  update(record: QueueRecord | undefined): void {
+    const isChanged = record?.settings !== this.record?.settings
+    this.record = record
+    if (isChanged) this.#log?.configure(logSettings(record))
+  }
+
+  /** Runs `task` after all earlier tasks. If it fails, or the log cannot be opened, the cause is logged. */
+  run(task: () => Promise<void> | void, failed: () => void = () => {}): void {
+    this.#tasks = this.#tasks
+      .then(() => (this.#isClosed ? undefined : task()))
+      .catch((error: unknown) => {
+        if (this.#isClosed) return
+        this.#node.log.error('stream replica operation failed', { ...this.logFields, reason: errorMessage(error) })
+        failed()
+      })
+  }
+
+  /** Only for a task. */
+  async open(): Promise<StreamLog> {
+    if (this.#log !== undefined) return this.#log
+    try {
+      this.#log = await this.#node.store.openLog(this.#name, logSettings(this.record))
+    } catch (error) {
+      this.failure = errorMessage(error)
+      throw error
+    }
+    this.failure = undefined
+    this.#log.configure(logSettings(this.record))
+    this.#log.onSynced = () => this.#synced()
+    this.#repair = new DamageRepair(this.#node, this, this.#log)
+    this.wakeReaders()
+    return this.#log
+  }
+
+  /** Only for a task. Keeps the files of a log that cannot be opened for the operator, so that a new log can start. */
+  async setAside(): Promise<void> {
+    const directory = `${this.#name}.unreadable-${this.#node.clock.wallMs()}`
+    await this.#node.store.setAside(this.#name, directory)
+    this.#node.log.error('stream log cannot be opened: copying it from the leader', { ...this.logFields, directory })
+  }
+
+  /**
+   * Only for a task. Removes what the leader's log does not have (invariant 1), and saves what may have been confirmed
+   * (invariant 6). The log stays as it is if `isWanted` has turned false, because this node may lead by now.
+   */
+  async match(leader: LogShape, isWanted: () => boolean): Promise<void> {
+    const log = await this.open()
+    const common = log.commonIndex(leader.epochs, leader.endIndex)
+    const isOutdated = log.mayMissDeletions && common < leader.commitIndex
+    if (common >= log.endIndex && !isOutdated) return
+    // A leader lacks committed chunks only if it has lost data. Below its first index, it may just not know their epochs.
+    const isLost = common < log.commitIndex && common >= leader.firstIndex
+    const isKept = isLost || this.#node.diverged.isMarked(this.uid)
+    if (isKept && this.record !== undefined) await this.save(this.record, common)
+    if (!isWanted()) return
+    const isWhole = isOutdated || common < log.commitIndex || common < log.firstIndex
+    if (isWhole) await this.replace(() => log.reset())
+    else await this.replace(() => log.truncate(common))
+  }
+
+  /** Only for a task. Saves the chunks from `index` on for republishing. */
+  async save(stream: StreamName, index: number): Promise<void> {
+    const log = await this.open()
+    if (index >= log.endIndex) return
+    const isIntact = await readRange(log, index, log.endIndex, (chunks) => this.#node.diverged.save(stream, chunks))
+    const fields = { vhost: stream.vhost, stream: stream.name, isIntact }
+    this.#node.log.warn('salvage: saved stream messages that the surviving history lacks, for republishing', fields)
+  }
+
+  /** Only for a task. No reader uses the log while `change` runs. */
+  async replace<Value>(change: () => Promise<Value>): Promise<Value> {
+    this.#isReplacing = true
+    this.committed = NOTHING_COMMITTED
+    this.generation += 1
+    try {
+      return await change()
+    } finally {
+      this.#isReplacing = false
+      this.wakeReaders()
+    }
+  }
+
+  /** Only for a task. */
+  async remove(): Promise<void> {
+    this.#log = undefined
+    this.#repair = undefined
+    await this.replace(() => this.#node.store.remove(this.#name))
+    await this.#node.diverged.unmark(this.uid)
+  }
+
+  /** The log is a prefix of the current leader's from now on. */
+  becomeCurrent(log: StreamLog): void {
+    this.isCurrent = true
+    if (this.#node.diverged.isMarked(this.uid)) this.#markedEnd = log.endIndex
+  }
+
+  commit(point: CommitPoint): void {
+    if (point.index >= this.committed.index) this.committed = point
+    this.#applyCommit()
+  }
+
+  /** As `reader.read`, but skips damage that cannot be repaired. After undefined, `wake` is called at the next change. */
+  read(
+    reader: StreamReader,
+    limitIndex: number,
+    bytesMax: number | undefined,
+    wake: () => void,
+  ): ChunkBatch | undefined {
+    for (;;) {
+      const batch = reader.read(limitIndex, bytesMax)
+      if (batch !== undefined) return batch
+      if (reader.damage === undefined || this.#repair?.isLost(reader.damage) !== true) break
+      reader.skipDamage()
+    }
+    this.#waitingReaders.add(wake)
+    return undefined
+  }
+
+  forget(wake: () => void): void {
+    this.#waitingReaders.delete(wake)
+  }
+
+  wakeReaders(): void {
+    if (this.#waitingReaders.size === 0) return
+    const waiting = this.#waitingReaders
+    this.#waitingReaders = new Set()
+    this.#node.network.later(() => {
+      for (const wake of waiting) wake()
+    })
+  }
+
+  /** The chunks in the range, for the repair of another replica. Empty unless all are intact; undefined if unknown yet. */
+  async intactChunks(firstIndex: number, endIndex: number): Promise<Buffer | undefined> {
+    const { log, generation } = this
+    if (log === undefined || (!this.isCurrent && endIndex > log.commitIndex)) return undefined
+    const parts: Buffer[] = []
+    let bytes = 0
+    const take = (chunks: Buffer): void => {
+      bytes += chunks.length
+      if (bytes <= REPAIR_BYTES_MAX) parts.push(Buffer.from(chunks))
+    }
+    const hasRange = firstIndex >= log.firstIndex && endIndex <= log.endIndex
+    const isIntact = hasRange && (await readRange(log, firstIndex, endIndex, take)) && bytes <= REPAIR_BYTES_MAX
+    return generation === this.generation ? Buffer.concat(isIntact ? parts : []) : undefined
+  }
+
+  facts(): ReplicaLogFacts | undefined {
+    if (this.log === undefined) return undefined
+    const { firstOffset, syncedOffset, diskBytes, segmentCount, damaged } = this.log
+    return { firstOffset, syncedOffset, diskBytes, segments: segmentCount, damaged }
+  }
+
+  close(): void {
+    this.#isClosed = true
+  }
+
+  #synced(): void {
+    if (this.#isClosed || this.#isReplacing) return
+    this.onSynced()
+    this.#applyCommit()
+    this.#node.turn.hurry()
+  }
+
+  #applyCommit(): void {
+    const { log } = this
+    if (log === undefined || !this.isCurrent) return
+    const index = Math.min(this.committed.index, log.syncedIndex)
+    if (index >= this.#markedEnd) {
+      this.#markedEnd = Number.POSITIVE_INFINITY
+      this.run(() => this.#node.diverged.unmark(this.uid))
+    }
+    if (index <= log.commitIndex) return
+    log.commit(index)
+    this.wakeReaders()
+  }
+}

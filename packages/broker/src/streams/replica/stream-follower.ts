@@ -1,0 +1,99 @@
+/** A replica's side of one replication session. The protocol and its invariants are described at `StreamLeader`. */
+import type { NodeId } from '@warren/kernel'
+import type { StreamLog } from '@warren/storage'
+import type { LogShape, StreamAddress, ToFollower, ToLeader } from '../protocol/stream-messages.ts'
+import type { LocalReplica } from './local-replica.ts'
+import type { StreamNode } from './stream-node.ts'
+
+export class StreamFollower {
+  readonly address: StreamAddress
+  readonly #node: StreamNode
+  readonly #replica: LocalReplica
+  readonly #leader: NodeId
+  readonly #session: number
+  /** Defined while the log is a prefix of the leader's, and accepts chunks. */
+  #log: StreamLog | undefined = undefined
+  #isFlushDue = false
+  #isClosed = false
+
+  constructor(node: StreamNode, replica: LocalReplica, leader: NodeId, address: StreamAddress, session: number) {
+    this.#node = node
+    this.#replica = replica
+    this.#leader = leader
+    this.address = address
+    this.#session = session
+  }
+
+  open(leader: LogShape): void {
+    const replica = this.#replica
+    this.#change(async () => {
+      if (replica.failure !== undefined) await replica.setAside()
+      await replica.match(leader, () => !this.#isClosed)
+    })
+  }
+
+  receive(message: Exclude<ToFollower, { kind: 'open' }>, bytes: Buffer): void {
+    const log = this.#log
+    if (message.session !== this.#session || log === undefined) return
+    if (message.kind === 'commit') this.#replica.commit(message.point)
+    else if (message.kind === 'base') this.#change(() => this.#startOver(log, bytes))
+    else if (message.fromIndex === log.endIndex && log.appendChunks(bytes)) this.#flushLater(log)
+    else {
+      this.#node.log.warn('stream replica received invalid chunks: restarting replication', this.#replica.logFields)
+      this.#restart()
+    }
+  }
+
+  close(): void {
+    if (this.#isClosed) return
+    this.#isClosed = true
+    this.#pause()
+  }
+
+  async #startOver(log: StreamLog, base: Buffer): Promise<void> {
+    this.#node.log.info("stream replica is behind the leader's retention: starting over", this.#replica.logFields)
+    if (!(await this.#replica.replace(() => log.reset(base)))) throw new Error("the leader's base is invalid")
+  }
+
+  /** Changes the log, and then tells the leader where it ends. */
+  #change(change: () => Promise<void>): void {
+    const replica = this.#replica
+    this.#pause()
+    const task = async (): Promise<void> => {
+      if (this.#isClosed) return
+      await change()
+      const log = await replica.open()
+      if (this.#isClosed) return
+      this.#log = log
+      replica.becomeCurrent(log)
+      replica.onSynced = () => this.#send({ kind: 'ack', session: this.#session, syncedIndex: log.syncedIndex })
+      this.#send({ kind: 'have', session: this.#session, endIndex: log.endIndex, syncedIndex: log.syncedIndex })
+    }
+    replica.run(task, () => this.#restart())
+  }
+
+  #pause(): void {
+    this.#log = undefined
+    this.#replica.isCurrent = false
+    this.#replica.onSynced = () => {}
+  }
+
+  #restart(): void {
+    if (this.#isClosed) return
+    this.close()
+    this.#send({ kind: 'restart', session: this.#session })
+  }
+
+  #flushLater(log: StreamLog): void {
+    if (this.#isFlushDue) return
+    this.#isFlushDue = true
+    this.#node.network.later(() => {
+      this.#isFlushDue = false
+      log.flush()
+    })
+  }
+
+  #send(message: ToLeader): void {
+    this.#node.network.send(this.#leader, this.address, message)
+  }
+}

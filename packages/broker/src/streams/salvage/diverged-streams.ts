@@ -1,0 +1,114 @@
+/**
+ * The stream data of a node that was on the losing side of a partition, or that returns after a `force_boot`
+ * (decision 0032). Its logs may hold confirmed messages that the surviving history lacks.
+ *
+ * D1 Every log is marked on disk before the lost history is forgotten. The mark stays until the surviving history has
+ * committed all that remains of the log.
+ * D2 The chunks that a marked log loses are saved to files first.
+ * D3 A file is removed only once its messages are committed again, at new offsets.
+ */
+import { chunkEpoch, chunkFirstIndex } from '@warren/codec'
+import type { Disk, QueueUid } from '@warren/kernel'
+import type { QueueRecord } from '@warren/model'
+import { readLostHistory } from '../../salvage/lost-history.ts'
+import { parseObject } from '../../salvage/salvage-file-facts.ts'
+
+const DIRECTORY = 'kept-aside-streams'
+const MARKS_FILE = 'marks.json'
+const FORMAT_VERSION = 1
+const SUFFIX = '.chunks'
+const LINE_FEED = 0x0a
+
+export type StreamName = Pick<QueueRecord, 'uid' | 'vhost' | 'name'>
+
+/** The name is absent if the lost history did not have the stream. */
+type Mark = Pick<StreamName, 'uid'> & Partial<StreamName>
+
+export class DivergedStreams {
+  readonly #disk: Disk
+  readonly #marks = new Map<QueueUid, Mark>()
+  readonly #files = new Set<string>()
+  #lastWrite: Promise<unknown> = Promise.resolve()
+
+  private constructor(disk: Disk) {
+    this.#disk = disk
+  }
+
+  /** Call it before `saveForSalvage`, which forgets the lost history. `uids` are the streams that have logs here. */
+  static async open(data: Disk, uids: readonly QueueUid[]): Promise<DivergedStreams> {
+    const diverged = new DivergedStreams(await data.subdirectory(DIRECTORY))
+    await diverged.#load()
+    const history = await readLostHistory(data)
+    if (history === undefined || uids.length === 0) return diverged
+    const lost = new Map(history.queues.map(({ uid, vhost, name }) => [uid, { uid, vhost, name }]))
+    for (const uid of uids) diverged.#marks.set(uid, lost.get(uid) ?? diverged.#marks.get(uid) ?? { uid })
+    await diverged.#writeMarks() // D1
+    return diverged
+  }
+
+  isMarked(uid: QueueUid): boolean {
+    return this.#marks.has(uid)
+  }
+
+  /** The name that a marked stream had in the lost history. */
+  nameOf(uid: QueueUid): StreamName | undefined {
+    const { vhost, name } = this.#marks.get(uid) ?? {}
+    return vhost === undefined || name === undefined ? undefined : { uid, vhost, name }
+  }
+
+  async unmark(uid: QueueUid): Promise<void> {
+    if (this.#marks.delete(uid)) await this.#writeMarks()
+  }
+
+  /** The saved files. Those of one stream are in the order of its log. */
+  files(): readonly string[] {
+    return [...this.#files].sort()
+  }
+
+  /** D2. A file is one line of JSON that names the stream, followed by chunks. */
+  async save({ uid, vhost, name }: StreamName, chunks: Buffer): Promise<void> {
+    const index = String(chunkFirstIndex(chunks)).padStart(16, '0')
+    const file = `${uid}-${index}-${chunkEpoch(chunks)}${SUFFIX}`
+    const header = Buffer.from(`${JSON.stringify({ formatVersion: FORMAT_VERSION, uid, vhost, name })}\n`)
+    await this.#disk.replaceFile(file, header, chunks)
+    this.#files.add(file)
+  }
+
+  async read(file: string): Promise<{ readonly stream: StreamName; readonly chunks: Buffer }> {
+    const read = (await this.#disk.readFile(file)) ?? new Uint8Array()
+    const bytes = Buffer.from(read.buffer, read.byteOffset, read.length)
+    const lineEnd = bytes.indexOf(LINE_FEED)
+    const stream = versioned(file, bytes.subarray(0, Math.max(0, lineEnd))) as unknown as StreamName // Written by `save`.
+    return { stream, chunks: bytes.subarray(lineEnd + 1) }
+  }
+
+  async remove(file: string): Promise<void> {
+    await this.#disk.remove(file)
+    await this.#disk.syncDirectory()
+    this.#files.delete(file)
+  }
+
+  async #load(): Promise<void> {
+    for (const file of await this.#disk.list()) if (file.endsWith(SUFFIX)) this.#files.add(file)
+    const bytes = await this.#disk.readFile(MARKS_FILE)
+    const marks = bytes === undefined ? [] : (versioned(MARKS_FILE, bytes)['marks'] as readonly Mark[])
+    for (const mark of marks) this.#marks.set(mark.uid, mark)
+  }
+
+  /** Writes run one at a time, because they share a temporary file. */
+  #writeMarks(): Promise<void> {
+    const write = async (): Promise<void> => {
+      const json = JSON.stringify({ formatVersion: FORMAT_VERSION, marks: [...this.#marks.values()] })
+      await this.#disk.replaceFile(MARKS_FILE, Buffer.from(json))
+    }
+    const written = this.#lastWrite.then(write, write)
+    this.#lastWrite = written
+    return written
+  }
+}
+
+function versioned(file: string, bytes: Uint8Array): Record<string, unknown> {
+  const json = parseObject(bytes)
+  if (json?.['formatVersion'] === FORMAT_VERSION) return json
+  throw new Error(`${DIRECTORY}/${file} is damaged, or was written by a newer version`)
+}

@@ -1,0 +1,176 @@
+/** Publishing, reading and tracking, at the leader (a), at a replica (b) and at a node without one (c). */
+import { describe, expect, test } from 'vitest'
+import { StreamCluster } from '../../test-support/stream-cluster.ts'
+
+const open = (more = {}) => StreamCluster.open('abc', { 'x-initial-cluster-size': 2, ...more })
+
+function subBatch(text: string, records: number): Buffer {
+  const entry = Buffer.concat([Buffer.alloc(11), Buffer.from(text)])
+  entry[0] = 0x90
+  entry.writeUInt16BE(records, 1)
+  entry.writeUInt32BE(text.length, 7)
+  return entry
+}
+
+describe.each(['a', 'b', 'c'])('on node %s', (node) => {
+  test('the publishes of a turn form one chunk, and stored offsets leave no gap', async () => {
+    const cluster = await open()
+    const reader = cluster.tail(node)
+    await cluster.publish(node, 'x', 'y')
+    await cluster.ask((done) => cluster.stream(node).track([{ kind: 'offset', name: 'g', value: 1n }], done))
+    await cluster.publish(node, 'z')
+    expect([cluster.tracker.state, reader.text, reader.chunks]).toEqual(['aaa', '0:x 1:y 2:z', [2, 1]])
+    expect(await cluster.read(node, 1)).toBe('1:y 2:z')
+    expect(cluster.stream(node).committed).toMatchObject({ endOffset: 3, chunkOffset: 2 })
+    expect(await cluster.ask((done) => cluster.stream(node).tracked('offset', 'g', done))).toBe(1n)
+    expect(await cluster.ask((done) => cluster.stream(node).tracked('offset', 'h', done))).toBeUndefined()
+  })
+
+  test('each offset specification resolves, and a truncation moves the first offset', async () => {
+    const cluster = await open()
+    await cluster.publish(node, 'w', 'x')
+    await cluster.seconds(2)
+    const timeMs = cluster.queues.time.wallMs() - 500
+    await cluster.publish(node, 'y', 'z')
+    const stream = cluster.stream(node)
+    const resolve = (kind, more = {}) => cluster.ask((done) => stream.resolve({ kind, ...more }, done))
+    expect([await resolve('first'), await resolve('last'), await resolve('next')]).toEqual([0, 2, 4])
+    expect([await resolve('timestamp', { timeMs }), await resolve('timestamp', { timeMs: timeMs * 2 })]).toEqual([2, 4])
+    expect(await resolve('offset', { offset: 99 })).toBe(4)
+    expect(await cluster.ask((done) => stream.truncate(3, done))).toBe(3)
+    expect([await resolve('first'), await resolve('last'), await cluster.read(node)]).toEqual([3, 3, '3:z'])
+    expect(await cluster.ask((done) => stream.purge(done))).toBe(1)
+    await cluster.publish(node, 'new')
+    expect(await cluster.read(node)).toBe('4:new')
+  })
+
+  test('a deletion ends the readers and removes the logs', async () => {
+    const cluster = await open()
+    await cluster.publish(node, 'x')
+    const [stream, reader] = [cluster.stream(node), cluster.tail(node)]
+    expect(await cluster.ask((done) => stream.delete({ ifUnused: true, ifEmpty: true }, done))).toBe(0)
+    expect([reader.isDeleted, await cluster.ask((done) => stream.status(done))]).toEqual([true, 'notFound'])
+    for (const each of 'ab') expect(await (await cluster.streamsDisk(each)).listDirectories()).toEqual([])
+  })
+})
+
+test('a named publisher is deduplicated across nodes, and its duplicates are confirmed', async () => {
+  const cluster = await open()
+  cluster.append('b', 'p', [
+    [0, 'zero'],
+    [5, 'five'],
+    [3, 'late'],
+  ])
+  await cluster.queues.quiet()
+  cluster.append('c', 'p', [
+    [5, 'again'],
+    [2n ** 63n, 'large'],
+  ])
+  cluster.append('c', 'other', [[1, 'one']])
+  cluster.append('c', '', [[1, 'unnamed']])
+  await cluster.queues.quiet()
+  expect([cluster.tracker.state, await cluster.read('a')]).toEqual(['aaaa', '0:zero 1:five 2:large 3:one 4:unnamed'])
+  expect(await cluster.ask((done) => cluster.stream('c').tracked('sequence', 'p', done))).toBe(2n ** 63n)
+})
+
+test('a sub-batch has a chunk of its own, and an offset for each of its messages', async () => {
+  const cluster = await open()
+  const reader = cluster.tail('b')
+  cluster.append('c', '', [
+    [0, 'x'],
+    [1, subBatch('packed', 3)],
+    [2, 'y'],
+    [3, 'z'],
+  ])
+  await cluster.queues.quiet()
+  expect([reader.text, reader.chunks]).toEqual(['0:x 1:packed 4:y 5:z', [1, 1, 2]])
+})
+
+test('the header x-stream-filter-value is stored beside its entry if it is a string', async () => {
+  const cluster = await open()
+  for (const value of ['eu', 7, 'us']) {
+    const headers = [{ name: 'x-stream-filter-value', value: { type: value === 7 ? 'long' : 'longstr', value } }]
+    cluster.queues.publish('c', [cluster.stream('c')], 'x', { properties: { headers } })
+  }
+  const reader = cluster.tail('b')
+  await cluster.queues.quiet()
+  expect(reader.filterValues).toEqual(['eu', undefined, 'us'])
+})
+
+test('publishers wait at the gate while too much is unconfirmed', async () => {
+  const cluster = await StreamCluster.open('a')
+  const gates = [1, 2].map(() => cluster.queues.publish('a', [cluster.stream('a')], 'x', { bytes: 17_000_000 }))
+  expect(gates[1]?.isShut).toBe(true)
+  await cluster.queues.quiet()
+  expect(gates[1]?.isShut).toBe(false)
+})
+
+test('an offset with a name that is too long, or beyond the limit of names, is refused', async () => {
+  const cluster = await StreamCluster.open('a')
+  const offset = (name) => ({ kind: 'offset', name, value: 1n })
+  const track = (entries) => cluster.ask((done) => cluster.stream('a').track(entries, done))
+  expect(await track([offset('n'.repeat(1025))])).toBe('unavailable')
+  expect(await track(Array.from({ length: 65_537 }, (_, i) => offset(`n${i}`)))).toBe('unavailable')
+  expect(await track([offset('n')])).toBeUndefined()
+})
+
+test('the status describes every replica, and counts the consumers and readers of all nodes', async () => {
+  const cluster = await open()
+  await cluster.publish('a', 'x', 'y')
+  const facts = { consumerTag: 't', channelName: 'ch', connectionId: 'id', user: 'u', arguments: [], active: true }
+  cluster.stream('c').addConsumer(() => ({ ...facts, noAck: false, exclusive: false, priority: 0, prefetch: 1 }))
+  cluster.tail('c')
+  cluster.stream('c').counts.delivered += 2
+  await cluster.seconds(1)
+  const stream = cluster.stream('b')
+  const replica = (node, role) => ({
+    node,
+    role,
+    isInSync: true,
+    log: { firstOffset: 0, syncedOffset: 2, segments: 1 },
+  })
+  expect(await cluster.ask((done) => stream.status(done))).toMatchObject({
+    endOffset: 2,
+    firstTimeMs: expect.any(Number),
+    readers: { c: 1 },
+    replicas: [replica('a', 'leader'), replica('b', 'replica')],
+  })
+  expect(await cluster.ask((done) => stream.declared(done))).toMatchObject({
+    messagesReady: 2,
+    consumers: 1,
+    delivered: 2,
+  })
+  expect(await cluster.ask((done) => stream.consumers(done))).toMatchObject([facts])
+})
+
+test('the coordinator runs at the leader, and the next one finds what it has stored', async () => {
+  const cluster = await open()
+  cluster.queues.coordinator = (host) => ({
+    received(from, value) {
+      const before = host.tracking.states.get('last') ?? 'nothing'
+      host.track([{ kind: 'state', name: 'last', value }], () => host.send(from, `${host.record.leader} had ${before}`))
+    },
+    disconnected() {},
+    close() {},
+  })
+  const events = []
+  const link = cluster.stream('c').linkCoordinator({
+    connected: () => link.send('two'),
+    received: (message) => events.push(message),
+    disconnected: () => events.push('disconnected'),
+  })
+  link.send('one')
+  await cluster.queues.quiet()
+  await cluster.commit({ kind: 'transferLeader', uid: cluster.uid, to: 'b' })
+  expect(events).toEqual(['a had nothing', 'disconnected', 'b had one'])
+})
+
+test('retention by age empties an idle stream on every replica', async () => {
+  const cluster = await open({ 'x-max-age': '3s' })
+  await cluster.publish('a', 'old')
+  await cluster.seconds(2)
+  expect(await cluster.read('b')).toBe('0:old')
+  await cluster.seconds(6)
+  await cluster.publish('a', 'new')
+  for (const node of 'abc') expect(await cluster.read(node)).toBe('1:new')
+})

@@ -1,0 +1,192 @@
+/** The invariants of `StreamLeader`, through failovers, catching up, damage and lost histories. */
+import { expect, test } from 'vitest'
+import { StreamCluster } from '../../test-support/stream-cluster.ts'
+import { rememberHistory } from '../salvage/lost-history.ts'
+
+test('a confirm and every reader wait for the sync of each replica in the sync set (2, 3)', async () => {
+  const cluster = await StreamCluster.open('abc')
+  await cluster.publish('a', 'x')
+  const readers = [...'abc'].map((node) => cluster.tail(node))
+  for (const [slow, before, text] of [
+    ['a', '0:x', 'y'],
+    ['c', '0:x 1:y', 'z'],
+  ]) {
+    const disk = await cluster.logDisk(slow)
+    disk.hold()
+    await cluster.publish('b', text)
+    expect([cluster.tracker.state.at(-1), ...readers.map((reader) => reader.text)]).toEqual([
+      'w',
+      before,
+      before,
+      before,
+    ])
+    disk.proceed()
+    await cluster.queues.quiet()
+  }
+  expect([cluster.tracker.state, readers[2].text]).toEqual(['aaa', '0:x 1:y 2:z'])
+})
+
+test('a slow minority leaves the sync set, and returns once it has caught up', async () => {
+  const cluster = await StreamCluster.open('abc')
+  cluster.hold('a', 'c')
+  await cluster.publish('a', 'x')
+  await cluster.seconds(2)
+  expect([cluster.tracker.state, cluster.syncSet('a')]).toEqual(['a', 'ab'])
+  await cluster.release('a', 'c')
+  await cluster.seconds(1)
+  expect([cluster.syncSet('a'), await cluster.read('c')]).toEqual(['abc', '0:x'])
+})
+
+test('without a majority nothing is confirmed or read, and publishes are refused after a while', async () => {
+  const cluster = await StreamCluster.open('abc')
+  await cluster.publish('a', 'x')
+  await cluster.crash('b')
+  await cluster.crash('c')
+  await cluster.publish('a', 'y')
+  expect([cluster.tracker.state, await cluster.read('a')]).toEqual(['aw', '0:x'])
+  await cluster.seconds(16)
+  await cluster.publish('a', 'refused')
+  expect(cluster.tracker.state).toBe('ann')
+  await cluster.restart('c')
+  await cluster.publish('a', 'z')
+  expect([cluster.tracker.state, await cluster.read('c')]).toEqual(['anna', '0:x 1:y 2:z'])
+})
+
+test.each([
+  ['no replica', ['b', 'c']],
+  ['only the successor', ['c']],
+  ['only the other replica', ['b']],
+])('a failover stores a publish once if %s has it (1, 4, 5)', async (_, lacking) => {
+  const cluster = await StreamCluster.open('abcd', { 'x-initial-cluster-size': 3 })
+  const readers = [...'bcd'].map((node) => cluster.tail(node))
+  await cluster.publish('d', 'x')
+  for (const node of lacking) cluster.hold('a', node)
+  await cluster.publish('d', 'y')
+  await cluster.publish('d', 'z')
+  cluster.queues.publish('a', [cluster.stream('a')], 'unconfirmed')
+  for (const node of 'bc') cluster.hold('a', node)
+  await cluster.queues.quiet()
+  await cluster.crash('a')
+  await cluster.publish('c', 'after')
+  const all = '0:x 1:y 2:z 3:after'
+  expect([cluster.tracker.state, ...readers.map((reader) => reader.text)]).toEqual(['aaaa', all, all, all])
+  await cluster.restart('a')
+  expect([cluster.syncSet('a'), await cluster.read('a')]).toEqual(['abc', all])
+})
+
+test("a leader's own unconfirmed publishes follow a planned transfer", async () => {
+  const cluster = await StreamCluster.open('abc')
+  cluster.hold('c', 'a')
+  await cluster.publish('a', 'x')
+  await cluster.commit({ kind: 'transferLeader', uid: cluster.uid, to: 'b' })
+  await cluster.publish('a', 'y')
+  expect([cluster.tracker.state, await cluster.read('a')]).toEqual(['aa', '0:x 1:y'])
+})
+
+test('a broken lane neither loses nor repeats a publish', async () => {
+  const cluster = await StreamCluster.open('ab', { 'x-initial-cluster-size': 1 })
+  cluster.hold('a', 'b')
+  await cluster.publish('b', 'x')
+  cluster.queues.network.break('a', 'b')
+  await cluster.publish('b', 'y')
+  cluster.queues.network.connect('a', 'b')
+  await cluster.queues.quiet()
+  expect([cluster.tracker.state, await cluster.read('b')]).toEqual(['aa', '0:x 1:y'])
+})
+
+test('messages, sequences and offsets survive the restart of all nodes', async () => {
+  const cluster = await StreamCluster.open('abc')
+  cluster.append('b', 'p', [[7, 'x']])
+  await cluster.ask((done) => cluster.stream('b').track([{ kind: 'offset', name: 'g', value: 0n }], done))
+  for (const node of 'abc') await cluster.crash(node)
+  for (const node of 'ba') await cluster.restart(node)
+  cluster.append('b', 'p', [[7, 'again']])
+  const tracking = await cluster.ask((done) => cluster.stream('a').tracking(done))
+  expect(tracking).toMatchObject({ sequences: new Map([['p', 7n]]), offsets: new Map([['g', 0n]]) })
+  expect([cluster.tracker.state, await cluster.read('a')]).toEqual(['aa', '0:x'])
+})
+
+test('a new replica starts at the retention of the leader, through a narrow lane, and a removed one is deleted', async () => {
+  const small = { 'x-stream-max-segment-size-bytes': 512, 'x-max-length-bytes': 2000 }
+  const cluster = await StreamCluster.open('ab', { 'x-initial-cluster-size': 1, ...small })
+  await cluster.ask((done) => cluster.stream('a').track([{ kind: 'offset', name: 'g', value: 0n }], done))
+  for (let i = 0; i < 30; i += 1) await cluster.publish('a', `m${i}`)
+  await cluster.seconds(1)
+  const retained = await cluster.read('a')
+  expect(retained).toMatch(/^[1-9].* 29:m29$/)
+  cluster.queues.network.windowBytes = 100
+  await cluster.commit({ kind: 'addReplica', uid: cluster.uid, node: 'b' })
+  await cluster.seconds(1)
+  await cluster.commit({ kind: 'removeReplica', uid: cluster.uid, node: 'a' })
+  await cluster.seconds(2)
+  expect([cluster.syncSet('b'), await cluster.read('b')]).toEqual(['b', retained])
+  expect(await cluster.ask((done) => cluster.stream('a').tracked('offset', 'g', done))).toBe(0n)
+  expect(await (await cluster.streamsDisk('a')).listDirectories()).toEqual([])
+})
+
+/** Stops all nodes, flips a byte of the message `y` on some, and starts the nodes in `running`. */
+async function damaged(nodes: string, running: string): Promise<StreamCluster> {
+  const cluster = await StreamCluster.open('abc', { 'x-stream-max-segment-size-bytes': 512 })
+  for (const text of ['x', 'y-damaged', ...'klmnop']) await cluster.publish('a', text)
+  for (const node of 'cba') await cluster.crash(node)
+  for (const node of nodes) {
+    const file = [...(await cluster.logDisk(node)).files.values()].find((bytes) => bytes.includes('y-damaged'))
+    file[file.indexOf('y-damaged')] ^= 1
+  }
+  for (const node of running) await cluster.restart(node)
+  return cluster
+}
+
+const REST = '2:k 3:l 4:m 5:n 6:o 7:p'
+
+test('a reader waits at a damaged chunk until a replica that has it is back', async () => {
+  const cluster = await damaged('ab', 'ab')
+  const reader = cluster.tail('a')
+  await cluster.seconds(3)
+  expect(reader.text).toBe('0:x')
+  await cluster.restart('c')
+  await cluster.seconds(3)
+  expect(reader.text).toBe(`0:x 1:y-damaged ${REST}`)
+  expect(cluster.queues.node('a').directory.streams.damage()).toEqual([])
+})
+
+test('a chunk that is damaged on every replica is reported with its offsets and skipped', async () => {
+  const cluster = await damaged('abc', 'abc')
+  expect(await cluster.read('b')).toBe(`0:x ${REST}`)
+  const [{ record, ranges }] = cluster.queues.node('b').directory.streams.damage()
+  expect([record.name, ranges]).toMatchObject(['s', [{ firstOffset: 1, endOffset: 2 }]])
+})
+
+async function loseHistory(cluster: StreamCluster, name: string): Promise<void> {
+  const { disk, metadata } = cluster.queues.node(name)
+  const history = { self: name, lineage: 7, incarnation: 1, metadata: metadata.metadata, partedOf: () => [] }
+  await rememberHistory(await disk.subdirectory('data'), history)
+}
+
+test('messages that only a lost history confirmed are republished once (6)', async () => {
+  const cluster = await StreamCluster.open('abcde')
+  await cluster.publish('a', 'x')
+  for (const node of 'bcd') cluster.hold('a', node)
+  await cluster.publish('a', 'lost1', 'lost2') // The losing side, a and e, could have confirmed these.
+  for (const node of 'ea') await cluster.crash(node)
+  await cluster.publish('b', 'y')
+  for (const node of 'ae') await loseHistory(cluster, node)
+  for (const node of 'ae') await cluster.restart(node)
+  await cluster.seconds(2)
+  for (const node of 'abe') expect(await cluster.read(node)).toBe('0:x 1:y 2:lost1 3:lost2')
+  const { diverged } = cluster.queues.node('a').streams
+  expect([diverged.files(), diverged.isMarked(cluster.uid)]).toEqual([[], false])
+})
+
+test('a stream that only the lost history had is republished into the stream of its name (6)', async () => {
+  const cluster = await StreamCluster.open('ab', { 'x-initial-cluster-size': 1 })
+  await cluster.publish('a', 'lost')
+  await cluster.crash('a')
+  await loseHistory(cluster, 'a')
+  await cluster.commit({ kind: 'deleteQueue', vhost: '/', name: 's', force: true })
+  await cluster.restart('a')
+  await cluster.seconds(2)
+  cluster.uid = await cluster.queues.declare('s', 'b', { arguments: { 'x-queue-type': 'stream' } })
+  await cluster.seconds(2)
+  expect(await cluster.read('b')).toBe('0:lost')
+})

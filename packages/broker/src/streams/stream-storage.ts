@@ -1,0 +1,19 @@
+/** Opens what a node stores for its streams. */
+import type { QueueUid } from '@warren/kernel'
+import { StreamStore, type StreamStoreOptions } from '@warren/storage'
+import type { StreamStorage } from './replica/stream-node.ts'
+import { DivergedStreams } from './salvage/diverged-streams.ts'
+
+/**
+ * `options.disk` is the data directory. Call this before `saveForSalvage`, and close the store after the broker has
+ * stopped. It opens no log, so its time does not depend on the streams' sizes.
+ */
+export async function openStreamStorage(options: StreamStoreOptions): Promise<StreamStorage> {
+  const store = await StreamStore.open({ ...options, disk: await options.disk.subdirectory('streams') })
+  return { store, diverged: await DivergedStreams.open(options.disk, storedUids(store)), crc32: options.crc32 }
+}
+
+/** A log is named after its stream's uid. Other directories were set aside for the operator. */
+export function storedUids(store: StreamStore): readonly QueueUid[] {
+  return [...store.names].filter((name) => /^\d+$/.test(name)).map((name) => Number(name) as QueueUid)
+}

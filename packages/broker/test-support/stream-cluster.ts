@@ -1,0 +1,189 @@
+/** A `QueueCluster` with one stream, and the crashes, reads and raw appends that the tests of streams need. */
+import { Sections } from '@warren/amqp10-codec'
+import { chunkBytes, EntryCursor, type PlainTable } from '@warren/codec'
+import type { NodeId, QueueUid } from '@warren/kernel'
+import { FEATURE_FLAG_NAMES as featureFlags } from '@warren/model'
+import type { MemoryDisk } from '@warren/testkit/fakes'
+import type { ChunkReader, Stream, StreamDone } from '../src/stream-operations.ts'
+import { QueueCluster, TestTracker } from './queue-cluster.ts'
+
+export class StreamCluster {
+  readonly queues: QueueCluster
+  readonly tracker = new TestTracker()
+  uid: QueueUid
+  readonly #names: readonly string[]
+  readonly #incarnations = new Map<string, number>()
+  readonly #crashed = new Set<string>()
+
+  private constructor(queues: QueueCluster, names: readonly string[], uid: QueueUid) {
+    this.queues = queues
+    this.#names = names
+    this.uid = uid
+  }
+
+  /** Each letter of `names` is a node, and the first leads the stream `s`. */
+  static async open(names: string, more: PlainTable = {}): Promise<StreamCluster> {
+    const queues = await QueueCluster.open(...names)
+    const uid = await queues.declare('s', names.charAt(0), { arguments: { 'x-queue-type': 'stream', ...more } })
+    return new StreamCluster(queues, [...names], uid)
+  }
+
+  stream(node: string): Stream {
+    return this.queues.node(node).directory.streams.get(this.queues.record(node, this.uid))
+  }
+
+  /** Publishes each text over AMQP 0-9-1, in one turn. */
+  async publish(node: string, ...texts: string[]): Promise<void> {
+    for (const text of texts) this.queues.publish(node, [this.stream(node)], text, { tracker: this.tracker })
+    await this.queues.quiet()
+  }
+
+  /** Appends one frame of raw entries. Each is an id and a text, or an id and a whole entry. */
+  append(node: string, publisher: string, entries: readonly (readonly [bigint | number, string | Buffer])[]): void {
+    const stream = this.stream(node)
+    for (const [id, content] of entries) {
+      const entry = typeof content === 'string' ? simpleEntry(content) : content
+      const source = Buffer.concat([Buffer.alloc(8), entry])
+      source.writeBigUInt64BE(BigInt(id))
+      stream.append(publisher, source, 8, source.length, 0, -1, -1)
+    }
+    const seqNo = this.tracker.next()
+    this.tracker.expect(seqNo, 1)
+    stream.confirm(this.tracker, seqNo)
+  }
+
+  /** The value of a request, or the kind of its error, or `waiting`. */
+  async ask<Value>(request: (done: StreamDone<Value>) => void): Promise<Value | string> {
+    let answer: Value | string = 'waiting'
+    request((result) => {
+      answer = result.ok ? result.value : result.error.kind
+    })
+    await this.queues.quiet()
+    return answer
+  }
+
+  tail(node: string, offset = 0): TestReader {
+    return new TestReader(this.stream(node), offset)
+  }
+
+  /** All committed messages, as `offset:text`. */
+  async read(node: string, offset = 0): Promise<string> {
+    const reader = this.tail(node, offset)
+    await this.queues.quiet()
+    reader.close()
+    return reader.text
+  }
+
+  async seconds(count: number): Promise<void> {
+    for (let i = 0; i < count; i += 1) {
+      this.queues.time.advance(1000)
+      await this.queues.quiet()
+    }
+  }
+
+  async commit(command: object): Promise<void> {
+    this.queues.shared.commit(command as never)
+    await this.queues.quiet()
+  }
+
+  /** The directory of the node's log. */
+  async logDisk(node: string): Promise<MemoryDisk> {
+    return (await this.streamsDisk(node)).subdirectory(String(this.uid))
+  }
+
+  async streamsDisk(node: string): Promise<MemoryDisk> {
+    return (await this.queues.node(node).disk.subdirectory('data')).subdirectory('streams')
+  }
+
+  hold(from: string, to: string): void {
+    this.queues.network.port(from as NodeId).hold(to as NodeId)
+  }
+
+  async release(from: string, to: string): Promise<void> {
+    this.queues.network.port(from as NodeId).release(to as NodeId)
+    await this.queues.quiet()
+  }
+
+  /** Stops the node without a word to its peers, and declares it down. */
+  async crash(name: string): Promise<void> {
+    const node = this.queues.node(name)
+    this.#crashed.add(name)
+    node.metadata.isLagging = true
+    for (const other of this.#names) if (other !== name) this.queues.network.break(node.id, other as NodeId)
+    node.directory.close()
+    await node.streams.store.close()
+    await this.commit({ kind: 'nodeDown', node: name, incarnation: this.#incarnations.get(name) ?? 1 })
+  }
+
+  async restart(name: string): Promise<void> {
+    const incarnation = (this.#incarnations.get(name) ?? 1) + 1
+    this.#incarnations.set(name, incarnation)
+    this.#crashed.delete(name)
+    const { id } = await this.queues.boot(name as NodeId, this.queues.node(name).disk, incarnation)
+    for (const other of this.#names) {
+      if (other !== name && !this.#crashed.has(other)) this.queues.network.connect(id, other as NodeId)
+    }
+    const address = { host: name, clusterPort: 1, amqpPort: 2 }
+    await this.commit({ kind: 'nodeUp', node: id, incarnation, ...address, version: '0', featureFlags, hears: [] })
+  }
+
+  syncSet(node: string): string {
+    return this.queues.record(node, this.uid).syncSet.toSorted().join('')
+  }
+}
+
+function simpleEntry(text: string): Buffer {
+  const entry = Buffer.concat([Buffer.alloc(4), Buffer.from(text)])
+  entry.writeUInt32BE(entry.length - 4)
+  return entry
+}
+
+/** Reads whenever there is something to read. */
+export class TestReader {
+  readonly messages: string[] = []
+  readonly filterValues: (string | undefined)[] = []
+  /** The number of entries in each chunk. */
+  readonly chunks: number[] = []
+  isDeleted = false
+  readonly #reader: ChunkReader
+  readonly #offset: number
+
+  constructor(stream: Stream, offset: number) {
+    this.#offset = offset
+    const deleted = (): void => {
+      this.isDeleted = true
+    }
+    this.#reader = stream.openReader(offset, { readable: () => this.#read(), deleted })
+    this.#read()
+  }
+
+  get text(): string {
+    return this.messages.join(' ')
+  }
+
+  close(): void {
+    this.#reader.close()
+  }
+
+  #read(): void {
+    for (let batch = this.#reader.read(); batch !== undefined; batch = this.#reader.read()) {
+      for (let at = 0; at < batch.bytes.length; at += chunkBytes(batch.bytes, at)) this.#take(batch.bytes, at)
+      batch.release()
+    }
+  }
+
+  #take(buffer: Buffer, at: number): void {
+    const entry = new EntryCursor().open(buffer, at)
+    const sections = new Sections()
+    let entries = 0
+    while (entry.next()) {
+      entries += 1
+      if (entry.offset < this.#offset) continue
+      const isMessage = sections.scan(buffer, entry.start, entry.end)
+      const text = buffer.toString('latin1', isMessage ? entry.end - sections.dataBytes : entry.start, entry.end)
+      this.messages.push(`${entry.offset}:${text.trim()}`)
+      this.filterValues.push(entry.filterValue())
+    }
+    if (entries > 0) this.chunks.push(entries)
+  }
+}
