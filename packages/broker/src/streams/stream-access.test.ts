@@ -174,3 +174,16 @@ test('retention by age empties an idle stream on every replica', async () => {
   await cluster.publish('a', 'new')
   for (const node of 'abc') expect(await cluster.read(node)).toBe('1:new')
 })
+
+test('every replica compacts by the key header on its own, and offsets stay', async () => {
+  const cluster = await open({ 'x-stream-compaction-key': 'id' })
+  for (const text of ['a1', 'b1', 'a2', 'none', 'a3']) {
+    const headers = text === 'none' ? [] : [{ name: 'id', value: { type: 'longstr', value: text[0] } }]
+    cluster.queues.publish('c', [cluster.stream('c')], text, { properties: { headers } })
+  }
+  await cluster.queues.quiet()
+  await cluster.ask((done) => cluster.stream('c').compact(done))
+  expect(await cluster.read('c')).toBe('1:b1 3:none 4:a3')
+  await cluster.seconds(65)
+  expect(await cluster.read('b')).toBe('1:b1 3:none 4:a3')
+})

@@ -38,6 +38,7 @@ import {
   EXPIRY_MS_MAX,
   FILTER_BYTES,
   GROUP_KEY,
+  HEADER_NAME,
   oneOf,
   POSITIVE,
   POSITIVE_DURATION_MS,
@@ -300,6 +301,7 @@ export const SETTINGS = {
     type: CLUSTER_SIZE,
     policy: { key: 'initial-cluster-size', invalid: 'cluster size' },
   },
+  compactionKey: { argument: 'x-stream-compaction-key', type: HEADER_NAME, onlyFor: 'stream' },
 } satisfies Record<string, Setting<unknown>>
 
 export const ALL_SETTINGS: readonly Setting<unknown>[] = Object.values(SETTINGS)
@@ -374,6 +376,7 @@ function settingsOfStream(declared: FieldTable, policy: PolicyDefinition): Queue
     bytesMax: get({ ...SETTINGS.maxLengthBytes, type: STREAM_COUNT }),
     ageMsMax: parseAgeMs(get(SETTINGS.maxAge) ?? ''),
     segmentBytes: get(SETTINGS.segmentBytes) ?? STREAM_SEGMENT_BYTES,
+    compactionKey: get(SETTINGS.compactionKey),
   }
   return {
     ...mergedSettings([], NO_POLICY, false),

@@ -40,6 +40,7 @@ test.each([
   [{ 'x-max-length-bytes': -1 }, `invalid arg 'x-max-length-bytes' for ${Q}: {value_negative,-1}`],
   [{ 'x-initial-cluster-size': 0 }, `invalid arg 'x-initial-cluster-size' for ${Q}: {value_zero,0}`],
   [{ 'x-stream-max-segment-size-bytes': 3_000_000_001 }, 'Exceeded max value for x-stream-max-segment-size-bytes'],
+  [{ 'x-stream-compaction-key': '' }, 'the header name must have 1 to 255 bytes'],
   [{ 'x-stream-filter-size-bytes': 256 }, 'Invalid value for  x-stream-filter-size-bytes'],
 ])('a stream with %o is refused', (more, text) => {
   expect(domainErrorText(mirroredCluster(hare).refuse(declareQueue('s', stream(more)))).text).toContain(text)

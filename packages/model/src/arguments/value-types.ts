@@ -132,6 +132,18 @@ export const DEAD_LETTER_ROUTING_KEY: ValueType<string> = {
     (tableLookup(all, 'x-dead-letter-exchange') === undefined ? { kind: 'routingKeyButNoDlx' } : undefined),
 }
 
+/** The name of a header is a short string. */
+const HEADER_NAME_BYTES_MAX = 255
+
+export const HEADER_NAME: ValueType<string> = {
+  ...TEXT,
+  checkArgument(value, all) {
+    if (value.type !== 'longstr') return TEXT.checkArgument(value, all)
+    if (value.value !== '' && Buffer.byteLength(value.value) <= HEADER_NAME_BYTES_MAX) return undefined
+    return { kind: 'invalidGroupKey', reason: `the header name must have 1 to ${HEADER_NAME_BYTES_MAX} bytes` }
+  },
+}
+
 /** The name of a header. */
 export const GROUP_KEY: ValueType<string> = {
   ...TEXT,

@@ -121,11 +121,13 @@ export interface QueueSettings {
   readonly stream: StreamSettings | undefined
 }
 
-/** The retention of a stream. It removes whole segments, oldest first. */
+/** Retention by size and age removes whole segments, oldest first. */
 export interface StreamSettings {
   readonly bytesMax: number | undefined
   readonly ageMsMax: number | undefined
   readonly segmentBytes: number
+  /** The header by which the stream is compacted: only the latest message with each value is kept. */
+  readonly compactionKey: string | undefined
 }
 
 /** The maximum age and total size of the stored dropped messages. At least one is defined. */
