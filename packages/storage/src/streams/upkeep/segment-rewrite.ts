@@ -75,6 +75,7 @@ export async function rewriteSegments(
     await directory.disk.rename(temporary, segment.fileName('segment'))
     isReplaced = true
     await replace(core, sources, segment)
+    if (writer.tail.start.index < segment.end.index) writer.tail.dropCached() // The cache has the old chunks.
   })
   if (isReplaced) return segment
   await writer.jobs.attempt(() => directory.removeFiles([temporary]))
