@@ -6,7 +6,7 @@
  */
 import type { ConnectionFacts, FlowGate, Principal, PublishMeter, RouteCache } from '@warren/broker'
 import type { BasicProperties } from '@warren/codec'
-import type { UserName, VhostName } from '@warren/kernel'
+import type { QueueName, UserName, VhostName } from '@warren/kernel'
 import type { ConnectionSink } from './connection-sink.ts'
 import type { BrokerContext } from './node/broker-context.ts'
 import type { SessionError } from './node/session-error.ts'
@@ -20,7 +20,7 @@ import type { Reading } from './transport/reading.ts'
 /** A session as protocols see it. */
 export type Session = Pick<
   OpenSession,
-  'user' | 'vhost' | 'isBlocked' | 'admitChannel' | 'holdsPublishes' | 'holdBytes' | 'heldBytes' | 'checkContent'
+  'user' | 'vhost' | 'isBlocked' | 'admitChannel' | 'holdsPublishes' | 'holdBytes' | 'heldBytes' | 'checkContent' | 'hasQueue'
 >
 
 /** Creates the admitted channel; the protocol calls it once, immediately. `number` appears in the channel's name. */
@@ -115,6 +115,11 @@ export class OpenSession implements ChannelHost {
       (full) =>
         full === undefined ? done(create) : sink.refused({ kind: 'userChannelLimit', user: this.user, max: full.max }),
     )
+  }
+
+  /** According to this node's metadata, which may be slightly behind. */
+  hasQueue(name: string): boolean {
+    return this.#broker.metadata.metadata.queue(this.vhost, name as QueueName) !== undefined // Only looked up.
   }
 
   /** The error with which a publish of this content would be refused, so that a batch can be checked beforehand. */

@@ -96,7 +96,7 @@ const STOMP_SETTINGS = {
   stompHttpLogin: flag(
     'web_stomp.use_http_auth',
     false,
-    'Whether a Web STOMP client that sends no `login` header is authenticated by the `Authorization: Basic` header of its upgrade request.',
+    'Whether a Web STOMP client is authenticated by the `Authorization: Basic` header of its upgrade request instead of its CONNECT frame.',
   ),
 }
 

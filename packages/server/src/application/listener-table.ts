@@ -1,10 +1,12 @@
 /** The node's client listeners: which protocol each address serves, and over which transport. */
+import { createHash } from 'node:crypto'
 import { AMQP_0_9_1 } from '@warren/amqp'
 import type { Config, PluginListener, ProtocolConfigs, TlsConfig, WebSocketConfig } from '@warren/config'
 import { present } from '@warren/kernel'
 import { mqttProtocol } from '@warren/mqtt'
 import type { CertificateReloader } from '@warren/platform'
 import type { Protocol } from '@warren/session'
+import { stompProtocol } from '@warren/stomp'
 import type { ConnectionCount, ListenerSpec } from '../listeners/tcp-listener.ts'
 import type { ListenerTls } from '../listeners/tls-acceptor.ts'
 
@@ -14,7 +16,7 @@ type ProtocolName = PluginListener['protocol']
 const PROTOCOLS: { readonly [Name in ProtocolName]?: (configs: ProtocolConfigs) => Protocol } = {
   // amqp10
   mqtt: ({ mqtt }) => mqttProtocol(mqtt),
-  // stomp
+  stomp: ({ stomp }) => stompProtocol(stomp, (bytes) => createHash('md5').update(bytes).digest()),
   // stream
 }
 

@@ -1,0 +1,104 @@
+/** The queue and consumer that the headers of a SUBSCRIBE or SEND frame ask for. */
+import { bool, type FieldEntry, type FieldTable, type FieldValue, longstr } from '@warren/codec'
+import type { SessionChannel } from '@warren/session'
+import { booleanHeader, type Headers, integerHeader, invalidHeader, StompError } from '../frames/frame.ts'
+import { type Destination, NAME_BYTES_MAX } from '../messages/destination.ts'
+import type { Md5 } from './stomp-config.ts'
+
+type QueueSpec = Parameters<SessionChannel['declareQueue']>[0]
+
+/** RabbitMQ passes on exactly these. Passing on others would make declarations of its existing queues inequivalent. */
+const INTEGER_ARGUMENTS = [
+  'x-message-ttl',
+  'x-expires',
+  'x-max-length',
+  'x-max-length-bytes',
+  'x-max-priority',
+  'x-stream-max-segment-size-bytes',
+  'x-stream-filter-size-bytes',
+]
+const TEXT_ARGUMENTS = ['x-dead-letter-exchange', 'x-dead-letter-routing-key', 'x-queue-type', 'x-max-age']
+const QUEUE_HEADERS = [...INTEGER_ARGUMENTS, ...TEXT_ARGUMENTS, 'durable', 'auto-delete', 'exclusive']
+const PRIORITY_MAX = 2 ** 31 - 1
+
+export function describesQueue(headers: Headers): boolean {
+  return QUEUE_HEADERS.some((name) => headers.has(name))
+}
+
+export function durableHeader(headers: Headers): boolean | undefined {
+  return booleanHeader(headers, 'durable') ?? booleanHeader(headers, 'persistent')
+}
+
+/** The queue of a `/queue/` destination. */
+export function sharedQueue(queue: string, headers: Headers): QueueSpec {
+  return queueSpec(queue, headers, { durable: true, autoDelete: false, exclusive: false })
+}
+
+/**
+ * The queue of a subscription to a topic or an exchange. A queue that no other connection can name is exclusive, so that
+ * it is deleted even if the connection ends before it has a consumer.
+ */
+export function subscriptionQueue(destination: Destination, headers: Headers, uniqueName: string, md5: Md5): QueueSpec {
+  const [named, id] = [headers.get('x-queue-name'), headers.get('id')]
+  const isDurable = durableHeader(headers) === true
+  if (named !== undefined && (named === '' || Buffer.byteLength(named) > NAME_BYTES_MAX))
+    throw invalidHeader('x-queue-name', named, `1 to ${NAME_BYTES_MAX} bytes long`)
+  if (isDurable && id === undefined)
+    throw new StompError('Missing Header', "a durable subscription must include an 'id' header")
+  const identity = isDurable ? erlangPair(destination.routingKey, id ?? '') : Buffer.from(uniqueName)
+  const queue = named ?? `stomp-subscription-${md5(identity).toString('base64url')}`
+  const exclusive = !isDurable && (named === undefined || destination.kind === 'exchange')
+  return queueSpec(queue, headers, { durable: false, autoDelete: true, exclusive })
+}
+
+function queueSpec(queue: string, headers: Headers, preset: Pick<QueueSpec, 'durable' | 'autoDelete' | 'exclusive'>): QueueSpec {
+  return {
+    queue,
+    durable: durableHeader(headers) ?? preset.durable,
+    autoDelete: booleanHeader(headers, 'auto-delete') ?? preset.autoDelete,
+    exclusive: booleanHeader(headers, 'exclusive') ?? preset.exclusive,
+    arguments: [
+      ...INTEGER_ARGUMENTS.flatMap((name) => entry(name, integerHeader(headers, name), long)),
+      ...TEXT_ARGUMENTS.flatMap((name) => entry(name, headers.get(name), longstr)),
+    ],
+    noWait: false,
+  }
+}
+
+export function consumerArguments(headers: Headers): FieldTable {
+  if (headers.has('selector'))
+    throw new StompError('Invalid header', "'selector' is not supported. On a stream, use 'x-stream-filter-sql'")
+  const tags = (text: string): FieldValue => ({ type: 'array', value: text.split(',').map(longstr) })
+  return [
+    ...entry('x-priority', integerHeader(headers, 'x-priority', -PRIORITY_MAX, PRIORITY_MAX), long),
+    ...entry('x-stream-offset', headers.get('x-stream-offset'), streamOffset),
+    ...entry('x-stream-filter', headers.get('x-stream-filter'), tags),
+    ...entry('x-stream-match-unfiltered', booleanHeader(headers, 'x-stream-match-unfiltered'), bool),
+    ...['x-stream-filter-sql', 'x-stream-group'].flatMap((name) => entry(name, headers.get(name), longstr)),
+  ]
+}
+
+/** The queue checks the other forms: `first`, `last`, `next` and intervals. */
+function streamOffset(text: string): FieldValue {
+  const [, kind, digits] = /^(offset|timestamp)=(\d{1,15})$/.exec(text) ?? []
+  if (kind === undefined) return longstr(text)
+  return { type: kind === 'offset' ? 'long' : 'timestamp', value: Number(digits) }
+}
+
+function entry<Value>(name: string, value: Value | undefined, field: (value: Value) => FieldValue): FieldEntry[] {
+  return value === undefined ? [] : [{ name, value: field(value) }]
+}
+
+function long(value: number): FieldValue {
+  return { type: 'long', value }
+}
+
+/** `term_to_binary({First, Second})` of two Erlang strings, which RabbitMQ hashes for the name of a durable queue. */
+function erlangPair(...texts: readonly [string, string]): Buffer {
+  const [VERSION, SMALL_TUPLE, NIL, STRING] = [0x83, 0x68, 0x6a, 0x6b]
+  const items = texts.flatMap((text) => {
+    const bytes = Buffer.from(text)
+    return bytes.length === 0 ? [Buffer.of(NIL)] : [Buffer.of(STRING, bytes.length >> 8, bytes.length & 0xff), bytes]
+  })
+  return Buffer.concat([Buffer.of(VERSION, SMALL_TUPLE, texts.length), ...items])
+}

@@ -1,0 +1,116 @@
+/**
+ * Sends receipts in the order of their frames.
+ *
+ * S1 A receipt is sent only when its own message, and every earlier one of the connection, has been confirmed or rejected.
+ * S2 A frame that asked for a receipt and whose message was rejected gets an ERROR instead, and the connection closes.
+ */
+import { NumberRing } from '@warren/kernel'
+import type { ConfirmSink } from '@warren/session'
+import { StompError } from '../frames/frame.ts'
+import type { FrameWriter } from '../frames/frame-writer.ts'
+
+/** The number of sent receipts above which their slots are reclaimed while others still wait. */
+const SENT_SLOTS_MAX = 1024
+
+export interface ReceiptHost {
+  readonly frames: FrameWriter
+  fail(error: StompError, receiptId: string | undefined): void
+  /** Publishes have been confirmed or rejected. */
+  publishesSettled(): void
+}
+
+export function rejection(subject: string): StompError {
+  const causes = 'it is full and rejects publishes, or its leader is unavailable. Other queues may have a copy'
+  return new StompError('Message rejected', `a queue did not accept ${subject}: ${causes}`, true)
+}
+
+export class Receipts implements ConfirmSink {
+  /** The sequence number of the last publish, and of the last rejected one. */
+  lastPublished = 0
+  lastRejected = 0
+  readonly #host: ReceiptHost
+  /** The waiting receipts begin at `#firstId`. */
+  #ids: string[] = []
+  #firstId = 0
+  /** For each waiting receipt, the last publish before it. It is negative if the receipt belongs to that publish. */
+  readonly #publishes = new NumberRing()
+  /** Every publish up to this one has been confirmed or rejected. */
+  #settled = 0
+  /** Publishes after `#settled` that have been confirmed or rejected, and whether they were rejected. */
+  readonly #early = new Map<number, boolean>()
+
+  constructor(host: ReceiptHost) {
+    this.#host = host
+  }
+
+  get isSettled(): boolean {
+    return this.#settled === this.lastPublished
+  }
+
+  get waitingCount(): number {
+    return this.#publishes.size
+  }
+
+  /** Hot path. Call it before each publish. */
+  publishing(receiptId: string | undefined): void {
+    this.lastPublished += 1
+    if (receiptId === undefined) return
+    this.#ids.push(receiptId)
+    this.#publishes.push(-this.lastPublished)
+  }
+
+  /** For a frame that is complete and has no message. */
+  add(receiptId: string | undefined): void {
+    if (receiptId === undefined) return
+    this.#ids.push(receiptId)
+    this.#publishes.push(this.lastPublished)
+    this.#advance(0)
+  }
+
+  confirmed(seqNo: number, isMultiple: boolean): void {
+    if (!isMultiple) this.#early.set(seqNo, false)
+    this.#advance(isMultiple ? seqNo : 0)
+    this.#host.publishesSettled()
+  }
+
+  rejected(seqNo: number): void {
+    this.lastRejected = Math.max(this.lastRejected, seqNo)
+    this.#early.set(seqNo, true)
+    this.#advance(0)
+    this.#host.publishesSettled()
+  }
+
+  /** Every publish up to `through` that is not in `#early` has been confirmed. */
+  #advance(through: number): void {
+    const early = this.#early
+    let isRejected = false
+    while (this.#sendDue(isRejected)) {
+      const next = this.#settled + 1
+      const outcome = early.size === 0 ? undefined : early.get(next)
+      if (outcome === undefined && next > through) break
+      if (outcome !== undefined) early.delete(next)
+      isRejected = outcome === true
+      this.#settled = next
+    }
+    if (this.#firstId === this.#ids.length || this.#firstId > Math.max(SENT_SLOTS_MAX, this.waitingCount)) {
+      this.#ids = this.#ids.slice(this.#firstId)
+      this.#firstId = 0
+    }
+  }
+
+  /** Sends the receipts that wait for `#settled`, whose outcome is `isRejected`. Returns false after an ERROR. */
+  #sendDue(isRejected: boolean): boolean {
+    const publishes = this.#publishes
+    while (publishes.size > 0 && Math.abs(publishes.at(0)) <= this.#settled) {
+      const id = this.#ids[this.#firstId] as string // One id for each element of the ring.
+      this.#firstId += 1
+      if (publishes.shift() < 0 && isRejected) {
+        publishes.clear()
+        this.#host.fail(rejection('the message'), id)
+        return false
+      }
+      this.#host.frames.receipt(id)
+    }
+    return true
+  }
+}

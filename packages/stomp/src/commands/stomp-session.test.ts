@@ -1,0 +1,198 @@
+import { plainToTable, tableToPlain } from '@warren/codec'
+import { describe, expect, test } from 'vitest'
+import { BrokerCluster } from '../../../amqp/test-support/broker-cluster.ts'
+import { type HeaderValues, StompClient } from '../../test-support/stomp-client.ts'
+
+async function start(config = {}) {
+  const cluster = await BrokerCluster.open(['a'], config)
+  const open = (headers: HeaderValues = {}) => StompClient.open(cluster, headers)
+  const queues = () => [...cluster.node().metadata.metadata.queues()]
+  const declare = (name: string, declared = {}) => {
+    const flags = { durable: true, autoDelete: false, exclusive: false, serverNamed: false }
+    const queue = { vhost: '/', name, arguments: plainToTable(declared), leader: 'a', mirrors: [] }
+    return cluster.commit({ kind: 'declareQueue', ...queue, ...flags })
+  }
+  const contents = async (queue: string) => (await open()).send('SUBSCRIBE', { destination: `/amq/queue/${queue}` }).summary()
+  return { cluster, open, queues, declare, contents, client: await open() }
+}
+
+const FULL = { 'x-max-length': 0, 'x-overflow': 'reject-publish' }
+
+describe('destinations', () => {
+  test.each([
+    ['/queue/a%2Fb', '/amq/queue/a/b', '/queue/a%2Fb'],
+    ['größe', '/reply-queue/gr%C3%B6%C3%9Fe', '/queue/gr%C3%B6%C3%9Fe'],
+    ['/topic/a.*', '/exchange/amq.topic/a.b', '/topic/a.b'],
+    ['/exchange/amq.direct/100%', '/exchange/amq.direct/100%25', '/exchange/amq.direct/100%25'],
+    ['/exchange/amq.fanout', '/exchange/amq.fanout', '/exchange/amq.fanout'],
+  ])('a subscription to %s receives from %s', async (subscribed, sent, destination) => {
+    const { client } = await start()
+    client.send('SUBSCRIBE', { id: 1, destination: subscribed }).send('SEND', { destination: sent }, 'm')
+    expect(await client.frames()).toMatchObject([{ headers: { destination, subscription: '1' }, body: 'm' }])
+  })
+
+  test.each<[string, string, HeaderValues]>([
+    ['Missing destination', 'SEND', {}],
+    ['Unknown destination', 'SEND', { destination: '/user/x' }],
+    ['Invalid destination', 'SEND', { destination: `/topic/${'é'.repeat(128)}` }],
+    ['Invalid destination', 'SUBSCRIBE', { destination: '/temp-queue/x' }],
+    ['Invalid header', 'SEND', { destination: '/topic/t', 'message-id': 1 }],
+    ['Invalid header', 'SEND', { destination: '/topic/t', priority: 256 }],
+    ['Invalid header', 'SEND', { destination: '/topic/t', 'correlation-id': 'x'.repeat(256) }],
+    ['Invalid header', 'SUBSCRIBE', { destination: 'q', selector: 'a > 1' }],
+    ['Invalid header', 'SUBSCRIBE', { destination: 'q', ack: 'never' }],
+    ['Invalid header', 'ACK', { id: 'T_1@@session-other@@1' }],
+    ['No subscription found', 'UNSUBSCRIBE', { id: 1 }],
+    ['Bad transaction', 'COMMIT', { transaction: 't' }],
+    ['Bad command', 'FETCH', {}],
+  ])('%s on %s names the receipt, and the connection continues (%#)', async (message, command, headers) => {
+    const { client, queues } = await start()
+    client.send(command, { ...headers, receipt: 1 }).send('BEGIN', { transaction: 't', receipt: 2 })
+    expect([await client.summary(), queues()]).toEqual([[`ERROR ${message} 1`, 'RECEIPT 2'], []])
+  })
+
+  test('headers declare the queue; a SEND without them accepts it as it is, and declares it again if it is gone', async () => {
+    const { client, open, queues, contents } = await start()
+    const sender = await open()
+    await client.send('SUBSCRIBE', { id: 1, destination: 'q', 'auto-delete': true, 'x-max-length': 5 }).frames()
+    expect(queues().map((queue) => [queue.autoDelete, tableToPlain(queue.arguments)])).toMatchObject([[true, { 'x-max-length': 5 }]])
+    expect(await sender.send('SEND', { destination: 'q', receipt: 1 }, '1').summary()).toEqual(['RECEIPT 1'])
+    const strict = (await open()).send('SEND', { destination: 'q', 'x-max-length': 6, receipt: 1 })
+    expect([await strict.summary(), strict.isClosed]).toEqual([['ERROR precondition_failed 1'], true])
+    await client.send('UNSUBSCRIBE', { id: 1 }).frames()
+    expect(queues()).toEqual([])
+    await sender.send('SEND', { destination: 'q' }, '2').frames()
+    expect(await contents('q')).toEqual(['MESSAGE 2'])
+  })
+
+  test("a durable subscription has RabbitMQ's queue name, and lasts until it is unsubscribed", async () => {
+    const { client, open, queues } = await start()
+    const subscription = { id: 'sub-0', destination: '/topic/news', durable: true, 'auto-delete': false }
+    await client.send('SUBSCRIBE', subscription).send('DISCONNECT').frames()
+    expect(queues()).toMatchObject([{ name: 'stomp-subscription-Xb3M7CZSih5oQXnEtbCpTg', durable: true }])
+    const next = (await open()).send('SEND', { destination: '/topic/news' }, 'm').send('SUBSCRIBE', subscription)
+    expect(await next.summary()).toEqual(['MESSAGE m'])
+    expect([await next.send('UNSUBSCRIBE', { ...subscription, receipt: 1 }).summary(), queues()]).toEqual([['RECEIPT 1'], []])
+  })
+
+  test('replies reach a temporary queue, which ends with its connection', async () => {
+    const { client, open, queues } = await start()
+    const server = (await open()).send('SUBSCRIBE', { id: 1, destination: 'rpc' })
+    for (const body of ['1', '2']) client.send('SEND', { destination: 'rpc', 'reply-to': '/temp-queue/r' }, body)
+    for (const { headers, body } of await server.frames()) server.send('SEND', { destination: headers['reply-to'] }, body)
+    const headers = { subscription: '/temp-queue/r' }
+    expect(await client.frames()).toMatchObject([{ headers, body: '1' }, { headers, body: '2' }])
+    expect(queues()).toHaveLength(2)
+    await client.send('DISCONNECT').frames()
+    expect(queues()).toHaveLength(1)
+  })
+})
+
+describe('messages', () => {
+  test('properties, headers and a large binary body arrive, without the headers of the SEND frame', async () => {
+    const { client } = await start()
+    const properties = {
+      ...{ 'content-type': 'a/b', 'content-encoding': 'gzip', persistent: 'false', priority: '3', 'correlation-id': 'c' },
+      ...{ 'reply-to': '/topic/r', expiration: '9000', 'amqp-message-id': 'm', timestamp: '5', type: 't' },
+      ...{ 'user-id': 'guest', 'app-id': 'a', 'na\\cme': 'ü\\n\\\\', 'content-length': '300000' },
+    }
+    const body = '\0\xff\n'.repeat(100_000)
+    client.send('SUBSCRIBE', { destination: 'q' }).send('SEND', { destination: 'q', receipt: 1, ...properties }, body)
+    const message = (await client.frames()).find(({ command }) => command === 'MESSAGE')
+    const id = expect.stringMatching(/^Q_q@@session-.{22}@@1$/)
+    expect(message.headers).toEqual({ destination: '/queue/q', 'message-id': id, redelivered: 'false', ...properties })
+    expect(message.body === body).toBe(true)
+  })
+
+  test('headers from AMQP 0-9-1 become text, and cannot forge the headers of the frame', async () => {
+    const { cluster, open } = await start()
+    const client = (await open({ 'accept-version': '1.0' })).send('SUBSCRIBE', { destination: 'q' })
+    const publisher = await cluster.open()
+    publisher.send(1, { kind: 'channel.open' })
+    const headers = plainToTable({ url: 'http://a', lines: 'a\nb\0', n: 1, yes: true, list: [{ a: 1 }], 'user-id': 'root' })
+    publisher.publish(1, 'q', 'm', { properties: { headers, replyTo: 'answers' } })
+    const [{ headers: received }] = await client.frames()
+    expect(received).toMatchObject({ url: 'http://a', lines: 'a\\nb\uFFFD', n: '1', yes: 'true', list: '[{"a":1}]' })
+    expect([received['reply-to'], received['user-id']]).toEqual(['/reply-queue/answers', undefined])
+  })
+
+  test('receipts keep their order, and DISCONNECT waits for the disk', async () => {
+    const { cluster, client, declare } = await start()
+    await declare('q')
+    cluster.node().disk.hold()
+    client.send('SEND', { destination: '/amq/queue/q', persistent: true, receipt: 1 })
+    client.send('SEND', { destination: '/topic/t', receipt: 2 }).send('DISCONNECT', { receipt: 3 })
+    expect(await client.summary()).toEqual([])
+    cluster.node().disk.proceed()
+    expect([await client.summary(), client.isClosed]).toEqual([['RECEIPT 1', 'RECEIPT 2', 'RECEIPT 3'], true])
+  })
+
+  test('a rejected message ends the receipts, or fails the DISCONNECT if it asked for none', async () => {
+    const { client, open, declare } = await start()
+    await Promise.all([declare('q'), declare('full', FULL)])
+    for (const [receipt, queue] of ['q', 'full', 'q'].entries())
+      client.send('SEND', { destination: `/amq/queue/${queue}`, persistent: true, receipt })
+    expect([await client.summary(), client.isClosed]).toEqual([['RECEIPT 0', 'ERROR Message rejected 1'], true])
+    const other = (await open()).send('SEND', { destination: '/amq/queue/full' }).send('DISCONNECT', { receipt: 1 })
+    expect(await other.summary()).toEqual(['ERROR Message rejected 1'])
+  })
+})
+
+describe('acknowledgements', () => {
+  test.each([
+    ['client', ['MESSAGE 3']],
+    ['client-individual', ['MESSAGE 1', 'MESSAGE 3']],
+  ])('an ACK in the mode %s settles only its own subscription, also after UNSUBSCRIBE', async (ack, left) => {
+    const { client, contents } = await start()
+    for (const id of ['other', 'q']) client.send('SUBSCRIBE', { id, destination: id, ack })
+    await client.send('SEND', { destination: 'other' }, '0').frames()
+    for (const body of ['1', '2', '3']) client.send('SEND', { destination: 'q' }, body)
+    const [, second] = await client.frames()
+    client.send('UNSUBSCRIBE', { id: 'q' }).send('ACK', { id: second.headers.ack }).send('DISCONNECT')
+    expect([await client.summary(), await contents('q'), await contents('other')]).toEqual([[], left, ['MESSAGE 0']])
+  })
+
+  test('NACK requeues unless it says otherwise, and STOMP 1.1 names the message by message-id', async () => {
+    const { open, contents } = await start()
+    const client = (await open({ 'accept-version': '1.1' })).send('SUBSCRIBE', { id: 1, destination: 'q', ack: 'client' })
+    const [first] = await client.send('SEND', { destination: 'q' }, 'm').frames()
+    const [again] = await client.send('NACK', { 'message-id': first.headers['message-id'] }).frames()
+    expect(again).toMatchObject({ headers: { redelivered: 'true' }, body: 'm' })
+    await client.send('NACK', { 'message-id': again.headers['message-id'], requeue: false }).send('DISCONNECT').frames()
+    expect(await contents('q')).toEqual([])
+  })
+})
+
+describe('transactions', () => {
+  test("only committed frames take effect, and COMMIT's receipt comes last", async () => {
+    const { client, contents } = await start()
+    for (const transaction of ['kept', 'dropped'])
+      client.send('BEGIN', { transaction }).send('SEND', { destination: 'q', transaction, receipt: transaction }, transaction)
+    expect(await client.send('BEGIN', { transaction: 'kept' }).summary()).toEqual(['ERROR Bad transaction'])
+    client.send('ABORT', { transaction: 'dropped' }).send('COMMIT', { transaction: 'kept', receipt: 'commit' })
+    expect([await client.summary(), await contents('q')]).toEqual([['RECEIPT kept', 'RECEIPT commit'], ['MESSAGE kept']])
+  })
+
+  test.each([
+    ['out', 'RECEIPT 1', []],
+    ['full', 'ERROR Message rejected 1', ['MESSAGE m']],
+  ])('a COMMIT acknowledges only if its messages were accepted: %s', async (queue, answer, left) => {
+    const { client, declare, contents } = await start()
+    await Promise.all([declare('out'), declare('full', FULL)])
+    client.send('SUBSCRIBE', { id: 1, destination: 'in', ack: 'client' }).send('SEND', { destination: 'in' }, 'm')
+    const [{ headers }] = await client.frames()
+    client.send('BEGIN', { transaction: 't' }).send('ACK', { id: headers.ack, transaction: 't' })
+    client.send('SEND', { destination: `/amq/queue/${queue}`, transaction: 't' })
+    client.send('COMMIT', { transaction: 't', receipt: 1 }).send('DISCONNECT')
+    expect([await client.summary(), await contents('in')]).toEqual([[answer], left])
+  })
+
+  test('open transactions have a memory limit, which a COMMIT frees', async () => {
+    const { client } = await start({ unfinishedBytesMax: 4_000 })
+    const send = () => client.send('SEND', { destination: 'q', transaction: 't' }, 'x'.repeat(1_000))
+    client.send('BEGIN', { transaction: 't' })
+    send().send('COMMIT', { transaction: 't' }).send('BEGIN', { transaction: 't' })
+    expect(await send().summary()).toEqual([])
+    expect(await send().summary()).toEqual(['ERROR resource_error'])
+  })
+})

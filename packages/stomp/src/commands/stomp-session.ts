@@ -1,0 +1,285 @@
+/**
+ * Executes the frames of a client that has logged in, in order, on one session channel.
+ *
+ * S3 A COMMIT publishes its messages, waits until all are confirmed, and only then applies its acknowledgements. So
+ * neither a rejection nor a crash loses a message that the transaction consumed.
+ */
+import { type ByteWriter, contentBitsOffset, encodeContent } from '@warren/codec'
+import {
+  type ChannelSink,
+  type CreateChannel,
+  type Session,
+  type SessionChannel,
+  type SessionError,
+  type SettleOutcome,
+  toAmqpError,
+} from '@warren/session'
+import { booleanHeader, type Frame, quoted, requiredHeader, StompError } from '../frames/frame.ts'
+import { type Destination, parseDestination, TEMP_QUEUE } from '../messages/destination.ts'
+import { propertiesOf } from '../messages/message-properties.ts'
+import { describesQueue, sharedQueue } from './queue-headers.ts'
+import { type ReceiptHost, Receipts, rejection } from './receipts.ts'
+import { Steps } from './steps.ts'
+import type { Md5, StompConfig } from './stomp-config.ts'
+import { type MessageId, Subscriptions } from './subscriptions.ts'
+
+/** Spring's relay sends to a new queue for every page load, so the memory of declared queues needs a limit. */
+const DECLARED_MAX = 10_000
+/** The connection is not read while this many receipts wait for a confirm. */
+const WAITING_RECEIPTS_MAX = 65_536
+const RECEIPT_LENGTH_MAX = 1024
+/** The memory that a transaction, or a frame in it, takes besides its content. */
+const OVERHEAD_BYTES = 1024
+
+export interface SessionHost extends ReceiptHost {
+  readonly config: StompConfig
+  readonly md5: Md5
+  /** Holds the content of one SEND at a time. */
+  readonly content: ByteWriter
+  readonly sessionId: string
+  /** The channel is idle again. */
+  progressed(): void
+  /** The client has sent DISCONNECT, and all its work is done. */
+  disconnected(receiptId: string | undefined): void
+}
+
+interface Transaction {
+  readonly messages: { readonly content: Buffer; readonly receiptId: string | undefined }[]
+  readonly settlements: { readonly id: MessageId; readonly outcome: SettleOutcome }[]
+  bytes: number
+}
+
+export function stompErrorOf(error: SessionError): StompError {
+  const { text } = toAmqpError(error)
+  return new StompError(text.split(' ', 1).join().toLowerCase(), text, true)
+}
+
+export class StompSession implements ChannelSink {
+  /** The `receipt` header of the frame that is being executed. */
+  receiptId: string | undefined = undefined
+  readonly #host: SessionHost
+  readonly #session: Session
+  readonly #channel: SessionChannel
+  readonly #steps = new Steps()
+  readonly #receipts: Receipts
+  readonly #subscriptions: Subscriptions
+  readonly #transactions = new Map<string, Transaction>()
+  readonly #declared = new Set<string>()
+  /** The `destination` header of the last SEND, and its meaning. */
+  #last: { readonly text: string; readonly destination: Destination } | undefined = undefined
+  #isClosing = false
+
+  constructor(host: SessionHost, session: Session, create: CreateChannel) {
+    const { frames, sessionId, config, md5 } = host
+    const channel = create(1, this)
+    this.#host = host
+    this.#session = session
+    this.#channel = channel
+    this.#receipts = new Receipts(host)
+    this.#subscriptions = new Subscriptions({ channel, steps: this.#steps, frames, sessionId, config, md5 })
+    channel.enableConfirms(this.#receipts, () => {})
+  }
+
+  /** An alarm holds a publish. */
+  get isBlocked(): boolean {
+    return this.#session.isBlocked
+  }
+
+  /** Continues the current frame by one step. Returns `idle` if the next frame may be executed. */
+  proceed(): 'idle' | 'working' | 'waiting' {
+    if (this.#channel.isBusy || this.#isClosing) return 'waiting'
+    if (!this.#steps.isEmpty) return this.#steps.runNext() ? 'working' : 'waiting'
+    this.receiptId = undefined
+    return this.#receipts.waitingCount < WAITING_RECEIPTS_MAX ? 'idle' : 'waiting'
+  }
+
+  /** Hot path. Throws a `StompError`. */
+  execute(frame: Frame): void {
+    const receiptId = frame.headers.get('receipt')
+    if (receiptId !== undefined && receiptId.length > RECEIPT_LENGTH_MAX)
+      throw new StompError('Invalid header', `receipt must be at most ${RECEIPT_LENGTH_MAX} characters long`, true)
+    this.receiptId = receiptId
+    if (frame.command === 'SEND') this.#send(frame)
+    else if (frame.command === 'DISCONNECT') this.#disconnect()
+    else {
+      this.#command(frame)
+      if (receiptId === undefined) return
+      this.#steps.add(() => this.#receipts.add(receiptId))
+    }
+  }
+
+  /** Abandons the current frame after an error. */
+  abandonFrame(): void {
+    this.#steps.clear()
+  }
+
+  outputDrained(): void {
+    this.#channel.outputDrained()
+  }
+
+  ready(): void {
+    this.#host.progressed()
+  }
+
+  refused(error: SessionError): void {
+    if (!this.#steps.tolerates(error)) this.#host.fail(stompErrorOf(error), this.receiptId)
+  }
+
+  aborted(error: SessionError): void {
+    this.#host.fail(stompErrorOf(error), undefined)
+  }
+
+  /** STOMP has no mandatory messages. */
+  returned(): void {}
+
+  #command(frame: Frame): void {
+    switch (frame.command) {
+      case 'ACK':
+        return this.#settle(frame, 'ack')
+      case 'NACK': {
+        const requeues = booleanHeader(frame.headers, 'requeue') ?? this.#host.config.requeuesOnNack
+        return this.#settle(frame, requeues ? 'release' : 'discard')
+      }
+      case 'SUBSCRIBE':
+        return this.#subscriptions.subscribe(frame)
+      case 'UNSUBSCRIBE':
+        return this.#subscriptions.unsubscribe(frame)
+      case 'BEGIN':
+        return this.#begin(requiredHeader(frame, 'transaction', 'Missing transaction'))
+      case 'COMMIT':
+        return this.#commit(this.#take(frame))
+      case 'ABORT':
+        return this.#release(this.#take(frame))
+      case 'CONNECT':
+      case 'STOMP':
+        throw new StompError('Illegal command', 'the connection is already established', true)
+      default:
+        throw new StompError('Bad command', `${quoted(frame.command)} is not a STOMP command`)
+    }
+  }
+
+  #send(frame: Frame): void {
+    const { headers } = frame
+    const text = requiredHeader(frame, 'destination', 'Missing destination')
+    if (this.#last?.text !== text)
+      this.#last = { text, destination: parseDestination(text, this.#host.config.topicExchange) }
+    const { destination } = this.#last
+    const transaction = this.#transactionOf(frame)
+    const replyTo = headers.get('reply-to')
+    const tempQueue = replyTo?.startsWith(TEMP_QUEUE) === true ? replyTo : undefined
+    if (destination.kind === 'queue') this.#declare(destination.routingKey, frame)
+    if (tempQueue !== undefined && this.#subscriptions.tempQueue(tempQueue) === undefined)
+      this.#subscriptions.openTempQueue(tempQueue)
+    if (this.#steps.isEmpty) this.#encode(frame, destination, tempQueue, transaction)
+    else this.#encodeLater(frame, destination, tempQueue, transaction)
+  }
+
+  /** A separate method, so that `#send` allocates no closure. */
+  #encodeLater(frame: Frame, destination: Destination, tempQueue: string | undefined, transaction: Transaction | undefined): void {
+    const kept = { ...frame, body: Buffer.from(frame.body) }
+    this.#steps.add(() => this.#encode(kept, destination, tempQueue, transaction))
+  }
+
+  /** Unlike RabbitMQ, declares again a queue that was deleted, and accepts an existing one unless headers describe it. */
+  #declare(queue: string, { headers }: Frame): void {
+    if (this.#declared.has(queue) && this.#session.hasQueue(queue)) return
+    this.#declareLater(sharedQueue(queue, headers), describesQueue(headers))
+  }
+
+  #declareLater(spec: ReturnType<typeof sharedQueue>, isDescribed: boolean): void {
+    const tolerates = isDescribed ? undefined : 'inequivalentArgument'
+    this.#steps.add(() => this.#channel.declareQueue(spec, () => {}), { tolerates })
+    this.#steps.add(() => {
+      if (this.#declared.size >= DECLARED_MAX) this.#declared.clear()
+      this.#declared.add(spec.queue)
+    })
+  }
+
+  #encode({ headers, body }: Frame, { exchange, routingKey }: Destination, tempQueue: string | undefined, transaction: Transaction | undefined): void {
+    const properties = propertiesOf(headers, tempQueue && this.#subscriptions.tempQueue(tempQueue))
+    const { content } = this.#host
+    content.reset()
+    encodeContent({ exchange, routingKey, properties, body }, content)
+    if (transaction === undefined) {
+      this.#publish(content.buffer, content.length, this.receiptId)
+      return
+    }
+    const error = this.#session.checkContent(properties, body.length)
+    if (error !== undefined) throw stompErrorOf(error)
+    this.#hold(transaction, content.length + (this.receiptId?.length ?? 0))
+    transaction.messages.push({ content: content.toBuffer(), receiptId: this.receiptId })
+  }
+
+  #publish(content: Buffer, length: number, receiptId: string | undefined): void {
+    this.#receipts.publishing(receiptId)
+    this.#channel.publisher.publish(content, 0, contentBitsOffset(content, 0), length)
+  }
+
+  #settle(frame: Frame, outcome: SettleOutcome): void {
+    const id = this.#subscriptions.messageIdOf(frame)
+    const transaction = this.#transactionOf(frame)
+    if (transaction === undefined) this.#subscriptions.settle(id, outcome)
+    else {
+      this.#hold(transaction, id.consumerTag.length)
+      transaction.settlements.push({ id, outcome })
+    }
+  }
+
+  #transactionOf({ headers }: Frame): Transaction | undefined {
+    const name = headers.get('transaction')
+    return name === undefined ? undefined : this.#named(name)
+  }
+
+  #named(name: string): Transaction {
+    const transaction = this.#transactions.get(name)
+    if (transaction === undefined) throw new StompError('Bad transaction', `${quoted(name)} is not an open transaction`)
+    return transaction
+  }
+
+  #begin(name: string): void {
+    if (this.#transactions.has(name)) throw new StompError('Bad transaction', `${quoted(name)} is already open`)
+    const transaction: Transaction = { messages: [], settlements: [], bytes: 0 }
+    this.#hold(transaction, name.length)
+    this.#transactions.set(name, transaction)
+  }
+
+  #take(frame: Frame): Transaction {
+    const name = requiredHeader(frame, 'transaction', 'Missing transaction')
+    const transaction = this.#named(name)
+    this.#transactions.delete(name)
+    return transaction
+  }
+
+  #hold(transaction: Transaction, bytes: number): void {
+    transaction.bytes += bytes + OVERHEAD_BYTES
+    const error = this.#session.holdBytes(bytes + OVERHEAD_BYTES)
+    if (error !== undefined) throw stompErrorOf(error)
+  }
+
+  #release({ bytes }: Transaction): void {
+    this.#session.holdBytes(-bytes)
+  }
+
+  #commit(transaction: Transaction): void {
+    const { lastPublished } = this.#receipts
+    for (const { content, receiptId } of transaction.messages)
+      this.#steps.add(() => this.#publish(content, content.length, receiptId))
+    const finish = (): void => {
+      this.#release(transaction)
+      if (this.#receipts.lastRejected > lastPublished) throw rejection('a message of the transaction')
+    }
+    this.#steps.add(finish, { isDue: () => this.#receipts.isSettled })
+    for (const { id, outcome } of transaction.settlements) this.#steps.add(() => this.#subscriptions.settle(id, outcome))
+  }
+
+  /** The receipt of a DISCONNECT covers every message of the connection, including those sent without a receipt. */
+  #disconnect(): void {
+    const { receiptId } = this
+    const close = (): void => {
+      if (receiptId !== undefined && this.#receipts.lastRejected > 0) throw rejection('an earlier message')
+      this.#isClosing = true
+      this.#channel.close(() => this.#host.disconnected(receiptId))
+    }
+    this.#steps.add(close, { isDue: () => this.#receipts.isSettled })
+  }
+}

@@ -1,0 +1,181 @@
+/** A connection's subscriptions and temporary reply queues, and the acknowledgement of their messages. */
+import { NumberRing } from '@warren/kernel'
+import type { DeliverySink, SessionChannel, SettleOutcome } from '@warren/session'
+import { type Frame, headerLine, integerHeader, invalidHeader, quoted, requiredHeader, StompError } from '../frames/frame.ts'
+import type { FrameWriter } from '../frames/frame-writer.ts'
+import { NAME_BYTES_MAX, parseDestination } from '../messages/destination.ts'
+import { ID_SEPARATOR, MessageWriter } from '../messages/message-writer.ts'
+import { consumerArguments, durableHeader, sharedQueue, subscriptionQueue } from './queue-headers.ts'
+import type { Steps } from './steps.ts'
+import type { Md5, StompConfig } from './stomp-config.ts'
+
+const ACK_MODES = ['auto', 'client', 'client-individual']
+const PREFETCH_MAX = 65_535
+
+export interface SubscriptionDependencies {
+  readonly channel: SessionChannel
+  readonly steps: Steps
+  readonly frames: FrameWriter
+  readonly sessionId: string
+  readonly config: StompConfig
+  readonly md5: Md5
+}
+
+/** A delivery, as an ACK or NACK frame names it. */
+export interface MessageId {
+  readonly consumerTag: string
+  readonly tag: number
+}
+
+export class Subscriptions {
+  readonly #dependencies: SubscriptionDependencies
+  /** By consumer tag: the queue that was declared for the subscription alone, if any. */
+  readonly #active = new Map<string, string | undefined>()
+  /** By consumer tag: the unacknowledged delivery tags in the mode `client`. They outlive an UNSUBSCRIBE. */
+  readonly #cumulative = new Map<string, NumberRing>()
+  /** The names of the temporary queues, by their destinations. */
+  readonly #tempQueues = new Map<string, string>()
+  readonly #idInfix: string
+  #serial = 0
+
+  constructor(dependencies: SubscriptionDependencies) {
+    this.#dependencies = dependencies
+    this.#idInfix = ID_SEPARATOR + dependencies.sessionId + ID_SEPARATOR
+  }
+
+  subscribe(frame: Frame): void {
+    const { channel, steps, config, sessionId, md5 } = this.#dependencies
+    const { headers } = frame
+    const destination = parseDestination(requiredHeader(frame, 'destination', 'Missing destination'), config.topicExchange)
+    const consumerTag = consumerTagOf(frame)
+    const mode = headers.get('ack') ?? 'auto'
+    if (!ACK_MODES.includes(mode)) throw invalidHeader('ack', mode, ACK_MODES.join(' or '))
+    if (this.#active.has(consumerTag))
+      throw new StompError('Duplicated subscription identifier', `${quoted(consumerTag)} is already in use`, true)
+    const prefetch = integerHeader(headers, 'prefetch-count', 0, PREFETCH_MAX)
+    const spec = { consumerTag, noAck: mode === 'auto', exclusive: false, arguments: consumerArguments(headers) }
+    const { kind, exchange: source, routingKey } = destination
+    this.#serial += 1
+    const isBound = kind === 'topic' || kind === 'exchange'
+    const own = isBound ? subscriptionQueue(destination, headers, sessionId + this.#serial, md5) : undefined
+    const declared = kind === 'queue' ? sharedQueue(routingKey, headers) : own
+    const queue = own?.queue ?? routingKey
+    if (declared !== undefined) steps.add(() => channel.declareQueue(declared, ignore))
+    // Binding first means that a refused binding delivers nothing from an existing queue.
+    const binding = { source, destination: { kind: 'queue', name: queue }, routingKey, arguments: [] } as const
+    if (isBound) steps.add(() => channel.changeBinding('bind', binding, ignore))
+    steps.add(() => {
+      if (prefetch !== undefined) channel.setPrefetch(prefetch, false)
+      this.#active.set(consumerTag, own?.queue)
+      channel.subscribe({ ...spec, queue }, this.#sink(headers.get('id'), consumerTag, mode), ignore)
+    })
+  }
+
+  /** Delivered messages can still be acknowledged. With `durable:true` the subscription's own queue is deleted. */
+  unsubscribe(frame: Frame): void {
+    const { channel, steps } = this.#dependencies
+    const consumerTag = consumerTagOf(frame)
+    if (!this.#active.has(consumerTag))
+      throw new StompError('No subscription found', `UNSUBSCRIBE must refer to an existing subscription`)
+    const queue = durableHeader(frame.headers) === true ? this.#active.get(consumerTag) : undefined
+    steps.add(() => channel.cancel(consumerTag, () => this.#remove(consumerTag)))
+    if (queue !== undefined) steps.add(() => channel.deleteQueue({ queue, ifUnused: false, ifEmpty: false }, ignore))
+  }
+
+  /** The name of the queue behind a `/temp-queue/` destination; undefined before `openTempQueue`. */
+  tempQueue(destination: string): string | undefined {
+    return this.#tempQueues.get(destination)
+  }
+
+  /** Replies arrive with the destination as their `subscription` header. */
+  openTempQueue(destination: string): void {
+    const { channel, steps } = this.#dependencies
+    if (Buffer.byteLength(destination) > NAME_BYTES_MAX)
+      throw invalidHeader('reply-to', destination, `at most ${NAME_BYTES_MAX} bytes long`)
+    const spec = { queue: '', durable: false, exclusive: true, autoDelete: true, arguments: [] }
+    steps.add(() => channel.declareQueue(spec, ({ queue }) => this.#tempQueues.set(destination, queue)))
+    steps.add(() => {
+      const queue = this.#tempQueues.get(destination) ?? ''
+      const consumer = { queue, consumerTag: destination, noAck: true, exclusive: false, arguments: [] }
+      channel.subscribe(consumer, this.#sink(destination, destination, 'auto'), ignore)
+    })
+  }
+
+  /** Hot path. */
+  messageIdOf(frame: Frame): MessageId {
+    const name = this.#dependencies.frames.version === '1.2' ? 'id' : 'message-id'
+    const id = requiredHeader(frame, name, 'Missing header')
+    const at = id.lastIndexOf(this.#idInfix)
+    const tag = at < 0 ? 0 : Number(id.slice(at + this.#idInfix.length))
+    if (Number.isSafeInteger(tag) && tag > 0) return { consumerTag: id.slice(0, at), tag }
+    throw invalidHeader(name, id, 'the id of a message that this connection has received')
+  }
+
+  /** Hot path. In the mode `client` this includes the earlier messages of the same subscription, and no others. */
+  settle({ consumerTag, tag }: MessageId, outcome: SettleOutcome): void {
+    const { channel } = this.#dependencies
+    const tags = this.#cumulative.size === 0 ? undefined : this.#cumulative.get(consumerTag)
+    if (tags !== undefined && contains(tags, tag)) {
+      for (let earlier = tags.shift(); earlier !== tag; earlier = tags.shift()) channel.settle(earlier, false, outcome)
+      if (tags.size === 0 && !this.#active.has(consumerTag)) this.#cumulative.delete(consumerTag)
+    }
+    channel.settle(tag, false, outcome)
+  }
+
+  #sink(id: string | undefined, consumerTag: string, mode: string): DeliverySink {
+    const { frames, sessionId, config } = this.#dependencies
+    const { topicExchange } = config
+    const writer = new MessageWriter(frames, { id, consumerTag, sessionId, needsAck: mode !== 'auto', topicExchange })
+    const tags = mode === 'client' ? (this.#cumulative.get(consumerTag) ?? new NumberRing()) : undefined
+    if (tags !== undefined) this.#cumulative.set(consumerTag, tags)
+    return new Subscription(writer, tags, () => {
+      this.#remove(consumerTag)
+      const error = new StompError('Server cancelled subscription', 'the queue was deleted or has no leader')
+      frames.error(error, undefined, headerLine('subscription', id, frames.version))
+    })
+  }
+
+  #remove(consumerTag: string): void {
+    this.#active.delete(consumerTag)
+    this.#tempQueues.delete(consumerTag)
+    if (this.#cumulative.get(consumerTag)?.size === 0) this.#cumulative.delete(consumerTag)
+  }
+}
+
+class Subscription implements DeliverySink {
+  readonly cancelled: () => void
+  readonly #writer: MessageWriter
+  readonly #tags: NumberRing | undefined
+
+  constructor(writer: MessageWriter, tags: NumberRing | undefined, cancelled: () => void) {
+    this.#writer = writer
+    this.#tags = tags
+    this.cancelled = cancelled
+  }
+
+  deliver(tag: number, redelivered: boolean, source: Buffer, start: number): void {
+    this.#tags?.push(tag)
+    this.#writer.write(tag, redelivered, source, start)
+  }
+}
+
+/** RabbitMQ's consumer tags, which operators see in lists. */
+function consumerTagOf(frame: Frame): string {
+  const id = frame.headers.get('id')
+  const tag = id === undefined ? `Q_${requiredHeader(frame, 'destination', 'Missing destination or id')}` : `T_${id}`
+  if (Buffer.byteLength(tag) <= NAME_BYTES_MAX) return tag
+  throw invalidHeader('id', tag.slice(2), `at most ${NAME_BYTES_MAX - 2} bytes long`)
+}
+
+/** A binary search: the tags are ascending. */
+function contains(tags: NumberRing, tag: number): boolean {
+  let [low, high] = [0, tags.size]
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if (tags.at(middle) < tag) low = middle + 1
+    else high = middle
+  }
+  return low < tags.size && tags.at(low) === tag
+}
+
+function ignore(): void {}

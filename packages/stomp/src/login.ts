@@ -1,0 +1,57 @@
+/** The decisions of a CONNECT frame: version, heartbeats, credentials and virtual host. */
+import type { ClientConnection, Transport } from '@warren/session'
+import type { StompConfig } from './commands/stomp-config.ts'
+import { type Headers, quoted, StompError, type Version } from './frames/frame.ts'
+
+/** Newest first. */
+const VERSIONS: readonly Version[] = ['1.2', '1.1', '1.0']
+const SECOND_MS = 1000
+
+export function negotiateVersion(headers: Headers): Version {
+  const accepted = (headers.get('accept-version') ?? '1.0').split(',').map((version) => version.trim())
+  const version = VERSIONS.find((supported) => accepted.includes(supported))
+  if (version === undefined) throw new StompError('Version mismatch', 'Supported versions are 1.0,1.1,1.2', true)
+  return version
+}
+
+/** The intervals at which the node sends and expects heartbeats; 0 is never. */
+export interface Heartbeats {
+  readonly sendMs: number
+  readonly receiveMs: number
+  /** The `heart-beat` header of CONNECTED: the client's intervals in whole seconds, as in RabbitMQ. */
+  readonly header: string
+}
+
+export function negotiateHeartbeats(headers: Headers): Heartbeats {
+  const text = headers.get('heart-beat') ?? '0,0'
+  const match = /^ *(\d{1,10}) *, *(\d{1,10}) *$/.exec(text)
+  if (match === null)
+    throw new StompError('Bad CONNECT', `heart-beat must be two numbers of milliseconds, not ${quoted(text)}`, true)
+  const [receiveMs = 0, sendMs = 0] = match.slice(1).map((ms) => (Number(ms) === 0 ? 0 : Math.max(SECOND_MS, Number(ms))))
+  return { sendMs, receiveMs, header: [sendMs, receiveMs].map((ms) => ms - (ms % SECOND_MS)).join() }
+}
+
+export function authenticate(
+  client: ClientConnection,
+  { facts, httpCredentials }: Transport,
+  headers: Headers,
+  { defaultLogin, httpLogin, certificateLogin }: StompConfig,
+  done: () => void,
+): void {
+  const usesHttp = httpLogin && facts.isWebSocket === true
+  const user = usesHttp ? httpCredentials?.user : headers.get('login')
+  const password = usesHttp ? httpCredentials?.password : headers.get('passcode')
+  if (user === undefined && certificateLogin && facts.tls?.peer !== undefined) client.authenticateByCertificate(done)
+  else if (defaultLogin !== undefined && (user === undefined || user === defaultLogin.user))
+    client.authenticate('PLAIN', { user: defaultLogin.user, password: password ?? defaultLogin.password }, done)
+  else if (user !== undefined) client.authenticate('PLAIN', { user, password: password ?? '' }, done)
+  else throw new StompError('Bad CONNECT', 'Access refused: login and passcode are required', true)
+}
+
+/**
+ * STOMP 1.1 defines `host` as the server's name, and RabbitMQ uses it for the virtual host. Clients such as stomp.py send
+ * the address that they dialled. Only an unmistakable address selects the default, so that a mistyped vhost is refused.
+ */
+export function isServerAddress(host: string): boolean {
+  return /^(?:localhost|\d{1,3}(?:\.\d{1,3}){3}|\[?[\da-f]*:[\da-f]*:[\da-f:.]*\]?)$/i.test(host)
+}

@@ -1,0 +1,72 @@
+/** RabbitMQ's destinations, and the exchanges and routing keys that they stand for. */
+import { quoted, StompError } from '../frames/frame.ts'
+
+export interface Destination {
+  /** `queue` is declared on use. `existingQueue` is `/amq/queue/` and `/reply-queue/`. */
+  readonly kind: 'queue' | 'existingQueue' | 'topic' | 'exchange'
+  readonly exchange: string
+  /** For the kinds of queues, the queue's name. */
+  readonly routingKey: string
+}
+
+export const TEMP_QUEUE = '/temp-queue/'
+const REPLY_QUEUE = '/reply-queue/'
+const RABBITMQ_TOPIC_EXCHANGE = 'amq.topic'
+/** Names and routing keys are short strings in AMQP 0-9-1. */
+export const NAME_BYTES_MAX = 255
+const FORMS = '/queue/NAME, /amq/queue/NAME, /topic/KEY, /exchange/NAME[/KEY] or /reply-queue/NAME'
+
+/** Unlike RabbitMQ, a name or key may contain a `/` that is not percent-encoded. */
+export function parseDestination(text: string, topicExchange: string): Destination {
+  if (!text.startsWith('/')) return { kind: 'queue', exchange: '', routingKey: nameIn(text, text) }
+  const [, prefix, rest = ''] = /^\/(queue|amq\/queue|reply-queue|topic|exchange|temp-queue)(?:\/(.*))?$/s.exec(text) ?? []
+  switch (prefix) {
+    case 'queue':
+      return { kind: 'queue', exchange: '', routingKey: nameIn(text, rest) }
+    case 'amq/queue':
+    case 'reply-queue':
+      return { kind: 'existingQueue', exchange: '', routingKey: nameIn(text, rest) }
+    case 'topic':
+      return { kind: 'topic', exchange: topicExchange, routingKey: nameIn(text, rest) }
+    case 'exchange': {
+      const [name = '', ...key] = rest.split('/')
+      const exchange = nameIn(text, name)
+      const routingKey = key.join('/') === '' ? '' : nameIn(text, key.join('/'))
+      return { kind: 'exchange', exchange: exchange === RABBITMQ_TOPIC_EXCHANGE ? topicExchange : exchange, routingKey }
+    }
+    case 'temp-queue':
+      throw invalid(text, 'a temporary queue can be named only in a reply-to header')
+    default:
+      throw new StompError('Unknown destination', `${quoted(text)} is not a valid destination. Use ${FORMS}`)
+  }
+}
+
+/** The `destination` header of a delivered message. */
+export function destinationOf(exchange: string, routingKey: string, topicExchange: string): string {
+  if (exchange === '') return `/queue/${percentEncoded(routingKey)}`
+  if (exchange === topicExchange) return `/topic/${percentEncoded(routingKey)}`
+  return `/exchange/${percentEncoded(exchange)}${routingKey === '' ? '' : `/${percentEncoded(routingKey)}`}`
+}
+
+/** The `reply-to` header of a delivered message. A destination that a STOMP client wrote stays as it is. */
+export function replyDestinationOf(replyTo: string): string {
+  return replyTo.startsWith('/') ? replyTo : REPLY_QUEUE + replyTo.replaceAll('%', '%25')
+}
+
+function nameIn(destination: string, encoded: string): string {
+  const name = encoded.replace(/(?:%[0-9a-f]{2})+/gi, (run) => {
+    const text = Buffer.from(run.replaceAll('%', ''), 'hex').toString()
+    return text.includes('\uFFFD') ? run : text
+  })
+  if (name === '') throw invalid(destination, 'the name is empty')
+  if (Buffer.byteLength(name) > NAME_BYTES_MAX) throw invalid(destination, `a name exceeds ${NAME_BYTES_MAX} bytes`)
+  return name
+}
+
+function percentEncoded(name: string): string {
+  return name.replace(/[^ -$&-.0-\x7f]+/g, (run) => Buffer.from(run).toString('hex').toUpperCase().replace(/../g, '%$&'))
+}
+
+function invalid(destination: string, reason: string): StompError {
+  return new StompError('Invalid destination', `${quoted(destination)} is not a valid destination: ${reason}`)
+}

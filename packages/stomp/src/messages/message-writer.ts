@@ -1,0 +1,88 @@
+/** Writes the deliveries of one subscription as MESSAGE frames. */
+import {
+  bytesEqual,
+  contentBitsOffset,
+  contentBodyBytes,
+  contentBodyOffset,
+  contentExchange,
+  contentHeaderOffset,
+  contentRoutingKey,
+  FRAME_HEAD_BYTES,
+  FRAME_OVERHEAD_BYTES,
+  readContentProperties,
+  readU32,
+} from '@warren/codec'
+import { escapeValue, headerLine } from '../frames/frame.ts'
+import { FRAME_END, type FrameWriter } from '../frames/frame-writer.ts'
+import { destinationOf } from './destination.ts'
+import { propertyLines } from './message-properties.ts'
+
+/** Separates the consumer tag, the session and the delivery tag in a message id. */
+export const ID_SEPARATOR = '@@'
+
+export interface MessageWriterOptions {
+  /** The `id` of the SUBSCRIBE frame, which STOMP 1.0 does not require. */
+  readonly id: string | undefined
+  readonly consumerTag: string
+  readonly sessionId: string
+  readonly needsAck: boolean
+  readonly topicExchange: string
+}
+
+export class MessageWriter {
+  readonly #frames: FrameWriter
+  readonly #topicExchange: string
+  readonly #start: string
+  /** A message id without its delivery tag. */
+  readonly #idPrefix: string
+  readonly #hasAckHeader: boolean
+  /** The exchange and routing key of the last message, and its `destination` line. */
+  #lastAddress: Buffer = Buffer.alloc(0)
+  #destinationLine = ''
+
+  constructor(frames: FrameWriter, { id, consumerTag, sessionId, needsAck, topicExchange }: MessageWriterOptions) {
+    const { version } = frames
+    this.#frames = frames
+    this.#topicExchange = topicExchange
+    this.#start = `MESSAGE\n${headerLine('subscription', id, version)}`
+    this.#idPrefix = escapeValue(consumerTag + ID_SEPARATOR + sessionId + ID_SEPARATOR, version)
+    this.#hasAckHeader = needsAck && version === '1.2'
+  }
+
+  /** Hot path. */
+  write(tag: number, redelivered: boolean, source: Buffer, start: number): void {
+    const frames = this.#frames
+    const properties = readContentProperties(source, start)
+    const bodyBytes = contentBodyBytes(source, start)
+    const id = this.#idPrefix + tag
+    const head =
+      `${this.#start}${this.#destination(source, start)}message-id:${id}\nredelivered:${redelivered}\n` +
+      (this.#hasAckHeader ? `ack:${id}\n` : '') +
+      // An AMQP 0-9-1 publisher can store a header table that cannot be decoded. The body is delivered regardless.
+      (properties.ok ? propertyLines(properties.value, frames.version) : '') +
+      (bodyBytes === 0 ? '\n' : `content-length:${bodyBytes}\n\n`)
+    frames.text(head, bodyBytes + FRAME_END.length)
+    const { outbox } = frames
+    const { buffer, offset } = outbox
+    let frame = contentBodyOffset(source, contentHeaderOffset(source, start))
+    for (let copied = 0; copied < bodyBytes; ) {
+      const bytes = readU32(source, frame + 3)
+      source.copy(buffer, offset + copied, frame + FRAME_HEAD_BYTES, frame + FRAME_HEAD_BYTES + bytes)
+      copied += bytes
+      frame += FRAME_OVERHEAD_BYTES + bytes
+    }
+    buffer[offset + bodyBytes] = FRAME_END.charCodeAt(0)
+    buffer[offset + bodyBytes + 1] = FRAME_END.charCodeAt(1)
+    outbox.advance(bodyBytes + FRAME_END.length)
+  }
+
+  #destination(source: Buffer, start: number): string {
+    const end = contentBitsOffset(source, start)
+    if (end - start !== this.#lastAddress.length || !bytesEqual(source, start, end, this.#lastAddress, 0)) {
+      const text = destinationOf(contentExchange(source, start), contentRoutingKey(source, start), this.#topicExchange)
+      this.#lastAddress = Buffer.from(source.subarray(start, end))
+      this.#destinationLine = headerLine('destination', text, this.#frames.version)
+    }
+    return this.#destinationLine
+  }
+}

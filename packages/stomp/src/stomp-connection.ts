@@ -1,0 +1,348 @@
+/**
+ * One STOMP client: login, the loop that executes its frames, heartbeats and the close. `receive` never throws because of
+ * a client's input.
+ *
+ * S4 Frames are executed one at a time. While one waits, later input is buffered; above a limit the socket is not read.
+ * S5 Frames that arrived before the transport closed are still executed, within the close timeout, unless an alarm
+ * blocks them.
+ */
+import { ByteWriter } from '@warren/codec'
+import { InvariantError } from '@warren/kernel'
+import {
+  type Broker,
+  type ClientConnection,
+  type ConnectionSink,
+  type CreateChannel,
+  Liveness,
+  type Outbox,
+  type Protocol,
+  type ProtocolConnection,
+  type ProtocolFacts,
+  randomName,
+  type Session,
+  type SessionError,
+  type Transport,
+} from '@warren/session'
+import type { Md5, StompConfig } from './commands/stomp-config.ts'
+import { type SessionHost, StompSession, stompErrorOf } from './commands/stomp-session.ts'
+import { type Frame, type Headers, quoted, StompError } from './frames/frame.ts'
+import { FrameReader } from './frames/frame-reader.ts'
+import { FRAME_END, FrameWriter } from './frames/frame-writer.ts'
+import { authenticate, type Heartbeats, isServerAddress, negotiateHeartbeats, negotiateVersion } from './login.ts'
+
+const NAMES = { name: 'stomp', metricsLabel: 'stomp', title: 'STOMP' } as const
+const NO_HEARTBEATS: Heartbeats = { sendMs: 0, receiveMs: 0, header: '0,0' }
+/** `Liveness` allows two timeouts of silence, and RabbitMQ up to three intervals. */
+const TIMEOUT_PER_INTERVAL = 1.5
+
+type Shared = Pick<SessionHost, 'config' | 'md5' | 'content'>
+
+export function stompProtocol(config: StompConfig, md5: Md5): Protocol {
+  const shared = { config, md5, content: new ByteWriter() }
+  return { ...NAMES, accept: (transport, broker) => new StompConnection(shared, broker, transport) }
+}
+
+class StompConnection implements ProtocolConnection, ConnectionSink, SessionHost {
+  readonly output: Outbox
+  readonly frames: FrameWriter
+  readonly config: StompConfig
+  readonly md5: Md5
+  readonly content: ByteWriter
+  sessionId = ''
+  readonly #services: Broker['services']
+  readonly #transport: Transport
+  readonly #client: ClientConnection
+  readonly #reader: FrameReader
+  /** STOMP negotiates the two directions separately. `#incoming` also holds the deadline. */
+  readonly #incoming: Liveness
+  readonly #outgoing: Liveness
+  #heartbeats = NO_HEARTBEATS
+  #state: 'starting' | 'opening' | 'running' | 'closed' = 'starting'
+  #session: StompSession | undefined = undefined
+  /** The first frame, until the login has ended. */
+  #firstFrame: Frame | undefined = undefined
+  /** A refusal that is sent at the deadline, which slows down password guessing. */
+  #delayedRefusal: StompError | undefined = undefined
+  #holds = 0
+  #isDraining = false
+  /** The last attempt to execute a frame had to wait. */
+  #isWaiting = false
+  #isOverLimit = false
+  #isTransportClosed = false
+  #hasReceived = false
+  #receivedBytes = 0
+  #receivedCount = 0
+
+  constructor({ config, md5, content }: Shared, broker: Broker, transport: Transport) {
+    const nowMs = broker.services.clock.nowMs()
+    this.config = config
+    this.md5 = md5
+    this.content = content
+    this.#services = broker.services
+    this.#transport = transport
+    this.#reader = new FrameReader(Math.min(config.loginFrameBytesMax, config.frameBytesMax))
+    this.#incoming = new Liveness(nowMs, config.loginTimeoutMs)
+    this.#outgoing = new Liveness(nowMs, Number.POSITIVE_INFINITY)
+    this.output = broker.createOutbox(transport, () => {
+      this.#session?.outputDrained()
+      this.progressed()
+    })
+    this.frames = new FrameWriter(this.output)
+    this.#client = broker.connect(NAMES, transport, this)
+  }
+
+  receive(chunk: Buffer, length: number): void {
+    if (this.#state === 'closed') return
+    this.#hasReceived = true
+    this.#receivedBytes += length
+    this.#receivedCount += 1
+    this.#reader.feed(chunk.subarray(0, length))
+    this.progressed()
+    this.#client.inputHandled(length)
+  }
+
+  /** Executes frames until one has to wait or the input is exhausted. */
+  progressed(): void {
+    if (this.#isDraining) return
+    this.#isDraining = true
+    let outcome = this.#step()
+    while (outcome === 'working') outcome = this.#step()
+    this.#isDraining = false
+    this.#isWaiting = outcome === 'waiting'
+    this.#reader.release()
+    if (this.#isTransportClosed && (outcome === 'idle' || this.#session?.isBlocked === true)) this.#close()
+    else this.#limitBacklog()
+  }
+
+  /** The session must not be asked to publish while it announces confirms, so the next frame waits for the next turn. */
+  publishesSettled(): void {
+    if (!this.#isWaiting) return
+    this.#isWaiting = false
+    this.#services.timers.soon(() => this.progressed())
+  }
+
+  transportClosed(error?: Error): void {
+    const { log, clock, config } = this.#services
+    const fields = { ...this.#names(), ...(error === undefined ? {} : { reason: error.message }) }
+    if (this.#session === undefined) log.debug('STOMP connection closed before the login', fields)
+    else log.info('STOMP connection closed', fields)
+    this.#isTransportClosed = true
+    this.output.close()
+    if (this.#state === 'closed') {
+      this.#client.release()
+      return
+    }
+    this.#setDeadline(clock.nowMs() + config.closeTimeoutMs)
+    this.#client.reading.releaseAll()
+    this.progressed()
+  }
+
+  tick(nowMs: number, stallMs: number): boolean {
+    const { output } = this
+    const seen = { nowMs, stallMs, isReadingHeld: this.#client.reading.isHeld }
+    const incoming = this.#incoming.check({ ...seen, hasReceived: this.#hasReceived, hasSent: true })
+    const outgoing = this.#outgoing.check({ ...seen, hasReceived: true, hasSent: output.hasSent })
+    this.#hasReceived = false
+    output.hasSent = false
+    if (incoming === 'nothing') {
+      if (outgoing === 'heartbeatDue') this.frames.heartbeat()
+      return false
+    }
+    const refusal = this.#delayedRefusal
+    this.#delayedRefusal = undefined
+    if (refusal !== undefined) {
+      this.frames.error(refusal, undefined)
+      this.#end()
+      return true
+    }
+    if (this.#state !== 'closed') {
+      const reason = incoming === 'peerDead' ? 'missed heartbeats' : 'login or close timed out'
+      this.#services.log.error('STOMP connection error', { ...this.#names(), reason })
+      this.#close()
+    }
+    this.#transport.destroy()
+    return true
+  }
+
+  facts(): ProtocolFacts {
+    const { output, frames } = this
+    return {
+      protocol: this.#state === 'starting' ? 'STOMP' : `STOMP ${frames.version}`,
+      details: { session_id: this.sessionId, version: frames.version, implicit_connect: this.config.implicitConnect },
+      state: this.#state,
+      channelMax: 0,
+      frameMax: this.config.frameBytesMax,
+      heartbeatSeconds: Math.floor(this.#heartbeats.receiveMs / 1000),
+      clientProperties: [],
+      receivedBytes: this.#receivedBytes,
+      receivedCount: this.#receivedCount,
+      sentBytes: output.sentBytes,
+      sentCount: output.sentPackets,
+      sendPending: output.inFlightBytes + output.offset,
+    }
+  }
+
+  refused(error: SessionError): void {
+    if (error.kind === 'noSuchVhost' && error.vhost !== this.config.defaultVhost && isServerAddress(error.vhost)) {
+      this.#openSession(this.config.defaultVhost)
+      return
+    }
+    const refusal = new StompError('Bad CONNECT', stompErrorOf(error).message, true)
+    if (error.kind === 'loginRefused') this.#services.log.error(error.reason, { peer: this.#transport.facts.peerHost })
+    if (error.kind === 'loginRefused' && error.isSilent) {
+      this.#delayedRefusal = refusal
+      this.#close()
+      this.#setDeadline(this.#services.clock.nowMs() + this.#services.config.silentCloseDelayMs)
+    } else this.fail(refusal, this.#firstFrame?.headers.get('receipt'))
+  }
+
+  holdInput(): void {
+    this.#holds += 1
+  }
+
+  resumeInput(): void {
+    this.#holds -= 1
+    this.progressed()
+  }
+
+  /** STOMP cannot report an alarm. */
+  blocked(): void {}
+
+  forceClose(reason: string): void {
+    if (this.#session === undefined) this.#close()
+    if (this.#state === 'closed') this.#transport.destroy()
+    else this.fail(new StompError('connection_forced', `CONNECTION_FORCED - ${reason}`, true), undefined)
+  }
+
+  fail(error: StompError, receiptId: string | undefined): void {
+    if (this.#state === 'closed') return
+    const fields = { ...this.#names(), reason: `${error.summary}: ${error.message}` }
+    if (error.isFatal) {
+      this.#services.log.error('STOMP connection error', fields)
+      this.#close()
+    } else this.#services.log.debug('STOMP frame refused', fields)
+    this.#session?.abandonFrame()
+    this.frames.error(error, receiptId)
+    if (error.isFatal) this.#end()
+  }
+
+  disconnected(receiptId: string | undefined): void {
+    this.#client.close(() => {
+      if (this.#state === 'closed') return
+      if (receiptId !== undefined) this.frames.receipt(receiptId)
+      this.#close()
+      this.#end()
+    })
+  }
+
+  /** Hot path. `idle` means that more input is needed. */
+  #step(): 'idle' | 'working' | 'waiting' {
+    if (this.#state === 'closed' || this.#state === 'opening' || this.#holds > 0 || this.output.isFull()) return 'waiting'
+    const session = this.#session
+    try {
+      const progress = session?.proceed() ?? 'idle'
+      if (progress !== 'idle') return progress
+      const frame = this.#firstFrame ?? this.#reader.next()
+      this.#firstFrame = undefined
+      if (frame === undefined) return 'idle'
+      if (session === undefined) this.#logIn(frame)
+      else session.execute(frame)
+    } catch (error) {
+      if (error instanceof InvariantError) throw error // A failed assertion stops the node.
+      if (error instanceof StompError) this.fail(error, session?.receiptId)
+      else {
+        this.#services.log.error('connection crashed', { connection: this.#client.name, error })
+        this.fail(stompErrorOf({ kind: 'internal', cause: error }), session?.receiptId)
+      }
+    }
+    return 'working'
+  }
+
+  #logIn(frame: Frame): void {
+    const isConnect = frame.command === 'CONNECT' || frame.command === 'STOMP'
+    if (!isConnect && !this.config.implicitConnect)
+      throw new StompError('Illegal command', `${quoted(frame.command)} before CONNECT: you must log in first`, true)
+    const headers: Headers = isConnect ? frame.headers : new Map()
+    this.#state = 'opening'
+    this.#firstFrame = { ...frame, body: Buffer.from(frame.body) }
+    this.frames.version = negotiateVersion(headers)
+    this.#reader.version = this.frames.version
+    this.#heartbeats = negotiateHeartbeats(headers)
+    const vhost = headers.get('host') ?? this.config.defaultVhost
+    authenticate(this.#client, this.#transport, headers, this.config, () => this.#openSession(vhost))
+  }
+
+  #openSession(vhost: string): void {
+    this.#client.openSession(vhost, (session) => session.admitChannel((create) => this.#opened(session, create)))
+  }
+
+  #opened(session: Session, create: CreateChannel): void {
+    const { sendMs, receiveMs, header } = this.#heartbeats
+    const { product, version } = this.#services.config
+    this.sessionId = randomName('session-', this.#services.secrets)
+    this.#session = new StompSession(this, session, create)
+    this.#state = 'running'
+    this.#reader.frameBytesMax = this.config.frameBytesMax
+    this.#services.log.info('STOMP connection opened', this.#names())
+    if (!this.#isTransportClosed) {
+      this.#incoming.setDeadline(undefined)
+      this.#incoming.setHeartbeat((receiveMs / 1000) * TIMEOUT_PER_INTERVAL)
+      this.#outgoing.setHeartbeat(sendMs / 1000)
+    }
+    if (this.#firstFrame?.command !== 'CONNECT' && this.#firstFrame?.command !== 'STOMP') return
+    this.#firstFrame = undefined
+    const server = this.config.hidesServer ? '' : `server:${product}/${version}\n`
+    const headers = `${server}session:${this.sessionId}\nheart-beat:${header}\nversion:${this.frames.version}\n`
+    this.frames.text(`CONNECTED\n${headers}\n${FRAME_END}`, 0)
+  }
+
+  #limitBacklog(): void {
+    const isOver = this.#isWaiting && this.#reader.bufferedBytes > this.#services.config.channelBacklogBytesMax
+    if (isOver === this.#isOverLimit) return
+    this.#isOverLimit = isOver
+    if (isOver) this.#client.reading.hold()
+    else this.#client.reading.release()
+  }
+
+  /** Ends the session, which requeues its unacknowledged messages. No further frame is executed. */
+  #close(): void {
+    this.#state = 'closed'
+    this.#reader.clear()
+    if (this.#isTransportClosed) this.#client.release()
+    else {
+      this.#client.close()
+      this.#client.reading.releaseAll()
+    }
+  }
+
+  /** Sends the remaining output and closes the transport, within the close timeout. */
+  #end(): void {
+    this.#setDeadline(this.#services.clock.nowMs() + this.#services.config.closeTimeoutMs)
+    this.output.flush()
+    this.output.flush()
+    this.output.flush()
+    this.output.flush()
+    this.output.flush()
+    this.output.flush()
+    this.output.flush()
+    this.output.flush()
+    this.output.flush()
+    this.output.flush()
+    this.output.flush()
+    this.output.flush()
+    this.output.flush()
+    this.output.close()
+    this.#transport.end()
+  }
+
+  #setDeadline(atMs: number): void {
+    this.#incoming.setHeartbeat(0)
+    this.#outgoing.setHeartbeat(0)
+    this.#incoming.setDeadline(atMs)
+  }
+
+  #names(): { readonly connection: string; readonly user: string; readonly vhost: string } {
+    const { name, user, vhost } = this.#client.facts()
+    return { connection: name, user, vhost }
+  }
+}
