@@ -20,7 +20,15 @@ import type { Reading } from './transport/reading.ts'
 /** A session as protocols see it. */
 export type Session = Pick<
   OpenSession,
-  'user' | 'vhost' | 'isBlocked' | 'admitChannel' | 'holdsPublishes' | 'holdBytes' | 'heldBytes' | 'checkContent' | 'hasQueue'
+  | 'user'
+  | 'vhost'
+  | 'isBlocked'
+  | 'admitChannel'
+  | 'holdsPublishes'
+  | 'holdBytes'
+  | 'heldBytes'
+  | 'checkContent'
+  | 'hasQueue'
 >
 
 /** Creates the admitted channel; the protocol calls it once, immediately. `number` appears in the channel's name. */

@@ -27,7 +27,9 @@ export function negotiateHeartbeats(headers: Headers): Heartbeats {
   const match = /^ *(\d{1,10}) *, *(\d{1,10}) *$/.exec(text)
   if (match === null)
     throw new StompError('Bad CONNECT', `heart-beat must be two numbers of milliseconds, not ${quoted(text)}`, true)
-  const [receiveMs = 0, sendMs = 0] = match.slice(1).map((ms) => (Number(ms) === 0 ? 0 : Math.max(SECOND_MS, Number(ms))))
+  const [receiveMs = 0, sendMs = 0] = match
+    .slice(1)
+    .map((ms) => (Number(ms) === 0 ? 0 : Math.max(SECOND_MS, Number(ms))))
   return { sendMs, receiveMs, header: [sendMs, receiveMs].map((ms) => ms - (ms % SECOND_MS)).join() }
 }
 

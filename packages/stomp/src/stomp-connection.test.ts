@@ -16,7 +16,9 @@ test("CONNECTED has the highest common version, and the client's heartbeats in w
     server: 'RabbitMQ/3.13.7',
     session: expect.stringMatching(/^session-[\w-]{22}$/),
   })
-  expect(await answerTo({}, { config: { hidesServer: true } })).toSatisfy(({ version, server }) => version === '1.0' && !server)
+  expect(await answerTo({}, { config: { hidesServer: true } })).toSatisfy(
+    ({ version, server }) => version === '1.0' && !server,
+  )
   expect(await answerTo({ host: '127.0.0.1' })).toMatchObject({ command: 'CONNECTED' })
 })
 
@@ -103,13 +105,49 @@ test("the frames of Spring's broker relay work with its defaults", async () => {
 test('random frames get responses or errors, and affect no other client', async () => {
   const cluster = await BrokerCluster.open()
   const bystander = await StompClient.open(cluster)
-  const commands = ['SEND', 'SEND', 'SUBSCRIBE', 'SUBSCRIBE', 'UNSUBSCRIBE', 'ACK', 'NACK', 'BEGIN', 'COMMIT', 'ABORT', 'DISCONNECT']
-  const destinations = ['q', '/queue/%00', '/queue/amq.x', '/topic/#', '/topic/t', '/exchange/x', '/amq/queue/q', '/', '']
+  const commands = [
+    'SEND',
+    'SEND',
+    'SUBSCRIBE',
+    'SUBSCRIBE',
+    'UNSUBSCRIBE',
+    'ACK',
+    'NACK',
+    'BEGIN',
+    'COMMIT',
+    'ABORT',
+    'DISCONNECT',
+  ]
+  const destinations = [
+    'q',
+    '/queue/%00',
+    '/queue/amq.x',
+    '/topic/#',
+    '/topic/t',
+    '/exchange/x',
+    '/amq/queue/q',
+    '/',
+    '',
+  ]
   const names = `id ack receipt transaction persistent durable exclusive auto-delete priority expiration reply-to user-id CC
     x-queue-type x-queue-name x-message-ttl x-expires x-max-priority x-stream-offset prefetch-count x-delay x-death`
-  const values = ['', '0', '1', '-1', '9'.repeat(16), 'true', 'client', 'quorum', 'stream', '/temp-queue/', 'é'.repeat(200)]
+  const values = [
+    '',
+    '0',
+    '1',
+    '-1',
+    '9'.repeat(16),
+    'true',
+    'client',
+    'quorum',
+    'stream',
+    '/temp-queue/',
+    'é'.repeat(200),
+  ]
   const headers = fc.dictionary(fc.constantFrom(...names.split(/\s+/)), fc.constantFrom(...values), { maxKeys: 3 })
-  const frames = fc.array(fc.tuple(fc.constantFrom(...commands), fc.constantFrom(...destinations), headers, fc.boolean()))
+  const frames = fc.array(
+    fc.tuple(fc.constantFrom(...commands), fc.constantFrom(...destinations), headers, fc.boolean()),
+  )
   await fc.assert(
     fc.asyncProperty(frames, async (sent) => {
       const client = await StompClient.open(cluster)

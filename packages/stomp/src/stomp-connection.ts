@@ -237,7 +237,8 @@ class StompConnection implements ProtocolConnection, ConnectionSink, SessionHost
 
   /** Hot path. `idle` means that more input is needed. */
   #step(): 'idle' | 'working' | 'waiting' {
-    if (this.#state === 'closed' || this.#state === 'opening' || this.#holds > 0 || this.output.isFull()) return 'waiting'
+    if (this.#state === 'closed' || this.#state === 'opening' || this.#holds > 0 || this.output.isFull())
+      return 'waiting'
     const session = this.#session
     try {
       const progress = session?.proceed() ?? 'idle'

@@ -38,7 +38,11 @@ export class StompClient {
   }
 
   /** A client that has logged in, by default as guest with STOMP 1.2. */
-  static async open(cluster: BrokerCluster, headers: HeaderValues = {}, options: ClientOptions = {}): Promise<StompClient> {
+  static async open(
+    cluster: BrokerCluster,
+    headers: HeaderValues = {},
+    options: ClientOptions = {},
+  ): Promise<StompClient> {
     const client = new StompClient(cluster, options)
     const [answer] = await client.send('CONNECT', { 'accept-version': '1.2', ...headers }).frames()
     if (answer?.command !== 'CONNECTED') throw new Error(`not connected: ${answer?.body}`)
@@ -52,7 +56,9 @@ export class StompClient {
   /** The headers are not escaped. */
   send(command: string, headers: HeaderValues = {}, body = ''): this {
     const lines = Object.entries(headers).map(([name, value]) => `${name}:${value}\n`)
-    return this.bytes(Buffer.concat([Buffer.from(`${command}\n${lines.join('')}\n`), Buffer.from(`${body}\0`, 'latin1')]))
+    return this.bytes(
+      Buffer.concat([Buffer.from(`${command}\n${lines.join('')}\n`), Buffer.from(`${body}\0`, 'latin1')]),
+    )
   }
 
   /** The chunk is overwritten afterwards, as a socket's shared buffer is. */

@@ -51,7 +51,11 @@ export function subscriptionQueue(destination: Destination, headers: Headers, un
   return queueSpec(queue, headers, { durable: false, autoDelete: true, exclusive })
 }
 
-function queueSpec(queue: string, headers: Headers, preset: Pick<QueueSpec, 'durable' | 'autoDelete' | 'exclusive'>): QueueSpec {
+function queueSpec(
+  queue: string,
+  headers: Headers,
+  preset: Pick<QueueSpec, 'durable' | 'autoDelete' | 'exclusive'>,
+): QueueSpec {
   return {
     queue,
     durable: durableHeader(headers) ?? preset.durable,

@@ -12,7 +12,8 @@ async function start(config = {}) {
     const queue = { vhost: '/', name, arguments: plainToTable(declared), leader: 'a', mirrors: [] }
     return cluster.commit({ kind: 'declareQueue', ...queue, ...flags })
   }
-  const contents = async (queue: string) => (await open()).send('SUBSCRIBE', { destination: `/amq/queue/${queue}` }).summary()
+  const contents = async (queue: string) =>
+    (await open()).send('SUBSCRIBE', { destination: `/amq/queue/${queue}` }).summary()
   return { cluster, open, queues, declare, contents, client: await open() }
 }
 
@@ -55,7 +56,9 @@ describe('destinations', () => {
     const { client, open, queues, contents } = await start()
     const sender = await open()
     await client.send('SUBSCRIBE', { id: 1, destination: 'q', 'auto-delete': true, 'x-max-length': 5 }).frames()
-    expect(queues().map((queue) => [queue.autoDelete, tableToPlain(queue.arguments)])).toMatchObject([[true, { 'x-max-length': 5 }]])
+    expect(queues().map((queue) => [queue.autoDelete, tableToPlain(queue.arguments)])).toMatchObject([
+      [true, { 'x-max-length': 5 }],
+    ])
     expect(await sender.send('SEND', { destination: 'q', receipt: 1 }, '1').summary()).toEqual(['RECEIPT 1'])
     const strict = (await open()).send('SEND', { destination: 'q', 'x-max-length': 6, receipt: 1 })
     expect([await strict.summary(), strict.isClosed]).toEqual([['ERROR precondition_failed 1'], true])
@@ -72,16 +75,23 @@ describe('destinations', () => {
     expect(queues()).toMatchObject([{ name: 'stomp-subscription-Xb3M7CZSih5oQXnEtbCpTg', durable: true }])
     const next = (await open()).send('SEND', { destination: '/topic/news' }, 'm').send('SUBSCRIBE', subscription)
     expect(await next.summary()).toEqual(['MESSAGE m'])
-    expect([await next.send('UNSUBSCRIBE', { ...subscription, receipt: 1 }).summary(), queues()]).toEqual([['RECEIPT 1'], []])
+    expect([await next.send('UNSUBSCRIBE', { ...subscription, receipt: 1 }).summary(), queues()]).toEqual([
+      ['RECEIPT 1'],
+      [],
+    ])
   })
 
   test('replies reach a temporary queue, which ends with its connection', async () => {
     const { client, open, queues } = await start()
     const server = (await open()).send('SUBSCRIBE', { id: 1, destination: 'rpc' })
     for (const body of ['1', '2']) client.send('SEND', { destination: 'rpc', 'reply-to': '/temp-queue/r' }, body)
-    for (const { headers, body } of await server.frames()) server.send('SEND', { destination: headers['reply-to'] }, body)
+    for (const { headers, body } of await server.frames())
+      server.send('SEND', { destination: headers['reply-to'] }, body)
     const headers = { subscription: '/temp-queue/r' }
-    expect(await client.frames()).toMatchObject([{ headers, body: '1' }, { headers, body: '2' }])
+    expect(await client.frames()).toMatchObject([
+      { headers, body: '1' },
+      { headers, body: '2' },
+    ])
     expect(queues()).toHaveLength(2)
     await client.send('DISCONNECT').frames()
     expect(queues()).toHaveLength(1)
@@ -92,7 +102,13 @@ describe('messages', () => {
   test('properties, headers and a large binary body arrive, without the headers of the SEND frame', async () => {
     const { client } = await start()
     const properties = {
-      ...{ 'content-type': 'a/b', 'content-encoding': 'gzip', persistent: 'false', priority: '3', 'correlation-id': 'c' },
+      ...{
+        'content-type': 'a/b',
+        'content-encoding': 'gzip',
+        persistent: 'false',
+        priority: '3',
+        'correlation-id': 'c',
+      },
       ...{ 'reply-to': '/topic/r', expiration: '9000', 'amqp-message-id': 'm', timestamp: '5', type: 't' },
       ...{ 'user-id': 'guest', 'app-id': 'a', 'na\\cme': 'ü\\n\\\\', 'content-length': '300000' },
     }
@@ -109,7 +125,14 @@ describe('messages', () => {
     const client = (await open({ 'accept-version': '1.0' })).send('SUBSCRIBE', { destination: 'q' })
     const publisher = await cluster.open()
     publisher.send(1, { kind: 'channel.open' })
-    const headers = plainToTable({ url: 'http://a', lines: 'a\nb\0', n: 1, yes: true, list: [{ a: 1 }], 'user-id': 'root' })
+    const headers = plainToTable({
+      url: 'http://a',
+      lines: 'a\nb\0',
+      n: 1,
+      yes: true,
+      list: [{ a: 1 }],
+      'user-id': 'root',
+    })
     publisher.publish(1, 'q', 'm', { properties: { headers, replyTo: 'answers' } })
     const [{ headers: received }] = await client.frames()
     expect(received).toMatchObject({ url: 'http://a', lines: 'a\\nb\uFFFD', n: '1', yes: 'true', list: '[{"a":1}]' })
@@ -154,7 +177,11 @@ describe('acknowledgements', () => {
 
   test('NACK requeues unless it says otherwise, and STOMP 1.1 names the message by message-id', async () => {
     const { open, contents } = await start()
-    const client = (await open({ 'accept-version': '1.1' })).send('SUBSCRIBE', { id: 1, destination: 'q', ack: 'client' })
+    const client = (await open({ 'accept-version': '1.1' })).send('SUBSCRIBE', {
+      id: 1,
+      destination: 'q',
+      ack: 'client',
+    })
     const [first] = await client.send('SEND', { destination: 'q' }, 'm').frames()
     const [again] = await client.send('NACK', { 'message-id': first.headers['message-id'] }).frames()
     expect(again).toMatchObject({ headers: { redelivered: 'true' }, body: 'm' })
@@ -167,10 +194,15 @@ describe('transactions', () => {
   test("only committed frames take effect, and COMMIT's receipt comes last", async () => {
     const { client, contents } = await start()
     for (const transaction of ['kept', 'dropped'])
-      client.send('BEGIN', { transaction }).send('SEND', { destination: 'q', transaction, receipt: transaction }, transaction)
+      client
+        .send('BEGIN', { transaction })
+        .send('SEND', { destination: 'q', transaction, receipt: transaction }, transaction)
     expect(await client.send('BEGIN', { transaction: 'kept' }).summary()).toEqual(['ERROR Bad transaction'])
     client.send('ABORT', { transaction: 'dropped' }).send('COMMIT', { transaction: 'kept', receipt: 'commit' })
-    expect([await client.summary(), await contents('q')]).toEqual([['RECEIPT kept', 'RECEIPT commit'], ['MESSAGE kept']])
+    expect([await client.summary(), await contents('q')]).toEqual([
+      ['RECEIPT kept', 'RECEIPT commit'],
+      ['MESSAGE kept'],
+    ])
   })
 
   test.each([

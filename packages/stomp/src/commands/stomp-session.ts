@@ -135,21 +135,28 @@ export class StompSession implements ChannelSink {
   #command(frame: Frame): void {
     switch (frame.command) {
       case 'ACK':
-        return this.#settle(frame, 'ack')
+        this.#settle(frame, 'ack')
+        return
       case 'NACK': {
         const requeues = booleanHeader(frame.headers, 'requeue') ?? this.#host.config.requeuesOnNack
-        return this.#settle(frame, requeues ? 'release' : 'discard')
+        this.#settle(frame, requeues ? 'release' : 'discard')
+        return
       }
       case 'SUBSCRIBE':
-        return this.#subscriptions.subscribe(frame)
+        this.#subscriptions.subscribe(frame)
+        return
       case 'UNSUBSCRIBE':
-        return this.#subscriptions.unsubscribe(frame)
+        this.#subscriptions.unsubscribe(frame)
+        return
       case 'BEGIN':
-        return this.#begin(requiredHeader(frame, 'transaction', 'Missing transaction'))
+        this.#begin(requiredHeader(frame, 'transaction', 'Missing transaction'))
+        return
       case 'COMMIT':
-        return this.#commit(this.#take(frame))
+        this.#commit(this.#take(frame))
+        return
       case 'ABORT':
-        return this.#release(this.#take(frame))
+        this.#release(this.#take(frame))
+        return
       case 'CONNECT':
       case 'STOMP':
         throw new StompError('Illegal command', 'the connection is already established', true)
@@ -175,7 +182,12 @@ export class StompSession implements ChannelSink {
   }
 
   /** A separate method, so that `#send` allocates no closure. */
-  #encodeLater(frame: Frame, destination: Destination, tempQueue: string | undefined, transaction: Transaction | undefined): void {
+  #encodeLater(
+    frame: Frame,
+    destination: Destination,
+    tempQueue: string | undefined,
+    transaction: Transaction | undefined,
+  ): void {
     const kept = { ...frame, body: Buffer.from(frame.body) }
     this.#steps.add(() => this.#encode(kept, destination, tempQueue, transaction))
   }
@@ -195,7 +207,12 @@ export class StompSession implements ChannelSink {
     })
   }
 
-  #encode({ headers, body }: Frame, { exchange, routingKey }: Destination, tempQueue: string | undefined, transaction: Transaction | undefined): void {
+  #encode(
+    { headers, body }: Frame,
+    { exchange, routingKey }: Destination,
+    tempQueue: string | undefined,
+    transaction: Transaction | undefined,
+  ): void {
     const properties = propertiesOf(headers, tempQueue && this.#subscriptions.tempQueue(tempQueue))
     const { content } = this.#host
     content.reset()
@@ -269,7 +286,8 @@ export class StompSession implements ChannelSink {
       if (this.#receipts.lastRejected > lastPublished) throw rejection('a message of the transaction')
     }
     this.#steps.add(finish, { isDue: () => this.#receipts.isSettled })
-    for (const { id, outcome } of transaction.settlements) this.#steps.add(() => this.#subscriptions.settle(id, outcome))
+    for (const { id, outcome } of transaction.settlements)
+      this.#steps.add(() => this.#subscriptions.settle(id, outcome))
   }
 
   /** The receipt of a DISCONNECT covers every message of the connection, including those sent without a receipt. */

@@ -1,7 +1,15 @@
 /** A connection's subscriptions and temporary reply queues, and the acknowledgement of their messages. */
 import { NumberRing } from '@warren/kernel'
 import type { DeliverySink, SessionChannel, SettleOutcome } from '@warren/session'
-import { type Frame, headerLine, integerHeader, invalidHeader, quoted, requiredHeader, StompError } from '../frames/frame.ts'
+import {
+  type Frame,
+  headerLine,
+  integerHeader,
+  invalidHeader,
+  quoted,
+  requiredHeader,
+  StompError,
+} from '../frames/frame.ts'
 import type { FrameWriter } from '../frames/frame-writer.ts'
 import { NAME_BYTES_MAX, parseDestination } from '../messages/destination.ts'
 import { ID_SEPARATOR, MessageWriter } from '../messages/message-writer.ts'
@@ -46,7 +54,10 @@ export class Subscriptions {
   subscribe(frame: Frame): void {
     const { channel, steps, config, sessionId, md5 } = this.#dependencies
     const { headers } = frame
-    const destination = parseDestination(requiredHeader(frame, 'destination', 'Missing destination'), config.topicExchange)
+    const destination = parseDestination(
+      requiredHeader(frame, 'destination', 'Missing destination'),
+      config.topicExchange,
+    )
     const consumerTag = consumerTagOf(frame)
     const mode = headers.get('ack') ?? 'auto'
     if (!ACK_MODES.includes(mode)) throw invalidHeader('ack', mode, ACK_MODES.join(' or '))

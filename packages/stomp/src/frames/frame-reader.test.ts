@@ -32,7 +32,10 @@ test('any headers and bodies survive, however the input is split', () => {
   const frames = fc.array(fc.record({ headers, body: fc.uint8Array(), eol: fc.constantFrom('\n', '\r\n') }))
   fc.assert(
     fc.property(frames, SIZES, (sent, sizes) => {
-      const all = sent.map((frame) => ({ ...frame, headers: [...frame.headers, ['content-length', `${frame.body.length}`]] }))
+      const all = sent.map((frame) => ({
+        ...frame,
+        headers: [...frame.headers, ['content-length', `${frame.body.length}`]],
+      }))
       const input = all.flatMap(({ headers: pairs, body, eol }) => {
         const lines = pairs.map((pair) => pair.map((part) => escapeValue(part, '1.2')).join(':'))
         return [Buffer.from([`${eol}SEND`, ...lines, eol].join(eol)), body, Buffer.of(0)]

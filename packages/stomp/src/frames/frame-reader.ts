@@ -75,7 +75,8 @@ export class FrameReader {
     if (head === undefined) return undefined
     const input = this.#input
     const bodyStart = this.#start + head.bytes
-    const end = head.bodyBytes === undefined ? input.indexOf(NUL, this.#start + this.#scanned) : bodyStart + head.bodyBytes
+    const end =
+      head.bodyBytes === undefined ? input.indexOf(NUL, this.#start + this.#scanned) : bodyStart + head.bodyBytes
     if ((end < 0 ? input.length : end) - this.#start >= this.frameBytesMax) throw this.#tooLarge()
     if (end < 0 || end >= input.length) {
       this.#head = head
@@ -86,7 +87,11 @@ export class FrameReader {
     this.#head = undefined
     this.#start = end + 1
     this.#scanned = 0
-    return { command: head.command, headers: head.headers, body: end === bodyStart ? EMPTY : input.subarray(bodyStart, end) }
+    return {
+      command: head.command,
+      headers: head.headers,
+      body: end === bodyStart ? EMPTY : input.subarray(bodyStart, end),
+    }
   }
 
   #readHead(): Head | undefined {

@@ -49,7 +49,12 @@ export function booleanHeader(headers: Headers, name: string): boolean | undefin
 }
 
 /** Undefined if the header is absent. */
-export function integerHeader(headers: Headers, name: string, min = 0, max = Number.MAX_SAFE_INTEGER): number | undefined {
+export function integerHeader(
+  headers: Headers,
+  name: string,
+  min = 0,
+  max = Number.MAX_SAFE_INTEGER,
+): number | undefined {
   const text = headers.get(name)
   if (text === undefined) return undefined
   const value = /^-?\d{1,16}$/.test(text) ? Number(text) : Number.NaN

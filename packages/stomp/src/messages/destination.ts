@@ -19,7 +19,8 @@ const FORMS = '/queue/NAME, /amq/queue/NAME, /topic/KEY, /exchange/NAME[/KEY] or
 /** Unlike RabbitMQ, a name or key may contain a `/` that is not percent-encoded. */
 export function parseDestination(text: string, topicExchange: string): Destination {
   if (!text.startsWith('/')) return { kind: 'queue', exchange: '', routingKey: nameIn(text, text) }
-  const [, prefix, rest = ''] = /^\/(queue|amq\/queue|reply-queue|topic|exchange|temp-queue)(?:\/(.*))?$/s.exec(text) ?? []
+  const [, prefix, rest = ''] =
+    /^\/(queue|amq\/queue|reply-queue|topic|exchange|temp-queue)(?:\/(.*))?$/s.exec(text) ?? []
   switch (prefix) {
     case 'queue':
       return { kind: 'queue', exchange: '', routingKey: nameIn(text, rest) }
@@ -64,7 +65,9 @@ function nameIn(destination: string, encoded: string): string {
 }
 
 function percentEncoded(name: string): string {
-  return name.replace(/[^ -$&-.0-\x7f]+/g, (run) => Buffer.from(run).toString('hex').toUpperCase().replace(/../g, '%$&'))
+  return name.replace(/[^ -$&-.0-\x7f]+/g, (run) =>
+    Buffer.from(run).toString('hex').toUpperCase().replace(/../g, '%$&'),
+  )
 }
 
 function invalid(destination: string, reason: string): StompError {

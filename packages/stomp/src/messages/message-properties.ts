@@ -60,7 +60,8 @@ function applicationHeaders(headers: Headers): FieldEntry[] | undefined {
   let table: FieldEntry[] | undefined
   for (const name of headers.keys()) {
     if (RESERVED.has(name)) continue
-    if (!isShort(name)) throw new StompError('Invalid header', `the name ${quoted(name)} exceeds ${NAME_BYTES_MAX} bytes`)
+    if (!isShort(name))
+      throw new StompError('Invalid header', `the name ${quoted(name)} exceeds ${NAME_BYTES_MAX} bytes`)
     table ??= []
     table.push({ name, value: longstr(headers.get(name) ?? '') })
   }
