@@ -195,6 +195,8 @@ export interface Streams {
   get(record: QueueRecord): Stream
   /** Calls `listener` after each deletion of a stream that has a handle, until the returned function is called. */
   onDeleted(listener: (stream: Stream) => void): () => void
+  /** The streams that this node leads, with their size on disk. They count against the limits of vhosts and users. */
+  led(): readonly { readonly record: QueueRecord; readonly heldBytes: number }[]
   /** The problems of this node's replicas that need an operator. */
   damage(): readonly StreamDamageFacts[]
 }

@@ -321,7 +321,8 @@ export class Broker {
   /** This node's share of the limited resources of vhosts and users. O(owners + queues in use). */
   listLimitUsage(): readonly OwnerUsage[] {
     const { connectionLimiter, meters } = this.#context
-    return limitUsage({ connectionLimiter, meters, queues: this.directory.localQueues() })
+    const queues = [...this.directory.localQueues(), ...this.directory.streams.led()]
+    return limitUsage({ connectionLimiter, meters, queues })
   }
 
   /** Returns false if there is no connection with that serial or name. */

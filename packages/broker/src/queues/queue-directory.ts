@@ -125,6 +125,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
         publisherTo: (queue) => this.#publisherTo(queue),
         delayFor: (headers) => this.dispatcher.delayFor(headers),
       },
+      ledStreams: () => this.#streams.led(),
       collectClaims: (queue) => this.claims.collect(queue),
       lead: (queue) => this.#mirrors.lead(queue),
     })
@@ -137,7 +138,8 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     this.#resendBuffers = new ResendBuffers({ ...shared, incarnation })
     const lineage = () => metadata.metadata.lineage
     const replication = { ...shared, mirrors: this.#mirrors, resendBuffers: this.#resendBuffers }
-    this.#streams = options.createStreams?.({ ...shared, incarnation, dispatcher: this.dispatcher }) ?? NO_STREAMS
+    const { lengthLimits } = this.#local
+    this.#streams = options.createStreams?.({ ...shared, incarnation, lengthLimits, dispatcher: this.dispatcher }) ?? NO_STREAMS
     this.#links = new PeerConnections({ ...replication, served: this, lineage, streams: this.#streams })
     this.#remote = new RemoteQueues(this.#links, this.#resendBuffers)
     const queues = { local: this.#local, remote: this.#remote, unclaimed: this.#unclaimed }

@@ -4,6 +4,7 @@ import { assert, type Clock, type Log, type NodeId, type Random, type Timers } f
 import type { MetadataEvent } from '@warren/model'
 import type { Streams } from '../stream-operations.ts'
 import type { Turn } from '../turn.ts'
+import type { LengthLimiter } from './local/admission.ts'
 import type { MessageDispatcher } from './message-dispatcher.ts'
 import type { MirrorLane } from './mirror/mirrored-queue.ts'
 import type { OwnLeadership } from './own-leadership.ts'
@@ -15,6 +16,7 @@ export interface StreamPluginHost {
   readonly metadata: MetadataAccess
   readonly leadership: OwnLeadership
   readonly dispatcher: Pick<MessageDispatcher, 'refusesConfirms'>
+  readonly lengthLimits: LengthLimiter
   readonly turn: Turn
   readonly clock: Clock
   readonly timers: Timers
@@ -41,6 +43,7 @@ export const NO_STREAMS: StreamPlugin = {
   crc32: absent,
   get: absent,
   onDeleted: () => () => {},
+  led: () => [],
   damage: () => [],
   laneChanged() {},
   writable() {},

@@ -187,3 +187,17 @@ test('every replica compacts by the key header on its own, and offsets stay', as
   await cluster.seconds(65)
   expect(await cluster.read('b')).toBe('1:b1 3:none 4:a3')
 })
+
+test.each(['a', 'c'])("a stream counts against its vhost's max-length-bytes, on node %s", async (node) => {
+  const cluster = await open()
+  const limits = { component: 'vhost-limits', vhost: '/', name: 'limits', value: '{"max-length-bytes":1000}' }
+  await cluster.commit({ kind: 'setParameter', ...limits })
+  await cluster.publish(node, 'x'.repeat(900))
+  await cluster.seconds(2)
+  await cluster.publish(node, 'y'.repeat(200))
+  cluster.append(node, '', [[0, 'z'.repeat(200)]])
+  await cluster.ask((done) => cluster.stream(node).purge(done))
+  await cluster.seconds(3)
+  await cluster.publish(node, 'fits')
+  expect([cluster.tracker.state, await cluster.read(node)]).toEqual(['anna', '1:fits'])
+})

@@ -5,6 +5,7 @@
 import { ByteWriter, type ChunkCrc32 } from '@warren/codec'
 import { errorMessage, fail, type NodeId, ok, type QueueUid } from '@warren/kernel'
 import { isStream, type MetadataEvent, type QueueRecord } from '@warren/model'
+import type { HoldingQueue } from '../limits/owner-lengths.ts'
 import type { StreamPlugin, StreamPluginHost } from '../queues/stream-plugin.ts'
 import { writeConsumerFacts } from '../queues/wire/peer-codec.ts'
 import type { Stream, StreamDamageFacts } from '../stream-operations.ts'
@@ -72,6 +73,12 @@ export class StreamDirectory implements StreamPlugin {
   onDeleted(listener: (stream: Stream) => void): () => void {
     this.#deletionListeners.add(listener)
     return () => void this.#deletionListeners.delete(listener)
+  }
+
+  led(): readonly HoldingQueue[] {
+    return [...this.#hosted.values()].flatMap(({ replica: { record, log } }) =>
+      record?.leader === this.#node.nodeId ? { record, heldBytes: log?.diskBytes ?? 0 } : [],
+    )
   }
 
   damage(): readonly StreamDamageFacts[] {

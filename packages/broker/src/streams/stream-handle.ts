@@ -94,12 +94,9 @@ export class StreamHandle implements Stream, ReaderSource {
   }
 
   publish(message: MessageRef, tracker: ConfirmParts | undefined, seqNo: number): void {
-    if (this.#isDeleted) {
-      tracker?.partDone(seqNo)
-      return
-    }
-    this.#producer.publish(message)
-    if (tracker !== undefined) this.#producer.confirm(tracker, seqNo)
+    if (this.#isDeleted) tracker?.partDone(seqNo)
+    else if (!this.#producer.publish(message)) tracker?.partFailed(seqNo)
+    else if (tracker !== undefined) this.#producer.confirm(tracker, seqNo)
   }
 
   append(

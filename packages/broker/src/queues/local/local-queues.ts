@@ -5,7 +5,7 @@ import { FENCED_DELETIONS, type QueueRecord } from '@warren/model'
 import type { MessageLog, RecoveredQueue } from '@warren/storage'
 import type { ConfirmParts } from '../../confirm-parts.ts'
 import type { LimitTable } from '../../limits/limit-table.ts'
-import { LengthLimits } from '../../limits/owner-lengths.ts'
+import { type HoldingQueue, LengthLimits } from '../../limits/owner-lengths.ts'
 import { BindingHistory } from '../../publishing/binding-history.ts'
 import type { PublishingDependencies } from '../../publishing/internal-publisher.ts'
 import type { CancelReason, QueueError } from '../../queue-operations.ts'
@@ -40,6 +40,7 @@ interface LocalQueuesOptions {
   readonly publishing: PublishingDependencies
   readonly publisher: LocalPublisher
   /** Called for a queue that opens with the messages of an earlier leader. */
+  readonly ledStreams: () => readonly HoldingQueue[]
   readonly collectClaims: (queue: LocalQueue) => void
   /** Opens the queue, if this node leads it. */
   readonly openQueue: (uid: QueueUid) => LocalQueue | undefined
@@ -81,7 +82,7 @@ export class LocalQueues implements LocalQueueDependencies, TimedQueues {
     this.time = options.publisher.time
     this.#options = options
     this.times = new QueueTimes(options.clock, options.timers, this)
-    this.lengthLimits = new LengthLimits({ ...options, queues: () => this.all() })
+    this.lengthLimits = new LengthLimits({ ...options, queues: () => [...this.all(), ...options.ledStreams()] })
     this.deduplicating = new DeduplicatingExchanges(options.metadata, () => {
       for (const queue of this.all()) queue.admission.prune()
     })

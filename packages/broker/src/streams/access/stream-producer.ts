@@ -78,7 +78,7 @@ export class StreamProducer {
   /** When a tick first found the stream without a leader or a majority. */
   #stalledSinceMs: number | undefined = undefined
   #hasGivenUp = false
-  /** An entry was dropped since the last `confirm`. */
+  /** An entry was refused since the last `confirm`, and so are those that follow it. */
   #hasDropped = false
   #isSealDue = false
   #isClosed = false
@@ -93,9 +93,9 @@ export class StreamProducer {
     return !this.#hasGivenUp && this.#unansweredBytes < STREAM_BYTES_MAX
   }
 
-  /** Hot. */
-  publish(message: MessageRef): void {
-    if (!this.#begin('', message.contentEnd - message.contentStart)) return
+  /** Hot. Returns false if the message is refused. */
+  publish(message: MessageRef): boolean {
+    if (!this.#begin('', message.bodyBytes)) return false
     const { source } = message
     const { converter } = this.#pool
     const builder = this.#builder
@@ -105,6 +105,7 @@ export class StreamProducer {
     if (value >= 0 && readU32(source, value) <= FILTER_VALUE_BYTES_MAX) {
       builder.setFilter(source, value + 4, value + 4 + readU32(source, value))
     }
+    return true
   }
 
   /** Hot. As `Stream.append`. */
@@ -119,7 +120,8 @@ export class StreamProducer {
   ): void {
     const isAlone = isSubBatch(source, start)
     if (isAlone || (publisher !== '' && !this.#isAscending(source, idAt))) this.seal()
-    if (!this.#begin(publisher, end - start)) return
+    this.#hasDropped ||= !this.#begin(publisher, end - start)
+    if (this.#hasDropped) return
     this.#builder.addEntry(source, start, end)
     if (filterStart >= 0) this.#builder.setFilter(source, filterStart, filterEnd)
     if (publisher !== '') {
@@ -131,13 +133,11 @@ export class StreamProducer {
 
   /** Hot. */
   confirm(tracker: ConfirmParts, seqNo: number): void {
-    if (this.#hasDropped) {
-      this.#hasDropped = false
-      this.#confirms.failAll() // Answers must stay in order.
-      tracker.partFailed(seqNo)
-    } else if (this.#builder.entries > 0) this.#confirms.add(this.#sequence + 1, tracker, seqNo)
-    else if (this.#lastWithEntries > this.#answered) this.#confirms.add(this.#lastWithEntries, tracker, seqNo)
-    else tracker.partDone(seqNo)
+    const answered = this.#hasDropped ? failing(tracker) : tracker
+    const sequence = this.#builder.entries > 0 ? this.#sequence + 1 : this.#lastWithEntries
+    this.#hasDropped = false
+    if (sequence > this.#answered) this.#confirms.add(sequence, answered, seqNo)
+    else answered.partDone(seqNo)
   }
 
   track(entries: readonly TrackingEntry[], done: StreamDone<void> | undefined): void {
@@ -215,10 +215,9 @@ export class StreamProducer {
   /** Hot. Makes room for an entry, and returns false if it must be dropped. */
   #begin(publisher: string, bytes: number): boolean {
     const builder = this.#builder
-    if (this.#hasGivenUp) {
-      this.#hasDropped = true
-      return false
-    }
+    const { lengthLimits } = this.#node
+    const { vhost, declaredBy } = this.#link.record
+    if (this.#hasGivenUp || (lengthLimits.isOn && !lengthLimits.takes(vhost, declaredBy, bytes))) return false
     if (publisher !== this.#publisher || builder.isFull || builder.bytes + bytes > BATCH_BYTES) this.seal()
     this.#publisher = publisher
     if (!this.#isSealDue) this.#sealLater()
@@ -281,4 +280,10 @@ export class StreamProducer {
     if (this.#unansweredBytes > limit) this.gate.shut()
     else if (bytes <= 0) this.gate.open()
   }
+}
+
+/** Reports a failure in place of the confirm, so that the answers stay in order. */
+function failing(tracker: ConfirmParts): ConfirmParts {
+  const failed = (seqNo: number): void => tracker.partFailed(seqNo)
+  return { expect() {}, partDone: failed, partFailed: failed }
 }
