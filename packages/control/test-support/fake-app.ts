@@ -169,6 +169,9 @@ export class FakeApp implements AppControl {
     return { mirrors: { sync: record('sync'), cancelSync: record('cancel') } } as unknown as LocalQueue
   }
   ledQueue(): undefined {}
+  streamDamage(): readonly never[] {
+    return []
+  }
   ledQueues(): Iterable<never> {
     return []
   }

@@ -96,6 +96,7 @@ const FROM_ANY_RELEASE: readonly CommandDeviation[] = [
 ]
 
 const FROM_3_10: readonly CommandDeviation[] = [
+  { why: '`rebalance` also offers the type stream, as in RabbitMQ 4.', line: /rebalance bananas/, at: ERRORS },
   { why: '`join_cluster` works on a running node.', line: /^rabbitmqctl -n node3 join_cluster node1$/ },
 ]
 

@@ -139,7 +139,8 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     const lineage = () => metadata.metadata.lineage
     const replication = { ...shared, mirrors: this.#mirrors, resendBuffers: this.#resendBuffers }
     const { lengthLimits } = this.#local
-    this.#streams = options.createStreams?.({ ...shared, incarnation, lengthLimits, dispatcher: this.dispatcher }) ?? NO_STREAMS
+    this.#streams =
+      options.createStreams?.({ ...shared, incarnation, lengthLimits, dispatcher: this.dispatcher }) ?? NO_STREAMS
     this.#links = new PeerConnections({ ...replication, served: this, lineage, streams: this.#streams })
     this.#remote = new RemoteQueues(this.#links, this.#resendBuffers)
     const queues = { local: this.#local, remote: this.#remote, unclaimed: this.#unclaimed }

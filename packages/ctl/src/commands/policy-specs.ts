@@ -48,7 +48,7 @@ function setting({ setBanner, definition: text, ...words }: SettingWords): Secti
       },
       {
         flags: '--apply-to <queues | exchanges | all>',
-        text: 'queues, classic_queues, quorum_queues, exchanges or all (default: all)',
+        text: 'queues, classic_queues, quorum_queues, streams, exchanges or all (default: all)',
       },
     ],
     banner: ({ vhost, arguments: [name = '', pattern = '', definition = ''], options }) => {

@@ -143,7 +143,10 @@ export const PERMISSION_SPECS = inSection('Access Control', [
 ])
 
 const VHOST_METADATA: readonly OptionSpec[] = [
-  { flags: '--default-queue-type <type>', text: 'type of queues that are declared without one: classic or quorum' },
+  {
+    flags: '--default-queue-type <type>',
+    text: 'type of queues that are declared without one: classic, quorum or stream',
+  },
   { flags: '-d, --description <description>', text: 'description of the virtual host' },
   { flags: '--tags <tags>', text: 'comma-separated list of tags' },
 ]
@@ -153,7 +156,7 @@ export const VHOST_SPECS = inSection('Virtual hosts', [
     name: 'add_vhost',
     summary: 'Creates a virtual host',
     usage:
-      '<vhost> [--description <description>] [--tags "<tag1>,<tag2>,<...>"] [--default-queue-type <classic|quorum>]',
+      '<vhost> [--description <description>] [--tags "<tag1>,<tag2>,<...>"] [--default-queue-type <classic|quorum|stream>]',
     arguments: [VHOST],
     options: VHOST_METADATA,
     banner: (invocation) => `Adding vhost ${first(invocation)} ...`,
@@ -163,7 +166,7 @@ export const VHOST_SPECS = inSection('Virtual hosts', [
     name: 'update_vhost_metadata',
     summary: 'Updates the description, tags, default queue type or deletion protection of a virtual host',
     usage:
-      '<vhost> [--description <description>] [--tags "<tag1>,<tag2>,<...>"] [--default-queue-type <classic|quorum>] [--protected-from-deletion[=<true|false>]]',
+      '<vhost> [--description <description>] [--tags "<tag1>,<tag2>,<...>"] [--default-queue-type <classic|quorum|stream>] [--protected-from-deletion[=<true|false>]]',
     arguments: [VHOST],
     options: [
       ...VHOST_METADATA,

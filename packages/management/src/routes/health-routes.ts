@@ -1,6 +1,6 @@
 /** Health checks for load balancers, orchestrators and monitors. A failed check responds with 503. */
 
-import { isBelowMinimum, type Json } from '@warren/model'
+import { isBelowMinimum, type Json, type QueueRecord } from '@warren/model'
 import {
   alarmsOf,
   clusterAlarms,
@@ -159,8 +159,8 @@ function checkLeaders(call: Call): Reply {
   throw failed({ reason: 'Detected quorum queues without an elected leader', queues: queues.map(quorumQueueJson) })
 }
 
-function quorumQueueJson({ name, vhost }: { readonly name: string; readonly vhost: string }): Json {
-  return { name, readable_name: `queue '${name}' in vhost '${vhost}'`, type: 'quorum', virtual_host: vhost }
+function quorumQueueJson({ name, vhost, settings }: QueueRecord): Json {
+  return { name, readable_name: `queue '${name}' in vhost '${vhost}'`, type: settings.type, virtual_host: vhost }
 }
 
 function checkMetadata({ app }: Call): Reply {

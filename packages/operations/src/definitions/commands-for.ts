@@ -167,7 +167,7 @@ function vhostCommands({ place, user }: ImportContext, item: JsonObject): readon
   if (isQueueType(type)) commands.push(vhostSettingCommand(name, 'defaultQueueType', type))
   // RabbitMQ 3.13 exports the word "undefined" for a vhost without a default.
   else if (type !== '' && type !== 'undefined') {
-    throw new InvalidDefinition(`"default_queue_type" must be "classic" or "quorum", not "${type}"`)
+    throw new InvalidDefinition(`"default_queue_type" must be "classic", "quorum" or "stream", not "${type}"`)
   }
   const { isTraced = false, isProtected = false } = now ?? {}
   if (flagField(fields, 'tracing', isTraced) !== isTraced)

@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { grouped, ok, type QueueName, type VhostName } from '@warren/kernel'
-import { isBelowMinimum, type Metadata, type QueueRecord } from '@warren/model'
+import { isBelowMinimum, isStream, type Metadata, type QueueRecord } from '@warren/model'
 import { z } from 'zod'
 import { snapshotsOf } from '../cluster/cluster-nodes.ts'
 import { alarmsOf } from '../cluster/health.ts'
@@ -16,7 +16,7 @@ import { type ActionContext, defineAction, defineQueueAction, type Outcome, refu
 import { NO_INPUT, VHOST } from '../registry/fields.ts'
 import { memberNamed, membersOf, proposeAll, runOnAllNodes, runOnQueue } from '../registry/run-action.ts'
 import { type Finding, type FindingCode, MUTE_PREFIX, type Severity, worstFirst } from './finding.ts'
-import { flowFindings, replicaFindings } from './queue-findings.ts'
+import { flowFindings, replicaFindings, streamDamageFinding } from './queue-findings.ts'
 
 /** Per response. */
 const FINDINGS_MAX = 500
@@ -44,6 +44,7 @@ export async function diagnoseQueue(
   const members = membersOf(place)
   const ofReplicas = replicaFindings(record, members)
   if (isQueueDown(record, members)) return ok(ofReplicas)
+  if (isStream(record)) return ok(worstFirst([...ofReplicas, ...(await streamFindings(place, record))]))
   const answer = await runOnQueue(place, flowOfQueue, record, {})
   if (!answer.ok) return answer
   const flow = answer.value
@@ -52,6 +53,13 @@ export async function diagnoseQueue(
   if (!found.some(({ code }) => code === 'stuck')) return ok(found)
   const holders = (await holdersOf(place, record.uid)).filter(({ user }) => seesUser(user)).slice(0, HOLDERS_MAX)
   return ok(found.map((one) => (one.code === 'stuck' ? { ...one, facts: { ...one.facts, holders } } : one)))
+}
+
+/** Any replica of a stream may be damaged, so every node is asked. */
+async function streamFindings(place: Place, { vhost, name }: QueueRecord): Promise<readonly Finding[]> {
+  const { answers } = await runOnAllNodes(place, findingsOnNode, {})
+  const found = answers.flatMap(({ value }) => value)
+  return found.filter(({ object }) => object.kind === 'queue' && object.vhost === vhost && object.name === name)
 }
 
 function withoutHiddenConsumer(finding: Finding, seesUser: (user: string) => boolean): Finding {
@@ -137,7 +145,10 @@ export const findingsOnNode = defineAction({
   input: NO_INPUT,
   permission: { tag: 'monitoring' },
   runsOn: 'allNodes',
-  run: async ({ app }) => ok(await nodeFindings(app)),
+  async run({ app, node }) {
+    const ofStreams = app.streamDamage().slice(0, QUEUES_MAX)
+    return ok([...ofStreams.map((damage) => streamDamageFinding(damage, node.name)), ...(await nodeFindings(app))])
+  },
 })
 
 export const attention = defineAction({

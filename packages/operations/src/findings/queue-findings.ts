@@ -1,6 +1,6 @@
 /** Derives the findings of one queue from its replicas and its recent rates. The first finding is the main cause. */
 
-import { BURST_FACTOR, type QueueTrend } from '@warren/broker'
+import { BURST_FACTOR, type QueueTrend, type StreamDamageFacts } from '@warren/broker'
 import { isBelowMinimum, isInternalQueue, type QueueRecord, replicasMin } from '@warren/model'
 import type { LeaderQueueState } from '../node/node-reports.ts'
 import { type Members, messagesIn, synchronisedMirrors } from '../queues/queue-view.ts'
@@ -10,6 +10,8 @@ const STUCK_MS = 60_000
 /** A mean rate is significant only after the queue has been sampled for this long. */
 const WATCHED_MS = 30_000
 const SLOW_GROWTH = 0.1
+/** The log names every range. */
+const DAMAGED_RANGES_MAX = 20
 
 /** Reports from the metadata that a queue is unavailable or lacks in-sync mirrors. */
 export function replicaFindings(record: QueueRecord, members: Members): readonly Finding[] {
@@ -28,6 +30,14 @@ export function replicaFindings(record: QueueRecord, members: Members): readonly
   const wanted = wantedMirrors(record, members)
   if (inSync >= wanted) return []
   return [finding(record, 'lacks_replicas', 'warning', { mirrors_in_step: inSync, mirrors_wanted: wanted, missing })]
+}
+
+/** `offsets` has the first and last offset of each range. `reason` is set if the whole log cannot be opened. */
+export function streamDamageFinding({ record, ranges, failure }: StreamDamageFacts, node: string): Finding {
+  const lost = ranges.filter(({ firstOffset, endOffset }) => endOffset > firstOffset)
+  const messages = lost.reduce((sum, { firstOffset, endOffset }) => sum + endOffset - firstOffset, 0)
+  const offsets = lost.slice(0, DAMAGED_RANGES_MAX).map(({ firstOffset, endOffset }) => [firstOffset, endOffset - 1])
+  return finding(record, 'damaged', 'error', { messages, nodes: [node], offsets, reason: failure ?? null })
 }
 
 function wantedMirrors({ mirrors, settings }: QueueRecord, members: Members): number {

@@ -1,7 +1,7 @@
 /** Starts, lists and stops the jobs that move messages. A job runs on the leader of its source queue. */
 
 import { type ExchangeName, type NodeId, ok, type QueueName, type QueueUid } from '@warren/kernel'
-import { type Metadata, NAME_BYTES_MAX, type QueueRecord } from '@warren/model'
+import { isStream, type Metadata, NAME_BYTES_MAX, type QueueRecord } from '@warren/model'
 import { z } from 'zod'
 import type { JobFacts, SkipReason } from '../node/jobs.ts'
 import type { Place } from '../node/node-control.ts'
@@ -28,6 +28,7 @@ export const moveMessages = defineQueueAction({
   permission: { tag: 'management', queue: 'read' },
   runsOn: 'thisNode',
   async run(context, input, queue): Promise<Outcome<JobFacts | MoveForecast>> {
+    if (isStream(queue)) return refusal('rejected', 'messages cannot be moved, copied or deleted from a stream')
     const problem = destinationProblem(context.app.metadata, queue, input)
     if (problem !== undefined) return problem
     const { select } = input

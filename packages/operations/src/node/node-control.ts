@@ -11,6 +11,7 @@ import type {
   Principal,
   QueueConsumerFacts,
   QueueError,
+  StreamDamageFacts,
 } from '@warren/broker'
 import type { ForgetError, Unavailable } from '@warren/cluster'
 import type { Incarnation, NodeId, NodeName, QueueUid, Result, Timers } from '@warren/kernel'
@@ -189,6 +190,8 @@ export interface AppControl {
   /** A queue that this node leads, and all such queues that are in use. */
   ledQueue(uid: QueueUid): LeaderQueueState | undefined
   ledQueues(): Iterable<LeaderQueueState>
+  /** The damage in this node's stream replicas that no other replica has repaired. */
+  streamDamage(): readonly StreamDamageFacts[]
   /** Compares memory and disk space with the current limits now, and blocks or unblocks publishers accordingly. */
   checkResources(): Promise<void>
   readonly jobs: Jobs

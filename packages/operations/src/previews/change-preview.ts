@@ -52,6 +52,7 @@ export function queueEffects(
   return [
     ...replicaEffects(change, nameOf),
     ...limitEffects(now, numbers),
+    ...retentionEffects(old, now),
     ...lifetimeEffects(old, now),
     ...orderEffects(old, now),
   ]
@@ -64,6 +65,7 @@ export function queueLosses({ before, after }: QueueChange, numbers: StatisticsJ
   const expiresSooner = isAtRisk && expiresMs < (before.settings.expiresMs ?? Infinity)
   return [
     ...(overflow === 'drop-head' ? limitEffects(after.settings, numbers) : []),
+    ...retentionEffects(before.settings, after.settings),
     ...(expiresSooner ? [`is deleted with its messages after ${expiresMs} ms without use`] : []),
   ]
 }
@@ -89,6 +91,17 @@ function limitEffects(settings: QueueSettings, numbers: StatisticsJson | undefin
   return [
     ...(tooMany > 0 ? [`drops ${tooMany} messages`] : []),
     ...(tooLarge > 0 ? [`drops messages of ${tooLarge} bytes`] : []),
+  ]
+}
+
+/** The settings of a stream that remove more than before. */
+function retentionEffects({ stream: old }: QueueSettings, { stream: now }: QueueSettings): string[] {
+  const { bytesMax = Infinity, ageMsMax = Infinity, compactionKey } = now ?? {}
+  const isCompacted = compactionKey !== undefined && compactionKey !== old?.compactionKey
+  return [
+    ...(bytesMax < (old?.bytesMax ?? Infinity) ? [`removes the oldest segments beyond ${bytesMax} bytes`] : []),
+    ...(ageMsMax < (old?.ageMsMax ?? Infinity) ? [`removes the segments that are older than ${ageMsMax} ms`] : []),
+    ...(isCompacted ? [`keeps only the latest message for each value of the header ${compactionKey}`] : []),
   ]
 }
 

@@ -4,7 +4,14 @@
 
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { grouped, type NodeId, ok, type QueueUid } from '@warren/kernel'
-import { isBelowMinimum, type MemberRecord, type PolicyDefinition, type QueueRecord, replicasMin } from '@warren/model'
+import {
+  isBelowMinimum,
+  type MemberRecord,
+  needsMajority,
+  type PolicyDefinition,
+  type QueueRecord,
+  replicasMin,
+} from '@warren/model'
 import { z } from 'zod'
 import { showProcessId } from '../lists/process-id.ts'
 import type { Place } from '../node/node-control.ts'
@@ -110,12 +117,12 @@ export function isMirrored({ mirrors, settings }: QueueRecord): boolean {
   return settings.type === 'classic' && (settings.mirroring !== undefined || mirrors.length > 0)
 }
 
-/** The replicas of a quorum queue, leader first; undefined for a classic queue. */
-export function quorumMembers({ leader, mirrors, settings }: QueueRecord): readonly NodeId[] | undefined {
-  return settings.type === 'quorum' ? [leader, ...mirrors] : undefined
+/** The replicas of a quorum queue or a stream, leader first; undefined for a classic queue. */
+export function quorumMembers(queue: QueueRecord): readonly NodeId[] | undefined {
+  return needsMajority(queue) ? [queue.leader, ...queue.mirrors] : undefined
 }
 
-/** The quorum queues that could not confirm without `node`. O(queues). */
+/** The quorum queues and streams that could not confirm without `node`. O(queues). */
 export function quorumCriticalQueues(queues: Iterable<QueueRecord>, node: NodeId): readonly QueueRecord[] {
   return [...queues].filter((queue) => {
     if (quorumMembers(queue)?.includes(node) !== true || queue.state === 'down') return false

@@ -2,7 +2,16 @@
 
 import type { Unavailable } from '@warren/cluster'
 import { EPOCH_INDEXES, fail, type NodeId, ok, type QueueUid, type Result } from '@warren/kernel'
-import { type CommandOk, compilePattern, type DomainError, type MemberRecord, type QueueRecord } from '@warren/model'
+import {
+  type CommandOk,
+  compilePattern,
+  type DomainError,
+  isQueueType,
+  isStream,
+  type MemberRecord,
+  needsMajority,
+  type QueueRecord,
+} from '@warren/model'
 import { z } from 'zod'
 import type { AppControl, Place } from '../node/node-control.ts'
 import type { ReplicationFacts } from '../node/node-reports.ts'
@@ -15,6 +24,8 @@ type LeaderCount = {
   readonly node: string
   readonly classic: number
   readonly quorum: number
+  /** Absent if no stream was selected. */
+  readonly stream?: number
 }
 
 /** Regular expressions. An absent or empty one matches every name. */
@@ -38,8 +49,8 @@ export const rebalanceQueues = defineAction({
   permission: { tag: 'administrator' },
   runsOn: 'thisNode',
   run(context, { type, ...patterns }) {
-    if (!['all', 'classic', 'quorum'].includes(type)) {
-      return refusal('rejected', `type ${type} is not supported. Try one of all, classic, quorum.`)
+    if (type !== 'all' && !isQueueType(type)) {
+      return refusal('rejected', `type ${type} is not supported. Try one of all, classic, quorum, stream.`)
     }
     const matches = queueMatcher(patterns)
     if (!matches.ok) return matches
@@ -63,15 +74,16 @@ async function rebalance(
     if (outcome.error.kind === 'unavailable') return { ok: false, error: outcome.error }
     log?.info('queue not moved', { uid, to, reason: outcome.error.kind })
   }
-  const [classic, quorum] = (['classic', 'quorum'] as const).map((type) =>
+  const [classic, quorum, stream] = (['classic', 'quorum', 'stream'] as const).map((type) =>
     leadersOf(queuesNow().filter(({ settings }) => settings.type === type)),
   )
   const counts = members.map(({ id, name }) => ({
     node: name,
     classic: classic?.get(id) ?? 0,
     quorum: quorum?.get(id) ?? 0,
+    ...(stream?.size ? { stream: stream.get(id) ?? 0 } : {}),
   }))
-  return ok(counts.filter((count) => count.classic + count.quorum > 0))
+  return ok(counts.filter((count) => count.classic + count.quorum + (count.stream ?? 0) > 0))
 }
 
 export type LedQueue = Pick<QueueRecord, 'uid' | 'epoch' | 'leader' | 'syncSet'>
@@ -175,7 +187,7 @@ export interface ReplicaChange {
 
 export const addReplica = defineQueueAction({
   name: 'addReplica',
-  summary: 'Add a replica to a quorum queue',
+  summary: 'Add a replica to a quorum queue or a stream',
   input: NODE,
   permission: { tag: 'administrator' },
   runsOn: 'thisNode',
@@ -184,7 +196,7 @@ export const addReplica = defineQueueAction({
 
 export const removeReplica = defineQueueAction({
   name: 'removeReplica',
-  summary: 'Remove a replica from a quorum queue',
+  summary: 'Remove a replica from a quorum queue or a stream',
   input: NODE,
   permission: { tag: 'administrator' },
   runsOn: 'thisNode',
@@ -193,7 +205,7 @@ export const removeReplica = defineQueueAction({
 
 export const growQueues = defineAction({
   name: 'growQueues',
-  summary: 'Add replicas of matching quorum queues to a node',
+  summary: 'Add replicas of matching quorum queues and streams to a node',
   input: NODE.extend({ strategy: z.string(), ...QUEUE_PATTERNS }),
   permission: { tag: 'administrator' },
   runsOn: 'thisNode',
@@ -214,7 +226,7 @@ export const growQueues = defineAction({
 
 export const shrinkQueues = defineAction({
   name: 'shrinkQueues',
-  summary: 'Remove all quorum queue replicas from a node',
+  summary: 'Remove all replicas of quorum queues and streams from a node',
   input: NODE,
   permission: { tag: 'administrator' },
   runsOn: 'thisNode',
@@ -245,6 +257,9 @@ export const syncMirrors = defineQueueAction({
   permission: { tag: 'administrator' },
   runsOn: 'queueLeader',
   run({ app }, { action }, uid) {
+    const record = app.metadata.queueByUid(uid)
+    if (record !== undefined && isStream(record))
+      return refusal('rejected', 'a stream synchronises its replicas itself')
     const mirrors = app.leaderQueue(uid)?.mirrors
     return ok((action === 'sync' ? mirrors?.sync() : mirrors?.cancelSync()) ?? null)
   },
@@ -256,7 +271,7 @@ async function changeReplica(
   queue: QueueRecord,
   name: string,
 ): Promise<Outcome<CommandOk>> {
-  if (queue.settings.type !== 'quorum') return NOT_QUORUM
+  if (!needsMajority(queue)) return NOT_QUORUM
   const node = memberNamed(place, name)?.id
   return node === undefined ? NO_NODE : place.app.propose({ kind, uid: queue.uid, node })
 }

@@ -11,6 +11,7 @@ import {
   type QueueConsumerFacts,
   type QueueError,
   type QueueStatistics,
+  type StreamDamageFacts,
 } from '@warren/broker'
 import type { ForgetError, MetadataService, Peer, Unavailable } from '@warren/cluster'
 import { fail, type Incarnation, type NodeId, type NodeName, ok, type QueueUid, type Result } from '@warren/kernel'
@@ -252,6 +253,10 @@ export class RunningApp implements AppControl {
   *ledQueues(): Iterable<LeaderQueueState> {
     const { broker } = this.#application
     for (const queue of [...broker.directory.localQueues()]) if (!queue.isClosed) yield sightOf(queue, broker)
+  }
+
+  streamDamage(): readonly StreamDamageFacts[] {
+    return this.#application.broker.directory.streams.damage()
   }
 
   leaderQueue(uid: QueueUid): LocalQueue | undefined {

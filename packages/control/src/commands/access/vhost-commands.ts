@@ -73,7 +73,9 @@ function metadataOptions({ request }: AppContext, name: string): ActionInput<typ
 function queueTypeOption(request: ControlRequest): QueueType | undefined {
   const type = textOption(request, 'default-queue-type')
   if (type === undefined || isQueueType(type)) return type
-  throw new CommandRefusal(badArgument(`${type} is not a supported default queue type. Try one of classic, quorum.`))
+  throw new CommandRefusal(
+    badArgument(`${type} is not a supported default queue type. Try one of classic, quorum, stream.`),
+  )
 }
 
 function tagsOption(request: ControlRequest): readonly string[] | undefined {

@@ -131,7 +131,7 @@ const SYNC_IDLE_MS = 2000
  */
 async function syncQueue(context: AppContext): Promise<ControlReply> {
   const record = await queueOrNotFound(context)
-  if (record.mirrors.length === 0) return refused('not_mirrored')
+  if (record.mirrors.length === 0 || record.settings.type === 'stream') return refused('not_mirrored')
   const { app, node } = context
   let asked: QueueRecord | undefined
   let syncingAtMs = 0

@@ -80,7 +80,7 @@ function statusTable({ replicas, isIdle }: ActionOutput<typeof listReplicas>): C
 function memberCommand(action: typeof addReplica, unknownNode: ControlReply): ControlCommand {
   return actionCommand(action, {
     arguments: 2,
-    queue: (context) => quorumQueue(context, 'Cannot add members to a classic queue'),
+    queue: (context) => replicatedQueue(context, 'Cannot add members to a classic queue'),
     input: (_, _queue, node) => ({ node: withoutPort(node) }),
     refused({ kind }) {
       if (kind === 'missing') return unknownNode
@@ -144,8 +144,15 @@ async function reclaimMemory(context: AppContext): Promise<ControlReply> {
   return DONE
 }
 
-async function quorumQueue(context: AppContext, otherwise: string, missing = 'not_found'): Promise<QueueRecord> {
+async function quorumQueue(context: AppContext, otherwise: string, missing?: string): Promise<QueueRecord> {
+  const record = await replicatedQueue(context, otherwise, missing)
+  if (record.settings.type === 'stream')
+    throw new CommandRefusal(refused('This operation is not applicable to streams'))
+  return record
+}
+
+async function replicatedQueue(context: AppContext, otherwise: string, missing = 'not_found'): Promise<QueueRecord> {
   const record = await queueArgument(context, refused(missing))
-  if (record.settings.type !== 'quorum') throw new CommandRefusal(refused(otherwise))
+  if (record.settings.type === 'classic') throw new CommandRefusal(refused(otherwise))
   return record
 }

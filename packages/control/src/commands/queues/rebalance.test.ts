@@ -38,10 +38,10 @@ describe('rebalance', () => {
 
   test('of another type, and with a broken pattern', async () => {
     const node = mirroredNode()
-    expect((await rebalance(node, 'stream')).reply).toEqual({
+    expect((await rebalance(node, 'log')).reply).toEqual({
       kind: 'error',
       exitCode: 69,
-      text: 'Error:\ntype stream is not supported. Try one of all, classic, quorum.',
+      text: 'Error:\ntype log is not supported. Try one of all, classic, quorum, stream.',
     })
     expect((await rebalance(node, 'all', { 'vhost-pattern': '(' })).reply).toMatchObject({
       exitCode: 69,

@@ -12,8 +12,9 @@ const LEADER_COLUMNS = {
   node: 'Node name',
   quorum: 'Number of quorum queues',
   classic: 'Number of replicated classic queues',
+  stream: 'Number of streams',
 } as const
-const REBALANCED: readonly string[] = ['all', 'classic', 'quorum']
+const REBALANCED: readonly string[] = ['all', 'classic', 'quorum', 'stream']
 
 export const QUEUE_SPECS = inSection('Queues', [
   {
@@ -77,8 +78,8 @@ export const QUEUE_SPECS = inSection('Queues', [
   {
     name: 'rebalance',
     summary: 'Re-balances leaders of replicated queues across up-and-running cluster nodes',
-    usage: '< all | classic | quorum > [--vhost-pattern <pattern>] [--queue-pattern <pattern>]',
-    arguments: [{ name: 'type', text: 'queue type, must be one of: all, classic, quorum' }],
+    usage: '< all | classic | quorum | stream > [--vhost-pattern <pattern>] [--queue-pattern <pattern>]',
+    arguments: [{ name: 'type', text: 'queue type, must be one of: all, classic, quorum, stream' }],
     options: [
       { flags: '--queue-pattern <pattern>', text: 'regular expression to match queue names' },
       { flags: '--vhost-pattern <pattern>', text: 'regular expression to match virtual host names' },
@@ -138,7 +139,8 @@ function leadersTable(value: Json | undefined): string {
 /** Each row is a list of pairs, as in RabbitMQ. */
 function leaderRows(value: Json | undefined): readonly (readonly [string, Json])[][] {
   const nodes = Array.isArray(value) ? value.filter(isFacts) : []
-  return nodes.map((node) => Object.entries(LEADER_COLUMNS).map(([key, column]) => [column, node[key] ?? 0] as const))
+  const columns = Object.entries(LEADER_COLUMNS).filter(([key]) => key !== 'stream' || nodes[0]?.[key] !== undefined)
+  return nodes.map((node) => columns.map(([key, column]) => [column, node[key] ?? 0] as const))
 }
 
 export const CONNECTION_SPECS = inSection('Operations', [

@@ -88,10 +88,14 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
         ? `Missing nodes: ${names(missing)}.`
         : 'Use “Synchronise” on the queue’s page to synchronise the mirrors now.',
   }),
-  damaged: ({ messages, nodes }) => ({
-    title: `${counted(number(messages), 'message')} could not be read from disk on ${names(nodes)}`,
-    advice:
-      'The messages are lost, and the queue continues without them. Check the disk. The queue’s page lists the damaged messages.',
+  damaged: ({ messages, nodes, offsets, reason }) => ({
+    title:
+      typeof reason === 'string'
+        ? `The stream cannot be opened on ${names(nodes)}: ${reason}`
+        : `${counted(number(messages), 'message')} could not be read from disk on ${names(nodes)}`,
+    advice: Array.isArray(offsets)
+      ? `No reachable replica has an intact copy. Check the disk. Damaged offsets: ${offsets.map((range) => [range].flat().join(' to ')).join(', ') || 'none known'}.`
+      : 'The messages are lost, and the queue continues without them. Check the disk. The queue’s page lists the damaged messages.',
   }),
   steady: ({ messages, growth_per_second: growth, empty_in_seconds: empty, full_in_seconds: full, measured }) => ({
     title:
