@@ -120,10 +120,12 @@ export class HostedStream {
   #refuse(from: NodeId, address: StreamAddress, message: ToLeader): void {
     const { network } = this.#node
     const text = `the stream's log cannot be opened: ${this.replica.failure}`
-    if (message.kind === 'batch')
-      network.send(from, address, { kind: 'refused', sequence: message.sequence, reason: text })
-    if (message.kind === 'askLeader')
+    if (message.kind === 'batch') {
+      const { incarnation, sequence } = message
+      network.send(from, address, { kind: 'refused', incarnation, sequence, reason: text })
+    } else if (message.kind === 'askLeader') {
       network.replyTo(from, address.uid, message.id)(fail({ kind: 'unavailable', text }))
+    }
   }
 
   /** `action` gets undefined if the log cannot be opened. */

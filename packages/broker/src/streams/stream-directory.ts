@@ -269,7 +269,8 @@ export class StreamDirectory implements StreamPlugin {
     else if (question.kind === 'intactChunks' && replica !== undefined) {
       replica.intactChunks(question.firstIndex, question.endIndex).then((chunks) => {
         if (chunks === undefined) failed('the replica has not been compared with its leader yet')
-        else reply(ok(undefined), chunks)
+        else if (chunks === 'missing') reply(ok(false))
+        else reply(ok(true), chunks)
       }, failed)
     } else failed('the node cannot answer the question')
   }

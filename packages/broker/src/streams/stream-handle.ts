@@ -264,6 +264,7 @@ export class StreamHandle implements Stream, ReaderSource {
 
   receive(from: NodeId, epoch: number, message: ToClient): void {
     if (!this.link.isFromLeader(from, epoch)) return
+    if (message.kind !== 'fromCoordinator' && message.incarnation !== this.#node.incarnation) return
     if (message.kind === 'committed') this.#producer.committed(message.sequence)
     else if (message.kind === 'refused') this.#producer.refused(message.sequence, message.reason)
     else for (const listener of [...this.#coordinatorLinks]) listener.received(message.message)

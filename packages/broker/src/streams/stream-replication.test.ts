@@ -94,6 +94,22 @@ test('a broken lane neither loses nor repeats a publish', async () => {
   expect([cluster.tracker.state, await cluster.read('b')]).toEqual(['aa', '0:x 1:y'])
 })
 
+test('the confirm of a batch from before a restart does not confirm a batch from after it', async () => {
+  const cluster = await StreamCluster.open('ab', { 'x-initial-cluster-size': 1 })
+  await cluster.publish('a', 'x')
+  const disk = await cluster.logDisk('a')
+  disk.hold()
+  cluster.queues.publish('b', [cluster.stream('b')], 'before')
+  await cluster.queues.quiet()
+  await cluster.crash('b')
+  await cluster.restart('b')
+  cluster.hold('b', 'a')
+  await cluster.publish('b', 'after')
+  disk.proceed()
+  await cluster.queues.quiet()
+  expect([cluster.tracker.state, await cluster.read('a')]).toEqual(['aw', '0:x 1:before'])
+})
+
 test('messages, sequences and offsets survive the restart of all nodes', async () => {
   const cluster = await StreamCluster.open('abc')
   cluster.append('b', 'p', [[7, 'x']])

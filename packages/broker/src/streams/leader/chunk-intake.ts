@@ -20,7 +20,7 @@ import {
 } from '@warren/codec'
 import type { NodeId } from '@warren/kernel'
 import type { StreamTracking } from '@warren/storage'
-import type { Batch } from '../protocol/stream-messages.ts'
+import type { Batch, BatchId } from '../protocol/stream-messages.ts'
 import type { StreamNetwork } from '../protocol/stream-network.ts'
 import type { StreamLeader } from './stream-leader.ts'
 
@@ -41,7 +41,7 @@ export class ChunkIntake {
   readonly #builder = new ChunkBuilder()
   readonly #cursor = new EntryCursor()
   /** The last batch of each node, the last id of each publisher and the new names, in the open chunk. */
-  readonly #batches = new Map<NodeId, Pick<Batch, 'incarnation' | 'sequence'>>()
+  readonly #batches = new Map<NodeId, BatchId>()
   readonly #ids = new Map<string, bigint>()
   readonly #newNames = new Set<string>()
   #waiting: (() => void)[] = []
@@ -60,13 +60,13 @@ export class ChunkIntake {
   }
 
   take(from: NodeId, batch: Batch, chunk: Buffer): void {
-    const { sequence } = batch
+    const { incarnation, sequence } = batch
     const leader = this.#leader
     const tracked = chunkTracking(chunk)
     // The limit is checked first, because a batch that an earlier leader refused would pass for a duplicate.
     if (!this.#fits(tracked)) {
       const reason = `a stream stores at most ${NAMES_MAX} consumer offsets`
-      this.#network.send(from, leader, { kind: 'refused', sequence, reason })
+      this.#network.send(from, leader, { kind: 'refused', incarnation, sequence, reason })
       return
     }
     const isAlone = chunkEntries(chunk) > 0 && isSubBatch(chunk, CHUNK_HEADER_BYTES)
@@ -80,7 +80,7 @@ export class ChunkIntake {
       this.#batches.set(from, batch)
     }
     // A duplicate waits too, because its original may not be committed yet.
-    this.whenCommitted(() => this.#network.send(from, leader, { kind: 'committed', sequence }))
+    this.whenCommitted(() => this.#network.send(from, leader, { kind: 'committed', incarnation, sequence }))
     if (isAlone) this.seal()
   }
 
@@ -199,7 +199,7 @@ export class ChunkIntake {
   }
 }
 
-function storedBatch(state = '-1 0'): Pick<Batch, 'incarnation' | 'sequence'> {
+function storedBatch(state = '-1 0'): BatchId {
   const [incarnation = -1, sequence = 0] = state.split(' ').map(Number)
   return { incarnation, sequence }
 }

@@ -75,10 +75,13 @@ export type ToFollower =
   | { readonly kind: 'chunks'; readonly session: number; readonly fromIndex: number }
   | { readonly kind: 'commit'; readonly session: number; readonly point: CommitPoint }
 
+/** An answer may reach a later incarnation of the node, whose batches have the same sequences. */
+export type BatchId = Pick<Batch, 'incarnation' | 'sequence'>
+
 export type ToClient =
   /** All batches up to this one are committed, except those that were refused. */
-  | { readonly kind: 'committed'; readonly sequence: number }
-  | { readonly kind: 'refused'; readonly sequence: number; readonly reason: string }
+  | ({ readonly kind: 'committed' } & BatchId)
+  | ({ readonly kind: 'refused'; readonly reason: string } & BatchId)
   | { readonly kind: 'fromCoordinator'; readonly message: unknown }
 
 export type ToNode =

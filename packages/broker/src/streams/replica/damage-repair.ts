@@ -86,16 +86,21 @@ export class DamageRepair {
       if (node === this.#node.nodeId) continue
       const chunks = await this.#fetch(node, record, damage)
       if (chunks === undefined || !this.#replica.isCurrent) outcome = 'waiting'
-      else if (chunks.length > 0 && (await this.#log.repair(damage, chunks))) return 'repaired'
+      else if (chunks !== 'missing' && (await this.#log.repair(damage, chunks))) return 'repaired'
     }
     return outcome
   }
 
-  /** Empty if the node has no intact copy, and undefined if it cannot tell now. */
-  #fetch(node: NodeId, { uid }: QueueRecord, { firstIndex, endIndex }: StreamDamage): Promise<Buffer | undefined> {
+  /** Undefined if the node cannot tell now. The chunks are empty if compaction has removed them all. */
+  #fetch(
+    node: NodeId,
+    { uid }: QueueRecord,
+    { firstIndex, endIndex }: StreamDamage,
+  ): Promise<Buffer | 'missing' | undefined> {
     return new Promise((resolve) => {
       this.#node.network.askNode(node, uid, { kind: 'intactChunks', firstIndex, endIndex }, (result, bytes) => {
-        resolve(result.ok ? bytes : undefined)
+        if (result.ok) resolve(result.value === true ? bytes : 'missing')
+        else resolve(undefined)
       })
     })
   }

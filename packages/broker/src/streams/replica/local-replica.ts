@@ -192,8 +192,8 @@ export class LocalReplica {
     })
   }
 
-  /** The chunks in the range, for the repair of another replica. Empty unless all are intact; undefined if unknown yet. */
-  async intactChunks(firstIndex: number, endIndex: number): Promise<Buffer | undefined> {
+  /** The chunks in the range, for the repair of another replica. Undefined if this replica cannot tell yet. */
+  async intactChunks(firstIndex: number, endIndex: number): Promise<Buffer | 'missing' | undefined> {
     const { log, generation } = this
     if (log === undefined || (!this.isCurrent && endIndex > log.commitIndex)) return undefined
     const parts: Buffer[] = []
@@ -204,7 +204,8 @@ export class LocalReplica {
     }
     const hasRange = firstIndex >= log.firstIndex && endIndex <= log.endIndex
     const isIntact = hasRange && (await readRange(log, firstIndex, endIndex, take)) && bytes <= REPAIR_BYTES_MAX
-    return generation === this.generation ? Buffer.concat(isIntact ? parts : []) : undefined
+    if (generation !== this.generation) return undefined
+    return isIntact ? Buffer.concat(parts) : 'missing'
   }
 
   facts(): ReplicaLogFacts | undefined {
