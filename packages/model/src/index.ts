@@ -16,6 +16,14 @@ export { isForQueueType, policyDefinitionText } from './policies/policy-definiti
 export type { PolicyPreview, PreviewedQueue } from './policy-preview.ts'
 export { delayOf, deliverAtProblem, headersAfterDelay, routedHeaders } from './routing/delay/delay-headers.ts'
 export { routingProperties } from './routing/graph/node.ts'
+export {
+  isSuperStream,
+  PARTITION_ORDER_ARGUMENT,
+  PARTITIONS_AFTER_ARGUMENT,
+  PARTITIONS_BEFORE_ARGUMENT,
+  type StreamPartition,
+  SUPER_STREAM_ARGUMENT,
+} from './routing/matchers/super-stream-matcher.ts'
 export { hashText } from './routing/matchers/text-hash.ts'
 export type { HeadersSource } from './routing/route-walk.ts'
 export type { RouteOutcome } from './routing/router.ts'

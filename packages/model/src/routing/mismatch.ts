@@ -1,9 +1,10 @@
 /** Explains why a binding does not match a message, and how close it is. */
-import { type FieldTable, type FieldValue, fieldToPlain } from '@warren/codec'
+import { type FieldTable, type FieldValue, fieldToPlain, tableLookup } from '@warren/codec'
 import type { NodeId } from '@warren/kernel'
 import { routingType } from '../arguments/exchange-arguments.ts'
 import type { BindingNode } from './graph/node.ts'
 import { agrees, criteriaOf, isMatch } from './matchers/headers-matcher.ts'
+import { isSuperStream, STREAM_KEY_HEADER } from './matchers/super-stream-matcher.ts'
 import { topicWords } from './matchers/topic-matcher.ts'
 
 export interface ExplainedMessage {
@@ -33,6 +34,8 @@ export function mismatchOf(binding: BindingNode, message: ExplainedMessage): Mis
   const keys = [message.routingKey, ...message.extraKeys]
   switch (routingType(binding.source.record)) {
     case 'direct':
+      if (isSuperStream(binding.source.record) && tableLookup(message.headers, STREAM_KEY_HEADER) !== undefined)
+        return undefined
       return keys.includes(binding.record.routingKey)
         ? undefined
         : keyMismatch(binding.record.routingKey, keys[0] ?? '')

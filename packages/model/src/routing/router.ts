@@ -9,6 +9,7 @@ import { LRUCache } from 'lru-cache'
 import type { ExchangeRecord, QueueRecord } from '../schema/record.ts'
 import { type ExplainedRoute, explainRoute } from './explain-route.ts'
 import type { ExchangeNode, RouteTarget } from './graph/node.ts'
+import { type StreamPartition, SuperStreamMatcher } from './matchers/super-stream-matcher.ts'
 import type { ExplainedMessage } from './mismatch.ts'
 import { type HeadersSource, RouteWalk } from './route-walk.ts'
 import type { VhostTopology } from './topology.ts'
@@ -86,6 +87,12 @@ export class Router {
     const start = topology?.exchanges.get(exchange)
     if (topology === undefined || start === undefined) return undefined
     return explainRoute(topology, start, { ...message, localNode: this.#walk.localNode })
+  }
+
+  /** The partitions in order. Undefined unless the exchange is a super stream. */
+  partitionsOf(vhost: VhostName, exchange: ExchangeName): readonly StreamPartition[] | undefined {
+    const matcher = this.#vhosts.get(vhost)?.exchanges.get(exchange)?.matcher
+    return matcher instanceof SuperStreamMatcher ? matcher.partitions() : undefined
   }
 
   /** Returns the exchanges from which a message with some key and headers can reach the queue. */

@@ -16,6 +16,7 @@ import { DirectMatcher } from './matchers/direct-matcher.ts'
 import { HeadersMatcher } from './matchers/headers-matcher.ts'
 import { allAndHistory, ListMatcher, localRandomChoice, randomChoice } from './matchers/list-matcher.ts'
 import { ModulusHashMatcher } from './matchers/modulus-hash-matcher.ts'
+import { isSuperStream, SuperStreamMatcher } from './matchers/super-stream-matcher.ts'
 import { TopicMatcher } from './matchers/topic-matcher.ts'
 
 /** Shared by all vhosts of one state, so that no number is reused, even if a vhost is deleted and recreated. */
@@ -166,7 +167,7 @@ export class VhostTopology {
     const type = routingType(record)
     switch (type) {
       case 'direct':
-        return new DirectMatcher()
+        return isSuperStream(record) ? new SuperStreamMatcher() : new DirectMatcher()
       case 'fanout':
       case 'x-message-deduplication': // The target queues do the deduplication.
         return new ListMatcher()

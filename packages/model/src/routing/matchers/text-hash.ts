@@ -21,3 +21,24 @@ export function mixBits(value: number): number {
   mixed = Math.imul(mixed, 0xc2b2ae35)
   return (mixed ^ (mixed >>> 16)) >>> 0
 }
+
+/** MurmurHash3, the x86 32-bit variant, as an unsigned number. */
+export function murmurHash3(bytes: Uint8Array, seed: number): number {
+  let hash = seed
+  let block = 0
+  for (let i = 0; i < bytes.length; i += 1) {
+    block |= (bytes[i] as number) << ((i & 3) * 8)
+    if ((i & 3) < 3) continue
+    hash = (Math.imul(rotateLeft(hash ^ scramble(block), 13), 5) + 0xe6546b64) | 0
+    block = 0
+  }
+  return mixBits(hash ^ scramble(block) ^ bytes.length)
+}
+
+function scramble(block: number): number {
+  return Math.imul(rotateLeft(Math.imul(block, 0xcc9e2d51), 15), 0x1b873593)
+}
+
+function rotateLeft(value: number, bits: number): number {
+  return (value << bits) | (value >>> (32 - bits))
+}

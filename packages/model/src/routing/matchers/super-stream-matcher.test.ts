@@ -1,0 +1,56 @@
+import { plainToTable } from '@warren/codec'
+import { expect, test } from 'vitest'
+import { addMember, exchangeName, hare, nodeUp, Replica, toQueue, vhost } from '../../metadata.arbitrary.ts'
+import { FEATURE_FLAG_NAMES } from '../../schema/feature-flags.ts'
+import { murmurHash3 } from './text-hash.ts'
+
+function superStream() {
+  const replica = new Replica()
+  replica.do({ kind: 'bootstrap', clusterName: 'c', guestPasswordHash: 'hash', featureFlags: FEATURE_FLAG_NAMES })
+  replica.do(addMember(hare))
+  replica.do({ ...nodeUp(hare, 1, []), featureFlags: FEATURE_FLAG_NAMES })
+  replica.declareExchange('s', { type: 'direct', arguments: plainToTable({ 'x-super-stream': true }) })
+  const { router } = replica.metadata
+  return {
+    add(name, order, more = {}) {
+      replica.declareQueue(name, { arguments: plainToTable({ 'x-queue-type': 'stream' }) })
+      replica.bind('s', toQueue(name), name, plainToTable({ 'x-stream-partition-order': order, ...more }))
+    },
+    partitions: () => router.partitionsOf(vhost, exchangeName('s')).map(({ name, parent }) => `${name}${parent ?? ''}`),
+    route(key, headers) {
+      const out = []
+      router.route(vhost, exchangeName('s'), key, () => plainToTable(headers), out)
+      return out.map(({ name }) => name).join()
+    },
+  }
+}
+
+test('keys hash as in the stream clients', () => {
+  expect(['hello', 'größe'].map((key) => murmurHash3(Buffer.from(key), 104_729))).toEqual([1321743225, 2535536766])
+})
+
+test('x-stream-key chooses among the partitions in their order, and the routing key counts without it', () => {
+  const { add, partitions, route } = superStream()
+  for (const [name, order] of [
+    ['d', 10],
+    ['a', 0],
+    ['c', '2'],
+    ['b', 1],
+  ])
+    add(name, order)
+  expect(partitions()).toEqual(['a', 'b', 'c', 'd'])
+  expect(['hello', 'größe'].map((key) => route('a', { 'x-stream-key': key }))).toEqual(['b', 'c'])
+  expect(route('', { 'x-stream-key': 17 })).toBe(route('', { 'x-stream-key': '17' }))
+  expect([route('d', {}), route('other', {})]).toEqual(['d', ''])
+})
+
+test('added partitions count only when all of them are bound', () => {
+  const { add, partitions } = superStream()
+  const addition = { 'x-stream-partitions-before': 2, 'x-stream-partitions-after': 4 }
+  add('a', 0)
+  add('b', 1)
+  add('c', 2, addition)
+  expect(partitions()).toEqual(['a', 'b'])
+  add('d', 3, addition)
+  expect(partitions()).toEqual(['a', 'b', 'c0', 'd1'])
+})
