@@ -44,7 +44,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'rpc',
     'config',
   ],
-  platform: ['kernel', 'broker', 'rpc', 'config'],
+  platform: ['kernel', 'codec', 'broker', 'rpc', 'config'],
   tracing: ['kernel', 'broker', 'config', 'platform'],
   'auth-backends': ['kernel', 'model', 'broker', 'management', 'config', 'platform'],
   server: [

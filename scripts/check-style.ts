@@ -6,7 +6,7 @@ import { basename, dirname, join, resolve } from 'node:path'
 
 const LINES_MAX = 600
 const FOLDER_FILES_MAX = 12
-const KEBAB = /^[a-z0-9]+(?:-[a-z0-9]+)*(?:\.property)?(?:\.test|\.config|\.arbitrary)?\.(?:tsx?|js)$/
+const KEBAB = /^[a-z0-9]+(?:-[a-z0-9]+)*(?:\.property)?(?:\.test|\.config|\.arbitrary|\.d)?\.(?:tsx?|js)$/
 const NAMES_REFUSED = /^(?:utils?|helpers?|common|misc|types)\.ts$/
 const TOP_LEVEL =
   /^(?:package\.json|package-lock\.json|tsconfig\.json|README\.md|ARCHITECTURE\.md|LICENSE|packages\/|proto\/|deploy\/|scripts\/|test\/|\.)/

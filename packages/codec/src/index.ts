@@ -6,6 +6,7 @@ export * from './chunks/chunk.ts'
 export { ChunkBuilder, type ChunkPlace } from './chunks/chunk-builder.ts'
 export { cutChunk } from './chunks/cut-chunk.ts'
 export { EntryCursor } from './chunks/entry-cursor.ts'
+export * from './chunks/sub-batch.ts'
 export * from './chunks/tracking-entry.ts'
 export { type BasicProperties, decodeProperties, encodeProperties } from './content/basic-properties.ts'
 export {

@@ -1,4 +1,6 @@
 /** Node.js adapters: clock, disk, TLS, HTTP client, logging, heap and resources. */
+
+export { decompress } from './compression/decompress.ts'
 export { diskAdvice, errorWithAdvice, fullDiskBootFailure, retryWhileFull, withPath } from './disk/disk-errors.ts'
 export { MemoryDisk } from './disk/memory-disk.ts'
 export { NodeDisk } from './disk/node-disk.ts'
