@@ -12,6 +12,7 @@ import {
   type VhostName,
 } from '@warren/kernel'
 import { type Command, FEATURE_FLAG_NAMES as featureFlags } from '@warren/model'
+import { decompress } from '@warren/platform'
 import { Broker } from '@warren/session'
 import { MessageLog } from '@warren/storage'
 import { ManualTime, MemoryDisk } from '@warren/testkit/fakes'
@@ -172,6 +173,7 @@ export class BrokerCluster {
     const streams = await openStreamStorage({ disk: new MemoryDisk(), crc32, clock: this.time, log, onFailure })
     const broker = new Broker({
       streams,
+      decompress,
       metadata,
       lanes: this.network.port(id),
       messageLog: opened.log,

@@ -65,6 +65,17 @@ export { Histogram } from './statistics/histogram.ts'
 export type { DeadByType } from './statistics/node-counts.ts'
 export { BURST_FACTOR, type QueueTrend, type RecentRates } from './statistics/queue-trends.ts'
 export type * from './stream-operations.ts'
+export type {
+  EntrySink,
+  GroupOptions,
+  StreamConsumeOptions,
+  StreamMessage,
+} from './streams/consuming/consume-options.ts'
+export { PARENT_END_STATE } from './streams/consuming/parent-gate.ts'
+export { StreamConsumers } from './streams/consuming/stream-consumers.ts'
+export type { ClaimSink, GroupClaim } from './streams/groups/group-claim.ts'
+export type { GroupFacts, GroupReply } from './streams/groups/group-messages.ts'
+export { StreamGroups } from './streams/groups/stream-groups.ts'
 export { StreamDirectory, type StreamOptions } from './streams/stream-directory.ts'
 export { openStreamStorage } from './streams/stream-storage.ts'
 export { expirationAt, routingPart, takeContent } from './take-content.ts'

@@ -120,6 +120,11 @@ export class NodeMetadata implements MetadataAccess {
   whenSeen(done: () => void): void {
     this.#answers.push(done)
   }
+  /** Cleared by tests that cut this node off. */
+  hasLease = true
+  isCurrent(): boolean {
+    return this.hasLease
+  }
   onRestored(): () => void {
     return () => {}
   }

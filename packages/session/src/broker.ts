@@ -25,13 +25,15 @@ import {
   type QueueHandle,
   RouteCache,
   type SpanSink,
+  StreamConsumers,
   StreamDirectory,
+  StreamGroups,
   type StreamOptions,
   Tracer,
   Turn,
 } from '@warren/broker'
 import type { DataLanes, MetadataAccess } from '@warren/cluster'
-import { ByteWriter } from '@warren/codec'
+import { ByteWriter, type Decompress } from '@warren/codec'
 import type { Clock, Log, NodeId, NodeName, QueueUid, Random, Result, Secrets, Timers, VhostName } from '@warren/kernel'
 import type { MetadataEvent, QueueRecord, UserRecord } from '@warren/model'
 import type { MessageLog, RecoveredQueues } from '@warren/storage'
@@ -94,6 +96,8 @@ export interface BrokerOptions {
   readonly noteLogin?: NoteLogin | undefined
   /** Receives the spans of traced queues. */
   readonly spans?: SpanSink | undefined
+  /** Without it, compressed sub-batches of streams are reported as unreadable. */
+  readonly decompress?: Decompress | undefined
   readonly config: BrokerConfig
   readonly nodeId: NodeId
   readonly nodeName: NodeName
@@ -104,6 +108,8 @@ export class Broker {
   readonly counters = new BrokerCounters()
   readonly turn: Turn
   readonly directory: QueueDirectory
+  readonly streamGroups: StreamGroups
+  readonly decompress: Decompress | undefined
   readonly mqtt: MqttService
   /** The node's services that a protocol needs besides its sessions. */
   readonly services: Pick<BrokerContext, 'config' | 'clock' | 'timers' | 'log' | 'channelLog' | 'writer' | 'secrets'>
@@ -119,30 +125,16 @@ export class Broker {
 
   /** Queues are open when this returns; the metadata must be caught up by then. */
   constructor(options: BrokerOptions) {
-    const { metadata, lanes, messageLog, recovered, streams, clock, timers, random, secrets, config, nodeId } = options
+    const { metadata, messageLog, clock, timers, random, secrets, config, nodeId } = options
     this.#messageLog = messageLog
     this.#timers = timers
     this.#connectionTimer = new ConnectionTimer(this.#connections, { clock, timers })
     this.turn = new Turn(timers)
     const limits = new LimitTable(metadata)
     const tracer = options.spans && new Tracer({ clock, random, sink: options.spans })
-    this.directory = new QueueDirectory({
-      limits,
-      tracer,
-      nodeId,
-      incarnation: options.incarnation,
-      metadata,
-      lanes,
-      messageLog,
-      recovered,
-      turn: this.turn,
-      clock,
-      timers,
-      random,
-      log: options.log,
-      unsyncedBytesMax: config.unsyncedBytesMax,
-      createStreams: streams && ((host) => new StreamDirectory(host, streams)),
-    })
+    this.streamGroups = new StreamGroups(options)
+    this.decompress = options.decompress
+    this.directory = this.#createDirectory(options, limits, tracer)
     const authenticator = new Authenticator({ hash: options.hash, loopbackUsers: config.loopbackUsers })
     const routes = new LRUCache<string, RouteCache>({ max: ROUTE_CACHES_MAX })
     let serial = 0
@@ -167,6 +159,9 @@ export class Broker {
       connectionLimiter: new ConnectionLimiter({ nodeId, metadata, limits, timers }),
       meters: new PublishMeters({ nodeId, metadata, limits, clock, timers }),
       tracer,
+      decompress: options.decompress,
+      streamGroups: this.streamGroups,
+      streamConsumers: this.#createStreamConsumers(options),
       alarms: new Alarms(),
       replies: new DirectReplies({ nodeId, metadata, secrets, log: options.log.scope('channel') }),
       counters: this.counters,
@@ -181,6 +176,49 @@ export class Broker {
     this.directory.open()
     this.mqtt = new MqttService(this.#context)
     this.#unsubscribe = this.#follow(metadata, nodeId)
+  }
+
+  #createDirectory(options: BrokerOptions, limits: LimitTable, tracer: Tracer | undefined): QueueDirectory {
+    const { nodeId, incarnation, metadata, lanes, messageLog, recovered, clock, timers, random, log } = options
+    const streams: StreamOptions | undefined = options.streams && {
+      ...options.streams,
+      coordinator: (host) => this.streamGroups.coordinate(host),
+      settle: (stream, index, outcome) => this.#context.streamConsumers.settle(stream, index, outcome),
+    }
+    return new QueueDirectory({
+      limits,
+      tracer,
+      nodeId,
+      incarnation,
+      metadata,
+      lanes,
+      messageLog,
+      recovered,
+      turn: this.turn,
+      clock,
+      timers,
+      random,
+      log,
+      unsyncedBytesMax: options.config.unsyncedBytesMax,
+      createStreams: streams && ((host) => new StreamDirectory(host, streams)),
+    })
+  }
+
+  #createStreamConsumers({ metadata, messageLog, clock, timers, log, decompress }: BrokerOptions): StreamConsumers {
+    const { directory } = this
+    return new StreamConsumers({
+      metadata,
+      messageLog,
+      clock,
+      timers,
+      decompress,
+      log: log.scope('queue'),
+      turn: this.turn,
+      groups: this.streamGroups,
+      streamOf: (record) => directory.streams.get(record),
+      publisherTo: (record) => directory.publisherTo(record),
+      delayFor: (headers) => directory.dispatcher.delayFor(headers),
+    })
   }
 
   /** Subscribes to metadata changes; returns the function that unsubscribes. */
@@ -388,6 +426,8 @@ export class Broker {
       this.mqtt.stop()
       this.turn.run()
       this.#unsubscribe()
+      this.#context.streamConsumers.close()
+      this.streamGroups.close()
       this.directory.close()
       this.#messageLog.flush()
       done()

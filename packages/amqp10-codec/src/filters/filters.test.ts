@@ -69,11 +69,15 @@ test.each([
 })
 
 test('any sequence of tokens is refused or evaluates to a boolean', () => {
-  const words = "( ) , + - * / % = < AND OR NOT IN IS NULL LIKE amount big ratio region 0 1e999 'a%' 0x00 UTC()".split(' ')
+  const words = "( ) , + - * / % = < AND OR NOT IN IS NULL LIKE amount big ratio region 0 1e999 'a%' 0x00 UTC()".split(
+    ' ',
+  )
   fc.assert(
     fc.property(fc.array(fc.constantFrom(...words), { maxLength: 7 }), (tokens) => {
       const filter = parseSqlFilter(tokens.join(' '))
-      expect(filter.ok ? typeof filter.value.matches(MESSAGE, 0) : typeof filter.error).toBe(filter.ok ? 'boolean' : 'string')
+      expect(filter.ok ? typeof filter.value.matches(MESSAGE, 0) : typeof filter.error).toBe(
+        filter.ok ? 'boolean' : 'string',
+      )
     }),
     { numRuns: 1000 },
   )
@@ -95,10 +99,15 @@ test('SQL sees every header of an AMQP 0-9-1 message', () => {
 test('LIKE agrees with a regular expression, also across word boundaries', () => {
   const text = (...units) => fc.string({ unit: fc.constantFrom(...units), maxLength: 6 })
   fc.assert(
-    fc.property(text('a', '😀', '%', '_'), text('a', 'b', '😀'), fc.constantFrom('', 'b'.repeat(29)), (pattern, subject, head) => {
-      const expression = new RegExp(`^${pattern.replaceAll('%', '.*').replaceAll('_', '.')}$`, 'u')
-      expect(LikePattern.parse(head + pattern, undefined).matches(head + subject)).toBe(expression.test(subject))
-    }),
+    fc.property(
+      text('a', '😀', '%', '_'),
+      text('a', 'b', '😀'),
+      fc.constantFrom('', 'b'.repeat(29)),
+      (pattern, subject, head) => {
+        const expression = new RegExp(`^${pattern.replaceAll('%', '.*').replaceAll('_', '.')}$`, 'u')
+        expect(LikePattern.parse(head + pattern, undefined).matches(head + subject)).toBe(expression.test(subject))
+      },
+    ),
     { numRuns: 500 },
   )
   expect(LikePattern.parse(`${'%a'.repeat(100)}b`, undefined).matches('a'.repeat(10_000))).toBe(false)
@@ -115,7 +124,11 @@ test('property filters match values, prefixes and suffixes', () => {
     application('amount', { type: 'double', value: 150 }),
     application('nothing', { type: 'null' }),
   ]
-  const others = [properties('to', stringValue('a')), application('region', stringValue('&&eu')), application('x', { type: 'null' })]
+  const others = [
+    properties('to', stringValue('a')),
+    application('region', stringValue('&&eu')),
+    application('x', { type: 'null' }),
+  ]
   expect(matching.map(({ value }) => value.matches(MESSAGE, 0))).toEqual([true, true, true, true, true])
   expect(others.map(({ value }) => value.matches(MESSAGE, 0))).toEqual([false, false, false])
   expect([properties('colour', stringValue('a')).error, application('a', stringValue('&x')).error]).toEqual([

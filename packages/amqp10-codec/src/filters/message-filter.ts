@@ -24,7 +24,10 @@ export type Operand = undefined | boolean | number | bigint | string | typeof OP
 
 /** By the name that the specification gives the field, such as `message-id`. */
 export const PROPERTY_INDEXES: ReadonlyMap<string, number> = new Map(
-  Object.entries(Property).map(([name, index]) => [name.replace(/[A-Z]/g, (upper) => `-${upper.toLowerCase()}`), index]),
+  Object.entries(Property).map(([name, index]) => [
+    name.replace(/[A-Z]/g, (upper) => `-${upper.toLowerCase()}`),
+    index,
+  ]),
 )
 
 export function textOperand(text: string): string {

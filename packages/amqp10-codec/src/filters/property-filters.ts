@@ -30,7 +30,8 @@ export function parseApplicationPropertiesFilter(filter: Value): Result<MessageF
   return parseFields(filter, (name) => {
     const bytes = Buffer.from(name)
     // A property whose value is null is still present.
-    return (sections) => headerOperand(sections, bytes) ?? (sections.applicationProperty(bytes) < 0 ? undefined : OPAQUE)
+    return (sections) =>
+      headerOperand(sections, bytes) ?? (sections.applicationProperty(bytes) < 0 ? undefined : OPAQUE)
   })
 }
 

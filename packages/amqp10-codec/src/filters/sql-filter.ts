@@ -76,7 +76,8 @@ class SqlParser {
     const text = this.#take('string')
     if (text === undefined) return this.#expected('a pattern')
     const escapeCharacter = this.#accept('ESCAPE') ? (this.#take('string') ?? '') : undefined
-    if (escapeCharacter !== undefined && [...escapeCharacter].length !== 1) return this.#fail('ESCAPE takes one character')
+    if (escapeCharacter !== undefined && [...escapeCharacter].length !== 1)
+      return this.#fail('ESCAPE takes one character')
     const pattern = LikePattern.parse(text, escapeCharacter)
     if (pattern === undefined) return this.#fail('the pattern ends with its escape character')
     return (sections, nowMs) => {
@@ -92,7 +93,9 @@ class SqlParser {
     this.#expect(')')
     return (sections, nowMs) => {
       const value = subject(sections, nowMs)
-      return value === undefined ? undefined : candidates.some((candidate) => areEqual(value, candidate(sections, nowMs)))
+      return value === undefined
+        ? undefined
+        : candidates.some((candidate) => areEqual(value, candidate(sections, nowMs)))
     }
   }
 
@@ -167,7 +170,9 @@ class SqlParser {
   #expected(wanted: string): Expression {
     const token = this.#tokens[this.#position]
     const text = token?.kind === 'identifier' ? token.text.replace(/^a\./, '') : token?.text
-    return this.#fail(`expected ${wanted}, found ${text === undefined ? 'the end of the expression' : `'${text.slice(0, 20)}'`}`)
+    return this.#fail(
+      `expected ${wanted}, found ${text === undefined ? 'the end of the expression' : `'${text.slice(0, 20)}'`}`,
+    )
   }
 
   #fail(error: string): Expression {
@@ -197,6 +202,7 @@ function fieldOf(identifier: string): Expression | undefined {
   if ((section === 'h' || section === 'header') && name === 'priority') {
     return (sections) => operandAt(sections, sections.headerField(HeaderField.priority)) ?? DEFAULT_PRIORITY
   }
-  const index = section === 'p' || section === 'properties' ? PROPERTY_INDEXES.get(name.replaceAll('_', '-')) : undefined
+  const index =
+    section === 'p' || section === 'properties' ? PROPERTY_INDEXES.get(name.replaceAll('_', '-')) : undefined
   return index === undefined ? undefined : (sections) => operandAt(sections, sections.property(index))
 }

@@ -30,7 +30,8 @@ export const PRODUCTS: Readonly<Record<string, Operator>> = {
     (left, right) => left * right,
   ),
   '/': (left, right) => (isNumeric(left) && isNumeric(right) && right !== 0 ? Number(left) / Number(right) : undefined),
-  '%': (left, right) => (isInteger(left) && isInteger(right) && right !== 0 ? exact(BigInt(left) % BigInt(right)) : undefined),
+  '%': (left, right) =>
+    isInteger(left) && isInteger(right) && right !== 0 ? exact(BigInt(left) % BigInt(right)) : undefined,
 }
 
 export const AND: Operator = (left, right) => {

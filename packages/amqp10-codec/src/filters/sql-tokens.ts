@@ -21,7 +21,10 @@ const RULES: readonly (readonly [RegExp, (text: string) => Token])[] = [
     /^(?:[a-z_]+\.)?\[(?:[^[\]]|\[\[|\]\])+\]/,
     (text) => {
       const open = text.indexOf('[')
-      const name = text.slice(open + 1, -1).replaceAll('[[', '[').replaceAll(']]', ']')
+      const name = text
+        .slice(open + 1, -1)
+        .replaceAll('[[', '[')
+        .replaceAll(']]', ']')
       return { kind: 'identifier', text: `${text.slice(0, open) || 'a.'}${name}` }
     },
   ],
@@ -30,7 +33,9 @@ const RULES: readonly (readonly [RegExp, (text: string) => Token])[] = [
   [
     /^[a-zA-Z]\w*/,
     (text) =>
-      KEYWORDS.has(text.toUpperCase()) ? { kind: 'word', text: text.toUpperCase() } : { kind: 'identifier', text: `a.${text}` },
+      KEYWORDS.has(text.toUpperCase())
+        ? { kind: 'word', text: text.toUpperCase() }
+        : { kind: 'identifier', text: `a.${text}` },
   ],
   [/^(?:<>|!=|<=|>=|[=<>+\-*/%(),])/, (text) => ({ kind: 'word', text: text === '!=' ? '<>' : text })],
 ]

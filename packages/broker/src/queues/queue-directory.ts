@@ -122,7 +122,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
       ...shared,
       publishing: {
         ...shared,
-        publisherTo: (queue) => this.#publisherTo(queue),
+        publisherTo: (queue) => this.publisherTo(queue),
         delayFor: (headers) => this.dispatcher.delayFor(headers),
       },
       ledStreams: () => this.#streams.led(),
@@ -287,7 +287,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     this.#links.close()
   }
 
-  #publisherTo(queue: QueueRecord): ReturnType<PublishingDependencies['publisherTo']> {
+  publisherTo(queue: QueueRecord): ReturnType<PublishingDependencies['publisherTo']> {
     const targets = [this.get(queue)]
     return (message, tracker, seqNo) => this.dispatcher.publish(targets, 1, message, tracker, seqNo)
   }

@@ -25,6 +25,7 @@ const RELEASE_RETRY_MS = 30_000
 
 export interface StreamOptions extends StreamStorage {
   readonly coordinator?: CreateCoordinator | undefined
+  readonly settle?: HandleOptions['settle']
   /** `keep` leaves the messages from the losing side of a partition in their files. */
   readonly salvage?: 'republish' | 'keep' | undefined
 }
@@ -42,12 +43,12 @@ export class StreamDirectory implements StreamPlugin {
   readonly #deletionListeners = new Set<(stream: Stream) => void>()
   #isClosed = false
 
-  constructor(host: StreamPluginHost, { store, diverged, crc32, coordinator, salvage }: StreamOptions) {
+  constructor(host: StreamPluginHost, { store, diverged, crc32, coordinator, settle, salvage }: StreamOptions) {
     const network = new StreamNetwork(host, (from, envelope, bytes) => this.#receive(from, envelope, bytes))
     this.crc32 = crc32
     this.#node = { ...host, store, diverged, crc32, network }
     this.#hosting = { turns: new CatchUpTurns(), coordinator }
-    this.#handleOptions = { pool: new ProducerPool(), replicaOf: (uid) => this.#hosted.get(uid)?.replica }
+    this.#handleOptions = { pool: new ProducerPool(), settle, replicaOf: (uid) => this.#hosted.get(uid)?.replica }
     for (const uid of storedUids(store)) this.#host(uid)
     const find = ({ uid, vhost, name }: Pick<QueueRecord, 'uid' | 'vhost' | 'name'>): Stream | undefined => {
       const record = this.#recordOf(uid) ?? host.metadata.metadata.queue(vhost, name)

@@ -44,6 +44,8 @@ const COMPACT_TIMEOUT_MS = 3_600_000
 export interface HandleOptions {
   readonly pool: ProducerPool
   replicaOf(uid: QueueUid): LocalReplica | undefined
+  /** Receives the settlements of the deliveries that `StreamConsumers` has made. */
+  readonly settle?: ((stream: Stream, index: number, outcome: SettleOutcome) => void) | undefined
 }
 
 export class StreamHandle implements Stream, ReaderSource {
@@ -243,7 +245,7 @@ export class StreamHandle implements Stream, ReaderSource {
   }
 
   consume(_options: ConsumeOptions, done: StreamDone<ConsumerHandle>): void {
-    done(fail({ kind: 'unavailable', text: 'a stream is consumed through a reader' }))
+    done(fail({ kind: 'unavailable', text: 'a stream is consumed through StreamConsumers' }))
   }
 
   get(_noAck: boolean, done: StreamDone<GotMessage | undefined>): void {
@@ -252,9 +254,13 @@ export class StreamHandle implements Stream, ReaderSource {
 
   countGotNoAck(): void {}
 
-  settle(_index: LogIndex, _outcome: SettleOutcome): void {}
+  settle(index: LogIndex, outcome: SettleOutcome): void {
+    this.#options.settle?.(this, index, outcome)
+  }
 
-  takeBack(_indexes: Float64Array): void {}
+  takeBack(indexes: Float64Array): void {
+    for (const index of indexes) this.#options.settle?.(this, index, 'requeue')
+  }
 
   deliverNow(): void {}
 

@@ -94,6 +94,8 @@ export interface MetadataAccess {
    * response that depends on existing state. `propose` already includes this wait.
    */
   whenSeen(done: (error?: Unavailable) => void): void
+  /** Whether this node holds its lease. The cluster declares a node down only after the lease has ended. */
+  isCurrent(nowMs: number): boolean
   /** Listeners are called once per command, in apply order, right after the replica has changed. */
   onEvents(listener: EventsListener): Unsubscribe
   /** Listeners are called when a snapshot has replaced the replica. They must rebuild all derived state. */

@@ -33,6 +33,7 @@ import { type Disk, errorMessage, fail, type Lineage, type Log, type NodeId, ok,
 import type { MemberRecord, Metadata } from '@warren/model'
 import type { StartRefusal } from '@warren/operations'
 import {
+  decompress,
   errorWithAdvice,
   type Fence,
   hashPassword,
@@ -329,6 +330,7 @@ function openBroker(
     timers: NODE_TIMERS,
     random: NODE_RANDOM,
     secrets: NODE_SECRETS,
+    decompress,
     nodeId: self.id,
     nodeName: self.name,
     incarnation: self.incarnation,

@@ -1,6 +1,6 @@
 /** One subscription of a channel: it receives from the queue as a `ConsumerSink` and passes on to a `DeliverySink`. */
 
-import type { CancelReason, ConsumerHandle, ConsumerSink, QueueHandle } from '@warren/broker'
+import type { CancelReason, ConsumerHandle, ConsumerSink, EntrySink, QueueHandle, StreamMessage } from '@warren/broker'
 import type { FieldTable } from '@warren/codec'
 import { type LogIndex, NO_TTL } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
@@ -14,6 +14,11 @@ export interface DeliverySink {
    * with an extension. `ttlLeftMs` is what remains of its `expiration`, or `NO_TTL`.
    */
   deliver(tag: number, redelivered: boolean, source: Buffer, start: number, end: number, ttlLeftMs: number): void
+  /**
+   * If present, it receives the messages of a stream instead of `deliver`: each as the AMQP 1.0 message that is stored,
+   * valid only during the call.
+   */
+  deliverEntry?(tag: number, redelivered: boolean, source: Buffer, start: number, end: number, offset: number): void
   /** The queue was deleted or has no leader. Unacknowledged deliveries can still be settled. */
   cancelled(): void
 }
@@ -32,7 +37,7 @@ interface ConsumerOptions {
   readonly requestedQueue: string
 }
 
-export class Consumer implements ConsumerSink {
+export class Consumer implements ConsumerSink, EntrySink {
   readonly options: ConsumerOptions
   readonly sink: DeliverySink
   /** Undefined for a consumer with a prefetch limit. */
@@ -111,6 +116,16 @@ export class Consumer implements ConsumerSink {
     this.source.typeCounts?.consumed(this.options.noAck, redelivered)
     const { tap } = this.#deliveries
     if (tap.isOn) tap.delivered(this.source.queue, redelivered, source, contentStart, contentEnd)
+  }
+
+  /** A stream checks `hasCredit` immediately before each delivery, so the consumer is not stopped. */
+  deliverEntry(index: number, redelivered: boolean, { source, start, end, offset }: StreamMessage): void {
+    const tag = this.#deliveries.nextTag(this.options.noAck ? undefined : this.source, index as LogIndex)
+    if (redelivered) this.#deliveries.redelivered += 1
+    this.credit?.use()
+    this.sink.deliverEntry?.(tag, redelivered, source, start, end, offset)
+    this.delivered += 1
+    this.source.typeCounts?.consumed(this.options.noAck, redelivered)
   }
 
   cancelled(reason: CancelReason): void {

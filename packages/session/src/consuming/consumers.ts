@@ -2,14 +2,16 @@
 import {
   type CancelReason,
   type ConsumeOptions,
+  type ConsumerHandle,
   type GotMessage,
   isReadRevoked,
+  type QueueError,
   type QueueHandle,
   REPLY_QUEUE,
 } from '@warren/broker'
-import { type FieldTable, fieldInteger, tableLookup } from '@warren/codec'
-import { type LogIndex, NO_TTL } from '@warren/kernel'
-import { QUEUE_TYPES } from '@warren/model'
+import { fieldInteger, tableLookup } from '@warren/codec'
+import { type LogIndex, NO_TTL, type Result } from '@warren/kernel'
+import { QUEUE_TYPES, type QueueRecord } from '@warren/model'
 import { Refusal, type SessionError } from '../node/session-error.ts'
 import { whenAll } from '../node/when-all.ts'
 import { checkAccess, openQueue, queueRefusal } from '../requests/access.ts'
@@ -17,14 +19,13 @@ import type { ChannelScope } from '../requests/channel-scope.ts'
 import { Consumer, type DeliverySink, effectivePrefetch } from './consumer.ts'
 import { Deliveries } from './deliveries.ts'
 import { abortIfUnclaimed, followQueue, mayFollow } from './failover.ts'
+import { openConsumedQueue, refuseStreamArguments, type StreamConsumerSpec, streamOptions } from './stream-arguments.ts'
 
-export interface ConsumerSpec {
-  readonly queue: string
+export interface ConsumerSpec extends StreamConsumerSpec {
   /** Unique within the channel. */
   readonly consumerTag: string
   readonly noAck: boolean
   readonly exclusive: boolean
-  readonly arguments: FieldTable
   /** `setCredit` takes the place of a prefetch limit. Needs the feature flag `PROTOCOL_EXTENSIONS`. */
   readonly usesCredit?: boolean
 }
@@ -75,13 +76,13 @@ export class Consumers {
       done()
       return
     }
-    checkAccess(scope, 'read', 'queue', spec.queue)
-    const queue = openQueue(scope, spec.queue)
-    const consumer = this.#createConsumer(spec, queue, sink)
+    const queue = openConsumedQueue(scope, spec)
+    const stream = queue.kind === 'stream' ? this.#streamOptions(spec, queue.record) : undefined
+    const consumer = this.#createConsumer(spec, queue, sink, stream?.group?.superStream !== undefined)
     // Registered before the queue responds, because a delivery may follow `done` immediately.
     this.byTag.set(tag, consumer)
     scope.begin()
-    queue.consume(this.#subscription(consumer), (result) => {
+    const subscribed = (result: Result<ConsumerHandle, QueueError>): void => {
       if (result.ok) consumer.subscribed(result.value)
       else this.deliveries.retireSource(consumer.source)
       scope.finish(
@@ -95,7 +96,12 @@ export class Consumers {
         },
         () => result.ok && consumer.abandon(result.value),
       )
-    })
+    }
+    if (queue.kind !== 'stream' || stream === undefined) queue.consume(this.#subscription(consumer), subscribed)
+    else {
+      const entrySink = sink.deliverEntry === undefined ? undefined : consumer
+      scope.broker.streamConsumers.consume(queue, this.#subscription(consumer), { ...stream, entrySink }, subscribed)
+    }
   }
 
   cancel(tag: string, done: () => void): void {
@@ -119,6 +125,7 @@ export class Consumers {
     const scope = this.#scope
     checkAccess(scope, 'read', 'queue', name)
     const queue = openQueue(scope, name)
+    if (queue.kind === 'stream') throw new Refusal({ kind: 'streamGetUnsupported', queue: queue.record })
     scope.begin()
     // Always taken with acknowledgement, so that it can be requeued if the channel closes before it arrives.
     queue.get(false, (result) => {
@@ -188,10 +195,21 @@ export class Consumers {
     whenAll([cancelAll, requeue], (step, ended) => step(ended), done)
   }
 
-  #createConsumer(spec: ConsumerSpec, queue: QueueHandle, sink: DeliverySink): Consumer {
+  /** Without link credit, the prefetch limit is a stream consumer's only flow control. */
+  #streamOptions(spec: ConsumerSpec, queue: QueueRecord): ReturnType<typeof streamOptions> {
+    const options = streamOptions(this.#scope, spec, queue)
+    if (spec.usesCredit === true) return options
+    if (this.deliveries.globalPrefetch > 0) throw new Refusal({ kind: 'globalPrefetchUnsupported', queue })
+    if (spec.noAck) throw new Refusal({ kind: 'streamNeedsAcks', queue })
+    if (this.prefetch === 0) throw new Refusal({ kind: 'streamNeedsPrefetch', queue })
+    return options
+  }
+
+  #createConsumer(spec: ConsumerSpec, queue: QueueHandle, sink: DeliverySink, isOnSuperStream: boolean): Consumer {
     const { record } = queue
     const { allows } = QUEUE_TYPES[record.settings.type]
     const priority = checkedPriority(spec, record.vhost)
+    if (queue.kind !== 'stream') refuseStreamArguments(spec, record)
     if (!allows.globalPrefetch && this.deliveries.globalPrefetch > 0)
       throw new Refusal({ kind: 'globalPrefetchUnsupported', queue: record })
     const options = {
@@ -203,7 +221,7 @@ export class Consumers {
       priority,
       arguments: spec.arguments,
       record,
-      requestedQueue: spec.queue,
+      requestedQueue: isOnSuperStream ? record.name : spec.queue,
     }
     return new Consumer(options, queue, this.deliveries, sink, (consumer, reason) => this.#dropped(consumer, reason))
   }
@@ -278,7 +296,5 @@ function checkedPriority(spec: ConsumerSpec, vhost: string): number {
     const detail = { kind: 'unacceptableType', type: failover.type } as const
     throw new Refusal({ kind: 'invalidArgument', ...queue, argument: 'x-cancel-on-ha-failover', detail })
   }
-  if (tableLookup(spec.arguments, 'x-stream-offset') !== undefined)
-    throw new Refusal({ kind: 'argumentOfOtherQueueType', ...queue, argument: 'x-stream-offset', queueType: 'classic' })
   return priority === undefined ? 0 : Number(fieldInteger(priority) ?? 0)
 }

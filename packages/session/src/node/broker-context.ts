@@ -11,11 +11,13 @@ import type {
   PublishMeters,
   QueueDirectory,
   RouteCache,
+  StreamConsumers,
+  StreamGroups,
   Tracer,
   Turn,
 } from '@warren/broker'
 import type { MetadataAccess } from '@warren/cluster'
-import type { ByteWriter } from '@warren/codec'
+import type { ByteWriter, Decompress } from '@warren/codec'
 import type { Clock, Log, NodeId, Random, Secrets, Timers, VhostName } from '@warren/kernel'
 import type { EventExchange } from '../events/event-exchange.ts'
 import type { Firehose } from '../events/firehose.ts'
@@ -52,6 +54,9 @@ export interface BrokerContext {
   readonly events: EventExchange
   /** Undefined if tracing is not configured. */
   readonly tracer: Tracer | undefined
+  readonly decompress: Decompress | undefined
+  readonly streamGroups: StreamGroups
+  readonly streamConsumers: StreamConsumers
   readonly alarms: Alarms
   readonly replies: DirectReplies
   readonly counters: BrokerCounters

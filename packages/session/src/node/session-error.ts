@@ -54,6 +54,14 @@ type ConsumeError =
       readonly user: string
     }
   | { readonly kind: 'groupsReassigned'; readonly queue: QueueRecord }
+  | { readonly kind: 'streamNeedsPrefetch' | 'streamNeedsAcks' | 'streamGetUnsupported'; readonly queue: QueueRecord }
+  | {
+      readonly kind: 'invalidConsumerArgument'
+      readonly name: string
+      readonly vhost: string
+      readonly argument: string
+      readonly problem: string
+    }
 
 /** Carries a `SessionError` up the call stack to the start of the request. It never leaves this package. */
 export class Refusal extends Error {

@@ -107,6 +107,20 @@ const REPLIES: { readonly [Kind in OwnError['kind']]: Reply<OwnError & { kind: K
       `access to ${queue === undefined ? '' : `queue '${queue}' in `}vhost '${vhost}' ` +
       `has expired or was revoked for user '${user}'`,
   ],
+  streamNeedsPrefetch: [
+    preconditionFailed,
+    ({ queue }) => `consumer prefetch count is not set for stream ${queueText(queue)}`,
+  ],
+  streamNeedsAcks: [
+    notImplemented,
+    ({ queue }) => `automatic acknowledgement not supported by stream ${queueText(queue)}`,
+  ],
+  streamGetUnsupported: [notImplemented, ({ queue }) => `basic.get not supported by stream queues ${queueText(queue)}`],
+  invalidConsumerArgument: [
+    preconditionFailed,
+    ({ name, vhost, argument, problem }) =>
+      `invalid arg '${argument}' for ${entityText({ entity: 'queue', name, vhost })}: ${problem}`,
+  ],
   groupsReassigned: [
     preconditionFailed,
     ({ queue }) =>

@@ -183,6 +183,10 @@ export class ConsensusReplica implements MetadataAccess {
     return subscribe(this.#restored, listener)
   }
 
+  isCurrent(): boolean {
+    return true
+  }
+
   onReachable(): Unsubscribe {
     return () => {}
   }

@@ -1,0 +1,292 @@
+import { plainToTable, tableToPlain } from '@warren/codec'
+import { beforeEach, describe, expect, test } from 'vitest'
+import { BrokerCluster } from '../../../test-support/broker-cluster.ts'
+import {
+  declarePartitions,
+  declareStream,
+  openClient,
+  publishAll,
+  StreamConsumer,
+  streamOf,
+} from '../../../test-support/stream-clients.ts'
+import { bindOf, type TestClient } from '../../../test-support/test-client.ts'
+
+let cluster: BrokerCluster
+let publisher: TestClient
+const join = (given = {}, options = {}) =>
+  StreamConsumer.open(cluster, 's', { 'x-stream-group': 'g', ...given }, options)
+
+async function answerOf(ask) {
+  let answer: unknown
+  ask((result) => {
+    answer = result
+  })
+  await cluster.quiet()
+  return answer.value
+}
+
+const request = (name, message, node = 'a') =>
+  answerOf((done) => cluster.node(node).broker.streamGroups.request(streamOf(cluster, name, node), message, done))
+const groupOf = async (name = 's') => (await request(name, { kind: 'describe' })).groups[0]
+
+async function storedOffset() {
+  await cluster.pass(100)
+  return answerOf((done) => streamOf(cluster, 's').tracked('offset', 'g', done))
+}
+
+describe('a group on a stream', () => {
+  beforeEach(async () => {
+    cluster = await BrokerCluster.open()
+    publisher = await openClient(cluster)
+    await declareStream(publisher, 's')
+  })
+
+  test('an ack commits the offset below the lowest unacknowledged, and the next member continues there', async () => {
+    const [first, second] = [await join(), await join({ 'x-stream-offset': 'first' })]
+    await publishAll(publisher, 's', 'a b c d')
+    expect([await first.bodies(), await second.bodies()]).toEqual(['a b c d', ''])
+    for (const tag of [1, 2, 4]) first.ack(tag)
+    expect(await storedOffset()).toBe(1n)
+    first.client.vanish()
+    await publishAll(publisher, 's', 'e')
+    expect(await second.bodies()).toBe('c! d! e')
+  })
+
+  test('a group that started at next keeps its place while it has no member', async () => {
+    ;(await join()).client.vanish()
+    await publishAll(publisher, 's', 'a b')
+    expect(await (await join()).bodies()).toBe('a b')
+  })
+
+  test('a cancelled member keeps the stream until it has settled its messages', async () => {
+    const [first, second] = [await join(), await join()]
+    await publishAll(publisher, 's', 'a')
+    await first.take()
+    await first.client.call(1, { kind: 'basic.cancel', consumerTag: 'tag', noWait: false })
+    await publishAll(publisher, 's', 'b')
+    expect(await second.bodies()).toBe('')
+    first.ackAll()
+    expect([await second.bodies(), await first.bodies()]).toEqual(['b', ''])
+  })
+
+  test('requeued messages come again in order, before later ones', async () => {
+    const member = await join({}, { prefetch: 3 })
+    await publishAll(publisher, 's', 'a b c d')
+    await member.take()
+    const reject = (deliveryTag) => ({ kind: 'basic.reject', deliveryTag, requeue: true })
+    member.client.send(1, reject(3), reject(1), reject(2))
+    expect(await member.bodies()).toBe('a! b! c!')
+    expect(await storedOffset()).toBeUndefined()
+  })
+
+  test('a rejected message is committed only when its dead-letter queue has it', async () => {
+    const full = plainToTable({ 'x-max-length': 1, 'x-overflow': 'reject-publish' })
+    await publisher.declareQueue(1, 'dead', { arguments: full })
+    await publisher.call(1, bindOf('dead', 'amq.direct', 'failed'))
+    await publishAll(publisher, 'dead', 'blocker')
+    const member = await join({ 'x-dead-letter-exchange': 'amq.direct', 'x-dead-letter-routing-key': 'failed' })
+    await publishAll(publisher, 's', 'a')
+    member.reject(1, false)
+    expect(await storedOffset()).toBeUndefined()
+    const get = () => publisher.call(1, { kind: 'basic.get', queue: 'dead', noAck: true })
+    await get()
+    await cluster.pass(1_000)
+    expect(await storedOffset()).toBe(0n)
+    expect(tableToPlain((await get()).properties.headers)).toMatchObject({
+      'x-first-death-queue': 's',
+      'x-first-death-reason': 'rejected',
+      'x-stream-offset': 0,
+    })
+  })
+
+  test('filtered messages advance the offset', async () => {
+    await join({ 'x-stream-filter': 'red' })
+    await publishAll(publisher, 's', 'a b c')
+    expect(await storedOffset()).toBe(2n)
+  })
+
+  test('an offset that truncation overtakes is kept, and the missed messages are counted', async () => {
+    ;(await join()).client.vanish()
+    await publishAll(publisher, 's', 'a b c')
+    await publishAll(publisher, 's', 'd')
+    await answerOf((done) => streamOf(cluster, 's').truncate(3, done))
+    expect(await groupOf()).toMatchObject({ position: 0, missed: 3 })
+    const member = await join()
+    expect(await member.bodies()).toBe('d')
+    member.ackAll()
+    await cluster.pass(100)
+    expect(await groupOf()).toMatchObject({ position: 4, missed: 3 })
+  })
+
+  test('a rewind wins over the acknowledgements of the running member', async () => {
+    const member = await join()
+    await publishAll(publisher, 's', 'a b c')
+    await member.take()
+    await request('s', { kind: 'rewind', group: 'g', position: 1 })
+    member.ackAll()
+    expect(await member.bodies()).toBe('b! c!')
+    expect(await request('s', { kind: 'delete', group: 'g' })).toEqual({ refusal: 'inUse' })
+  })
+})
+
+describe('a group on three nodes', () => {
+  const cutOff = (node) => {
+    for (const other of ['a', 'b', 'c']) if (other !== node) cluster.network.break(node, other)
+  }
+
+  beforeEach(async () => {
+    cluster = await BrokerCluster.open(['a', 'b', 'c'])
+    await declareStream(await openClient(cluster), 's')
+    publisher = await openClient(cluster, 'c')
+  })
+
+  test('a leader change neither moves the stream nor loses an acknowledgement', async () => {
+    const holder = await join({}, { node: 'c' })
+    const waiting = await join({}, { node: 'b' })
+    await publishAll(publisher, 's', 'a b')
+    await holder.take()
+    cutOff('a')
+    holder.ack(1)
+    await cluster.commit({ kind: 'nodeDown', node: 'a', incarnation: 1 })
+    await publishAll(publisher, 's', 'c')
+    await cluster.pass(2_000)
+    expect([await holder.bodies(), await waiting.bodies()]).toEqual(['c', ''])
+    holder.client.vanish()
+    expect(await waiting.bodies()).toBe('b! c!')
+  })
+
+  test('a member on a node that is cut off is fenced before the next one starts', async () => {
+    const holder = await join({}, { node: 'b', prefetch: 1 })
+    const waiting = await join({}, { node: 'c' })
+    await publishAll(publisher, 's', 'a b')
+    expect(await holder.bodies()).toBe('a')
+    cutOff('b')
+    await cluster.pass(3_000)
+    expect(await waiting.bodies()).toBe('')
+    Object.assign(cluster.node('b').metadata, { hasLease: false, isLagging: true })
+    await cluster.commit({ kind: 'nodeDown', node: 'b', incarnation: 1 })
+    await cluster.pass(1_000)
+    holder.ackAll()
+    expect([await holder.bodies(), await waiting.bodies()]).toEqual(['', 'a! b!'])
+  })
+
+  test('a member continues when its node has its lease again', async () => {
+    const holder = await join({}, { node: 'b' })
+    cluster.node('b').metadata.hasLease = false
+    await publishAll(publisher, 's', 'a')
+    expect(await holder.bodies()).toBe('')
+    cluster.node('b').metadata.hasLease = true
+    await cluster.pass(100)
+    expect(await holder.bodies()).toBe('a')
+  })
+
+  test('a member that left while its node was disconnected does not block the group', async () => {
+    const holder = await join({}, { node: 'b' })
+    const waiting = await join({}, { node: 'c' })
+    cluster.network.break('a', 'b')
+    holder.client.vanish()
+    await cluster.quiet()
+    cluster.network.connect('a', 'b')
+    await publishAll(publisher, 's', 'a')
+    await cluster.pass(1_000)
+    expect(await waiting.bodies()).toBe('a')
+  })
+
+  test('a grant is sent only when a majority has it', async () => {
+    const holder = await join()
+    const waiting = await join()
+    await publishAll(publisher, 's', 'a')
+    for (const node of ['b', 'c']) cluster.network.port('a').hold(node)
+    holder.client.vanish()
+    expect(await waiting.bodies()).toBe('')
+    for (const node of ['b', 'c']) cluster.network.port('a').release(node)
+    expect(await waiting.bodies()).toBe('a!')
+  })
+
+  test('the single active consumer of a partition is chosen by its index, after the previous one has stopped', async () => {
+    const events = []
+    const stops = []
+    const member = (node) =>
+      cluster
+        .node(node)
+        .broker.streamGroups.join(
+          streamOf(cluster, 's', node),
+          { group: 'g', label: node, partitionIndex: 1 },
+          { activate: () => events.push(`${node} active`), deactivate: (done) => stops.push(done) },
+        )
+    member('b')
+    await cluster.pass(1_500)
+    const second = member('c')
+    await cluster.quiet()
+    expect([events, stops.length]).toEqual([['b active'], 1])
+    stops[0]()
+    await cluster.quiet()
+    second.leave()
+    await cluster.quiet()
+    expect(events).toEqual(['b active', 'c active', 'b active'])
+  })
+})
+
+describe('a group on a super stream', () => {
+  /** Publishes to every partition, and returns the partitions that each member reads. */
+  async function shares(members, count) {
+    for (let index = 0; index < count; index += 1) await publishAll(publisher, String(index), 'm', {}, 's')
+    const found = []
+    for (const member of members) {
+      found.push(
+        (await member.take())
+          .map(({ headers }) => headers['x-stream-partition'].slice(2))
+          .sort()
+          .join(''),
+      )
+      member.ackAll()
+    }
+    return found
+  }
+
+  test('partitions are shared evenly, few of them move, and none moves when their leader fails', async () => {
+    cluster = await BrokerCluster.open(['a', 'b', 'c'])
+    await declarePartitions(await openClient(cluster), 's', 0, 6)
+    publisher = await openClient(cluster, 'b')
+    const members = [await join({}, { node: 'b' }), await join({}, { node: 'c' })]
+    expect(await shares(members, 6)).toEqual(['012', '345'])
+    members.push(await join({}, { node: 'b' }))
+    expect(await shares(members, 6)).toEqual(['01', '34', '25'])
+    for (const node of ['b', 'c']) cluster.network.break('a', node)
+    await cluster.commit({ kind: 'nodeDown', node: 'a', incarnation: 1 })
+    await cluster.pass(2_000)
+    expect(await shares(members, 6)).toEqual(['01', '34', '25'])
+    members.shift().client.vanish()
+    expect(await shares(members, 6)).toEqual(['134', '025'])
+  })
+
+  test('an added partition is read only after its parent, so that each key stays in order', async () => {
+    cluster = await BrokerCluster.open()
+    publisher = await openClient(cluster)
+    await declarePartitions(publisher, 's', 0, 1)
+    const member = await join()
+    const key = { 'x-stream-key': 'hello' }
+    await publishAll(publisher, '', 'a b', key, 's')
+    await declarePartitions(publisher, 's', 1, 2)
+    streamOf(cluster, 's-1').track([{ kind: 'state', name: 'parent-end', value: '2' }])
+    await publishAll(publisher, '', 'c', key, 's')
+    member.ack(1)
+    await cluster.pass(1_000)
+    expect(await member.bodies()).toBe('a b')
+    member.ackAll()
+    await cluster.pass(1_000)
+    expect(await member.take()).toMatchObject([{ body: 'c', headers: { 'x-stream-partition': 's-1' } }])
+  })
+
+  test('a member needs the read permission on every partition, also on added ones', async () => {
+    cluster = await BrokerCluster.open()
+    publisher = await openClient(cluster)
+    await declarePartitions(publisher, 's', 0, 1)
+    await cluster.addUser('reader', { configure: '', write: '', read: '^s(-0)?$' })
+    const member = await join({}, { user: 'reader' })
+    await declarePartitions(publisher, 's', 1, 2)
+    await member.take()
+    expect(member.isCancelled).toBe(true)
+    expect((await join({}, { user: 'reader' })).refusal).toContain("403 ACCESS_REFUSED - access to queue 's-1'")
+  })
+})

@@ -1,0 +1,65 @@
+/**
+ * Hot path: converts stream messages to AMQP 0-9-1 content, and keeps the latest results, so that consumers that read the
+ * same messages at about the same time share one conversion. Its memory is never overwritten.
+ */
+import { type ContentOptions, MessageToContent } from '@warren/amqp10-codec'
+import { ByteWriter, longstr } from '@warren/codec'
+import type { Stream } from '../../stream-operations.ts'
+import type { StreamMessage } from './consume-options.ts'
+
+/** Holds a few turns' worth of one consumer's deliveries. */
+const PAGE_BYTES = 2 * 1024 ** 2
+const SLOTS = 8192
+/** Spreads the consecutive offsets of different streams over the slots. */
+const FORMAT_STRIDE = 1031
+
+/** How the messages of one stream are converted. */
+export interface ContentFormat extends ContentOptions {
+  readonly id: number
+}
+
+export class ContentCache {
+  /** The result of the last `convert`. */
+  source: Buffer = Buffer.alloc(0)
+  start = 0
+  end = 0
+  readonly #converter = new MessageToContent()
+  readonly #formats = new WeakMap<Stream, readonly [plain: ContentFormat, ofGroups: ContentFormat]>()
+  #lastFormatId = 0
+  #page = new ByteWriter(0)
+  /** Four numbers per slot: format id, offset, start and end. */
+  readonly #slots = new Float64Array(SLOTS * 4)
+
+  /** Deliveries to a group also name their partition. */
+  formatOf(stream: Stream, isForGroup: boolean): ContentFormat {
+    const formats = this.#formats.get(stream) ?? [this.#createFormat(stream, false), this.#createFormat(stream, true)]
+    this.#formats.set(stream, formats)
+    return formats[isForGroup ? 1 : 0]
+  }
+
+  convert({ offset, source, start, end }: StreamMessage, format: ContentFormat): void {
+    const slots = this.#slots
+    const page = this.#page
+    const slot = ((offset + format.id * FORMAT_STRIDE) & (SLOTS - 1)) * 4
+    if (slots[slot] !== format.id || slots[slot + 1] !== offset) {
+      slots[slot] = format.id
+      slots[slot + 1] = offset
+      slots[slot + 2] = page.length
+      this.#converter.convertEntry(source, start, end, format, page, offset)
+      slots[slot + 3] = page.length
+    }
+    this.source = page.buffer
+    this.start = slots[slot + 2] as number
+    this.end = slots[slot + 3] as number
+    if (page.length < PAGE_BYTES) return
+    // The slack saves the last messages of a page from growing it.
+    this.#page = new ByteWriter(PAGE_BYTES + PAGE_BYTES / 16)
+    slots.fill(0)
+  }
+
+  #createFormat({ record }: Stream, isForGroup: boolean): ContentFormat {
+    this.#lastFormatId += 1
+    const headers = isForGroup ? [{ name: 'x-stream-partition', value: longstr(record.name) }] : undefined
+    return { id: this.#lastFormatId, exchange: '', routingKey: record.name, usesAnnotatedAddress: true, headers }
+  }
+}

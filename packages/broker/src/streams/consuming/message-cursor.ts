@@ -1,0 +1,188 @@
+/** Hot path: reads the messages of a stream one by one, unpacks sub-batches, and applies a consumer's filters. */
+import * as Amqp10 from '@warren/amqp10-codec'
+import {
+  ByteWriter,
+  chunkBytes,
+  chunkEndOffset,
+  EntryCursor,
+  readU32,
+  SIMPLE_ENTRY_HEADER_BYTES,
+  SUB_BATCH_PLAIN_BYTES_MAX,
+  unpackSubBatch,
+} from '@warren/codec'
+import type { ChunkBatch } from '@warren/storage'
+import type { ChunkListener, ChunkReader, Stream } from '../../stream-operations.ts'
+import type { ConsumerDependencies, StreamConsumeOptions, StreamMessage } from './consume-options.ts'
+
+/** `skipped`: the cursor has moved, but not to a message for this consumer. `idle`: wait for `readable`. */
+export type CursorStep = 'message' | 'skipped' | 'idle'
+
+/** A waiting consumer holds one batch, so it is small. */
+const BATCH_BYTES = 256 * 1024
+const NO_BYTES: Buffer = Buffer.alloc(0)
+/** Stands in for an entry that is not AMQP 1.0 when filters are evaluated. */
+const EMPTY_MESSAGE = Buffer.from([0x00, 0x53, 0x75, 0xa0, 0x00])
+
+export class MessageCursor implements StreamMessage {
+  readonly stream: Stream
+  offset = -1
+  source = NO_BYTES
+  start = 0
+  end = 0
+  /** Every message below this offset has been returned, skipped or removed. */
+  position: number
+  /** The number of removed messages that the last step has passed. */
+  gap = 0
+  /** The bytes that the last step has read or unpacked, so that the caller can bound its work per turn. */
+  workBytes = 0
+  readonly #options: StreamConsumeOptions
+  readonly #dependencies: ConsumerDependencies
+  readonly #reader: ChunkReader
+  readonly #entries = new EntryCursor()
+  /** Read as Latin-1. */
+  readonly #filterValues: ReadonlySet<string>
+  readonly #sections: Amqp10.Sections | undefined
+  #batch: ChunkBatch | undefined = undefined
+  #nextChunk = 0
+  #isInChunk = false
+  /** The rest of the sub-batch at the entry cursor. */
+  #packed = NO_BYTES
+  #nextPacked = 0
+
+  constructor(
+    stream: Stream,
+    position: number,
+    options: StreamConsumeOptions,
+    listener: ChunkListener,
+    dependencies: ConsumerDependencies,
+  ) {
+    this.stream = stream
+    this.position = position
+    this.#options = options
+    this.#dependencies = dependencies
+    this.#filterValues = new Set(options.filterValues.map((value) => Buffer.from(value).toString('latin1')))
+    this.#sections = options.filters.length === 0 ? undefined : new Amqp10.Sections()
+    this.#reader = stream.openReader(position, listener)
+  }
+
+  /** After `message`, the fields describe the message until the next step. */
+  step(): CursorStep {
+    this.gap = 0
+    this.workBytes = 0
+    if (this.#nextPacked < this.#packed.length) {
+      const start = this.#nextPacked + SIMPLE_ENTRY_HEADER_BYTES
+      this.#nextPacked = start + readU32(this.#packed, this.#nextPacked)
+      return this.#select(this.offset + 1, this.#packed, start, this.#nextPacked)
+    }
+    const entry = this.#entries
+    if (!this.#isInChunk || !entry.next()) return this.#openChunk()
+    const end = entry.offset + entry.records
+    if (end <= this.position) return 'skipped'
+    this.#jumpTo(entry.offset)
+    if (!this.#hasWantedValue()) {
+      this.position = end
+      return 'skipped'
+    }
+    return entry.isSubBatch ? this.#unpack() : this.#select(entry.offset, entry.buffer, entry.start, entry.end)
+  }
+
+  close(): void {
+    this.#reader.close()
+    this.#dropBatch()
+  }
+
+  #jumpTo(offset: number): void {
+    if (offset <= this.position) return
+    this.gap = offset - this.position
+    this.position = offset
+  }
+
+  #openChunk(): CursorStep {
+    if (this.#batch === undefined || this.#nextChunk >= this.#batch.bytes.length) {
+      this.#dropBatch()
+      this.#batch = this.#reader.read(BATCH_BYTES)
+      if (this.#batch === undefined) {
+        this.#jumpTo(this.#reader.nextOffset)
+        return 'idle'
+      }
+    }
+    const { bytes } = this.#batch
+    const at = this.#nextChunk
+    this.#nextChunk += chunkBytes(bytes, at)
+    this.#isInChunk = chunkEndOffset(bytes, at) > this.position
+    this.#entries.open(bytes, at)
+    return 'skipped'
+  }
+
+  #dropBatch(): void {
+    this.#batch?.release()
+    this.#batch = undefined
+    this.#nextChunk = 0
+    this.#isInChunk = false
+    this.source = this.#packed = this.#entries.buffer = NO_BYTES
+  }
+
+  #hasWantedValue(): boolean {
+    if (this.#filterValues.size === 0) return true
+    const { buffer, filterStart, filterEnd } = this.#entries
+    if (filterStart < 0) return this.#options.matchesUnfiltered
+    return this.#filterValues.has(buffer.toString('latin1', filterStart, filterEnd))
+  }
+
+  #select(offset: number, source: Buffer, start: number, end: number): CursorStep {
+    this.offset = offset
+    if (offset < this.position) return 'skipped'
+    this.position = offset + 1
+    this.source = source
+    this.start = start
+    this.end = end
+    this.workBytes = end - start
+    const sections = this.#sections
+    if (sections === undefined) return 'message'
+    if (!sections.scan(source, start, end)) sections.scan(EMPTY_MESSAGE, 0, EMPTY_MESSAGE.length)
+    const nowMs = this.#dependencies.clock.wallMs()
+    for (const filter of this.#options.filters) if (!filter.matches(sections, nowMs)) return 'skipped'
+    return 'message'
+  }
+
+  /** A sub-batch that cannot be unpacked is delivered as one message that says so, whatever the filters are. */
+  #unpack(): CursorStep {
+    const { buffer, entryStart, start, end, offset, records } = this.#entries
+    const unpacked = unpackSubBatch(buffer, entryStart, this.#dependencies.decompress)
+    if (unpacked.ok) {
+      this.#packed = unpacked.value
+      this.#nextPacked = 0
+      this.offset = offset - 1
+      this.workBytes = unpacked.value.length
+      return 'skipped'
+    }
+    const { name, vhost } = this.stream.record
+    const fields = { stream: name, vhost, offset, messages: records, reason: unpacked.error }
+    this.#dependencies.log.warn(
+      'stream sub-batch cannot be unpacked: delivered as one message with x-stream-error',
+      fields,
+    )
+    this.source = unreadableMessage(unpacked.error, records, buffer.subarray(start, end))
+    this.start = 0
+    this.end = this.source.length
+    this.offset = Math.max(offset, this.position)
+    this.position = offset + records
+    this.workBytes = SUB_BATCH_PLAIN_BYTES_MAX
+    return 'message'
+  }
+}
+
+function unreadableMessage(reason: string, records: number, data: Buffer): Buffer {
+  const writer = new ByteWriter()
+  Amqp10.writeDescriptor(writer, Amqp10.Descriptor.MESSAGE_ANNOTATIONS)
+  Amqp10.writeValue(writer, {
+    type: 'map',
+    value: [
+      [Amqp10.symbolValue('x-stream-error'), Amqp10.stringValue(reason)],
+      [Amqp10.symbolValue('x-stream-records'), { type: 'int', value: records }],
+    ],
+  })
+  Amqp10.writeDescriptor(writer, Amqp10.Descriptor.DATA)
+  Amqp10.writeBinary(writer, data)
+  return writer.view()
+}

@@ -1,0 +1,52 @@
+/** The feed of a consumer without a group. It keeps no position, and a settlement only returns credit. */
+import type { ChunkListener, Stream } from '../../stream-operations.ts'
+import type { ConsumerDependencies } from './consume-options.ts'
+import type { ContentFormat } from './content-cache.ts'
+import { MessageCursor } from './message-cursor.ts'
+import type { Feed, FeedSource, StreamSubscription } from './stream-subscription.ts'
+
+/** The index of every delivery that is not a group's. */
+export const UNTRACKED_INDEX = 0
+
+export class PlainFeed implements Feed, FeedSource, ChunkListener {
+  readonly mayDeliver = true
+  readonly cursor: MessageCursor
+  readonly #subscription: StreamSubscription
+  readonly #format: ContentFormat
+  readonly #unlist: () => void
+
+  constructor(
+    stream: Stream,
+    offset: number,
+    subscription: StreamSubscription,
+    format: ContentFormat,
+    dependencies: ConsumerDependencies,
+  ) {
+    this.#subscription = subscription
+    this.#format = format
+    this.cursor = new MessageCursor(stream, offset, subscription.streamOptions, this, dependencies)
+    this.#unlist = stream.addConsumer(() => subscription.facts(true))
+    subscription.wake(this)
+  }
+
+  step(): number {
+    const { cursor } = this
+    const step = cursor.step()
+    if (step === 'message') this.#subscription.deliver(UNTRACKED_INDEX, false, cursor, this.#format)
+    return step === 'idle' ? -1 : cursor.workBytes
+  }
+
+  readable(): void {
+    this.#subscription.wake(this)
+  }
+
+  deleted(): void {
+    this.#subscription.abort()
+  }
+
+  stop(): void {
+    this.#subscription.remove(this)
+    this.cursor.close()
+    this.#unlist()
+  }
+}

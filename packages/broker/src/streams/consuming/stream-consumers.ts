@@ -1,0 +1,147 @@
+/** The consumers of streams on this node that receive single messages, over any protocol but the stream protocol. */
+import { fail, ok } from '@warren/kernel'
+import type { MetadataEvent } from '@warren/model'
+import type { ConsumeOptions, ConsumerHandle, QueueError, SettleOutcome } from '../../queue-operations.ts'
+import type { OffsetSpec, Stream, StreamDone } from '../../stream-operations.ts'
+import type { ConsumerDependencies, GroupOptions, StreamConsumeOptions, StreamMessage } from './consume-options.ts'
+import { ContentCache } from './content-cache.ts'
+import type { GroupDependencies, GroupFeed } from './group-feed.ts'
+import { GroupMember, partitionsOf } from './group-member.ts'
+import { PlainFeed, UNTRACKED_INDEX } from './plain-feed.ts'
+import { RejectedMessages } from './rejected-messages.ts'
+import { StreamSubscription } from './stream-subscription.ts'
+
+const PARTITION_EVENTS: ReadonlySet<MetadataEvent['kind']> = new Set([
+  'bound',
+  'unbound',
+  'queueDeleted',
+  'exchangeDeleted',
+  'vhostDeleted',
+])
+const TOO_MANY_GROUPS: QueueError = { kind: 'unavailable', text: 'the stream stores too many offsets and groups' }
+
+export class StreamConsumers {
+  readonly #dependencies: GroupDependencies
+  /** The unsettled deliveries of groups, by index. */
+  readonly #deliveries = new Map<number, { readonly feed: GroupFeed; readonly message: StreamMessage }>()
+  readonly #members = new Set<GroupMember>()
+  readonly #subscriptions: readonly (() => void)[]
+  #lastIndex = UNTRACKED_INDEX
+  #isRefreshDue = false
+
+  constructor(dependencies: ConsumerDependencies) {
+    const contents = new ContentCache()
+    this.#dependencies = {
+      ...dependencies,
+      contents,
+      rejected: new RejectedMessages(dependencies, contents),
+      register: (feed, message) => {
+        this.#lastIndex += 1
+        this.#deliveries.set(this.#lastIndex, { feed, message })
+        return this.#lastIndex
+      },
+    }
+    const { metadata } = dependencies
+    this.#subscriptions = [
+      metadata.onRestored(() => this.#refreshSoon()),
+      metadata.onEvents((events) => {
+        if (this.#members.size > 0 && events.some(({ kind }) => PARTITION_EVENTS.has(kind))) this.#refreshSoon()
+      }),
+    ]
+  }
+
+  /** For a super stream, `stream` is its first partition, through which all deliveries are settled. */
+  consume(
+    stream: Stream,
+    options: ConsumeOptions,
+    streamOptions: StreamConsumeOptions,
+    done: StreamDone<ConsumerHandle>,
+  ): void {
+    const dependencies = this.#dependencies
+    const subscription = new StreamSubscription(options, streamOptions, dependencies.turn, dependencies.contents)
+    const { group, start } = streamOptions
+    if (group === undefined) {
+      resolveStart(stream, start, (offset) => {
+        if (!offset.ok || stream.isDeleted) return done(offset.ok ? fail({ kind: 'notFound' }) : offset)
+        const format = dependencies.contents.formatOf(stream, false)
+        subscription.source = new PlainFeed(stream, offset.value, subscription, format, dependencies)
+        done(ok(subscription))
+      })
+      return
+    }
+    this.#createGroup(stream, group, start, (error) => {
+      if (error !== undefined) return done(fail(error))
+      const member: GroupMember = new GroupMember(stream, group, subscription, dependencies, () =>
+        this.#members.delete(member),
+      )
+      this.#members.add(member)
+      subscription.source = member
+      done(ok(subscription))
+      member.refresh()
+    })
+  }
+
+  /** Hot. */
+  settle(stream: Stream, index: number, outcome: SettleOutcome): void {
+    if (index === UNTRACKED_INDEX) {
+      if (outcome === 'ack') stream.counts.acknowledged += 1
+      return
+    }
+    const delivery = this.#deliveries.get(index)
+    this.#deliveries.delete(index)
+    delivery?.feed.settle(delivery.message, outcome)
+  }
+
+  close(): void {
+    for (const unsubscribe of this.#subscriptions) unsubscribe()
+    this.#dependencies.rejected.close()
+  }
+
+  /**
+   * Stores the start of a new group in all partitions before the consumer is accepted, so that no later message is missed
+   * whichever member gets a partition. The first partition comes last: its position shows that the group is complete, and
+   * that a partition without one was added later and is read from its start.
+   */
+  #createGroup(first: Stream, options: GroupOptions, spec: OffsetSpec, done: (error?: QueueError) => void): void {
+    const { groups } = this.#dependencies
+    const group = options.name
+    const store = (stream: Stream, stored: (error?: QueueError) => void): void =>
+      resolveStart(stream, spec, (start) => {
+        if (!start.ok) return stored(start.error)
+        groups.request(stream, { kind: 'position', group, start: start.value }, (reply) => {
+          stored(reply.ok ? reply.value.refusal && TOO_MANY_GROUPS : reply.error)
+        })
+      })
+    groups.request(first, { kind: 'position', group }, (known) => {
+      if (!known.ok || known.value.position !== undefined) return done(known.ok ? undefined : known.error)
+      const others = partitionsOf(first, options, this.#dependencies).slice(1)
+      let left = others.length + 1
+      let failure: QueueError | undefined
+      const stored = (error?: QueueError): void => {
+        failure ??= error
+        left -= 1
+        if (left > 0) return
+        if (failure === undefined) store(first, done)
+        else done(failure)
+      }
+      for (const { stream } of others) store(stream, stored)
+      stored()
+    })
+  }
+
+  #refreshSoon(): void {
+    if (this.#isRefreshDue) return
+    this.#isRefreshDue = true
+    this.#dependencies.timers.soon(() => {
+      this.#isRefreshDue = false
+      for (const member of [...this.#members]) member.refresh()
+    })
+  }
+}
+
+/** A consumer that starts beyond the end of the stream waits until the stream gets there. */
+function resolveStart(stream: Stream, spec: OffsetSpec, done: StreamDone<number>): void {
+  stream.resolve(spec, (offset) =>
+    done(offset.ok && spec.kind === 'offset' ? ok(Math.max(offset.value, spec.offset)) : offset),
+  )
+}

@@ -1,0 +1,270 @@
+/**
+ * Runs at a stream's leader, and lets one member of each group hold the stream. The first partition of a super stream
+ * also assigns the partitions to the members. An assignment is only advice: each partition is guarded by its own
+ * coordinator.
+ *
+ * G1 A grant is sent only after it is committed in the stream. Every later leader therefore knows the holder, and a
+ *    leader change moves nothing.
+ * G2 The stream is taken from its holder only when the holder's node reports that it has let go, or when the cluster has
+ *    declared that incarnation down. A broken connection is not enough.
+ * G3 A holder delivers only while its node has a lease, and a node is declared down only after its lease has ended (V5 in
+ *    the cluster's `Visibility`). With G2, two members never deliver at the same time.
+ * G4 Progress counts only from the holder of the current generation, and not after a rewind.
+ * G5 A node keeps reporting a member that has left until the coordinator answers `forgotten`, which it does after its
+ *    writes are committed. No coordinator waits for a holder that its node has forgotten.
+ */
+import type { NodeId, Timer, Timers } from '@warren/kernel'
+import type { CoordinatorHost, StreamCoordinator } from '../../stream-operations.ts'
+import { assignPartitions } from './assign-partitions.ts'
+import type {
+  CoordinatorMessage,
+  CoordinatorNotice,
+  GroupFacts,
+  GroupReply,
+  GroupRequest,
+  MemberMessage,
+  MemberReport,
+  ShareReport,
+} from './group-messages.ts'
+import { type GroupState, GroupStore, type MemberId } from './group-store.ts'
+
+export interface CoordinatorDependencies {
+  readonly timers: Timers
+  /** Whether the cluster has declared this incarnation of the node down. */
+  isDown(node: NodeId, incarnation: number): boolean
+  closed(coordinator: GroupCoordinator): void
+}
+
+/** A new coordinator does not rebalance for this long, so that the members of all nodes can report first. */
+const SETTLING_MS = 1_000
+
+interface Member extends MemberId {
+  report: MemberReport
+  /** The last generations for which a grant and a revocation were sent. */
+  granted: number
+  revoked: number
+  assigned: readonly string[]
+  /** An earlier coordinator has given the member partitions. */
+  readonly isInherited: boolean
+}
+
+export class GroupCoordinator implements StreamCoordinator {
+  readonly #host: CoordinatorHost
+  readonly #dependencies: CoordinatorDependencies
+  readonly #store: GroupStore
+  /** The incarnation of each connected node. */
+  readonly #nodes = new Map<NodeId, number>()
+  /** By group, oldest member first. */
+  readonly #members = new Map<string, Member[]>()
+  #settling: Timer | undefined
+
+  constructor(host: CoordinatorHost, dependencies: CoordinatorDependencies) {
+    this.#host = host
+    this.#dependencies = dependencies
+    this.#store = new GroupStore(host)
+    this.#settling = dependencies.timers.after(SETTLING_MS, () => {
+      this.#settling = undefined
+      this.reconcileAll()
+    })
+  }
+
+  received(from: NodeId, received: unknown): void {
+    const message = received as MemberMessage // Only `GroupLink` sends these.
+    if (message.kind === 'hello') {
+      this.#removeMembers((member) => member.node === from)
+      this.#nodes.set(from, message.incarnation)
+      for (const report of message.members)
+        this.#record({ node: from, incarnation: message.incarnation, id: report.id }, report)
+      this.reconcileAll()
+      return
+    }
+    const incarnation = this.#nodes.get(from)
+    if (incarnation === undefined || this.#dependencies.isDown(from, incarnation)) return
+    if (message.kind === 'report') {
+      this.#record({ node: from, incarnation, id: message.member.id }, message.member)
+      this.#reconcile(message.member.group)
+    } else {
+      const reply = this.#answer(message.request)
+      this.#store.afterCommit(() => this.#send({ node: from, incarnation, id: message.id }, { kind: 'reply', reply }))
+    }
+  }
+
+  disconnected(node: NodeId): void {
+    this.#nodes.delete(node)
+    this.#removeMembers((member) => member.node === node)
+    this.reconcileAll()
+  }
+
+  close(): void {
+    this.#settling?.cancel()
+    this.#dependencies.closed(this)
+  }
+
+  /** Also called when a node has gone down or come up. */
+  reconcileAll(): void {
+    this.#removeMembers(({ node, incarnation }) => this.#dependencies.isDown(node, incarnation))
+    for (const group of new Set([...this.#store.coordinated(), ...this.#members.keys()])) this.#reconcile(group)
+  }
+
+  #removeMembers(isRemoved: (member: Member) => boolean): void {
+    for (const [group, members] of this.#members)
+      this.#setMembers(
+        group,
+        members.filter((member) => !isRemoved(member)),
+      )
+  }
+
+  #setMembers(group: string, members: Member[]): void {
+    if (members.length === 0) this.#members.delete(group)
+    else this.#members.set(group, members)
+  }
+
+  #record(id: MemberId, report: MemberReport): void {
+    const members = this.#members.get(report.group) ?? []
+    this.#recordProgress(id, report)
+    const known = members.find((member) => isSame(member, id))
+    if (report.isLeaving && !report.isHolding) {
+      this.#setMembers(
+        report.group,
+        members.filter((member) => member !== known),
+      )
+      this.#store.afterCommit(() => this.#send(id, { kind: 'forgotten' }))
+    } else if (known !== undefined) known.report = report
+    else {
+      const assigned = report.share?.assigned ?? []
+      members.push({ ...id, report, granted: 0, revoked: 0, assigned, isInherited: assigned.length > 0 })
+      this.#setMembers(report.group, members.sort(byAge))
+    }
+  }
+
+  #recordProgress(id: MemberId, { group, generation, progress, isHolding, isLeaving }: MemberReport): void {
+    const state = this.#store.state(group)
+    if (!isSame(state.holder, id)) return
+    const isCurrent = generation === state.generation
+    const counts = isCurrent && state.isRewound !== true && progress !== undefined
+    if (counts && progress.position > (this.#store.position(group) ?? -1)) {
+      this.#store.write(group, { missed: progress.missed }, progress.position)
+    }
+    if (isHolding || !(isCurrent || isLeaving)) return
+    this.#free(group, state, (isCurrent ? progress?.deliveredEnd : undefined) ?? 0)
+  }
+
+  #free(group: string, state: GroupState, deliveredEnd: number): void {
+    this.#store.write(group, {
+      holder: undefined,
+      isRewound: undefined,
+      deliveredEnd: Math.max(state.deliveredEnd, deliveredEnd),
+    })
+  }
+
+  #reconcile(group: string): void {
+    const members = this.#members.get(group) ?? []
+    this.#assign(members)
+    const state = this.#store.state(group)
+    if (state.holder !== undefined && this.#isGone(state.holder, members)) {
+      this.#free(group, state, this.#host.committed.endOffset)
+    }
+    const candidates = members.filter(({ report }) => report.share === undefined && !report.isLeaving)
+    const index = candidates[0]?.report.partitionIndex
+    const chosen = candidates[(index ?? 0) % candidates.length]
+    if (this.#store.state(group).holder === undefined && chosen !== undefined) {
+      const holder = { node: chosen.node, incarnation: chosen.incarnation, id: chosen.id }
+      this.#store.write(group, { holder, generation: Math.max(state.generation, chosen.report.generation) + 1 })
+    }
+    const { holder, generation, isRewound } = this.#store.state(group)
+    const member = members.find((candidate) => isSame(candidate, holder))
+    if (member === undefined) return
+    if (member.report.generation !== generation && member.granted !== generation) this.#grant(member, group)
+    const isReplaced = index !== undefined && member !== chosen && this.#settling === undefined
+    if ((isReplaced || isRewound === true) && member.revoked !== generation) {
+      member.revoked = generation
+      this.#store.afterCommit(() => this.#send(member, { kind: 'revoke', generation }))
+    }
+  }
+
+  /** G2. A connected node has reported all its members. */
+  #isGone(holder: MemberId, members: readonly Member[]): boolean {
+    if (this.#dependencies.isDown(holder.node, holder.incarnation)) return true
+    return this.#nodes.get(holder.node) === holder.incarnation && !members.some((member) => isSame(member, holder))
+  }
+
+  #grant(member: Member, group: string): void {
+    const { generation, missed, deliveredEnd } = this.#store.state(group)
+    const position = this.#store.position(group) ?? this.#host.firstOffset
+    member.granted = generation
+    this.#store.afterCommit(() => this.#send(member, { kind: 'grant', generation, position, missed, deliveredEnd }))
+  }
+
+  #assign(members: readonly Member[]): void {
+    const sharing = members.filter(({ report }) => report.share !== undefined)
+    if (this.#settling !== undefined && sharing.some(({ isInherited }) => isInherited)) return
+    for (const superStream of new Set(sharing.map(({ report }) => report.share?.superStream))) {
+      const peers = sharing.filter(({ report }) => report.share?.superStream === superStream)
+      // A node may not know of added partitions yet.
+      const lists = peers.map(({ report }) => (report.share as ShareReport).partitions)
+      const partitions = lists.reduce((longest, list) => (list.length > longest.length ? list : longest))
+      const shares = assignPartitions(
+        partitions,
+        peers.map(({ assigned }) => assigned),
+      )
+      for (const [index, member] of peers.entries()) {
+        const share = shares[index] ?? []
+        if (share.join('\0') === member.assigned.join('\0')) continue
+        member.assigned = share
+        this.#send(member, { kind: 'assign', partitions: share })
+      }
+    }
+  }
+
+  #answer(request: GroupRequest): GroupReply {
+    const store = this.#store
+    if (request.kind === 'describe') {
+      const names = new Set([...store.coordinated(), ...this.#host.tracking.offsets.keys()])
+      return { groups: Array.from(names, (name) => this.#describe(name)) }
+    }
+    const { group } = request
+    const isHeld = store.state(group).holder !== undefined
+    if (request.kind === 'delete') {
+      if (isHeld || this.#members.has(group)) return { refusal: 'inUse' }
+      store.delete(group)
+      return {}
+    }
+    let isWritten = true
+    if (request.kind === 'rewind') {
+      isWritten = store.write(group, { isRewound: isHeld || undefined }, request.position)
+      this.#reconcile(group)
+    } else if (request.start !== undefined && store.position(group) === undefined) {
+      isWritten = store.write(group, {}, request.start)
+    }
+    return isWritten ? { position: store.position(group) } : { refusal: 'tooManyGroups' }
+  }
+
+  #describe(name: string): GroupFacts {
+    const { holder, missed } = this.#store.state(name)
+    const position = this.#store.position(name)
+    const members = (this.#members.get(name) ?? []).filter(({ report }) => report.share === undefined)
+    return {
+      name,
+      position,
+      missed: missed + Math.max(0, this.#host.firstOffset - (position ?? Number.POSITIVE_INFINITY)),
+      members: members.map((member) => ({
+        label: member.report.label,
+        node: member.node,
+        isActive: isSame(member, holder),
+      })),
+    }
+  }
+
+  #send({ node, incarnation, id }: MemberId, notice: CoordinatorNotice): void {
+    this.#host.send(node, { ...notice, incarnation, id } satisfies CoordinatorMessage)
+  }
+}
+
+function isSame(one: MemberId | undefined, other: MemberId | undefined): boolean {
+  return one !== undefined && one.node === other?.node && one.incarnation === other.incarnation && one.id === other.id
+}
+
+function byAge(one: Member, other: Member): number {
+  if (one.report.joinedAtMs !== other.report.joinedAtMs) return one.report.joinedAtMs - other.report.joinedAtMs
+  return one.node === other.node ? one.id - other.id : one.node < other.node ? -1 : 1
+}

@@ -1,0 +1,76 @@
+/** What the members of consumer groups and a stream's coordinator send to each other, as JSON. */
+
+/** The whole state of one member. It is sent after each change, and again to each new coordinator. */
+export interface MemberReport {
+  /** Unique within an incarnation of the member's node, and never used again. */
+  readonly id: number
+  readonly group: string
+  /** Names the member for operators. */
+  readonly label: string
+  /** Orders the members. Only fairness depends on the clocks of the nodes. */
+  readonly joinedAtMs: number
+  /** The member is leaving. It has left once it no longer holds the stream. */
+  readonly isLeaving: boolean
+  /** For a single active consumer of a super stream: the index of this partition. */
+  readonly partitionIndex?: number | undefined
+  /** The last grant that the member received, or 0. */
+  readonly generation: number
+  readonly isHolding: boolean
+  readonly progress?: GroupProgress | undefined
+  /** Set if the member does not ask for this stream, but for its share of a super stream. */
+  readonly share?: ShareReport | undefined
+}
+
+export interface GroupProgress {
+  /** The lowest offset that is not acknowledged. */
+  readonly position: number
+  /** The messages that were removed before the group read them, since the group began. */
+  readonly missed: number
+  /** Messages below this offset may have been delivered. */
+  readonly deliveredEnd: number
+}
+
+export interface ShareReport {
+  readonly superStream: string
+  readonly partitions: readonly string[]
+  readonly assigned: readonly string[]
+}
+
+/** Every request can be repeated without harm. */
+export type GroupRequest =
+  /** Returns the committed position, after storing `start` if the group has none. */
+  | { readonly kind: 'position'; readonly group: string; readonly start?: number | undefined }
+  | { readonly kind: 'rewind'; readonly group: string; readonly position: number }
+  | { readonly kind: 'delete'; readonly group: string }
+  | { readonly kind: 'describe' }
+
+export interface GroupReply {
+  readonly position?: number | undefined
+  readonly groups?: readonly GroupFacts[]
+  readonly refusal?: 'tooManyGroups' | 'inUse'
+}
+
+export interface GroupFacts {
+  readonly name: string
+  /** The next offset to deliver. It is kept when retention overtakes it. Absent if no offset is stored. */
+  readonly position?: number | undefined
+  /** Includes the messages between the position and the stream's first offset. */
+  readonly missed: number
+  readonly members: readonly { readonly label: string; readonly node: string; readonly isActive: boolean }[]
+}
+
+export type MemberMessage =
+  /** Replaces all members of the sending node. */
+  | { readonly kind: 'hello'; readonly incarnation: number; readonly members: readonly MemberReport[] }
+  | { readonly kind: 'report'; readonly member: MemberReport }
+  | { readonly kind: 'request'; readonly id: number; readonly request: GroupRequest }
+
+export type CoordinatorMessage = { readonly incarnation: number; readonly id: number } & CoordinatorNotice
+
+export type CoordinatorNotice =
+  | ({ readonly kind: 'grant'; readonly generation: number } & GroupProgress)
+  | { readonly kind: 'revoke'; readonly generation: number }
+  | { readonly kind: 'assign'; readonly partitions: readonly string[] }
+  /** No coordinator will wait for this member again. */
+  | { readonly kind: 'forgotten' }
+  | { readonly kind: 'reply'; readonly reply: GroupReply }

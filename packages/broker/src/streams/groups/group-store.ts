@@ -1,0 +1,94 @@
+/**
+ * The durable state of a stream's groups, in its tracking entries. The position is stored where the stream protocol's
+ * StoreOffset puts it: under the group's name, as the last offset that was processed.
+ */
+import type { TrackingEntry } from '@warren/codec'
+import type { NodeId } from '@warren/kernel'
+import type { CoordinatorHost } from '../../stream-operations.ts'
+
+export interface MemberId {
+  readonly node: NodeId
+  readonly incarnation: number
+  readonly id: number
+}
+
+/** Stored as JSON. */
+export interface GroupState {
+  /** The number of the last grant. */
+  readonly generation: number
+  readonly holder?: MemberId | undefined
+  /** The position was set while the holder had the stream, so the holder's progress no longer counts. */
+  readonly isRewound?: boolean | undefined
+  /** The position is 0, which a stored offset cannot express. */
+  readonly isAtStart?: boolean | undefined
+  readonly missed: number
+  readonly deliveredEnd: number
+}
+
+const STATE_PREFIX = 'group:'
+const NEW_GROUP: GroupState = { generation: 0, missed: 0, deliveredEnd: 0 }
+
+export class GroupStore {
+  readonly #host: CoordinatorHost
+  /** The callbacks that wait for the last write. Undefined once it is committed. */
+  #waiting: (() => void)[] | undefined = undefined
+
+  constructor(host: CoordinatorHost) {
+    this.#host = host
+  }
+
+  /** The groups that have a state. */
+  *coordinated(): Iterable<string> {
+    for (const name of this.#host.tracking.states.keys()) {
+      if (name.startsWith(STATE_PREFIX)) yield name.slice(STATE_PREFIX.length)
+    }
+  }
+
+  state(group: string): GroupState {
+    const text = this.#host.tracking.states.get(STATE_PREFIX + group)
+    return text === undefined ? NEW_GROUP : (JSON.parse(text) as GroupState) // Only `write` stores these names.
+  }
+
+  position(group: string): number | undefined {
+    const stored = this.#host.tracking.offsets.get(group)
+    if (stored !== undefined) return Math.min(Number(stored) + 1, Number.MAX_SAFE_INTEGER)
+    return this.state(group).isAtStart === true ? 0 : undefined
+  }
+
+  /** Writes whatever differs from the stored values. Returns false if the stream has too many names. */
+  write(group: string, changes: Partial<GroupState>, position?: number): boolean {
+    const entries: TrackingEntry[] = []
+    let state = { ...this.state(group), ...changes }
+    if (position !== undefined && position !== this.position(group)) {
+      entries.push({ kind: 'offset', name: group, value: position === 0 ? undefined : BigInt(position - 1) })
+      state = { ...state, isAtStart: position === 0 || undefined }
+    }
+    const name = STATE_PREFIX + group
+    const value = JSON.stringify(state)
+    if (value !== this.#host.tracking.states.get(name)) entries.push({ kind: 'state', name, value })
+    return entries.length === 0 || this.#track(entries)
+  }
+
+  delete(group: string): void {
+    this.#track([
+      { kind: 'offset', name: group, value: undefined },
+      { kind: 'state', name: STATE_PREFIX + group, value: undefined },
+    ])
+  }
+
+  /** Calls `done` once all writes so far are committed, and never if this node stops leading first. */
+  afterCommit(done: () => void): void {
+    if (this.#waiting === undefined) done()
+    else this.#waiting.push(done)
+  }
+
+  #track(entries: readonly TrackingEntry[]): boolean {
+    const waiting: (() => void)[] = []
+    const isAccepted = this.#host.track(entries, () => {
+      if (this.#waiting === waiting) this.#waiting = undefined
+      for (const done of waiting) done()
+    })
+    if (isAccepted) this.#waiting = waiting
+    return isAccepted
+  }
+}
