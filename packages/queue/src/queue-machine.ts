@@ -94,6 +94,8 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   #isSettling = false
   /** Messages that a single active consumer holds from an earlier leader, and that never reached this replica. */
   #absent: Set<number> | undefined = undefined
+  /** The single active consumer that has resumed, and its own messages, for which it does not wait. */
+  #resumed: { readonly consumer: QueueConsumer<Request>; readonly indexes: readonly LogIndex[] } | undefined = undefined
   /** The message that `get` took. */
   gotIndex = 0 as LogIndex
   gotPosition = 0 as Position
@@ -282,11 +284,12 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
 
   /**
    * The consumer holds these unacknowledged messages from an earlier registration. It continues with their groups, or as
-   * the single active consumer, without settling them first: it may acknowledge in batches.
+   * the single active consumer, without settling them first: it may acknowledge in batches. A single active consumer
+   * still waits for the messages of other holders (M11).
    */
   resume(consumer: QueueConsumer<Request>, indexes: readonly LogIndex[]): void {
     if (this.#isSettling && this.#roster.isSingleActive && this.#roster.reinstate(consumer)) {
-      this.#isSettling = false
+      this.#resumed = { consumer, indexes }
       this.#roster.displaced = undefined
     }
     for (const index of indexes) this.groups?.assign(index, consumer)
@@ -432,8 +435,9 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     const { counts, reach, deliverer } = this
     const { hasPagedOut } = this.#contents // Nothing is paged out during this call.
     if (this.#isSettling || this.#roster.displaced !== undefined) {
-      if (this.#unacked.table.size + (this.#absent?.size ?? 0) > 0) return true // M11
+      if (this.#hasOtherHolders()) return true // M11
       this.#isSettling = false
+      this.#resumed = undefined
       this.#roster.displaced = undefined
     }
     this.groups?.renewReadBudget()
@@ -457,6 +461,14 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
       if (consumer.noAck) this.endings.end(index, position, meta, 'acknowledged')
     }
     return !this.canPump
+  }
+
+  /** True if a client holds a message, other than the active consumer that has resumed. */
+  #hasOtherHolders(): boolean {
+    const { table } = this.#unacked
+    const own = this.#resumed?.consumer.isActive === true ? this.#resumed.indexes : []
+    const ownCount = own.filter((index) => table.has(index) || this.#absent?.has(index)).length
+    return table.size + (this.#absent?.size ?? 0) > ownCount
   }
 
   #giveBack(index: number, position: number, meta: number): void {

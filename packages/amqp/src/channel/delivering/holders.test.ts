@@ -241,6 +241,22 @@ test('a single active consumer that leaves while it subscribes again returns its
   expect(await received(successor)).toBe('a b c d e')
 })
 
+test('a single active consumer that resumes at a new leader waits for the messages of other holders', async () => {
+  const { cluster, uid, publish, consumer } = await open(SINGLE)
+  const [cancelled, active] = [await consumer(c, 1), await consumer(b, 2)]
+  await publish('a')
+  await cancelled.all()
+  await cancelled.call(1, { kind: 'basic.cancel', consumerTag: 't', noWait: false })
+  await publish('b')
+  expect(await received(active)).toBe('b')
+  await cluster.commit({ kind: 'transferLeader', uid, to: b })
+  await cluster.pass(1_000)
+  await publish('c')
+  expect(await received(active)).toBe('')
+  cancelled.send(1, ack(1))
+  expect(await received(active)).toBe('c')
+})
+
 test('a group continues with its holder when an earlier message of it is redelivered after a transfer', async () => {
   const { cluster, uid, publish, consumer } = await open(GROUPS)
   const holder = await consumer(c, 10)
