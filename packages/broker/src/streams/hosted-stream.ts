@@ -1,11 +1,11 @@
 /** A stream that has a replica on this node, or had one. It switches the replica between leading and following. */
 import { fail, type NodeId, type QueueUid } from '@warren/kernel'
-import type { QueueRecord } from '@warren/model'
+import { completeReplicas, type QueueRecord } from '@warren/model'
 import type { CreateCoordinator } from './leader/coordinator-slot.ts'
 import { LeaderService } from './leader/leader-service.ts'
 import type { CatchUpTurns } from './leader/replica-feed.ts'
 import { epochIdOf, StreamLeader } from './leader/stream-leader.ts'
-import type { StreamAddress, ToFollower, ToLeader } from './protocol/stream-messages.ts'
+import type { BatchId, StreamAddress, ToFollower, ToLeader } from './protocol/stream-messages.ts'
 import { LocalReplica } from './replica/local-replica.ts'
 import { StreamFollower } from './replica/stream-follower.ts'
 import type { StreamNode } from './replica/stream-node.ts'
@@ -24,6 +24,8 @@ interface Term {
   service: LeaderService | undefined
   /** What arrives while the log is being opened. */
   readonly backlog: ((service: LeaderService | undefined) => void)[]
+  /** The last batch of each node that was refused because the log was not open. */
+  readonly refused: Map<NodeId, BatchId>
   /** Set if the log could not be opened. */
   reopenAtMs: number | undefined
 }
@@ -55,7 +57,7 @@ export class HostedStream {
   /** The message is of the current epoch. */
   toLeader(from: NodeId, address: StreamAddress, message: ToLeader, bytes: Buffer): void {
     this.#withLeader((service) => {
-      if (service === undefined) this.#refuse(from, address, message)
+      if (service === undefined || this.#followsRefusal(from, message)) this.#refuse(from, address, message)
       else service.receive(from, message, bytes)
     })
   }
@@ -90,7 +92,7 @@ export class HostedStream {
 
   #lead(record: QueueRecord): void {
     this.#resign()
-    this.#term = { epochId: epochIdOf(record), service: undefined, backlog: [], reopenAtMs: undefined }
+    this.#term = { epochId: epochIdOf(record), service: undefined, backlog: [], refused: new Map(), reopenAtMs: undefined }
     this.#start(this.#term)
   }
 
@@ -112,9 +114,19 @@ export class HostedStream {
     const { record } = this.replica
     if (this.#term !== term || record === undefined) return
     term.reopenAtMs = this.#node.clock.nowMs() + REOPEN_MS
-    const to = record.syncSet.find((member) => member !== record.leader)
-    if (to !== undefined) this.#node.metadata.propose({ kind: 'transferLeader', uid: record.uid, to }, () => {})
+    const { metadata } = this.#node
+    const to = completeReplicas(record).find((node) => node !== record.leader && metadata.metadata.member(node)?.running)
+    if (to !== undefined) metadata.propose({ kind: 'transferLeader', uid: record.uid, to }, () => {})
     for (const action of term.backlog.splice(0)) action(undefined)
+  }
+
+  /**
+   * Whether the batch was sealed before its node knew of a refusal. If it were stored and the refusal got lost, the
+   * refused batch would be resent and pass for a duplicate.
+   */
+  #followsRefusal(from: NodeId, message: ToLeader): boolean {
+    const refused = this.#term?.refused.get(from)
+    return message.kind === 'batch' && message.incarnation === refused?.incarnation && message.oldest <= refused.sequence
   }
 
   #refuse(from: NodeId, address: StreamAddress, message: ToLeader): void {
@@ -122,6 +134,7 @@ export class HostedStream {
     const text = `the stream's log cannot be opened: ${this.replica.failure}`
     if (message.kind === 'batch') {
       const { incarnation, sequence } = message
+      this.#term?.refused.set(from, message)
       network.send(from, address, { kind: 'refused', incarnation, sequence, reason: text })
     } else if (message.kind === 'askLeader') {
       network.replyTo(from, address.uid, message.id)(fail({ kind: 'unavailable', text }))

@@ -173,6 +173,37 @@ test('a chunk that is damaged on every replica is reported with its offsets and 
   expect([record.name, ranges]).toMatchObject(['s', [{ firstOffset: 1, endOffset: 2 }]])
 })
 
+/** Stops all nodes and destroys the state files of the leader's log, so that it cannot be opened. */
+async function corrupted(names: string): Promise<{ cluster: StreamCluster; restore: () => void }> {
+  const cluster = await StreamCluster.open(names, { 'x-stream-max-segment-size-bytes': 512, 'x-max-length-bytes': 1500 })
+  for (const text of 'klmnopqrstuvwx') await cluster.publish('a', text)
+  await cluster.seconds(1)
+  for (const node of [...names].reverse()) await cluster.crash(node)
+  const { files } = await cluster.logDisk('a')
+  const intact = new Map(files)
+  for (const name of files.keys()) if (!/segment|index/.test(name)) files.set(name, Buffer.alloc(40))
+  for (const node of names) await cluster.restart(node)
+  return { cluster, restore: () => intact.forEach((bytes, name) => void files.set(name, bytes)) }
+}
+
+test('a leader that cannot open its log hands the stream to a replica, and copies it back', async () => {
+  const { cluster } = await corrupted('ab')
+  await cluster.seconds(12)
+  await cluster.publish('a', 'y')
+  expect([cluster.syncSet('a'), cluster.tracker.state.at(-1)]).toEqual(['ab', 'a'])
+  expect(await cluster.read('a', 13)).toBe('13:x 14:y')
+})
+
+test('a stream whose only log cannot be opened refuses publishes and is reported, until the log is restored', async () => {
+  const { cluster, restore } = await corrupted('a')
+  await cluster.publish('a', 'refused')
+  expect(cluster.queues.node('a').directory.streams.damage()).toMatchObject([{ failure: expect.any(String) }])
+  restore()
+  await cluster.seconds(11)
+  await cluster.publish('a', 'y')
+  expect([cluster.tracker.state.slice(-2), await cluster.read('a', 13)]).toEqual(['na', '13:x 14:y'])
+})
+
 async function loseHistory(cluster: StreamCluster, name: string): Promise<void> {
   const { disk, metadata } = cluster.queues.node(name)
   const history = { self: name, lineage: 7, incarnation: 1, metadata: metadata.metadata, partedOf: () => [] }

@@ -14,8 +14,8 @@
 
 import type { AddReplica, GrowSyncSet, RemoveReplica, ShrinkSyncSet, TransferLeader } from '../schema/command.ts'
 import type { DomainError } from '../schema/domain-error.ts'
-import { needsMajority } from '../schema/queue-types.ts'
-import { replicasMin } from '../schema/quorum.ts'
+import { isStream, needsMajority } from '../schema/queue-types.ts'
+import { completeReplicas, replicasMin } from '../schema/quorum.ts'
 import type { QueueRecord } from '../schema/record.ts'
 import { change, type Decision, homeNodeDown, keep, refuse } from '../state/decision.ts'
 import { place, promote, without } from '../state/placement.ts'
@@ -63,7 +63,9 @@ export function decideTransferLeader(state: MetadataState, command: TransferLead
   if (queue.leader === to) return keep()
   if (state.members.get(to)?.isDraining === true && command.isRescue !== true)
     return refuse({ kind: 'nodeDraining', node: state.nodeName(to) })
-  if (!queue.syncSet.includes(to)) {
+  // A stream's leader that cannot open its log cannot bring a replica into the sync set, but must be replaceable.
+  const isComplete = isStream(queue) && completeReplicas(queue).includes(to) && state.isRunning(to)
+  if (!queue.syncSet.includes(to) && !isComplete) {
     return refuse({ kind: 'notSynchronised', node: state.nodeName(to), queue: queue.name, vhost: queue.vhost })
   }
   return change((target) => {

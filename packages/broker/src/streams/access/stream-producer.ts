@@ -173,15 +173,13 @@ export class StreamProducer {
   }
 
   refused(sequence: number, text: string): void {
-    const at = this.#unanswered.findIndex(({ message }) => message.sequence === sequence)
-    if (at < 0) return
+    const batch = this.#unanswered.find(({ message }) => message.sequence === sequence)
+    if (batch === undefined) return
     const { vhost, name } = this.#link.record
-    const refused = this.#unanswered.splice(at, 1)
-    if (refused[0]?.done === undefined)
-      this.#node.log.warn('stream write refused', { vhost, stream: name, reason: text })
-    // A confirm stands for all earlier entries, so the refused ones make every waiting confirm fail.
-    if (refused.some(({ chunk }) => chunkEntries(chunk) > 0)) this.#failConfirms()
-    this.#release(refused, { kind: 'unavailable', text })
+    if (batch.done === undefined) this.#node.log.warn('stream write refused', { vhost, stream: name, reason: text })
+    // A confirm stands for all earlier entries, so refused entries make everything after them fail too.
+    if (chunkEntries(batch.chunk) > 0) this.#answerAll({ kind: 'unavailable', text })
+    else this.#release(this.#unanswered.splice(this.#unanswered.indexOf(batch), 1), { kind: 'unavailable', text })
   }
 
   /** P2. Called periodically, and when the metadata or a lane has changed. */
@@ -246,7 +244,8 @@ export class StreamProducer {
     this.#sequence += 1
     const { incarnation } = this.#node
     const publisher = ids === '' ? '' : this.#publisher
-    const message: Batch = { kind: 'batch', incarnation, sequence: this.#sequence, publisher, ids }
+    const oldest = this.#unanswered[0]?.message.sequence ?? this.#sequence
+    const message: Batch = { kind: 'batch', incarnation, sequence: this.#sequence, oldest, publisher, ids }
     const chunk = this.#builder.seal(NO_PLACE, NO_CHECKSUM)
     this.#unanswered.push({ message, chunk, done })
     this.#count(chunk.length + BATCH_OVERHEAD_BYTES)
@@ -258,13 +257,9 @@ export class StreamProducer {
     this.#ids.reset()
     const batches = this.#unanswered
     this.#unanswered = []
-    this.#failConfirms()
-    this.#release(batches, error)
-  }
-
-  #failConfirms(): void {
-    if (this.#unanswered.length === 0) this.#answered = this.#sequence
+    this.#answered = this.#sequence
     this.#confirms.failAll()
+    this.#release(batches, error)
   }
 
   #release(batches: readonly SentBatch[], error: QueueError | undefined): void {

@@ -134,7 +134,7 @@ export class LeaderService {
     const { log } = this.leader
     const first = Math.max(log.firstOffset, this.#head)
     const head = Math.min(offset, log.endOffset)
-    if (head <= first) return 0
+    if (!(head > first)) return 0
     this.#head = head
     this.#intake.track([{ kind: 'head', name: '', value: BigInt(head) }])
     return head - first

@@ -22,6 +22,8 @@ export interface Batch {
   readonly incarnation: number
   /** Increases with each batch of this incarnation for this stream. */
   readonly sequence: number
+  /** The sequence of the oldest batch that had no answer when this one was sealed. */
+  readonly oldest: number
   /** Empty unless the entries are deduplicated. */
   readonly publisher: string
   /** The publisher's ascending u64 ids, one for each entry, in base64. */

@@ -4,7 +4,7 @@
  */
 import { errorMessage, type QueueUid } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
-import type { ChunkBatch, StreamLog, StreamReader } from '@warren/storage'
+import { type ChunkBatch, CorruptLogError, type StreamLog, type StreamReader } from '@warren/storage'
 import type { CommitPoint, ReplicaLogFacts } from '../../stream-operations.ts'
 import type { LogShape } from '../protocol/stream-messages.ts'
 import type { StreamName } from '../salvage/diverged-streams.ts'
@@ -95,8 +95,9 @@ export class LocalReplica {
     return this.#log
   }
 
-  /** Only for a task. Keeps the files of a log that cannot be opened for the operator, so that a new log can start. */
-  async setAside(): Promise<void> {
+  /** Only for a task. Keeps the files of a corrupt log for the operator, so that a new log can start. */
+  async setAside(openError: unknown): Promise<void> {
+    if (!(openError instanceof CorruptLogError)) throw openError
     const directory = `${this.#name}.unreadable-${this.#node.clock.wallMs()}`
     await this.#node.store.setAside(this.#name, directory)
     this.#node.log.error('stream log cannot be opened: copying it from the leader', { ...this.logFields, directory })
@@ -154,6 +155,7 @@ export class LocalReplica {
   /** The log is a prefix of the current leader's from now on. */
   becomeCurrent(log: StreamLog): void {
     this.isCurrent = true
+    log.flush() // The previous epoch may have ended between an append and its flush.
     if (this.#node.diverged.isMarked(this.uid)) this.#markedEnd = log.endIndex
   }
 

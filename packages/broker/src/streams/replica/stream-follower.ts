@@ -27,7 +27,7 @@ export class StreamFollower {
   open(leader: LogShape): void {
     const replica = this.#replica
     this.#change(async () => {
-      if (replica.failure !== undefined) await replica.setAside()
+      await replica.open().catch((error: unknown) => replica.setAside(error))
       await replica.match(leader, () => !this.#isClosed)
     })
   }
