@@ -92,7 +92,13 @@ export class HostedStream {
 
   #lead(record: QueueRecord): void {
     this.#resign()
-    this.#term = { epochId: epochIdOf(record), service: undefined, backlog: [], refused: new Map(), reopenAtMs: undefined }
+    this.#term = {
+      epochId: epochIdOf(record),
+      service: undefined,
+      backlog: [],
+      refused: new Map(),
+      reopenAtMs: undefined,
+    }
     this.#start(this.#term)
   }
 
@@ -115,7 +121,9 @@ export class HostedStream {
     if (this.#term !== term || record === undefined) return
     term.reopenAtMs = this.#node.clock.nowMs() + REOPEN_MS
     const { metadata } = this.#node
-    const to = completeReplicas(record).find((node) => node !== record.leader && metadata.metadata.member(node)?.running)
+    const to = completeReplicas(record).find(
+      (node) => node !== record.leader && metadata.metadata.member(node)?.running,
+    )
     if (to !== undefined) metadata.propose({ kind: 'transferLeader', uid: record.uid, to }, () => {})
     for (const action of term.backlog.splice(0)) action(undefined)
   }
@@ -126,7 +134,9 @@ export class HostedStream {
    */
   #followsRefusal(from: NodeId, message: ToLeader): boolean {
     const refused = this.#term?.refused.get(from)
-    return message.kind === 'batch' && message.incarnation === refused?.incarnation && message.oldest <= refused.sequence
+    return (
+      message.kind === 'batch' && message.incarnation === refused?.incarnation && message.oldest <= refused.sequence
+    )
   }
 
   #refuse(from: NodeId, address: StreamAddress, message: ToLeader): void {

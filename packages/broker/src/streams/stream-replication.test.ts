@@ -175,7 +175,10 @@ test('a chunk that is damaged on every replica is reported with its offsets and 
 
 /** Stops all nodes and destroys the state files of the leader's log, so that it cannot be opened. */
 async function corrupted(names: string): Promise<{ cluster: StreamCluster; restore: () => void }> {
-  const cluster = await StreamCluster.open(names, { 'x-stream-max-segment-size-bytes': 512, 'x-max-length-bytes': 1500 })
+  const cluster = await StreamCluster.open(names, {
+    'x-stream-max-segment-size-bytes': 512,
+    'x-max-length-bytes': 1500,
+  })
   for (const text of 'klmnopqrstuvwx') await cluster.publish('a', text)
   await cluster.seconds(1)
   for (const node of [...names].reverse()) await cluster.crash(node)
