@@ -1,4 +1,5 @@
 /** Publishing, reading and tracking, at the leader (a), at a replica (b) and at a node without one (c). */
+import { chunkFirstOffset, chunkRecords } from '@warren/codec'
 import { describe, expect, test } from 'vitest'
 import { StreamCluster } from '../../test-support/stream-cluster.ts'
 
@@ -186,6 +187,27 @@ test('every replica compacts by the key header on its own, and offsets stay', as
   expect(await cluster.read('c')).toBe('1:b1 3:none 4:a3')
   await cluster.seconds(65)
   expect(await cluster.read('b')).toBe('1:b1 3:none 4:a3')
+})
+
+test('a reader that moves from a compacted replica to one that is not gets no offset twice', async () => {
+  const cluster = await open({ 'x-stream-compaction-key': 'id' })
+  for (const id of 'xyy') {
+    const headers = [{ name: 'id', value: { type: 'longstr', value: id } }]
+    cluster.queues.publish('a', [cluster.stream('a')], id, { properties: { headers } })
+  }
+  await cluster.ask((done) => cluster.stream('a').resolve({ kind: 'next' }, done))
+  await cluster.ask((done) => cluster.stream('a').compact(done))
+  const reader = cluster.stream('a').openReader(0, { readable() {}, deleted() {} })
+  const nextChunk = async () => {
+    for (;;) {
+      const batch = reader.read(1)
+      if (batch !== undefined) return [chunkFirstOffset(batch.bytes), chunkRecords(batch.bytes)]
+      await cluster.queues.quiet()
+    }
+  }
+  expect(await nextChunk()).toEqual([0, 1])
+  await cluster.commit({ kind: 'removeReplica', uid: cluster.uid, node: 'a' })
+  expect(await nextChunk()).toEqual([1, 2])
 })
 
 test.each(['a', 'c'])("a stream counts against its vhost's max-length-bytes, on node %s", async (node) => {

@@ -1,5 +1,5 @@
 /** The `Stream` of one stream on this node. It joins the link to the leader, the producer and the readers. */
-import { ByteReader, type TrackingEntry } from '@warren/codec'
+import { ByteReader, type ChunkCrc32, type TrackingEntry } from '@warren/codec'
 import { fail, type LogIndex, type MessageRef, type NodeId, ok, type QueueUid } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { StreamTracking } from '@warren/storage'
@@ -52,6 +52,7 @@ export class StreamHandle implements Stream, ReaderSource {
   readonly kind = 'stream'
   readonly counts = { delivered: 0, acknowledged: 0 }
   readonly link: LeaderLink
+  readonly crc32: ChunkCrc32
   readonly #node: StreamNode
   readonly #options: HandleOptions
   readonly #producer: StreamProducer
@@ -64,6 +65,7 @@ export class StreamHandle implements Stream, ReaderSource {
 
   constructor(node: StreamNode, record: QueueRecord, options: HandleOptions) {
     this.#node = node
+    this.crc32 = node.crc32
     this.#options = options
     this.link = new LeaderLink(node, record, {
       connected: () => this.#connected(),

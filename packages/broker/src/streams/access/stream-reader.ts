@@ -3,6 +3,7 @@
  * The reader's only lasting state is an offset, and a committed offset names the same message on every replica, so it can
  * change its source at any time.
  */
+import { type ChunkCrc32, chunkBytes, chunkFirstOffset, cutChunk } from '@warren/codec'
 import type { ChunkBatch } from '@warren/storage'
 import type { ChunkListener, ChunkReader, CommitPoint } from '../../stream-operations.ts'
 import type { LocalReplica } from '../replica/local-replica.ts'
@@ -11,6 +12,7 @@ import type { LeaderLink } from './leader-link.ts'
 
 export interface ReaderSource {
   readonly link: LeaderLink
+  readonly crc32: ChunkCrc32
   /** The replica to read from, if there is a suitable one. */
   readableReplica(): LocalReplica | undefined
   learnCommit(point: CommitPoint): void
@@ -24,6 +26,7 @@ export class StreamChunkReader implements ChunkReader {
   #cursor: LogCursor | undefined = undefined
   /** The chunks from `nextOffset` on, fetched ahead. */
   #fetched: Buffer | undefined = undefined
+  #hasRead = false
   #isFetching = false
   #isWaiting = false
   #isClosed = false
@@ -40,10 +43,14 @@ export class StreamChunkReader implements ChunkReader {
 
   read(bytesMax?: number): ChunkBatch | undefined {
     if (this.#isClosed) return undefined
+    const offset = this.#nextOffset
     const replica = this.#source.readableReplica()
     const batch = replica === undefined ? this.#readFetched() : this.#readLocal(replica, bytesMax)
     this.#isWaiting = batch === undefined
-    return batch
+    if (batch === undefined) return undefined
+    const isRepeated = this.#hasRead && chunkFirstOffset(batch.bytes) < offset
+    this.#hasRead = true
+    return isRepeated ? this.#from(offset, batch) : batch
   }
 
   /** Lets a waiting user try again, because there are new messages or the source may have changed. */
@@ -63,6 +70,14 @@ export class StreamChunkReader implements ChunkReader {
     this.#isClosed = true
     this.#closeCursor()
     this.#source.readerClosed(this)
+  }
+
+  /** The previous source had compacted the first chunk into pieces, and the reader has returned some of them. */
+  #from(offset: number, batch: ChunkBatch): ChunkBatch {
+    const pieces = cutChunk(batch.bytes, 0, { keeps: (entry) => entry.offset >= offset }, this.#source.crc32)
+    const bytes = Buffer.concat([...pieces, batch.bytes.subarray(chunkBytes(batch.bytes))])
+    batch.release()
+    return { bytes, release() {} }
   }
 
   #readLocal(replica: LocalReplica, bytesMax: number | undefined): ChunkBatch | undefined {
