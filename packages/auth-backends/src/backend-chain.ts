@@ -76,9 +76,9 @@ class CachedBackend implements AuthBackend {
   }
 
   logIn(attempt: Attempt, done: (answer: BackendAnswer) => void): void {
-    const { user, password, peerHost } = attempt
+    const { user, password, peerHost, mqtt } = attempt
     const key = createHmac('sha256', this.#secret)
-      .update(JSON.stringify([user, password ?? null, peerHost]))
+      .update(JSON.stringify([user, password ?? null, peerHost, mqtt]))
       .digest('base64')
     const known = this.#answers.get(key)
     if (known !== undefined) {

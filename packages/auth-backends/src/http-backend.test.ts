@@ -64,3 +64,25 @@ test.each(['auth_http.user_path = node:hush@auth.example.org/user', 'auth_ldap.o
   'the error for %s does not quote the value',
   (line) => expect(() => configOf([line])).toThrow('= <secret>'),
 )
+
+test("every request has an MQTT client's id, and a cached login does not hold for another id", async () => {
+  const requests: (string | undefined)[] = []
+  const url = await serve((request, response) => {
+    requests.push(request.url)
+    response.end(request.url?.includes('client_id=mine') ? 'allow' : 'deny')
+  })
+  const paths = ['user', 'vhost', 'resource', 'topic'].map((kind) => `auth_http.${kind}_path = ${url}/${kind}`)
+  const harness = new BackendHarness(['auth_backends.1 = cache', 'auth_cache.cached_backend = http', ...paths])
+  const { rights } = await harness.logIn('ann', 'secret', { clientId: 'mine', vhost: 'v' })
+  const allowed = () => [
+    rights.mayEnter('v'),
+    rights.mayAccess('v', 'write', 'exchange', 'x'),
+    rights.mayAccessTopic('v', 'x', 'write', 'key'),
+  ]
+  allowed()
+  await new Promise((done) => rights.settle(done))
+  expect(allowed()).toEqual([true, true, true])
+  expect(requests[0]).toBe('/user?username=ann&password=secret&vhost=v&client_id=mine')
+  expect(requests.find((path) => path.startsWith('/topic'))).toContain('&variable_map.client_id=mine')
+  expect(await harness.logIn('ann', 'secret', { clientId: 'other', vhost: 'v' })).toMatchObject({ kind: 'refused' })
+})

@@ -20,16 +20,17 @@ export class HttpBackend implements AuthBackend {
     this.#client = new HttpClient(config.tls, { timeoutMs: config.timeoutMs, bodyBytesMax: RESPONSE_BYTES_MAX })
   }
 
-  logIn({ user, password, peerHost }: Attempt, done: (answer: BackendAnswer) => void): void {
+  logIn({ user, password, peerHost, mqtt }: Attempt, done: (answer: BackendAnswer) => void): void {
     const parameters: Parameters = [
       ['username', user],
       ...(password === undefined ? [] : [['password', password] as const]),
+      ...(mqtt === undefined ? [] : [['vhost', mqtt.vhost] as const, ['client_id', mqtt.clientId] as const]),
     ]
     void this.#ask('user', parameters).then((answer) => {
       const [word, ...tags] = answer?.split(/\s+/) ?? []
       if (answer === undefined) done({ kind: 'refused', reason: 'the request to the HTTP service failed' })
       else if (word !== 'allow') done({ kind: 'refused', reason: 'denied by the HTTP service' })
-      else done({ kind: 'accepted', name: user, tags, rights: this.#permissions({ user, tags, peerHost }) })
+      else done({ kind: 'accepted', name: user, tags, rights: this.#permissions({ user, tags, peerHost, mqtt }) })
     })
   }
 
@@ -70,23 +71,25 @@ interface Requester {
   readonly user: string
   readonly tags: readonly string[]
   readonly peerHost: string
+  readonly mqtt: Attempt['mqtt']
 }
 
 /** The parameters that RabbitMQ sends, in its order. */
-function parametersOf(question: Question, { user, tags, peerHost }: Requester): Parameters {
+function parametersOf(question: Question, { user, tags, peerHost, mqtt }: Requester): Parameters {
   const { vhost } = question
   const who = [
     ['username', user],
     ['vhost', vhost],
   ] as const
   const tagged = ['tags', tags.join(' ')] as const
-  if (question.kind === 'vhost') return [...who, ['ip', peerHost], tagged]
+  const clientId = (name: string): Parameters => (mqtt === undefined ? [] : [[name, mqtt.clientId]])
+  if (question.kind === 'vhost') return [...who, ['ip', peerHost], tagged, ...clientId('client_id')]
   const { resource, name, permission } = question
   const what = [...who, ['resource', resource], ['name', name], ['permission', permission], tagged] as const
-  if (question.kind === 'resource') return what
+  if (question.kind === 'resource') return [...what, ...clientId('client_id')]
   const variables = [
     ['variable_map.username', user],
     ['variable_map.vhost', vhost],
   ] as const
-  return [...what, ['routing_key', question.routingKey], ...variables]
+  return [...what, ['routing_key', question.routingKey], ...clientId('variable_map.client_id'), ...variables]
 }

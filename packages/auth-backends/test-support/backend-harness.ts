@@ -2,7 +2,7 @@
 import { createServer, type RequestListener } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { onTestFinished } from 'vitest'
-import type { AuthBackend, BackendAnswer, BackendPermissions } from '../../broker/src/index.ts'
+import type { Attempt, AuthBackend, BackendAnswer, BackendPermissions } from '../../broker/src/index.ts'
 import { type Config, loadConfig } from '../../config/src/load-config.ts'
 import { fail, type Log, ok, SILENT_LOG } from '../../kernel/src/index.ts'
 import { openBackends } from '../src/backend-chain.ts'
@@ -47,8 +47,8 @@ export class BackendHarness {
     this.#backend = backend
   }
 
-  logIn(user: string, password: string | undefined): Promise<BackendAnswer> {
-    return new Promise((done) => this.#backend.logIn({ user, password, peerHost: '127.0.0.1' }, done))
+  logIn(user: string, password: string | undefined, mqtt?: Attempt['mqtt']): Promise<BackendAnswer> {
+    return new Promise((done) => this.#backend.logIn({ user, password, peerHost: '127.0.0.1', mqtt }, done))
   }
 
   /** The username, or `refused: REASON`. */

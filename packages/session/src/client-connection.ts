@@ -4,6 +4,7 @@
  * An unknown user, password, vhost or permission is looked up once more after a read barrier before it is refused.
  */
 import {
+  type Attempt,
   type ConnectionFacts,
   type Credentials,
   type FullPlace,
@@ -45,6 +46,8 @@ export class OpenConnection implements SessionHost {
   /** The SASL mechanisms that this client may use. */
   readonly mechanisms: readonly string[]
   session: OpenSession | undefined = undefined
+  /** For authentication backends. MQTT sets it before it authenticates. */
+  mqtt: Attempt['mqtt'] = undefined
   readonly #broker: BrokerContext
   readonly #protocol: ProtocolNames
   readonly #transport: ClientTransport
@@ -215,7 +218,7 @@ export class OpenConnection implements SessionHost {
     const { user, password } = claim
     if (logins !== undefined) {
       this.wait<Login>(
-        (resume) => logins.logIn({ user, password, peerHost }, resume),
+        (resume) => logins.logIn({ user, password, peerHost, mqtt: this.mqtt }, resume),
         (login) => this.#decided(login, done),
       )
       return

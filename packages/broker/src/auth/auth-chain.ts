@@ -89,7 +89,7 @@ export class AuthChain {
   #authorize(
     principal: Principal,
     backends: readonly (AuthBackend | 'internal')[],
-    { peerHost }: Attempt,
+    { peerHost, mqtt }: Attempt,
     done: (outcome: Outcome) => void,
   ): void {
     const { name } = principal
@@ -111,16 +111,16 @@ export class AuthChain {
         answers.push(answer)
         next()
       }
-      if (backend === 'internal') take(this.#internalPermissions(name))
-      else backend.logIn({ user: name, password: undefined, peerHost }, take)
+      if (backend === 'internal') take(this.#internalPermissions(name, mqtt?.clientId))
+      else backend.logIn({ user: name, password: undefined, peerHost, mqtt }, take)
     }
     next()
   }
 
-  #internalPermissions(name: UserName): BackendAnswer {
+  #internalPermissions(name: UserName, clientId: string | undefined): BackendAnswer {
     const user = this.#source.metadata.user(name)
     if (user === undefined) return { kind: 'refused', reason: 'no such user in the internal database' }
-    return { kind: 'accepted', name, tags: user.tags, rights: metadataPermissions(this.#source, name) }
+    return { kind: 'accepted', name, tags: user.tags, rights: metadataPermissions(this.#source, name, clientId) }
   }
 }
 

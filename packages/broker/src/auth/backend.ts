@@ -7,6 +7,8 @@ export interface Attempt {
   readonly password: string | undefined
   /** The client's address as text. */
   readonly peerHost: string
+  /** An MQTT client states these before it logs in, and a backend may decide by them. */
+  readonly mqtt?: { readonly clientId: string; readonly vhost: string } | undefined
 }
 
 export type BackendAnswer =

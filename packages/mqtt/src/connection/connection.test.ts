@@ -1,10 +1,13 @@
 /** What the specifications leave to the server: logins, vhosts, permissions, limits and other protocols' messages. */
 import { plainToTable } from '@warren/codec'
 import { expect, test } from 'vitest'
+import { BrokerCluster } from '../../../amqp/test-support/broker-cluster.ts'
 import { raw } from '../../test-support/conformance/statements.ts'
 import { type ConnectOptions, MqttWorld, PERSISTENT } from '../../test-support/test-client.ts'
 
 const ALL = { configure: '.*', write: '.*', read: '.*' }
+const OWN = '^own\\.{client_id}\\.'
+const OWN_TOPICS = { kind: 'setTopicPermissions', user: 'ann', vhost: '/', exchange: 'amq.topic', write: OWN, read: OWN }
 const login = (username: string, password = username) => ({ username, password: Buffer.from(password) })
 const certificate = (peer: object) => ({ facts: { tls: { peer: { subject: 'CN=ann', userName: 'ann', ...peer } } } })
 
@@ -67,6 +70,20 @@ test.each([
   expect(await outcome(await MqttWorld.open(5, config), options)).toBe(expected)
 })
 
+test('a backend learns the client id and the vhost, and internal topic permissions behind it know the client id', async () => {
+  const attempts = []
+  const logIn = (attempt, done) => {
+    attempts.push(attempt)
+    done({ kind: 'accepted', name: attempt.user, tags: [] })
+  }
+  const world = new MqttWorld(await BrokerCluster.open(['a'], {}, [{ authn: { logIn }, authz: ['internal'] }]), 5)
+  await world.cluster.addUser('ann', ALL)
+  await world.cluster.commit(OWN_TOPICS)
+  const client = await world.connect({ clientId: 'a', ...login('/:ann', 'secret') })
+  expect(attempts).toMatchObject([{ user: 'ann', password: 'secret', mqtt: { clientId: 'a', vhost: '/' } }])
+  expect([await client.subscribe('own/a/#'), await client.subscribe('own/b/#')]).toEqual([0, 0x87])
+})
+
 test('after many failed logins from an address, the refusal is delayed', async () => {
   const world = await MqttWorld.open(4)
   let client = world.attempt(login('guest', 'wrong'))
@@ -101,15 +118,7 @@ test('the numbers of user properties and of filters in a packet are limited', as
 test.each([true, false])('topic permissions apply, with disconnect_on_unauthorized = %s', async (disconnects) => {
   const world = await MqttWorld.open(5, { disconnectOnUnauthorized: disconnects })
   await world.cluster.addUser('ann', ALL)
-  const own = '^own\\.{client_id}\\.'
-  await world.cluster.commit({
-    kind: 'setTopicPermissions',
-    user: 'ann',
-    vhost: '/',
-    exchange: 'amq.topic',
-    write: own,
-    read: own,
-  })
+  await world.cluster.commit(OWN_TOPICS)
   const subscriber = await world.connect({ clientId: 'a', ...login('ann') })
   expect([await subscriber.subscribe('own/a/#'), await subscriber.subscribe('own/b/#')]).toEqual([0, 0x87])
   const publisher = await world.connect({ clientId: 'b', ...login('ann') })

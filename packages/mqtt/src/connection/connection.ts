@@ -265,6 +265,7 @@ class Connection implements ProtocolConnection, ConnectionSink, PacketHandler, C
     this.#terms = terms
     const { credentials, vhost } = chooseLogin(this.#broker, shared, facts, packet)
     const authenticated = (): void => this.#connection.openSession(vhost, (session) => this.#open(session, terms))
+    this.#connection.mqtt = { clientId, vhost }
     if (credentials === undefined) this.#connection.authenticateByCertificate(authenticated)
     else this.#connection.authenticate('PLAIN', credentials, authenticated)
   }
