@@ -33,6 +33,11 @@ export interface ScenarioDriver {
   shown(error: SessionError): unknown
   /** The events that the protocol cannot show. No scenario expects them. */
   readonly hiddenEvents?: readonly ('returned' | 'blocked' | 'unblocked')[]
+  /**
+   * The protocol has MQTT's sessions instead of channels and consumers: it has no delivery timeout and no queue on a
+   * single node, and never sends a message twice on one connection.
+   */
+  readonly hasSessions?: true
 }
 
 const vhost = '/' as VhostName
@@ -122,7 +127,8 @@ function limits(driver: ScenarioDriver): void {
     const { cluster, connect } = await start(driver)
     const client = await connect(a)
     const { broker } = cluster.node(a)
-    expect(broker.listConnections()).toMatchObject([{ user: 'guest', vhost, state: 'running', channels: 1 }])
+    const channels = driver.hasSessions ? 0 : 1
+    expect(broker.listConnections()).toMatchObject([{ user: 'guest', vhost, state: 'running', channels }])
     expect(broker.closeConnections('maintenance')).toBe(1)
     expect(await client.events()).toEqual(['closed'])
   })
@@ -194,6 +200,7 @@ function consumers(driver: ScenarioDriver): void {
     expect(await second.events()).toEqual(['redelivered 2'])
   })
 
+  if (driver.hasSessions) return
   test('a delivery timeout ends the channel and requeues the message', async () => {
     const { cluster, connect } = await start(driver)
     const slow = await connect(a)
@@ -241,9 +248,11 @@ function failover(driver: ScenarioDriver): void {
     await cluster.commit({ kind: 'nodeDown', node: a, incarnation: 1 as Incarnation })
     await cluster.pass(2_000)
     expect(await publisher.events()).toEqual(['confirmed 2'])
-    expect(await consumer.events()).toEqual(['redelivered before', expect.stringMatching(/delivered during$/)])
+    const repeated = driver.hasSessions ? [] : ['redelivered before']
+    expect(await consumer.events()).toEqual([...repeated, expect.stringMatching(/delivered during$/)])
   })
 
+  if (driver.hasSessions) return
   test('a consumer is cancelled when its queue has no node left', async () => {
     const { cluster, connect } = await start(driver)
     ;(await connect(a)).declare('single')

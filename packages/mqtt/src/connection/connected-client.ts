@@ -20,6 +20,7 @@ import {
   AUTH,
   CONNECT,
   DISCONNECT,
+  FLAG_DUP,
   PINGREQ,
   PUBACK,
   PUBCOMP,
@@ -101,6 +102,8 @@ export class ConnectedClient implements MqttSink, Recipient {
       this.output.append(PINGRESP_PACKET)
     } else if (first === CONNECT) throw protocolError('a second CONNECT was sent')
     else if (first === AUTH) throw protocolError('AUTH was sent without an authentication method')
+    // MQTT 3.1 also sets the DUP flag when it repeats PUBREL, SUBSCRIBE and UNSUBSCRIBE.
+    else if (this.version === 3 && (first & FLAG_DUP) !== 0) this.receive(first & ~FLAG_DUP, reader)
     else throw malformed(`0x${first.toString(16)} is not the first byte of a packet that a client sends`)
   }
 

@@ -2,6 +2,7 @@
 import { plainToTable } from '@warren/codec'
 import { expect, test } from 'vitest'
 import { BrokerCluster } from '../../../amqp/test-support/broker-cluster.ts'
+import { queueDeclare } from '../../../amqp/test-support/test-client.ts'
 import { raw } from '../../test-support/conformance/statements.ts'
 import { type ConnectOptions, MqttWorld, PERSISTENT } from '../../test-support/test-client.ts'
 
@@ -18,6 +19,15 @@ async function outcome(world: MqttWorld, options: ConnectOptions) {
   const facts = world.cluster.node().broker.listConnections().at(-1)
   await client.vanish()
   return code === 0 ? `${facts.user}@${facts.vhost}` : code
+}
+
+/** An AMQP 0-9-1 client with the queue `q` on channel 1. */
+async function boundQueue({ cluster }: MqttWorld, routingKey: string) {
+  const amqp = await cluster.open()
+  const binding = { queue: 'q', exchange: 'amq.topic', routingKey, noWait: false, arguments: [] }
+  amqp.send(1, { kind: 'channel.open' }, queueDeclare('q', { durable: true }), { kind: 'queue.bind', ...binding })
+  await amqp.all()
+  return amqp
 }
 
 test('the vhost comes from the user name, the port or the configuration; with a certificate in the opposite order', async () => {
@@ -192,15 +202,7 @@ test.each([3, 4] as const)(
 
 test("properties are converted to and from AMQP 0-9-1 by RabbitMQ's table", async () => {
   const world = await MqttWorld.open(5)
-  const amqp = await world.cluster.open()
-  const flags = { passive: false, durable: true, exclusive: false, autoDelete: false, noWait: false }
-  amqp.send(
-    1,
-    { kind: 'channel.open' },
-    { kind: 'queue.declare', queue: 'q', ...flags, arguments: [] },
-    { kind: 'queue.bind', queue: 'q', exchange: 'amq.topic', routingKey: 'a.b.c', noWait: false, arguments: [] },
-  )
-  await amqp.all()
+  const amqp = await boundQueue(world, 'a.b.c')
   const common = {
     contentType: 'text/plain',
     correlationData: Buffer.of(0xff),
@@ -222,4 +224,46 @@ test("properties are converted to and from AMQP 0-9-1 by RabbitMQ's table", asyn
   amqp.publish(1, 'd.e', 'back', { exchange: 'amq.topic', properties: { ...properties, headers } })
   const { topic, qos, properties: converted } = await subscriber.next()
   expect([topic, qos, converted]).toEqual(['d/e', 1, { ...common, userProperties: { n: '1', on: 'true' } }])
+})
+
+test('user properties that would not fit a frame of AMQP 0-9-1 reach only MQTT subscribers', async () => {
+  const world = await MqttWorld.open(5)
+  const [amqp, subscriber] = [await boundQueue(world, 't'), await world.subscriber('t')]
+  const large = 'x'.repeat(60_000)
+  const userProperties = { a: large, b: large, c: large, d: 'small' }
+  await world.publish('t', 'm', { properties: { userProperties } })
+  amqp.send(1, { kind: 'basic.get', queue: 'q', noAck: true })
+  expect((await amqp.all())[0].properties.headers.map(({ name }) => name)).toEqual(['a', 'd'])
+  expect((await subscriber.next()).properties).toEqual({ userProperties })
+})
+
+test.each([{}, PERSISTENT])('Sparkplug topics have their own routing keys, in both directions (%j)', async (session) => {
+  const world = await MqttWorld.open(5, { sparkplug: true })
+  const [amqp, subscriber] = [await boundQueue(world, 'spBv1___0.*.NDATA'), await world.subscriber('spBv1.0/+/+', 0, session)]
+  await world.publish('spBv1.0/group/NDATA', 'up')
+  amqp.send(1, { kind: 'basic.get', queue: 'q', noAck: true })
+  expect(`${(await amqp.all())[0].body}`).toBe('up')
+  amqp.publish(1, 'spBv1___0.group.NCMD', 'down', { exchange: 'amq.topic' })
+  expect(await subscriber.messages()).toEqual(['spBv1.0/group/NDATA up', 'spBv1.0/group/NCMD down'])
+})
+
+test('MQTT 3.1 may repeat a SUBSCRIBE with the DUP flag, and has no Session Present flag', async () => {
+  const world = await MqttWorld.open(3)
+  const device = { clientId: 'device', ...PERSISTENT }
+  const client = await world.connect(device)
+  client.bytes(raw(0x8a, 0, 1, 't', 1))
+  expect(await client.all()).toMatchObject([{ cmd: 'suback', granted: [1] }])
+  expect((await world.connect(device)).connack.sessionPresent).toBe(false)
+})
+
+test('a client that does not read its responses is not read either, until it catches up', async () => {
+  const world = await MqttWorld.open(4, { packetBytesMax: 2 ** 27 })
+  const client = await world.subscriber('t')
+  client.transport.isStuck = true
+  await world.publish('t', Buffer.alloc(65 * 2 ** 20))
+  client.send({ cmd: 'pingreq' })
+  expect(client.transport.isPaused).toBe(true)
+  client.transport.isStuck = false
+  client.transport.unstick()
+  expect(client.transport.isPaused).toBe(false)
 })

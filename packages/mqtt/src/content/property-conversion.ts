@@ -1,7 +1,6 @@
 /** RabbitMQ's conversion between MQTT 5.0 properties and AMQP 0-9-1 properties, through which all protocols meet. */
 import {
   type BasicProperties,
-  type FieldEntry,
   type FieldTable,
   type FieldValue,
   keyToTopic,
@@ -14,6 +13,10 @@ import type { Properties, UserProperty } from '../codec/properties.ts'
 
 const SHORTSTR_BYTES_MAX = 255
 const FIELD_BYTES_MAX = 65_535
+/** An AMQP 0-9-1 consumer closes its connection if the properties exceed one frame, by default 128 KiB. */
+const HEADERS_BYTES_MAX = 98_304
+/** The lengths of the name and the value, and the type. */
+const HEADER_OVERHEAD_BYTES = 6
 /** The longest expiration that a queue accepts: ten years. */
 const EXPIRY_SECONDS_MAX = 315_360_000
 const REPLY_TOPIC_HEADER = 'x-reply-to-topic'
@@ -26,17 +29,9 @@ const RESERVED_HEADER = /^(?:B?CC$|x-deduplication-header$|x-mqtt-)/
 
 /** Whatever AMQP 0-9-1 cannot hold is omitted. MQTT subscribers receive the original from the extension. */
 export function toBasicProperties(properties: Properties, deliveryMode: number): BasicProperties {
-  const { contentType, correlationData, messageExpirySeconds, responseTopic, userProperties = [] } = properties
-  const headers: FieldEntry[] = []
-  if (responseTopic !== undefined) headers.push({ name: REPLY_TOPIC_HEADER, value: longstr(topicToKey(responseTopic)) })
+  const { contentType, correlationData, messageExpirySeconds } = properties
   const correlationId = correlationData && shortTextOf(correlationData)
-  if (correlationData !== undefined && correlationId === undefined)
-    headers.push({ name: CORRELATION_HEADER, value: { type: 'longstr', value: '', bytes: correlationData } })
-  const names = new Set(headers.map(({ name }) => name))
-  for (const [name, value] of userProperties) {
-    if (!names.has(name) && isShort(name) && !RESERVED_HEADER.test(name)) headers.push({ name, value: longstr(value) })
-    names.add(name)
-  }
+  const headers = headersOf(properties, correlationId === undefined ? correlationData : undefined)
   const isAmqp10 = contentType === AMQP10_CONTENT_TYPE
   return {
     contentType: contentType !== undefined && isShort(contentType) && !isAmqp10 ? contentType : undefined,
@@ -59,6 +54,23 @@ export function fromBasicProperties({ contentType, correlationId, headers = [], 
       correlationId === undefined ? binaryOf(tableLookup(headers, CORRELATION_HEADER)) : Buffer.from(correlationId),
     userProperties: userPropertiesOf(headers),
   }
+}
+
+function headersOf({ responseTopic, userProperties = [] }: Properties, correlation: Uint8Array | undefined): FieldTable {
+  const headers = new Map<string, FieldValue>()
+  let freeBytes = HEADERS_BYTES_MAX
+  const add = (name: string, value: FieldValue, valueBytes: number): void => {
+    const bytes = Buffer.byteLength(name) + valueBytes + HEADER_OVERHEAD_BYTES
+    if (bytes > freeBytes || headers.has(name)) return
+    freeBytes -= bytes
+    headers.set(name, value)
+  }
+  const addText = (name: string, text: string): void => add(name, longstr(text), Buffer.byteLength(text))
+  if (responseTopic !== undefined) addText(REPLY_TOPIC_HEADER, topicToKey(responseTopic))
+  if (correlation !== undefined)
+    add(CORRELATION_HEADER, { type: 'longstr', value: '', bytes: correlation }, correlation.length)
+  for (const [name, value] of userProperties) if (isShort(name) && !RESERVED_HEADER.test(name)) addText(name, value)
+  return Array.from(headers, ([name, value]) => ({ name, value }))
 }
 
 function userPropertiesOf(headers: FieldTable): readonly UserProperty[] {
