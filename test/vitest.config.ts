@@ -20,6 +20,7 @@ const EXHAUSTIVE = [
   'packages/amqp/src/channel/delivering/failover.property.test.ts',
   'packages/broker/src/queues/lane-break.test.ts',
   'packages/broker/src/queues/wire/record-layout.property.test.ts',
+  'packages/mqtt/src/{conformance,connection/fuzz}.test.ts',
   'packages/sim/src/**/*-crash.test.ts',
   'test/sim/**/*.test.ts',
 ]
