@@ -16,7 +16,15 @@ async function adoptQueue(cluster: BrokerCluster): Promise<void> {
   const name = 'mqtt-subscription-qqos1'
   // A change of the queue keeps only the mirrors that a policy asks for.
   const definition = '{"ha-mode":"nodes","ha-params":["rabbit@a","rabbit@b"]}'
-  await cluster.commit({ kind: 'setPolicy', vhost: '/', name: 'ha', pattern: '', applyTo: 'queues', priority: 0, definition })
+  await cluster.commit({
+    kind: 'setPolicy',
+    vhost: '/',
+    name: 'ha',
+    pattern: '',
+    applyTo: 'queues',
+    priority: 0,
+    definition,
+  })
   await cluster.commit({ kind: 'changeQueue', uid: queue.uid, name, arguments: queue.arguments, forgets: true })
   const destination = { kind: 'queue', name }
   await cluster.commit({ kind: 'bind', vhost: '/', source: 'amq.topic', destination, routingKey: 'q', arguments: [] })

@@ -31,7 +31,11 @@ export function joinPermissions(all: readonly BackendPermissions[]): BackendPerm
 }
 
 /** The permissions in the internal database, for a user whom another backend has authenticated. */
-export function metadataPermissions(source: { readonly metadata: Metadata }, user: UserName, clientId?: string): BackendPermissions {
+export function metadataPermissions(
+  source: { readonly metadata: Metadata },
+  user: UserName,
+  clientId?: string,
+): BackendPermissions {
   return {
     isUnsettled: false,
     mayEnter: (vhost) => source.metadata.access.mayEnter(user, vhost),

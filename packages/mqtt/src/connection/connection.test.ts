@@ -8,7 +8,14 @@ import { type ConnectOptions, MqttWorld, PERSISTENT } from '../../test-support/t
 
 const ALL = { configure: '.*', write: '.*', read: '.*' }
 const OWN = '^own\\.{client_id}\\.'
-const OWN_TOPICS = { kind: 'setTopicPermissions', user: 'ann', vhost: '/', exchange: 'amq.topic', write: OWN, read: OWN }
+const OWN_TOPICS = {
+  kind: 'setTopicPermissions',
+  user: 'ann',
+  vhost: '/',
+  exchange: 'amq.topic',
+  write: OWN,
+  read: OWN,
+}
 const login = (username: string, password = username) => ({ username, password: Buffer.from(password) })
 const certificate = (peer: object) => ({ facts: { tls: { peer: { subject: 'CN=ann', userName: 'ann', ...peer } } } })
 
@@ -237,15 +244,21 @@ test('user properties that would not fit a frame of AMQP 0-9-1 reach only MQTT s
   expect((await subscriber.next()).properties).toEqual({ userProperties })
 })
 
-test.each([{}, PERSISTENT])('Sparkplug topics have their own routing keys, in both directions (%j)', async (session) => {
-  const world = await MqttWorld.open(5, { sparkplug: true })
-  const [amqp, subscriber] = [await boundQueue(world, 'spBv1___0.*.NDATA'), await world.subscriber('spBv1.0/+/+', 0, session)]
-  await world.publish('spBv1.0/group/NDATA', 'up')
-  amqp.send(1, { kind: 'basic.get', queue: 'q', noAck: true })
-  expect(`${(await amqp.all())[0].body}`).toBe('up')
-  amqp.publish(1, 'spBv1___0.group.NCMD', 'down', { exchange: 'amq.topic' })
-  expect(await subscriber.messages()).toEqual(['spBv1.0/group/NDATA up', 'spBv1.0/group/NCMD down'])
-})
+test.each([{}, PERSISTENT])(
+  'Sparkplug topics have their own routing keys, in both directions (%j)',
+  async (session) => {
+    const world = await MqttWorld.open(5, { sparkplug: true })
+    const [amqp, subscriber] = [
+      await boundQueue(world, 'spBv1___0.*.NDATA'),
+      await world.subscriber('spBv1.0/+/+', 0, session),
+    ]
+    await world.publish('spBv1.0/group/NDATA', 'up')
+    amqp.send(1, { kind: 'basic.get', queue: 'q', noAck: true })
+    expect(`${(await amqp.all())[0].body}`).toBe('up')
+    amqp.publish(1, 'spBv1___0.group.NCMD', 'down', { exchange: 'amq.topic' })
+    expect(await subscriber.messages()).toEqual(['spBv1.0/group/NDATA up', 'spBv1.0/group/NCMD down'])
+  },
+)
 
 test('MQTT 3.1 may repeat a SUBSCRIBE with the DUP flag, and has no Session Present flag', async () => {
   const world = await MqttWorld.open(3)

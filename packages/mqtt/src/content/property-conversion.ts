@@ -56,7 +56,10 @@ export function fromBasicProperties({ contentType, correlationId, headers = [], 
   }
 }
 
-function headersOf({ responseTopic, userProperties = [] }: Properties, correlation: Uint8Array | undefined): FieldTable {
+function headersOf(
+  { responseTopic, userProperties = [] }: Properties,
+  correlation: Uint8Array | undefined,
+): FieldTable {
   const headers = new Map<string, FieldValue>()
   let freeBytes = HEADERS_BYTES_MAX
   const add = (name: string, value: FieldValue, valueBytes: number): void => {
