@@ -1,0 +1,110 @@
+// A stream on three real nodes: kill -9 under load, force_boot, and the operator's actions on queues.
+
+import { readFile, writeFile } from 'node:fs/promises'
+import { ConfirmedLoad, open } from '@warren/testkit/clients'
+import { type LocalNode, type ProcessCluster, queueFacts, startCluster, until } from '@warren/testkit/nodes'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+
+let cluster: ProcessCluster
+
+beforeAll(async () => {
+  cluster = await startCluster(3, { joined: true })
+})
+afterAll(() => cluster.close())
+
+async function declare(via: LocalNode, name: string): Promise<void> {
+  const connection = await open(via.uri)
+  const channel = await connection.createChannel()
+  await channel.assertQueue(name, { durable: true, arguments: { 'x-queue-type': 'stream', 'x-max-age': '1D' } })
+  await connection.close()
+}
+
+/** The number of each message, by offset. */
+async function replay(via: LocalNode, name: string): Promise<readonly number[]> {
+  const connection = await open(via.uri)
+  const channel = await connection.createChannel()
+  const { messageCount } = await channel.checkQueue(name)
+  const numbers: number[] = []
+  await channel.prefetch(1000)
+  const take = (message) => {
+    numbers[message.properties.headers['x-stream-offset']] = Number.parseInt(message.content.toString(), 10)
+    channel.ack(message)
+  }
+  await channel.consume(name, take, { arguments: { 'x-stream-offset': 'first' } })
+  await until('the stream is replayed', () => numbers.length >= messageCount)
+  await connection.close()
+  return numbers
+}
+
+function inSync(via: LocalNode, name: string, count: number): Promise<void> {
+  return until(`${count} replicas are in sync`, async () => {
+    return (await queueFacts(via, name, 'sync_set'))?.sync_set?.length === count
+  })
+}
+
+test('every confirmed message is stored once and in order when the leader, and then all nodes, are killed', async () => {
+  const [one, two, three] = cluster.nodes
+  await declare(one, 'events')
+  const load = new ConfirmedLoad('events')
+  await load.start(three.uri)
+  await load.flows()
+  await one.kill()
+  await load.flows()
+  one.start()
+  await one.ready()
+  await inSync(two, 'events', 3)
+  await load.flows()
+  expect(load.nacked.size).toBe(0)
+  await Promise.all(cluster.nodes.map((node) => node.kill()))
+  await load.stop()
+  for (const node of cluster.nodes) node.start()
+  for (const node of cluster.nodes) await node.ready()
+  await inSync(two, 'events', 3)
+  const numbers = await replay(one, 'events')
+  expect(numbers.findIndex((number, offset) => number !== offset + 1)).toBe(-1)
+  expect(numbers.length).toBeGreaterThanOrEqual(load.confirmed.size)
+  expect((await replay(three, 'events')).length).toBe(numbers.length)
+})
+
+test("the operator's actions on queues work on a stream, or are refused", async () => {
+  const [one, two, three] = cluster.nodes
+  await declare(one, 'audit')
+  await one.mustCtl('delete_member', 'audit', three.name)
+  await one.mustCtl('transfer_leader', 'audit', two.name)
+  await one.mustCtl('add_member', 'audit', three.name)
+  await inSync(one, 'audit', 3)
+  await two.mustCtl('drain')
+  expect((await queueFacts(one, 'audit', 'leader')).leader).not.toBe(two.name)
+  await two.mustCtl('revive')
+  expect(await one.mustCtl('rebalance', 'stream')).toContain('Number of streams')
+  const refusal = async (...command: string[]) => (await one.ctl(...command)).stderr
+  expect(await refusal('change_queue', 'audit', '--type', 'quorum')).toContain('cannot be changed into a queue')
+  expect(await refusal('spread_queue', 'audit', '--by', 'routing-key')).toContain('rabbit_stream_queue')
+  expect(await refusal('move_messages', 'audit', '--to-queue', 'events')).toContain('from a stream')
+  expect(await refusal('quorum_status', 'audit')).toContain('not applicable to streams')
+  const file = `${one.options.folder}/exported.json`
+  await one.mustCtl('export_definitions', file)
+  await writeFile(file, (await readFile(file, 'utf8')).replaceAll('"audit"', '"imported"'))
+  await three.mustCtl('import_definitions', file)
+  expect(await queueFacts(two, 'imported', 'type', 'members')).toMatchObject({ type: 'stream', members: { length: 3 } })
+})
+
+test('after force_boot of a replica that is behind, the others republish what it lacks, once', async () => {
+  const [one, two, three] = cluster.nodes
+  await declare(one, 'forced')
+  await three.kill()
+  const load = new ConfirmedLoad('forced')
+  await load.start(one.uri)
+  await load.flows()
+  await load.stop()
+  await Promise.all([one.kill(), two.kill()])
+  three.start()
+  await until('it waits', async () => (await three.control('is_booting', [])) !== undefined)
+  await three.mustCtl('force_boot')
+  await three.ready()
+  for (const node of [one, two]) node.start()
+  for (const node of [one, two]) await node.ready()
+  const messages = async () => (await queueFacts(three, 'forced', 'messages'))?.messages
+  await until('the messages are republished', async () => (await messages()) >= load.confirmed.size)
+  expect(await replay(three, 'forced')).toEqual([...load.confirmed])
+})
