@@ -10,6 +10,7 @@ import { MetadataRun } from './metadata/metadata-run.ts'
 import { MirrorRun } from './mirror/mirror-run.ts'
 import { RaftRun } from './raft/raft-run.ts'
 import { SalvageRun } from './salvage/salvage-run.ts'
+import { StreamRun } from './streams/stream-run.ts'
 import { TRACE_EVENTS } from './world/trace.ts'
 import { SimulationError } from './world/world.ts'
 
@@ -25,10 +26,11 @@ KIND is one of these, or all (the default):
   changed    both queue types while they are changed in place
   carried    delayed messages, and messages that operators move
   combined   AMQP clients on queues with random combinations of features
+  stream     streams with publishers, readers and a consumer group
   salvage    both sides of a partition continue, and one wins
   members    nodes join and leave under operator commands
 --seeds: default 100, starting at 1. --mode: only the seeds with that partition handling (metadata, stored) or those
-faults (combined: none, crashes, all-faults). --trace: the last N events of a failure,
+faults (combined, stream: none, crashes, all-faults). --trace: the last N events of a failure,
 default ${TRACE_EVENTS}. --failures: goes on until N seeds failed, default 3.`
 
 type Report = { readonly [name: string]: number | string }
@@ -58,6 +60,10 @@ const RUNS: Readonly<Record<string, (seed: number, traceEvents: number) => Run>>
   carried: (seed, traceEvents) => ({ mode: 'carried', run: () => new CarriedRun(seed, traceEvents).run() }),
   combined: (seed, traceEvents) => {
     const run = new CombinedRun(seed, traceEvents)
+    return { mode: run.faultMode, run: () => run.run() }
+  },
+  stream: (seed, traceEvents) => {
+    const run = new StreamRun(seed, traceEvents)
     return { mode: run.faultMode, run: () => run.run() }
   },
   members: (seed, traceEvents) => ({ mode: 'members', run: () => new MembersRun(seed, traceEvents).run() }),

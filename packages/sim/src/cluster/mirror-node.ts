@@ -2,10 +2,17 @@
  * One node: its process, disk, metadata replica and queues, assembled as `Broker` does. It starts in the server's
  * order: metadata, message log, queues, announcement, clients.
  */
-import { QueueDirectory, rememberHistory, Turn, type WatchEndings } from '@warren/broker'
+import {
+  openStreamStorage,
+  QueueDirectory,
+  rememberHistory,
+  type StreamOptions,
+  Turn,
+  type WatchEndings,
+} from '@warren/broker'
 import { DiskFullError, type Incarnation, type NodeId, SILENT_LOG } from '@warren/kernel'
 import { Metadata, type Proposal } from '@warren/model'
-import { MessageLog, type RecoveredQueues } from '@warren/storage'
+import { MessageLog, type RecoveredQueues, type StreamStore } from '@warren/storage'
 import { SimDisk } from '../disk/sim-disk.ts'
 import { SimProcess } from '../process/sim-process.ts'
 import type { World } from '../world/world.ts'
@@ -17,6 +24,8 @@ const SEGMENT_BYTES = 32_768
 const PAGE_BYTES = 8_192
 /** Two of three starts get a memory budget so small that messages are paged out constantly. */
 const MEMORY_BYTES = [0, 3 * PAGE_BYTES, Number.POSITIVE_INFINITY]
+/** So small that readers often go to disk, and compaction needs several passes. */
+const STREAM_SIZES = { cacheBytes: 3_000, indexIntervalBytes: 600, readBytes: 2_048, compactionKeyBytes: 400 }
 const UNSYNCED_BYTES_MAX = 16_384
 const ANNOUNCE_RETRY_MS = 50
 const CLIENTS_AFTER_MS_MAX = 150
@@ -36,6 +45,8 @@ export interface MirrorNodeHooks {
   readonly requests?: (node: MirrorNode) => NonNullable<ConsensusReplicaOptions['requests']>
   /** Filters the recovered messages before the queues open. By default the queues get all of them. */
   readonly recovered?: (node: MirrorNode, found: FoundAtStart) => Promise<RecoveredQueues>
+  /** Called with the stream store before the queues open. Without this hook the node has no store. */
+  readonly onStreamStore?: (store: StreamStore) => void
   /** Opens the queues as part of a whole broker. By default the node has only queues. */
   readonly open?: (node: MirrorNode, parts: QueueParts) => Pick<Application, 'turn' | 'directory'>
 }
@@ -71,6 +82,8 @@ export class MirrorNode {
   incarnation = 0 as Incarnation
   /** This is set once the queues are open. */
   application: Application | undefined = undefined
+  /** The stream storage of the latest start, if the workload uses streams. */
+  streams: StreamOptions | undefined = undefined
   isServing = false
   /** The maximum delay with which its metadata replica applies an entry. */
   lagMsMax = 4
@@ -214,13 +227,14 @@ export class MirrorNode {
     if (this.#isRestarting) return
     this.#isRestarting = true
     this.#world.note('restart', this.id)
-    const { application } = this
+    const { application, streams } = this
     const { life } = this.process
     this.#appliedBefore = this.appliedIndex
     this.#ended()
     application?.directory.close()
     const again = async (): Promise<void> => {
       await application?.messageLog.close()
+      if (application !== undefined && streams !== undefined) await streams.store.close()
       if (this.process.life !== life) return
       this.#isRestarting = false
       await this.#boot()
@@ -257,6 +271,7 @@ export class MirrorNode {
     replica.recover(this.#world.random.below(this.#appliedBefore + 1))
     await new Promise<void>((resolve) => replica.barrier(resolve))
     const opened = await this.#openLog()
+    if (this.#hooks.onStreamStore !== undefined) this.#hooks.onStreamStore(await this.#openStreams())
     if (process.life !== life) return
     const found = { metadata: replica.metadata, messageLog: opened.log, recovered: opened.recovered }
     const recovered = (await this.#hooks.recovered?.(this, found)) ?? opened.recovered
@@ -316,6 +331,13 @@ export class MirrorNode {
       memorySlackBytes: 4 * PAGE_BYTES,
       onFailure: (error) => this.#failed(error),
     })
+  }
+
+  async #openStreams(): Promise<StreamStore> {
+    const onFailure = (error: Error): void => this.#failed(error)
+    const ports = { disk: this.#disk, crc32: checksum, clock: this.process, log: SILENT_LOG }
+    this.streams = await openStreamStorage({ ...ports, ...STREAM_SIZES, onFailure })
+    return this.streams.store
   }
 
   /** An injected disk failure ends the process, and a full disk aborts a start. Any other error fails the run. */

@@ -183,8 +183,11 @@ export class ConsensusReplica implements MetadataAccess {
     return subscribe(this.#restored, listener)
   }
 
+  /** The lease ends at the last possible moment: when the node is declared down. */
   isCurrent(): boolean {
-    return true
+    const { consensus, node, incarnation } = this.#options
+    const member = consensus.truth.member(node)
+    return member?.running === true && member.incarnation === incarnation
   }
 
   onReachable(): Unsubscribe {

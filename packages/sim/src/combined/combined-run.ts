@@ -84,7 +84,7 @@ export class CombinedRun {
       open: (node, parts) => {
         const clients = new NodeClients(node, parts, this.#context)
         this.#clients.set(node.id, clients)
-        return clients.broker
+        return clients.host.broker
       },
       onServing: ({ id }) => this.#hasBegun && this.#clients.get(id)?.begin(),
       onEnded: ({ id }) => {
@@ -140,7 +140,8 @@ export class CombinedRun {
 
   #leftOver(): readonly string[] {
     const left = this.#isSettled() ? [] : ['mirrors are not in sync']
-    for (const { id, broker, unansweredCount } of this.#clients.values()) {
+    for (const { host, unansweredCount } of this.#clients.values()) {
+      const { id, broker } = host
       if (unansweredCount > 0) left.push(`${unansweredCount} publishes on ${id} are unanswered`)
       for (const queue of broker.directory.localQueues()) {
         const { total } = queue.heldRuns()

@@ -39,7 +39,7 @@ export class SimDisk implements Disk {
    * Called for each operation. An error fails it with the worst possible effect, and a `DiskFullError` with no effect.
    */
   fault: (operation: SimDiskOperation, file: string) => Error | undefined = () => undefined
-  /** This is added to the duration of each operation, to model a hanging disk. */
+  /** This is added to the duration of each operation, also in subdirectories, to model a hanging disk. */
   extraDelayMs = 0
   readonly sectorBytes: number
   readonly random: Random
@@ -48,6 +48,7 @@ export class SimDisk implements Disk {
   readonly #directory: SimDirectory
   readonly #subdirectories = new Map<string, SimDisk>()
   readonly #writes = new Set<WriteUnderWay>()
+  #parent: SimDisk | undefined = undefined
   #isHeld = true
 
   /** `directory` is the state that a previous disk left; see `crash`. */
@@ -97,6 +98,16 @@ export class SimDisk implements Disk {
     const found = Buffer.alloc(bytes)
     this.#directory.get(name)?.readWritten(found, offset)
     return found
+  }
+
+  /** Returns an existing subdirectory at once, for faults. */
+  find(name: string): SimDisk | undefined {
+    return this.#subdirectories.get(name)
+  }
+
+  /** The size of each file, at once, for faults. */
+  fileSizes(): readonly (readonly [name: string, bytes: number])[] {
+    return this.#directory.list().map((name) => [name, this.#directory.get(name)?.bytes ?? 0])
   }
 
   isRotten(name: string, offset: number, bytes: number): boolean {
@@ -211,7 +222,7 @@ export class SimDisk implements Disk {
 
   /** Calls back after a delay, unless the process ends first. */
   later(operation: SimDiskOperation, file: string, done: DiskDone): void {
-    this.#timers.after(this.random.next() * this.#delayMsMax + this.extraDelayMs, () => {
+    this.#timers.after(this.random.next() * this.#delayMsMax + this.#inheritedDelayMs(), () => {
       if (this.#isHeld) done(this.fault(operation, file))
     })
   }
@@ -220,6 +231,10 @@ export class SimDisk implements Disk {
     return new Promise((resolve, reject) => {
       this.later(operation, file, (error) => (error === undefined ? resolve() : reject(error)))
     })
+  }
+
+  #inheritedDelayMs(): number {
+    return this.extraDelayMs + (this.#parent === undefined ? 0 : this.#parent.#inheritedDelayMs())
   }
 
   #successor(of: (subdirectory: SimDisk) => SimDisk): SimDisk {
@@ -237,6 +252,7 @@ export class SimDisk implements Disk {
 
   #addSubdirectory(name: string, subdirectory: SimDisk): void {
     subdirectory.fault = (operation, file) => this.fault(operation, `${name}/${file}`)
+    subdirectory.#parent = this
     this.#subdirectories.set(name, subdirectory)
   }
 

@@ -325,6 +325,31 @@ class Run {
   }
 }
 
+test('chunks that a restart finds only in the page cache survive the next power loss', async () => {
+  const timers = new ManualTime({ startMs: 0, soonIsTimer: true })
+  const open = async (disk: SimDisk) => {
+    const store = await StreamStore.open({ disk, crc32, clock: timers, log: SILENT_LOG, onFailure() {} })
+    return store.openLog('stream', { segmentBytes: 10_000 })
+  }
+  let found = 0
+  for (let seed = 1; seed <= 10; seed += 1) {
+    const disk = new SimDisk({ timers, random: new SeededRandom(seed) })
+    const log = await timers.until(open(disk))
+    for (const builder of [new ChunkBuilder(), new ChunkBuilder()]) {
+      log.append(builder, 1)
+      log.flush()
+      while (await timers.nextTimer());
+      disk.fault = (operation) => (operation === 'sync' ? new Error('planned') : undefined)
+    }
+    disk.fault = () => undefined
+    const restarted = disk.restart()
+    const { syncedIndex } = await timers.until(open(restarted))
+    expect((await timers.until(open(restarted.crash('allLost')))).syncedIndex).toBe(syncedIndex)
+    if (syncedIndex === 2) found += 1
+  }
+  expect(found).toBeGreaterThan(0)
+})
+
 test('a stream keeps every synced message, its tracking state and its epochs through crashes', async () => {
   for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed += 1) {
     const run = new Run(seed)

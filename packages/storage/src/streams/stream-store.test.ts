@@ -177,6 +177,9 @@ test('a damaged chunk is reported with its offsets, and a repair restores it and
   expect([log.damaged, log.tracking.offsets.size]).toEqual([[damage], 0])
   expect((await readAll(log)).slice(0, 2)).toEqual([damage, '2 a1'])
   expect(await log.repair(damage, chunks[1])).toBe(false)
+  directory.bytesMax = 0
+  await expect(log.repair(damage, chunks[0])).rejects.toThrow('the disk is full')
+  directory.bytesMax = Number.POSITIVE_INFINITY
   expect(await log.repair(damage, chunks[0])).toBe(true)
   expect([log.damaged, log.tracking.offsets.get('slow'), (await readAll(log))[0]]).toEqual([[], 0n, '0 a0'])
 })

@@ -38,13 +38,13 @@ export class LogWriter {
   durable: StreamState
   segmentBytes = SEGMENT_BYTES_MAX
   hasReaders = false
-  /** Set from the start of a roll to its end, so that a roll which met a full disk is finished before any write. */
-  isRollDue = false
   readonly #directory: StreamDirectory
   readonly #replay: StateReplay
   #indexedPosition = 0
   #checkpointPosition = 0
   #markedPosition = 0
+  /** Set from the start of a roll to its end, so that a roll which met a full disk is finished before any write. */
+  #isRollDue = false
   /** Whether a failed write may have left bytes after the last segment's end. */
   #hasDebris = false
 
@@ -67,7 +67,7 @@ export class LogWriter {
     if (this.tail.unsyncedBytes === 0) return
     const directory = this.#directory
     const segmentBytes = Math.min(this.segmentBytes, SEGMENT_BYTES_MAX)
-    if (this.isRollDue || (directory.segments.at(-1)?.end.position ?? segmentBytes) >= segmentBytes) await this.roll()
+    if (this.#isRollDue || (directory.segments.at(-1)?.end.position ?? segmentBytes) >= segmentBytes) await this.roll()
     const segment = this.#last()
     const batch = leading(this.tail.unsynced(), Math.min(BATCH_BYTES_MAX, segmentBytes - segment.end.position))
     this.#hasDebris = true
@@ -88,18 +88,19 @@ export class LogWriter {
     const directory = this.#directory
     const last = directory.segments.at(-1)
     if (last?.isEmpty === true) return
-    this.isRollDue = true
+    this.#isRollDue = true
     if (last !== undefined) {
       if (this.#hasDebris) await directory.use(last, (file) => file.truncate(last.end.position))
       this.#hasDebris = false
       await this.#writeIndex(last)
     }
     await directory.addSegment(this.durable)
-    this.isRollDue = false
+    const hadCheckpoint = this.#checkpointPosition > EMPTY_POSITIONS.checkpointPosition
+    this.#isRollDue = false
     this.#setPositions(EMPTY_POSITIONS)
     if (last === undefined) return
     last.finalSlots = Number.POSITIVE_INFINITY
-    await directory.removeFiles([last.fileName('checkpoint')])
+    if (hadCheckpoint) await directory.removeFiles([last.fileName('checkpoint')])
   }
 
   /** Whether `saveProgress` has anything to write. */
@@ -129,7 +130,7 @@ export class LogWriter {
     if (index < (directory.segments[0]?.start.index ?? 0)) return this.reset(new StreamState())
     const isPast = (boundary: Boundary): boolean => boundary.index > index
     const kept = this.tail.unsynced().filter((chunk) => chunkEndIndex(chunk) <= index)
-    if (this.isRollDue) await this.roll()
+    if (this.#isRollDue) await this.roll()
     if (index < this.durable.index || (this.#hasDebris && directory.segments.length > 0)) {
       while (isPast(this.#last().start)) await this.#removeLast()
       await this.#cutLast(isPast)
@@ -141,7 +142,7 @@ export class LogWriter {
   /** Removes every segment, newest first, so that a crash leaves a prefix of the log. */
   async reset(base: StreamState): Promise<void> {
     const directory = this.#directory
-    if (this.isRollDue) await this.roll()
+    if (this.#isRollDue) await this.roll()
     while (directory.segments.length > 0) await this.#removeLast()
     this.#replay.incomplete.clear()
     this.#hasDebris = false

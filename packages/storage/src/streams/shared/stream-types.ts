@@ -156,7 +156,10 @@ export interface StreamLog {
   offsetAt(timeMs: number): Promise<number>
   /** The time of the first message at or after `offset`, if there is one. */
   timeAt(offset: number): Promise<number | undefined>
-  /** Replaces damaged chunks with all chunks that another replica has in that range. False if they were not used. */
+  /**
+   * Replaces damaged chunks with all chunks that another replica has in that range. Resolves to false if they are not
+   * suitable. Rejects if the repair may succeed later, for example when the disk is full.
+   */
   repair(damage: StreamDamage, chunks: Buffer): Promise<boolean>
   /** Compacts the committed messages now, if compaction is configured. */
   compact(): Promise<void>

@@ -18,7 +18,7 @@ import {
   EntryCursor,
 } from '@warren/codec'
 import type { Segment } from '../files/segment.ts'
-import { isDamage, scan } from '../files/segment-scan.ts'
+import { isDamage, type Run, scan } from '../files/segment-scan.ts'
 import type { StreamState } from '../files/stream-state.ts'
 import type { LogCore } from '../log/log-core.ts'
 import type { StreamCompaction } from '../shared/stream-types.ts'
@@ -62,10 +62,15 @@ export class CompactionPass {
     if (state === undefined || replay.incomplete.size > 0) return false
     for (const group of mergeGroups(segments, this.#core.settings.segmentBytes)) {
       if (this.#core.isPaused) return false
-      if (await this.#compact(group, state)) continue
-      this.#hasSkipped = true
+      if (!(await this.#compact(group, state))) this.#hasSkipped = true
     }
     return !this.#hasSkipped
+  }
+
+  /** Reads are small, because the event loop is busy while the keys of one read are parsed. */
+  #scan(segment: Segment, from = segment.start): AsyncGenerator<Run> {
+    const { directory } = this.#core
+    return scan(directory, segment, from, directory.shared.buffers.fullBytes / 4)
   }
 
   async #collectKeys(segments: readonly Segment[]): Promise<void> {
@@ -74,7 +79,7 @@ export class CompactionPass {
     for (const segment of segments) {
       if (segment.end.index <= this.endIndex) continue
       const from = (await directory.readIndex(segment)).lastBefore((mark) => mark.index > this.endIndex)
-      for await (const run of scan(directory, segment, from ?? segment.start)) {
+      for await (const run of this.#scan(segment, from)) {
         if (isDamage(run)) damage.report(run)
         for (let at = 0; at < run.bytes.length; at += chunkBytes(run.bytes, at)) {
           if (chunkEndIndex(run.bytes, at) <= this.endIndex) continue
@@ -100,15 +105,17 @@ export class CompactionPass {
   }
 
   async #compact(group: readonly Segment[], state: StreamState): Promise<boolean> {
-    const { directory, damage } = this.#core
+    const { damage } = this.#core
     const [first] = group
     if (first !== undefined && group.length === 1 && (await this.#isClean(first, state))) return true
     const endIndex = group.at(-1)?.end.index ?? 0
     const rewritten = await rewriteSegments(this.#core, group, 'compaction.tmp', async (output) => {
       for (const segment of group) {
-        for await (const run of scan(directory, segment, segment.start)) {
-          if (isDamage(run)) damage.report(run)
-          if (isDamage(run)) return false
+        for await (const run of this.#scan(segment)) {
+          if (isDamage(run)) {
+            damage.report(run)
+            return false
+          }
           for (let at = 0; at < run.bytes.length; at += chunkBytes(run.bytes, at)) {
             const pieces = this.#cut(run.bytes, at, state, endIndex)
             for (const piece of pieces ?? [run.bytes.subarray(at, at + chunkBytes(run.bytes, at))])
@@ -123,7 +130,7 @@ export class CompactionPass {
   }
 
   async #isClean(segment: Segment, state: StreamState): Promise<boolean> {
-    for await (const run of scan(this.#core.directory, segment, segment.start)) {
+    for await (const run of this.#scan(segment)) {
       if (isDamage(run)) return false
       for (let at = 0; at < run.bytes.length; at += chunkBytes(run.bytes, at)) {
         if (this.#cut(run.bytes, at, state, segment.end.index) !== undefined) return false

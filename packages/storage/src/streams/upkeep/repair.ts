@@ -9,6 +9,8 @@ import type { LogCore } from '../log/log-core.ts'
 import type { StreamDamage } from '../shared/stream-types.ts'
 import { rewriteSegments, type SegmentOutput } from './segment-rewrite.ts'
 
+const NOT_NOW = 'the segment cannot be rewritten: the disk is full, or the stream has changed meanwhile'
+
 /** The segment is copied, because the replacement may differ in length and the old sectors are suspect. */
 export async function repairDamage(core: LogCore, range: StreamDamage, bytes: Buffer): Promise<boolean> {
   const { directory, writer, damage } = core
@@ -19,7 +21,7 @@ export async function repairDamage(core: LogCore, range: StreamDamage, bytes: Bu
   if (core.settings.compaction === undefined && !coversRange(chunks, range)) return false
   const segment = directory.segmentFor((end) => end.index > firstIndex)
   if (segment === directory.segments.at(-1)) await writer.jobs.attempt(() => writer.roll())
-  if (segment === undefined || segment === directory.segments.at(-1) || core.isPaused) return false
+  if (segment === undefined || segment === directory.segments.at(-1) || core.isPaused) throw new Error(NOT_NOW)
   const repaired = await rewriteSegments(core, [segment], 'repair.tmp', async (output) => {
     for await (const run of scan(directory, segment, segment.start)) {
       if (isDamage(run)) await replaceDamage(core, { segment, run, range, chunks }, output)
@@ -28,16 +30,11 @@ export async function repairDamage(core: LogCore, range: StreamDamage, bytes: Bu
     }
     return true
   })
-  if (repaired === undefined) return false
+  if (repaired === undefined) throw new Error(NOT_NOW)
   await writer.jobs.complete(async () => {
     if (!repaired.isGone) await writer.restoreStates(repaired)
   })
   damage.remove(firstIndex, endIndex)
-  directory.shared.log.info('stream data repaired from a replica', {
-    directory: directory.name,
-    firstOffset: range.firstOffset,
-    messages: range.endOffset - range.firstOffset,
-  })
   return true
 }
 

@@ -1,0 +1,134 @@
+/** The two kinds of stream publishers: AMQP 0-9-1 connections, and named ones as the stream protocol has them. */
+import type { Stream } from '@warren/broker'
+import { ByteWriter, type Method, plainToTable } from '@warren/codec'
+import { AmqpClient, type ClientListener } from '../combined/amqp-client.ts'
+import type { BrokerHost } from '../combined/client-context.ts'
+import { KEY_HEADER, type StreamContext, SUPER_STREAM } from './stream-context.ts'
+import { markedId } from './stream-history.ts'
+
+const CHANNEL = 1
+const KEYS = 6
+const UNCONFIRMED_MAX = 12
+/** The descriptor of an AMQP 1.0 data section, and the code of a binary with a 32-bit length. */
+const DATA_SECTION = Buffer.from([0x00, 0x53, 0x75, 0xb0])
+
+/** Publishes to the super stream by key, with confirms, and never repeats a message. */
+export class KeyedPublisher implements ClientListener {
+  state: 'opening' | 'open' | 'closed' = 'opening'
+  readonly unanswered = new Set<number>()
+  readonly #name: string
+  readonly #context: StreamContext
+  readonly #client: AmqpClient
+  readonly #lastIds = new Map<string, string>()
+  #sequence = 0
+
+  constructor(name: string, host: BrokerHost, context: StreamContext) {
+    this.#name = name
+    this.#context = context
+    this.#client = new AmqpClient(host.broker, host.timers, this)
+  }
+
+  publish(): void {
+    const { world, ledger } = this.#context
+    if (this.state !== 'open' || this.#client.isPaused || this.unanswered.size >= UNCONFIRMED_MAX) return
+    this.#sequence += 1
+    const id = `${this.#name}:${this.#sequence}`
+    const key = `k${world.random.below(KEYS)}`
+    world.note('publish', id, key)
+    ledger.published(id, key, this.#lastIds.get(key))
+    this.#lastIds.set(key, id)
+    this.unanswered.add(this.#sequence)
+    const body = Buffer.from(markedId(id).padEnd(world.random.below(world.chance(0.05) ? 900 : 100)))
+    this.#client.send(
+      CHANNEL,
+      { kind: 'basic.publish', exchange: SUPER_STREAM, routingKey: '', mandatory: false, immediate: false },
+      { properties: { headers: plainToTable({ [KEY_HEADER]: key }) }, body },
+    )
+  }
+
+  opened(): void {
+    this.#client.send(CHANNEL, { kind: 'channel.open' })
+    this.#client.send(CHANNEL, { kind: 'confirm.select', noWait: false })
+  }
+
+  received(_channel: number, method: Method): void {
+    const { ledger } = this.#context
+    if (method.kind === 'confirm.select-ok') this.state = 'open'
+    if (method.kind !== 'basic.ack' && method.kind !== 'basic.nack') return
+    for (const sequence of this.unanswered) {
+      if (sequence > method.deliveryTag || (sequence < method.deliveryTag && !method.multiple)) continue
+      this.unanswered.delete(sequence)
+      if (method.kind === 'basic.ack') ledger.confirmed(`${this.#name}:${sequence}`)
+      else ledger.counts.failed += 1
+    }
+  }
+
+  closed(reason: string): void {
+    this.#context.world.note('closed', this.#name, reason)
+    this.state = 'closed'
+    this.unanswered.clear()
+  }
+}
+
+/**
+ * Numbers its messages, and moves from node to node. On each node, and after a failure, it starts again at its first
+ * unconfirmed message, while its earlier copies may still be on their way.
+ */
+export class NamedPublisher {
+  readonly stream: string
+  readonly #name: string
+  readonly #context: StreamContext
+  #created = 0
+  #confirmed = 0
+  /** The handle in use, and the number of messages sent through it or confirmed before. */
+  #session: { readonly handle: Stream; sent: number } | undefined = undefined
+
+  constructor(name: string, stream: string, context: StreamContext) {
+    this.#name = name
+    this.stream = stream
+    this.#context = context
+  }
+
+  get unconfirmed(): number {
+    return this.#created - this.#confirmed
+  }
+
+  publish(handle: Stream): void {
+    const { world, ledger, isDraining } = this.#context
+    const isElsewhere = this.#session !== undefined && this.#session.handle !== handle
+    if (!handle.takesPublishes || (isElsewhere && !world.chance(isDraining ? 0.02 : 0.1))) return
+    const session = this.#session?.handle === handle ? this.#session : { handle, sent: this.#confirmed }
+    this.#session = session
+    for (
+      let left = isDraining || this.unconfirmed > UNCONFIRMED_MAX ? 0 : 1 + world.random.below(3);
+      left > 0;
+      left -= 1
+    ) {
+      this.#created += 1
+      ledger.published(`${this.#name}:${this.#created}`)
+    }
+    if (session.sent === this.#created) return
+    world.note('publish named', this.#name, session.sent + 1, this.#created)
+    for (; session.sent < this.#created; session.sent += 1) this.#append(handle, session.sent + 1)
+    const partFailed = (): void => {
+      ledger.counts.failed += 1
+      if (this.#session === session) this.#session = undefined
+    }
+    // After a failure, later confirms of the session say nothing about the messages before them.
+    const partDone = (count: number): void => {
+      if (this.#session !== session) return
+      for (; this.#confirmed < count; this.#confirmed += 1) ledger.confirmed(`${this.#name}:${this.#confirmed + 1}`)
+    }
+    handle.confirm({ expect() {}, partDone, partFailed }, session.sent)
+  }
+
+  #append(handle: Stream, number: number): void {
+    const body = Buffer.from(markedId(`${this.#name}:${number}`))
+    const writer = new ByteWriter(64)
+    writer.u64(number)
+    writer.u32(DATA_SECTION.length + 4 + body.length)
+    writer.bytes(DATA_SECTION)
+    writer.longBytes(body)
+    handle.append(this.#name, writer.buffer, 8, writer.length, 0, -1, -1)
+  }
+}

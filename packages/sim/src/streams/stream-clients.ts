@@ -1,0 +1,92 @@
+import type { Stream } from '@warren/broker'
+import type { QueueName } from '@warren/kernel'
+import type { MirrorNode, QueueParts } from '../cluster/mirror-node.ts'
+import { SimBroker } from '../combined/sim-broker.ts'
+import { GroupMember } from './group-member.ts'
+import { OffsetReader } from './offset-reader.ts'
+import { KeyedPublisher, type NamedPublisher } from './publishers.ts'
+import { type StreamContext, VHOST } from './stream-context.ts'
+
+const PUBLISH_GAP_MS_MAX = 250
+const CHANGE_GAP_MS_MAX = 900
+
+/** A whole broker on one simulated node, and the stream clients that use it until the application ends. */
+export class StreamClients {
+  readonly host: SimBroker
+  readonly #context: StreamContext
+  readonly #isOnRunningNode: () => boolean
+  #publisher: KeyedPublisher | undefined = undefined
+  #member: GroupMember | undefined = undefined
+  #readers: OffsetReader[] = []
+
+  constructor(node: MirrorNode, parts: QueueParts, context: StreamContext) {
+    this.host = new SimBroker(node, parts)
+    this.#context = context
+    this.#isOnRunningNode = () => parts.metadata.isCurrent(node.process.nowMs())
+  }
+
+  begin(named: readonly NamedPublisher[]): void {
+    this.host.repeat(PUBLISH_GAP_MS_MAX, () => this.#publish(named))
+    this.host.repeat(CHANGE_GAP_MS_MAX, () => this.#changeMember())
+    this.host.repeat(CHANGE_GAP_MS_MAX, () => this.#changeReader())
+  }
+
+  end(): void {
+    this.host.end()
+    for (const client of [this.#publisher, this.#member]) client?.closed('node down')
+  }
+
+  stream(name: string): Stream | undefined {
+    const record = this.host.metadata().queue(VHOST, name as QueueName)
+    return record && this.host.broker.directory.streams.get(record)
+  }
+
+  /** Adds a reader for the whole of each stream. */
+  readEverything(): void {
+    for (const { name } of this.#context.ledger.histories) this.#read(name, 0, 0)
+  }
+
+  outstanding(): readonly string[] {
+    const unanswered = this.#publisher?.unanswered.size ?? 0
+    const readers = this.#readers.flatMap((reader) => reader.outstanding() ?? [])
+    return unanswered > 0 ? [...readers, `${unanswered} publishes on ${this.host.id} are unanswered`] : readers
+  }
+
+  #publish(named: readonly NamedPublisher[]): void {
+    const { world, isDraining } = this.#context
+    for (const publisher of named) {
+      const stream = this.stream(publisher.stream)
+      if (stream !== undefined) publisher.publish(stream)
+    }
+    if (isDraining) return
+    if (this.#publisher === undefined || this.#publisher.state === 'closed') {
+      this.#publisher = new KeyedPublisher(this.host.nextName('p'), this.host, this.#context)
+    }
+    for (let left = world.chance(0.15) ? 5 : 1; left > 0; left -= 1) this.#publisher.publish()
+  }
+
+  #changeMember(): void {
+    const { world, isDraining } = this.#context
+    if (this.#member?.isClosed === false) {
+      if (!isDraining && world.chance(0.4)) this.#member.leave()
+    } else if (isDraining || world.chance(0.6)) {
+      const member = { name: this.host.nextName('m'), isOnRunningNode: this.#isOnRunningNode }
+      this.#member = new GroupMember(member, this.host, this.#context)
+    }
+  }
+
+  #changeReader(): void {
+    const { world, ledger, isDraining } = this.#context
+    const history = world.pick(ledger.histories)
+    if (isDraining || history === undefined || (this.#readers.length > 0 && world.chance(0.6))) return
+    this.#readers.pop()?.close()
+    this.#read(history.name, world.random.below(history.messages.length + 3), world.pick([1, 1, 200]) ?? 0)
+  }
+
+  #read(name: string, offset: number, pauseMsMax: number): void {
+    const stream = this.stream(name)
+    if (stream === undefined) return
+    const options = { name: this.host.nextName('r'), stream, offset, timers: this.host.timers, pauseMsMax }
+    this.#readers.push(new OffsetReader(options, this.#context))
+  }
+}

@@ -1,0 +1,119 @@
+/**
+ * The messages of a stream run, and the rules that readers check.
+ *
+ * S1. An offset names the same bytes forever: all replicas commit the same chunks, and readers get only those.
+ * S2. Offsets have no gaps.
+ * S3. A confirmed message is committed, and every reader gets it, on every node, unless retention, a head truncation or
+ *     compaction may have removed it.
+ * S4. No message is stored twice, although nodes resend batches and named publishers repeat messages.
+ */
+import type { StreamLog } from '@warren/storage'
+import type { World } from '../world/world.ts'
+import { type StoredMessage, StreamHistory } from './stream-history.ts'
+import type { StreamPlan } from './stream-plan.ts'
+
+/** The size limit removes whole segments, and a segment can exceed its size by a chunk. */
+const SEGMENT_SLACK_BYTES = 6_000
+
+export interface Published {
+  readonly key: string | undefined
+  /** The id of the same connection's previous message with this key. */
+  readonly previous: string | undefined
+  stored: { readonly history: StreamHistory; readonly offset: number } | undefined
+}
+
+export class StreamLedger {
+  readonly counts = { published: 0, confirmed: 0, failed: 0, read: 0, removed: 0 }
+  readonly plan: StreamPlan
+  readonly #world: World
+  /** The latest time that any node's clock may have shown. */
+  readonly #latestWallMs: () => number
+  readonly #histories = new Map<string, StreamHistory>()
+  readonly #published = new Map<string, Published>()
+
+  constructor(world: World, plan: StreamPlan, latestWallMs: () => number) {
+    this.#world = world
+    this.plan = plan
+    this.#latestWallMs = latestWallMs
+  }
+
+  get histories(): readonly StreamHistory[] {
+    return [...this.#histories.values()]
+  }
+
+  history(stream: string): StreamHistory {
+    const history = this.#histories.get(stream) ?? new StreamHistory(this.#world, stream)
+    this.#histories.set(stream, history)
+    return history
+  }
+
+  /** Records what the node appends to this log and commits in it. */
+  observe(stream: string, log: StreamLog): void {
+    const history = this.history(stream)
+    const [append, commit] = [log.append.bind(log), log.commit.bind(log)]
+    log.append = (builder, epoch) => {
+      const chunk = append(builder, epoch)
+      history.appended(chunk)
+      return chunk
+    }
+    log.commit = (index) => {
+      try {
+        for (const message of history.committed(log, index)) this.#stored(history, message)
+      } catch (error) {
+        this.#world.abort(error) // A commit may be called from a promise.
+      }
+      commit(index)
+    }
+  }
+
+  find(id: string): Published {
+    return this.#published.get(id) ?? this.#world.fail(`S1: ${id} was never published`)
+  }
+
+  published(id: string, key?: string, previous?: string): void {
+    this.counts.published += 1
+    this.#published.set(id, { key, previous, stored: undefined })
+  }
+
+  confirmed(id: string): void {
+    this.#world.note('confirm', id)
+    this.counts.confirmed += 1
+    if (this.find(id).stored === undefined) this.#world.fail(`S3: ${id} was confirmed but is not committed`)
+  }
+
+  /** Checks a message that a reader got when it expected the offset `expected`. */
+  read(reader: string, history: StreamHistory, expected: number, found: Pick<StoredMessage, 'offset' | 'bytes'>): void {
+    this.counts.read += 1
+    if (history.messages[found.offset]?.bytes !== found.bytes) {
+      this.#world.fail(`S1: ${reader} read other bytes at ${history.name}:${found.offset} than are committed`)
+    }
+    this.skipped(reader, history, expected, found.offset)
+  }
+
+  skipped(reader: string, history: StreamHistory, from: number, to: number): void {
+    for (let offset = from; offset < to; offset += 1) {
+      this.counts.removed += 1
+      if (!this.mayBeRemoved(history, offset)) this.#world.fail(`S3: ${reader} did not get ${history.name}:${offset}`)
+    }
+  }
+
+  mayBeRemoved(history: StreamHistory, offset: number): boolean {
+    const { bytesMax, ageMsMax, segmentBytes, isCompacted } = this.plan
+    const { id, timeMs, appendedBefore } = history.messages[offset] as StoredMessage // The offset is committed.
+    if (offset < history.headOffset) return true
+    if (ageMsMax !== undefined) return this.#latestWallMs() - timeMs >= ageMsMax
+    if (bytesMax !== undefined) {
+      return history.appendedBytes - appendedBefore + Math.min(segmentBytes * 2, SEGMENT_SLACK_BYTES) > bytesMax
+    }
+    const { key } = this.find(id)
+    if (!isCompacted || key === undefined) return false
+    return history.messages.some((later) => later.offset > offset && this.find(later.id).key === key)
+  }
+
+  #stored(history: StreamHistory, { id, offset }: StoredMessage): void {
+    const published = this.find(id)
+    this.#world.note('committed', history.name, offset, id)
+    if (published.stored !== undefined) this.#world.fail(`S4: ${id} is stored twice`)
+    published.stored = { history, offset }
+  }
+}

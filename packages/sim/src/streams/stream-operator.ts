@@ -1,0 +1,160 @@
+import { PARENT_END_STATE, type Stream } from '@warren/broker'
+import { plainToTable } from '@warren/codec'
+import { assert, type NodeId, type QueueName, type RoutingKey } from '@warren/kernel'
+import type { Command, QueueRecord } from '@warren/model'
+import type { MirrorCluster } from '../cluster/mirror-cluster.ts'
+import { KEY_HEADER, type StreamContext, SUPER_STREAM, VHOST } from './stream-context.ts'
+
+const PARTITIONS_MAX = 4
+const RETRY_MS = 200
+const DURABLE = { vhost: VHOST, durable: true, autoDelete: false }
+
+/** Undefined while the node is not running or does not know the stream. */
+type StreamOn = (node: NodeId, name: string) => Stream | undefined
+
+/** Declares the super stream, then moves leaders and replicas, adds partitions, truncates, compacts and corrupts. */
+export class StreamOperator {
+  readonly counts = { grown: 0, corrupted: 0 }
+  isStopped = false
+  readonly #cluster: MirrorCluster
+  readonly #context: StreamContext
+  readonly #streamOn: StreamOn
+  /** Only one node's disk corrupts data, so that the other replicas have intact copies. */
+  #rottingNode: NodeId | undefined = undefined
+  #partitions = 0
+
+  constructor(cluster: MirrorCluster, context: StreamContext, streamOn: StreamOn) {
+    this.#cluster = cluster
+    this.#context = context
+    this.#streamOn = streamOn
+  }
+
+  declare(): void {
+    const { world, ledger } = this.#context
+    world.note('plan', ledger.plan)
+    const exchange = { name: SUPER_STREAM, type: 'direct', arguments: plainToTable({ 'x-super-stream': true }) }
+    this.#decide({ kind: 'declareExchange', ...DURABLE, ...exchange, internal: false })
+    this.#growTo(ledger.plan.partitions)
+  }
+
+  begin(gapMsMax: number): void {
+    const { world } = this.#context
+    world.schedule(world.between(0, gapMsMax), () => {
+      if (this.isStopped) return
+      this.#act()
+      this.begin(gapMsMax)
+    })
+  }
+
+  #act(): void {
+    const { world, ledger } = this.#context
+    const { plan } = ledger
+    const record = world.pick([...this.#cluster.consensus.truth.queues()]) as QueueRecord // There is a partition.
+    const { uid, name } = record
+    const node = this.#pickNode()
+    const choice = world.random.below(100)
+    const stream = this.#streamOn(node, name)
+    world.note('operate', choice, name, node)
+    if (choice < 25) this.#decide({ kind: 'transferLeader', uid, to: node })
+    else if (choice < 30) this.#growTo(this.#partitions * 2)
+    else if (choice < 40) this.#decide({ kind: 'addReplica', uid, node })
+    else if (choice < 65 && plan.hazard === 'corruption') this.#corrupt(record)
+    else if (choice < 65) this.#decide({ kind: choice < 55 ? 'removeReplica' : 'addReplica', uid, node })
+    else if (choice < 75 && plan.isTruncated)
+      stream?.truncate(world.random.below(ledger.history(name).messages.length + 2), () => {})
+    else if (plan.isCompacted) stream?.compact(() => {})
+  }
+
+  #growTo(count: number): void {
+    const { plan } = this.#context.ledger
+    const before = this.#partitions
+    if (count > PARTITIONS_MAX) return
+    const table = plainToTable({
+      'x-queue-type': 'stream',
+      'x-stream-max-segment-size-bytes': plan.segmentBytes,
+      ...(plan.replicas === undefined ? {} : { 'x-initial-cluster-size': plan.replicas }),
+      ...(plan.bytesMax === undefined ? {} : { 'x-max-length-bytes': plan.bytesMax }),
+      ...(plan.ageMsMax === undefined ? {} : { 'x-max-age': `${plan.ageMsMax / 1000}s` }),
+      ...(plan.isCompacted ? { 'x-stream-compaction-key': KEY_HEADER } : {}),
+    })
+    const growth = before === 0 ? {} : { 'x-stream-partitions-before': before, 'x-stream-partitions-after': count }
+    for (let index = before; index < count; index += 1) {
+      const name = partitionName(index)
+      const placement = { leader: this.#pickNode(), mirrors: [] }
+      this.#decide({
+        kind: 'declareQueue',
+        ...DURABLE,
+        ...placement,
+        name,
+        exclusive: false,
+        serverNamed: false,
+        arguments: table,
+      })
+      const isDeclared = this.#cluster.consensus.truth.queue(VHOST, name) !== undefined
+      assert(isDeclared || before > 0, 'the planned arguments are valid')
+      if (!isDeclared) return // The chosen leader is down. A later attempt continues.
+      this.#decide({
+        kind: 'bind',
+        vhost: VHOST,
+        source: SUPER_STREAM,
+        routingKey: String(index) as RoutingKey,
+        arguments: plainToTable({ 'x-stream-partition-order': index, ...growth }),
+        destination: { kind: 'queue', name },
+      })
+    }
+    this.#partitions = count
+    if (before === 0) return
+    this.counts.grown += 1
+    for (let index = before; index < count; index += 1) {
+      this.#recordParentEnd(partitionName(index), partitionName(index % before), this.#cluster.consensus.length)
+    }
+  }
+
+  /** The last step of adding a partition, once every node routes the new way and has flushed its earlier publishes. */
+  #recordParentEnd(name: string, parent: string, boundAt: number): void {
+    const nodes = [...this.#cluster.nodes.values()].filter(({ process }) => process.isAlive)
+    const parents = nodes.flatMap(({ id, appliedIndex }) =>
+      appliedIndex < boundAt ? [] : (this.#streamOn(id, parent) ?? []),
+    )
+    const ends: number[] = []
+    let isRecorded = false
+    const record = (): void => {
+      const entry = { kind: 'state', name: PARENT_END_STATE, value: String(Math.max(...ends)) } as const
+      this.#streamOn(this.#pickNode(), name)?.track([entry], ({ ok }) => {
+        isRecorded = ok
+      })
+    }
+    for (const stream of parents.length === nodes.length ? parents : []) {
+      stream.resolve({ kind: 'next' }, (end) => end.ok && ends.push(end.value) === nodes.length && record())
+    }
+    this.#context.world.schedule(RETRY_MS, () => isRecorded || this.#recordParentEnd(name, parent, boundAt))
+  }
+
+  /** Flips a bit in a closed segment. In the last segment, recovery could take it for a torn write. */
+  #corrupt({ uid, mirrors, leader }: QueueRecord): void {
+    const { world } = this.#context
+    this.#rottingNode ??= leader
+    const node = this.#cluster.nodes.get(this.#rottingNode)
+    if (node?.isHealthy !== true || mirrors.length === 0) return
+    const directory = node.disk.find('streams')?.find(String(uid))
+    const segments = (directory?.fileSizes() ?? []).filter(([name]) => name.endsWith('.segment'))
+    const [name, bytes = 0] = world.pick(segments.slice(0, -1)) ?? []
+    if (directory === undefined || name === undefined) return
+    const position = world.random.below(bytes)
+    world.note('corrupt', node.id, name, position)
+    directory.rot(name, position)
+    this.counts.corrupted += 1
+  }
+
+  #pickNode(): NodeId {
+    return this.#context.world.pick([...this.#cluster.nodes.keys()]) as NodeId // There are at least two nodes.
+  }
+
+  #decide(command: Command): void {
+    this.#cluster.consensus.decide(command)
+  }
+}
+
+export function partitionName(index: number): QueueName {
+  return `${SUPER_STREAM}-${index}` as QueueName
+}
