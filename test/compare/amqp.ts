@@ -46,7 +46,7 @@ if (!rabbitmqInstalled()) {
 const randomCount = Number(flagValue('--random') ?? 0)
 /** Longer than in the tests: what is recorded as silence should be silence. A random conversation waits after each step. */
 const quietMs = randomCount > 0 ? 40 : 120
-const groups = (randomCount > 0 ? [randomGroup(randomCount)] : GROUPS)
+let groups = (randomCount > 0 ? [randomGroup(randomCount)] : GROUPS)
   .map((group) => ({
     ...group,
     cases: group.cases.filter((one) => only === undefined || `${group.name}: ${one.name}`.includes(only)),
@@ -89,6 +89,7 @@ async function onRabbitmq(): Promise<{ readonly release: Release; readonly playe
     await node.start()
     const release = (['3.10', '4.2'] as const).find((known) => node.release.startsWith(`${known}.`))
     if (release === undefined && isRecording) throw new Error(`only 3.10 and 4.2 are recorded, not ${node.release}`)
+    groups = groups.filter((group) => group.isOnlyFor4 !== true || !node.hasMirroredQueues)
     const played = await playGroups(rabbitmqTarget(node, quietMs))
     return { release: release ?? (node.hasMirroredQueues ? '3.10' : '4.2'), played }
   } finally {

@@ -21,6 +21,7 @@ import { SETTLING } from './cases/settling.ts'
 import { EXCHANGE_TYPES } from './cases/types/exchange-types.ts'
 import { QUORUM_ARGUMENTS } from './cases/types/quorum-arguments.ts'
 import { QUORUM_QUEUES } from './cases/types/quorum-queues.ts'
+import { STREAMS } from './cases/types/streams.ts'
 import type { CaseGroup } from './script.ts'
 
 export const GROUPS: readonly CaseGroup[] = [
@@ -45,5 +46,6 @@ export const GROUPS: readonly CaseGroup[] = [
   { name: 'exchange-types', isConcurrent: false, cases: EXCHANGE_TYPES },
   { name: 'quorum-arguments', isConcurrent: false, cases: QUORUM_ARGUMENTS },
   { name: 'quorum-queues', isConcurrent: false, cases: QUORUM_QUEUES },
+  { name: 'streams', isConcurrent: false, isOnlyFor4: true, cases: STREAMS },
   { name: 'control', isConcurrent: false, cases: CONTROL },
 ]

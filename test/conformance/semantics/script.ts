@@ -15,6 +15,8 @@ export interface CaseGroup {
   /** Whether the cases leave one another alone, and may be played at the same time. */
   readonly isConcurrent: boolean
   readonly cases: readonly Case[]
+  /** The cases are compared only with RabbitMQ 4.2. */
+  readonly isOnlyFor4?: boolean
 }
 
 export interface ClientOptions extends Login {

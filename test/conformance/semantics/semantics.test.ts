@@ -29,7 +29,8 @@ afterAll(() => cluster.close())
 
 for (const group of GROUPS) {
   describe(group.name, () => {
-    const recordings = RELEASES.map((release) => ({ release, transcripts: readTranscripts(group, release) }))
+    const releases = RELEASES.filter((release) => release === '4.2' || group.isOnlyFor4 !== true)
+    const recordings = releases.map((release) => ({ release, transcripts: readTranscripts(group, release) }))
 
     test.for(group.cases)('$name', async (one) => {
       const compare = (warren: readonly string[]) =>
@@ -47,7 +48,7 @@ for (const group of GROUPS) {
         expect(actual, `RabbitMQ ${release}`).toEqual(expected)
       // A listed difference that has disappeared must be removed from the list and from the manual.
       if (differenceFrom4(group.name, one.name) !== undefined)
-        expect(warren.map(comparable)).not.toEqual(recordings[1]?.transcripts[one.name]?.map(comparable))
+        expect(warren.map(comparable)).not.toEqual(recordings.at(-1)?.transcripts[one.name]?.map(comparable))
     })
   })
 }

@@ -200,8 +200,8 @@ export class Consumers {
     const options = streamOptions(this.#scope, spec, queue)
     if (spec.usesCredit === true) return options
     if (this.deliveries.globalPrefetch > 0) throw new Refusal({ kind: 'globalPrefetchUnsupported', queue })
-    if (spec.noAck) throw new Refusal({ kind: 'streamNeedsAcks', queue })
     if (this.prefetch === 0) throw new Refusal({ kind: 'streamNeedsPrefetch', queue })
+    if (spec.noAck) throw new Refusal({ kind: 'streamNeedsAcks', queue })
     return options
   }
 
