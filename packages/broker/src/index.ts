@@ -74,7 +74,7 @@ export type {
 export { PARENT_END_STATE } from './streams/consuming/parent-gate.ts'
 export { StreamConsumers } from './streams/consuming/stream-consumers.ts'
 export type { ClaimSink, GroupClaim } from './streams/groups/group-claim.ts'
-export type { GroupFacts, GroupReply } from './streams/groups/group-messages.ts'
+export type { GroupFacts, GroupReply, GroupRequest } from './streams/groups/group-messages.ts'
 export { StreamGroups } from './streams/groups/stream-groups.ts'
 export { StreamDirectory, type StreamOptions } from './streams/stream-directory.ts'
 export { openStreamStorage } from './streams/stream-storage.ts'

@@ -171,6 +171,7 @@ export interface AppControl {
   forgetLogins(): void
 
   readonly clients: ClientControl
+  readonly streams: Pick<Broker, 'queue' | 'streamGroups'>
   /** The users that have logged in since the node started, with their last login in milliseconds since 1970. */
   lastLogins(): Iterable<readonly [user: string, atMs: number]>
   /** For opening sessions. Undefined while the node is paused. */

@@ -1,4 +1,5 @@
 /** Decompresses the sub-batches of stream clients, with a limit on the output. */
+/// <reference path="./snappyjs.d.ts" />
 import zlib from 'node:zlib'
 import type { Compression, Decompress } from '@warren/codec'
 import { errorMessage, fail, ok } from '@warren/kernel'

@@ -190,6 +190,10 @@ export class RunningApp implements AppControl {
     return this.#application.shovels.shovels
   }
 
+  get streams(): AppControl['streams'] {
+    return this.#application.broker
+  }
+
   get servingBroker(): AppControl['servingBroker'] {
     return this.isPaused ? undefined : this.#application.broker
   }

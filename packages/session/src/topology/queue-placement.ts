@@ -1,7 +1,7 @@
 /** Chooses the node that leads a new queue (RabbitMQ: Queue Leader Location). */
 import { type QueueDeclare, tableLookup } from '@warren/codec'
 import type { NodeId, QueueName, VhostName } from '@warren/kernel'
-import { type Metadata, queueTypeOf } from '@warren/model'
+import { isStream, type Metadata, queueTypeOf } from '@warren/model'
 import type { BrokerContext } from '../node/broker-context.ts'
 
 type PlacementContext = Pick<BrokerContext, 'nodeId' | 'config' | 'random'> & {
@@ -28,7 +28,7 @@ export function placeQueue(
   const policy = metadata.matchPolicy(vhost, `new ${queueTypeOf(declare.arguments)}`, name)?.definition
   const byPolicy = policy?.['queue-leader-locator'] ?? policy?.['queue-master-locator']
   const locator = argument?.type === 'longstr' ? argument.value : (byPolicy ?? broker.config.queueMasterLocator)
-  if (FEWEST.has(locator)) return fewestQueues(metadata, broker.nodeId)
+  if (FEWEST.has(locator)) return fewestQueues(metadata, broker.nodeId, queueTypeOf(declare.arguments) === 'stream')
   if (locator !== 'random') return broker.nodeId
   const open = openNodes(metadata)
   if (open.length === 0) return broker.nodeId
@@ -42,11 +42,12 @@ function openNodes(metadata: Metadata): NodeId[] {
     .map((member) => member.id)
 }
 
-function fewestQueues(metadata: Metadata, self: NodeId): NodeId {
+/** For a stream only streams count, so that the partitions of a super stream spread however the queues are placed. */
+function fewestQueues(metadata: Metadata, self: NodeId, countsOnlyStreams: boolean): NodeId {
   const counts = new Map<NodeId, number>(openNodes(metadata).map((node) => [node, 0]))
   for (const queue of metadata.queues()) {
     const count = counts.get(queue.leader)
-    if (count !== undefined) counts.set(queue.leader, count + 1)
+    if (count !== undefined && (!countsOnlyStreams || isStream(queue))) counts.set(queue.leader, count + 1)
   }
   let fewest = self
   for (const [node, count] of counts) if (count < (counts.get(fewest) ?? Number.POSITIVE_INFINITY)) fewest = node

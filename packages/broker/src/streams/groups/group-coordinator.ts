@@ -236,7 +236,9 @@ export class GroupCoordinator implements StreamCoordinator {
     } else if (request.start !== undefined && store.position(group) === undefined) {
       isWritten = store.write(group, {}, request.start)
     }
-    return isWritten ? { position: store.position(group) } : { refusal: 'tooManyGroups' }
+    const position = store.position(group)
+    if (!isWritten) return { refusal: 'tooManyGroups' }
+    return { position, isKnown: position !== undefined || store.state(group).generation > 0 }
   }
 
   #describe(name: string): GroupFacts {
@@ -246,6 +248,7 @@ export class GroupCoordinator implements StreamCoordinator {
     return {
       name,
       position,
+      lag: Math.max(0, this.#host.committed.endOffset - Math.max(this.#host.firstOffset, position ?? 0)),
       missed: missed + Math.max(0, this.#host.firstOffset - (position ?? Number.POSITIVE_INFINITY)),
       members: members.map((member) => ({
         label: member.report.label,

@@ -46,6 +46,8 @@ export type GroupRequest =
 
 export interface GroupReply {
   readonly position?: number | undefined
+  /** The group has an offset, or has had a member. */
+  readonly isKnown?: boolean
   readonly groups?: readonly GroupFacts[]
   readonly refusal?: 'tooManyGroups' | 'inUse'
 }
@@ -54,6 +56,8 @@ export interface GroupFacts {
   readonly name: string
   /** The next offset to deliver. It is kept when retention overtakes it. Absent if no offset is stored. */
   readonly position?: number | undefined
+  /** The offsets from the position, or from the stream's first offset, to its end. */
+  readonly lag: number
   /** Includes the messages between the position and the stream's first offset. */
   readonly missed: number
   readonly members: readonly { readonly label: string; readonly node: string; readonly isActive: boolean }[]

@@ -1,0 +1,194 @@
+/** The lag of consumer groups, and moving or deleting their offsets. A stored offset of a stream client counts as a group. */
+import type { GroupFacts, GroupReply, GroupRequest, OffsetSpec } from '@warren/broker'
+import { type NodeId, ok, type QueueUid } from '@warren/kernel'
+import { isStream, type QueueRecord } from '@warren/model'
+import { z } from 'zod'
+import type { Place } from '../node/node-control.ts'
+import { type ActionContext, defineAction, type Outcome, refusal } from '../registry/action.ts'
+import { VHOST } from '../registry/fields.ts'
+import { allOf, type Needed, partitionRecords, permitted, streamsNamed } from './partitions.ts'
+import { askStream } from './stream-access.ts'
+
+export interface GroupLag {
+  readonly vhost: string
+  readonly super_stream: string | null
+  readonly stream: string
+  readonly group: string
+  /** The last offset that was processed: -1 before the first message, and null if none is stored. */
+  readonly offset: number | null
+  /** The offsets from the group's position to the end of the stream, without those that retention has removed. */
+  readonly lag: number
+  /** The age of the oldest of those messages. */
+  readonly lag_seconds: number
+  /** The messages that retention removed before the group read them. */
+  readonly missed: number
+  readonly active_member: string | null
+  readonly members: readonly { readonly name: string; readonly node: string; readonly active: boolean }[]
+}
+
+const GROUP = z.string().min(1).max(255)
+const GROUP_OF_STREAM = { vhost: VHOST, stream: z.string(), group: GROUP }
+
+export const listStreamGroups = defineAction({
+  name: 'listStreamGroups',
+  summary: 'List the consumer groups of streams, with their offsets, lag and members in each partition',
+  input: z.object({ vhost: VHOST.optional(), stream: z.string().optional(), group: GROUP.optional() }),
+  permission: { tag: 'management' },
+  runsOn: 'thisNode',
+  async run(context, { vhost, stream, group }) {
+    const { app, user } = context
+    if (stream !== undefined && vhost === undefined) return refusal('invalid', '"stream" needs "vhost"')
+    const streams =
+      stream !== undefined && vhost !== undefined
+        ? streamsNamed(context, vhost, stream)
+        : ok(
+            [...app.metadata.queues(vhost)].filter(
+              (record) => isStream(record) && user?.seesVhost(record.vhost) !== false,
+            ),
+          )
+    if (!streams.ok) return streams
+    // One unavailable stream fails a question about it, but not the whole list.
+    const lags =
+      stream === undefined ? ok(await groupLags(context, streams.value)) : allOf(await lagsOf(context, streams.value))
+    return lags.ok ? ok(lags.value.flat().filter((lag) => group === undefined || lag.group === group)) : lags
+  },
+})
+
+/** Omits the streams that have no leader. */
+export async function groupLags(place: Place, streams: readonly QueueRecord[]): Promise<readonly GroupLag[]> {
+  return (await lagsOf(place, streams)).flatMap((lags) => (lags.ok ? lags.value : []))
+}
+
+function lagsOf(place: Place, streams: readonly QueueRecord[]): Promise<Outcome<readonly GroupLag[]>[]> {
+  const { metadata } = place.app
+  const superStreams = new Map<QueueUid, string>()
+  for (const vhost of new Set(streams.map((record) => record.vhost))) {
+    for (const { name } of metadata.exchanges(vhost)) {
+      for (const { uid } of partitionRecords(metadata, vhost, name) ?? []) superStreams.set(uid, name)
+    }
+  }
+  return Promise.all(
+    streams.map(async (record) => {
+      const groups = await ask(place, record, { kind: 'describe' })
+      if (!groups.ok) return groups
+      const lags = (groups.value.groups ?? []).map((group) => lagOf(place, record, group, superStreams.get(record.uid)))
+      return allOf(await Promise.all(lags))
+    }),
+  )
+}
+
+async function lagOf(
+  place: Place,
+  record: QueueRecord,
+  group: GroupFacts,
+  superStream?: string,
+): Promise<Outcome<GroupLag>> {
+  const { name, position, lag, missed } = group
+  const timeMs =
+    lag === 0
+      ? ok(undefined)
+      : await askStream<number | undefined>(place, record, (stream, done) => stream.timeAt(position ?? 0, done))
+  if (!timeMs.ok) return timeMs
+  const members = group.members.map(({ label, node, isActive }) => ({
+    name: label,
+    node: String(place.app.metadata.member(node as NodeId)?.name ?? node), // Only looked up.
+    active: isActive,
+  }))
+  return ok({
+    vhost: record.vhost,
+    super_stream: superStream ?? null,
+    stream: record.name,
+    group: name,
+    offset: position === undefined ? null : position - 1,
+    lag,
+    lag_seconds: Math.max(0, Math.floor((Date.now() - (timeMs.value ?? Number.POSITIVE_INFINITY)) / 1000)),
+    missed,
+    active_member: members.find(({ active }) => active)?.name ?? null,
+    members,
+  })
+}
+
+export const rewindStreamGroup = defineAction({
+  name: 'rewindStreamGroup',
+  summary: 'Set the offset at which a consumer group continues, in a stream or in all partitions of a super stream',
+  input: z.object({
+    ...GROUP_OF_STREAM,
+    to: z.union([z.enum(['first', 'next']), z.int().min(0), z.iso.datetime({ offset: true })], {
+      error: 'must be first, next, an offset, or a time such as 2026-01-31T12:00:00Z',
+    }),
+  }),
+  permission: { tag: 'management' },
+  runsOn: 'thisNode',
+  async run(context, { to, ...named }) {
+    const streams = await streamsOfGroup(context, named)
+    if (!streams.ok) return streams
+    if (typeof to === 'number' && streams.value.length > 1) {
+      return refusal('invalid', 'each partition has its own offsets: name one partition, or give a time')
+    }
+    const moved: { stream: string; offset: number }[] = []
+    // Parents come first, so that an added partition waits for its parent again.
+    for (const record of streams.value) {
+      const position = await askStream<number>(context, record, (stream, done) => stream.resolve(offsetSpec(to), done))
+      if (!position.ok) return position
+      const stored = await ask(context, record, { kind: 'rewind', group: named.group, position: position.value })
+      if (!stored.ok) return stored
+      moved.push({ stream: record.name, offset: position.value })
+    }
+    return ok(moved)
+  },
+})
+
+function offsetSpec(to: string | number): OffsetSpec {
+  if (typeof to === 'number') return { kind: 'offset', offset: to }
+  return to === 'first' || to === 'next' ? { kind: to } : { kind: 'timestamp', timeMs: Math.max(0, Date.parse(to)) }
+}
+
+export const deleteStreamGroup = defineAction({
+  name: 'deleteStreamGroup',
+  summary: 'Delete the stored offsets of a consumer group that has no members',
+  input: z.object(GROUP_OF_STREAM),
+  permission: { tag: 'management' },
+  runsOn: 'thisNode',
+  async run(context, named) {
+    const streams = await streamsOfGroup(context, named)
+    if (!streams.ok) return streams
+    // The first partition knows all members of a super stream's group, so it refuses before anything is deleted.
+    for (const record of streams.value) {
+      const deleted = await ask(context, record, { kind: 'delete', group: named.group })
+      if (!deleted.ok) return deleted
+    }
+    return ok(undefined)
+  },
+})
+
+/** A consumer can store any offset with the read permission, so an operator needs no more. */
+async function streamsOfGroup(
+  context: ActionContext,
+  { vhost, stream, group }: z.output<z.ZodObject<typeof GROUP_OF_STREAM>>,
+): Promise<Outcome<readonly QueueRecord[]>> {
+  const streams = streamsNamed(context, vhost, stream)
+  if (!streams.ok) return streams
+  const allowed = permitted(
+    context,
+    vhost,
+    streams.value.map(({ name }): Needed => ['read', 'queue', name]),
+  )
+  if (!allowed.ok) return allowed
+  const known = allOf(
+    await Promise.all(streams.value.map((record) => ask(context, record, { kind: 'position', group }))),
+  )
+  if (!known.ok) return known
+  const exists = known.value.some(({ isKnown }) => isKnown)
+  return exists ? streams : refusal('missing', `no consumer group '${group}' on '${stream}' in vhost '${vhost}'`)
+}
+
+async function ask(place: Place, record: QueueRecord, request: GroupRequest): Promise<Outcome<GroupReply>> {
+  const { streamGroups } = place.app.streams
+  const reply = await askStream<GroupReply>(place, record, (stream, done) =>
+    streamGroups.request(stream, request, done),
+  )
+  if (!reply.ok || reply.value.refusal === undefined) return reply
+  const problem =
+    reply.value.refusal === 'inUse' ? 'the group has members' : 'the stream stores too many offsets and groups'
+  return refusal('rejected', `cannot change the group on stream '${record.name}': ${problem}`)
+}

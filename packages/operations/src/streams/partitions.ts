@@ -1,0 +1,42 @@
+/** Finds the streams that an action names, and checks the acting user's permissions on them. */
+import { mayAccess } from '@warren/broker'
+import { type ExchangeName, fail, ok, type QueueName, type VhostName } from '@warren/kernel'
+import { type Access, isStream, type Metadata, type QueueRecord } from '@warren/model'
+import { type ActionContext, type Outcome, refusal } from '../registry/action.ts'
+
+/** Undefined unless the exchange is a super stream. */
+export function partitionRecords(metadata: Metadata, vhost: VhostName, name: string): QueueRecord[] | undefined {
+  const partitions = metadata.router.partitionsOf(vhost, name as ExchangeName) // Only looked up.
+  return partitions?.flatMap((partition) => metadata.queue(vhost, partition.name) ?? [])
+}
+
+/** The stream of this name, or else the partitions of the super stream, in order. */
+export function streamsNamed(
+  { app, user }: ActionContext,
+  vhost: VhostName,
+  name: string,
+): Outcome<readonly QueueRecord[]> {
+  const record = app.metadata.queue(vhost, name as QueueName) // Only looked up.
+  const streams = record !== undefined && isStream(record) ? [record] : partitionRecords(app.metadata, vhost, name)
+  if (streams !== undefined && user?.seesVhost(vhost) !== false) return ok(streams)
+  return refusal('missing', `no stream or super stream '${name}' in vhost '${vhost}'`)
+}
+
+export type Needed = readonly [access: Access, kind: 'queue' | 'exchange', name: string]
+
+/** ctl has no user, and may do everything. */
+export function permitted({ app, user }: ActionContext, vhost: VhostName, needed: readonly Needed[]): Outcome<void> {
+  if (user === undefined) return ok(undefined)
+  const refused = needed.find(
+    ([access, kind, name]) => !mayAccess(app.metadata, user.principal, { vhost, kind, name }, access),
+  )
+  if (refused === undefined) return ok(undefined)
+  return fail({ kind: 'accessRefused', entity: refused[1], name: refused[2], vhost, user: user.principal.name })
+}
+
+/** The values, or the first failure. */
+export function allOf<Value>(outcomes: readonly Outcome<Value>[]): Outcome<Value[]> {
+  return (
+    outcomes.find((outcome) => !outcome.ok) ?? ok(outcomes.flatMap((outcome) => (outcome.ok ? [outcome.value] : [])))
+  )
+}

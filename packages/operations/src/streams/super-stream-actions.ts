@@ -1,0 +1,281 @@
+/** Creates and deletes super streams, and adds partitions to them. Repeating an interrupted action completes it. */
+import { PARENT_END_STATE } from '@warren/broker'
+import { bool, type FieldTable, fieldInteger, longstr, plainToTable, tableLookup } from '@warren/codec'
+import {
+  type ExchangeName,
+  fail,
+  type NodeId,
+  ok,
+  type QueueName,
+  type RoutingKey,
+  type VhostName,
+} from '@warren/kernel'
+import {
+  type Command,
+  declarer,
+  isStream,
+  PARTITION_ORDER_ARGUMENT,
+  PARTITIONS_AFTER_ARGUMENT,
+  PARTITIONS_BEFORE_ARGUMENT,
+  type QueueRecord,
+  SUPER_STREAM_ARGUMENT,
+} from '@warren/model'
+import { z } from 'zod'
+import { type ActionContext, defineAction, type Outcome, refusal } from '../registry/action.ts'
+import { EXCHANGE, JSON_OBJECT, QUEUE_UID, VHOST } from '../registry/fields.ts'
+import { proposeAll, runOnAllNodes } from '../registry/run-action.ts'
+import { allOf, type Needed, partitionRecords, permitted } from './partitions.ts'
+import { askStream } from './stream-access.ts'
+
+/** RabbitMQ's default `stream.max_super_stream_partitions`. */
+const PARTITIONS_MAX = 1_000
+const PARTITIONS_DEFAULT = 3
+const COUNT = z.int().min(1).max(PARTITIONS_MAX)
+const SUPER_STREAM = { vhost: VHOST, name: EXCHANGE }
+
+interface SuperStream {
+  readonly vhost: VhostName
+  readonly name: ExchangeName
+}
+
+interface NewPartitions {
+  readonly keys: readonly string[]
+  readonly streamArguments: FieldTable
+  readonly existing: readonly QueueRecord[]
+}
+
+export const addSuperStream = defineAction({
+  name: 'addSuperStream',
+  summary: 'Create a super stream, with the leaders of its partitions spread over the nodes',
+  input: z.object({
+    ...SUPER_STREAM,
+    partitions: COUNT.optional(),
+    binding_keys: z.array(z.string().min(1)).min(1).max(PARTITIONS_MAX).optional(),
+    arguments: JSON_OBJECT.optional(),
+  }),
+  permission: { tag: 'management' },
+  runsOn: 'thisNode',
+  async run(context, { partitions, binding_keys: bindingKeys, arguments: given = {}, ...superStream }) {
+    const { metadata } = context.app
+    const { vhost, name } = superStream
+    if (partitions !== undefined && bindingKeys !== undefined)
+      return refusal('invalid', 'give either partitions or binding keys')
+    const keys = bindingKeys ?? numberedKeys(0, partitions ?? PARTITIONS_DEFAULT)
+    if (new Set(keys).size < keys.length) return refusal('invalid', 'the binding keys must differ')
+    const bound = partitionRecords(metadata, vhost, name)
+    // A creation declares all streams before it binds the first.
+    const isInterrupted =
+      bound !== undefined &&
+      bound.length < keys.length &&
+      keys.every((key, index) => {
+        const record = metadata.queue(vhost, partitionName(name, key))
+        return record !== undefined && (bound[index] ?? record) === record
+      })
+    if (metadata.exchange(vhost, name) !== undefined && !isInterrupted) {
+      return refusal('rejected', `the super stream or exchange '${name}' already exists in vhost '${vhost}'`)
+    }
+    const streamArguments = [
+      { name: 'x-queue-type', value: longstr('stream') },
+      ...plainToTable(given).filter((entry) => entry.name !== 'x-queue-type'),
+    ]
+    return createPartitions(context, superStream, { keys, streamArguments, existing: [] })
+  },
+})
+
+export const deleteSuperStream = defineAction({
+  name: 'deleteSuperStream',
+  summary: 'Delete a super stream and its partitions',
+  input: z.object(SUPER_STREAM),
+  permission: { tag: 'management' },
+  runsOn: 'thisNode',
+  async run(context, superStream) {
+    const { vhost, name } = superStream
+    const partitions = partitionsOf(context, superStream)
+    if (!partitions.ok) return partitions
+    const needed = partitions.value.map((record): Needed => ['configure', 'queue', record.name])
+    const allowed = permitted(context, vhost, [['configure', 'exchange', name], ...needed])
+    if (!allowed.ok) return allowed
+    return proposeAll(context, [
+      ...partitions.value.map(
+        ({ name: queue, uid }): Command => ({ kind: 'deleteQueue', vhost, name: queue, uid, force: false }),
+      ),
+      { kind: 'deleteExchange', vhost, name, ifUnused: false },
+    ])
+  },
+})
+
+/**
+ * With a multiple of the present number, every key either stays or moves to a new partition. With any other number, keys
+ * would also move between the present partitions, where no offset separates their old messages from their new ones.
+ */
+export const addPartitions = defineAction({
+  name: 'addPartitions',
+  summary:
+    'Raise the number of partitions of a super stream to a multiple, keeping the order per key for consumer groups',
+  input: z.object({ ...SUPER_STREAM, partitions: COUNT }),
+  permission: { tag: 'management' },
+  runsOn: 'thisNode',
+  async run(context, { partitions: total, ...superStream }) {
+    const found = partitionsOf(context, superStream)
+    if (!found.ok) return found
+    const existing = found.value
+    const { length } = existing
+    if (existing[0] === undefined || total % length !== 0) {
+      const advice = `the new number must be a multiple, such as ${length * 2}, so that each key stays in order`
+      return refusal('rejected', `the super stream has ${length} partitions: ${advice}`)
+    }
+    const begun = unfinishedTotal(context, superStream, length)
+    if (begun !== undefined && begun !== total) {
+      return refusal('rejected', `an addition was interrupted: complete it first by asking for ${begun} partitions`)
+    }
+    const partitions = { keys: numberedKeys(length, total), streamArguments: existing[0].arguments, existing }
+    const created = await createPartitions(context, superStream, partitions)
+    return created.ok ? recordParentEnds(context, superStream, existing) : created
+  },
+})
+
+/** Part of `addPartitions`. */
+export const flushStreams = defineAction({
+  name: 'flushStreams',
+  summary: 'Wait until the earlier publishes of this node to these streams are committed',
+  input: z.object({ uids: z.array(QUEUE_UID).max(PARTITIONS_MAX) }),
+  permission: { tag: 'administrator' },
+  runsOn: 'allNodes',
+  async run(place, { uids }) {
+    const records = uids.flatMap((uid) => place.app.metadata.queueByUid(uid) ?? [])
+    const flushed = records.map((record) =>
+      askStream<null>(place, record, (stream, done) => {
+        stream.confirm(
+          { expect() {}, partDone: () => done(ok(null)), partFailed: () => done(fail({ kind: 'timeout' })) },
+          0,
+        )
+      }),
+    )
+    return allOf(await Promise.all(flushed))
+  },
+})
+
+/** Every node routes to the new partitions by now. Without these ends, groups work them out after a delay. */
+async function recordParentEnds(
+  context: ActionContext,
+  superStream: SuperStream,
+  parents: readonly QueueRecord[],
+): Promise<Outcome<{ readonly added: readonly string[]; readonly warnings: readonly string[] }>> {
+  const added = partitionRecords(context.app.metadata, superStream.vhost, superStream.name)?.slice(parents.length) ?? []
+  const { warnings } = await runOnAllNodes(context, flushStreams, { uids: parents.map(({ uid }) => uid) })
+  const recorded = (warnings.length > 0 ? [] : added).map(async (record, index) => {
+    const parent = parents[index % parents.length] ?? record
+    const end = await askStream<number>(context, parent, (stream, done) => stream.resolve({ kind: 'next' }, done))
+    if (!end.ok) return end
+    const state = { kind: 'state', name: PARENT_END_STATE, value: String(end.value) } as const
+    return askStream<void>(context, record, (stream, done) => stream.track([state], done))
+  })
+  const outcome = allOf(await Promise.all(recorded))
+  return outcome.ok ? ok({ added: added.map(({ name }) => name), warnings }) : outcome
+}
+
+/** Checks all commands first, so that a refused request leaves nothing behind. */
+async function createPartitions(
+  context: ActionContext,
+  superStream: SuperStream,
+  partitions: NewPartitions,
+): Promise<Outcome<void>> {
+  const { metadata } = context.app
+  const { vhost, name } = superStream
+  const names = partitions.keys.map((key) => partitionName(name, key))
+  const taken = partitions.existing.find((record) => names.includes(record.name))
+  if (taken !== undefined) return refusal('rejected', `the stream '${taken.name}' is already a partition`)
+  const needed = names.flatMap((queue): Needed[] => [
+    ['configure', 'queue', queue],
+    ['write', 'queue', queue],
+  ])
+  const allowed = permitted(context, vhost, [['configure', 'exchange', name], ['read', 'exchange', name], ...needed])
+  if (!allowed.ok) return allowed
+  const declarations = declarationsOf(context, superStream, names, partitions)
+  for (const command of declarations) {
+    const outcome = metadata.evaluate(command)
+    if (outcome?.ok === false) return outcome
+  }
+  const before = partitions.existing.length
+  const addition =
+    before === 0 ? {} : { [PARTITIONS_BEFORE_ARGUMENT]: before, [PARTITIONS_AFTER_ARGUMENT]: before + names.length }
+  const bindings = partitions.keys.map(
+    (key, index): Command => ({
+      kind: 'bind',
+      vhost,
+      source: name,
+      destination: { kind: 'queue', name: partitionName(name, key) },
+      routingKey: key as RoutingKey, // Shorter than the partition's name, which has been validated.
+      arguments: plainToTable({ [PARTITION_ORDER_ARGUMENT]: before + index, ...addition }),
+    }),
+  )
+  return proposeAll(context, [...declarations, ...bindings])
+}
+
+function declarationsOf(
+  context: ActionContext,
+  { vhost, name }: SuperStream,
+  names: readonly QueueName[],
+  { streamArguments, existing }: NewPartitions,
+): readonly Command[] {
+  const { app, node, user } = context
+  const locator = tableLookup(streamArguments, 'x-queue-leader-locator')
+  const isLocal = locator?.type === 'longstr' && locator.value === 'client-local'
+  const leaders = isLocal ? [] : spreadLeaders(context, existing, names.length)
+  const flags = { vhost, durable: true, autoDelete: false }
+  const streams = names.map(
+    (queue, index): Command => ({
+      kind: 'declareQueue',
+      ...flags,
+      name: queue,
+      exclusive: false,
+      serverNamed: false,
+      arguments: streamArguments,
+      leader: leaders[index] ?? node.id,
+      mirrors: [],
+      ...(user === undefined ? {} : declarer(app.metadata.featureFlags, user.principal.name)),
+    }),
+  )
+  if (existing.length > 0) return streams
+  const marker = [{ name: SUPER_STREAM_ARGUMENT, value: bool(true) }]
+  return [...streams, { kind: 'declareExchange', ...flags, name, type: 'direct', internal: false, arguments: marker }]
+}
+
+/** Each goes to the node that leads the fewest partitions of this super stream, and among those the fewest streams. */
+function spreadLeaders({ app }: ActionContext, existing: readonly QueueRecord[], count: number): readonly NodeId[] {
+  const streams = [...app.metadata.queues()].filter(isStream)
+  const ledBy = (records: readonly QueueRecord[], id: NodeId): number =>
+    records.filter(({ leader }) => leader === id).length
+  const nodes = [...app.metadata.members()]
+    .filter(({ running, isDraining }) => running && !isDraining)
+    .map(({ id }) => ({ id, partitions: ledBy(existing, id), streams: ledBy(streams, id) }))
+  return Array.from({ length: count }).flatMap(() => {
+    const [chosen] = nodes.sort((one, other) => one.partitions - other.partitions || one.streams - other.streams)
+    if (chosen === undefined) return []
+    chosen.partitions += 1
+    return [chosen.id]
+  })
+}
+
+/** The number of partitions that an interrupted addition aimed at. */
+function unfinishedTotal({ app }: ActionContext, { vhost, name }: SuperStream, count: number): number | undefined {
+  for (const binding of app.metadata.bindings(vhost)) {
+    const after = binding.source === name ? tableLookup(binding.arguments, PARTITIONS_AFTER_ARGUMENT) : undefined
+    const total = Number(after && fieldInteger(after))
+    if (total > count) return total
+  }
+  return undefined
+}
+
+function partitionsOf({ app, user }: ActionContext, { vhost, name }: SuperStream): Outcome<readonly QueueRecord[]> {
+  const records = user?.seesVhost(vhost) === false ? undefined : partitionRecords(app.metadata, vhost, name)
+  return records === undefined ? refusal('missing', `no super stream '${name}' in vhost '${vhost}'`) : ok(records)
+}
+
+function partitionName(superStream: string, key: string): QueueName {
+  return `${superStream}-${key}` as QueueName // Validated with its declaration.
+}
+
+function numberedKeys(from: number, to: number): readonly string[] {
+  return Array.from({ length: to - from }, (_, index) => String(from + index))
+}
