@@ -2,6 +2,8 @@
 import type { PlantedFault } from '../planted-fault.ts'
 
 const LOG = 'packages/storage/src/streams'
+const BROKER = 'packages/broker/src/streams'
+const SIMULATION = 'test/sim/stream.test.ts'
 const STORE_TEST = `${LOG}/stream-store.test.ts`
 const CRASH_TEST = 'packages/sim/src/disk/stream-log-crash.test.ts'
 
@@ -68,5 +70,68 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
     original: "? 'valid' : 'damagedEntries'",
     faulty: "? 'valid' : 'valid'",
     test: STORE_TEST,
+  },
+  {
+    name: 'stream/commits-without-the-replicas',
+    file: `${BROKER}/leader/stream-leader.ts`,
+    original: 'safe = Math.min(safe, feed.acknowledged)',
+    faulty: 'void feed',
+    test: SIMULATION,
+  },
+  {
+    name: 'stream/replica-never-truncates',
+    file: `${BROKER}/replica/local-replica.ts`,
+    original: 'if (common >= log.endIndex && !isOutdated) return',
+    faulty: 'if (!isOutdated) return',
+    test: SIMULATION,
+  },
+  {
+    name: 'stream/readers-pass-the-commit-point',
+    file: `${BROKER}/replica/log-cursor.ts`,
+    original: 'this.#reader, log.commitIndex,',
+    faulty: 'this.#reader, log.endIndex,',
+    test: SIMULATION,
+  },
+  {
+    name: 'stream/resent-batch-is-stored-again',
+    file: `${BROKER}/leader/chunk-intake.ts`,
+    original: 'return incarnation !== last.incarnation || sequence > last.sequence',
+    faulty: 'return true',
+    test: SIMULATION,
+  },
+  {
+    name: 'stream/named-publisher-is-not-deduplicated',
+    file: `${BROKER}/leader/chunk-intake.ts`,
+    original: '?? this.#leader.log.tracking.sequences.get(publisher) ',
+    faulty: '',
+    test: SIMULATION,
+  },
+  {
+    name: 'stream/group-commits-past-unacknowledged-messages',
+    file: `${BROKER}/consuming/group-feed.ts`,
+    original: 'const [position = this.cursor.position] = this.#unfinished',
+    faulty: 'const { position } = this.cursor',
+    test: SIMULATION,
+  },
+  {
+    name: 'stream/member-lets-go-with-unsettled-messages',
+    file: `${BROKER}/consuming/group-feed.ts`,
+    original: 'if (this.#stopped === undefined || this.#unsettled > 0) return',
+    faulty: 'if (this.#stopped === undefined) return',
+    test: SIMULATION,
+  },
+  {
+    name: 'stream/added-partition-overtakes-its-parent',
+    file: `${BROKER}/consuming/parent-gate.ts`,
+    original: '(reply.value.position ?? 0) >= end',
+    faulty: 'true',
+    test: SIMULATION,
+  },
+  {
+    name: 'stream/member-delivers-without-a-lease',
+    file: `${BROKER}/groups/stream-groups.ts`,
+    original: 'if (metadata.isCurrent(clock.nowMs())) return true',
+    faulty: 'if (metadata) return true',
+    test: SIMULATION,
   },
 ]

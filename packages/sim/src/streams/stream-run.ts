@@ -66,6 +66,8 @@ export class StreamRun {
     cluster.isHealed = true
     this.#faults.heal()
     await cluster.until('the cluster has recovered', RECOVERY_MS_MAX, () => cluster.areServing() && this.#isSettled())
+    const { confirmed } = ledger.counts
+    await cluster.until('publishes are confirmed again', RECOVERY_MS_MAX, () => ledger.counts.confirmed > confirmed)
     const recoveryMs = world.nowMs - healedMs
     this.#context.isDraining = true
     for (const clients of this.#clients.values()) clients.readEverything()
