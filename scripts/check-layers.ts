@@ -83,6 +83,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'broker',
     'session',
     'amqp',
+    'mqtt',
     'testkit/fakes',
     'testkit/ledger',
   ],

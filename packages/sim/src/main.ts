@@ -8,6 +8,7 @@ import { CombinedRun } from './combined/combined-run.ts'
 import { MembersRun } from './members/members-run.ts'
 import { MetadataRun } from './metadata/metadata-run.ts'
 import { MirrorRun } from './mirror/mirror-run.ts'
+import { MqttRun } from './mqtt/mqtt-run.ts'
 import { RaftRun } from './raft/raft-run.ts'
 import { SalvageRun } from './salvage/salvage-run.ts'
 import { StreamRun } from './streams/stream-run.ts'
@@ -27,10 +28,11 @@ KIND is one of these, or all (the default):
   carried    delayed messages, and messages that operators move
   combined   AMQP clients on queues with random combinations of features
   stream     streams with publishers, readers and a consumer group
+  mqtt       MQTT devices with persistent sessions, QoS 2 and retained messages
   salvage    both sides of a partition continue, and one wins
   members    nodes join and leave under operator commands
 --seeds: default 100, starting at 1. --mode: only the seeds with that partition handling (metadata, stored) or those
-faults (combined, stream: none, crashes, all-faults). --trace: the last N events of a failure,
+faults (mqtt, combined, stream: none, crashes, all-faults). --trace: the last N events of a failure,
 default ${TRACE_EVENTS}. --failures: goes on until N seeds failed, default 3.`
 
 type Report = { readonly [name: string]: number | string }
@@ -64,6 +66,10 @@ const RUNS: Readonly<Record<string, (seed: number, traceEvents: number) => Run>>
   },
   stream: (seed, traceEvents) => {
     const run = new StreamRun(seed, traceEvents)
+    return { mode: run.faultMode, run: () => run.run() }
+  },
+  mqtt: (seed, traceEvents) => {
+    const run = new MqttRun(seed, traceEvents)
     return { mode: run.faultMode, run: () => run.run() }
   },
   members: (seed, traceEvents) => ({ mode: 'members', run: () => new MembersRun(seed, traceEvents).run() }),

@@ -20,8 +20,10 @@ export class RequestFabric {
   readonly #network: SimNetwork
   readonly #nodes: ReadonlyMap<NodeId, MirrorNode>
   readonly #handlers = new Map<NodeId, Handlers>()
+  readonly #isLossy: () => boolean
 
-  constructor(world: World, network: SimNetwork, nodes: ReadonlyMap<NodeId, MirrorNode>) {
+  constructor(world: World, network: SimNetwork, nodes: ReadonlyMap<NodeId, MirrorNode>, isLossy = () => true) {
+    this.#isLossy = isLossy
     this.#world = world
     this.#network = network
     this.#nodes = nodes
@@ -67,7 +69,7 @@ export class RequestFabric {
   }
 
   #travel(from: NodeId, to: NodeId, arrive: () => void): void {
-    if (this.#world.chance(LOSS_CHANCE)) return
+    if (this.#isLossy() && this.#world.chance(LOSS_CHANCE)) return
     this.#world.schedule(this.#network.delayMs(), () => {
       if (!this.#network.isCut(from, to)) arrive()
     })

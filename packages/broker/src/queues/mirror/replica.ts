@@ -34,7 +34,7 @@ import type { Turn, TurnMember } from '../../turn.ts'
 import { DROPPED_MAX } from '../../turn.ts'
 import { transientIdKeys } from '../deduplication/remembered-ids.ts'
 import { WithheldIds } from '../deduplication/withheld-ids.ts'
-import { DELIVERED_NOTE, type Note, QueueNotes, takeProducer } from '../notes/queue-notes.ts'
+import { DELIVERED_NOTE, isSyncedNote, type Note, QueueNotes, takeProducer } from '../notes/queue-notes.ts'
 import { inMirrorTime } from '../notes/return-notes.ts'
 import type { MirrorOpen } from '../wire/mirror-codec.ts'
 import { metaOf, recoveredBatches } from './recover-messages.ts'
@@ -197,6 +197,7 @@ export class Replica implements TurnMember {
     // Log the settlements before any new message. A resent publish has another index at the new leader, and recovery
     // must not find both copies.
     this.#logSettled()
+    if (notes.some(isSyncedNote)) this.#syncAll()
     return this.#wholeRuns()
   }
 
@@ -221,6 +222,7 @@ export class Replica implements TurnMember {
     // Messages that the leader has of this producer from before a restart may be missing here (R3).
     else if (this.#leaderProducers !== undefined)
       this.notes.producers = this.#leaderProducers.sharedWith(this.notes.producers)
+    if (index > 0 && isSyncedNote(note)) this.#syncAll()
   }
 
   forgetProducers(isOver: (node: string, incarnation: number) => boolean): void {
@@ -379,6 +381,13 @@ export class Replica implements TurnMember {
   #close(): void {
     this.flush()
     this.#isClosed = true
+  }
+
+  /** Makes the next acknowledgement wait for the notes and settlements too. */
+  #syncAll(): void {
+    this.#logSettled()
+    this.#messagesSequence = this.#host.messageLog.appendedSequence
+    this.#host.turn.logDirty()
   }
 
   #logSettled(): void {

@@ -14,6 +14,11 @@ import type { Turn, TurnMember } from '../../turn.ts'
  */
 export const DELIVERED_NOTE = 'delivered'
 
+/** Whether a mirror syncs the note, and everything before it, before it acknowledges the note's index. */
+export function isSyncedNote([key]: Note): boolean {
+  return key.startsWith('mqtt ')
+}
+
 /** An empty text deletes the key. */
 export type Note = readonly [key: string, text: string]
 

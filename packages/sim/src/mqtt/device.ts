@@ -1,0 +1,161 @@
+/** An MQTT client that keeps its half of the session as the specification asks, and reconnects to any node. */
+import type { World } from '../world/world.ts'
+import {
+  type BrokerSite,
+  CONNACK,
+  type Message,
+  MqttLink,
+  PUBACK,
+  PUBCOMP,
+  PUBLISH,
+  PUBREC,
+  PUBREL,
+  SUBACK,
+} from './mqtt-link.ts'
+
+/** Few packet ids, so that each is reused often. */
+const PACKET_IDS = 4
+const RECONNECT_MS_MAX = 150
+/** The device gives up a connection that does not answer, as its keep-alive would. */
+const PATIENCE_MS = 2_500
+
+export interface DeviceOptions {
+  readonly clientId: string
+  readonly isClean: boolean
+  readonly filters: readonly string[]
+  /** Chooses a node that accepts clients, if there is one. */
+  site(): BrokerSite | undefined
+  /** The application receives a message. */
+  delivered(message: Message): void
+  acknowledged(message: Message): void
+  subscribing?(): void
+}
+
+export class Device {
+  connections = 0
+  isSubscribed: boolean
+  readonly #world: World
+  readonly #options: DeviceOptions
+  /** The device's own publishes, in order. */
+  readonly #outgoing = new Map<number, { readonly message: Message; isReleased: boolean }>()
+  /** The QoS 2 messages that were passed to the application and not released yet. */
+  readonly #incoming = new Set<number>()
+  #link: MqttLink | undefined = undefined
+  #isConnected = false
+  #hasSession = false
+  #receivedCount = 0
+
+  constructor(world: World, options: DeviceOptions) {
+    this.#world = world
+    this.#options = options
+    this.isSubscribed = options.filters.length === 0
+    this.#connect()
+  }
+
+  get isIdle(): boolean {
+    return this.#isConnected && this.isSubscribed && this.#outgoing.size === 0 && this.#incoming.size === 0
+  }
+
+  get mayPublish(): boolean {
+    return this.#isConnected && this.#outgoing.size < PACKET_IDS
+  }
+
+  publish(message: Message): void {
+    let packetId = 1
+    while (this.#outgoing.has(packetId)) packetId += 1
+    this.#world.note('publish', this.#options.clientId, packetId, message.payload)
+    this.#outgoing.set(packetId, { message, isReleased: false })
+    this.#link?.publish(message, packetId, false)
+  }
+
+  reconnect(): void {
+    this.#link?.abandon(this.#world.chance(0.5))
+    if (this.#link === undefined) return
+    this.#link = undefined
+    this.#isConnected = false
+    if (this.#options.isClean) {
+      this.isSubscribed = false
+      this.#incoming.clear()
+    }
+    this.#world.schedule(this.#world.between(0, RECONNECT_MS_MAX), () => this.#connect())
+  }
+
+  #connect(): void {
+    const { clientId, isClean } = this.#options
+    const site = this.#options.site()
+    if (site === undefined) {
+      this.#world.schedule(RECONNECT_MS_MAX, () => this.#connect())
+      return
+    }
+    this.#world.note('connect', clientId, site.node.id)
+    this.#link = new MqttLink(this.#world, site, {
+      received: (type, flags, body) => this.#received(type, flags, body),
+      lost: () => this.reconnect(),
+    })
+    this.#link.connect(clientId, isClean)
+    this.#watch(this.#link)
+  }
+
+  #watch(link: MqttLink): void {
+    const before = this.#receivedCount
+    this.#world.schedule(PATIENCE_MS, () => {
+      if (this.#link !== link) return
+      const isWaiting = !this.#isConnected || !this.isSubscribed || this.#outgoing.size > 0
+      if (isWaiting && this.#receivedCount === before) this.reconnect()
+      else this.#watch(link)
+    })
+  }
+
+  #received(type: number, flags: number, body: Buffer): void {
+    this.#receivedCount += 1
+    if (type === CONNACK) this.#accepted(body[0] === 1, body[1] === 0)
+    else if (type === PUBLISH) this.#deliver(flags, body)
+    else if (type !== SUBACK) this.#advance(type, body.readUInt16BE(0))
+    else if (body.subarray(2).includes(0x80)) this.reconnect()
+    else this.isSubscribed = true
+  }
+
+  #accepted(isPresent: boolean, isAccepted: boolean): void {
+    const { clientId, isClean, filters } = this.#options
+    if (!isAccepted) return
+    if (this.#hasSession && !isPresent) this.#world.fail(`Q4: the session of ${clientId} is gone`)
+    this.#hasSession = !isClean
+    this.#isConnected = true
+    this.connections += 1
+    for (const [packetId, { message, isReleased }] of this.#outgoing) {
+      if (isReleased) this.#link?.acknowledge(PUBREL, packetId)
+      else this.#link?.publish(message, packetId, true)
+    }
+    if (this.isSubscribed) return
+    this.#options.subscribing?.()
+    this.#link?.subscribe(filters)
+  }
+
+  #deliver(flags: number, body: Buffer): void {
+    const qos = (flags >> 1) & 3
+    const topicEnd = 2 + body.readUInt16BE(0)
+    const packetId = body.readUInt16BE(topicEnd) // The workload has no QoS 0.
+    const message = { topic: body.toString('utf8', 2, topicEnd), payload: body.toString('utf8', topicEnd + 2) }
+    this.#world.note('delivered', this.#options.clientId, packetId, message.payload, flags)
+    if (qos < 2 || !this.#incoming.has(packetId)) this.#options.delivered({ ...message, qos, retain: (flags & 1) === 1 })
+    if (qos === 2) this.#incoming.add(packetId)
+    this.#link?.acknowledge(qos === 2 ? PUBREC : PUBACK, packetId)
+  }
+
+  #advance(type: number, packetId: number): void {
+    const sent = this.#outgoing.get(packetId)
+    this.#world.note('step', this.#options.clientId, packetId, type)
+    if (type === PUBREL) {
+      this.#incoming.delete(packetId)
+      this.#link?.acknowledge(PUBCOMP, packetId)
+    } else if (sent === undefined) this.#world.fail(`${this.#options.clientId} got an answer for the unused id ${packetId}`)
+    else {
+      if (type !== PUBCOMP) this.#options.acknowledged(sent.message)
+      if (type !== PUBREC) this.#outgoing.delete(packetId)
+      else {
+        sent.isReleased = true
+        this.#link?.acknowledge(PUBREL, packetId)
+      }
+    }
+  }
+}

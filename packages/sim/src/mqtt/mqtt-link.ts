@@ -1,0 +1,175 @@
+/** An MQTT 3.1.1 connection from a device to a simulated node. Packets take time, and are lost when either end fails. */
+import { ByteWriter } from '@warren/codec'
+import { DEFAULT_MQTT_CONFIG, mqttProtocol } from '@warren/mqtt'
+import type { Broker, ProtocolConnection, Transport } from '@warren/session'
+import type { MirrorNode } from '../cluster/mirror-node.ts'
+import type { World } from '../world/world.ts'
+
+export const CONNACK = 2
+export const PUBLISH = 3
+export const PUBACK = 4
+export const PUBREC = 5
+export const PUBREL = 6
+export const PUBCOMP = 7
+export const SUBACK = 9
+const DELAY_MS_MAX = 4
+
+/** A broker on a node, until the node's application ends. */
+export interface BrokerSite {
+  readonly node: MirrorNode
+  readonly broker: Broker
+  readonly links: Set<MqttLink>
+  isEnded: boolean
+}
+
+export interface Message {
+  readonly topic: string
+  readonly payload: string
+  readonly qos: number
+  readonly retain: boolean
+}
+
+export interface LinkListener {
+  /** `body` is the packet after its fixed header. */
+  received(type: number, flags: number, body: Buffer): void
+  lost(): void
+}
+
+export class MqttLink implements Transport {
+  readonly facts = { peerHost: '127.0.0.1', peerPort: 0, host: '127.0.0.1', port: 1883 }
+  readonly #world: World
+  readonly #site: BrokerSite
+  #listener: LinkListener | undefined
+  #connection: ProtocolConnection | undefined = undefined
+  readonly #unread: Buffer[] = []
+  #received = Buffer.alloc(0)
+  #isPaused = false
+  #isClosed = false
+  /** When the last packet arrives at each end. Later ones must not overtake it. */
+  readonly #arrivalMs = { device: 0, broker: 0 }
+
+  constructor(world: World, site: BrokerSite, listener: LinkListener) {
+    this.#world = world
+    this.#site = site
+    this.#listener = listener
+    site.links.add(this)
+    this.#toBroker(() => {
+      this.#connection = mqttProtocol(DEFAULT_MQTT_CONFIG).accept(this, site.broker)
+    })
+  }
+
+  connect(clientId: string, isClean: boolean): void {
+    this.#send(0x10, (writer) => {
+      writeText(writer, 'MQTT')
+      writer.bytes(Uint8Array.of(4, isClean ? 2 : 0, 0, 0))
+      writeText(writer, clientId)
+    })
+  }
+
+  subscribe(filters: readonly string[]): void {
+    this.#send(0x82, (writer) => {
+      writer.u16(1)
+      for (const filter of filters) {
+        writeText(writer, filter)
+        writer.u8(2)
+      }
+    })
+  }
+
+  publish({ topic, payload, qos, retain }: Message, packetId: number, isDuplicate: boolean): void {
+    this.#send((PUBLISH << 4) | (isDuplicate ? 8 : 0) | (qos << 1) | (retain ? 1 : 0), (writer) => {
+      writeText(writer, topic)
+      writer.u16(packetId)
+      writer.bytes(Buffer.from(payload))
+    })
+  }
+
+  acknowledge(type: number, packetId: number): void {
+    this.#send((type << 4) | (type === PUBREL ? 2 : 0), (writer) => writer.u16(packetId))
+  }
+
+  /** The device gives the connection up. Unless `isNoticed`, the broker learns of it only through the takeover. */
+  abandon(isNoticed: boolean): void {
+    this.#listener = undefined
+    if (isNoticed) this.#toBroker(() => this.destroy())
+  }
+
+  /** The node has failed. */
+  break(): void {
+    this.#toDevice(() => this.#listener?.lost())
+  }
+
+  write(buffer: Buffer, done: () => void): void {
+    const bytes = Buffer.from(buffer)
+    this.#site.node.process.soon(() => this.#site.isEnded || done())
+    this.#toDevice(() => this.#read(bytes))
+  }
+
+  pauseReading(): void {
+    this.#isPaused = true
+  }
+
+  resumeReading(): void {
+    this.#isPaused = false
+    this.#toBroker(() => this.#feed())
+  }
+
+  end(): void {
+    this.destroy()
+  }
+
+  destroy(): void {
+    if (this.#isClosed) return
+    this.#isClosed = true
+    this.#site.links.delete(this)
+    this.break()
+    this.#toBroker(() => this.#connection?.transportClosed(undefined))
+  }
+
+  /** All packets of the workload are shorter than 128 bytes, so their length takes one byte. */
+  #send(first: number, writeBody: (writer: ByteWriter) => void): void {
+    const writer = new ByteWriter(128)
+    writeBody(writer)
+    const packet = Buffer.concat([Uint8Array.of(first, writer.length), writer.toBuffer()])
+    this.#toBroker(() => {
+      this.#unread.push(packet)
+      this.#feed()
+    })
+  }
+
+  #feed(): void {
+    if (this.#isPaused || this.#isClosed || this.#unread.length === 0) return
+    const bytes = Buffer.concat(this.#unread.splice(0))
+    this.#connection?.receive(bytes, bytes.length)
+  }
+
+  #read(bytes: Buffer): void {
+    this.#received = Buffer.concat([this.#received, bytes])
+    while (this.#received.length >= 2 + (this.#received[1] ?? 0)) {
+      const [first = 0, length = 0] = this.#received
+      const body = this.#received.subarray(2, 2 + length)
+      this.#received = this.#received.subarray(2 + length)
+      this.#listener?.received(first >> 4, first & 15, body)
+    }
+  }
+
+  #toBroker(arrive: () => void): void {
+    const site = this.#site
+    this.#travel('broker', () => site.isEnded || site.node.process.run(() => site.isEnded || arrive()))
+  }
+
+  #toDevice(arrive: () => void): void {
+    this.#travel('device', arrive)
+  }
+
+  #travel(to: 'device' | 'broker', arrive: () => void): void {
+    const { nowMs } = this.#world
+    this.#arrivalMs[to] = Math.max(this.#arrivalMs[to] + 0.001, nowMs + this.#world.between(0.1, DELAY_MS_MAX))
+    this.#world.schedule(this.#arrivalMs[to] - nowMs, arrive)
+  }
+}
+
+function writeText(writer: ByteWriter, text: string): void {
+  writer.u16(text.length)
+  writer.bytes(Buffer.from(text))
+}

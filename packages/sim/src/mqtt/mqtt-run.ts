@@ -1,0 +1,215 @@
+/**
+ * One seed of the MQTT workload: whole brokers on the cluster of `mirror`, and devices that publish at QoS 1 and 2, subscribe,
+ * and move between nodes, often without closing their old connection. The rules are in `mqtt-ledger.ts`.
+ */
+import type { NodeId, NodeName, Timers } from '@warren/kernel'
+import { FEATURE_FLAG_NAMES } from '@warren/model'
+import { Broker, DEFAULT_BROKER_CONFIG } from '@warren/session'
+import { MirrorCluster } from '../cluster/mirror-cluster.ts'
+import { MirrorFaults } from '../cluster/mirror-faults.ts'
+import type { MirrorNode, QueueParts } from '../cluster/mirror-node.ts'
+import { RequestFabric } from '../salvage/request-fabric.ts'
+import { World } from '../world/world.ts'
+import { Device, type DeviceOptions } from './device.ts'
+import { MqttLedger } from './mqtt-ledger.ts'
+import type { BrokerSite, Message } from './mqtt-link.ts'
+
+const FAULT_MS = 3_000
+const RECOVERY_MS_MAX = 120_000
+const PUBLISH_GAP_MS_MAX = 60
+const MOVE_GAP_MS_MAX = 300
+const TRANSFER_GAP_MS_MAX = 1_000
+const SUBSCRIBERS = ['s1', 's2']
+const PUBLISHERS = ['p1', 'p2']
+/** Lets duplicates arrive that are still on their way. */
+const LINGER_MS = 300
+
+export class MqttRun {
+  readonly faultMode: 'none' | 'crashes' | 'all-faults'
+  readonly #world: World
+  readonly #cluster: MirrorCluster
+  readonly #faults: MirrorFaults
+  readonly #ledger: MqttLedger
+  readonly #sites = new Map<NodeId, BrokerSite>()
+  readonly #devices: Device[] = []
+  /** The topics whose retained message is not acknowledged yet. */
+  readonly #retaining = new Set<string>()
+  /** The topics for which the watcher's current subscription has received a retained message. */
+  readonly #watched = new Set<string>()
+  #lastPayload = 0
+  #isOver = false
+
+  constructor(seed: number, traceEvents?: number) {
+    const world = new World(seed, traceEvents)
+    this.#world = world
+    this.#cluster = new MirrorCluster(world)
+    const { network, fabric, nodes } = this.#cluster
+    this.#faults = new MirrorFaults(world, network, fabric, () => [...nodes.values()])
+    this.faultMode = world.pick(['none', 'crashes', 'crashes', 'all-faults', 'all-faults'] as const) ?? 'all-faults'
+    this.#ledger = new MqttLedger(world, SUBSCRIBERS)
+  }
+
+  async run(): Promise<Readonly<Record<string, number>>> {
+    const [world, cluster, ledger] = [this.#world, this.#cluster, this.#ledger]
+    this.#found()
+    await cluster.until('all nodes serve', RECOVERY_MS_MAX, () => cluster.areServing())
+    const publishers = PUBLISHERS.map((clientId) => ({ clientId, device: this.#addDevice({ clientId }) }))
+    for (const clientId of SUBSCRIBERS) this.#addSubscriber(clientId)
+    await this.#settle('the sessions exist')
+    for (const { clientId, device } of publishers) this.#retain(device, clientId)
+    await this.#settle('each publisher has a retained message')
+    const watcher = this.#addWatcher()
+    for (const { clientId, device } of publishers) this.#repeat(PUBLISH_GAP_MS_MAX, () => this.#publish(device, clientId))
+    this.#beginFaults()
+    await cluster.pass(FAULT_MS)
+    const healedMs = world.nowMs
+    this.#isOver = true
+    cluster.isHealed = true
+    this.#faults.heal()
+    await this.#settle('the cluster has recovered')
+    const recoveryMs = world.nowMs - healedMs
+    await this.#drain()
+    this.#watched.clear()
+    watcher.reconnect()
+    await cluster.until('Q3: all retained messages arrive', RECOVERY_MS_MAX, () => this.#watched.size === ledger.retained.size)
+    await cluster.pass(LINGER_MS)
+    const { crashes, stops, cuts } = this.#faults
+    const connections = this.#devices.reduce((sum, device) => sum + device.connections, 0)
+    return { seed: world.seed, events: world.ran, ...ledger.counts, connections, crashes, stops, cuts, recoveryMs }
+  }
+
+  #found(): void {
+    const { network, nodes } = this.#cluster
+    const requests = new RequestFabric(this.#world, network, nodes, () => this.faultMode === 'all-faults' && !this.#isOver && this.#lastPayload > PUBLISHERS.length)
+    this.#cluster.found({
+      featureFlags: FEATURE_FLAG_NAMES,
+      requests: (node) => requests.port(node),
+      open: (node, parts) => this.#openBroker(node, parts),
+      onServing: () => {},
+      onEnded: ({ id }) => {
+        const site = this.#sites.get(id)
+        requests.ended(id)
+        this.#sites.delete(id)
+        if (site === undefined) return
+        site.isEnded = true
+        for (const link of site.links) link.break()
+      },
+    })
+  }
+
+  #openBroker(node: MirrorNode, parts: QueueParts): Broker {
+    const { id, incarnation, process } = node
+    const timers: Timers = {
+      after: (delayMs, callback) => process.after(delayMs, () => site.isEnded || callback()),
+      soon: (callback) => process.soon(() => site.isEnded || callback()),
+    }
+    const broker = new Broker({
+      ...parts,
+      timers,
+      incarnation,
+      nodeName: `rabbit@${id}` as NodeName,
+      config: { ...DEFAULT_BROKER_CONFIG, unsyncedBytesMax: parts.unsyncedBytesMax },
+      secrets: { fill: (bytes) => bytes.set(bytes.map(() => parts.random.below(256))) },
+      hash: { verify: (_hash, password) => password === 'guest' },
+    })
+    const site: BrokerSite = { node, broker, links: new Set(), isEnded: false }
+    this.#sites.set(id, site)
+    return broker
+  }
+
+  #addDevice(options: Pick<DeviceOptions, 'clientId'> & Partial<DeviceOptions>): Device {
+    const device = new Device(this.#world, {
+      isClean: false,
+      filters: [],
+      site: () => this.#world.pick([...this.#sites.values()].filter(({ node }) => node.isServing)),
+      delivered: () => {},
+      acknowledged: (message) => {
+        this.#retaining.delete(message.topic)
+        this.#ledger.acknowledged(message)
+      },
+      ...options,
+    })
+    this.#devices.push(device)
+    return device
+  }
+
+  #addSubscriber(clientId: string): void {
+    const filters = ['data/+/value', 'state/#', '$share/group/shared/#']
+    this.#addDevice({ clientId, filters, delivered: (message) => this.#ledger.delivered(clientId, message) })
+  }
+
+  /** A clean session that subscribes to the retained messages each time it connects. */
+  #addWatcher(): Device {
+    let before: ReadonlyMap<string, number> = new Map()
+    return this.#addDevice({
+      clientId: 'watcher',
+      isClean: true,
+      filters: ['state/+'],
+      subscribing: () => {
+        before = new Map(this.#ledger.retained)
+      },
+      delivered: (message) => {
+        if (!message.retain) return
+        this.#watched.add(message.topic)
+        this.#ledger.retainedDelivered(message, before)
+      },
+    })
+  }
+
+  #publish(device: Device, clientId: string): void {
+    const world = this.#world
+    if (!device.mayPublish) return
+    const topic = world.pick([`data/${clientId}/value`, `data/${clientId}.local/value`, `shared/${clientId}`]) ?? ''
+    if (world.chance(0.25)) this.#retain(device, clientId)
+    else device.publish(this.#message(topic, world.chance(0.65) ? 2 : 1, false))
+  }
+
+  /** At QoS 1, a delayed duplicate from an abandoned connection could replace a later value. */
+  #retain(device: Device, clientId: string): void {
+    const topic = `state/${clientId}`
+    if (this.#retaining.has(topic)) return
+    this.#retaining.add(topic)
+    device.publish(this.#message(topic, 2, true))
+  }
+
+  #message(topic: string, qos: number, retain: boolean): Message {
+    this.#lastPayload += 1
+    return { topic, payload: String(this.#lastPayload), qos, retain }
+  }
+
+  #beginFaults(): void {
+    const [world, cluster] = [this.#world, this.#cluster]
+    this.#repeat(MOVE_GAP_MS_MAX, () => world.pick(this.#devices)?.reconnect())
+    this.#repeat(TRANSFER_GAP_MS_MAX, () => {
+      const queue = world.pick([...cluster.consensus.truth.queues()])
+      const to = world.pick(queue?.syncSet ?? [])
+      if (queue !== undefined && to !== undefined) cluster.consensus.decide({ kind: 'transferLeader', uid: queue.uid, to })
+    })
+    if (this.faultMode === 'none') return
+    this.#faults.begin(this.faultMode === 'crashes' ? 'crashes' : 'all')
+    if (this.faultMode === 'crashes') cluster.isHealed = true // No false failure detection.
+    cluster.detect(world.between(200, 1_000))
+  }
+
+  #repeat(gapMsMax: number, act: () => void): void {
+    this.#world.schedule(this.#world.between(1, gapMsMax), () => {
+      if (this.#isOver) return
+      act()
+      this.#repeat(gapMsMax, act)
+    })
+  }
+
+  async #settle(what: string): Promise<void> {
+    const cluster = this.#cluster
+    const isApplied = (): boolean => [...cluster.nodes.values()].every(({ metadata }) => metadata?.appliedIndex === cluster.consensus.length)
+    const isIdle = (): boolean => this.#devices.every((device) => device.isIdle)
+    await cluster.until(what, RECOVERY_MS_MAX, () => isIdle() && cluster.areServing() && isApplied() && cluster.areInSync())
+  }
+
+  async #drain(): Promise<void> {
+    for (let waitedMs = 0; this.#ledger.owed.length > 0; waitedMs += LINGER_MS) {
+      if (waitedMs > RECOVERY_MS_MAX / 4) this.#world.fail(`Q1: acknowledged messages are lost: ${this.#ledger.owed.join(', ')}`)
+      await this.#cluster.pass(LINGER_MS)
+    }
+  }
+}
