@@ -27,6 +27,7 @@ import { MACHINE_COMMANDS } from './commands/node/machine-commands.ts'
 import { MAINTENANCE_COMMANDS } from './commands/node/maintenance-commands.ts'
 import { NODE_COMMANDS } from './commands/node/node-commands.ts'
 import { SETTING_COMMANDS } from './commands/node/setting-commands.ts'
+import { MQTT_COMMANDS } from './commands/queues/mqtt-commands.ts'
 import { MESSAGE_COMMANDS } from './commands/queues/message-commands.ts'
 import { POLICY_COMMANDS } from './commands/queues/policy-commands.ts'
 import { QUEUE_COMMANDS } from './commands/queues/queue-commands.ts'
@@ -55,6 +56,7 @@ const COMMANDS: ControlCommandTable = {
   ...QUEUE_COMMANDS,
   ...QUORUM_COMMANDS,
   ...MESSAGE_COMMANDS,
+  ...MQTT_COMMANDS,
   ...LINK_COMMANDS,
   ...MIGRATE_COMMANDS,
   ...INSIGHT_COMMANDS,

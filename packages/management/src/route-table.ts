@@ -11,6 +11,7 @@ import { SHOVEL_ROUTES } from './routes/links/shovel-routes.ts'
 import { BROWSE_ROUTES } from './routes/messages/browse-routes.ts'
 import { MESSAGE_ROUTES } from './routes/messages/message-routes.ts'
 import { MOVE_ROUTES } from './routes/messages/move-routes.ts'
+import { MQTT_ROUTES } from './routes/messages/mqtt-routes.ts'
 import { NODE_ROUTES } from './routes/node-routes.ts'
 import { QUEUE_ROUTES } from './routes/queue-routes.ts'
 import { PARAMETER_ROUTES } from './routes/rules/parameter-routes.ts'
@@ -30,6 +31,7 @@ export const ROUTES_BY_TAG: Readonly<Record<string, Resources>> = {
     ...MOVE_ROUTES,
   },
   'Connections, channels and consumers': CLIENT_ROUTES,
+  MQTT: MQTT_ROUTES,
   'Virtual hosts': VHOST_ROUTES,
   'Users and permissions': USER_ROUTES,
   Policies: POLICY_ROUTES,

@@ -47,6 +47,10 @@ export class RetainedIndex {
     this.#timers = directory.timers
   }
 
+  get size(): number {
+    return this.#all.size
+  }
+
   /** Indexes all messages that the queue has now. */
   catchUp(done: CaughtUp): void {
     if (this.#waiting !== undefined) this.#waiting.push(done)

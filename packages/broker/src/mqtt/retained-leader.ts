@@ -52,6 +52,8 @@ export class RetainedLeader {
   /** Returns the contents of the first indexes in base64; the empty text for a message that is gone. */
   readonly read: BatchedRequest<{ readonly uid: QueueUid; readonly indexes: readonly LogIndex[] }, readonly string[]>
   readonly manage: BatchedRequest<OperatorQuestion, RetainedList>
+  /** The messages in all indexes, as of the last tick. */
+  count = 0
   readonly #dependencies: RequestDependencies & { readonly clock: Clock }
   readonly #directory: QueueDirectory
   readonly #indexes = new WeakMap<LocalQueue, RetainedIndex>()
@@ -76,9 +78,11 @@ export class RetainedLeader {
     const { metadata, clock } = this.#dependencies
     const isExpiryDue = clock.nowMs() - this.#expiryCheckedAtMs >= EXPIRY_CHECK_MS
     if (isExpiryDue) this.#expiryCheckedAtMs = clock.nowMs()
+    this.count = 0
     for (const { name } of metadata.metadata.vhosts()) {
       const record = metadata.metadata.queue(name, MQTT_RETAINED_QUEUE)
       const index = record && this.#indexOf(record.uid)
+      this.count += index?.size ?? 0
       index?.catchUp((isCurrent) => isCurrent && isExpiryDue && index.removeExpired(clock.wallMs()))
     }
   }

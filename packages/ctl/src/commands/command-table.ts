@@ -11,6 +11,7 @@ import { LIST_SPECS } from './list-specs.ts'
 import { MAINTENANCE_SPECS } from './maintenance-specs.ts'
 import { NODE_SPECS } from './node-specs.ts'
 import { POLICY_SPECS } from './policy-specs.ts'
+import { MQTT_SPECS } from './queues/mqtt-specs.ts'
 import { MESSAGE_SPECS } from './queues/message-specs.ts'
 import { CONNECTION_SPECS, QUEUE_SPECS } from './queues/queue-specs.ts'
 import { QUORUM_SPECS } from './queues/quorum-specs.ts'
@@ -62,6 +63,7 @@ export const COMMANDS: ReadonlyMap<string, CommandSpec> = specsByName([
   ...QUEUE_SPECS,
   ...QUORUM_SPECS,
   ...MESSAGE_SPECS,
+  ...MQTT_SPECS,
   ...LINK_SPECS,
   MIGRATE_SPEC,
   ...INSIGHT_SPECS,

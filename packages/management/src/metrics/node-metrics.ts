@@ -67,7 +67,20 @@ const SPANS = metrics<NodeSubject>('counter', {
   trace_spans_lost_total: ['Trace spans that could not be exported', ({ scraped }) => scraped.spans.lost],
 })
 
-export const NODE_METRICS = [...ALARMS, ...CHURN, ...RESOURCES, ...RESOURCE_LIMITS, ...SPANS]
+const MQTT = [
+  ...metrics<NodeSubject>('gauge', {
+    mqtt_sessions_connected: ['MQTT sessions with a client on this node', ({ scraped }) => scraped.mqtt.sessions],
+    mqtt_subscriptions: ['Subscriptions of the MQTT clients on this node', ({ scraped }) => scraped.mqtt.subscriptions],
+    mqtt_retained_messages: ['Retained MQTT messages that this node leads', ({ scraped }) => scraped.mqtt.retained],
+    mqtt_backlog_bytes: ['Bytes in memory that wait for slow MQTT clients', ({ scraped }) => scraped.mqtt.backlogBytes],
+  }),
+  ...metrics<NodeSubject>('counter', {
+    mqtt_messages_dropped_total: ['QoS 0 messages dropped for slow MQTT clients', ({ scraped }) => scraped.mqtt.dropped],
+    mqtt_slow_clients_closed_total: ['MQTT clients disconnected at their backlog limit', ({ scraped }) => scraped.mqtt.slowClientsClosed],
+  }),
+]
+
+export const NODE_METRICS = [...ALARMS, ...CHURN, ...RESOURCES, ...RESOURCE_LIMITS, ...SPANS, ...MQTT]
 
 export const OBJECT_COUNTS = metrics<NodeSubject>('gauge', {
   connections: ['Connections currently open', ({ totals }) => totals.connections],

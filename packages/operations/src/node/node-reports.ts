@@ -1,5 +1,6 @@
 /** A node's reports on its process, its counters, the cluster and the queues that it leads. */
 
+import type { MqttCounts } from '@warren/session'
 import type {
   DeadByType,
   DeduplicationFacts,
@@ -230,6 +231,7 @@ export interface ScrapedFacts {
   readonly dropped: DeadByType
   /** Messages that were damaged on this node's disk and had no other replica, since the node started. */
   readonly damaged: number
+  readonly mqtt: MqttCounts
   readonly connections: ConnectionSums
   readonly channels: ChannelSums
   /** This node's state of the metadata Raft group. */

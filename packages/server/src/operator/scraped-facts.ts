@@ -25,6 +25,7 @@ export async function scrapedFacts(
     deadLettered,
     dropped,
     damaged,
+    mqtt: broker.mqtt.counts,
     connections,
     channels,
     spans,

@@ -24,6 +24,13 @@ const TICK_MS = 1_000
 const SWEEP_TICKS = 30
 const REVOCATION_TICKS = 5
 
+export interface MqttCounts extends Readonly<Omit<DeliveryTotals, 'delivery'>> {
+  readonly sessions: number
+  readonly subscriptions: number
+  /** In the vhosts whose retained messages this node leads. */
+  readonly retained: number
+}
+
 interface Takeover {
   readonly key: string
   readonly endsSession: boolean
@@ -76,6 +83,14 @@ export class MqttService implements ClientRegistry {
     const client = new MqttClient(this, session, parts, options, sink)
     client.open(options)
     return client
+  }
+
+  /** For metrics. */
+  get counts(): MqttCounts {
+    const { backlogBytes, dropped, slowClientsClosed } = this.totals
+    let subscriptions = 0
+    for (const client of this.#clients.values()) subscriptions += client.subscriptionCount
+    return { sessions: this.#clients.size, subscriptions, retained: this.retained.count, backlogBytes, dropped, slowClientsClosed }
   }
 
   hubOf(space: TopicSpace): Hub {

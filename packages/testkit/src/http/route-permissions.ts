@@ -115,6 +115,8 @@ const BY_TAG: readonly Row[] = [
     POST DELETE /taken/:token
     GET /dropped
     GET /dropped/:vhost
+    GET /mqtt/sessions
+    GET /mqtt/sessions/:vhost
     GET /damaged-messages
     GET /damaged-messages/:vhost/:name
     GET /queues/:vhost/:name/diagnosis
@@ -217,6 +219,10 @@ const BY_TAG: readonly Row[] = [
     true,
     `GET PUT DELETE /migration
     POST /migration/plan
+    DELETE /mqtt/sessions/:vhost/:name
+    GET /mqtt/retained
+    GET /mqtt/retained/:vhost
+    DELETE /mqtt/retained/:vhost/:name
     GET /migration/proof
     GET /limits/users
     GET /limits/users/:user

@@ -18,6 +18,7 @@ const MENU: readonly (readonly MenuEntry[])[] = [
     { to: 'exchanges', title: 'Exchanges', icon: 'exchanges' },
     { to: 'connections', title: 'Connections', icon: 'connections', also: ['applications'] },
     { to: 'channels', title: 'Channels', icon: 'channels', also: ['consumers'] },
+    { to: 'mqtt', title: 'MQTT', icon: 'mqtt', also: ['mqtt-retained'] },
     {
       to: 'cluster',
       title: 'Cluster',

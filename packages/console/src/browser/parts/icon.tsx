@@ -22,6 +22,7 @@ const PATHS = {
   columns: 'M4 5h16v14H4zM10 5v14M15 5v14',
   download: 'M12 4v11M8 11l4 4 4-4M5 20h14',
   jobs: 'M12 7v5l3 2M12 21a9 9 0 1 0 0-18 9 9 0 0 0 0 18',
+  mqtt: 'M5 19h.01M5 12a7 7 0 0 1 7 7M5 5a14 14 0 0 1 14 14',
   shovels: 'M3 6h7v12H3zM14 6h7v12h-7zM10 12h4M12 10l2 2-2 2',
 } as const
 

@@ -16,9 +16,9 @@ export function VhostChoice(): JSX.Element | null {
 }
 
 /** The API path of a collection in the selected vhost, or in all vhosts. */
-export function vhostPath(what: string): string {
+export function vhostPath(...what: readonly string[]): string {
   const vhost = address.value.query['vhost']
-  return vhost === undefined ? apiPath(what) : apiPath(what, vhost)
+  return vhost === undefined ? apiPath(...what) : apiPath(...what, vhost)
 }
 
 /** The API path of a resource below `vhosts/NAME` for the selected vhost, or for all vhosts. */

@@ -1,0 +1,148 @@
+/** MQTT sessions and retained messages. */
+import type { MqttRetainedRow, MqttSessionRow } from '@warren/operations/types'
+import type { JSX } from 'preact'
+import { confirmAction, deleteStep } from '../../parts/confirmation.tsx'
+import { VhostChoice, vhostPath } from '../../parts/form/vhost-choice.tsx'
+import { type Column, countColumn, plainColumn, textColumn } from '../../parts/list/column.tsx'
+import { ListPage } from '../../parts/list/list-page.tsx'
+import { ObjectLink, Tag } from '../../parts/name.tsx'
+import { At } from '../../parts/time.tsx'
+import { address } from '../../state/address-bar.ts'
+import { apiPath } from '../../state/api.ts'
+import { isAdministrator } from '../../state/session.ts'
+import { hashOf } from '../../text/address.ts'
+import { durationText } from '../../text/times.ts'
+
+type Named = { readonly vhost: string; readonly name: string }
+
+function deleteColumn<Row extends Named>(confirm: (row: Row) => void): Column<Row> {
+  return {
+    id: 'delete',
+    title: '',
+    isMain: true,
+    cell: (row) =>
+      isAdministrator.value ? (
+        <button type="button" class="plain small" onClick={() => confirm(row)}>
+          Delete
+        </button>
+      ) : null,
+  }
+}
+
+function expiryText({ queue, expiry }: MqttSessionRow): string {
+  if (queue === null || expiry === 0) return 'on disconnect'
+  return expiry === null ? 'never' : `${durationText(expiry * 1000)} after disconnect`
+}
+
+const SESSION_COLUMNS: readonly Column<MqttSessionRow>[] = [
+  textColumn('name', 'Client ID', { fields: ['name', 'vhost'], isHead: true }),
+  plainColumn('vhost', 'Vhost'),
+  textColumn('user', 'User'),
+  {
+    id: 'connected',
+    title: 'State',
+    fields: ['connection'],
+    sort: 'connected',
+    isMain: true,
+    cell: ({ connection }) =>
+      connection === null ? <Tag text="offline" /> : <ObjectLink to={hashOf(['connections', connection])} name="connected" />,
+    text: ({ connection }) => (connection === null ? 'offline' : 'connected'),
+  },
+  { id: 'expiry', title: 'Expires', fields: ['expiry', 'queue'], sort: 'expiry', cell: expiryText, text: expiryText },
+  {
+    id: 'queue',
+    title: 'Queue',
+    fields: ['queue'],
+    cell: ({ vhost, queue }) => (queue === null ? null : <ObjectLink to={hashOf(['queues', vhost, queue])} name={queue} />),
+    text: ({ queue }) => queue ?? '',
+  },
+  countColumn('subscriptions', 'Subscriptions'),
+  countColumn('messages_unacknowledged', 'Unacked'),
+  deleteColumn(({ vhost, name }) =>
+    confirmAction({
+      title: `Delete session ${name}?`,
+      lines: ['The client will be disconnected, and its subscriptions and queued messages will be lost'],
+      button: 'Delete session',
+      steps: [deleteStep(name, apiPath('mqtt', 'sessions', vhost, name))],
+    }),
+  ),
+]
+
+const RETAINED_COLUMNS: readonly Column<MqttRetainedRow>[] = [
+  textColumn('name', 'Topic', { fields: ['name', 'vhost'], isHead: true }),
+  plainColumn('vhost', 'Vhost'),
+  countColumn('qos', 'QoS'),
+  countColumn('payload_bytes', 'Payload bytes'),
+  timeColumn('arrived', 'Published'),
+  timeColumn('expires', 'Expires'),
+  deleteColumn(({ vhost, name }) =>
+    confirmAction({
+      title: `Delete the retained message of ${name}?`,
+      lines: ['New subscribers will no longer receive it. Current subscribers will not be notified'],
+      button: 'Delete message',
+      steps: [deleteStep(name, apiPath('mqtt', 'retained', vhost, name))],
+    }),
+  ),
+]
+
+function timeColumn(id: 'arrived' | 'expires', title: string): Column<MqttRetainedRow> {
+  const text = (row: MqttRetainedRow): string => (row[id] === null ? '' : new Date(row[id]).toISOString())
+  return { id, title, fields: [id], sort: id, cell: (row) => (row[id] === null ? 'never' : <At ms={row[id]} />), text }
+}
+
+function keyOf({ vhost, name }: Named): string {
+  return JSON.stringify([vhost, name])
+}
+
+function MqttTabs(): JSX.Element | null {
+  const here = address.value.path[0]
+  const tab = (to: string, title: string): JSX.Element => (
+    <a href={hashOf([to])} aria-current={to === here ? 'page' : undefined}>
+      {title}
+    </a>
+  )
+  return isAdministrator.value ? (
+    <nav class="tabs" aria-label="MQTT">
+      {tab('mqtt', 'Sessions')}
+      {tab('mqtt-retained', 'Retained messages')}
+    </nav>
+  ) : null
+}
+
+export function MqttSessionsPage(): JSX.Element {
+  return (
+    <>
+      <MqttTabs />
+      <ListPage<MqttSessionRow>
+        noun="session"
+        title="MQTT sessions"
+        path={vhostPath('mqtt', 'sessions')}
+        isPaged
+        columns={SESSION_COLUMNS}
+        keyOf={keyOf}
+        nameOf={({ name }) => name}
+        filters={<VhostChoice />}
+        empty={<p>No MQTT sessions. A session holds the subscriptions and undelivered messages of one client ID.</p>}
+      />
+    </>
+  )
+}
+
+export function MqttRetainedPage(): JSX.Element {
+  return (
+    <>
+      <MqttTabs />
+      <ListPage<MqttRetainedRow>
+        noun="topic"
+        title="Retained messages"
+        path={vhostPath('mqtt', 'retained')}
+        isPaged
+        columns={RETAINED_COLUMNS}
+        keyOf={keyOf}
+        nameOf={({ name }) => name}
+        filters={<VhostChoice />}
+        empty={<p>No retained messages. The retained message of an MQTT topic is sent to each new subscriber.</p>}
+      />
+    </>
+  )
+}
