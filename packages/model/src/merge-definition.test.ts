@@ -91,6 +91,17 @@ test('what only the losing side has defined is made again; its queues wait for t
   expect(won.bindings()).toEqual(['y -key-> orders'])
 })
 
+test('bindings that were changed together are all or nothing, and are merged one by one', () => {
+  const [one, two, orphan] = [bind('x', toQueue('old'), '1'), bind('x', toQueue('old'), '2'), bind('x', toQueue('none'))]
+  expect(lost.apply({ kind: 'changeBindings', changes: [one, orphan] }).outcome).toMatchObject({ ok: false })
+  expect(lost.bindings()).toEqual([])
+  lost.do({ kind: 'changeBindings', changes: [one] })
+  lost.do({ kind: 'changeBindings', changes: [{ ...one, kind: 'unbind' }, two] })
+  merge()
+  won.do(up(mole, 2, [hare]))
+  expect(won.bindings()).toEqual(['x -2-> old'])
+})
+
 test('what it has changed or deleted is so here too, unless it was changed here as well', () => {
   lost.do({ kind: 'changePassword', name: user, passwordHash: 'two' })
   lost.do({ kind: 'setUserTags', name: user, tags: ['monitoring'] })

@@ -4,6 +4,7 @@ import { COMBINED_FAULTS } from './combined.ts'
 import { DEAD_LETTER_FAULTS } from './dead-letter.ts'
 import { DEDUPLICATION_FAULTS } from './deduplication.ts'
 import { MIRROR_FAULTS } from './mirror.ts'
+import { MQTT_FAULTS } from './mqtt.ts'
 import { RAFT_FAULTS } from './raft.ts'
 import { STORAGE_FAULTS } from './storage.ts'
 import { STREAM_FAULTS } from './streams.ts'
@@ -17,4 +18,5 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   ...DEDUPLICATION_FAULTS,
   ...DEAD_LETTER_FAULTS,
   ...COMBINED_FAULTS,
+  ...MQTT_FAULTS,
 ]

@@ -119,6 +119,7 @@ const topologyCommands: fc.Arbitrary<Command>[] = [
   }),
   bindingFacts.map((facts): Command => ({ kind: 'bind', ...facts })),
   bindingFacts.map((facts): Command => ({ kind: 'unbind', ...facts })),
+  bindingFacts.map((facts): Command => ({ kind: 'changeBindings', changes: [{ kind: 'bind', ...facts }] })),
 ]
 
 const operatorCommands: fc.Arbitrary<Command>[] = [

@@ -108,13 +108,12 @@ export class Inbound implements ChannelSink, ConfirmSink {
 
   /** The messages that were not routed yet, and that the client will not send again: it may not have waited for them. */
   takeUnsent(): readonly Buffer[] {
-    const { permissions, broker } = this.#client
+    const { broker } = this.#client
     const unsent = [...this.#admitted.splice(0), ...this.#arrived.splice(0)]
     return unsent
       .filter(({ step, packetId }) => step !== 'answered' && (packetId === 0 || this.#store === undefined))
       .map(({ content }) => content)
       .filter((content) => broker.alarms.reason === undefined && content.length <= broker.config.messageBytesMax)
-      .filter((content) => permissions.toPublish(contentRoutingKey(content, 0)) === undefined)
   }
 
   ready(): void {
@@ -156,6 +155,8 @@ export class Inbound implements ChannelSink, ConfirmSink {
   }
 
   get #isFull(): boolean {
+    // A busy channel loses its message if the connection closes, so a DISCONNECT has to wait.
+    if (this.#channel?.isBusy === true) return true
     return this.#arrived.length + this.#admitted.length >= WAITING_MAX || this.#waitingBytes >= WAITING_BYTES_MAX
   }
 
@@ -321,6 +322,7 @@ export class Inbound implements ChannelSink, ConfirmSink {
       extensionKind(source, end) === EXTENSION_MQTT ? this.#extension(source, start, end) : undefined,
     )
     publisher.publish(source, start, bits, end)
+    if (this.#channel?.isBusy === true && this.#resumeInput === undefined) this.#holdInput()
   }
 
   /** The routing key of a topic with dots has more words than the topic has levels, so `*` does not stand for `+`. */

@@ -274,15 +274,28 @@ export class MqttClient implements MqttSession, ClientContext {
 
   #publishLast(unsent: readonly Buffer[], publishesWill: boolean, done: () => void): void {
     const { publisher, wills } = this.node
-    const [next, ...rest] = unsent
-    if (next !== undefined) publisher.publish(this.space, next, () => this.#publishLast(rest, publishesWill, done))
-    else if (this.#will === undefined || !wills.has(this.key, this.#will)) done()
-    else if (publishesWill && this.permissions.toPublish(contentRoutingKey(this.#will.content, 0)) === undefined)
-      wills.disconnected(this.key, 1000 * this.expirySeconds, done)
+    const [content, ...rest] = unsent
+    const will = this.#will
+    if (content !== undefined) {
+      const next = (): void => this.#publishLast(rest, publishesWill, done)
+      this.#checkPublish(content, (isAllowed) => (isAllowed ? publisher.publish(this.space, content, next) : next()))
+    } else if (will === undefined) done()
     else {
-      wills.discard(this.key)
-      done()
+      this.#checkPublish(will.content, (isAllowed) => {
+        if (!wills.has(this.key, will)) done()
+        else if (publishesWill && isAllowed) wills.disconnected(this.key, 1000 * this.expirySeconds, done)
+        else {
+          wills.discard(this.key)
+          done()
+        }
+      })
     }
+  }
+
+  /** An authentication backend may have to be asked again. */
+  #checkPublish(content: Buffer, done: (isAllowed: boolean) => void): void {
+    const check = (): SessionError | undefined => this.permissions.toPublish(contentRoutingKey(content, 0))
+    this.permissions.whenDecided(check, () => done(check() === undefined))
   }
 
   #stopDeliveries(done: () => void): void {

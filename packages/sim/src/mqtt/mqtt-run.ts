@@ -14,10 +14,10 @@ import { Device, type DeviceOptions } from './device.ts'
 import { MqttLedger } from './mqtt-ledger.ts'
 import type { BrokerSite, Message } from './mqtt-link.ts'
 
-const FAULT_MS = 3_000
+const FAULT_MS = 2_000
 const RECOVERY_MS_MAX = 120_000
-const PUBLISH_GAP_MS_MAX = 60
-const MOVE_GAP_MS_MAX = 300
+const PUBLISH_GAP_MS_MAX = 90
+const MOVE_GAP_MS_MAX = 250
 const TRANSFER_GAP_MS_MAX = 1_000
 const SUBSCRIBERS = ['s1', 's2']
 const PUBLISHERS = ['p1', 'p2']

@@ -1,0 +1,43 @@
+import fc from 'fast-check'
+import { expect, test } from 'vitest'
+import { TopicTree } from './topic-tree.ts'
+
+const LEVELS = ['a', 'b', '', '$s', 'a.b', '*']
+const topic = fc.array(fc.constantFrom(...LEVELS), { minLength: 1, maxLength: 3 }).map((levels) => levels.join('/'))
+const filter = fc
+  .tuple(fc.array(fc.constantFrom(...LEVELS, '+', '+'), { maxLength: 3 }), fc.boolean())
+  .map(([levels, isOpen]) => [...levels, ...(isOpen || levels.length === 0 ? ['#'] : [])].join('/'))
+
+function matches(filter: string, topic: string): boolean {
+  if (topic.startsWith('$') && /^[+#]/.test(filter)) return false
+  const [wanted, levels] = [filter.split('/'), topic.split('/')]
+  const isOpen = wanted.at(-1) === '#'
+  if (isOpen) wanted.pop()
+  const hasLength = isOpen ? levels.length >= wanted.length : levels.length === wanted.length
+  return hasLength && wanted.every((level, i) => level === '+' || level === levels[i])
+}
+
+function treeOf(added: readonly string[], deleted: readonly string[]) {
+  const tree = new TopicTree<string>()
+  for (const path of added) tree.set(path, path)
+  for (const path of deleted) tree.delete(path)
+  return { tree, left: [...new Set(added)].filter((path) => !deleted.includes(path)).sort() }
+}
+
+test('a topic finds exactly the stored filters that match it', () => {
+  fc.assert(
+    fc.property(fc.array(filter, { maxLength: 30 }), fc.array(filter), topic, (added, deleted, wanted) => {
+      const { tree, left } = treeOf(added, deleted)
+      expect(tree.matchingTopic(wanted).sort()).toEqual(left.filter((each) => matches(each, wanted)))
+    }),
+  )
+})
+
+test('a filter finds exactly the stored topics that it matches', () => {
+  fc.assert(
+    fc.property(fc.array(topic, { maxLength: 30 }), fc.array(topic), filter, (added, deleted, wanted) => {
+      const { tree, left } = treeOf(added, deleted)
+      expect(tree.matchingFilter(wanted).sort()).toEqual(left.filter((each) => matches(wanted, each)))
+    }),
+  )
+})

@@ -1,0 +1,295 @@
+/** The session state of MQTT across the nodes of a cluster, as clients and operators see it. */
+import { describe, expect, test } from 'vitest'
+import { failNodeA, TestChannel } from '../../session/test-support/test-channel.ts'
+import { type MqttClient, MqttWorld, PERSISTENT } from '../test-support/test-client.ts'
+
+const NODES = ['a', 'b', 'c']
+const ALL = { configure: '.*', write: '.*', read: '.*' }
+const RETAIN = { qos: 1, retain: true } as const
+
+const open = (config = {}) => MqttWorld.open(5, config, NODES)
+const metadataOf = (world: MqttWorld) => world.cluster.node('b').metadata.metadata
+const queueNames = (world: MqttWorld) => Array.from(metadataOf(world).queues(), ({ name }) => name)
+const login = (name: string) => ({ username: name, password: Buffer.from(name) })
+const commit = (world: MqttWorld, command: object) => world.cluster.commit({ vhost: '/', ...command } as never)
+
+async function subscribeAll(client: MqttClient, filters: readonly string[]) {
+  client.send({ cmd: 'subscribe', messageId: 1, subscriptions: filters.map((topic) => ({ topic, qos: 1 })) })
+  expect(await client.next()).toMatchObject({ cmd: 'suback', granted: filters.map(() => 1) })
+}
+
+async function bindQueue(world: MqttWorld, name: string, routingKey: string) {
+  const flags = { durable: true, autoDelete: false, exclusive: false, serverNamed: false }
+  await commit(world, { kind: 'declareQueue', name, arguments: [], leader: 'a', mirrors: [], ...flags })
+  const destination = { kind: 'queue', name }
+  await commit(world, { kind: 'bind', source: 'amq.topic', destination, routingKey, arguments: [] })
+}
+
+describe('clean sessions', () => {
+  test('change the metadata only for a new first level, and leave nothing behind', async () => {
+    const world = await open()
+    const clients = [await world.subscriber('devices/0/command')]
+    const { appliedIndex } = metadataOf(world)
+    for (let i = 1; i < 10; i += 1) clients.push(await world.subscriber(`devices/${i}/+`, 1))
+    expect(metadataOf(world).appliedIndex).toBe(appliedIndex)
+    await (await world.subscriber('other/#')).disconnect()
+    await world.cluster.pass(30_000)
+    expect(Array.from(metadataOf(world).bindings('/'), ({ routingKey }) => routingKey)).toEqual(['devices.#'])
+    for (const client of clients) await client.disconnect()
+    await world.cluster.pass(30_000)
+    expect(queueNames(world)).toEqual([])
+    const late = await world.subscriber('other/#')
+    await world.publish('other/x', 'again')
+    expect(await late.messages()).toEqual(['other/x again'])
+  })
+
+  test('receive in order what another protocol publishes on another node, with any number of first levels', async () => {
+    const world = await open()
+    const client = await world.connect({ node: 'c' })
+    await subscribeAll(client, Array.from({ length: 100 }, (_, i) => `level${i}/+`))
+    const channel = await TestChannel.open(world.cluster, 'b')
+    for (const key of ['level99.a', 'level99.a.b', 'level0.b']) await channel.publish(key, 'x', { exchange: 'amq.topic' })
+    expect(await client.messages()).toEqual(['level99/a x', 'level0/b x'])
+  })
+
+  test.each([
+    [0, false],
+    [1, true],
+  ] as const)('a subscriber at QoS %i that does not read has a bounded backlog and delays nobody', async (qos, isClosed) => {
+    const world = await open()
+    const [slow, fast, publisher] = [await world.subscriber('t', qos), await world.subscriber('t'), await world.connect()]
+    const { mqtt } = world.cluster.node('a').broker
+    slow.transport.isStuck = true
+    for (let i = 0; i < 40; i += 1) {
+      publisher.publish('t', Buffer.alloc(512 * 1024), { qos: 1 })
+      expect(await publisher.next()).toMatchObject({ cmd: 'puback', code: 0 })
+      expect(fast.transport.take().length).toBeGreaterThan(512 * 1024)
+      expect(mqtt.counts.backlogBytes).toBeLessThan(17 * 1024 ** 2)
+    }
+    expect(mqtt.counts).toMatchObject(isClosed ? { slowClientsClosed: 1, backlogBytes: 0 } : { sessions: 3 })
+    expect(mqtt.counts.dropped > 0).toBe(!isClosed)
+  })
+})
+
+describe('persistent sessions', () => {
+  const DEVICE = { clientId: 'device', ...PERSISTENT }
+
+  test('are a quorum queue with bindings, and a SUBSCRIBE is one change at most', async () => {
+    const world = await open()
+    const client = await world.connect(DEVICE)
+    const before = metadataOf(world).appliedIndex
+    await subscribeAll(client, ['a/+/c', 'b/#', 'c'])
+    await subscribeAll(client, ['a/+/c', 'c'])
+    expect(metadataOf(world).appliedIndex).toBe(before + 1)
+    const queue = metadataOf(world).queue('/', 'mqtt-subscription-deviceqos1')
+    expect(queue).toMatchObject({ settings: { type: 'quorum', expiresMs: 600_000 }, syncSet: NODES })
+    expect(metadataOf(world).bindingsTo(queue).map(({ routingKey }) => routingKey)).toEqual(['a.*.c', 'b.#', 'c'])
+  })
+
+  test('match levels with dots and stars exactly, while other bindings see the routing key', async () => {
+    const world = await open()
+    const first = await world.connect(DEVICE)
+    await subscribeAll(first, ['hosts/+/up', 'v1.0/+', 'star/*'])
+    await first.disconnect()
+    await bindQueue(world, 'one-word', 'hosts.*.up')
+    await bindQueue(world, 'two-words', 'hosts.*.*.up')
+    for (const topic of ['hosts/a.b/up', 'hosts/a/b/up', 'hosts.a.up', 'v1.0/x.y', 'v1/0/x', 'star/x', 'star/*'])
+      await world.publish(topic, topic)
+    const client = await world.connect({ ...DEVICE, node: 'b' })
+    expect((await client.all()).map(({ topic }) => topic)).toEqual(['hosts/a.b/up', 'v1.0/x.y', 'star/*'])
+    const channel = await TestChannel.open(world.cluster, 'a')
+    await channel.subscribe('one-word')
+    expect(await channel.bodies()).toEqual(['hosts.a.up'])
+    await channel.subscribe('two-words')
+    expect(await channel.bodies()).toEqual(['hosts/a.b/up', 'hosts/a/b/up'])
+  })
+
+  test('continue on another node after a failure, with DUP and the same packet ids', async () => {
+    const world = await open()
+    const first = await world.subscriber('t', 2, DEVICE)
+    for (const qos of [1, 2, 2] as const) await world.publish('t', `qos ${qos}`, { qos })
+    const [one, two, three] = await first.all()
+    first.send({ cmd: 'pubrec', messageId: three.messageId })
+    expect(await first.next()).toMatchObject({ cmd: 'pubrel' })
+    await failNodeA(world.cluster)
+    const second = await world.connect({ ...DEVICE, node: 'c' })
+    expect(second.connack.sessionPresent).toBe(true)
+    expect(await second.all()).toMatchObject([
+      { cmd: 'pubrel', messageId: three.messageId },
+      { payload: 'qos 1', dup: true, messageId: one.messageId },
+      { payload: 'qos 2', dup: true, messageId: two.messageId },
+    ])
+  })
+
+  test('follow their queue to a new leader without sending a message twice', async () => {
+    const world = await open()
+    const client = await world.subscriber('t', 2, DEVICE)
+    await world.publish('t', 'before', { qos: 2 })
+    expect(await client.messages()).toEqual(['t before'])
+    const { uid } = metadataOf(world).queue('/', 'mqtt-subscription-deviceqos1')
+    await world.cluster.commit({ kind: 'transferLeader', uid, to: 'b' })
+    await world.cluster.pass(2_000)
+    await world.publish('t', 'after', { qos: 2 })
+    expect(await client.messages()).toEqual(['t after'])
+  })
+
+  test('have one owner even if its node does not answer the takeover', async () => {
+    const world = await open()
+    await (await world.subscriber('t', 1, DEVICE)).disconnect()
+    const first = await world.connect({ ...DEVICE, node: 'b' })
+    world.cluster.node('c').metadata.reachable = (node) => node !== 'b'
+    const second = world.attempt({ ...DEVICE, node: 'c' })
+    expect(await second.all()).toEqual([])
+    first.publish('t', 'from the old owner', { qos: 2 })
+    await first.expectClosed(0x8e)
+    await world.cluster.pass(1_000)
+    expect(await second.messages()).toEqual(['connack'])
+  })
+
+  test('go to another user only with the permissions for the queue and all subscriptions', async () => {
+    const world = await open()
+    const owner = await world.subscriber('secret/#', 1, DEVICE)
+    await world.cluster.addUser('no-queue', { ...ALL, read: '^amq' })
+    await world.cluster.addUser('no-topic', ALL)
+    await world.cluster.addUser('allowed', ALL)
+    await commit(world, { kind: 'setTopicPermissions', user: 'no-topic', exchange: 'amq.topic', write: '', read: '^open' })
+    for (const user of ['no-queue', 'no-topic'])
+      await world.attempt({ ...DEVICE, node: 'b', ...login(user) }).expectClosed(0x87, 'connack')
+    expect(owner.isClosed).toBe(false)
+    expect((await world.connect({ ...DEVICE, node: 'b', ...login('allowed') })).connack.sessionPresent).toBe(true)
+    await owner.expectClosed(0x8e)
+  })
+
+  test('adopt the classic queues of an imported RabbitMQ session', async () => {
+    const world = await open()
+    await bindQueue(world, 'mqtt-subscription-deviceqos0', 'zero.*')
+    await bindQueue(world, 'mqtt-subscription-deviceqos1', 'one.#')
+    for (const topic of ['one/x', 'zero/x']) await world.publish(topic, 'waiting', { qos: 1 })
+    const client = await world.connect({ ...DEVICE, node: 'b' })
+    expect(client.connack.sessionPresent).toBe(true)
+    expect((await client.all()).map(({ topic, qos }) => `${topic} ${qos}`).sort()).toEqual(['one/x 1', 'zero/x 0'])
+    await client.disconnect({ properties: { sessionExpiryInterval: 0 } })
+    expect(queueNames(world)).toEqual([])
+  })
+})
+
+describe('retained messages', () => {
+  test('survive their leader, and only the last of a topic is kept', async () => {
+    const world = await open()
+    for (const [topic, payload] of [['a', 'old'], ['a', 'new'], ['b', 'cleared'], ['b', '']])
+      await world.publish(topic, payload, RETAIN)
+    await failNodeA(world.cluster)
+    expect(await (await world.subscriber('#', 0, { node: 'c' })).messages()).toEqual(['a new'])
+    const { uid, leader } = metadataOf(world).queue('/', 'amq.mqtt.retained')
+    expect(world.cluster.node(leader).broker.directory.localQueue(uid).readyCount).toBe(1)
+  })
+
+  test('all arrive, in several pages, before a later message', async () => {
+    const world = await MqttWorld.open(5)
+    const publisher = await world.connect()
+    const topics = Array.from({ length: 4_200 }, (_, i) => `r/${i}`)
+    publisher.send(...topics.map((topic) => ({ cmd: 'publish', topic, payload: 'x', qos: 0, retain: true })))
+    await publisher.disconnect()
+    const client = await world.connect()
+    client.transport.isStuck = true
+    client.send({ cmd: 'subscribe', messageId: 1, subscriptions: [{ topic: 'r/+', qos: 0 }] })
+    for (let step = 0; step < 6; step += 1) await world.cluster.step()
+    await world.publish('r/0', 'live')
+    client.transport.isStuck = false
+    client.transport.unstick()
+    expect(await client.messages()).toEqual(['suback', ...topics.map((topic) => `${topic} x`), 'r/0 live'])
+  })
+
+  test('are beyond the reach of policies, other protocols and users without the topic permission', async () => {
+    const world = await open({ disconnectOnUnauthorized: false })
+    await world.publish('secret', 'kept', RETAIN)
+    await commit(world, { kind: 'setPolicy', name: 'p', pattern: '', applyTo: 'all', definition: '{"message-ttl":1}', priority: 0 })
+    await world.cluster.pass(1_000)
+    const channel = await TestChannel.open(world.cluster, 'a')
+    await channel.publish('amq.mqtt.retained', 'forged')
+    await channel.subscribe('amq.mqtt.retained')
+    expect(channel.errors).toMatchObject([{ kind: 'accessRefused' }])
+    await world.cluster.addUser('limited', ALL)
+    await commit(world, { kind: 'setTopicPermissions', user: 'limited', exchange: 'amq.topic', write: '^open', read: '^open' })
+    const limited = await world.connect(login('limited'))
+    expect(await limited.subscribe('#')).toBe(0x87)
+    limited.publish('secret', 'forged', RETAIN)
+    expect(await limited.all()).toMatchObject([{ cmd: 'puback', code: 0x87 }])
+    expect(await world.retained('#')).toEqual(['secret kept'])
+  })
+
+  test('wait for the end of an alarm, and go with their vhost', async () => {
+    const world = await open()
+    const publisher = await world.connect()
+    world.cluster.node('a').broker.setAlarm('memory', true)
+    publisher.publish('t', 'x', RETAIN)
+    expect(await publisher.all()).toEqual([])
+    expect(queueNames(world)).toEqual([])
+    world.cluster.node('a').broker.setAlarm('memory', false)
+    expect(await publisher.next()).toMatchObject({ cmd: 'puback' })
+    const subscriber = await world.subscriber('t', 1, { node: 'b' })
+    await commit(world, { kind: 'deleteVhost', name: '/' })
+    await world.cluster.pass(1_000)
+    expect([publisher.isClosed, subscriber.isClosed, queueNames(world)]).toEqual([true, true, []])
+    for (const node of NODES) expect(world.cluster.node(node).broker.mqtt.counts).toMatchObject({ sessions: 0, retained: 0 })
+  })
+})
+
+describe('wills', () => {
+  const withWill = (clientId: string, willDelayInterval = 0) => ({
+    clientId,
+    ...PERSISTENT,
+    will: { topic: `status/${clientId}`, payload: 'offline', ...RETAIN, properties: { willDelayInterval } },
+  })
+
+  test('are published by another node when their node fails, unless the client has left or reconnected', async () => {
+    const world = await open()
+    const watcher = await world.subscriber('status/+', 0, { node: 'c' })
+    await world.connect(withWill('lost'))
+    await world.connect(withWill('delayed', 10))
+    await world.connect(withWill('back', 10))
+    await (await world.connect(withWill('left'))).disconnect()
+    await failNodeA(world.cluster)
+    expect(await watcher.messages()).toEqual(['status/lost offline'])
+    await world.connect({ ...withWill('back'), node: 'c' })
+    await world.cluster.pass(10_000)
+    expect(await watcher.messages()).toEqual(['status/delayed offline'])
+  })
+
+  test('precede the messages of the connection that takes over on another node', async () => {
+    const world = await open()
+    await world.connect(withWill('device'))
+    const second = world.attempt({ ...withWill('device'), node: 'b' })
+    second.publish('status/device', 'online', RETAIN)
+    await second.all()
+    expect(await world.retained('status/+')).toEqual(['status/device online'])
+  })
+})
+
+test('a shared subscription spreads messages over nodes, and passes on what a member has not acknowledged', async () => {
+  const world = await open()
+  const [one, other] = [await world.subscriber('$share/g/t/+', 1), await world.subscriber('$share/g/t/+', 1, { node: 'b' })]
+  for (const payload of ['1', '2', '3', '4']) await world.publish('t/a.b', payload, { qos: 1 })
+  const [ofOne, ofOther] = [await one.messages(), await other.messages()]
+  expect([ofOne.length, ofOther.length]).toEqual([2, 2])
+  await one.vanish()
+  expect(await other.messages()).toEqual(ofOne)
+})
+
+test('an operator lists and deletes sessions and retained messages from any node', async () => {
+  const world = await open()
+  const client = await world.subscriber('t', 1, { clientId: 'device', ...PERSISTENT })
+  for (const topic of ['x/2', 'x/1', 'y']) await world.publish(topic, 'value', RETAIN)
+  const { operations } = world.cluster.node('c').broker.mqtt
+  const results: unknown[] = []
+  expect([...operations.persistent()]).toMatchObject([{ clientId: 'device', subscriptions: 1, expirySeconds: 600 }])
+  for (const request of [{ limit: 2 }, { filter: 'x/+', deletes: true }]) {
+    operations.retained('/', request, (result) => results.push(result.value))
+    await world.cluster.quiet()
+  }
+  expect(results).toMatchObject([{ total: 3, messages: [{ topic: 'x/1' }, { topic: 'x/2' }] }, { total: 2 }])
+  expect(await world.retained('#')).toEqual(['y value'])
+  operations.deleteSession('/', 'device', () => {})
+  await world.cluster.quiet()
+  expect([client.isClosed, [...operations.persistent()]]).toEqual([true, []])
+})
