@@ -92,7 +92,11 @@ test('what only the losing side has defined is made again; its queues wait for t
 })
 
 test('bindings that were changed together are all or nothing, and are merged one by one', () => {
-  const [one, two, orphan] = [bind('x', toQueue('old'), '1'), bind('x', toQueue('old'), '2'), bind('x', toQueue('none'))]
+  const [one, two, orphan] = [
+    bind('x', toQueue('old'), '1'),
+    bind('x', toQueue('old'), '2'),
+    bind('x', toQueue('none')),
+  ]
   expect(lost.apply({ kind: 'changeBindings', changes: [one, orphan] }).outcome).toMatchObject({ ok: false })
   expect(lost.bindings()).toEqual([])
   lost.do({ kind: 'changeBindings', changes: [one] })

@@ -46,29 +46,40 @@ describe('clean sessions', () => {
   test('receive in order what another protocol publishes on another node, with any number of first levels', async () => {
     const world = await open()
     const client = await world.connect({ node: 'c' })
-    await subscribeAll(client, Array.from({ length: 100 }, (_, i) => `level${i}/+`))
+    await subscribeAll(
+      client,
+      Array.from({ length: 100 }, (_, i) => `level${i}/+`),
+    )
     const channel = await TestChannel.open(world.cluster, 'b')
-    for (const key of ['level99.a', 'level99.a.b', 'level0.b']) await channel.publish(key, 'x', { exchange: 'amq.topic' })
+    for (const key of ['level99.a', 'level99.a.b', 'level0.b'])
+      await channel.publish(key, 'x', { exchange: 'amq.topic' })
     expect(await client.messages()).toEqual(['level99/a x', 'level0/b x'])
   })
 
   test.each([
     [0, false],
     [1, true],
-  ] as const)('a subscriber at QoS %i that does not read has a bounded backlog and delays nobody', async (qos, isClosed) => {
-    const world = await open()
-    const [slow, fast, publisher] = [await world.subscriber('t', qos), await world.subscriber('t'), await world.connect()]
-    const { mqtt } = world.cluster.node('a').broker
-    slow.transport.isStuck = true
-    for (let i = 0; i < 40; i += 1) {
-      publisher.publish('t', Buffer.alloc(512 * 1024), { qos: 1 })
-      expect(await publisher.next()).toMatchObject({ cmd: 'puback', code: 0 })
-      expect(fast.transport.take().length).toBeGreaterThan(512 * 1024)
-      expect(mqtt.counts.backlogBytes).toBeLessThan(17 * 1024 ** 2)
-    }
-    expect(mqtt.counts).toMatchObject(isClosed ? { slowClientsClosed: 1, backlogBytes: 0 } : { sessions: 3 })
-    expect(mqtt.counts.dropped > 0).toBe(!isClosed)
-  })
+  ] as const)(
+    'a subscriber at QoS %i that does not read has a bounded backlog and delays nobody',
+    async (qos, isClosed) => {
+      const world = await open()
+      const [slow, fast, publisher] = [
+        await world.subscriber('t', qos),
+        await world.subscriber('t'),
+        await world.connect(),
+      ]
+      const { mqtt } = world.cluster.node('a').broker
+      slow.transport.isStuck = true
+      for (let i = 0; i < 40; i += 1) {
+        publisher.publish('t', Buffer.alloc(512 * 1024), { qos: 1 })
+        expect(await publisher.next()).toMatchObject({ cmd: 'puback', code: 0 })
+        expect(fast.transport.take().length).toBeGreaterThan(512 * 1024)
+        expect(mqtt.counts.backlogBytes).toBeLessThan(17 * 1024 ** 2)
+      }
+      expect(mqtt.counts).toMatchObject(isClosed ? { slowClientsClosed: 1, backlogBytes: 0 } : { sessions: 3 })
+      expect(mqtt.counts.dropped > 0).toBe(!isClosed)
+    },
+  )
 })
 
 describe('persistent sessions', () => {
@@ -83,7 +94,11 @@ describe('persistent sessions', () => {
     expect(metadataOf(world).appliedIndex).toBe(before + 1)
     const queue = metadataOf(world).queue('/', 'mqtt-subscription-deviceqos1')
     expect(queue).toMatchObject({ settings: { type: 'quorum', expiresMs: 600_000 }, syncSet: NODES })
-    expect(metadataOf(world).bindingsTo(queue).map(({ routingKey }) => routingKey)).toEqual(['a.*.c', 'b.#', 'c'])
+    expect(
+      metadataOf(world)
+        .bindingsTo(queue)
+        .map(({ routingKey }) => routingKey),
+    ).toEqual(['a.*.c', 'b.#', 'c'])
   })
 
   test('match levels with dots and stars exactly, while other bindings see the routing key', async () => {
@@ -152,7 +167,13 @@ describe('persistent sessions', () => {
     await world.cluster.addUser('no-queue', { ...ALL, read: '^amq' })
     await world.cluster.addUser('no-topic', ALL)
     await world.cluster.addUser('allowed', ALL)
-    await commit(world, { kind: 'setTopicPermissions', user: 'no-topic', exchange: 'amq.topic', write: '', read: '^open' })
+    await commit(world, {
+      kind: 'setTopicPermissions',
+      user: 'no-topic',
+      exchange: 'amq.topic',
+      write: '',
+      read: '^open',
+    })
     for (const user of ['no-queue', 'no-topic'])
       await world.attempt({ ...DEVICE, node: 'b', ...login(user) }).expectClosed(0x87, 'connack')
     expect(owner.isClosed).toBe(false)
@@ -176,7 +197,12 @@ describe('persistent sessions', () => {
 describe('retained messages', () => {
   test('survive their leader, and only the last of a topic is kept', async () => {
     const world = await open()
-    for (const [topic, payload] of [['a', 'old'], ['a', 'new'], ['b', 'cleared'], ['b', '']])
+    for (const [topic, payload] of [
+      ['a', 'old'],
+      ['a', 'new'],
+      ['b', 'cleared'],
+      ['b', ''],
+    ])
       await world.publish(topic, payload, RETAIN)
     await failNodeA(world.cluster)
     expect(await (await world.subscriber('#', 0, { node: 'c' })).messages()).toEqual(['a new'])
@@ -203,14 +229,27 @@ describe('retained messages', () => {
   test('are beyond the reach of policies, other protocols and users without the topic permission', async () => {
     const world = await open({ disconnectOnUnauthorized: false })
     await world.publish('secret', 'kept', RETAIN)
-    await commit(world, { kind: 'setPolicy', name: 'p', pattern: '', applyTo: 'all', definition: '{"message-ttl":1}', priority: 0 })
+    await commit(world, {
+      kind: 'setPolicy',
+      name: 'p',
+      pattern: '',
+      applyTo: 'all',
+      definition: '{"message-ttl":1}',
+      priority: 0,
+    })
     await world.cluster.pass(1_000)
     const channel = await TestChannel.open(world.cluster, 'a')
     await channel.publish('amq.mqtt.retained', 'forged')
     await channel.subscribe('amq.mqtt.retained')
     expect(channel.errors).toMatchObject([{ kind: 'accessRefused' }])
     await world.cluster.addUser('limited', ALL)
-    await commit(world, { kind: 'setTopicPermissions', user: 'limited', exchange: 'amq.topic', write: '^open', read: '^open' })
+    await commit(world, {
+      kind: 'setTopicPermissions',
+      user: 'limited',
+      exchange: 'amq.topic',
+      write: '^open',
+      read: '^open',
+    })
     const limited = await world.connect(login('limited'))
     expect(await limited.subscribe('#')).toBe(0x87)
     limited.publish('secret', 'forged', RETAIN)
@@ -231,7 +270,8 @@ describe('retained messages', () => {
     await commit(world, { kind: 'deleteVhost', name: '/' })
     await world.cluster.pass(1_000)
     expect([publisher.isClosed, subscriber.isClosed, queueNames(world)]).toEqual([true, true, []])
-    for (const node of NODES) expect(world.cluster.node(node).broker.mqtt.counts).toMatchObject({ sessions: 0, retained: 0 })
+    for (const node of NODES)
+      expect(world.cluster.node(node).broker.mqtt.counts).toMatchObject({ sessions: 0, retained: 0 })
   })
 })
 
@@ -268,7 +308,10 @@ describe('wills', () => {
 
 test('a shared subscription spreads messages over nodes, and passes on what a member has not acknowledged', async () => {
   const world = await open()
-  const [one, other] = [await world.subscriber('$share/g/t/+', 1), await world.subscriber('$share/g/t/+', 1, { node: 'b' })]
+  const [one, other] = [
+    await world.subscriber('$share/g/t/+', 1),
+    await world.subscriber('$share/g/t/+', 1, { node: 'b' }),
+  ]
   for (const payload of ['1', '2', '3', '4']) await world.publish('t/a.b', payload, { qos: 1 })
   const [ofOne, ofOther] = [await one.messages(), await other.messages()]
   expect([ofOne.length, ofOther.length]).toEqual([2, 2])

@@ -131,8 +131,8 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   {
     name: 'mirror/logs-a-replacement-before-the-removal',
     file: 'packages/broker/src/queues/mirror/replica.ts',
-    original: 'this.#logSettled()\n    return this.#wholeRuns()',
-    faulty: 'return this.#wholeRuns()',
+    original: 'this.#logSettled()\n    if (notes.some(',
+    faulty: 'if (notes.some(',
     test: 'packages/broker/src/queues/mirror/replica.test.ts',
   },
   {

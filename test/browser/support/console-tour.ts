@@ -22,10 +22,10 @@ export class ConsoleTour {
   /**
    * Call inside `describe`. The browser uses the last node; API calls use the first, which leads the declared queues.
    */
-  constructor(nodes: number) {
+  constructor(nodes: number, flags: readonly string[] = []) {
     let console: ConsoleCluster | undefined
     beforeAll(async () => {
-      console = await startConsole(nodes)
+      console = await startConsole(nodes, flags)
       this.#started = { console, visited: await visit(console.bases.at(-1) ?? '') }
       await signIn(this.page, this.base)
     })

@@ -75,8 +75,14 @@ const MQTT = [
     mqtt_backlog_bytes: ['Bytes in memory that wait for slow MQTT clients', ({ scraped }) => scraped.mqtt.backlogBytes],
   }),
   ...metrics<NodeSubject>('counter', {
-    mqtt_messages_dropped_total: ['QoS 0 messages dropped for slow MQTT clients', ({ scraped }) => scraped.mqtt.dropped],
-    mqtt_slow_clients_closed_total: ['MQTT clients disconnected at their backlog limit', ({ scraped }) => scraped.mqtt.slowClientsClosed],
+    mqtt_messages_dropped_total: [
+      'QoS 0 messages dropped for slow MQTT clients',
+      ({ scraped }) => scraped.mqtt.dropped,
+    ],
+    mqtt_slow_clients_closed_total: [
+      'MQTT clients disconnected at their backlog limit',
+      ({ scraped }) => scraped.mqtt.slowClientsClosed,
+    ],
   }),
 ]
 

@@ -52,7 +52,8 @@ export const mqttSessionsOnNode = defineAction({
   input: z.object({ vhosts: VHOSTS }),
   permission: { tag: 'monitoring' },
   runsOn: 'allNodes',
-  run: ({ app, node }, { vhosts }) => ok(sessionRows(app.servingBroker?.mqtt.operations.connected(), vhosts, node.name)),
+  run: ({ app, node }, { vhosts }) =>
+    ok(sessionRows(app.servingBroker?.mqtt.operations.connected(), vhosts, node.name)),
 })
 
 /** A user without the `monitoring` tag sees only their own sessions. */
@@ -79,7 +80,8 @@ export const deleteMqttSession = defineAction({
   input: z.object({ vhost: VHOST, clientId: z.string() }),
   permission: { tag: 'administrator' },
   runsOn: 'thisNode',
-  run: ({ app }, { vhost, clientId }) => ask<void>(app, vhost, (mqtt, done) => mqtt.deleteSession(vhost, clientId, done)),
+  run: ({ app }, { vhost, clientId }) =>
+    ask<void>(app, vhost, (mqtt, done) => mqtt.deleteSession(vhost, clientId, done)),
 })
 
 /** For administrators only, because the list ignores topic permissions. */
@@ -97,7 +99,9 @@ export const listMqttRetained = defineAction({
       if (!listed.ok) return listed
       const { total, messages } = listed.value
       if (total > messages.length)
-        warnings.push(`only ${messages.length} of ${total} retained messages in vhost '${vhost}' are listed: use a filter`)
+        warnings.push(
+          `only ${messages.length} of ${total} retained messages in vhost '${vhost}' are listed: use a filter`,
+        )
       for (const { topic: name, qos, bytes, arrivedMs, expiresMs } of messages)
         rows.push({ vhost, name, qos, payload_bytes: bytes, arrived: arrivedMs, expires: expiresMs ?? null })
     }

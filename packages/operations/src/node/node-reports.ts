@@ -1,6 +1,5 @@
 /** A node's reports on its process, its counters, the cluster and the queues that it leads. */
 
-import type { MqttCounts } from '@warren/session'
 import type {
   DeadByType,
   DeduplicationFacts,
@@ -14,6 +13,7 @@ import type {
 } from '@warren/broker'
 import type { NodeName } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
+import type { MqttCounts } from '@warren/session'
 
 /** One node's view of the cluster. */
 export type NodeView = {

@@ -90,7 +90,14 @@ export class MqttService implements ClientRegistry {
     const { backlogBytes, dropped, slowClientsClosed } = this.totals
     let subscriptions = 0
     for (const client of this.#clients.values()) subscriptions += client.subscriptionCount
-    return { sessions: this.#clients.size, subscriptions, retained: this.retained.count, backlogBytes, dropped, slowClientsClosed }
+    return {
+      sessions: this.#clients.size,
+      subscriptions,
+      retained: this.retained.count,
+      backlogBytes,
+      dropped,
+      slowClientsClosed,
+    }
   }
 
   hubOf(space: TopicSpace): Hub {

@@ -137,7 +137,8 @@ export class Device {
     const packetId = body.readUInt16BE(topicEnd) // The workload has no QoS 0.
     const message = { topic: body.toString('utf8', 2, topicEnd), payload: body.toString('utf8', topicEnd + 2) }
     this.#world.note('delivered', this.#options.clientId, packetId, message.payload, flags)
-    if (qos < 2 || !this.#incoming.has(packetId)) this.#options.delivered({ ...message, qos, retain: (flags & 1) === 1 })
+    if (qos < 2 || !this.#incoming.has(packetId))
+      this.#options.delivered({ ...message, qos, retain: (flags & 1) === 1 })
     if (qos === 2) this.#incoming.add(packetId)
     this.#link?.acknowledge(qos === 2 ? PUBREC : PUBACK, packetId)
   }
@@ -148,7 +149,8 @@ export class Device {
     if (type === PUBREL) {
       this.#incoming.delete(packetId)
       this.#link?.acknowledge(PUBCOMP, packetId)
-    } else if (sent === undefined) this.#world.fail(`${this.#options.clientId} got an answer for the unused id ${packetId}`)
+    } else if (sent === undefined)
+      this.#world.fail(`${this.#options.clientId} got an answer for the unused id ${packetId}`)
     else {
       if (type !== PUBCOMP) this.#options.acknowledged(sent.message)
       if (type !== PUBREC) this.#outgoing.delete(packetId)

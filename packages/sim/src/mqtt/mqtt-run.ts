@@ -59,7 +59,8 @@ export class MqttRun {
     for (const { clientId, device } of publishers) this.#retain(device, clientId)
     await this.#settle('each publisher has a retained message')
     const watcher = this.#addWatcher()
-    for (const { clientId, device } of publishers) this.#repeat(PUBLISH_GAP_MS_MAX, () => this.#publish(device, clientId))
+    for (const { clientId, device } of publishers)
+      this.#repeat(PUBLISH_GAP_MS_MAX, () => this.#publish(device, clientId))
     this.#beginFaults()
     await cluster.pass(FAULT_MS)
     const healedMs = world.nowMs
@@ -71,7 +72,11 @@ export class MqttRun {
     await this.#drain()
     this.#watched.clear()
     watcher.reconnect()
-    await cluster.until('Q3: all retained messages arrive', RECOVERY_MS_MAX, () => this.#watched.size === ledger.retained.size)
+    await cluster.until(
+      'Q3: all retained messages arrive',
+      RECOVERY_MS_MAX,
+      () => this.#watched.size === ledger.retained.size,
+    )
     await cluster.pass(LINGER_MS)
     const { crashes, stops, cuts } = this.#faults
     const connections = this.#devices.reduce((sum, device) => sum + device.connections, 0)
@@ -80,7 +85,12 @@ export class MqttRun {
 
   #found(): void {
     const { network, nodes } = this.#cluster
-    const requests = new RequestFabric(this.#world, network, nodes, () => this.faultMode === 'all-faults' && !this.#isOver && this.#lastPayload > PUBLISHERS.length)
+    const requests = new RequestFabric(
+      this.#world,
+      network,
+      nodes,
+      () => this.faultMode === 'all-faults' && !this.#isOver && this.#lastPayload > PUBLISHERS.length,
+    )
     this.#cluster.found({
       featureFlags: FEATURE_FLAG_NAMES,
       requests: (node) => requests.port(node),
@@ -183,7 +193,8 @@ export class MqttRun {
     this.#repeat(TRANSFER_GAP_MS_MAX, () => {
       const queue = world.pick([...cluster.consensus.truth.queues()])
       const to = world.pick(queue?.syncSet ?? [])
-      if (queue !== undefined && to !== undefined) cluster.consensus.decide({ kind: 'transferLeader', uid: queue.uid, to })
+      if (queue !== undefined && to !== undefined)
+        cluster.consensus.decide({ kind: 'transferLeader', uid: queue.uid, to })
     })
     if (this.faultMode === 'none') return
     this.#faults.begin(this.faultMode === 'crashes' ? 'crashes' : 'all')
@@ -201,14 +212,20 @@ export class MqttRun {
 
   async #settle(what: string): Promise<void> {
     const cluster = this.#cluster
-    const isApplied = (): boolean => [...cluster.nodes.values()].every(({ metadata }) => metadata?.appliedIndex === cluster.consensus.length)
+    const isApplied = (): boolean =>
+      [...cluster.nodes.values()].every(({ metadata }) => metadata?.appliedIndex === cluster.consensus.length)
     const isIdle = (): boolean => this.#devices.every((device) => device.isIdle)
-    await cluster.until(what, RECOVERY_MS_MAX, () => isIdle() && cluster.areServing() && isApplied() && cluster.areInSync())
+    await cluster.until(
+      what,
+      RECOVERY_MS_MAX,
+      () => isIdle() && cluster.areServing() && isApplied() && cluster.areInSync(),
+    )
   }
 
   async #drain(): Promise<void> {
     for (let waitedMs = 0; this.#ledger.owed.length > 0; waitedMs += LINGER_MS) {
-      if (waitedMs > RECOVERY_MS_MAX / 4) this.#world.fail(`Q1: acknowledged messages are lost: ${this.#ledger.owed.join(', ')}`)
+      if (waitedMs > RECOVERY_MS_MAX / 4)
+        this.#world.fail(`Q1: acknowledged messages are lost: ${this.#ledger.owed.join(', ')}`)
       await this.#cluster.pass(LINGER_MS)
     }
   }

@@ -43,5 +43,7 @@ async function retained(call: Call): Promise<Reply> {
 }
 
 async function deleteRetained(call: Call): Promise<Reply> {
-  return json({ messages: await perform(call, deleteMqttRetained, { vhost: call.vhost, filter: parameter(call, 'name') }) })
+  return json({
+    messages: await perform(call, deleteMqttRetained, { vhost: call.vhost, filter: parameter(call, 'name') }),
+  })
 }

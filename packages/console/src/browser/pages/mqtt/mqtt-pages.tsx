@@ -45,7 +45,11 @@ const SESSION_COLUMNS: readonly Column<MqttSessionRow>[] = [
     sort: 'connected',
     isMain: true,
     cell: ({ connection }) =>
-      connection === null ? <Tag text="offline" /> : <ObjectLink to={hashOf(['connections', connection])} name="connected" />,
+      connection === null ? (
+        <Tag text="offline" />
+      ) : (
+        <ObjectLink to={hashOf(['connections', connection])} name="connected" />
+      ),
     text: ({ connection }) => (connection === null ? 'offline' : 'connected'),
   },
   { id: 'expiry', title: 'Expires', fields: ['expiry', 'queue'], sort: 'expiry', cell: expiryText, text: expiryText },
@@ -53,7 +57,8 @@ const SESSION_COLUMNS: readonly Column<MqttSessionRow>[] = [
     id: 'queue',
     title: 'Queue',
     fields: ['queue'],
-    cell: ({ vhost, queue }) => (queue === null ? null : <ObjectLink to={hashOf(['queues', vhost, queue])} name={queue} />),
+    cell: ({ vhost, queue }) =>
+      queue === null ? null : <ObjectLink to={hashOf(['queues', vhost, queue])} name={queue} />,
     text: ({ queue }) => queue ?? '',
   },
   countColumn('subscriptions', 'Subscriptions'),
