@@ -12,7 +12,14 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
   const ctl = (...words: string[]) => tour.console.cluster.node(2).mustCtl(...words)
   const ports: Record<string, number> = {}
   const connect = (clientId: string, options: IClientOptions = {}) =>
-    mqtt.connectAsync({ host: '127.0.0.1', port: ports.mqtt, clientId, protocolVersion: 5, reconnectPeriod: 0, ...options })
+    mqtt.connectAsync({
+      host: '127.0.0.1',
+      port: ports.mqtt,
+      clientId,
+      protocolVersion: 5,
+      reconnectPeriod: 0,
+      ...options,
+    })
   const deleteRow = async (name: RegExp, button: string) => {
     const row = tour.page.getByRole('row', { name })
     await row.getByRole('button', { name: 'Delete' }).click()

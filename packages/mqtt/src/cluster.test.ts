@@ -1,4 +1,5 @@
 /** The session state of MQTT across the nodes of a cluster, as clients and operators see it. */
+import { FEATURE_FLAG_NAMES } from '@warren/model'
 import { describe, expect, test } from 'vitest'
 import { failNodeA, TestChannel } from '../../session/test-support/test-channel.ts'
 import { type MqttClient, MqttWorld, PERSISTENT } from '../test-support/test-client.ts'
@@ -208,6 +209,15 @@ describe('retained messages', () => {
     expect(await (await world.subscriber('#', 0, { node: 'c' })).messages()).toEqual(['a new'])
     const { uid, leader } = metadataOf(world).queue('/', 'amq.mqtt.retained')
     expect(world.cluster.node(leader).broker.directory.localQueue(uid).readyCount).toBe(1)
+  })
+
+  test('get a replica on a node that joins later', async () => {
+    const world = await MqttWorld.open(5)
+    await world.publish('t', 'x', RETAIN)
+    const address = { host: 'b', clusterPort: 1, featureFlags: FEATURE_FLAG_NAMES }
+    await commit(world, { kind: 'addMember', id: 'b', name: 'rabbit@b', role: 'disc', ...address })
+    await commit(world, { kind: 'nodeUp', node: 'b', incarnation: 1, amqpPort: 2, version: '0', hears: [], ...address })
+    expect(world.cluster.node('a').metadata.metadata.queue('/', 'amq.mqtt.retained').mirrors).toEqual(['b'])
   })
 
   test('all arrive, in several pages, before a later message', async () => {

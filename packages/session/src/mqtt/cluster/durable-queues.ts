@@ -9,12 +9,15 @@ import { deduplicationArguments } from '../rules/names.ts'
 /** The QoS 2 messages that may reach a queue between a publisher's interrupted publish and its repetition. */
 const REMEMBERED_IDS = 10_000
 
+/** With a target size, a queue that was created in a smaller cluster gets replicas on the nodes that join later. */
+const REPLICATION = { 'x-queue-type': 'quorum', 'x-quorum-target-group-size': 3 }
+
 export function declareQuorumQueue(
   broker: BrokerContext,
   { vhost, name, user }: { readonly vhost: VhostName; readonly name: QueueName; readonly user?: UserName },
   given: FieldTable,
 ): Command {
-  const table = [...plainToTable({ 'x-queue-type': 'quorum' }), ...deduplicationArguments(REMEMBERED_IDS), ...given]
+  const table = [...plainToTable(REPLICATION), ...deduplicationArguments(REMEMBERED_IDS), ...given]
   return {
     kind: 'declareQueue',
     vhost,
