@@ -14,6 +14,7 @@ import {
   ownDefinitions,
   returnedDefinitions,
 } from './definitions/returned-definitions.ts'
+import { protocolWarnings } from './protocol-warnings.ts'
 import {
   parseApiAddress,
   type RabbitmqApi,
@@ -143,6 +144,7 @@ export async function planMigration(
     ...clientWarnings(carried, uses, request.restartsTtl === true),
     ...(back?.warnings ?? delayedExchangeWarnings(definitions)),
     ...userIdWarnings(overview),
+    ...(back === undefined ? protocolWarnings(overview.listeners, place.node.settings.plugins.enabled) : []),
   ]
   const plan = { ...taken.plan, obstacles, warnings, differences: (back ?? taken.plan).differences }
   const known = theirs.find(({ name }) => !isExcluded(name))

@@ -35,6 +35,7 @@ import {
 import type { DataLanes, MetadataAccess } from '@warren/cluster'
 import { ByteWriter, type Decompress } from '@warren/codec'
 import type { Clock, Log, NodeId, NodeName, QueueUid, Random, Result, Secrets, Timers, VhostName } from '@warren/kernel'
+import { present } from '@warren/kernel'
 import type { MetadataEvent, QueueRecord, UserRecord } from '@warren/model'
 import type { MessageLog, RecoveredQueues } from '@warren/storage'
 import { LRUCache } from 'lru-cache'
@@ -47,7 +48,7 @@ import { MqttService } from './mqtt/mqtt-service.ts'
 import { type AlarmKind, Alarms } from './node/alarms.ts'
 import type { BrokerConfig } from './node/broker-config.ts'
 import type { BrokerContext } from './node/broker-context.ts'
-import { BrokerCounters, type ChannelTotals } from './node/broker-counters.ts'
+import { BrokerCounters, type ProtocolCounters, type ProtocolSums } from './node/broker-counters.ts'
 import { DirectReplies } from './node/direct-replies.ts'
 import { ExchangeCounts } from './node/exchange-counts.ts'
 import type { OpenChannel } from './session-channel.ts'
@@ -326,17 +327,25 @@ export class Broker {
     for (const channel of this.#channels()) if (serials?.has(channel.serial) !== false) yield channel.facts()
   }
 
-  /** The totals of open and closed channels, without building a list: metrics ask every few seconds. */
-  channelSums(): ChannelTotals & Record<'channels' | 'consumers' | 'publishers', number> {
-    const sums = { ...this.counters.closedChannels, channels: 0, consumers: 0, publishers: 0 }
-    for (const channel of this.#channels()) {
-      const { published } = sums
-      channel.addTo(sums)
-      sums.channels += 1
-      sums.consumers += channel.consumerCount
-      if (sums.published > published) sums.publishers += 1
+  /** The totals of each protocol that has had a client, without building a list: metrics ask every few seconds. */
+  protocolSums(): readonly ProtocolSums[] {
+    const all = new Map<ProtocolCounters, ProtocolSums>()
+    for (const [protocol, counters] of this.counters.protocols) {
+      const sums = { ...counters.closedChannels, connections: 0, channels: 0, consumers: 0, publishers: 0 }
+      all.set(counters, { protocol, sums, ofQuorum: counters.ofQuorum, messageBytes: counters.messageBytes })
     }
-    return sums
+    for (const { counters, session } of this.#connections.values()) {
+      const { sums } = present(all.get(counters), "a connection's counters are registered")
+      sums.connections += 1
+      for (const channel of session?.channels ?? []) {
+        const { published } = sums
+        channel.addTo(sums)
+        sums.channels += 1
+        sums.consumers += channel.consumerCount
+        if (sums.published > published) sums.publishers += 1
+      }
+    }
+    return [...all.values()]
   }
 
   /** The consumers of this node's clients, whichever node leads their queues. */

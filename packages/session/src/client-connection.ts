@@ -18,6 +18,7 @@ import {
 import { present, type Result, type VhostName } from '@warren/kernel'
 import type { ConnectionSink } from './connection-sink.ts'
 import type { BrokerContext } from './node/broker-context.ts'
+import type { ProtocolCounters } from './node/broker-counters.ts'
 import { sessionErrorOf } from './node/session-error.ts'
 import { OpenSession, type Session, type SessionHost } from './session.ts'
 import { Reading } from './transport/reading.ts'
@@ -43,6 +44,7 @@ export class OpenConnection implements SessionHost {
   readonly name: string
   readonly sink: ConnectionSink
   readonly reading: Reading
+  readonly counters: ProtocolCounters
   /** The SASL mechanisms that this client may use. */
   readonly mechanisms: readonly string[]
   session: OpenSession | undefined = undefined
@@ -71,6 +73,7 @@ export class OpenConnection implements SessionHost {
     this.#released = released
     this.#connectedAtMs = broker.clock.wallMs()
     this.sink = sink
+    this.counters = broker.counters.of(protocol.metricsLabel)
     this.serial = broker.nextSerial()
     this.name = nameOf(transport, broker, this.serial)
     this.reading = new Reading(transport)

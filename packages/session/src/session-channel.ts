@@ -233,7 +233,7 @@ export class OpenChannel {
     this.#released = undefined
     const { counters, events } = this.#scope.broker
     this.countRoute()
-    this.addTo(counters.closedChannels)
+    this.addTo(this.#scope.host.counters.closedChannels)
     counters.channelsClosed += 1
     events.channel('closed', this.#scope)
     released()

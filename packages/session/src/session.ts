@@ -9,6 +9,7 @@ import type { BasicProperties } from '@warren/codec'
 import type { QueueName, UserName, VhostName } from '@warren/kernel'
 import type { ConnectionSink } from './connection-sink.ts'
 import type { BrokerContext } from './node/broker-context.ts'
+import type { ProtocolCounters } from './node/broker-counters.ts'
 import type { SessionError } from './node/session-error.ts'
 import { whenAll } from './node/when-all.ts'
 import { contentError } from './publishing/message-checks.ts'
@@ -39,6 +40,7 @@ export interface SessionHost {
   readonly name: string
   readonly sink: ConnectionSink
   readonly reading: Reading
+  readonly counters: ProtocolCounters
   /** Holds the input until `start` calls back, then runs `action`, unless the connection has closed. */
   wait<Value>(start: (resume: (value: Value) => void) => void, action: (value: Value) => void): void
 }
@@ -52,6 +54,7 @@ export class OpenSession implements ChannelHost {
   readonly vhost: VhostName
   routes: RouteCache
   readonly output: Backpressure
+  readonly counters: ProtocolCounters
   readonly channels = new Set<OpenChannel>()
   isClosed = false
   readonly #broker: BrokerContext
@@ -71,6 +74,7 @@ export class OpenSession implements ChannelHost {
     this.#host = host
     this.serial = host.serial
     this.name = host.name
+    this.counters = host.counters
     this.ownerId = `${broker.nodeId}:${broker.incarnation}:${host.serial}`
     this.user = principal.name
     this.principal = principal

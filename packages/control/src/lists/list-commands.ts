@@ -48,6 +48,7 @@ import {
 } from '../adapter/command.ts'
 import { noSuchUserTerm, noSuchVhost } from '../adapter/failures.ts'
 import { chosenColumns, type Listed } from './columns.ts'
+import { listProtocolConnections, PROTOCOL_LISTS } from './list-protocol-connections.ts'
 import { listQueues, listUnresponsiveQueues } from './list-queues.ts'
 
 /** Sending this many rows blocks the event loop for a few milliseconds. */
@@ -83,6 +84,12 @@ export const LIST_COMMANDS: ControlCommandTable = {
   list_topic_permissions: list(listTopicPermissions),
   list_user_topic_permissions: list(listUserTopicPermissions),
   list_connections: list((context) => listLive(context, 'connections', CONNECTION_COLUMNS, CONNECTION_PRESET)),
+  ...Object.fromEntries(
+    Object.entries(PROTOCOL_LISTS).map(([name, one]) => [
+      name,
+      list((context) => listProtocolConnections(context, one)),
+    ]),
+  ),
   list_channels: list((context) => listLive(context, 'channels', CHANNEL_COLUMNS, CHANNEL_PRESET)),
   list_consumers: list(listConsumers),
   list_feature_flags: list(listFeatureFlags),

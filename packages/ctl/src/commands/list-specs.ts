@@ -17,6 +17,21 @@ const CHANNEL_COLUMNS =
 const CONSUMER_PRESET = 'queue_name channel_pid consumer_tag ack_required prefetch_count active arguments'
 const BINDING_COLUMNS = 'source_name source_kind destination_name destination_kind routing_key arguments'
 
+const MQTT_COLUMNS = 'client_id clean_sess will_msg exchange prefetch subscriptions messages_unacknowledged'
+const STOMP_COLUMNS = 'session_id version implicit_connect'
+
+function protocolList(protocol: string, title: string, preset: string, columns: string) {
+  return list({
+    name: `list_${protocol}_connections`,
+    summary: `Lists the ${title} connections of all nodes`,
+    usage: `${HEADERS} [<column> ...] ${TIMEOUT}`,
+    banner: () => `Listing ${title} connections ...`,
+    preset,
+    columns: `${CONNECTION_COLUMNS} conn_name connection connection_state auth_login ${columns}`,
+    kinds: { pid: 'pid', connection: 'pid', state: 'atom', connection_state: 'atom', client_properties: 'table' },
+  })
+}
+
 export const LIST_SPECS = inSection(MONITORING, [
   list({
     name: 'list_queues',
@@ -83,7 +98,7 @@ export const LIST_SPECS = inSection(MONITORING, [
   }),
   list({
     name: 'list_connections',
-    summary: 'Lists AMQP 0.9.1 connections of all nodes',
+    summary: 'Lists the connections of all nodes and protocols',
     usage: `[--local] ${HEADERS} [<column> ...] ${TIMEOUT}`,
     banner: () => 'Listing connections ...',
     preset: 'user peer_host peer_port state',
@@ -91,6 +106,11 @@ export const LIST_SPECS = inSection(MONITORING, [
     kinds: { pid: 'pid', state: 'atom', protocol: 'version', client_properties: 'table' },
     options: [LOCAL],
   }),
+  protocolList('amqp10', 'AMQP 1.0', 'pid', 'container_id'),
+  protocolList('mqtt', 'MQTT', 'client_id conn_name', MQTT_COLUMNS),
+  protocolList('web_mqtt', 'Web MQTT', 'client_id conn_name', MQTT_COLUMNS),
+  protocolList('stomp', 'STOMP', 'session_id conn_name', STOMP_COLUMNS),
+  protocolList('web_stomp', 'Web STOMP', 'session_id conn_name', STOMP_COLUMNS),
   list({
     name: 'list_channels',
     summary: 'Lists all channels of all nodes',

@@ -57,5 +57,5 @@ test('a batch that an alarm blocks times out, and is not published afterwards', 
   expect([fates, failure?.message]).toEqual([['unknown'], 'the broker did not respond within 30000 ms'])
   await cluster.quiet()
   broker.setAlarm('disk', false)
-  expect([broker.connectionCount, broker.channelSums().published]).toEqual([1, 0])
+  expect([broker.connectionCount, broker.protocolSums()[0].sums.published]).toEqual([1, 0])
 })

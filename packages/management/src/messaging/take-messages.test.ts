@@ -22,9 +22,9 @@ test('getting many messages from a local queue does not block the event loop', a
 
   const taken = takeMessages(session, { queue: 'q', count: COUNT, waitMs: 0, isAutoDelete: () => false, gone })
   await nextTurn()
-  expect(broker.channelSums().got).toBeLessThan(COUNT / 2)
+  expect(broker.protocolSums()[0].sums.got).toBeLessThan(COUNT / 2)
 
-  while (broker.channelSums().got < COUNT) {
+  while (broker.protocolSums()[0].sums.got < COUNT) {
     await cluster.quiet()
     await nextTurn()
   }

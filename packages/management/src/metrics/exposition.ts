@@ -51,19 +51,21 @@ export function* familyLines(prefix: string, { name, type, help }: Named, sample
 /** Values are divided by `unit`: 1000 if the histogram counts milliseconds and the metric is in seconds. */
 export function* histogramLines(
   prefix: string,
-  { name, help, labels, unit }: Omit<Named, 'type'> & { readonly labels: Labels; readonly unit: number },
-  { bounds, counts, sum }: Histogram,
+  { name, help, unit }: Omit<Named, 'type'> & { readonly unit: number },
+  histograms: readonly (readonly [Labels, Histogram])[],
 ): Iterable<string> {
   yield* familyLines(prefix, { name, help, type: 'histogram' }, [])
-  let count = 0
-  for (const [place, inBucket] of counts.entries()) {
-    const bound = bounds[place]
-    count += inBucket
-    const le = bound === undefined ? '+Inf' : String(bound / unit)
-    yield `${prefix}${name}_bucket${labelText({ ...labels, le })} ${count}\n`
+  for (const [labels, { bounds, counts, sum }] of histograms) {
+    let count = 0
+    for (const [place, inBucket] of counts.entries()) {
+      const bound = bounds[place]
+      count += inBucket
+      const le = bound === undefined ? '+Inf' : String(bound / unit)
+      yield `${prefix}${name}_bucket${labelText({ ...labels, le })} ${count}\n`
+    }
+    yield `${prefix}${name}_sum${labelText(labels)} ${sum / unit}\n`
+    yield `${prefix}${name}_count${labelText(labels)} ${count}\n`
   }
-  yield `${prefix}${name}_sum${labelText(labels)} ${sum / unit}\n`
-  yield `${prefix}${name}_count${labelText(labels)} ${count}\n`
 }
 
 /** One sample for each subject. */

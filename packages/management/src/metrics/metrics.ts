@@ -44,7 +44,6 @@ import {
   QUEUE_AGGREGATES,
   queueInfoLines,
   queueTypeLabel,
-  RECEIVING,
   RESOURCE_LIMITS,
   RESOURCES,
   WAITS,
@@ -153,7 +152,7 @@ async function aggregated(node: NodeControl, app: AppControl): Promise<Iterable<
     yield* tableLines(PREFIX, ALL_OF_EXCHANGES, unlabelled(subject.totals))
     // Timestamps cannot be summed. RabbitMQ also declares this family here without a sample.
     yield* familyLines(PREFIX, HEAD_TIMESTAMP, [])
-    yield* histogramLines(PREFIX, WAITS, subject.scraped.waitsMs)
+    yield* histogramLines(PREFIX, WAITS, [[{}, subject.scraped.waitsMs]])
   })()
 }
 
@@ -163,25 +162,27 @@ function unlabelled<Subject>(subject: Subject): Subjects<Subject> {
 
 function* nodeLines(subject: NodeSubject): Iterable<string> {
   yield* tableLines(PREFIX, NODE_METRICS, unlabelled(subject))
-  const { totals } = subject
-  yield* tableLines(
-    PREFIX,
-    [...GLOBAL_RECEIVED, ...GLOBAL_CLIENTS],
-    [{ labels: labelText(RECEIVING), subject: totals }],
-  )
-  const labelsOf = (type: QueueType): string => labelText({ ...RECEIVING, queue_type: queueTypeLabel(type) })
+  const { protocols } = subject.scraped
+  const clients = protocols.map(({ protocol, sums }) => ({ labels: labelText({ protocol }), subject: sums }))
+  yield* tableLines(PREFIX, [...GLOBAL_RECEIVED, ...GLOBAL_CLIENTS], clients)
   for (const metric of GLOBAL_DELIVERED) {
-    // Only quorum queues are counted separately. The rest of the totals belongs to classic queues.
-    const quorum = totals.ofQuorum === undefined ? 0 : metric.value(totals.ofQuorum)
-    yield* familyLines(PREFIX, metric, [
-      { labels: labelsOf('classic'), value: metric.value(totals) - quorum },
-      { labels: labelsOf('quorum'), value: quorum },
-    ])
+    const samples = protocols.flatMap(({ protocol, sums, ofQuorum }) => {
+      const sample = (type: QueueType, value: number) => ({
+        labels: labelText({ protocol, queue_type: queueTypeLabel(type) }),
+        value,
+      })
+      if (protocol === 'stream') return [sample('stream', metric.value(sums))]
+      // Only quorum queues are counted separately. The rest of the totals is reported for classic queues.
+      const quorum = metric.value(ofQuorum)
+      return [sample('classic', metric.value(sums) - quorum), sample('quorum', quorum)]
+    })
+    yield* familyLines(PREFIX, metric, samples)
   }
   yield* loginLines(PREFIX, subject.totals)
   yield* deadLetterLines(PREFIX, subject.scraped)
   yield* clusterLines(PREFIX, subject.scraped)
-  yield* histogramLines(PREFIX, MESSAGE_SIZES, subject.scraped.messageBytes)
+  const sizes = protocols.map(({ protocol, messageBytes }) => [{ protocol }, messageBytes] as const)
+  yield* histogramLines(PREFIX, MESSAGE_SIZES, sizes)
 }
 
 async function perObject(node: NodeControl, app: AppControl): Promise<Iterable<string>> {

@@ -112,9 +112,9 @@ export const QUEUE_AGGREGATES = [
   }),
 ]
 
-export const RECEIVING: Labels = { protocol: 'amqp091' }
+type ClientSums = ScrapedFacts['protocols'][number]['sums']
 
-export const GLOBAL_RECEIVED = metrics<NodeTotals>('counter', {
+export const GLOBAL_RECEIVED = metrics<ClientSums>('counter', {
   global_messages_received_total: ['Messages received from publishers', (one) => one.published],
   global_messages_received_confirm_total: ['Messages received in confirm mode', (one) => one.publishedConfirm],
   global_messages_confirmed_total: ['Messages confirmed to publishers', (one) => one.confirmed],
@@ -142,7 +142,8 @@ export const GLOBAL_DELIVERED = metrics<DeliveryTotals>('counter', {
   global_messages_get_empty_total: ['Times that basic.get fetched no message', (one) => one.getsEmpty],
   global_messages_redelivered_total: ['Messages redelivered to consumers', (one) => one.redelivered],
 })
-export const GLOBAL_CLIENTS = metrics<NodeTotals>('gauge', {
+export const GLOBAL_CLIENTS = metrics<ClientSums>('gauge', {
+  global_connections: ['The current number of connections', (one) => one.connections],
   global_consumers: ['The current number of consumers', (one) => one.consumers],
   global_publishers: ['The current number of publishers', (one) => one.publishers],
 })
@@ -150,14 +151,12 @@ export const GLOBAL_CLIENTS = metrics<NodeTotals>('gauge', {
 export const MESSAGE_SIZES = {
   name: 'message_size_bytes',
   help: 'Size of messages received from publishers',
-  labels: RECEIVING,
   unit: 1,
 }
 /** Specific to Warren. The metrics of a single queue have only the sum and the count. */
 export const WAITS = {
   name: 'queue_wait_seconds',
   help: 'Time from enqueue to first delivery',
-  labels: {},
   unit: 1000,
 }
 

@@ -215,8 +215,15 @@ async function connectionChannels(call: Call): Promise<Items> {
 
 /** Only AMQP 1.0 has sessions. */
 async function connectionSessions(call: Call): Promise<Reply> {
-  await named(call, 'connections', 'monitoring')
-  throw badRequest('connection does not use AMQP 1.0')
+  const connection = await named(call, 'connections', 'monitoring')
+  if (connection['protocol_label'] !== 'amqp10') throw badRequest('connection does not use AMQP 1.0')
+  const rows = (await rowsOf(call, 'channels')).filter((row) => row['connection'] === connection['pid'])
+  return json(
+    rows.map((row) => ({
+      channel_number: row['number'] ?? 0,
+      outgoing_unsettled_deliveries: row['messages_unacknowledged'] ?? 0,
+    })),
+  )
 }
 
 async function userConnections(call: Call): Promise<Items> {

@@ -2,7 +2,7 @@
 import type { QueueConsumerFacts } from '@warren/broker'
 import { exactInteger, tableToPlain } from '@warren/codec'
 import type { Json, QueueRecord } from '@warren/model'
-import { type Members, parseProcessId, type Row } from '@warren/operations'
+import { isJsonObject, type Members, parseProcessId, type Row } from '@warren/operations'
 import type { JsonObject } from '../http/request-body.ts'
 import { hasActivity } from './queue-json.ts'
 import type { Counters, GrowthOf } from './rates.ts'
@@ -46,7 +46,9 @@ export function connectionJson(row: Row, growthOf: GrowthOf): JsonObject {
     ...nullable(row, 'ssl_protocol'),
     client_properties: properties,
     node: nodeOf(row['pid']),
-    protocol: 'AMQP 0-9-1',
+    protocol: typeof row['protocol'] === 'string' ? row['protocol'] : 'AMQP 0-9-1',
+    ...(isJsonObject(row['details']) ? { protocol_details: row['details'] } : {}),
+    ...(row['protocol_label'] === 'amqp10' && isJsonObject(row['details']) ? pick(row['details'], 'container_id') : {}),
     type: 'network',
     user_who_performed_action: row['user'] ?? '',
     ...(ownName === undefined ? {} : { user_provided_name: ownName }),

@@ -50,6 +50,8 @@ export interface RabbitmqOverview {
   readonly tags: readonly string[]
   /** The port of the plain AMQP listener, if there is one. */
   readonly amqpPort: number | undefined
+  /** The protocols of all listeners, such as `mqtt/ssl`. */
+  readonly listeners: readonly string[]
   /** Includes the types of plugins. Undefined if RabbitMQ does not report them. */
   readonly exchangeTypes: readonly string[] | undefined
 }
@@ -104,6 +106,7 @@ export class RabbitmqApi {
       isAdministrator: tags.includes('administrator'),
       tags,
       amqpPort: amqp === undefined ? undefined : Number(amqp['port']),
+      listeners: objects(listeners).map(({ protocol }) => String(protocol)),
       exchangeTypes: Array.isArray(types) ? objects(types).map(({ name }) => String(name)) : undefined,
     })
   }

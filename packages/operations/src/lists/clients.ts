@@ -34,7 +34,7 @@ export const CONNECTION_COLUMNS: Columns<ConnectionItem> = {
   peer_cert_validity: ({ facts }) => facts.transport.tls?.peer?.validity ?? ABSENT,
   state: ({ facts }) => facts.state,
   channels: ({ facts }) => facts.channels,
-  protocol: () => AMQP_VERSION,
+  protocol: ({ facts }) => facts.protocol ?? AMQP_VERSION,
   auth_mechanism: ({ facts }) => facts.authMechanism,
   user: ({ facts }) => facts.user,
   vhost: ({ facts }) => facts.vhost,
@@ -51,6 +51,9 @@ export const CONNECTION_COLUMNS: Columns<ConnectionItem> = {
   // The remaining columns are not in RabbitMQ's list. The HTTP API uses them.
   user_provided_name: ({ facts }) => textOf(facts, 'connection_name'),
   client: ({ facts }) => [textOf(facts, 'product'), textOf(facts, 'version')].join(' ').trim(),
+  protocol_label: ({ facts }) => facts.protocolLabel,
+  web_socket: ({ facts }) => facts.transport.isWebSocket === true,
+  details: ({ facts }) => facts.details ?? null,
   blocked_since: ({ facts }) => facts.blocked?.sinceMs ?? null,
   blocked_reason: ({ facts }) => facts.blocked?.reason ?? null,
 }

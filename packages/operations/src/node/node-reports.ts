@@ -14,6 +14,7 @@ import type {
 import type { NodeName } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { MqttCounts } from '@warren/session'
+import type { ProtocolSums } from '@warren/session'
 
 /** One node's view of the cluster. */
 export type NodeView = {
@@ -218,8 +219,8 @@ export type NodeTotals = DeliveryTotals & {
 
 /** The figures that a node's metrics show in addition to its `NodeTotals`. */
 export interface ScrapedFacts {
-  /** The body sizes of published messages since the node started. */
-  readonly messageBytes: Histogram
+  /** The counters of each protocol since the node started. */
+  readonly protocols: readonly ProtocolSums[]
   /** The time from enqueue to first delivery, since the node started. */
   readonly waitsMs: Histogram
   /** The age of the oldest ready message in the queues that the node leads; 0 without one. */

@@ -5,15 +5,15 @@ import type { Broker } from '@warren/session'
 
 export function nodeTotals(broker: Broker): NodeTotals {
   const { counters } = broker
+  const protocols = broker.protocolSums()
   return {
-    ...broker.channelSums(),
+    ...sumOf(protocols.map(({ sums }) => sums)),
     ...queueSums(broker),
     messagesPagedOut: broker.directory.messageLog.paging.pagedOutMessages,
     diskReads: broker.directory.messageLog.paging.readCount,
     vhostBytes: Array.from(counters.vhostBytes, ([vhost, [received, sent]]) => [vhost, received, sent]),
     logins: counters.logins,
-    ofQuorum: { ...counters.ofQuorum },
-    connections: broker.connectionCount,
+    ofQuorum: sumOf(protocols.map(({ ofQuorum }) => ({ ...ofQuorum }))),
     connectionsOpened: counters.connectionsOpened,
     connectionsClosed: counters.connectionsClosed,
     channelsOpened: counters.channelsOpened,
@@ -22,6 +22,14 @@ export function nodeTotals(broker: Broker): NodeTotals {
     queuesCreated: counters.queuesCreated,
     queuesDeleted: counters.queuesDeleted,
   }
+}
+
+/** Adds up the fields of one or more objects. */
+function sumOf<Field extends string>(parts: readonly Record<Field, number>[]): Record<Field, number> {
+  const sums: Record<string, number> = {}
+  for (const [field, value] of parts.flatMap((part) => Object.entries<number>(part)))
+    sums[field] = (sums[field] ?? 0) + value
+  return sums
 }
 
 function queueSums(broker: Broker) {

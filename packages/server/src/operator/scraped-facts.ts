@@ -13,14 +13,13 @@ export async function scrapedFacts(
   spans: ScrapedFacts['spans'],
 ): Promise<ScrapedFacts> {
   const { deadLettered, dropped, damaged, waits } = broker.directory.counts
-  const { messageBytes } = broker.counters
   const others = members.filter(({ record }) => record.id !== self)
   const connections = connectionSums(broker)
   await nextTurn()
   const channels = channelSums(broker)
   await nextTurn()
   return {
-    messageBytes,
+    protocols: broker.protocolSums(),
     waitsMs: waits,
     deadLettered,
     dropped,

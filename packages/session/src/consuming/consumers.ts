@@ -48,10 +48,10 @@ export class Consumers {
 
   /** `abort` ends the channel with an error that no request has caused. */
   constructor(scope: ChannelScope, abort: (error: SessionError) => void) {
-    const { config, counters } = scope.broker
+    const { config } = scope.broker
     this.#scope = scope
     this.#abort = abort
-    this.deliveries = new Deliveries(scope.sink.output ?? scope.host.output, scope.tap, counters.ofQuorum)
+    this.deliveries = new Deliveries(scope.sink.output ?? scope.host.output, scope.tap, scope.host.counters.ofQuorum)
     this.prefetch = config.isDefaultPrefetchGlobal ? 0 : config.defaultConsumerPrefetch
     if (config.isDefaultPrefetchGlobal) this.deliveries.limit(config.defaultConsumerPrefetch)
   }

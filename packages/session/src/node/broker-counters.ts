@@ -9,6 +9,8 @@ const MESSAGE_BYTES_BOUNDS = [1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 5e7, 1e8]
 /** Bounds the record of last logins, because authentication backends can have any number of users. */
 const USERS_MAX = 10_000
 
+const AMQP_0_9_1 = 'amqp091'
+
 export class ChannelTotals {
   published = 0
   publishedConfirm = 0
@@ -24,6 +26,22 @@ export class ChannelTotals {
   getsEmpty = 0
 }
 
+/** The counters of one protocol's clients. */
+export class ProtocolCounters {
+  /** The body sizes of all publishes. */
+  readonly messageBytes = new Histogram(MESSAGE_BYTES_BOUNDS)
+  /** Open channels have their own counters. */
+  readonly closedChannels = new ChannelTotals()
+  /** The share of quorum queues in the counters of all channels. */
+  readonly ofQuorum = new DeliveryCounts()
+}
+
+/** One protocol's counters, including those of its open channels. */
+export interface ProtocolSums extends Pick<ProtocolCounters, 'ofQuorum' | 'messageBytes'> {
+  readonly protocol: string
+  readonly sums: ChannelTotals & Record<'connections' | 'channels' | 'consumers' | 'publishers', number>
+}
+
 type LoginCounts = { succeeded: number; failed: number }
 
 export class BrokerCounters {
@@ -35,12 +53,8 @@ export class BrokerCounters {
   queuesDeclared = 0
   queuesCreated = 0
   queuesDeleted = 0
-  /** The body sizes of all publishes. */
-  readonly messageBytes = new Histogram(MESSAGE_BYTES_BOUNDS)
-  /** Open channels have their own counters. */
-  readonly closedChannels = new ChannelTotals()
-  /** The share of quorum queues in the counters of all channels. */
-  readonly ofQuorum = new DeliveryCounts()
+  /** By the `protocol` label of metrics. */
+  readonly protocols = new Map([[AMQP_0_9_1, new ProtocolCounters()]])
   /** By protocol. */
   readonly logins: Record<string, LoginCounts> & Record<'amqp091' | 'http', LoginCounts> = {
     amqp091: { succeeded: 0, failed: 0 },
@@ -52,6 +66,14 @@ export class BrokerCounters {
   readonly connections = { receivedBytes: 0, receivedCount: 0, sentBytes: 0, sentCount: 0 }
   /** The traffic of closed connections, by vhost. An entry is removed with its vhost. */
   readonly vhostBytes = new Map<string, readonly [received: number, sent: number]>()
+
+  /** As in RabbitMQ, messages that pass through the HTTP API count as AMQP 0-9-1. */
+  of(protocol: string): ProtocolCounters {
+    const label = protocol === 'http' ? AMQP_0_9_1 : protocol
+    const counters = this.protocols.get(label) ?? new ProtocolCounters()
+    this.protocols.set(label, counters)
+    return counters
+  }
 
   loginsOf(protocol: string): LoginCounts {
     this.logins[protocol] ??= { succeeded: 0, failed: 0 }

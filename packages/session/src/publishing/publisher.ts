@@ -243,7 +243,7 @@ export class ChannelPublisher implements Publisher {
     // A direct reply reaches no queue, but counts as routed (RabbitMQ 4.2).
     const isMandatory = ((source[bits] as number) & PUBLISH_MANDATORY) !== 0 && !isReply
     this.published += 1
-    broker.counters.messageBytes.add(message.bodyBytes)
+    host.counters.messageBytes.add(message.bodyBytes)
     if (tap.isOn) tap.published(targets, source, contentStart, contentEnd)
     if (broker.meters.isOn) host.meterPublish(message.bodyBytes)
     if (this.transaction !== undefined) {
@@ -307,9 +307,9 @@ export class ChannelPublisher implements Publisher {
 
   /** The message may have a queue that this node cannot know of, so it must not be confirmed. */
   #refuse(source: Buffer, start: number, bits: number, end: number): void {
-    const { sink, broker } = this.#scope
+    const { sink, host } = this.#scope
     this.published += 1
-    broker.counters.messageBytes.add(this.#properties.bodyBytes)
+    host.counters.messageBytes.add(this.#properties.bodyBytes)
     if (this.transaction !== undefined) {
       this.transaction.refuse()
       return

@@ -14,6 +14,7 @@ import { assert, type UserName, type VhostName } from '@warren/kernel'
 import type { Command, CommandOk } from '@warren/model'
 import { ChannelTap } from '../events/channel-tap.ts'
 import type { BrokerContext } from '../node/broker-context.ts'
+import type { ProtocolCounters } from '../node/broker-counters.ts'
 import { Refusal, type SessionError, sessionErrorOf } from '../node/session-error.ts'
 import type { Backpressure } from '../transport/outbox.ts'
 
@@ -61,6 +62,7 @@ export interface ChannelHost {
   readonly vhost: VhostName
   readonly routes: RouteCache
   readonly output: Backpressure
+  readonly counters: ProtocolCounters
   readonly isClosed: boolean
   holdsPublishes(): boolean
   whenAlarmsEnd(action: () => void): void

@@ -98,6 +98,9 @@ export interface Connection {
   readonly vhost?: string
   readonly node?: string
   readonly state?: string
+  readonly protocol?: string
+  /** The values that only this protocol has, such as an MQTT client id. */
+  readonly protocol_details?: Readonly<Record<string, string | number | boolean>>
   readonly ssl?: boolean
   readonly ssl_protocol?: string | null
   readonly ssl_cipher?: string | null

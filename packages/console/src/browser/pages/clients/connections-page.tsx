@@ -76,6 +76,7 @@ const CONNECTION_COLUMNS: readonly Column<Connection>[] = [
   textColumn('user', 'User'),
   textColumn('vhost', 'Vhost'),
   textColumn('node', 'Node'),
+  textColumn('protocol', 'Protocol'),
   stateColumn({
     fields: ['state', 'blocked_since', 'blocked_reason'],
     cell: (connection) => <ConnectionState connection={connection} />,
@@ -209,6 +210,23 @@ function trafficOf(connection: Connection) {
   ])
 }
 
+const PROTOCOL_FACTS = {
+  client_id: 'Client ID',
+  clean_sess: 'Clean session',
+  will_msg: 'Will message',
+  subscriptions: 'Subscriptions',
+  session_id: 'Session ID',
+  container_id: 'Container ID',
+}
+
+function protocolFacts({ protocol_details: details = {} }: Connection): readonly [string, JSX.Element][] {
+  return Object.entries(PROTOCOL_FACTS).flatMap(([field, title]) => {
+    const value = details[field]
+    const text = typeof value === 'boolean' ? (value ? 'yes' : 'no') : String(value)
+    return value === undefined ? [] : [[title, <Name key={field} text={text} />]]
+  })
+}
+
 function ConnectionFacts({ connection }: { readonly connection: Connection }): JSX.Element {
   const { ssl, ssl_protocol: protocol, ssl_cipher: cipher, timeout, channels, channel_max: most } = connection
   return (
@@ -219,6 +237,8 @@ function ConnectionFacts({ connection }: { readonly connection: Connection }): J
         ['Virtual host', connection.vhost],
         ['Node', connection.node],
         ['Connected', <At key="c" ms={connection.connected_at} />],
+        ['Protocol', connection.protocol],
+        ...protocolFacts(connection),
         ['Client', libraryOf(connection)],
         ['TLS', ssl === true ? `${protocol ?? ''} ${cipher ?? ''}` : 'none'],
         ['Authentication', connection.auth_mechanism],
