@@ -26,7 +26,8 @@ async function exchangeMessages(brokerURL: string) {
       received.push([message.headers.note, message.headers.redelivered, [...message.binaryBody]])
       if (received.length === 1) message.nack()
       else message.ack()
-      if (received.length === 2) client.publish({ destination: '/topic/room.7', binaryBody: Uint8Array.of(0, 255), headers: { note: '' } })
+      if (received.length === 2)
+        client.publish({ destination: '/topic/room.7', binaryBody: Uint8Array.of(0, 255), headers: { note: '' } })
       if (received.length === 3) done()
     }
     client.subscribe('/topic/room.*', take, { ack: 'client' })

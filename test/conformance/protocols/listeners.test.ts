@@ -28,7 +28,11 @@ async function start(settings: BrokerOptions['settings'] = {}) {
   const { listeners } = (await api('GET', '/overview')).json
   const port = (name: string): number => listeners.find(({ protocol }) => protocol === name).port
   const dial = (name: string): Socket => {
-    sockets.push(connect(port(name), '127.0.0.1').on('error', () => undefined).resume())
+    sockets.push(
+      connect(port(name), '127.0.0.1')
+        .on('error', () => undefined)
+        .resume(),
+    )
     return sockets.at(-1)
   }
   const connections = async () => (await api('GET', '/connections')).json
@@ -70,7 +74,8 @@ test('STOMP output is text unless it is not UTF-8, and MQTT refuses text', async
   const client = new StompSocket(await openWebSocket(urls['web-stomp']))
   await client.logIn()
   client.send('SUBSCRIBE', { id: 1, destination: 'q' })
-  for (const body of ['text', '\xff']) expect(await client.send('SEND', { destination: 'q' }, body).next()).toMatchObject({ body })
+  for (const body of ['text', '\xff'])
+    expect(await client.send('SEND', { destination: 'q' }, body).next()).toMatchObject({ body })
   expect(client.binary).toEqual([false, false, true])
   const mqtt = await openWebSocket(urls['web-mqtt'], ['mqtt'])
   mqtt.send('text')
@@ -103,7 +108,8 @@ test('a WebSocket client that does not read stops its deliveries, and then recei
   let bytes = 0
   socket.on('message', (data: Buffer) => (bytes += data.length)).pause()
   socket.send('CONNECT\n\n\0SUBSCRIBE\ndestination:q\n\n\0')
-  const pending = async () => (await api('GET', '/connections')).json.find(({ protocol }) => protocol === 'Web STOMP 1.0')?.send_pend
+  const pending = async () =>
+    (await api('GET', '/connections')).json.find(({ protocol }) => protocol === 'Web STOMP 1.0')?.send_pend
   await until('output is pending', async () => (await pending()) > 1_000_000)
   expect(await pending()).toBeLessThan(3_000_000)
   socket.resume()
@@ -121,8 +127,11 @@ test('an unfinished upgrade counts as unauthenticated, and times out', async () 
   await closing(slow)
 })
 
-test("a PROXY header precedes the upgrade, and keeps a remote client from being the anonymous guest", async () => {
-  const { urls, dial, connections, addAnn } = await start({ 'web_stomp.proxy_protocol': true, 'web_stomp.use_http_auth': true })
+test('a PROXY header precedes the upgrade, and keeps a remote client from being the anonymous guest', async () => {
+  const { urls, dial, connections, addAnn } = await start({
+    'web_stomp.proxy_protocol': true,
+    'web_stomp.use_http_auth': true,
+  })
   await addAnn()
   const logIn = async (auth?: string) => {
     const createConnection = () => {
@@ -160,7 +169,10 @@ test('a client certificate logs in over TLS and over WebSocket with TLS', async 
   await new StompSocket(connectTls({ host: '127.0.0.1', port: port('stomp/ssl'), ca, cert, key })).logIn()
   await new StompSocket(await openWebSocket(url, [], { ca, cert, key })).logIn()
   const listed = { user: 'ann', ssl: true, auth_mechanism: 'EXTERNAL' }
-  expect(await connections()).toMatchObject([{ ...listed, protocol: 'STOMP 1.2' }, { ...listed, protocol: 'Web STOMP 1.2' }])
+  expect(await connections()).toMatchObject([
+    { ...listed, protocol: 'STOMP 1.2' },
+    { ...listed, protocol: 'Web STOMP 1.2' },
+  ])
   await expect(openWebSocket(url, [], { ca })).rejects.toThrow()
 })
 
@@ -183,8 +195,13 @@ test('rabbitmq-plugins closes and opens the listeners of a running node, and sto
   const plugins = (...args: string[]) => node.mustCtl('rabbitmq-plugins', ...args)
   const open = () => Promise.all((['stomp', 'web-stomp', 'mqtt'] as const).map((name) => portTaken(node.port(name))))
   const client = await StompSocket.open(node.port('stomp'))
-  expect(await plugins('disable', 'rabbitmq_stomp')).toMatch(/disabled:\n {2}rabbitmq_stomp\n {2}rabbitmq_web_stomp\n.*after a restart/)
-  expect([(await client.next()).body, await open()]).toEqual(['CONNECTION_FORCED - plugin disabled\n', [false, false, true]])
+  expect(await plugins('disable', 'rabbitmq_stomp')).toMatch(
+    /disabled:\n {2}rabbitmq_stomp\n {2}rabbitmq_web_stomp\n.*after a restart/,
+  )
+  expect([(await client.next()).body, await open()]).toEqual([
+    'CONNECTION_FORCED - plugin disabled\n',
+    [false, false, true],
+  ])
   expect(await plugins('enable', 'rabbitmq_web_stomp')).toContain('enabled:\n  rabbitmq_stomp\n  rabbitmq_web_stomp')
   expect(await open()).toEqual([true, true, true])
   expect(readFileSync(join(node.options.folder, 'enabled_plugins'), 'utf8')).toBe('[rabbitmq_web_stomp].\n')

@@ -13,8 +13,7 @@ import type {
 } from '@warren/broker'
 import type { NodeName } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
-import type { MqttCounts } from '@warren/session'
-import type { ProtocolSums } from '@warren/session'
+import type { MqttCounts, ProtocolSums } from '@warren/session'
 
 /** One node's view of the cluster. */
 export type NodeView = {

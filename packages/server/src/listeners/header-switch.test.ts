@@ -8,7 +8,11 @@ function received(...chunks: readonly string[]): readonly string[] {
     receive: (chunk: Buffer, length: number) => (texts[index] += chunk.toString('latin1', 0, length)),
     transportClosed: () => (texts[index] += '$'),
   })
-  let current = new HeaderSwitch(connection(0), () => connection(1), (decided) => (current = decided))
+  let current = new HeaderSwitch(
+    connection(0),
+    () => connection(1),
+    (decided) => (current = decided),
+  )
   for (const chunk of chunks) current.receive(Buffer.from(`${chunk}stale`, 'latin1'), chunk.length)
   current.transportClosed()
   return texts

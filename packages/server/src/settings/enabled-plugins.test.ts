@@ -28,9 +28,16 @@ test('nothing changes if a port is in use, the file cannot be written, or a rest
   taken.plugins.applyListeners = async () => {
     if (taken.ports().length > 0) throw new Error('in use')
   }
-  const reasons = new Map([[taken, 'in use'], [unwritable, 'cannot be written'], [restricted, 'not supported']])
+  const reasons = new Map([
+    [taken, 'in use'],
+    [unwritable, 'cannot be written'],
+    [restricted, 'not supported'],
+  ])
   for (const [{ plugins, pluginsFile, ports }, reason] of reasons) {
-    expect(await plugins.change(['rabbitmq_web_mqtt'], [])).toEqual({ ok: false, error: expect.stringContaining(reason) })
+    expect(await plugins.change(['rabbitmq_web_mqtt'], [])).toEqual({
+      ok: false,
+      error: expect.stringContaining(reason),
+    })
     expect([ports(), plugins.enabled, existsSync(pluginsFile)]).toEqual([[], [], false])
   }
 })

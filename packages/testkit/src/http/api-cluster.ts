@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { freePort, type LocalNode, localNodes, nodeNumber } from '../nodes/index.ts'
+import { freePort, type LocalNode, localNodes, nodeNumber, type ProtocolName } from '../nodes/index.ts'
 
 export interface ApiCluster {
   /** A folder for the test's files. It is removed with the cluster. */
@@ -20,13 +20,17 @@ export interface ApiCluster {
   close(): Promise<void>
 }
 
-export async function startApiCluster(count: number, flags: readonly string[] = []): Promise<ApiCluster> {
+export async function startApiCluster(
+  count: number,
+  flags: readonly string[] = [],
+  protocols: readonly ProtocolName[] = [],
+): Promise<ApiCluster> {
   const folder = mkdtempSync(join(tmpdir(), 'warren-api-'))
   writeFileSync(join(folder, 'cookie'), 'TESTCOOKIE', { mode: 0o600 })
   const ports: number[] = []
   for (let i = 0; i < count; i += 1) ports.push(await freePort())
   const made = ports.map((port) =>
-    localNodes(count, folder, ['--http-host', '127.0.0.1', '--http-port', String(port), ...flags]),
+    localNodes(count, folder, ['--http-host', '127.0.0.1', '--http-port', String(port), ...flags], protocols),
   )
   const nodes = (await Promise.all(made)).flatMap((all, index) => all[index] ?? [])
   const close = async (): Promise<void> => {
