@@ -9,7 +9,7 @@ import type { HoldingQueue } from '../limits/owner-lengths.ts'
 import type { StreamPlugin, StreamPluginHost } from '../queues/stream-plugin.ts'
 import { writeConsumerFacts } from '../queues/wire/peer-codec.ts'
 import type { Stream, StreamDamageFacts } from '../stream-operations.ts'
-import { ProducerPool } from './access/stream-producer.ts'
+import { ProducerPool } from './access/producer-pool.ts'
 import { HostedStream, type HostingOptions } from './hosted-stream.ts'
 import type { CreateCoordinator } from './leader/coordinator-slot.ts'
 import { CatchUpTurns } from './leader/replica-feed.ts'
@@ -130,6 +130,7 @@ export class StreamDirectory implements StreamPlugin {
     const nowMs = clock.nowMs()
     store.maintain()
     network.tick(nowMs)
+    this.#handleOptions.pool.tick()
     for (const hosted of this.#hosted.values()) {
       hosted.tick(nowMs)
       this.#releaseIfUnneeded(hosted)

@@ -30,7 +30,8 @@ import type {
   StreamStatus,
 } from '../stream-operations.ts'
 import { LeaderLink } from './access/leader-link.ts'
-import { type ProducerPool, StreamProducer } from './access/stream-producer.ts'
+import type { ProducerPool } from './access/producer-pool.ts'
+import { StreamProducer } from './access/stream-producer.ts'
 import { type ReaderSource, StreamChunkReader } from './access/stream-reader.ts'
 import type { TrackingLists } from './leader/leader-service.ts'
 import type { LeaderQuestion, ToClient } from './protocol/stream-messages.ts'

@@ -83,6 +83,19 @@ test("a leader's own unconfirmed publishes follow a planned transfer", async () 
   expect([cluster.tracker.state, await cluster.read('a')]).toEqual(['aa', '0:x 1:y'])
 })
 
+test('large batches are intact when their buffers are reused, and when they are resent', async () => {
+  const cluster = await StreamCluster.open('abc')
+  const texts = [...'klmnopqrstuv'].map((letter) => letter.repeat(100_000))
+  await cluster.publish('a', ...texts.slice(0, 4))
+  cluster.hold('a', 'b')
+  await cluster.publish('a', ...texts.slice(4, 8))
+  await cluster.publish('a', ...texts.slice(8))
+  await cluster.commit({ kind: 'transferLeader', uid: cluster.uid, to: 'b' })
+  await cluster.release('a', 'b')
+  expect(cluster.tracker.state).toBe('a'.repeat(12))
+  expect((await cluster.read('c')) === texts.map((text, offset) => `${offset}:${text}`).join(' ')).toBe(true)
+})
+
 test('a broken lane neither loses nor repeats a publish', async () => {
   const cluster = await StreamCluster.open('ab', { 'x-initial-cluster-size': 1 })
   cluster.hold('a', 'b')

@@ -40,6 +40,7 @@ export class ChunkBuilder {
   #messageStart = 0
   /** The size of the previous chunk, which is allocated at once for the next. */
   #expectedBytes = 0
+  #lent: Buffer | undefined = undefined
 
   constructor() {
     this.#data.length = CHUNK_HEADER_BYTES
@@ -56,6 +57,19 @@ export class ChunkBuilder {
   /** The size of the chunk if it were sealed now. */
   get bytes(): number {
     return this.#data.length + TRAILER_FIXED_BYTES + this.#filters.length + this.#tracking.length
+  }
+
+  /** Announces the size of the next chunk's entries, so that its buffer is allocated once. Call it after `track`. */
+  expect(entriesBytes: number): void {
+    this.#expectedBytes = this.bytes + entriesBytes
+  }
+
+  /** Builds the next chunk in `buffer`, if it fits. The builder must have no entries. The caller may reuse it later. */
+  useBuffer(buffer: Buffer): void {
+    assert(this.entries === 0 && buffer.length > RETAINED_BYTES_MAX, 'a large buffer is lent to an empty builder')
+    this.#data.buffer = buffer
+    this.#lent = buffer
+    this.#expectedBytes = 0
   }
 
   /** Adds a message as a simple entry. */
@@ -127,7 +141,7 @@ export class ChunkBuilder {
     if (this.#filters.length > 0) data.range(this.#filters.buffer, 0, this.#filters.length)
     if (this.#tracking.length > 0) data.range(this.#tracking.buffer, 0, this.#tracking.length)
     // A large buffer is handed over, unless the chunk would keep mostly unused memory alive.
-    const isHandedOver = bytes > RETAINED_BYTES_MAX && bytes * 2 >= data.buffer.length
+    const isHandedOver = data.buffer === this.#lent || (bytes > RETAINED_BYTES_MAX && bytes * 2 >= data.buffer.length)
     const chunk = isHandedOver ? data.view() : data.toBuffer()
     writeU16(chunk, 0, CHUNK_MAGIC << 8)
     writeU16(chunk, 2, this.entries)
@@ -154,6 +168,7 @@ export class ChunkBuilder {
     this.entries = 0
     this.records = 0
     this.#filtered = 0
+    this.#lent = undefined
   }
 }
 

@@ -132,6 +132,10 @@ export class SegmentedLog implements StreamLog {
     this.#startUpkeep()
   }
 
+  bufferFor(bytes: number): Buffer | undefined {
+    return this.#core.directory.shared.chunkBuffers.take(bytes)
+  }
+
   append(builder: ChunkBuilder, epoch: number): Buffer {
     assert(this.#core.cuts === 0, 'nothing is appended during a truncation')
     const { clock, crc32 } = this.#core.directory.shared

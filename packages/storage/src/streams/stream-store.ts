@@ -41,8 +41,8 @@ export class StreamStore {
   }
 
   get memoryBytes(): number {
-    const { unsyncedBytes, cache, buffers } = this.#shared
-    return unsyncedBytes + cache.bytes + buffers.heldBytes + buffers.spareBytes
+    const { unsyncedBytes, cache, buffers, chunkBuffers } = this.#shared
+    return unsyncedBytes + cache.bytes + buffers.heldBytes + buffers.spareBytes + chunkBuffers.spareBytes
   }
 
   get diskBytes(): number {
@@ -98,6 +98,7 @@ export class StreamStore {
   maintain(): void {
     for (const log of this.#logs.values()) log.maintain()
     this.#shared.buffers.shrink()
+    this.#shared.chunkBuffers.shrink()
   }
 
   /** Writes the appended chunks, unless the disk is full, and closes every file. */

@@ -9,7 +9,6 @@
  *
  * The batches are in memory only: if this node crashes, none of them was confirmed.
  */
-import { ContentToMessage } from '@warren/amqp10-codec'
 import {
   ByteWriter,
   ChunkBuilder,
@@ -29,9 +28,12 @@ import type { StreamDone } from '../../stream-operations.ts'
 import type { Batch } from '../protocol/stream-messages.ts'
 import type { StreamNode } from '../replica/stream-node.ts'
 import { LEADERLESS_MS_MAX, type LeaderLink } from './leader-link.ts'
+import type { ProducerPool } from './producer-pool.ts'
 
 /** Four batches fit a chunk. */
 const BATCH_BYTES = 250_000
+/** After a turn whose batches had this size on average, batches are built in pooled buffers. */
+const BUSY_BATCH_BYTES = 65_536
 /** Publishers wait while one stream, or all together, have more unanswered bytes. It covers a slow sync at full speed. */
 const STREAM_WINDOW_BYTES = 16_777_216
 const NODE_WINDOW_BYTES = 67_108_864
@@ -47,15 +49,11 @@ const FILTER_HEADER = Buffer.from('x-stream-filter-value')
 const NO_PLACE = { epoch: 0, firstIndex: 0, firstOffset: 0, timeMs: 0 }
 const NO_CHECKSUM = (): number => 0
 
-/** What the producers of a node share. */
-export class ProducerPool {
-  unansweredBytes = 0
-  readonly converter = new ContentToMessage()
-}
-
 interface SentBatch {
   readonly message: Batch
   readonly chunk: Buffer
+  /** The pooled buffer that the chunk was built in, if any. */
+  readonly pooled: Buffer | undefined
   readonly done: StreamDone<void> | undefined
 }
 
@@ -68,6 +66,9 @@ export class StreamProducer {
   readonly #ids = new ByteWriter(0)
   readonly #confirms = new PendingParts()
   #publisher = ''
+  #pooled: Buffer | undefined = undefined
+  #turnBytes = 0
+  #isBusy = false
   #unanswered: SentBatch[] = []
   #unansweredBytes = 0
   /** The number of the last sealed batch. */
@@ -167,6 +168,8 @@ export class StreamProducer {
   committed(sequence: number): void {
     const firstLater = this.#unanswered.findIndex(({ message }) => message.sequence > sequence)
     const answered = this.#unanswered.splice(0, firstLater < 0 ? this.#unanswered.length : firstLater)
+    // The buffer of a failed batch is not reused, because a leader on this node may still read it.
+    for (const { pooled } of answered) if (pooled !== undefined) this.#pool.give(pooled)
     this.#answered = Math.max(this.#answered, sequence)
     this.#confirms.settle(sequence)
     this.#release(answered, undefined)
@@ -217,16 +220,23 @@ export class StreamProducer {
     const { vhost, declaredBy } = this.#link.record
     if (this.#hasGivenUp || (lengthLimits.isOn && !lengthLimits.takes(vhost, declaredBy, bytes))) return false
     if (publisher !== this.#publisher || builder.isFull || builder.bytes + bytes > BATCH_BYTES) this.seal()
+    if (builder.entries === 0 && this.#isBusy) {
+      this.#pooled = this.#pool.take()
+      builder.useBuffer(this.#pooled)
+    }
     this.#publisher = publisher
     if (!this.#isSealDue) this.#sealLater()
     return true
   }
 
   #sealLater(): void {
+    const firstSequence = this.#sequence
     this.#isSealDue = true
     this.#node.network.later(() => {
       this.#isSealDue = false
       this.seal()
+      this.#isBusy = this.#turnBytes / Math.max(1, this.#sequence - firstSequence) >= BUSY_BATCH_BYTES
+      this.#turnBytes = 0
     })
   }
 
@@ -247,13 +257,17 @@ export class StreamProducer {
     const oldest = this.#unanswered[0]?.message.sequence ?? this.#sequence
     const message: Batch = { kind: 'batch', incarnation, sequence: this.#sequence, oldest, publisher, ids }
     const chunk = this.#builder.seal(NO_PLACE, NO_CHECKSUM)
-    this.#unanswered.push({ message, chunk, done })
-    this.#count(chunk.length + BATCH_OVERHEAD_BYTES)
+    const batch = { message, chunk, pooled: this.#pooled, done }
+    this.#pooled = undefined
+    this.#turnBytes += chunk.length
+    this.#unanswered.push(batch)
+    this.#count(memoryOf(batch))
     this.#link.send(message, chunk)
   }
 
   #answerAll(error: QueueError): void {
     this.#builder.reset()
+    this.#pooled = undefined
     this.#ids.reset()
     const batches = this.#unanswered
     this.#unanswered = []
@@ -264,7 +278,7 @@ export class StreamProducer {
 
   #release(batches: readonly SentBatch[], error: QueueError | undefined): void {
     for (const { done } of batches) done?.(error === undefined ? ok(undefined) : fail(error))
-    this.#count(-batches.reduce((sum, { chunk }) => sum + chunk.length + BATCH_OVERHEAD_BYTES, 0))
+    this.#count(-batches.reduce((sum, batch) => sum + memoryOf(batch), 0))
   }
 
   /** The gate is shut only while this stream has unanswered batches, so an answer will open it. */
@@ -275,6 +289,10 @@ export class StreamProducer {
     if (this.#unansweredBytes > limit) this.gate.shut()
     else if (bytes <= 0) this.gate.open()
   }
+}
+
+function memoryOf({ chunk, pooled }: SentBatch): number {
+  return Math.max(chunk.length, pooled?.length ?? 0) + BATCH_OVERHEAD_BYTES
 }
 
 /** Reports a failure in place of the confirm, so that the answers stay in order. */

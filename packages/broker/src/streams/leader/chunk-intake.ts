@@ -44,6 +44,10 @@ export class ChunkIntake {
   readonly #batches = new Map<NodeId, BatchId>()
   readonly #ids = new Map<string, bigint>()
   readonly #newNames = new Set<string>()
+  /** The batches of the open chunk. They are copied when it is sealed, because its size is known only then. */
+  #parts: { readonly chunk: Buffer; readonly duplicates: number }[] = []
+  #entries = 0
+  #bytes = 0
   #waiting: (() => void)[] = []
   #isFlushDue = false
   #isClosed = false
@@ -71,11 +75,11 @@ export class ChunkIntake {
     }
     const isAlone = chunkEntries(chunk) > 0 && isSubBatch(chunk, CHUNK_HEADER_BYTES)
     if (this.#isNew(from, batch)) {
-      const builder = this.#builder
-      const isFull =
-        builder.entries + chunkEntries(chunk) > CHUNK_ENTRIES_MAX || builder.bytes + chunk.length > CHUNK_BYTES
+      const isFull = this.#entries + chunkEntries(chunk) > CHUNK_ENTRIES_MAX || this.#bytes + chunk.length > CHUNK_BYTES
       if (isFull || isAlone) this.seal()
-      this.#addEntries(chunk, this.#countDuplicates(batch))
+      this.#parts.push({ chunk, duplicates: this.#countDuplicates(batch) })
+      this.#entries += chunkEntries(chunk)
+      this.#bytes += chunk.length
       this.#addTracking(tracked)
       this.#batches.set(from, batch)
     }
@@ -106,6 +110,13 @@ export class ChunkIntake {
       builder.track({ kind: 'state', name: PRODUCER_PREFIX + node, value: `${incarnation} ${sequence}` })
     }
     this.#trackIds()
+    const buffer = this.#leader.log.bufferFor(builder.bytes + this.#bytes)
+    if (buffer === undefined) builder.expect(this.#bytes)
+    else builder.useBuffer(buffer)
+    for (const { chunk, duplicates } of this.#parts) this.#addEntries(chunk, duplicates)
+    this.#parts = []
+    this.#entries = 0
+    this.#bytes = 0
     this.#batches.clear()
     this.#newNames.clear()
     if (builder.isEmpty) return

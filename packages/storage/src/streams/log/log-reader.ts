@@ -111,7 +111,7 @@ export class LogReader implements StreamReader {
     const { chunk } = log.tail.find(this.#isWanted)
     if (chunk === undefined || chunkEndIndex(chunk) > limitIndex) return undefined
     this.nextIndex = chunkEndIndex(chunk)
-    return this.#withoutRemoved(chunk, 0) ?? { bytes: chunk, release: KEEP }
+    return this.#withoutRemoved(chunk, 0) ?? { bytes: chunk, release: log.directory.shared.chunkBuffers.retain(chunk) }
   }
 
   skipDamage(): void {

@@ -41,6 +41,7 @@ export class LogTail implements CachedTail {
     if (chunk === undefined || this.#first === this.#firstUnsynced) return
     this.#shared.cache.bytes -= chunk.length + CHUNK_OVERHEAD_BYTES
     this.start = markAfter(chunk, 0, 0)
+    this.#shared.chunkBuffers.release(chunk)
     this.#chunks[this.#first] = undefined
     this.#first += 1
     if (this.#first * 2 < this.#chunks.length) return

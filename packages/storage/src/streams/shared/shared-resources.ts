@@ -1,5 +1,6 @@
 import type { Clock, Disk, Log } from '@warren/kernel'
 import type { Crc32 } from '../../block.ts'
+import { ChunkBuffers } from './chunk-buffers.ts'
 import { Limiter } from './limiter.ts'
 import { OpenFiles } from './open-files.ts'
 import { ReadBuffers } from './read-buffers.ts'
@@ -25,6 +26,7 @@ export class SharedResources {
   readonly repairs = new Limiter(1)
   readonly files = new OpenFiles()
   readonly buffers: ReadBuffers
+  readonly chunkBuffers = new ChunkBuffers()
   readonly cache: TailCache
   unsyncedBytes = 0
   /** The number of jobs that wait for disk space. */

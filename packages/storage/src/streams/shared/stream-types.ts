@@ -127,6 +127,8 @@ export interface StreamLog {
   onDamage: (damage: StreamDamage) => void
 
   configure(settings: StreamSettings): void
+  /** A buffer to build the next chunk in, if reuse pays at this size. Only readers may use that chunk after `append`. */
+  bufferFor(bytes: number): Buffer | undefined
   /** On the leader: seals the builder's content as the next chunk, and returns the chunk. */
   append(builder: ChunkBuilder, epoch: number): Buffer
   /**
