@@ -132,6 +132,6 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
     file: `${BROKER}/groups/stream-groups.ts`,
     original: 'if (metadata.isCurrent(clock.nowMs())) return true',
     faulty: 'if (metadata) return true',
-    test: SIMULATION,
+    test: 'packages/amqp/src/channel/delivering/stream-groups.test.ts',
   },
 ]

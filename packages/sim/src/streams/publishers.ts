@@ -93,20 +93,20 @@ export class NamedPublisher {
     return this.#created - this.#confirmed
   }
 
+  create(count: number): void {
+    for (let left = count; left > 0; left -= 1) {
+      this.#created += 1
+      this.#context.ledger.published(`${this.#name}:${this.#created}`)
+    }
+  }
+
   publish(handle: Stream): void {
     const { world, ledger, isDraining } = this.#context
     const isElsewhere = this.#session !== undefined && this.#session.handle !== handle
-    if (!handle.takesPublishes || (isElsewhere && !world.chance(isDraining ? 0.02 : 0.1))) return
+    if (!handle.takesPublishes || (isElsewhere && !world.chance(0.1))) return
     const session = this.#session?.handle === handle ? this.#session : { handle, sent: this.#confirmed }
     this.#session = session
-    for (
-      let left = isDraining || this.unconfirmed > UNCONFIRMED_MAX ? 0 : 1 + world.random.below(3);
-      left > 0;
-      left -= 1
-    ) {
-      this.#created += 1
-      ledger.published(`${this.#name}:${this.#created}`)
-    }
+    if (!isDraining && this.unconfirmed <= UNCONFIRMED_MAX) this.create(1 + world.random.below(3))
     if (session.sent === this.#created) return
     world.note('publish named', this.#name, session.sent + 1, this.#created)
     for (; session.sent < this.#created; session.sent += 1) this.#append(handle, session.sent + 1)

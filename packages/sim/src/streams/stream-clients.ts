@@ -25,7 +25,7 @@ export class StreamClients {
     this.#isOnRunningNode = () => parts.metadata.isCurrent(node.process.nowMs())
   }
 
-  begin(named: readonly NamedPublisher[]): void {
+  begin(named: NamedPublisher): void {
     this.host.repeat(PUBLISH_GAP_MS_MAX, () => this.#publish(named))
     this.host.repeat(CHANGE_GAP_MS_MAX, () => this.#changeMember())
     this.host.repeat(CHANGE_GAP_MS_MAX, () => this.#changeReader())
@@ -52,12 +52,10 @@ export class StreamClients {
     return unanswered > 0 ? [...readers, `${unanswered} publishes on ${this.host.id} are unanswered`] : readers
   }
 
-  #publish(named: readonly NamedPublisher[]): void {
+  #publish(named: NamedPublisher): void {
     const { world, isDraining } = this.#context
-    for (const publisher of named) {
-      const stream = this.stream(publisher.stream)
-      if (stream !== undefined) publisher.publish(stream)
-    }
+    const stream = this.stream(named.stream)
+    if (stream !== undefined) named.publish(stream)
     if (isDraining) return
     if (this.#publisher === undefined || this.#publisher.state === 'closed') {
       this.#publisher = new KeyedPublisher(this.host.nextName('p'), this.host, this.#context)

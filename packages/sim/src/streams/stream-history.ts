@@ -37,12 +37,12 @@ export class StreamHistory {
   /** The highest committed head truncation. */
   headOffset = 0
   appendedBytes = 0
+  commitIndex = 0
   readonly #world: World
   /** By epoch and first index. */
   readonly #appended = new Map<string, { readonly chunk: Buffer; readonly appendedBefore: number }>()
   /** The epoch of the committed chunk that ends at each index. */
   readonly #epochAt = new Map<number, number>()
-  #commitIndex = 0
 
   constructor(world: World, name: string) {
     this.#world = world
@@ -59,14 +59,14 @@ export class StreamHistory {
   /** Returns the messages that no replica had committed before. */
   committed(log: StreamLog, index: number): readonly StoredMessage[] {
     const epochOf = (at: number) => log.epochs.findLast(({ firstIndex }) => firstIndex <= at)?.epoch
-    const known = Math.min(index, this.#commitIndex)
+    const known = Math.min(index, this.commitIndex)
     if (this.#epochAt.has(known) && this.#epochAt.get(known) !== epochOf(known - 1)) {
       this.#world.fail(`S1: two replicas of ${this.name} have committed different chunks below index ${known}`)
     }
     const count = this.messages.length
-    while (this.#commitIndex < index) {
-      const next = this.#appended.get(`${epochOf(this.#commitIndex)} ${this.#commitIndex}`)
-      if (next === undefined) this.#world.fail(`S1: no leader of ${this.name} appended index ${this.#commitIndex}`)
+    while (this.commitIndex < index) {
+      const next = this.#appended.get(`${epochOf(this.commitIndex)} ${this.commitIndex}`)
+      if (next === undefined) this.#world.fail(`S1: no leader of ${this.name} appended index ${this.commitIndex}`)
       this.#add(next.chunk, next.appendedBefore)
     }
     return this.messages.slice(count)
@@ -83,7 +83,7 @@ export class StreamHistory {
     for (const { kind, value } of chunkTracking(chunk)) {
       if (kind === 'head') this.headOffset = Math.max(this.headOffset, Number(value))
     }
-    this.#commitIndex = chunkEndIndex(chunk)
-    this.#epochAt.set(this.#commitIndex, chunkEpoch(chunk))
+    this.commitIndex = chunkEndIndex(chunk)
+    this.#epochAt.set(this.commitIndex, chunkEpoch(chunk))
   }
 }

@@ -15,7 +15,6 @@ type StreamOn = (node: NodeId, name: string) => Stream | undefined
 /** Declares the super stream, then moves leaders and replicas, adds partitions, truncates, compacts and corrupts. */
 export class StreamOperator {
   readonly counts = { grown: 0, corrupted: 0 }
-  isStopped = false
   readonly #cluster: MirrorCluster
   readonly #context: StreamContext
   readonly #streamOn: StreamOn
@@ -40,7 +39,7 @@ export class StreamOperator {
   begin(gapMsMax: number): void {
     const { world } = this.#context
     world.schedule(world.between(0, gapMsMax), () => {
-      if (this.isStopped) return
+      if (this.#context.isDraining) return
       this.#act()
       this.begin(gapMsMax)
     })
@@ -130,19 +129,26 @@ export class StreamOperator {
     this.#context.world.schedule(RETRY_MS, () => isRecorded || this.#recordParentEnd(name, parent, boundAt))
   }
 
-  /** Flips a bit in a closed segment. In the last segment, recovery could take it for a torn write. */
-  #corrupt({ uid, mirrors, leader }: QueueRecord): void {
-    const { world } = this.#context
+  /**
+   * Flips a bit in a closed, committed segment. Recovery could take damage in the last segment for a torn write, and an
+   * uncommitted chunk may have no other copy.
+   */
+  #corrupt({ uid, name, mirrors, leader }: QueueRecord): void {
+    const { world, ledger } = this.#context
     this.#rottingNode ??= leader
     const node = this.#cluster.nodes.get(this.#rottingNode)
     if (node?.isHealthy !== true || mirrors.length === 0) return
     const directory = node.disk.find('streams')?.find(String(uid))
-    const segments = (directory?.fileSizes() ?? []).filter(([name]) => name.endsWith('.segment'))
-    const [name, bytes = 0] = world.pick(segments.slice(0, -1)) ?? []
-    if (directory === undefined || name === undefined) return
+    const { commitIndex } = ledger.history(name)
+    // A segment's name begins with its first index.
+    const segments = (directory?.fileSizes() ?? []).filter(
+      ([file]) => file.endsWith('.segment') && Number.parseInt(file, 10) <= commitIndex,
+    )
+    const [file, bytes = 0] = world.pick(segments.slice(0, -1)) ?? []
+    if (directory === undefined || file === undefined) return
     const position = world.random.below(bytes)
-    world.note('corrupt', node.id, name, position)
-    directory.rot(name, position)
+    world.note('corrupt', node.id, file, position)
+    directory.rot(file, position)
     this.counts.corrupted += 1
   }
 

@@ -29,7 +29,7 @@ export class StreamRun {
   readonly #faults: MirrorFaults
   readonly #context: StreamContext
   readonly #clients = new Map<NodeId, StreamClients>()
-  readonly #named: readonly NamedPublisher[]
+  readonly #named: NamedPublisher
   #hasBegun = false
 
   constructor(seed: number, traceEvents?: number) {
@@ -44,7 +44,7 @@ export class StreamRun {
       Math.max(...[...nodes.values()].map(({ process }) => process.wallMs())) + this.#faults.jumpedMs
     const ledger = new StreamLedger(world, drawStreamPlan(world), latestWallMs)
     this.#context = { world, ledger, group: new GroupChecker(world, ledger), isDraining: false }
-    this.#named = [new NamedPublisher('named', partitionName(0), this.#context)]
+    this.#named = new NamedPublisher('named', partitionName(0), this.#context)
   }
 
   async run(): Promise<Readonly<Record<string, number>>> {
@@ -62,14 +62,12 @@ export class StreamRun {
     this.#beginFaults()
     await cluster.pass(FAULT_MS)
     const healedMs = world.nowMs
-    operator.isStopped = true
+    this.#context.isDraining = true
     cluster.isHealed = true
     this.#faults.heal()
     await cluster.until('the cluster has recovered', RECOVERY_MS_MAX, () => cluster.areServing() && this.#isSettled())
-    const { confirmed } = ledger.counts
-    await cluster.until('publishes are confirmed again', RECOVERY_MS_MAX, () => ledger.counts.confirmed > confirmed)
     const recoveryMs = world.nowMs - healedMs
-    this.#context.isDraining = true
+    this.#named.create(1) // The healed cluster must confirm it.
     for (const clients of this.#clients.values()) clients.readEverything()
     await this.#drain()
     const { crashes, stops, cuts } = this.#faults
@@ -126,7 +124,7 @@ export class StreamRun {
       const left = [
         ...[...this.#clients.values()].flatMap((clients) => clients.outstanding()),
         ...this.#context.group.outstanding().map((place) => `the group has not acknowledged ${place}`),
-        ...this.#named.filter(({ unconfirmed }) => unconfirmed > 0).map(() => 'a named publisher waits for confirms'),
+        ...(this.#named.unconfirmed > 0 ? ['the named publisher waits for confirms'] : []),
       ]
       if (left.length === 0) return
       if (waitedMs > RECOVERY_MS_MAX) this.#world.fail(`the run does not finish: ${left.join(', ')}`)
