@@ -204,8 +204,7 @@ export class TcpListener {
   #accept(accepted: Socket, acceptedClient: AcceptedClient, rest: Buffer): void {
     const client: Client = { connection: undefined, transport: undefined }
     const socket = this.#withSharedBuffer(accepted, client)
-    // The server counts `accepted` until it is closed.
-    if (socket !== accepted) socket.once('close', () => accepted.destroy())
+    if (socket !== accepted) replaceSocket(accepted, socket)
     this.#connect(socket, client, acceptedClient, undefined)
     if (rest.length > 0 && !socket.destroyed) this.#received(client, rest, rest.length)
     if (socket === accepted) this.#listenTo(socket, client)
@@ -329,6 +328,12 @@ export class TcpListener {
       return accepted
     }
   }
+}
+
+/** Moves the listeners for the end of the connection, so that the old socket need not stay in memory until then. */
+function replaceSocket(old: Socket, socket: Socket): void {
+  for (const listener of old.listeners('close')) socket.on('close', listener as () => void)
+  old.removeAllListeners('close').destroy()
 }
 
 /** Undefined if the client has already disconnected. */

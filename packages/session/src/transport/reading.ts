@@ -6,7 +6,8 @@ import type { ClientTransport } from './transport.ts'
 
 export class Reading {
   readonly #transport: ClientTransport
-  readonly #gates = new Map<FlowGate, { gateOpened(): void }>()
+  /** Created on first use, because most connections never wait at a gate. */
+  #gates: Map<FlowGate, { gateOpened(): void }> | undefined = undefined
   #holds = 0
   /** Set when the connection is closing. Holds are then ignored, so that the client's close-ok can be read. */
   #isFree = false
@@ -21,7 +22,7 @@ export class Reading {
 
   /** A queue, a lane or the log is applying backpressure. */
   get isInFlow(): boolean {
-    return this.#gates.size > 0
+    return this.#gates !== undefined && this.#gates.size > 0
   }
 
   hold(): void {
@@ -39,10 +40,11 @@ export class Reading {
   }
 
   waitAtGate(gate: FlowGate): void {
+    this.#gates ??= new Map()
     if (this.#isFree || this.#gates.has(gate)) return
     const waiter = {
       gateOpened: (): void => {
-        this.#gates.delete(gate)
+        this.#gates?.delete(gate)
         this.release()
       },
     }
@@ -61,7 +63,7 @@ export class Reading {
   }
 
   #leaveGates(): void {
-    for (const [gate, waiter] of this.#gates) gate.forget(waiter)
-    this.#gates.clear()
+    for (const [gate, waiter] of this.#gates ?? []) gate.forget(waiter)
+    this.#gates = undefined
   }
 }

@@ -41,19 +41,21 @@ export class Flights {
   readonly #sink: MqttSink
   readonly #store: SessionStore | undefined
   readonly #flights = new Map<number, Flight>()
-  readonly #idsByIndex = new Map<number, number>()
+  /** Only a persistent session has a queue, and so indexes. */
+  readonly #idsByIndex: Map<number, number> | undefined
   #lastId = PACKET_ID_MAX
 
   constructor(sink: MqttSink, store: SessionStore | undefined) {
     this.#sink = sink
     this.#store = store
+    this.#idsByIndex = store && new Map()
   }
 
   /** Continues the QoS 2 exchanges of earlier connections (MQTT-4.4.0-1). */
   resume(outgoing: SessionState['outgoing']): void {
     for (const [packetId, index] of outgoing) {
       this.#flights.set(packetId, { state: index === 0 ? 'awaitsPubcomp' : 'expected', index, origin: undefined })
-      if (index !== 0) this.#idsByIndex.set(index, packetId)
+      if (index !== 0) this.#idsByIndex?.set(index, packetId)
       else {
         this.count += 1
         this.#sink.release(packetId)
@@ -79,7 +81,7 @@ export class Flights {
     const packetId = index === 0 ? this.#freeId() : this.#idFor(index)
     const isPlain = qos === 1 && origin === undefined
     this.#flights.set(packetId, isPlain ? PLAIN : { state: qos === 1 ? 'awaitsPuback' : 'awaitsPubrec', index, origin })
-    if (index !== 0) this.#idsByIndex.set(index, packetId)
+    if (index !== 0) this.#idsByIndex?.set(index, packetId)
     this.count += 1
     return packetId
   }
@@ -135,20 +137,20 @@ export class Flights {
 
   #leaveQueue(flight: Flight, outcome: 'ack' | 'discard' | 'return'): void {
     const { origin, index } = flight
-    if (index !== 0) this.#idsByIndex.delete(index)
+    if (index !== 0) this.#idsByIndex?.delete(index)
     if (origin === undefined) return
     flight.origin = undefined
     origin.queue.settle(origin.index, outcome)
   }
 
   #flightOf(index: number): Flight | undefined {
-    return this.#flights.get(this.#idsByIndex.get(index) ?? 0)
+    return this.#flights.get(this.#idsByIndex?.get(index) ?? 0)
   }
 
   /** F1 */
   #idFor(index: number): number {
     const derived = 1 + (index % DERIVED_IDS)
-    return this.#idsByIndex.get(index) ?? (this.#flights.has(derived) ? this.#freeId() : derived)
+    return this.#idsByIndex?.get(index) ?? (this.#flights.has(derived) ? this.#freeId() : derived)
   }
 
   #freeId(): number {
