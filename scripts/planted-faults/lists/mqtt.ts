@@ -54,6 +54,13 @@ export const MQTT_FAULTS: readonly PlantedFault[] = [
     test: SIMULATION,
   },
   {
+    name: 'mqtt/mirror-acknowledges-a-session-note-before-the-sync',
+    file: 'packages/broker/src/queues/mirror/replica.ts',
+    original: 'if (index > 0 && isSyncedNote(note)) this.#syncAll()',
+    faulty: '',
+    test: 'packages/broker/src/queues/mirror/replica.test.ts',
+  },
+  {
     name: 'mqtt/accepts-writes-of-an-earlier-owner',
     file: 'packages/broker/src/mqtt/session-notes.ts',
     original: "question.kind === 'write' || question.generation !== generation",

@@ -25,3 +25,17 @@ test('a replica logs the removal of a message that its leader lacks before it re
   expect(replica.size).toBe(0)
   expect(appendSettle).toHaveBeenCalledOnce()
 })
+
+test('an MQTT note is safe only when the mirror has synced it', async () => {
+  const cluster = await QueueCluster.open('a', 'b')
+  const uid = await cluster.declare('q', 'a', { arguments: { 'x-queue-type': 'quorum' } })
+  const { directory } = cluster.node('a')
+  const done = vi.fn()
+  cluster.node('b').disk.hold()
+  directory.noteSafely(present(directory.localQueue(uid)), ['mqtt owner', '1 0 c'], done)
+  await cluster.quiet()
+  expect(done).not.toHaveBeenCalled()
+  cluster.node('b').disk.proceed()
+  await cluster.quiet()
+  expect(done).toHaveBeenCalledExactlyOnceWith(true)
+})
