@@ -71,5 +71,9 @@ test('sessions and retained messages survive the failure of all nodes', async ()
   const subscriber = await connect('subscriber', nodes, PERSISTENT)
   await subscriber.client.subscribeAsync('+/interval')
   const expected = ['data waiting', 'config/interval 60']
-  await until('both messages have arrived', async () => expected.every((each) => subscriber.received.includes(each)), 60_000)
+  await until(
+    'both messages have arrived',
+    async () => expected.every((each) => subscriber.received.includes(each)),
+    60_000,
+  )
 })

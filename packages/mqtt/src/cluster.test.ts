@@ -306,6 +306,17 @@ describe('wills', () => {
     expect(await watcher.messages()).toEqual(['status/delayed offline'])
   })
 
+  test('that a full queue rejects do not keep their client from reconnecting', async () => {
+    const world = await open()
+    await bindQueue(world, 'full', 'status.*')
+    const definition = '{"max-length":0,"overflow":"reject-publish"}'
+    await commit(world, { kind: 'setPolicy', name: 'p', pattern: '^full', applyTo: 'all', definition, priority: 0 })
+    await world.connect(withWill('device'))
+    const second = world.attempt(withWill('device'))
+    await world.cluster.pass(3_000)
+    expect(await second.next()).toMatchObject({ cmd: 'connack', code: 0 })
+  })
+
   test('precede the messages of the connection that takes over on another node', async () => {
     const world = await open()
     await world.connect(withWill('device'))
@@ -327,6 +338,11 @@ test('a shared subscription spreads messages over nodes, and passes on what a me
   expect([ofOne.length, ofOther.length]).toEqual([2, 2])
   await one.vanish()
   expect(await other.messages()).toEqual(ofOne)
+  other.send({ cmd: 'puback', messageId: 1 })
+  expect(world.cluster.node('b').broker.counters.of('mqtt').closedChannels).toMatchObject({
+    delivered: 4,
+    acknowledged: 1,
+  })
 })
 
 test('an operator lists and deletes sessions and retained messages from any node', async () => {

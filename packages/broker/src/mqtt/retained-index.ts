@@ -9,6 +9,7 @@
 import { contentBodyBytes, fieldInteger, MqttContent, readContentHeaders, tableLookup } from '@warren/codec'
 import type { LogIndex, Timers } from '@warren/kernel'
 import { isBelowMinimum } from '@warren/model'
+import { LRUCache } from 'lru-cache'
 import type { LocalQueue } from '../queues/local/local-queue.ts'
 import type { PeekedMessage } from '../queues/local/message-peek.ts'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
@@ -18,6 +19,9 @@ import { TopicTree } from './topic-tree.ts'
 export const EXPIRES_AT_HEADER = 'x-mqtt-expires-at'
 /** About a millisecond of work. */
 const INDEXED_PER_TURN = 256
+/** Large results are cached, up to 8 MB, because they are asked for page by page and by many clients at once. */
+const CACHED_MATCHES_MIN = 256
+const CACHED_INDEXES_MAX = 1_000_000
 
 export interface RetainedFacts {
   readonly topic: string
@@ -37,6 +41,10 @@ export class RetainedIndex {
   readonly #content = new MqttContent()
   readonly #tree = new TopicTree<RetainedFacts>()
   readonly #all = new Set<RetainedFacts>()
+  readonly #matches = new LRUCache<string, Float64Array>({
+    maxSize: CACHED_INDEXES_MAX,
+    sizeCalculation: ({ length }) => length,
+  })
   #indexedTo = 0
   /** The callers that wait for the next round. Undefined while no round runs. */
   #waiting: CaughtUp[] | undefined = undefined
@@ -45,6 +53,10 @@ export class RetainedIndex {
     this.queue = queue
     this.#directory = directory
     this.#timers = directory.timers
+  }
+
+  get indexedTo(): number {
+    return this.#indexedTo
   }
 
   get size(): number {
@@ -58,10 +70,24 @@ export class RetainedIndex {
     else this.#runRound([done])
   }
 
-  /** The unexpired messages that match the filter, or all of them, oldest first. */
+  /**
+   * The indexes up to `upTo` whose messages match the filter, in ascending order. The result may be cached, and then
+   * includes messages that were removed since.
+   */
+  indexesOf(filter: string, upTo: number, wallMs: number): Float64Array {
+    const key = `${upTo} ${filter}`
+    const known = this.#matches.get(key)
+    if (known !== undefined) return known
+    const found = this.find(filter, wallMs).filter(({ index }) => index <= upTo)
+    const indexes = Float64Array.from(found, ({ index }) => index).sort()
+    if (indexes.length >= CACHED_MATCHES_MIN) this.#matches.set(key, indexes)
+    return indexes
+  }
+
+  /** The unexpired messages that match the filter, or all of them. */
   find(filter: string | undefined, wallMs: number): RetainedFacts[] {
     const found = filter === undefined ? [...this.#all] : this.#tree.matchingFilter(filter)
-    return found.filter((facts) => this.#isLive(facts, wallMs)).sort((one, other) => one.index - other.index)
+    return found.filter((facts) => this.#isLive(facts, wallMs))
   }
 
   remove(facts: RetainedFacts): void {

@@ -10,6 +10,8 @@ import { type RetainedFacts, RetainedIndex } from './retained-index.ts'
 const MATCHES_MAX = 4_096
 /** An answer ends with the message that exceeds this size. */
 const READ_BYTES_MAX = 131_072
+/** One lookup can visit every retained message, so other work runs once lookups have taken this long. */
+const LOOKUP_SLICE_MS = 5
 const EXPIRY_CHECK_MS = 60_000
 /** A note whose only purpose is to make earlier removals safe. */
 const DELETED_NOTE = 'mqtt deleted'
@@ -57,13 +59,14 @@ export class RetainedLeader {
   readonly #dependencies: RequestDependencies & { readonly clock: Clock }
   readonly #directory: QueueDirectory
   readonly #indexes = new WeakMap<LocalQueue, RetainedIndex>()
+  #lookups: (() => void)[] = []
   #expiryCheckedAtMs = 0
 
   constructor(dependencies: RequestDependencies & { readonly clock: Clock }, directory: QueueDirectory) {
     this.#dependencies = dependencies
     this.#directory = directory
     this.match = new BatchedRequest(dependencies, { name: 'mqtt.retained.match', batchMax: 64 }, (question, done) =>
-      this.#whenCurrent(question.uid, (index) => done(index && this.#match(index, question))),
+      this.#whenCurrent(question.uid, (index) => this.#lookUp(() => done(index && this.#match(index, question)))),
     )
     this.read = new BatchedRequest(dependencies, { name: 'mqtt.retained.read', batchMax: 1 }, (question, done) =>
       this.#read(question.uid, question.indexes, done),
@@ -104,11 +107,25 @@ export class RetainedLeader {
     })
   }
 
+  #lookUp(lookup: () => void): void {
+    if (this.#lookups.push(lookup) === 1) this.#dependencies.timers.soon(() => this.#runLookups())
+  }
+
+  #runLookups(): void {
+    const { clock, timers } = this.#dependencies
+    const untilMs = clock.nowMs() + LOOKUP_SLICE_MS
+    let count = 0
+    do this.#lookups[count++]?.()
+    while (count < this.#lookups.length && clock.nowMs() < untilMs)
+    this.#lookups = this.#lookups.slice(count)
+    if (this.#lookups.length > 0) timers.soon(() => this.#runLookups())
+  }
+
   #match(index: RetainedIndex, { filter, range }: MatchQuestion): RetainedMatches {
-    const { after, upTo } = range ?? { after: 0, upTo: index.queue.lastIndex }
-    const found = index.find(filter, this.#dependencies.clock.wallMs())
-    const all = found.map((facts) => facts.index).filter((each) => each > after && each <= upTo)
-    const indexes = all.slice(0, MATCHES_MAX)
+    const { after, upTo } = range ?? { after: 0, upTo: index.indexedTo }
+    const found = index.indexesOf(filter, upTo, this.#dependencies.clock.wallMs())
+    const all = found.subarray(found.findLastIndex((each) => each <= after) + 1)
+    const indexes = [...all.subarray(0, MATCHES_MAX)] as LogIndex[] // The queue's own indexes.
     return { indexes, rest: all.length > indexes.length ? { after: indexes.at(-1) ?? upTo, upTo } : undefined }
   }
 

@@ -16,6 +16,7 @@ import {
   PUBLISH_MANDATORY,
   plainToTable,
 } from '@warren/codec'
+import { EXPIRY_MS_MAX } from '@warren/model'
 import { copyContent } from '../node/copy-content.ts'
 import type { SessionError } from '../node/session-error.ts'
 import type { ConfirmSink } from '../publishing/confirm-tracker.ts'
@@ -31,6 +32,8 @@ const WAITING_MAX = 256
 const WAITING_BYTES_MAX = 1024 ** 2
 /** Replaces the deduplication id in the record once all queues have the message. */
 const ROUTED = 'routed'
+/** A deduplication id outlasts its publisher's session by this much, because a leader change restarts the session's expiry. */
+const ID_MARGIN_MS = 3_600_000
 
 interface Publish {
   content: Buffer
@@ -189,7 +192,9 @@ export class Inbound implements ChannelSink, ConfirmSink {
     exchange.unanswered += 1
     if (exchange.unanswered > 1) return false
     if (this.#store === undefined) return true
-    publish.content = withHeaders(publish.content, plainToTable({ 'x-deduplication-header': exchange.id }))
+    const idTtlMs = Math.min(1000 * this.#client.expirySeconds + ID_MARGIN_MS, EXPIRY_MS_MAX)
+    const headers = plainToTable({ 'x-deduplication-header': exchange.id, 'x-cache-ttl': idTtlMs })
+    publish.content = withHeaders(publish.content, headers)
     publish.step = 'recording'
     this.#store.write([{ kind: 'incoming', packetId, text: exchange.id }], () => this.#step(publish, 'new')) // P2
     return true

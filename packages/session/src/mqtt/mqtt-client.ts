@@ -141,7 +141,7 @@ export class MqttClient implements MqttSession, ClientContext {
   }
 
   acknowledged(packetId: number, isError: boolean): void {
-    this.#outbound?.flights.acknowledged(packetId, isError)
+    if (this.#outbound?.flights.acknowledged(packetId, isError) === true) this.node.totals.counts.acknowledged += 1
     this.outputDrained()
   }
 
@@ -153,7 +153,7 @@ export class MqttClient implements MqttSession, ClientContext {
   }
 
   completed(packetId: number): void {
-    this.#outbound?.flights.completed(packetId)
+    if (this.#outbound?.flights.completed(packetId) === true) this.node.totals.counts.acknowledged += 1
     this.outputDrained()
   }
 

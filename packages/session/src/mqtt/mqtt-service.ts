@@ -23,8 +23,10 @@ const TICK_MS = 1_000
 /** Unused bindings and queues of hubs are removed this often, so that short connections do not recreate them each time. */
 const SWEEP_TICKS = 30
 const REVOCATION_TICKS = 5
+/** A will that a full queue keeps rejecting must not keep its client from connecting. */
+const EVICTION_MS_MAX = 2_000
 
-export interface MqttCounts extends Readonly<Omit<DeliveryTotals, 'delivery'>> {
+export interface MqttCounts extends Readonly<Pick<DeliveryTotals, 'backlogBytes' | 'dropped' | 'slowClientsClosed'>> {
   readonly sessions: number
   readonly subscriptions: number
   /** In the vhosts whose retained messages this node leads. */
@@ -42,7 +44,7 @@ export class MqttService implements ClientRegistry {
   readonly retained: RetainedLeader
   readonly publisher: NodePublisher
   readonly wills: Wills
-  readonly totals = new DeliveryTotals()
+  readonly totals: DeliveryTotals
   readonly operations: MqttOperations
   readonly #takeovers: BatchedRequest<Takeover, true>
   readonly #clients = new Map<string, MqttClient>()
@@ -53,6 +55,7 @@ export class MqttService implements ClientRegistry {
 
   constructor(broker: BrokerContext) {
     this.broker = broker
+    this.totals = new DeliveryTotals(broker.counters)
     this.notes = serveSessionNotes(broker, broker.directory)
     this.retained = new RetainedLeader(broker, broker.directory)
     this.publisher = new NodePublisher(broker, () => this.#timer !== undefined)
@@ -138,10 +141,19 @@ export class MqttService implements ClientRegistry {
   }
 
   #evict({ key, endsSession }: Takeover, client: MqttClient | undefined, done: () => void): void {
-    const closed = (): void => this.wills.reconnected(key, endsSession, done)
+    let timer: Timer | undefined
+    let isDone = false
+    const finish = (): void => {
+      timer?.cancel()
+      if (isDone) return
+      isDone = true
+      done()
+    }
+    const closed = (): void => this.wills.reconnected(key, endsSession, finish)
     client?.end({ kind: 'takenOver' })
     if (client === undefined) closed()
     else client.whenClosed(closed)
+    if (!isDone) timer = this.broker.timers.after(EVICTION_MS_MAX, finish)
   }
 
   #partsOf(space: TopicSpace): VhostParts {

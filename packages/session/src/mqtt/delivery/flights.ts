@@ -94,10 +94,12 @@ export class Flights {
     this.#end(packetId, flight, outcome)
   }
 
-  /** Hot path. */
-  acknowledged(packetId: number, isError: boolean): void {
+  /** Hot path. Returns false for an id that does not wait for this packet, as do the next two methods. */
+  acknowledged(packetId: number, isError: boolean): boolean {
     const flight = this.#flights.get(packetId)
-    if (flight?.state === 'awaitsPuback') this.#end(packetId, flight, isError ? 'discard' : 'ack')
+    if (flight?.state !== 'awaitsPuback') return false
+    this.#end(packetId, flight, isError ? 'discard' : 'ack')
+    return true
   }
 
   received(packetId: number, isError: boolean): boolean {
@@ -119,8 +121,10 @@ export class Flights {
     return true
   }
 
-  completed(packetId: number): void {
-    if (this.#flights.get(packetId)?.state === 'awaitsPubcomp') this.cancel(packetId, 'ack')
+  completed(packetId: number): boolean {
+    if (this.#flights.get(packetId)?.state !== 'awaitsPubcomp') return false
+    this.cancel(packetId, 'ack')
+    return true
   }
 
   /** Returns the messages to their queues. */

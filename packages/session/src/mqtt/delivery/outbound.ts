@@ -4,6 +4,7 @@
  * the backlog has limits: beyond them QoS 0 messages are dropped, and a QoS 1 or 2 message ends the connection.
  */
 import { type Clock, NO_TTL } from '@warren/kernel'
+import type { BrokerCounters, ChannelTotals } from '../../node/broker-counters.ts'
 import type { Backpressure } from '../../transport/outbox.ts'
 import type { SessionStore } from '../cluster/session-store.ts'
 import type { MqttDelivery, MqttEnd, MqttSink, Qos } from '../rules/contract.ts'
@@ -32,6 +33,18 @@ export class DeliveryTotals {
     retain: false,
     subscriptionIds: [],
     ttlLeftMs: NO_TTL,
+  }
+  readonly #counters: BrokerCounters
+  #counts: ChannelTotals | undefined = undefined
+
+  constructor(counters: BrokerCounters) {
+    this.#counters = counters
+  }
+
+  /** MQTT deliveries belong to no channel. The protocol appears in the metrics only once it is used. */
+  get counts(): ChannelTotals {
+    this.#counts ??= this.#counters.of('mqtt').closedChannels
+    return this.#counts
   }
 }
 
@@ -245,6 +258,12 @@ export class Outbound {
     const { delivery } = this.#totals
     const { packetId, qos, isDuplicate } = delivery
     const isSent = !isExpired && this.#receiver.sink.deliver(delivery, source, start, end)
+    if (isSent) {
+      const { counts } = this.#totals
+      if (qos === 0) counts.deliveredNoAck += 1
+      else counts.delivered += 1
+      if (isDuplicate) counts.redelivered += 1
+    }
     if (qos === 0) origin?.queue.settle(origin.index, isSent ? 'ack' : 'discard')
     else if (isSent) return
     else if (qos === 2 && isDuplicate)
