@@ -23,9 +23,10 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   amqp: ['kernel', 'codec', 'model', 'session'],
   mqtt: ['kernel', 'codec', 'session'],
   operations: ['kernel', 'codec', 'amqp10-codec', 'model', 'cluster', 'broker', 'session', 'shovel'],
+  'stream-protocol': ['kernel', 'codec', 'session'],
   // Types only: the console runs in a browser.
   console: ['operations/types', 'migration'],
-  migration: ['kernel', 'codec', 'model', 'broker', 'shovel', 'operations', 'platform'],
+  migration: ['kernel', 'codec', 'amqp10-codec', 'model', 'broker', 'shovel', 'operations', 'platform'],
   management: ['kernel', 'codec', 'model', 'broker', 'session', 'amqp', 'operations', 'migration', 'console'],
   rpc: ['node-files', 'kernel', 'cluster', 'broker'],
   ctl: ['node-files', 'config/plugins', 'kernel', 'rpc/client'],
@@ -70,6 +71,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'mqtt',
     'operations',
     'management',
+    'stream-protocol',
     'rpc',
   ],
   sim: [

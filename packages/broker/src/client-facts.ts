@@ -12,6 +12,8 @@ export interface TlsFacts {
   readonly cipher: string
   /** `aead` if the cipher authenticates the data itself. */
   readonly hash: string
+  /** The host name that the client asked for (SNI), if any. */
+  readonly serverName?: string
   /** The client's certificate. Absent if it presented none. */
   readonly peer?: {
     readonly subject: string
@@ -162,4 +164,33 @@ export interface ChannelConsumerFacts {
   readonly delivered: number
   readonly acknowledged: number
   readonly arguments: FieldTable
+}
+
+/** The publishers and subscriptions of one stream protocol connection. */
+export interface StreamClientFacts {
+  readonly connectionSerial: number
+  readonly publishers: readonly StreamPublisherFacts[]
+  readonly consumers: readonly StreamConsumerFacts[]
+}
+
+/** A sub-batch counts as one message. */
+export interface StreamPublisherFacts {
+  readonly id: number
+  readonly reference: string
+  readonly stream: string
+  readonly published: number
+  readonly confirmed: number
+}
+
+export interface StreamConsumerFacts {
+  readonly id: number
+  readonly stream: string
+  readonly properties: Readonly<Record<string, string>>
+  readonly credits: number
+  readonly consumed: number
+  /** The first offset of the last chunk that was sent. */
+  readonly offset: number
+  /** The committed messages that have been neither sent nor skipped by a filter. */
+  readonly offsetLag: number
+  readonly activity: 'up' | 'single_active' | 'waiting'
 }

@@ -1,3 +1,4 @@
+export type { StreamTracking } from '@warren/storage'
 export { AuthChain } from './auth/auth-chain.ts'
 export { Authenticator, type LoginError, loginErrorText, type PasswordHash } from './auth/authenticator.ts'
 export * from './auth/authorize.ts'

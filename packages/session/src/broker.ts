@@ -25,6 +25,7 @@ import {
   type QueueHandle,
   RouteCache,
   type SpanSink,
+  type StreamClientFacts,
   StreamConsumers,
   StreamDirectory,
   StreamGroups,
@@ -351,6 +352,11 @@ export class Broker {
   /** The consumers of this node's clients, whichever node leads their queues. */
   listConsumers(): readonly ChannelConsumerFacts[] {
     return [...this.#channels()].flatMap((channel) => channel.consumerFacts())
+  }
+
+  /** The publishers and subscriptions of this node's stream protocol connections. */
+  listStreamClients(): readonly StreamClientFacts[] {
+    return [...this.#channels()].flatMap((channel) => channel.streamFacts() ?? [])
   }
 
   /** The publishes of this node's clients. O(channels + exchanges). */

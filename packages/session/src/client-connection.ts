@@ -57,6 +57,8 @@ export class OpenConnection implements SessionHost {
   readonly #connectedAtMs: number
   #principal: Principal | undefined = undefined
   #mechanism = ''
+  /** The name that the client gave with its password. */
+  #claimedUser = ''
   #slot: LimitSlot | undefined = undefined
   #isClosed = false
 
@@ -107,6 +109,7 @@ export class OpenConnection implements SessionHost {
   authenticate(mechanism: string, { user, password }: Credentials, done: () => void): void {
     const { insider } = this.#transport
     this.#mechanism = mechanism
+    this.#claimedUser = user
     if (insider?.name === user) this.#decided({ ok: true, value: insider }, done)
     else this.#logIn({ user, password }, false, done)
   }
@@ -139,6 +142,19 @@ export class OpenConnection implements SessionHost {
         (reason) => (reason === undefined ? done() : this.sink.refused({ kind: 'secretRefused', reason })),
       )
     }
+  }
+
+  /**
+   * Like `renewSecret`, for a new response to the SASL mechanism of the login. A password of the internal database is
+   * verified again. `done` receives false, and nothing changes, if the response names another user.
+   */
+  reauthenticate(response: Uint8Array, done: (isSameUser: boolean) => void): void {
+    const { name, rights } = this.#user
+    const credentials = readCredentials(this.#mechanism, Buffer.from(response))
+    // A token names its user itself, and its backend compares the two.
+    if (credentials.ok && ![name, this.#claimedUser].includes(credentials.value.user)) done(false)
+    else if (credentials.ok && rights !== undefined) this.renewSecret(credentials.value.password, () => done(true))
+    else this.authenticateSasl(this.#mechanism, response, () => done(true))
   }
 
   /** Checks the authenticated user's access to the vhost, and the connection limits. */

@@ -1,4 +1,4 @@
-export type { GotMessage, SettleOutcome } from '@warren/broker'
+export type { GotMessage, OffsetSpec, SettleOutcome } from '@warren/broker'
 export { Broker, type BrokerOptions, type Protocol, type ProtocolConnection } from './broker.ts'
 export type { ClientConnection } from './client-connection.ts'
 export type { ConnectionSink, ProtocolFacts } from './connection-sink.ts'
@@ -20,6 +20,14 @@ export { toAmqpError } from './requests/amqp-errors.ts'
 export type { ChannelSink } from './requests/channel-scope.ts'
 export type { CreateChannel, Session } from './session.ts'
 export type { SessionChannel } from './session-channel.ts'
+export type { ChunkMemory } from './streams/chunk-source.ts'
+export type { PublishedEntry, StreamEnd, StreamPublisher, StreamPublisherSink } from './streams/stream-publisher.ts'
+export type { StreamRequests, StreamState } from './streams/stream-requests.ts'
+export type {
+  StreamSubscription,
+  StreamSubscriptionSink,
+  StreamSubscriptionSpec,
+} from './streams/stream-subscription.ts'
 export type { BindingSpec } from './topology/exchanges.ts'
 export { Liveness } from './transport/liveness.ts'
 export type { Outbox } from './transport/outbox.ts'

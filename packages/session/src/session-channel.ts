@@ -13,6 +13,7 @@ import type {
   HeldDelivery,
   QueueHandle,
   SettleOutcome,
+  StreamClientFacts,
 } from '@warren/broker'
 import type { QueueUid } from '@warren/kernel'
 import type { DeliverySink } from './consuming/consumer.ts'
@@ -25,6 +26,7 @@ import { Refusal, type SessionError } from './node/session-error.ts'
 import type { ConfirmSink } from './publishing/confirm-tracker.ts'
 import { ChannelPublisher, type Publisher } from './publishing/publisher.ts'
 import type { ChannelScope } from './requests/channel-scope.ts'
+import { OpenStreams, type StreamRequests } from './streams/stream-requests.ts'
 import {
   type BindingSpec,
   changeBinding,
@@ -51,6 +53,7 @@ export type SessionChannel = Omit<
   | 'abortIfHoldingGroup'
   | 'facts'
   | 'consumerFacts'
+  | 'streamFacts'
   | 'listHeld'
   | 'addTo'
   | 'countRoute'
@@ -62,6 +65,7 @@ export class OpenChannel {
   readonly #deliveries: Deliveries
   readonly #publisher: ChannelPublisher
   readonly #timeout: DeliveryTimeout
+  #streams: OpenStreams | undefined = undefined
   #released: (() => void) | undefined
 
   constructor(scope: ChannelScope, released: () => void) {
@@ -94,11 +98,16 @@ export class OpenChannel {
   }
 
   get consumerCount(): number {
-    return this.#consumers.byTag.size
+    return this.#consumers.byTag.size + (this.#streams?.consumerCount ?? 0)
   }
 
   get publisher(): Publisher {
     return this.#publisher
+  }
+
+  get streams(): StreamRequests {
+    this.#streams ??= new OpenStreams(this.#scope)
+    return this.#streams
   }
 
   declareQueue(spec: QueueSpec, done: (declared: DeclaredQueue) => void): void {
@@ -253,6 +262,8 @@ export class OpenChannel {
 
   checkRevocation(): void {
     this.#consumers.abortIfRevoked()
+    const error = this.#streams?.revocation()
+    if (error !== undefined) this.#abortWith(error)
   }
 
   /** A queue that exists only on this node cannot give the group to another consumer. */
@@ -285,6 +296,7 @@ export class OpenChannel {
     totals.acknowledged += deliveries.acknowledged
     totals.redelivered += deliveries.redelivered
     totals.getsEmpty += deliveries.getsEmpty
+    this.#streams?.addTo(totals)
     return totals
   }
 
@@ -302,7 +314,7 @@ export class OpenChannel {
       vhost: host.vhost,
       transactional: publisher.transaction !== undefined,
       confirm: publisher.confirms !== undefined,
-      consumerCount: this.#consumers.byTag.size,
+      consumerCount: this.consumerCount,
       messagesUnacknowledged: deliveries.unackedCount,
       messagesUnconfirmed: publisher.confirms?.unconfirmedCount ?? 0,
       messagesUncommitted: publisher.transaction?.publishCount ?? 0,
@@ -314,7 +326,13 @@ export class OpenChannel {
     }
   }
 
+  /** Undefined unless the channel belongs to a stream protocol connection. */
+  streamFacts(): StreamClientFacts | undefined {
+    return this.#streams?.facts()
+  }
+
   consumerFacts(): readonly ChannelConsumerFacts[] {
+    if (this.#streams !== undefined) return this.#streams.consumerFacts()
     return Array.from(this.#consumers.byTag.values(), ({ options, source, delivered, acknowledged }) => ({
       vhost: options.record.vhost,
       queue: options.record.name,
@@ -350,6 +368,7 @@ export class OpenChannel {
   #stop(): void {
     this.#scope.broker.directory.claims.holders.delete(this)
     this.#publisher.close()
+    this.#streams?.close()
     this.#consumers.closeReplyConsumer()
     this.#scope.close()
   }

@@ -38,13 +38,17 @@ export interface ScenarioDriver {
    * single node, and never sends a message twice on one connection.
    */
   readonly hasSessions?: true
+  /** For a protocol that needs another type of queue, and to which only some subjects apply. */
+  readonly queueArguments?: PlainTable
+  readonly subjects?: readonly string[]
 }
 
 const vhost = '/' as VhostName
 const [a, b, c] = ['a' as NodeId, 'b' as NodeId, 'c' as NodeId]
 
 export function runScenarios(driver: ScenarioDriver): void {
-  for (const scenarios of [permissions, limits, alarms, confirms, consumers, restart, failover]) scenarios(driver)
+  for (const scenarios of [permissions, limits, alarms, confirms, consumers, restart, failover])
+    if (driver.subjects?.includes(scenarios.name) !== false) scenarios(driver)
 }
 
 function visible({ hiddenEvents = [] }: ScenarioDriver, ...events: readonly string[]): readonly string[] {
@@ -55,7 +59,13 @@ function visible({ hiddenEvents = [] }: ScenarioDriver, ...events: readonly stri
 async function start(driver: ScenarioDriver, declared: PlainTable = {}) {
   const cluster = await BrokerCluster.open([a, b, c], { messageBytesMax: 100, consumerTimeoutMs: 60_000 })
   const flags = { durable: true, autoDelete: false, exclusive: false, serverNamed: false }
-  const queue = { vhost, name: 'q' as QueueName, arguments: plainToTable(declared), leader: a, mirrors: [b] }
+  const queue = {
+    vhost,
+    name: 'q' as QueueName,
+    arguments: plainToTable({ ...driver.queueArguments, ...declared }),
+    leader: a,
+    mirrors: [b],
+  }
   await cluster.commit({ kind: 'declareQueue', ...queue, ...flags })
   const connect = (node: NodeId, user = 'guest', more: Partial<ScenarioLogin> = {}) =>
     driver.connect(cluster, node, { user, password: user, vhost, ...more })

@@ -11,6 +11,7 @@ export function tlsFacts(socket: TLSSocket, userName: CertificateName, clientId?
   return Object.freeze({
     protocol: (socket.getProtocol() ?? '').toLowerCase(),
     ...suiteFacts(socket.getCipher().standardName),
+    ...(socket.servername ? { serverName: socket.servername } : {}),
     ...(certificate === undefined ? {} : { peer: peerFacts(certificate, userName, clientId) }),
   })
 }

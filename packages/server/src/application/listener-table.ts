@@ -7,6 +7,7 @@ import { mqttProtocol } from '@warren/mqtt'
 import type { CertificateReloader } from '@warren/platform'
 import type { Protocol } from '@warren/session'
 import { stompProtocol } from '@warren/stomp'
+import { streamProtocol } from '@warren/stream-protocol'
 import type { ConnectionCount, ListenerSpec } from '../listeners/tcp-listener.ts'
 import type { ListenerTls } from '../listeners/tls-acceptor.ts'
 
@@ -17,7 +18,7 @@ const PROTOCOLS: { readonly [Name in ProtocolName]?: (configs: ProtocolConfigs) 
   // amqp10
   mqtt: ({ mqtt }) => mqttProtocol(mqtt),
   stomp: ({ stomp }) => stompProtocol(stomp, (bytes) => createHash('md5').update(bytes).digest()),
-  // stream
+  stream: ({ stream }) => streamProtocol(stream),
 }
 
 /** STOMP clients may omit the subprotocol. The other protocols' specifications require theirs. */

@@ -62,6 +62,8 @@ export class BrokerCounters {
   }
   /** The time of each user's last login, in milliseconds since 1970. */
   readonly lastLogins = new LRUCache<string, number>({ maxSize: USERS_MAX, sizeCalculation: () => 1 })
+  /** The errors that clients of the stream protocol have received, by response code. */
+  readonly streamErrors = new Map<number, number>()
   /** The traffic of closed connections. */
   readonly connections = { receivedBytes: 0, receivedCount: 0, sentBytes: 0, sentCount: 0 }
   /** The traffic of closed connections, by vhost. An entry is removed with its vhost. */

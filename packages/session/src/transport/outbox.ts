@@ -83,10 +83,11 @@ export class Outbox implements Backpressure, TurnMember {
     this.advance(bytes.length)
   }
 
-  /** Sends a large body without copying it. The bytes must not change afterwards. */
-  appendView(view: Buffer): void {
+  /** Sends a large body without copying it. The bytes must not change afterwards, or until `sent` is called. */
+  appendView(view: Buffer, sent?: () => void): void {
     this.flush()
-    if (!this.#isClosed) this.#send(view, undefined)
+    if (this.#isClosed) sent?.()
+    else this.#send(view, undefined, sent)
   }
 
   flush(): void {
@@ -111,7 +112,7 @@ export class Outbox implements Backpressure, TurnMember {
     this.flush()
   }
 
-  #send(view: Buffer, pooled: Buffer | undefined): void {
+  #send(view: Buffer, pooled: Buffer | undefined, sent?: () => void): void {
     const bytes = view.length
     this.inFlightBytes += bytes
     this.sentBytes += bytes
@@ -120,6 +121,7 @@ export class Outbox implements Backpressure, TurnMember {
     this.#transport.write(view, () => {
       this.inFlightBytes -= bytes
       if (pooled !== undefined) this.#pool.giveBack(pooled)
+      sent?.()
       if (this.#wasCongested && this.inFlightBytes <= OUTBOX_BYTES_MAX / 2) {
         this.#wasCongested = false
         this.#drained()

@@ -1,0 +1,149 @@
+/**
+ * Appends a client's entries to one stream, in batches. Each batch is confirmed once it is committed, in order.
+ *
+ * After a batch has failed, the publisher ends. A later batch must not be stored in its place, because deduplication would
+ * then drop the failed entries when the client sends them again.
+ */
+import { type ConfirmParts, mayAccess, type Stream, type StreamPublisherFacts } from '@warren/broker'
+import { entryRecords, isSubBatch, SIMPLE_ENTRY_HEADER_BYTES } from '@warren/codec'
+import type { ChannelTotals } from '../node/broker-counters.ts'
+import type { ChannelScope } from '../requests/channel-scope.ts'
+import { type EntryProblem, SubBatchChecker, tooLarge } from './sub-batch-checker.ts'
+
+/** Why the broker has ended a publisher or a subscription. */
+export type StreamEnd = 'deleted' | 'unavailable' | 'accessRefused'
+
+export interface StreamPublisherSpec {
+  readonly id: number
+  /** Empty, or the name under which the entries are deduplicated. */
+  readonly name: string
+  readonly stream: string
+}
+
+/** Positions in `source`, which is read only during a call. */
+export interface PublishedEntry {
+  readonly source: Buffer
+  /** The entry including its header, which the protocol has checked against `end`. */
+  readonly start: number
+  readonly end: number
+  /** The 64-bit publishing id. */
+  readonly idAt: number
+  /** Both are -1 without a filter value. */
+  readonly filterStart: number
+  readonly filterEnd: number
+}
+
+export interface StreamPublisherSink {
+  /** The oldest `entries` are committed. */
+  confirmed(entries: number): void
+  /** The protocol has to close the publisher. The outcome of its unconfirmed entries is unknown. */
+  ended(reason: StreamEnd): void
+}
+
+export type StreamPublisher = Pick<OpenPublisher, 'spec' | 'admit' | 'check' | 'append' | 'endBatch' | 'close'>
+
+export class OpenPublisher implements ConfirmParts {
+  readonly spec: StreamPublisherSpec
+  readonly stream: Stream
+  readonly sink: StreamPublisherSink
+  readonly #scope: ChannelScope
+  readonly #totals: ChannelTotals
+  readonly #subBatches: SubBatchChecker
+  readonly #released: () => void
+  /** Counts of entries. A batch is identified by the count at its end. */
+  #published = 0
+  #confirmed = 0
+  #batchStart = 0
+  #isRefreshed = false
+  #isClosed = false
+
+  constructor(
+    { scope, totals }: { readonly scope: ChannelScope; readonly totals: ChannelTotals },
+    stream: Stream,
+    spec: StreamPublisherSpec,
+    sink: StreamPublisherSink,
+    released: () => void,
+  ) {
+    this.#scope = scope
+    this.#totals = totals
+    this.#subBatches = new SubBatchChecker(scope)
+    this.#released = released
+    this.stream = stream
+    this.spec = spec
+    this.sink = sink
+  }
+
+  /**
+   * Call it before each batch. If it returns false, the publisher has ended, the input is held or the channel is busy,
+   * and the protocol tries again afterwards.
+   */
+  admit(): boolean {
+    const scope = this.#scope
+    const { host, broker } = scope
+    if (host.holdsPublishes()) return false
+    const resource = { vhost: host.vhost, kind: 'queue', name: this.spec.stream } as const
+    if (mayAccess(broker.metadata.metadata, host.principal, resource, 'write')) {
+      this.#isRefreshed = false
+      if (this.stream.takesPublishes && !broker.dispatcher.refusesConfirms) return true
+      this.sink.ended('unavailable')
+    } else if (this.#isRefreshed && host.principal.rights?.isUnsettled !== true) this.sink.ended('accessRefused')
+    else {
+      this.#isRefreshed = true
+      scope.refresh(() => {})
+    }
+    return false
+  }
+
+  /** Hot path. Call it for all entries of a batch before appending the first. */
+  check({ source, start, end }: PublishedEntry): EntryProblem | undefined {
+    if (isSubBatch(source, start)) return this.#subBatches.check(source, start)
+    const bytes = end - start - SIMPLE_ENTRY_HEADER_BYTES
+    const max = this.#scope.broker.config.messageBytesMax
+    return bytes > max ? tooLarge('message', bytes, max) : undefined
+  }
+
+  /** Hot path. */
+  append({ source, start, end, idAt, filterStart, filterEnd }: PublishedEntry): void {
+    this.stream.append(this.spec.name, source, start, end, idAt, filterStart, filterEnd)
+    this.#published += 1
+    const { broker, host } = this.#scope
+    if (!broker.meters.isOn) return
+    host.meterPublish(end - start)
+    for (let record = entryRecords(source, start); record > 1; record -= 1) host.meterPublish(0)
+  }
+
+  endBatch(): void {
+    const entries = this.#published - this.#batchStart
+    if (entries === 0) return
+    this.#batchStart = this.#published
+    this.#totals.published += entries
+    this.stream.confirm(this, this.#published)
+    const gate = this.stream.shutGate
+    if (gate !== undefined) this.#scope.host.waitAtGate(gate)
+    this.#subBatches.endBatch()
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#released()
+  }
+
+  expect(): void {}
+
+  partDone(batchEnd: number): void {
+    if (this.#isClosed) return
+    const entries = batchEnd - this.#confirmed
+    this.#confirmed = batchEnd
+    this.#totals.confirmed += entries
+    this.sink.confirmed(entries)
+  }
+
+  partFailed(): void {
+    if (!this.#isClosed) this.sink.ended(this.stream.isDeleted ? 'deleted' : 'unavailable')
+  }
+
+  facts(): StreamPublisherFacts {
+    const { id, name, stream } = this.spec
+    return { id, reference: name, stream, published: this.#published, confirmed: this.#confirmed }
+  }
+}

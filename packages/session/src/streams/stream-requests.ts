@@ -1,0 +1,301 @@
+/**
+ * The part of a channel that works with a stream's entries and chunks instead of messages, for the stream protocol. Its
+ * methods are requests of that channel, and follow the same rules.
+ */
+import {
+  type ChannelConsumerFacts,
+  isReadRevoked,
+  type Stream,
+  type StreamClientFacts,
+  type StreamDone,
+  type StreamStatus,
+} from '@warren/broker'
+import type { FieldTable } from '@warren/codec'
+import { type Access, isReservedName, isStream } from '@warren/model'
+import { ChannelTotals } from '../node/broker-counters.ts'
+import { Refusal, type SessionError } from '../node/session-error.ts'
+import { checkAccess, openQueue, queueRefusal } from '../requests/access.ts'
+import type { ChannelScope } from '../requests/channel-scope.ts'
+import { declareQueue, deleteQueue } from '../topology/queues.ts'
+import {
+  OpenPublisher,
+  type StreamPublisher,
+  type StreamPublisherSink,
+  type StreamPublisherSpec,
+} from './stream-publisher.ts'
+import {
+  OpenSubscription,
+  type StreamSubscription,
+  type StreamSubscriptionSink,
+  type StreamSubscriptionSpec,
+} from './stream-subscription.ts'
+import {
+  createSuperStream,
+  deleteSuperStream,
+  mayUse,
+  partitionNames,
+  queueNamed,
+  routeInSuperStream,
+  STREAM_FLAGS,
+  type SuperStreamSpec,
+  visiblePartitions,
+} from './super-streams.ts'
+
+/** The limit on the names of publishers, stored offsets and groups is RabbitMQ's. */
+const REFERENCE_BYTES_MAX = 255
+
+export type StreamState = 'available' | 'missing' | 'unavailable' | 'accessRefused'
+type Located = (
+  streams: readonly { readonly name: string; readonly state: StreamState }[],
+  runningNodes: number,
+) => void
+type Reference = { readonly name: string; readonly stream: string }
+
+/** As protocols see it, without the methods that the channel calls. */
+export type StreamRequests = Omit<
+  OpenStreams,
+  'scope' | 'totals' | 'addTo' | 'close' | 'revocation' | 'facts' | 'consumerFacts'
+>
+
+export class OpenStreams {
+  readonly scope: ChannelScope
+  readonly totals = new ChannelTotals()
+  readonly #publishers = new Set<OpenPublisher>()
+  readonly #subscriptions = new Set<OpenSubscription>()
+  readonly #unsubscribe: () => void
+
+  constructor(scope: ChannelScope) {
+    this.scope = scope
+    this.#unsubscribe = scope.broker.directory.streams.onDeleted(() => this.#endDeleted())
+  }
+
+  get consumerCount(): number {
+    return this.#subscriptions.size
+  }
+
+  create(name: string, streamArguments: FieldTable, done: (isNew: boolean) => void): void {
+    const { scope } = this
+    scope.request(() => {
+      if (isReservedName(name)) throw new Refusal({ kind: 'reservedPrefix', entity: 'queue', name })
+      const isNew = queueNamed(scope, name) === undefined
+      declareQueue(scope, { ...STREAM_FLAGS, queue: name, arguments: streamArguments }, () => done(isNew))
+    })
+  }
+
+  delete(name: string, done: () => void): void {
+    this.scope.request(() => {
+      this.#open(name, 'configure')
+      deleteQueue(this.scope, { queue: name, ifUnused: false, ifEmpty: false }, done)
+    })
+  }
+
+  /** A user needs some permission on a stream to learn that it exists. */
+  locate(names: readonly string[], done: Located): void {
+    const { scope } = this
+    const stateOf = (name: string): StreamState => {
+      if (!mayUse(scope, 'queue', name)) return 'accessRefused'
+      const record = queueNamed(scope, name)
+      if (record === undefined) return scope.doubt === undefined ? 'missing' : 'unavailable'
+      return !isStream(record) ? 'missing' : record.state === 'down' ? 'unavailable' : 'available'
+    }
+    const answer = (): void => {
+      const running = [...scope.broker.metadata.metadata.members()].filter((member) => member.running)
+      done(
+        names.map((name) => ({ name, state: stateOf(name) })),
+        running.length,
+      )
+    }
+    // All names are evaluated first, so that one refresh settles all open questions to an authentication backend.
+    scope.request(() => (names.map(stateOf).every((state) => state === 'available') ? answer() : scope.refresh(answer)))
+  }
+
+  openPublisher(
+    spec: StreamPublisherSpec,
+    sink: StreamPublisherSink,
+    done: (publisher: StreamPublisher) => void,
+  ): void {
+    this.scope.request(() => {
+      if (spec.name !== '') checkReference('the name of a publisher', spec.name)
+      const stream = this.#open(spec.stream, 'write')
+      const publisher: OpenPublisher = new OpenPublisher(this, stream, spec, sink, () =>
+        this.#publishers.delete(publisher),
+      )
+      this.#publishers.add(publisher)
+      done(publisher)
+    })
+  }
+
+  /** The first delivery or activation follows `done`. */
+  subscribe(
+    spec: StreamSubscriptionSpec,
+    sink: StreamSubscriptionSink,
+    done: (opened: StreamSubscription) => void,
+  ): void {
+    this.scope.request(() => {
+      const stream = this.#open(spec.stream, 'read')
+      const add = (): OpenSubscription => {
+        if (stream.isDeleted) throw queueRefusal(this.scope, stream.record, { kind: 'notFound' })
+        const added: OpenSubscription = new OpenSubscription(this, stream, spec, sink, () =>
+          this.#subscriptions.delete(added),
+        )
+        this.#subscriptions.add(added)
+        done(added)
+        return added
+      }
+      if (spec.group === undefined) {
+        this.#ask<number>(
+          stream,
+          (answer) => stream.resolve(spec.from, answer),
+          (offset) => add().readFrom(offset),
+        )
+        return
+      }
+      const { name, superStream } = spec.group
+      checkReference('the name of a single active consumer', name)
+      const partitionIndex =
+        superStream === undefined ? -1 : partitionNames(this.scope, superStream).indexOf(spec.stream)
+      add().joinGroup(name, partitionIndex < 0 ? undefined : partitionIndex)
+    })
+  }
+
+  /** Has no `done`. A later `tracked` returns the offset. */
+  storeOffset({ name, stream: streamName }: Reference, offset: bigint): void {
+    const { host, broker } = this.scope
+    this.scope.request(() => {
+      checkReference('the name of an offset', name)
+      const stream = this.#open(streamName, 'read')
+      stream.track([{ kind: 'offset', name, value: offset }], (stored) => {
+        if (!stored.ok)
+          broker.channelLog.warn('stream offset not stored', { stream: streamName, name, reason: stored.error.kind })
+      })
+      if (stream.shutGate !== undefined) host.waitAtGate(stream.shutGate)
+    })
+  }
+
+  /** A publisher's highest publishing id, or a consumer's stored offset. */
+  tracked(kind: 'sequence' | 'offset', reference: Reference, done: (value: bigint | undefined) => void): void {
+    this.scope.request(() => {
+      const stream = this.#open(reference.stream, 'read')
+      this.#ask(stream, (answer) => stream.tracked(kind, reference.name, answer), done)
+    })
+  }
+
+  status(name: string, done: (status: StreamStatus) => void): void {
+    this.scope.request(() => {
+      const stream = this.#open(name, 'read')
+      this.#ask(stream, (answer) => stream.status(answer), done)
+    })
+  }
+
+  createSuperStream(spec: SuperStreamSpec, done: (isNew: boolean) => void): void {
+    this.scope.request(() => createSuperStream(this.scope, spec, done))
+  }
+
+  deleteSuperStream(name: string, done: () => void): void {
+    this.scope.request(() => deleteSuperStream(this.scope, name, done))
+  }
+
+  partitions(superStream: string, done: (streams: readonly string[]) => void): void {
+    this.scope.request(() => done(visiblePartitions(this.scope, superStream)))
+  }
+
+  route(routingKey: string, superStream: string, done: (streams: readonly string[]) => void): void {
+    this.scope.request(() => done(routeInSuperStream(this.scope, routingKey, superStream)))
+  }
+
+  /** The subscriptions take turns at going first, so that one with a backlog cannot starve the others. */
+  outputDrained(): void {
+    const [first] = this.#subscriptions
+    if (first === undefined) return
+    this.#subscriptions.delete(first)
+    this.#subscriptions.add(first)
+    for (const subscription of this.#subscriptions) subscription.readable()
+  }
+
+  /** The error if a subscriber's token has expired, or its backend has withdrawn the permission. */
+  revocation(): SessionError | undefined {
+    const { principal, vhost, user } = this.scope.host
+    const queues = Array.from(this.#subscriptions, ({ spec }) => spec.stream)
+    const queue = queues.find((name) => isReadRevoked(principal, vhost, name))
+    const isRevoked = queue !== undefined || (queues.length > 0 && principal.rights?.isRevoked?.(vhost) === true)
+    return isRevoked ? { kind: 'accessRevoked', queue, vhost, user } : undefined
+  }
+
+  close(): void {
+    this.#unsubscribe()
+    for (const each of [...this.#publishers, ...this.#subscriptions]) each.close()
+  }
+
+  addTo(sums: ChannelTotals): void {
+    sums.published += this.totals.published
+    sums.publishedConfirm += this.totals.published
+    sums.confirmed += this.totals.confirmed
+    sums.delivered += this.totals.deliveredNoAck
+    sums.deliveredNoAck += this.totals.deliveredNoAck
+  }
+
+  facts(): StreamClientFacts {
+    return {
+      connectionSerial: this.scope.host.serial,
+      publishers: Array.from(this.#publishers, (publisher) => publisher.facts()),
+      consumers: Array.from(this.#subscriptions, (subscription) => subscription.facts()),
+    }
+  }
+
+  consumerFacts(): readonly ChannelConsumerFacts[] {
+    const { host, serial: channelSerial } = this.scope
+    return Array.from(this.#subscriptions, (subscription) => {
+      const { consumerTag, channelName, arguments: properties } = subscription.consumerFacts()
+      const { stream: queue, consumed: delivered } = subscription.facts()
+      const unused = {
+        ackRequired: false,
+        exclusive: false,
+        prefetchCount: 0,
+        messagesUnacknowledged: 0,
+        acknowledged: 0,
+      }
+      return {
+        vhost: host.vhost,
+        queue,
+        channelSerial,
+        channelName,
+        consumerTag,
+        delivered,
+        arguments: properties,
+        ...unused,
+      }
+    })
+  }
+
+  /** A queue of another type does not exist for a stream client. */
+  #open(name: string, access: Access): Stream {
+    const { scope } = this
+    checkAccess(scope, access, 'queue', name)
+    const record = queueNamed(scope, name)
+    const handle = record !== undefined && isStream(record) ? openQueue(scope, name) : undefined
+    if (handle?.kind === 'stream') return handle
+    throw new Refusal({ kind: 'notFound', entity: 'queue', name, vhost: scope.host.vhost })
+  }
+
+  #ask<Value>(stream: Stream, start: (answer: StreamDone<Value>) => void, done: (value: Value) => void): void {
+    const { scope } = this
+    scope.begin()
+    start((result) =>
+      scope.finish(() => {
+        if (!result.ok) throw queueRefusal(scope, stream.record, result.error)
+        done(result.value)
+      }),
+    )
+  }
+
+  /** Ending one user of a stream closes the others too, which removes them from the sets. */
+  #endDeleted(): void {
+    for (const users of [this.#publishers, this.#subscriptions])
+      for (const { stream, sink } of users) if (stream.isDeleted) sink.ended('deleted')
+  }
+}
+
+function checkReference(field: string, name: string): void {
+  if (name === '' || Buffer.byteLength(name) > REFERENCE_BYTES_MAX)
+    throw new Refusal({ kind: 'invalidCommand', field, problem: `must have 1 to ${REFERENCE_BYTES_MAX} bytes` })
+}

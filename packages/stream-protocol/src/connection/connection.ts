@@ -1,0 +1,278 @@
+/**
+ * One client's connection: handshake, commands and close. `receive` never throws because of a client's input.
+ *
+ * Frames are processed in order. While a request waits for the cluster, during a resource alarm, and while the client has
+ * too many unconfirmed messages or does not read its responses, the socket is not read and earlier input waits.
+ */
+import { readU16 } from '@warren/codec'
+import { InvariantError, type LogFields } from '@warren/kernel'
+import {
+  type Broker,
+  type ClientConnection,
+  type ConnectionSink,
+  type CreateChannel,
+  Liveness,
+  type Outbox,
+  type Protocol,
+  type ProtocolConnection,
+  type ProtocolFacts,
+  type SessionError,
+  type Transport,
+  toAmqpError,
+} from '@warren/session'
+import type { StreamProtocolConfig } from '../config.ts'
+import { StreamCommands } from '../streams/stream-commands.ts'
+import { type AdvertisedAddress, advertisedAddress } from '../wire/advertised-address.ts'
+import { COMMAND_BYTES, Code, Key, ProtocolError, RESPONSE_BIT, versionMax } from '../wire/commands.ts'
+import { FieldReader } from '../wire/field-reader.ts'
+import { type FrameSink, FrameSplitter } from '../wire/frame-splitter.ts'
+import { FrameWriter } from '../wire/frame-writer.ts'
+import { Responder } from '../wire/responder.ts'
+import { responseCode } from '../wire/response-code.ts'
+import { Handshake, type HandshakeHost } from './handshake.ts'
+
+const NAMES = { name: 'stream', metricsLabel: 'stream', title: 'Stream' } as const
+/** The reason in a Close frame can repeat a name from the client, and has to fit a string. */
+const REASON_LENGTH_MAX = 1_000
+
+export function streamProtocol(config: StreamProtocolConfig): Protocol {
+  return { ...NAMES, accept: (transport, broker) => new Connection(broker, transport, config) }
+}
+
+class Connection implements ProtocolConnection, ConnectionSink, FrameSink, HandshakeHost {
+  readonly broker: Broker
+  readonly config: StreamProtocolConfig
+  readonly client: ClientConnection
+  readonly output: Outbox
+  readonly frames: FrameWriter
+  readonly responder: Responder
+  readonly address: AdvertisedAddress
+  readonly #transport: Transport
+  readonly #splitter: FrameSplitter
+  readonly #handshake: Handshake
+  readonly #liveness: Liveness
+  /** Undefined until the connection is open. */
+  #commands: StreamCommands | undefined = undefined
+  #isClosed = false
+  #awaitsOutput = false
+  #hasReceived = false
+  #receivedBytes = 0
+  #receivedCount = 0
+
+  constructor(broker: Broker, transport: Transport, config: StreamProtocolConfig) {
+    const { clock, config: shared, writer } = broker.services
+    this.broker = broker
+    this.config = config
+    this.#transport = transport
+    this.output = broker.createOutbox(transport, () => this.#outputDrained())
+    this.frames = new FrameWriter(writer, this.output)
+    this.responder = new Responder(this.frames, broker.counters.streamErrors)
+    this.address = advertisedAddress(config, transport.facts)
+    this.#splitter = new FrameSplitter(shared.initialFrameMax, this)
+    this.#handshake = new Handshake(this, config)
+    this.#liveness = new Liveness(clock.nowMs(), shared.handshakeTimeoutMs)
+    this.client = broker.connect(NAMES, transport, this)
+  }
+
+  receive(chunk: Buffer, length: number): void {
+    this.#hasReceived = true
+    this.#receivedBytes += length
+    this.#receivedCount += 1
+    this.#splitter.receive(chunk, length)
+    this.client.inputHandled(length)
+  }
+
+  frame(source: Buffer, start: number, end: number): boolean {
+    if (this.output.isFull()) {
+      this.#awaitsOutput = true
+      this.pause()
+      return false
+    }
+    const key = readU16(source, start)
+    const version = readU16(source, start + 2)
+    try {
+      if (version < 1 || version > versionMax(key))
+        throw new ProtocolError(Code.unknownFrame, `command ${key} has no version ${version}`)
+      if (key === Key.publish && this.#commands !== undefined)
+        return this.#commands.publish(source, start + COMMAND_BYTES, end, version)
+      this.#command(key, new FieldReader(source, start + COMMAND_BYTES, end))
+    } catch (error) {
+      this.#raise(error)
+    }
+    return true
+  }
+
+  unreadable(error: ProtocolError): void {
+    this.#raise(error)
+  }
+
+  transportClosed(error?: Error): void {
+    const fields = error === undefined ? {} : { reason: error.message }
+    if (this.#commands === undefined) this.#log('debug', 'connection closed during the handshake', fields)
+    else if (this.#isClosed) this.#log('info', 'connection closed', fields)
+    else this.#log('warn', 'client closed the TCP connection unexpectedly', fields)
+    this.output.close()
+    this.#stop(0)
+    this.client.release()
+  }
+
+  forceClose(reason: string): void {
+    if (this.#commands === undefined) this.#transport.destroy()
+    else this.fail(Code.ok, reason)
+  }
+
+  tick(nowMs: number, stallMs: number): boolean {
+    const { output } = this
+    const outcome = this.#liveness.check({
+      nowMs,
+      stallMs,
+      hasReceived: this.#hasReceived,
+      hasSent: output.hasSent,
+      isReadingHeld: this.client.reading.isHeld && !this.#awaitsOutput,
+    })
+    if (!this.#hasReceived) this.#splitter.trim()
+    this.#hasReceived = false
+    output.hasSent = false
+    if (outcome === 'heartbeatDue') this.frames.command(Key.heartbeat).send()
+    if (outcome === 'nothing' || outcome === 'heartbeatDue') {
+      if (!this.#isClosed) this.#commands?.tick(nowMs)
+      return false
+    }
+    if (outcome === 'peerDead')
+      this.#log('error', 'missed heartbeats from client', { timeout: `${this.#handshake.heartbeatSeconds}s` })
+    else if (!this.#isClosed) this.#log('error', 'handshake timeout')
+    this.#stop(0)
+    this.#transport.destroy()
+    return true
+  }
+
+  facts(): ProtocolFacts {
+    const { output } = this
+    const { state, frameMax, heartbeatSeconds, clientProperties } = this.#handshake
+    return {
+      protocol: NAMES.name,
+      state: this.#isClosed ? 'closed' : state,
+      channelMax: 0,
+      frameMax,
+      heartbeatSeconds,
+      clientProperties,
+      receivedBytes: this.#receivedBytes,
+      receivedCount: this.#receivedCount,
+      sentBytes: output.sentBytes,
+      sentCount: output.sentPackets,
+      sendPending: output.inFlightBytes + output.offset,
+    }
+  }
+
+  /** A failed login, vhost access or renewal of the secret. */
+  refused(error: SessionError): void {
+    if (error.kind === 'internal') this.#raise(error.cause)
+    else if (error.kind === 'loginRefused' && error.isSilent) {
+      // The close is delayed and has no response, which slows down password guessing.
+      this.#log('error', 'handshake failed', { reason: error.reason })
+      this.#stop(this.broker.services.config.silentCloseDelayMs)
+    } else this.refuse(responseCode(error), error.kind === 'loginRefused' ? error.reason : toAmqpError(error).text)
+  }
+
+  refuse(code: number, reason: string): void {
+    this.#log('error', 'connection refused', { reason })
+    this.responder.code(code)
+    this.#end()
+  }
+
+  /** Sends Close and ends the connection. Not every client responds to Close, so the response is not awaited. */
+  fail(code: number, reason: string): void {
+    if (this.#isClosed) return
+    this.#log('error', 'connection error', { reason })
+    this.responder.count(code)
+    this.frames.command(Key.close).u32(1).u16(code).string(reason.slice(0, REASON_LENGTH_MAX)).send()
+    this.#end()
+  }
+
+  holdInput(): void {
+    this.#splitter.hold()
+  }
+
+  resumeInput(): void {
+    this.#splitter.resume()
+  }
+
+  /** Stops both reading and processing until `resume`. */
+  pause(): void {
+    this.client.reading.hold()
+    this.holdInput()
+  }
+
+  resume(): void {
+    this.client.reading.release()
+    this.resumeInput()
+  }
+
+  /** The protocol has no notification for a resource alarm. */
+  blocked(): void {}
+
+  tuned(): void {
+    const { frameMax, heartbeatSeconds } = this.#handshake
+    this.#splitter.frameBytesMax = frameMax
+    this.#liveness.setHeartbeat(heartbeatSeconds)
+  }
+
+  opened(createChannel: CreateChannel): void {
+    this.#liveness.setDeadline(undefined)
+    this.#commands = new StreamCommands(this, createChannel)
+    this.#log('info', 'connection opened')
+  }
+
+  #command(key: number, fields: FieldReader): void {
+    if (key === Key.heartbeat || key === (Key.close | RESPONSE_BIT)) return
+    if (key === Key.close) {
+      this.responder.begin(key, fields.u32())
+      this.responder.code(Code.ok)
+      this.#end()
+    } else if (this.#commands === undefined) this.#handshake.receive(key, fields)
+    else if (key === Key.saslAuthenticate) {
+      this.responder.begin(key, fields.u32())
+      this.#handshake.renewSecret(fields.string(), fields.bytes())
+    } else this.#commands.receive(key, fields)
+  }
+
+  #outputDrained(): void {
+    if (this.#awaitsOutput) {
+      this.#awaitsOutput = false
+      this.resume()
+    }
+    this.#commands?.outputDrained()
+  }
+
+  #raise(error: unknown): void {
+    if (error instanceof InvariantError) throw error // A failed assertion stops the node.
+    if (error instanceof ProtocolError) this.fail(error.code, error.message)
+    else {
+      this.#log('error', 'connection crashed', { error })
+      this.fail(Code.internalError, 'internal error')
+    }
+  }
+
+  /** Sends the pending output and closes the sending side. The socket is still read, so that the client gets no reset. */
+  #end(): void {
+    this.#stop(this.broker.services.config.silentCloseDelayMs)
+    this.output.flush()
+    this.output.close()
+    this.#transport.end()
+  }
+
+  /** Ends the session and ignores further input. The socket is destroyed after `waitMs`. */
+  #stop(waitMs: number): void {
+    this.#isClosed = true
+    this.#splitter.stop()
+    this.#liveness.setHeartbeat(0)
+    this.#liveness.setDeadline(this.broker.services.clock.nowMs() + waitMs)
+    this.client.close()
+    this.client.reading.releaseAll()
+  }
+
+  #log(level: 'debug' | 'info' | 'warn' | 'error', text: string, fields: LogFields = {}): void {
+    const { name, user, vhost } = this.client.facts()
+    this.broker.services.log[level](text, { connection: name, protocol: NAMES.name, user, vhost, ...fields })
+  }
+}

@@ -1,0 +1,77 @@
+import { LIMITS_NAME, VHOST_LIMITS } from '@warren/model'
+import { publishFrame, subBatch, u8 } from '@warren/testkit/streams'
+import { expect, test } from 'vitest'
+import { entries, open, withStream } from '../../test-support/stream-cluster.ts'
+import { Code } from '../wire/commands.ts'
+
+const nodes = ['a', 'b', 'c']
+const confirmedIds = (frames) => frames.flatMap(([command, { ids }]) => (command === 'confirm' ? ids : []))
+
+test('nothing is confirmed or delivered before the replicas have it, and reading stops at the credit limit', async () => {
+  const { cluster, client } = await withStream({ nodes, config: { initialCredits: 4 } })
+  await client.subscribe(0, 's', 'first')
+  for (const node of ['b', 'c']) cluster.network.break('a', node)
+  for (const id of [1, 3, 5]) client.write(publishFrame(0, entries(id, id + 1)))
+  expect([await client.drain(), client.transport.isPaused]).toEqual([[], true])
+  expect(cluster.node().broker.listStreamClients()[0].publishers).toMatchObject([{ published: 4, confirmed: 0 }])
+  for (const node of ['b', 'c']) cluster.network.connect('a', node)
+  await cluster.pass(2_000)
+  expect(await client.messages(0, 6)).toHaveLength(6)
+  expect([confirmedIds(await client.drain()), client.transport.isPaused]).toEqual([[1, 2, 3, 4, 5, 6], false])
+})
+
+test('a publisher and a subscriber on other nodes continue at the new leader, without loss or duplicate', async () => {
+  const { cluster } = await withStream({ nodes })
+  const [publisher, subscriber] = [await open(cluster, 'b'), await open(cluster, 'c')]
+  await publisher.request('declarePublisher', u8(0), 'p', 's')
+  await subscriber.subscribe(0, 's', 'first')
+  await publisher.publish(0, entries(1))
+  for (const node of ['b', 'c']) cluster.network.break('a', node)
+  publisher.write(publishFrame(0, entries(2)))
+  await cluster.commit({ kind: 'nodeDown', node: 'a', incarnation: 1 })
+  expect(await publisher.next('confirm')).toMatchObject({ ids: [2] })
+  expect(await publisher.publish(0, entries(1, 2, 3))).toEqual([1, 2, 3])
+  expect(await subscriber.messages(0, 3)).toEqual(['0:m1', '1:m2', '2:m3'])
+  expect([await publisher.drain(), await subscriber.drain()]).toEqual([[], []])
+})
+
+test('a publisher whose stream stays unreachable is ended, and can be declared again', async () => {
+  const { cluster } = await withStream({ nodes, settings: { 'initial-cluster-size': '1' } })
+  const client = await open(cluster, 'b')
+  await client.request('declarePublisher', u8(0), 'p', 's')
+  cluster.network.break('a', 'b')
+  expect(await client.publish(0, entries(1))).toEqual([[1, Code.streamNotAvailable]])
+  expect(await client.next('metadataUpdate')).toEqual({ code: Code.streamNotAvailable, stream: 's' })
+  cluster.network.connect('a', 'b')
+  await cluster.pass(2_000)
+  expect(await client.publish(0, entries(2))).toEqual([[2, Code.streamNotAvailable]])
+  await client.request('declarePublisher', u8(0), 'p', 's')
+  expect(await client.publish(0, entries(1, 2))).toEqual([1, 2])
+})
+
+test('a node with a full disk refuses publishes', async () => {
+  const { cluster, client } = await withStream()
+  cluster.node().broker.refuseConfirms(true)
+  expect(await client.publish(0, entries(1))).toEqual([[1, Code.streamNotAvailable]])
+})
+
+test('a confirm for a deleted publisher does not reach the next one with its id', async () => {
+  const { cluster, client } = await withStream({ nodes })
+  for (const node of ['b', 'c']) cluster.network.break('a', node)
+  client.write(publishFrame(0, entries(1)))
+  await client.request('deletePublisher', u8(0))
+  await client.request('declarePublisher', u8(0), '', 's')
+  for (const node of ['b', 'c']) cluster.network.connect('a', node)
+  expect([await client.publish(0, entries(2)), await client.drain()]).toEqual([[2], []])
+})
+
+test("the messages of a sub-batch count against the vhost's rate limit", async () => {
+  const { cluster, client } = await withStream()
+  const value = JSON.stringify({ 'max-messages-per-second': 100 })
+  await cluster.commit({ kind: 'setParameter', component: VHOST_LIMITS, vhost: '/', name: LIMITS_NAME, value })
+  await client.publish(0, [[1, subBatch(Array(500).fill('m'), 'gzip')]])
+  await cluster.pass(1_000)
+  expect(client.transport.isPaused).toBe(true)
+  await cluster.pass(6_000)
+  expect(client.transport.isPaused).toBe(false)
+})

@@ -1,0 +1,234 @@
+/** The commands of an open connection. They run on one channel of the session, which authorizes them. */
+import {
+  type ChannelSink,
+  type CreateChannel,
+  type SessionChannel,
+  type SessionError,
+  type StreamRequests,
+  type StreamState,
+  toAmqpError,
+} from '@warren/session'
+import { ANNOUNCED_KEYS, Code, Key, ProtocolError, RESPONSE_BIT, versionMax } from '../wire/commands.ts'
+import type { FieldReader } from '../wire/field-reader.ts'
+import { responseCode } from '../wire/response-code.ts'
+import type { CommandHost } from './command-host.ts'
+import { Publishers } from './publishers.ts'
+import { streamArguments } from './stream-arguments.ts'
+import { Subscriptions } from './subscriptions.ts'
+
+const STATE_CODES: Readonly<Record<StreamState, number>> = {
+  available: Code.ok,
+  missing: Code.streamDoesNotExist,
+  unavailable: Code.streamNotAvailable,
+  accessRefused: Code.accessRefused,
+}
+const NO_LEADER = 0xffff
+
+export class StreamCommands implements ChannelSink {
+  readonly #host: CommandHost
+  readonly #channel: SessionChannel
+  readonly #streams: StreamRequests
+  readonly #publishers: Publishers
+  readonly #subscriptions: Subscriptions
+  #isWaiting = false
+
+  constructor(host: CommandHost, createChannel: CreateChannel) {
+    const endStream = (stream: string, code: number): void => this.#endStream(stream, code)
+    this.#host = host
+    this.#channel = createChannel(0, this)
+    this.#streams = this.#channel.streams
+    this.#publishers = new Publishers(host, this.#streams, endStream)
+    this.#subscriptions = new Subscriptions(host, this.#streams, endStream)
+  }
+
+  /** Hot path. Returns false if the frame has to be passed again. */
+  publish(source: Buffer, start: number, end: number, version: number): boolean {
+    const isTaken = this.#publishers.publish(source, start, end, version)
+    this.#waitIfBusy()
+    return isTaken
+  }
+
+  receive(key: number, fields: FieldReader): void {
+    const { responder } = this.#host
+    if (key === Key.credit) this.#subscriptions.credit(fields.u8(), fields.u16())
+    else if (key === (Key.consumerUpdate | RESPONSE_BIT)) this.#subscriptions.updateAnswered(fields)
+    else if (key === Key.storeOffset) {
+      responder.begin(key, undefined)
+      this.#streams.storeOffset({ name: fields.string(), stream: fields.string() }, fields.exactU64())
+    } else {
+      responder.begin(key, fields.u32())
+      if (!this.#clientRequest(key, fields) && !this.#topologyRequest(key, fields))
+        throw new ProtocolError(Code.unknownFrame, `unknown command ${key}`)
+    }
+    this.#waitIfBusy()
+  }
+
+  tick(nowMs: number): void {
+    this.#subscriptions.tick(nowMs)
+  }
+
+  outputDrained(): void {
+    this.#streams.outputDrained()
+  }
+
+  ready(): void {
+    if (!this.#isWaiting) return
+    this.#isWaiting = false
+    this.#host.resume()
+  }
+
+  refused(error: SessionError): void {
+    const { broker, client, responder } = this.#host
+    const code = responseCode(error)
+    responder.code(code)
+    // Clients probe for streams, so a missing one is not worth a line.
+    if (code === Code.streamDoesNotExist) return
+    const reason = error.kind === 'internal' ? { error: error.cause } : { reason: toAmqpError(error).text }
+    broker.services.channelLog.warn('stream request refused', {
+      connection: client.name,
+      command: responder.key,
+      ...reason,
+    })
+  }
+
+  aborted(error: SessionError): void {
+    this.#host.fail(responseCode(error), toAmqpError(error).text)
+  }
+
+  /** Streams return no messages. */
+  returned(): void {}
+
+  #waitIfBusy(): void {
+    if (!this.#channel.isBusy) return
+    this.#isWaiting = true
+    this.#host.pause()
+  }
+
+  /** The requests of publishers and consumers. Returns false for any other. */
+  #clientRequest(key: number, fields: FieldReader): boolean {
+    const { responder } = this.#host
+    const streams = this.#streams
+    switch (key) {
+      case Key.declarePublisher:
+        this.#publishers.declare(fields)
+        return true
+      case Key.deletePublisher:
+        this.#publishers.delete(fields.u8())
+        return true
+      case Key.subscribe:
+        this.#subscriptions.subscribe(fields)
+        return true
+      case Key.unsubscribe:
+        this.#subscriptions.unsubscribe(fields.u8())
+        return true
+      case Key.querySequence:
+        streams.tracked('sequence', { name: fields.string(), stream: fields.string() }, (sequence) =>
+          responder
+            .ok()
+            .i64(sequence ?? 0)
+            .send(),
+        )
+        return true
+      case Key.queryOffset:
+        streams.tracked('offset', { name: fields.string(), stream: fields.string() }, (offset) =>
+          offset === undefined ? responder.code(Code.noOffset) : responder.ok().i64(offset).send(),
+        )
+        return true
+      case Key.streamStats:
+        this.#statistics(fields.string())
+        return true
+      case Key.commandVersions:
+        this.#exchangeVersions(fields)
+        return true
+      default:
+        return false
+    }
+  }
+
+  /** The requests that create, delete and find streams. Returns false for any other. */
+  #topologyRequest(key: number, fields: FieldReader): boolean {
+    const { responder } = this.#host
+    const streams = this.#streams
+    const done = (): void => responder.code(Code.ok)
+    const created = (isNew: boolean): void => responder.code(isNew ? Code.ok : Code.streamAlreadyExists)
+    const found = (names: readonly string[]): void => responder.ok().strings(names).send()
+    switch (key) {
+      case Key.create:
+        streams.create(fields.string(), streamArguments(fields.properties()), created)
+        return true
+      case Key.delete:
+        streams.delete(fields.string(), done)
+        return true
+      case Key.metadata:
+        this.#metadata(fields.strings())
+        return true
+      case Key.route:
+        streams.route(fields.string(), fields.string(), found)
+        return true
+      case Key.partitions:
+        streams.partitions(fields.string(), found)
+        return true
+      case Key.createSuperStream: {
+        const [name, partitions, bindingKeys] = [fields.string(), fields.strings(), fields.strings()]
+        const settings = streamArguments(fields.properties())
+        streams.createSuperStream({ name, partitions, bindingKeys, arguments: settings }, created)
+        return true
+      }
+      case Key.deleteSuperStream:
+        streams.deleteSuperStream(fields.string(), done)
+        return true
+      default:
+        return false
+    }
+  }
+
+  #exchangeVersions(fields: FieldReader): void {
+    const versions = fields.list(() => ({ key: fields.u16(), min: fields.u16(), max: fields.u16() }))
+    this.#subscriptions.deliverVersion = versions.some(({ key, max }) => key === Key.deliver && max >= 2) ? 2 : 1
+    const frame = this.#host.responder.ok()
+    frame.list(ANNOUNCED_KEYS, (key) => frame.u16(key).u16(1).u16(versionMax(key))).send()
+  }
+
+  #statistics(stream: string): void {
+    this.#streams.status(stream, ({ firstOffset, endOffset, lastChunkOffset, committed }) => {
+      const isEmpty = firstOffset >= endOffset
+      const statistics = Object.entries({
+        first_chunk_id: isEmpty ? -1 : firstOffset,
+        last_chunk_id: isEmpty ? -1 : lastChunkOffset,
+        committed_chunk_id: isEmpty ? -1 : committed.chunkOffset,
+        committed_offset: isEmpty ? -1 : committed.endOffset - 1,
+      })
+      const frame = this.#host.responder.ok()
+      frame.list(statistics, ([name, value]) => frame.string(name).i64(value)).send()
+    })
+  }
+
+  /**
+   * Names this node as the leader of every stream, and as a replica once for each other node. Behind a load balancer a
+   * client reconnects until it reaches the node that it was told, and the number of replicas decides how often it tries.
+   */
+  #metadata(names: readonly string[]): void {
+    const { responder, address } = this.#host
+    this.#streams.locate(names, (streams, runningNodes) => {
+      const replicas = new Array<number>(Math.max(0, runningNodes - 1)).fill(0)
+      const frame = responder.start()
+      frame.list([address], ({ host, port }) => frame.u16(0).string(host).u32(port))
+      frame.list(streams, ({ name, state }) => {
+        const isAvailable = state === 'available'
+        frame
+          .string(name)
+          .u16(STATE_CODES[state])
+          .u16(isAvailable ? 0 : NO_LEADER)
+        frame.list(isAvailable ? replicas : [], (reference) => frame.u16(reference))
+      })
+      frame.send()
+    })
+  }
+
+  /** After MetadataUpdate, a client declares its publishers and subscriptions of the stream again. */
+  #endStream(stream: string, code: number): void {
+    this.#subscriptions.end(stream)
+    this.#publishers.end(stream, code)
+    this.#host.frames.command(Key.metadataUpdate).u16(Code.streamNotAvailable).string(stream).send()
+  }
+}

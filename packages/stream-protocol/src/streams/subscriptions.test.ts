@@ -1,0 +1,121 @@
+import { sized, subBatch, u8, u16, u64 } from '@warren/testkit/streams'
+import { expect, test } from 'vitest'
+import { entries, open, withStream } from '../../test-support/stream-cluster.ts'
+import { Code } from '../wire/commands.ts'
+
+const GROUP = { 'single-active-consumer': 'true', name: 'g' }
+
+test('a node without a replica serves publishers, subscribers and offsets', async () => {
+  const { cluster } = await withStream({ nodes: ['a', 'b'], settings: { 'initial-cluster-size': '1' } })
+  const client = await open(cluster, 'b')
+  await client.request('declarePublisher', u8(0), 'p', 's')
+  await client.publish(0, entries(7, 8))
+  client.send('storeOffset', 'r', 's', u64(2n ** 64n - 1n))
+  await client.subscribe(0, 's', 'last')
+  expect(await client.messages(0, 2)).toEqual(['0:m7', '1:m8'])
+  expect(await client.request('querySequence', 'p', 's')).toMatchObject({ sequence: 8 })
+  expect(await client.request('queryOffset', 'r', 's')).toMatchObject({ offset: 2n ** 64n - 1n })
+})
+
+test('stored offsets use up no offset and no credit', async () => {
+  const { client } = await withStream()
+  await client.subscribe(0, 's', 'first', 2)
+  for (const id of [1, 2]) {
+    client.send('storeOffset', 'r', 's', u64(id))
+    await client.request('queryOffset', 'r', 's')
+    await client.publish(0, entries(id))
+  }
+  expect(await client.messages(0, 2)).toEqual(['0:m1', '1:m2'])
+})
+
+test('a filter delivers exactly the matching messages of a chunk, with their offsets', async () => {
+  const { cluster, client } = await withStream()
+  const values = ['eu', 'eu', 'us', null, 'eu', 'us']
+  await client.publish(
+    0,
+    values.map((value, id) => [id, sized(`${value}`), value]),
+  )
+  await client.subscribe(0, 's', 'first', 1, { 'filter.0': 'eu' })
+  await client.subscribe(1, 's', 'first', 9, { 'filter.0': 'us', 'match-unfiltered': 'true' })
+  expect(await client.messages(0, 2)).toEqual(['0:eu', '1:eu'])
+  expect(await client.messages(1, 3)).toEqual(['2:us', '3:null', '5:us'])
+  expect(cluster.node().broker.listStreamClients()[0].consumers).toMatchObject([
+    { consumed: 2, credits: 0, offsetLag: 2 },
+    { consumed: 3, credits: 7, offsetLag: 0 },
+  ])
+  client.send('credit', u8(0), u16(1))
+  expect(await client.messages(0, 1)).toEqual(['4:eu'])
+})
+
+test('each sub-batch has a chunk of its own, which the JavaScript client needs', async () => {
+  const { client } = await withStream()
+  await client.publish(0, [...[sized('a'), subBatch(['b', 'c']), subBatch(['d'], 'gzip'), sized('e')].entries()])
+  await client.subscribe(0, 's', 'first')
+  expect((await client.drain()).map(([, { messages }]) => messages)).toEqual([['a'], ['b', 'c'], ['d'], ['e']])
+})
+
+test('a client that does not read gets a bounded amount, and later everything', async () => {
+  const { cluster, client } = await withStream()
+  const bodies = Array.from({ length: 30 }, (_, i) => String(i % 10).repeat(100_000))
+  for (const [id, body] of bodies.entries()) await client.publish(0, [[id, sized(body)]])
+  const reader = await open(cluster)
+  for (const id of [0, 1]) await reader.subscribe(id, 's', 'first', 0)
+  reader.transport.isStuck = true
+  for (const id of [0, 1]) reader.send('credit', u8(id), u16(1_000))
+  await cluster.quiet()
+  expect(cluster.node().broker.listConnections()[1].sendPending).toBeLessThan(1_300_000)
+  reader.transport.isStuck = false
+  reader.transport.unstick()
+  for (const id of [0, 1]) expect(await reader.messages(id, 30)).toEqual(bodies.map((body, i) => `${i}:${body}`))
+})
+
+test('a single active consumer that does not answer is disconnected, and the next takes over', async () => {
+  const { cluster, client } = await withStream({ nodes: ['a', 'b'] })
+  const next = await open(cluster, 'b')
+  await client.publish(0, entries(1))
+  await client.subscribe(0, 's', 'first', 9, GROUP)
+  await client.next('consumerUpdate')
+  await next.subscribe(0, 's', 'first', 9, GROUP)
+  await cluster.pass(59_000)
+  expect([await client.drain(), await next.drain()]).toEqual([[], []])
+  expect(await client.next('close')).toMatchObject({ code: Code.preconditionFailed })
+  expect(await next.answerConsumerUpdate()).toMatchObject({ isActive: true })
+  expect(await next.messages(0, 1)).toEqual(['0:m1'])
+})
+
+test('a waiting consumer learns that its stream was deleted', async () => {
+  const { cluster, client } = await withStream()
+  const waiting = await open(cluster)
+  for (const each of [client, waiting]) await each.subscribe(0, 's', 'first', 9, GROUP)
+  await client.request('delete', 's')
+  expect(await waiting.drain()).toEqual([['metadataUpdate', { code: Code.streamNotAvailable, stream: 's' }]])
+})
+
+test('a queue is not a stream', async () => {
+  const { cluster, client } = await withStream()
+  const amqp = await cluster.open()
+  await amqp.channel(1)
+  await amqp.declareQueue(1, 'q')
+  const answers = [
+    await client.subscribe(0, 'q', 'first'),
+    await client.request('delete', 'q'),
+    await client.request('create', 'q', {}),
+    await client.request('createSuperStream', 'x', ['x-0', 'q'], ['0', '1'], {}),
+    await client.request('delete', 'x-0'),
+  ]
+  expect(answers.map(({ code }) => code)).toEqual([2, 2, 17, 17, 2])
+})
+
+test('the leaders of a super stream are spread, and repeating an interrupted creation completes it', async () => {
+  const { cluster, client } = await withStream({ nodes: ['a', 'b', 'c'] })
+  await client.request('delete', 's')
+  const partitions = ['x-0', 'x-1', 'x-2']
+  const create = () => client.request('createSuperStream', 'x', partitions, ['0', '1', '2'], {})
+  await create()
+  const { metadata } = cluster.node().metadata
+  expect(partitions.map((name) => metadata.queue('/', name).leader).sort()).toEqual(['a', 'b', 'c'])
+  const last = [...metadata.bindings('/')].find(({ source, routingKey }) => source === 'x' && routingKey === '2')
+  await cluster.commit({ ...last, kind: 'unbind' })
+  expect([await create(), await create()]).toEqual([{ code: Code.ok }, { code: Code.streamAlreadyExists }])
+  expect(await client.request('partitions', 'x')).toMatchObject({ streams: partitions })
+})

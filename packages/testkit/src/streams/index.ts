@@ -1,0 +1,3 @@
+export * from './stream-client.ts'
+export * from './stream-requests.ts'
+export * from './stream-responses.ts'
