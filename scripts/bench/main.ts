@@ -9,6 +9,7 @@ const REFERENCE_RELEASE = '4.2.5'
 const BENCHMARKS: Readonly<Record<string, readonly [file: string, summary: string]>> = {
   messages: ['./messages/main.ts', 'throughput, latency and failover, in pairs with RabbitMQ or another checkout'],
   protocols: ['./protocols/main.ts', 'STOMP, MQTT and AMQP 1.0, in pairs with RabbitMQ and Mosquitto'],
+  streams: ['./streams/main.ts', 'publishing to and replaying a stream, beside RabbitMQ and NATS JetStream'],
   backlog: ['./backlog.ts', 'memory, disk and start time with a large backlog'],
   pressure: ['./pressure.ts', 'event loop delay with a backlog and misbehaving clients or peers'],
   'live-sync': ['./live-sync.ts', 'confirm latency while a new mirror is synchronised'],
@@ -34,7 +35,7 @@ if (name === 'list') console.log(list)
 else if (benchmark === undefined) stop(list)
 else {
   const needsPeer = !process.argv.some((word) => /^--(?:alone|against|watched|arguments|help)\b/.test(word))
-  if (['messages', 'protocols'].includes(name) && needsPeer && !process.env['COMPARED_RABBITMQ'])
+  if (['messages', 'protocols', 'streams'].includes(name) && needsPeer && !process.env['COMPARED_RABBITMQ'])
     selectReferenceRelease()
   await import(benchmark[0])
 }

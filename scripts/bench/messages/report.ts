@@ -1,4 +1,4 @@
-// Prints the samples of one scenario: each system's median and range, and the ratio of the first system to the second.
+// Prints the samples of one scenario: each system's median and range, and the ratio of the first system to each other.
 import { median } from '@warren/testkit/operator'
 import type { Sample } from './sample.ts'
 import type { Scenario } from './scenarios.ts'
@@ -12,17 +12,14 @@ export interface Series {
 }
 
 export function report(
-  scenario: Scenario,
+  scenario: Pick<Scenario, 'name' | 'text' | 'figure'>,
   series: readonly Series[],
   options: { seconds: number; json: boolean },
 ): void {
   const { name, text, figure } = scenario
   const [ours = [], theirs = []] = series.map(({ samples }) => samples)
-  const pairs = theirs.flatMap((other, i) => (ours[i] === undefined ? [] : [[ours[i], other] as const]))
-  // Above 1, the first system is better.
-  const ratios = pairs.map(([own, other]) => (figure === 'rate' ? own.rate / other.rate : other[figure] / own[figure]))
-  const cpuRatios = pairs.map(([own, other]) => other.processorMicros / own.processorMicros).filter(Number.isFinite)
   if (options.json) {
+    const { ratios, cpuRatios } = compare(ours, theirs, figure)
     const ratio = ratios.length === 0 ? undefined : median(ratios)
     const processorRatio = cpuRatios.length === 0 ? undefined : median(cpuRatios)
     const totals = { scenario: name, pairs: ours.length, seconds: options.seconds, ratio, processorRatio }
@@ -36,14 +33,30 @@ export function report(
     const parts = [
       each.system.padEnd(15),
       figure === 'rate' ? `${withRange(values, 0)} /s` : `${withRange(values, 2)} ms`,
-      processorMicros > 0 ? `CPU ${processorMicros.toFixed(1)} us each` : '',
+      processorMicros > 0 ? `CPU ${processorMicros.toFixed(processorMicros < 2 ? 2 : 1)} us each` : '',
       confirmP50Ms > 0 ? `confirm p50 ${confirmP50Ms.toFixed(2)} ms, p99 ${confirmP99Ms.toFixed(2)} ms` : '',
       `RSS ${each.residentMib} MiB`,
     ]
     console.log(`  ${parts.filter((part) => part !== '').join('  ')}`)
   }
-  const cpu = cpuRatios.length === 0 ? '' : `; by CPU time ${withRange(cpuRatios, 2)}`
-  if (ratios.length > 0) console.log(`  ratio ${withRange(ratios, 2)}${cpu}`)
+  for (const { system, samples } of series.slice(1)) {
+    const { ratios, cpuRatios } = compare(ours, samples, figure)
+    const cpu = cpuRatios.some((ratio) => ratio > 0) ? `; by CPU time ${withRange(cpuRatios, 2)}` : ''
+    console.log(`  ratio ${series.length > 2 ? `to ${system} ` : ''}${withRange(ratios, 2)}${cpu}`)
+  }
+}
+
+/** Above 1, the first system is better. */
+function compare(
+  ours: readonly Sample[],
+  theirs: readonly Sample[],
+  figure: Scenario['figure'],
+): Record<'ratios' | 'cpuRatios', number[]> {
+  const pairs = theirs.flatMap((other, i) => (ours[i] === undefined ? [] : [[ours[i], other] as const]))
+  return {
+    ratios: pairs.map(([own, other]) => (figure === 'rate' ? own.rate / other.rate : other[figure] / own[figure])),
+    cpuRatios: pairs.map(([own, other]) => other.processorMicros / own.processorMicros).filter(Number.isFinite),
+  }
 }
 
 interface Summary extends Omit<Sample, 'rate'> {
