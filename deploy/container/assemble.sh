@@ -17,6 +17,6 @@ rm -r "$to/packages" "$to/node_modules/@warren" "$to/package-lock.json"
 ln -s ../dist/bin/warren.js "$to/bin/warren"
 ln -s ../dist/bin/warren.js "$to/bin/rabbitmq-server"
 ln -s ../dist/bin/warren-perf.js "$to/bin/warren-perf"
-for name in ctl rabbitmqctl rabbitmq-diagnostics rabbitmq-plugins rabbitmq-queues rabbitmq-upgrade; do
+for name in ctl rabbitmqctl rabbitmq-diagnostics rabbitmq-plugins rabbitmq-queues rabbitmq-streams rabbitmq-upgrade; do
   ln -s ../dist/bin/ctl.js "$to/bin/$name"
 done

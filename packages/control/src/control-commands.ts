@@ -32,6 +32,8 @@ import { MQTT_COMMANDS } from './commands/queues/mqtt-commands.ts'
 import { POLICY_COMMANDS } from './commands/queues/policy-commands.ts'
 import { QUEUE_COMMANDS } from './commands/queues/queue-commands.ts'
 import { QUORUM_COMMANDS } from './commands/queues/quorum-commands.ts'
+import { GROUP_COMMANDS } from './commands/streams/group-commands.ts'
+import { STREAM_COMMANDS } from './commands/streams/stream-commands.ts'
 import { LIST_COMMANDS } from './lists/list-commands.ts'
 
 export interface CommandFact {
@@ -55,6 +57,8 @@ const COMMANDS: ControlCommandTable = {
   ...LIST_COMMANDS,
   ...QUEUE_COMMANDS,
   ...QUORUM_COMMANDS,
+  ...STREAM_COMMANDS,
+  ...GROUP_COMMANDS,
   ...MESSAGE_COMMANDS,
   ...MQTT_COMMANDS,
   ...LINK_COMMANDS,

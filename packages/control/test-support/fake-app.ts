@@ -115,6 +115,7 @@ export class FakeApp implements AppControl {
     return fail({ kind: 'unknownUser', user: '' })
   }
   readonly servingBroker = undefined
+  readonly streams = { listStreamClients: () => [] }
   totals(): ReturnType<AppControl['totals']> {
     throw new Error('not asked by control commands')
   }

@@ -16,6 +16,8 @@ import { NODE_ROUTES } from './routes/node-routes.ts'
 import { QUEUE_ROUTES } from './routes/queue-routes.ts'
 import { PARAMETER_ROUTES } from './routes/rules/parameter-routes.ts'
 import { POLICY_ROUTES } from './routes/rules/policy-routes.ts'
+import { STREAM_CLIENT_ROUTES } from './routes/streams/stream-client-routes.ts'
+import { STREAM_ROUTES } from './routes/streams/stream-routes.ts'
 import { USER_ROUTES } from './routes/user-routes.ts'
 import { VHOST_ROUTES } from './routes/vhost-routes.ts'
 
@@ -24,6 +26,7 @@ export const ROUTES_BY_TAG: Readonly<Record<string, Resources>> = {
   'Cluster and nodes': NODE_ROUTES,
   'Health checks': HEALTH_ROUTES,
   Queues: QUEUE_ROUTES,
+  Streams: { ...STREAM_CLIENT_ROUTES, ...STREAM_ROUTES },
   'Exchanges and bindings': EXCHANGE_ROUTES,
   Messages: {
     ...MESSAGE_ROUTES,

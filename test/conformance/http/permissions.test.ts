@@ -55,6 +55,8 @@ async function resetVhost(): Promise<void> {
     bindings: [{ ...objects, source: 'x', destination: 'q', destination_type: 'queue', routing_key: 'key' }],
   })
   expect(status).toBe(204)
+  await admin('PUT', '/permissions/v/guest', EVERYTHING)
+  expect((await admin('PUT', '/stream/super-streams/v/s', { partitions: 1 })).status).toBe(204)
 }
 
 function send({ route, parameters, body }: Row, user: string | null, query = ''): Promise<ApiResponse> {

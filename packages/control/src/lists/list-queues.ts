@@ -91,7 +91,11 @@ const LIVE_COLUMNS: Readonly<Record<string, Live>> = {
   consumer_utilisation: consumerCapacity,
   consumer_capacity: consumerCapacity,
   memory: queueMemoryBytes,
+  segments: ({ stream }) => stream?.segments ?? ABSENT,
   // RabbitMQ does not have the remaining columns.
+  disk_bytes: ({ stream }) => stream?.diskBytes ?? ABSENT,
+  first_offset: ({ stream }) => stream?.firstOffset ?? ABSENT,
+  committed_offset: ({ stream }) => (stream === undefined ? ABSENT : stream.endOffset - 1),
   messages_deduplicated: ({ duplicates }) => duplicates ?? ABSENT,
   deduplication_ids: ({ idsRemembered }) => idsRemembered ?? ABSENT,
 }

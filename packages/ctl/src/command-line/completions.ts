@@ -64,7 +64,8 @@ function optionsOf(spec: CommandSpec | undefined): readonly string[] {
   return (spec?.options ?? []).flatMap(({ flags }) => flags.match(/--[\w-]+/g) ?? [])
 }
 
-const PROGRAMS = 'ctl rabbitmqctl rabbitmq-diagnostics rabbitmq-queues rabbitmq-plugins rabbitmq-upgrade'
+const PROGRAMS =
+  'ctl rabbitmqctl rabbitmq-diagnostics rabbitmq-queues rabbitmq-streams rabbitmq-plugins rabbitmq-upgrade'
 
 const BASH = `_warren_ctl() {
   local IFS=$'\\n'

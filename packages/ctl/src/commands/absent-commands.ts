@@ -1,12 +1,10 @@
 /** The RabbitMQ commands that Warren does not support, each with an explanation or an alternative. */
 
 const BY_ERLANG = 'It is specific to the Erlang runtime, which Warren does not use.'
-const STREAMS = 'Warren has no streams.'
 const PLUGINS = "It belongs to rabbitmq-plugins: 'ctl rabbitmq-plugins COMMAND'."
 
 const ABSENT: readonly (readonly [names: string, instead: string])[] = [
-  ['stream_status add_replica delete_replica set_stream_retention_policy list_stream_connections', STREAMS],
-  ['restart_stream coordinator_status', STREAMS],
+  ['set_stream_retention_policy', 'Use set_policy with the keys max-age and max-length-bytes.'],
   ['metadata_store_status', "Use 'ctl cluster' to see the metadata leader and the state of each member."],
   [
     'activate_free_disk_space_monitoring deactivate_free_disk_space_monitoring',

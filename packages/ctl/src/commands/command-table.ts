@@ -15,6 +15,8 @@ import { MESSAGE_SPECS } from './queues/message-specs.ts'
 import { MQTT_SPECS } from './queues/mqtt-specs.ts'
 import { CONNECTION_SPECS, QUEUE_SPECS } from './queues/queue-specs.ts'
 import { QUORUM_SPECS } from './queues/quorum-specs.ts'
+import { GROUP_SPECS } from './queues/stream-group-specs.ts'
+import { STREAM_SPECS } from './queues/stream-specs.ts'
 import { DIAGNOSTIC_SPECS } from './runtime/diagnostic-specs.ts'
 import { PLUGIN_SPECS } from './runtime/plugin-specs.ts'
 import { SETTING_SPECS } from './runtime/setting-specs.ts'
@@ -62,6 +64,8 @@ export const COMMANDS: ReadonlyMap<string, CommandSpec> = specsByName([
   ...DEFINITION_SPECS,
   ...QUEUE_SPECS,
   ...QUORUM_SPECS,
+  ...STREAM_SPECS,
+  ...GROUP_SPECS,
   ...MESSAGE_SPECS,
   ...MQTT_SPECS,
   ...LINK_SPECS,

@@ -4,6 +4,7 @@ const PROGRAMS = [
   'rabbitmqctl',
   'rabbitmq-diagnostics',
   'rabbitmq-queues',
+  'rabbitmq-streams',
   'rabbitmq-plugins',
   'rabbitmq-upgrade',
 ] as const

@@ -20,6 +20,7 @@ export const SECTIONS = [
   'Configuration and Environment',
   'Operations',
   'Queues',
+  'Streams',
   'MQTT',
   'Maintenance',
   'Feature flags',

@@ -13,7 +13,7 @@ import {
 } from '@warren/operations'
 import type { z } from 'zod'
 import { hasTag, maySee, requireTag } from '../access/caller.ts'
-import { badRequest, HttpError, missing, unavailable } from '../http/http-error.ts'
+import { badRequest, HttpError, missing, notAuthorised, unavailable } from '../http/http-error.ts'
 import { CREATED, NO_CONTENT, type Reply } from '../http/reply.ts'
 import type { JsonObject } from '../http/request-body.ts'
 import type { Call } from './call.ts'
@@ -104,6 +104,7 @@ export function accepted<Value>(outcome: Outcome<Value>, refused?: Wording): Val
 function refusalOf(error: ActionError): HttpError {
   const reason = actionErrorText(error)
   if (error.kind === 'unavailable') return unavailable(reason)
+  if (error.kind === 'accessRefused') return notAuthorised('Access refused.')
   if (error.kind === 'protected') return new HttpError(412, { error: 'precondition_failed', reason })
   return error.kind === 'missing' ? missing(reason) : badRequest(reason)
 }

@@ -59,6 +59,7 @@ import {
   QUEUE_LENGTHS,
   QUEUE_SIZES,
 } from './object-metrics.ts'
+import { streamErrorLines, streamLines } from './stream-metrics.ts'
 
 export interface MetricsOptions {
   readonly node: NodeControl
@@ -142,9 +143,12 @@ async function subjectOf(node: NodeControl, app: AppControl): Promise<NodeSubjec
 
 async function aggregated(node: NodeControl, app: AppControl): Promise<Iterable<string>> {
   const subject = await subjectOf(node, app)
+  const streams = await streamLines({ node, app }, { prefix: PREFIX, isPerObject: false })
   return (function* () {
     yield* identityLines(PREFIX, node, { app, endpoint: 'aggregated' })
     yield* nodeLines(subject)
+    yield* streams
+    yield* streamErrorLines(PREFIX, app.streams.counters.streamErrors)
     yield* tableLines(PREFIX, [...OBJECT_COUNTS, ...QUEUE_AGGREGATES], unlabelled(subject))
     yield* tableLines(PREFIX, [...QUEUE_LENGTHS, ...QUEUE_SIZES, ...QUEUE_DISK], unlabelled(subject.totals))
     yield* tableLines(PREFIX, ALL_OF_CHANNELS, unlabelled(channelSum(subject)))
@@ -189,9 +193,12 @@ async function perObject(node: NodeControl, app: AppControl): Promise<Iterable<s
   const subject = await subjectOf(node, app)
   const queues = await queueSubjects(node, app, { contents: true })
   const [channels, connections] = [await rowsOf(node, app, 'channels'), await rowsOf(node, app, 'connections')]
+  const streams = await streamLines({ node, app }, { prefix: PREFIX, isPerObject: true })
   return (function* () {
     yield* identityLines(PREFIX, node, { app, endpoint: 'per-object' })
     yield* nodeLines(subject)
+    yield* streams
+    yield* streamErrorLines(PREFIX, app.streams.counters.streamErrors)
     yield* tableLines(PREFIX, OBJECT_COUNTS, unlabelled(subject))
     yield* tableLines(PREFIX, Object.values(QUEUE_FAMILIES).flat(), queues)
     yield* queueInfoLines(PREFIX, node, { queues: app.metadata.queues() })
@@ -219,8 +226,11 @@ async function detailed(node: NodeControl, app: AppControl, query: URLSearchPara
   const connections = ofConnections.length === 0 ? [] : await rowsOf(node, app, 'connections')
   const own = asked({ connection_churn_metrics: CHURN, node_metrics: RESOURCE_LIMITS, node_coarse_metrics: RESOURCES })
   const subjects = own.length === 0 ? [] : unlabelled(await subjectOf(node, app))
+  const vhosts = query.getAll('vhost')
+  const streams = await streamLines({ node, app }, { prefix: DETAILED, isPerObject: true, families, vhosts })
   return (function* () {
     yield* identityLines(PREFIX, node, { app, endpoint: 'detailed' })
+    yield* streams
     yield* tableLines(DETAILED, ofQueues, queues)
     if (ofQueues.length > 0)
       yield* queueInfoLines(DETAILED, node, { queues: app.metadata.queues(), vhosts: query.getAll('vhost') })

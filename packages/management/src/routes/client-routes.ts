@@ -76,7 +76,7 @@ export const CLIENT_ROUTES: Resources = {
   '/vhosts/:vhost/connections': LIST_CONNECTIONS,
   '/connections/:name': {
     GET: endpoint('management', 'Get a connection', showConnection, { query: RATES_QUERY }),
-    DELETE: endpoint('management', 'Close a connection; the X-Reason header gives the reason', closeOne),
+    DELETE: endpoint('management', 'Close a connection; the X-Reason header gives the reason', closeNamedConnection),
   },
   '/connections/:name/channels': {
     GET: listEndpoint('management', 'List the channels of a connection', connectionChannels, RATES_QUERY),
@@ -231,7 +231,7 @@ async function userConnections(call: Call): Promise<Items> {
   return rows.map((row) => connectionJson(row, call.growthOf))
 }
 
-async function closeOne(call: Call): Promise<Reply> {
+export async function closeNamedConnection(call: Call): Promise<Reply> {
   await close(call, await named(call, 'connections', 'administrator'))
   return NO_CONTENT
 }

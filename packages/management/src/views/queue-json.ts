@@ -70,6 +70,20 @@ export function queueJson(view: QueueView, growthOf: GrowthOf): JsonObject {
     ...mirrorFields(view),
     ...(record.former === undefined || record.former.names.length === 0 ? {} : { former_names: record.former.names }),
     ...(statistics === undefined ? {} : numbers(record, statistics, growthOf)),
+    ...streamFields(view),
+  }
+}
+
+function streamFields({ statistics, members }: QueueView): JsonObject {
+  if (statistics?.stream === undefined) return {}
+  const { segments, readers, diskBytes, firstOffset, endOffset } = statistics.stream
+  return {
+    segments,
+    readers: Object.fromEntries(Array.from(members.values(), ({ id, name }) => [name, readers[id] ?? 0])),
+    // Specific to Warren.
+    disk_bytes: diskBytes,
+    first_offset: firstOffset,
+    committed_offset: endOffset - 1,
   }
 }
 

@@ -187,7 +187,7 @@ export async function localRows(place: Place, query: ListQuery): Promise<readonl
 const ROWS_AT_ONCE = 500
 
 /** Yields between batches, so that a long list delays neither clients nor heartbeats. */
-async function inTurns<Item>(items: Iterable<Item>, show: (item: Item) => Row): Promise<readonly Row[]> {
+export async function inTurns<Item>(items: Iterable<Item>, show: (item: Item) => Row): Promise<readonly Row[]> {
   const rows: Row[] = []
   for (const item of items) {
     if (rows.length > 0 && rows.length % ROWS_AT_ONCE === 0) await nextTurn()

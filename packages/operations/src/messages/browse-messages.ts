@@ -4,40 +4,20 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { MessagePeek, PeekedMessage } from '@warren/broker'
 import { contentBodyBytes, copyBodyPart } from '@warren/codec'
 import { type LogIndex, ok } from '@warren/kernel'
-import { isDelayQueue, type QueueRecord } from '@warren/model'
+import { isDelayQueue, isStream, type QueueRecord } from '@warren/model'
 import { z } from 'zod'
 import type { Place } from '../node/node-control.ts'
 import { defineAction, defineQueueAction, type Outcome, refusal } from '../registry/action.ts'
 import { QUEUE_UID } from '../registry/fields.ts'
 import { runOnAllNodes, runOnQueue } from '../registry/run-action.ts'
+import { peekStream, scanStream } from './browse-stream.ts'
+import { MESSAGES_QUERY, type MessagesPage, type MessagesQuery, PAGE_BYTES_MAX, SEARCH_MS } from './message-page.ts'
 import { isWanted, MESSAGE_FILTER, type MessageHolder, type MessageView, messageView } from './message-view.ts'
 
-/** The time limit of one request. The response has the index at which to continue. */
-const SEARCH_MS = 200
 const SLICE_MS = 4
 const INDEXES_AT_ONCE = 256
-/** A page ends when its payloads exceed this size. */
-const PAGE_BYTES_MAX = 1024 ** 2
 
-export const MESSAGES_QUERY = MESSAGE_FILTER.extend({
-  /** The first index to scan. Absent: the oldest message, or the newest with `isBackwards`. */
-  from: z.number().optional(),
-  /** Instead of `from`: an arrival time in milliseconds since 1970. */
-  fromMs: z.number().optional(),
-  isBackwards: z.boolean(),
-  count: z.number(),
-  bytesMax: z.number(),
-  isBase64: z.boolean(),
-})
-type MessagesQuery = z.output<typeof MESSAGES_QUERY>
-
-export type MessagesPage = {
-  readonly items: readonly MessageView[]
-  /** The index to continue from; null at the end. */
-  readonly next: number | null
-  readonly scanned: number
-  readonly end: boolean
-}
+export { MESSAGES_QUERY, type MessagesPage }
 
 /** Runs on the leader, and yields regularly so that it delays neither clients nor heartbeats. */
 async function scanMessages(peek: MessagePeek, query: MessagesQuery): Promise<MessagesPage> {
@@ -164,8 +144,10 @@ export const readMessages = defineQueueAction({
   input: MESSAGES_QUERY,
   permission: { tag: 'management', queue: 'read' },
   runsOn: 'queueLeader',
-  async run({ app }, query, uid) {
-    const peek = app.messages(uid)
+  async run(place, query, uid) {
+    const record = place.app.metadata.queueByUid(uid)
+    if (record !== undefined && isStream(record)) return scanStream(place, record, query)
+    const peek = place.app.messages(uid)
     return ok(peek === undefined ? EMPTY_PAGE : await scanMessages(peek, query))
   },
 })
@@ -177,14 +159,18 @@ export const readMessageBody = defineQueueAction({
   input: z.object({ index: z.number(), from: z.number(), bytesMax: z.number().default(BODY_BYTES_MAX) }),
   permission: { tag: 'management', queue: 'read' },
   runsOn: 'queueLeader',
-  async run({ app }, { index, ...part }, uid) {
-    const peek = app.messages(uid)
-    if (peek === undefined) return ok(null)
-    const body = await peekMessage(peek, index as LogIndex, ({ source, contentStart, contentEnd }) => ({
+  async run(place, { index, ...part }, uid) {
+    const take = ({ source, contentStart, contentEnd }: PeekedMessage) => ({
       bodyBytes: contentBodyBytes(source, contentStart),
       base64: copyBodyPart(source, contentStart, contentEnd, part).toString('base64'),
-    }))
-    return ok(body ?? null)
+    })
+    const record = place.app.metadata.queueByUid(uid)
+    if (record !== undefined && isStream(record)) {
+      const body = await peekStream(place, record, index, take)
+      return body.ok ? ok(body.value ?? null) : body
+    }
+    const peek = place.app.messages(uid)
+    return ok((peek && (await peekMessage(peek, index as LogIndex, take))) ?? null)
   },
 })
 

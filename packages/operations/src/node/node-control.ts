@@ -27,7 +27,7 @@ import type {
   UserRecord,
 } from '@warren/model'
 import type { Broker } from '@warren/session'
-import type { CarriedReport, FederationLinkStatus, ShovelStatus } from '@warren/shovel'
+import type { CarriedReport, Dialer, FederationLinkStatus, ShovelStatus } from '@warren/shovel'
 import type { Jobs } from './jobs.ts'
 import type {
   LeaderQueueState,
@@ -171,7 +171,10 @@ export interface AppControl {
   forgetLogins(): void
 
   readonly clients: ClientControl
-  readonly streams: Pick<Broker, 'queue' | 'streamGroups'>
+  readonly streams: Pick<
+    Broker,
+    'queue' | 'streamGroups' | 'decompress' | 'listStreamClients' | 'isBlocked' | 'counters'
+  >
   /** The users that have logged in since the node started, with their last login in milliseconds since 1970. */
   lastLogins(): Iterable<readonly [user: string, atMs: number]>
   /** For opening sessions. Undefined while the node is paused. */
@@ -203,6 +206,8 @@ export interface AppControl {
   /** The shovels and links that run on this node. */
   readonly shovels: ShovelControl
   readonly federationLinks: FederationControl
+  /** Connects to another broker as shovels do. */
+  readonly dialer: Dialer
   /** Undefined unless this node leads the queue and has opened it. */
   leaderQueue(uid: QueueUid): LocalQueue | undefined
   /** Peeks at the messages of a queue that this node leads. */

@@ -80,7 +80,7 @@ export function messagesIn(
  */
 export function contentPlaces(statistics: StatisticsJson) {
   const { messagesReady, messageBytesReady, messageBytesUnacknowledged, messagesPagedOut = 0 } = statistics
-  const pagedOut = Math.min(messagesPagedOut, messagesReady)
+  const pagedOut = statistics.stream === undefined ? Math.min(messagesPagedOut, messagesReady) : messagesReady
   const bytesPagedOut = pagedOut === 0 ? 0 : Math.round((messageBytesReady * pagedOut) / messagesReady)
   return {
     message_bytes_paged_out: bytesPagedOut,
@@ -93,6 +93,7 @@ export function contentPlaces(statistics: StatisticsJson) {
 }
 
 export function queueMemoryBytes(statistics: StatisticsJson): number {
+  if (statistics.stream !== undefined) return QUEUE_BYTES // A stream's memory does not grow with its messages.
   const { message_bytes_ram: bytes, messages_ram: inMemory, messages_paged_out: pagedOut } = contentPlaces(statistics)
   return QUEUE_BYTES + bytes + inMemory * MESSAGE_BYTES + pagedOut * PAGED_OUT_BYTES
 }

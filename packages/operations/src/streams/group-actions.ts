@@ -9,7 +9,7 @@ import { VHOST } from '../registry/fields.ts'
 import { allOf, type Needed, partitionRecords, permitted, streamsNamed } from './partitions.ts'
 import { askStream } from './stream-access.ts'
 
-export interface GroupLag {
+export type GroupLag = {
   readonly vhost: string
   readonly super_stream: string | null
   readonly stream: string
@@ -168,7 +168,7 @@ async function streamsOfGroup(
 ): Promise<Outcome<readonly QueueRecord[]>> {
   const streams = streamsNamed(context, vhost, stream)
   if (!streams.ok) return streams
-  const allowed = permitted(
+  const allowed = await permitted(
     context,
     vhost,
     streams.value.map(({ name }): Needed => ['read', 'queue', name]),

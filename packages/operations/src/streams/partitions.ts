@@ -25,13 +25,23 @@ export function streamsNamed(
 export type Needed = readonly [access: Access, kind: 'queue' | 'exchange', name: string]
 
 /** ctl has no user, and may do everything. */
-export function permitted({ app, user }: ActionContext, vhost: VhostName, needed: readonly Needed[]): Outcome<void> {
+export async function permitted(
+  { app, user }: ActionContext,
+  vhost: VhostName,
+  needed: readonly Needed[],
+): Promise<Outcome<void>> {
   if (user === undefined) return ok(undefined)
-  const refused = needed.find(
-    ([access, kind, name]) => !mayAccess(app.metadata, user.principal, { vhost, kind, name }, access),
-  )
-  if (refused === undefined) return ok(undefined)
-  return fail({ kind: 'accessRefused', entity: refused[1], name: refused[2], vhost, user: user.principal.name })
+  const { principal } = user
+  for (const [access, kind, name] of needed) {
+    const isAllowed = (): boolean => mayAccess(app.metadata, principal, { vhost, kind, name }, access)
+    if (isAllowed()) continue
+    // An authentication backend refuses what it has not looked up yet.
+    await new Promise<void>((resolve) =>
+      principal.rights === undefined ? resolve() : principal.rights.settle(resolve),
+    )
+    if (!isAllowed()) return fail({ kind: 'accessRefused', entity: kind, name, vhost, user: principal.name })
+  }
+  return ok(undefined)
 }
 
 /** The values, or the first failure. */

@@ -93,7 +93,7 @@ export const deleteSuperStream = defineAction({
     const partitions = partitionsOf(context, superStream)
     if (!partitions.ok) return partitions
     const needed = partitions.value.map((record): Needed => ['configure', 'queue', record.name])
-    const allowed = permitted(context, vhost, [['configure', 'exchange', name], ...needed])
+    const allowed = await permitted(context, vhost, [['configure', 'exchange', name], ...needed])
     if (!allowed.ok) return allowed
     return proposeAll(context, [
       ...partitions.value.map(
@@ -189,7 +189,11 @@ async function createPartitions(
     ['configure', 'queue', queue],
     ['write', 'queue', queue],
   ])
-  const allowed = permitted(context, vhost, [['configure', 'exchange', name], ['read', 'exchange', name], ...needed])
+  const allowed = await permitted(context, vhost, [
+    ['configure', 'exchange', name],
+    ['read', 'exchange', name],
+    ...needed,
+  ])
   if (!allowed.ok) return allowed
   const declarations = declarationsOf(context, superStream, names, partitions)
   for (const command of declarations) {

@@ -33,6 +33,7 @@ interface NodeShovelsOptions {
 export interface NodeShovels {
   readonly shovels: Shovels
   readonly federationLinks: FederationLinks
+  readonly dialer: Dialer
   stop(): void
 }
 
@@ -86,6 +87,7 @@ export function startShovels({ metadata, broker, self, staticShovels, log }: Nod
   return {
     shovels,
     federationLinks,
+    dialer,
     stop: () => {
       for (const end of unsubscribe) end()
       shovels.stop()

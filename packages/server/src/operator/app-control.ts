@@ -190,6 +190,10 @@ export class RunningApp implements AppControl {
     return this.#application.shovels.shovels
   }
 
+  get dialer(): AppControl['dialer'] {
+    return this.#application.shovels.dialer
+  }
+
   get streams(): AppControl['streams'] {
     return this.#application.broker
   }

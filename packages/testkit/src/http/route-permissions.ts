@@ -28,6 +28,32 @@ function rows(tag: Tag, isOwn: boolean, lines: string): Row[] {
 
 const BY_TAG: readonly Row[] = [
   ...rows(
+    'management',
+    false,
+    `GET /stream/connections
+    GET /stream/connections/:vhost
+    GET DELETE /stream/connections/:vhost/:name
+    GET /stream/connections/:vhost/:name/publishers
+    GET /stream/connections/:vhost/:name/consumers
+    GET /stream/publishers
+    GET /stream/publishers/:vhost
+    GET /stream/publishers/:vhost/:queue
+    GET /stream/consumers
+    GET /stream/consumers/:vhost
+    GET /stream/:vhost/:name/tracking`,
+  ),
+  ...rows(
+    'management',
+    true,
+    `GET /queues/:vhost/:name/stream
+    GET /stream/super-streams
+    GET /stream/super-streams/:vhost
+    GET /stream/super-streams/:vhost/:name
+    GET /stream-groups
+    GET /stream-groups/:vhost
+    GET /stream-groups/:vhost/:name`,
+  ),
+  ...rows(
     'nobody',
     false,
     `GET /version
@@ -245,11 +271,16 @@ function ownNeeds(route: string, permissions: string, details: Details = {}): Ro
 const QUEUE = '/queues/:vhost/:name'
 const EXCHANGE = '/exchanges/:vhost/:name'
 const BINDING = '/bindings/:vhost/e/:source/:kind/:destination'
+const SUPER_STREAM = '/stream/super-streams/:vhost/:name'
+const STREAM_GROUP = '/stream-groups/:vhost/:name/:group'
 const MESSAGE = { routing_key: '', payload: '', payload_encoding: 'string', properties: {} }
 const NEW = { name: 'new' }
 const DEAD_LETTERING = { 'x-dead-letter-exchange': 'x' }
 
-/** The vhost has the queues `q`, `other` and `lettering` (which dead-letters to `x`), and the exchanges `x` and `y`. */
+/**
+ * The vhost has the queues `q`, `other` and `lettering` (which dead-letters to `x`), the exchanges `x` and `y`, and the
+ * super stream `s` with one partition.
+ */
 const BY_PERMISSION: readonly Row[] = [
   needs(`PUT ${QUEUE}`, 'configure new', { parameters: NEW }),
   needs(`PUT ${QUEUE}`, 'configure new, read new, write x', { parameters: NEW, body: { arguments: DEAD_LETTERING } }),
@@ -305,6 +336,19 @@ const BY_PERMISSION: readonly Row[] = [
   ownNeeds(`POST ${QUEUE}/change`, 'configure q, write q, read q, configure new, write new, read new', { body: NEW }),
   ownNeeds(`POST ${QUEUE}/spread`, 'configure q', { body: { by: 'routing-key' } }),
   ownNeeds(`POST ${QUEUE}/join`, 'configure q'),
+  ownNeeds(`POST ${QUEUE}/truncate`, 'configure s-0', { parameters: { name: 's-0' }, body: { offset: 0 } }),
+  ownNeeds(`POST ${QUEUE}/compact`, 'configure s-0', { parameters: { name: 's-0' } }),
+  needs(`PUT ${SUPER_STREAM}`, 'configure new, read new, configure new-0, write new-0', {
+    parameters: NEW,
+    body: { partitions: 1 },
+  }),
+  needs(`DELETE ${SUPER_STREAM}`, 'configure s, configure s-0', { parameters: { name: 's' } }),
+  ownNeeds(`POST ${SUPER_STREAM}/partitions`, 'configure s, read s, configure s-1, write s-1', {
+    parameters: { name: 's' },
+    body: { partitions: 2 },
+  }),
+  ownNeeds(`DELETE ${STREAM_GROUP}`, 'read s-0', { parameters: { name: 's' } }),
+  ownNeeds(`POST ${STREAM_GROUP}/rewind`, 'read s-0', { parameters: { name: 's' }, body: { to: 'first' } }),
 ]
 
 export const ROWS: readonly Row[] = [...BY_TAG, ...BY_PERMISSION]

@@ -228,12 +228,13 @@ test('what has no like here is left out and named; the rest is made, and carried
   )
   const { reply } = await run(node, 'migrate', ['start', address])
   const differences = [
-    { kind: 'queue', name: 'log', isLeftOut: true },
     { kind: 'exchange', name: 'odd', isLeftOut: true },
     { kind: 'binding', name: 'odd to idle', isLeftOut: true },
     { kind: 'policy', name: 'ha', isLeftOut: false },
   ]
-  expect(reply).toMatchObject({ kind: 'ok', value: { queues: 2, plan: { obstacles: [], differences } } })
+  expect(reply).toMatchObject({ kind: 'ok', value: { queues: 3, plan: { obstacles: [], differences } } })
+  expect(JSON.stringify(reply)).toContain('cannot be copied. RabbitMQ has no stream listener')
+  expect(shovels(node)).not.toHaveProperty('migrate-log')
   const { metadata } = node.running
   expect(metadata.user('app' as UserName)).toBeDefined()
   expect([...metadata.policies()][0]?.definition).toEqual({ 'ha-mode': 'exactly', 'ha-params': 2 })
@@ -244,7 +245,7 @@ test('what has no like here is left out and named; the rest is made, and carried
   })
   expect(told).toEqual(['POST /api/definitions'])
   const before = shovels(node)
-  expect((await run(node, 'migrate', ['start'])).reply).toMatchObject({ kind: 'ok', value: { queues: 2 } })
+  expect((await run(node, 'migrate', ['start'])).reply).toMatchObject({ kind: 'ok', value: { queues: 3 } })
   expect(shovels(node)).toEqual(before)
 })
 

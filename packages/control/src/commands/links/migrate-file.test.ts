@@ -61,16 +61,15 @@ test('a file of an old release is planned without a change, and taken over', asy
   ])
 })
 
-test('of RabbitMQ 4 queues keep their type, streams are left out, and what has no effect is named', async () => {
+test('of RabbitMQ 4 queues and streams keep their type, and what has no effect is named', async () => {
   const { reply, metadata } = await step('start', RELEASES['4.2'])
   expect(reply).toMatchObject({
     value: {
-      defined: 2,
+      defined: 3,
       plan: {
         cluster: 'shop',
         obstacles: [],
         differences: [
-          { kind: 'queue', name: 'log', isLeftOut: true },
           { kind: 'limit', vhost: '/', means: expect.stringContaining('20 deliveries') },
           { kind: 'vhost', name: '/' },
         ],
@@ -79,7 +78,7 @@ test('of RabbitMQ 4 queues keep their type, streams are left out, and what has n
   })
   const queue = (name: string) => metadata.queue('/' as VhostName, name as QueueName)
   expect(queue('three')?.arguments).toMatchObject([{ name: 'x-queue-type', value: { value: 'quorum' } }])
-  expect([queue('q')?.name, queue('log')]).toEqual(['q', undefined])
+  expect([queue('q')?.name, queue('log')?.settings.type]).toEqual(['q', 'stream'])
 })
 
 test('policies of RabbitMQ 4 are for the queues that they were for', async () => {

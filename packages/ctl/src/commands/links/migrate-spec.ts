@@ -164,9 +164,20 @@ function statusText(status: Facts): string {
   return [
     `Migrating to ${destinationOf(status['goal'])} since ${timeText(status)}; RabbitMQ is ${status['from']}\n`,
     prettyTable(rows),
+    prettyTable(factList(status, 'streams').filter(isFacts).map(streamRow)),
     busy.length === queues.length ? '' : `Empty queues without consumers on RabbitMQ: ${queues.length - busy.length}\n`,
     left.length === 0 ? 'Nothing is left to move. Next: ctl migrate finish.\n' : listed('Remaining:', left),
   ].join('')
+}
+
+function streamRow(stream: Facts): Facts {
+  return {
+    vhost: stream['vhost'] ?? '',
+    stream: stream['name'] ?? '',
+    'messages copied': factNumber(stream, 'copied'),
+    'still to copy (at most)': factNumber(stream, 'remaining'),
+    'offsets to translate': factList(stream, 'pending_offsets').join(', '),
+  }
 }
 
 function directionOf({ to, excluded, wait_queue: isWaitQueue }: Facts): string {

@@ -1,0 +1,178 @@
+/** The commands for super streams, consumer groups and their lag. */
+
+import { byteCount } from '@warren/config'
+import type { ExchangeName, VhostName } from '@warren/kernel'
+import { parseAgeMs } from '@warren/model'
+import {
+  type ActionOutput,
+  addPartitions,
+  addSuperStream,
+  deleteStreamGroup,
+  deleteSuperStream,
+  type JsonObject,
+  listStreamGroups,
+  type Row,
+  rewindStreamGroup,
+  runAction,
+} from '@warren/operations'
+import type { ControlRequest } from '@warren/rpc'
+import { accepted, actionCommand, rowsReply } from '../../adapter/action-command.ts'
+import {
+  type AppContext,
+  allowOptions,
+  CommandRefusal,
+  type ControlCommand,
+  type ControlCommandTable,
+  caughtUp,
+  DONE,
+  numberOption,
+  textOption,
+  vhostOption,
+} from '../../adapter/command.ts'
+import { badArgument, refused, usage } from '../../adapter/failures.ts'
+
+type Groups = ActionOutput<typeof listStreamGroups>
+
+export const GROUP_COMMANDS: ControlCommandTable = {
+  add_super_stream: actionCommand(addSuperStream, {
+    arguments: 1,
+    input: ({ request }, name) => ({
+      vhost: vhostOption(request),
+      name,
+      partitions: numberOption(request, 'partitions'),
+      binding_keys: textOption(request, 'binding-keys')
+        ?.split(',')
+        .map((key) => key.trim()),
+      arguments: streamArguments(request),
+    }),
+  }),
+  delete_super_stream: actionCommand(deleteSuperStream, {
+    arguments: 1,
+    input: ({ request }, name) => ({ vhost: vhostOption(request), name }),
+  }),
+  grow_super_stream: actionCommand(addPartitions, {
+    arguments: 2,
+    input: ({ request }, name, partitions) => ({ vhost: vhostOption(request), name, partitions: Number(partitions) }),
+  }),
+  list_stream_lag: groupList(
+    (request) => ({ stream: request.arguments[0], group: textOption(request, 'group') }),
+    (groups) => groups.map(({ members, ...group }) => ({ ...group, members: members.length })),
+  ),
+  rewind_stream_group: actionCommand(rewindStreamGroup, {
+    arguments: 3,
+    input({ request }, stream, group, to) {
+      allowOptions(request, [])
+      return { vhost: vhostOption(request), stream, group, to: /^\d+$/.test(to) ? Number(to) : to }
+    },
+    reply: (rows, context) => rowsReply(context, rows),
+  }),
+  delete_stream_group: actionCommand(deleteStreamGroup, {
+    arguments: 2,
+    input: ({ request }, stream, group) => ({ vhost: vhostOption(request), stream, group }),
+  }),
+  list_stream_consumer_groups: groupList(
+    () => ({}),
+    (groups, context) =>
+      groups
+        .filter(({ members }) => members.length > 0)
+        .map((group) => ({
+          stream: group.stream,
+          reference: group.group,
+          partition_index: partitionIndex(context, group),
+          consumers: group.members.length,
+        })),
+  ),
+  list_stream_group_consumers: groupList(namedGroup, (groups) => membersOf(groups).map(memberRow)),
+  // The coordinator activates a member whenever a group has none, so only the group's existence is left to check.
+  activate_stream_consumer: groupList(namedGroup, (groups) => membersOf(groups).slice(0, 0)),
+  reset_offset: {
+    needs: 'running',
+    arguments: 0,
+    async run(context) {
+      const input = { vhost: vhostOption(context.request), ...namedGroup(context.request) }
+      const groups = accepted(await runAction(context, listStreamGroups, input))
+      if (groups.every(({ offset }) => offset === null)) return refused('There is no offset for the given reference')
+      // RabbitMQ stores the offset 0, which means that the message at offset 1 is next.
+      accepted(await runAction(context, rewindStreamGroup, { ...input, to: 1 }))
+      return DONE
+    },
+  },
+}
+
+function groupList(
+  select: (request: ControlRequest) => { readonly stream?: string | undefined; readonly group?: string | undefined },
+  rowsOf: (groups: Groups, context: AppContext) => readonly Row[],
+): ControlCommand {
+  return caughtUp(async (context) => {
+    const input = { vhost: vhostOption(context.request), ...select(context.request) }
+    return rowsReply(context, rowsOf(accepted(await runAction(context, listStreamGroups, input)), context))
+  })
+}
+
+function namedGroup(request: ControlRequest): { readonly stream: string; readonly group: string } {
+  const [stream, group] = [textOption(request, 'stream'), textOption(request, 'reference')]
+  if (stream === undefined || group === undefined)
+    throw new CommandRefusal(usage('--stream and --reference are required.'))
+  return { stream, group }
+}
+
+function membersOf(groups: Groups): Groups[number]['members'] {
+  const members = groups.flatMap((group) => group.members)
+  if (members.length === 0) throw new CommandRefusal(refused('The group does not exist'))
+  return members
+}
+
+/** A member's name is its connection, followed by its subscription or channel in parentheses. */
+function memberRow({ name, active }: Groups[number]['members'][number]): Row {
+  const [, connection = name, id] = /^(.*) \((\d+)\)$/.exec(name) ?? []
+  return {
+    subscription_id: id === undefined ? null : Number(id),
+    connection_name: connection,
+    state: active ? 'active (connected)' : 'waiting (connected)',
+  }
+}
+
+function partitionIndex({ app }: AppContext, { vhost, super_stream: name, stream }: Groups[number]): number {
+  // The casts are only for a lookup.
+  const partitions = name === null ? [] : app.metadata.router.partitionsOf(vhost as VhostName, name as ExchangeName)
+  return partitions?.findIndex((partition) => partition.name === stream) ?? -1
+}
+
+const BYTES = byteCount(0, Number.MAX_SAFE_INTEGER, '20gb')
+const DURATION = /^P(?:(\d+)Y)?(?:(\d+)M)?(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+)S)?)?$/
+const DURATION_UNITS = ['Y', 'M', 'D', 'h', 'm', 's']
+
+function streamArguments(request: ControlRequest): JsonObject {
+  const converted = (
+    option: string,
+    convert: (text: string) => string | number | undefined,
+    argument = `x-${option}`,
+  ) => {
+    const text = textOption(request, option)
+    const value = text === undefined ? undefined : convert(text)
+    if (text !== undefined && value === undefined)
+      throw new CommandRefusal(badArgument(`invalid value for --${option}: ${text}`))
+    return value === undefined ? [] : [[argument, value] as const]
+  }
+  return Object.fromEntries([
+    ...converted('max-length-bytes', bytesOf),
+    ...converted('stream-max-segment-size-bytes', bytesOf),
+    ...converted('max-age', ageOf),
+    ...converted('initial-cluster-size', Number),
+    ...converted('leader-locator', String, 'x-queue-leader-locator'),
+    ...converted('compaction-key', String, 'x-stream-compaction-key'),
+  ])
+}
+
+function bytesOf(text: string): number | undefined {
+  const bytes = BYTES.parse(text)
+  return bytes.ok ? bytes.value : undefined
+}
+
+/** RabbitMQ takes an ISO 8601 duration here, and stores it in seconds. The form of the argument is accepted too. */
+function ageOf(text: string): string | undefined {
+  if (parseAgeMs(text) !== undefined) return text
+  const parts = DURATION.exec(text)?.slice(1) ?? []
+  const ms = parts.reduce((sum, count, index) => sum + (parseAgeMs(`${Number(count)}${DURATION_UNITS[index]}`) ?? 0), 0)
+  return ms > 0 ? `${ms / 1000}s` : undefined
+}

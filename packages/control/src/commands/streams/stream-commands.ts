@@ -1,0 +1,142 @@
+/** The commands of rabbitmq-streams for one stream and for the clients of the stream protocol. */
+import { withoutPort } from '@warren/kernel'
+import { isStream, type QueueRecord } from '@warren/model'
+import {
+  type ActionOutput,
+  addReplica,
+  compactStream,
+  gatherStreamClients,
+  removeReplica,
+  runOnQueue,
+  STREAM_CLIENT_COLUMNS,
+  type StreamClientKind,
+  streamStatus,
+  streamTracking,
+  transferLeader,
+  truncateStream,
+} from '@warren/operations'
+import type { ControlReply } from '@warren/rpc'
+import { accepted, actionCommand, queueArgument, rowsReply } from '../../adapter/action-command.ts'
+import {
+  type AppContext,
+  allowOptions,
+  CommandRefusal,
+  type ControlCommand,
+  type ControlCommandTable,
+  caughtUp,
+  DONE,
+  done,
+  flagOption,
+  numberOption,
+  textOption,
+  vhostOption,
+} from '../../adapter/command.ts'
+import { refused } from '../../adapter/failures.ts'
+import { chosenColumns } from '../../lists/columns.ts'
+
+export const STREAM_COMMANDS: ControlCommandTable = {
+  stream_status: actionCommand(streamStatus, {
+    arguments: 1,
+    queue: streamArgument,
+    input: () => ({}),
+    reply: statusTable,
+  }),
+  add_replica: replicaCommand(addReplica),
+  delete_replica: replicaCommand(removeReplica),
+  restart_stream: { needs: 'running', arguments: 1, run: restartStream },
+  coordinator_status: caughtUp(async (context) => done(coordinatorRows(context))),
+  truncate_stream: actionCommand(truncateStream, {
+    arguments: 1,
+    queue: streamArgument,
+    input({ request }) {
+      allowOptions(request, ['offset', 'time'])
+      return { offset: numberOption(request, 'offset'), time: textOption(request, 'time') }
+    },
+    reply: done,
+  }),
+  compact_stream: actionCommand(compactStream, { arguments: 1, queue: streamArgument, input: () => ({}) }),
+  list_stream_tracking: actionCommand(streamTracking, {
+    arguments: 1,
+    queue: streamArgument,
+    input: () => ({}),
+    reply: trackingRows,
+  }),
+  list_stream_connections: clientList('connections'),
+  list_stream_publishers: clientList('publishers'),
+  list_stream_consumers: clientList('consumers'),
+}
+
+/** The stream that the first argument names. Throws CommandRefusal. */
+async function streamArgument(context: AppContext): Promise<QueueRecord> {
+  const record = await queueArgument(context, refused('not_found'))
+  if (!isStream(record))
+    throw new CommandRefusal(refused(`'${record.name}' is a ${record.settings.type} queue, not a stream`))
+  return record
+}
+
+function statusTable({ epoch, replicas }: ActionOutput<typeof streamStatus>): ControlReply {
+  return done(
+    replicas.map(({ role, node, offset, committed_offset, first_offset, readers, segments }) => ({
+      role: role === 'leader' ? 'writer' : role,
+      node,
+      epoch,
+      offset,
+      committed_offset,
+      first_offset,
+      readers,
+      segments,
+    })),
+  )
+}
+
+function replicaCommand(action: typeof addReplica): ControlCommand {
+  return actionCommand(action, {
+    arguments: 2,
+    queue: streamArgument,
+    input: (_, _stream, node) => ({ node: withoutPort(node) }),
+  })
+}
+
+/** Operators restart a stream to get a new leader. Without a preference, another in-sync replica takes over, if any. */
+async function restartStream(context: AppContext): Promise<ControlReply> {
+  const record = await streamArgument(context)
+  const others = record.syncSet.filter((id) => id !== record.leader).map((id) => context.app.metadata.member(id))
+  const next = others.find((member) => member?.running === true && !member.isDraining)
+  const node = textOption(context.request, 'preferred-leader-node') ?? next?.name
+  if (node !== undefined) accepted(await runOnQueue(context, transferLeader, record, { node: withoutPort(node) }))
+  return DONE
+}
+
+/** The cluster's metadata does the work of RabbitMQ's stream coordinator. */
+function coordinatorRows({ app }: AppContext) {
+  const { leader } = app.view()
+  return Array.from(app.metadata.members(), ({ name, running, role }) => ({
+    'Node Name': name,
+    'Raft State': running ? (name === leader ? 'leader' : 'follower') : 'noproc',
+    Membership: role === 'disc' ? 'voter' : 'non_voter',
+  }))
+}
+
+function trackingRows(tracking: ActionOutput<typeof streamTracking>, context: AppContext): ControlReply {
+  const types = (['offset', 'writer'] as const).filter((type) => flagOption(context.request, type))
+  const rows = (types.length === 0 ? (['offset', 'writer'] as const) : types).flatMap((type) =>
+    Array.from(tracking[`${type}s`], ([name, value]) => ({
+      type,
+      name,
+      tracking_value: value > Number.MAX_SAFE_INTEGER ? String(value) : Number(value),
+    })),
+  )
+  return rowsReply(context, rows)
+}
+
+/** Publishers and consumers are listed for one vhost. ctl chooses the columns that it shows by default. */
+function clientList(what: StreamClientKind): ControlCommand {
+  return caughtUp(async (context) => {
+    const known = STREAM_CLIENT_COLUMNS[what]
+    const columns = chosenColumns(context.request.columns, known, known)
+    const { rows, warnings } = await gatherStreamClients(context, what)
+    const wanted = rows.filter(({ vhost }) => what === 'connections' || vhost === vhostOption(context.request))
+    const shown = wanted.map((row) => Object.fromEntries(columns.map((column) => [column, row[column] ?? null])))
+    return rowsReply(context, shown, warnings)
+  })
+}

@@ -1,0 +1,101 @@
+/** The state of a stream and its replicas, its stored offsets, and the removal of its oldest messages. */
+import type { OffsetSpec, ReplicaStatus, StreamStatus, StreamTracking } from '@warren/broker'
+import { ok } from '@warren/kernel'
+import { z } from 'zod'
+import { defineQueueAction, refusal } from '../registry/action.ts'
+import { NO_INPUT } from '../registry/fields.ts'
+import { membersOf } from '../registry/run-action.ts'
+import { askStream } from './stream-access.ts'
+
+/** The prefix of the broker's own publishers, which republish messages after a partition. */
+const SALVAGE_PUBLISHER = 'amq.salvage.'
+const OFFSET = z.int().min(0)
+
+/** Offsets are those of messages, so the last and the committed one are -1 before the first message. */
+export const streamStatus = defineQueueAction({
+  name: 'streamStatus',
+  summary: 'Get the offsets, size and replicas of a stream',
+  input: NO_INPUT,
+  permission: { tag: 'management' },
+  runsOn: 'thisNode',
+  async run(place, _input, queue) {
+    const found = await askStream<StreamStatus>(place, queue, (stream, done) => stream.status(done))
+    if (!found.ok) return found
+    const status = found.value
+    return ok({
+      epoch: status.epoch,
+      first_offset: status.firstOffset,
+      committed_offset: status.committed.endOffset - 1,
+      first_time: status.firstTimeMs ?? null,
+      last_time: status.lastTimeMs ?? null,
+      disk_bytes: status.diskBytes,
+      segments: status.segments,
+      replicas: status.replicas.map((replica) => replicaJson(replica, status, membersOf(place))),
+    })
+  },
+})
+
+/** The numbers are null for a replica that the leader is not connected to. */
+function replicaJson(
+  { node, role, isInSync, log }: ReplicaStatus,
+  { readers, committed }: StreamStatus,
+  members: ReturnType<typeof membersOf>,
+) {
+  return {
+    node: String(members.get(node)?.name ?? node),
+    role,
+    in_sync: isInSync,
+    first_offset: log?.firstOffset ?? null,
+    offset: log === undefined ? null : log.syncedOffset - 1,
+    committed_offset: log === undefined ? null : Math.min(log.syncedOffset, committed.endOffset) - 1,
+    segments: log?.segments ?? null,
+    disk_bytes: log?.diskBytes ?? null,
+    readers: readers[node] ?? 0,
+    damaged: (log?.damaged ?? []).map(({ firstOffset, endOffset }) => ({ from: firstOffset, to: endOffset - 1 })),
+  }
+}
+
+export const streamTracking = defineQueueAction({
+  name: 'streamTracking',
+  summary: "List a stream's stored offsets and the sequences of its named publishers",
+  input: NO_INPUT,
+  permission: { tag: 'management' },
+  runsOn: 'thisNode',
+  async run(place, _input, queue) {
+    const found = await askStream<StreamTracking>(place, queue, (stream, done) => stream.tracking(done))
+    if (!found.ok) return found
+    const writers = [...found.value.sequences].filter(([name]) => !name.startsWith(SALVAGE_PUBLISHER))
+    return ok({ offsets: [...found.value.offsets], writers })
+  },
+})
+
+export const truncateStream = defineQueueAction({
+  name: 'truncateStream',
+  summary: 'Delete the messages of a stream that precede an offset or a time',
+  input: z.object({
+    offset: OFFSET.optional().describe('The first offset to keep'),
+    time: z.string().optional().describe('Instead of offset: the ISO 8601 time of the first message to keep'),
+  }),
+  permission: { tag: 'management', queue: 'configure' },
+  runsOn: 'thisNode',
+  async run(place, { offset, time }, queue) {
+    const timeMs = Date.parse(time ?? '')
+    if ((offset === undefined) === (time === undefined)) return refusal('invalid', 'give either an offset or a time')
+    if (time !== undefined && !(/^\d{4}-\d\d-\d\d/.test(time) && timeMs >= 0))
+      return refusal('invalid', `'${time}' is not an ISO 8601 time, such as 2026-01-31T12:00Z`)
+    const spec: OffsetSpec = offset === undefined ? { kind: 'timestamp', timeMs } : { kind: 'offset', offset }
+    const first = await askStream<number>(place, queue, (stream, done) => stream.resolve(spec, done))
+    if (!first.ok) return first
+    const removed = await askStream<number>(place, queue, (stream, done) => stream.truncate(first.value, done))
+    return removed.ok ? ok({ messages: removed.value, first_offset: first.value }) : removed
+  },
+})
+
+export const compactStream = defineQueueAction({
+  name: 'compactStream',
+  summary: "Compact a stream on its leader's node now",
+  input: NO_INPUT,
+  permission: { tag: 'management', queue: 'configure' },
+  runsOn: 'thisNode',
+  run: (place, _input, queue) => askStream<void>(place, queue, (stream, done) => stream.compact(done)),
+})
