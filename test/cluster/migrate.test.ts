@@ -1,6 +1,7 @@
 // Users of one broker move to another by its HTTP API, as RabbitMQ has it, and back.
 
 import { freePort, type LocalNode, type ProcessCluster, queueFacts, startCluster, until } from '@warren/testkit/nodes'
+import { StreamClient, sized, subBatch, u8, u64 } from '@warren/testkit/streams'
 import { type ChannelModel, type ConsumeMessage, connect } from 'amqplib'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 
@@ -15,7 +16,7 @@ beforeAll(async () => {
   const port = await freePort()
   api = `http://guest:guest@127.0.0.1:${port}`
   const started = [{ flags: ['--http-port', String(port)] }, {}].map((more) =>
-    startCluster(1, { joined: false, ...more }),
+    startCluster(1, { joined: false, protocols: ['stream'], ...more }),
   )
   clusters.push(...(await Promise.all(started)))
   const [first, second] = clusters.map((cluster) => cluster.node(1))
@@ -105,4 +106,33 @@ test('messages follow their consumers from side to side, keep their keys, and al
   await until('all are read', () => back.length === MESSAGES)
   expect(back).toEqual(bodies.map((body) => `waiting.key ${body}`))
   await client.close()
+})
+
+test('a stream is copied with its sub-batches, and its consumer and publisher continue where they were', async () => {
+  const [there, moved] = [old, here].map((node) => StreamClient.connect(node.port('stream')))
+  for (const client of [there, moved]) await client.logIn()
+  await there.request('create', 'log', { 'max-age': '7D' })
+  await there.request('declarePublisher', u8(0), 'p', 'log')
+  await there.publish(0, [...[sized('gone'), sized('a'), subBatch(['b', 'c'], 'gzip'), sized('d')].entries()])
+  await old.mustCtl('truncate_stream', 'log', '--offset', '1')
+  expect(await migrate('start', api)).toMatchObject({
+    plan: {
+      obstacles: [],
+      warnings: expect.arrayContaining([expect.objectContaining({ kind: 'stream', name: 'log' })]),
+    },
+  })
+  await there.publish(0, [[9, sized('e')]])
+  there.send('storeOffset', 'billing', 'log', u64(3))
+  await there.request('queryOffset', 'billing', 'log')
+  there.destroy()
+  expect(await finish()).toMatchObject({ goal: 'here' })
+  expect(await moved.request('queryOffset', 'billing', 'log')).toEqual({ code: 1, offset: 2 })
+  await moved.request('declarePublisher', u8(0), 'p', 'log')
+  await moved.publish(0, [
+    [9, sized('e')],
+    [10, sized('f')],
+  ])
+  await moved.subscribe(0, 'log', 'first')
+  expect(await moved.messages(0, 6)).toEqual(['0:a', '1:b', '2:c', '3:d', '4:e', '5:f'])
+  moved.destroy()
 })

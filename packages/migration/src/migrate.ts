@@ -33,6 +33,7 @@ import {
   storeMigration,
 } from './state/migration-record.ts'
 import { amqpAddressProblem, exclusionBy, type MigrationRequest, queueRules } from './state/migration-request.ts'
+import { copiedStreams, streamWarnings } from './streams/migrated-streams.ts'
 import { DELAYED_MESSAGES, verifyMigration } from './verify-migration.ts'
 
 /** `queues`: the number of queues whose messages are moved from now on; 0 when the plan has obstacles. */
@@ -85,8 +86,17 @@ export async function prepareMigration(place: Place, request: MigrationRequest):
     const problem = amqpAddressProblem(amqp) ?? (first && (await tryLogin(place, amqp, first)))
     if (problem !== undefined) obstacles.push(`AMQP: ${problem} (--amqp sets another address)`)
   }
-  const record = { api, amqp, goal, sinceMs: known?.sinceMs ?? Date.now(), rules: rules.value, restartsTtl }
-  return ok({ ...planned.value, plan: { ...plan, obstacles }, rabbitmq, record, isKnown: known !== undefined })
+  const { streams } = planned.value
+  const copying = streams.length === 0 ? {} : { streams, streamPorts: overview.streamPorts }
+  const record = { api, amqp, goal, sinceMs: known?.sinceMs ?? Date.now(), rules: rules.value, restartsTtl, ...copying }
+  const warnings = [...plan.warnings, ...streamWarnings(record)]
+  return ok({
+    ...planned.value,
+    plan: { ...plan, obstacles, warnings },
+    rabbitmq,
+    record,
+    isKnown: known !== undefined,
+  })
 }
 
 /** `start` and `back`. Changes nothing when the plan has obstacles. */
@@ -119,7 +129,7 @@ export async function startMigration(
   if (!(await clearShovels(app, exclusionBy(record.rules)))) return fail(`${NO_QUORUM}; run the command again`)
   const set = await setShovels(place, { record, rabbitmq }, carried)
   if (!set.ok) return set
-  return ok({ plan, goal, queues: carriedQueues(app.metadata).length })
+  return ok({ plan, goal, queues: carriedQueues(app.metadata).length + copiedStreams(record).length })
 }
 
 /**
@@ -163,7 +173,7 @@ export async function finishMigration(place: Place, isForced: boolean): Promise<
   // Once the shovels are gone, a delayed message that becomes due stays on RabbitMQ.
   const uncounted = unknown.filter((text) => text.startsWith(DELAYED_MESSAGES))
   if (uncounted.length > 0) return fail([...uncounted.map((text) => `could not verify ${text}`), FORCE_HINT].join('\n'))
-  const queues = carriedQueues(app.metadata).length
+  const queues = carriedQueues(app.metadata).length + copiedStreams(record).length
   const warnings = await cleanUp(place, record)
   if (!warnings.ok) return warnings
   if (!(await storeMigration(app, undefined)).ok) return fail(`${NO_QUORUM}; run finish again`)

@@ -64,6 +64,8 @@ export interface PlannedMigration {
   readonly carried: readonly { readonly vhost: VhostName; readonly name: string }[]
   /** One of those queues that exists on RabbitMQ, for the login test. */
   readonly known: PlannedMigration['carried'][number] | undefined
+  /** The streams of RabbitMQ that are not excluded. */
+  readonly streams: readonly NamedQueue[]
 }
 
 interface PlannedReturn extends Pick<PlannedMigration, 'carried'>, AdaptedDefinitions {
@@ -103,10 +105,9 @@ export async function planMigration(
     definitions,
     queues,
   })
-  const theirs = sectionOf(taken.document, 'queues')
-    .filter((queue) => queue['auto_delete'] !== true)
-    // The names are only looked up, or validated by the import.
-    .map(({ vhost, name }) => ({ vhost: String(vhost) as VhostName, name: String(name) }))
+  const theirs = lastingIn(taken.document, (type) => type !== 'stream')
+  const allStreams = lastingIn(taken.document, (type) => type === 'stream')
+  const streams = allStreams.filter(({ name }) => !isExcluded(name))
   const { metadata } = place.app
   const back = request.goal === 'there' ? planReturn(metadata, definitions, overview) : undefined
   const all = [
@@ -121,10 +122,10 @@ export async function planMigration(
     ...taken.plan.obstacles,
     ...unmatchedPatterns(
       request,
-      all.map(({ name }) => name),
+      [...all, ...allStreams].map(({ name }) => name),
     ),
-    ...rabbitmqAccessObstacles(permissions, overview.user, carried),
-    ...(request.user === undefined ? [] : warrenAccessObstacles(metadata, request.user, carried)),
+    ...rabbitmqAccessObstacles(permissions, overview.user, [...carried, ...streams]),
+    ...(request.user === undefined ? [] : warrenAccessObstacles(metadata, request.user, [...carried, ...streams])),
     // A full disk on Warren must not prevent moving back.
     ...(back === undefined
       ? diskObstacles(
@@ -148,7 +149,15 @@ export async function planMigration(
   ]
   const plan = { ...taken.plan, obstacles, warnings, differences: (back ?? taken.plan).differences }
   const known = theirs.find(({ name }) => !isExcluded(name))
-  return ok({ document: taken.document, returned, plan, overview, carried, known })
+  return ok({ document: taken.document, returned, plan, overview, carried, known, streams })
+}
+
+function lastingIn(document: JsonObject, hasType: (type: string) => boolean): PlannedMigration['carried'] {
+  const queues = sectionOf(document, 'queues').filter(
+    (queue) => queue['auto_delete'] !== true && hasType(typeOf(queue)),
+  )
+  // The names are only looked up, or validated by the import.
+  return queues.map(({ vhost, name }) => ({ vhost: String(vhost) as VhostName, name: String(name) }))
 }
 
 async function readRabbitmq(rabbitmq: RabbitmqApi): Promise<Result<RabbitmqState, string>> {
@@ -303,6 +312,7 @@ function kindOf(
   if (!isDefined) return ['exclusive queues', 'declared again by their clients']
   if (kept === undefined) return [`unsupported ${type} queues`, 'skipped, see below']
   if (kept['auto_delete'] === true) return ['auto-delete queues', GONE_WITH_CONSUMERS]
+  if (type === 'stream') return ['streams', 'streams']
   if (type === 'quorum') return ['quorum queues', 'quorum queues']
   if (isMirrored) return ['mirrored classic queues', 'mirrored queues, by the same policy']
   return ['classic queues', 'classic queues']

@@ -1,7 +1,7 @@
 /** The progress of a migration: queue by queue, and what remains on the source broker. */
 
 import { fail, grouped, ok, type QueueName, type Result, type VhostName } from '@warren/kernel'
-import { isDelayQueue } from '@warren/model'
+import { isDelayQueue, isStream } from '@warren/model'
 import { gatherRows, listShovels, messagesIn, type Place, queueNumbers, type Row } from '@warren/operations'
 import {
   type ConsumerCounts,
@@ -14,6 +14,7 @@ import { RabbitmqApi, type RabbitmqQueue } from './rabbitmq/rabbitmq-api.ts'
 import { keyOf, type NamedQueue, UNROUTED } from './state/migration-exchanges.ts'
 import { type MigrationRecord, migrationOf, NO_MIGRATION, type Side } from './state/migration-record.ts'
 import { exclusionBy } from './state/migration-request.ts'
+import { type MigratedStream, newStreams, visitStreams } from './streams/migrated-streams.ts'
 
 export type MigratedQueue = NamedQueue & {
   /** Where the queue's shovel moves messages; null when the queue has no shovel. */
@@ -38,6 +39,7 @@ export type MigrationStatus = {
   readonly goal: Side
   readonly since: number
   readonly queues: readonly MigratedQueue[]
+  readonly streams: readonly MigratedStream[]
   /** Exchanges of RabbitMQ's delayed-message plugin that still hold messages. */
   readonly delayed_exchanges: readonly { readonly vhost: string; readonly name: string; readonly messages: number }[]
   /** Clients of the source broker, with the number of their connections. */
@@ -86,6 +88,7 @@ export async function migrationStatus(place: Place): Promise<Result<MigrationSta
     goal,
     since: record.sinceMs,
     queues: await queueRows(place, record, { theirs: theirs.value, consumers: consumers.value, warnings }),
+    streams: [...(await visitStreams({ place, record, rabbitmq })), ...newStreams(record, theirs.value)],
     delayed_exchanges: delayed.value
       .filter(({ messages }) => messages > 0)
       .map(({ vhost, name, messages }) => ({ vhost, name, messages })),
@@ -102,7 +105,7 @@ async function queueRows(
   { theirs, consumers, warnings }: { theirs: readonly RabbitmqQueue[]; consumers: ConsumerCounts; warnings: string[] },
 ): Promise<readonly MigratedQueue[]> {
   const { metadata } = place.app
-  const records = [...metadata.queues()]
+  const records = [...metadata.queues()].filter((queue) => !isStream(queue))
   const numbers = await queueNumbers(place, records, { contents: false, warnings })
   const uncounted = records.filter(({ uid }) => !numbers.has(uid))
   if (record.goal === 'there' && uncounted.length > 0)
@@ -142,7 +145,7 @@ function remainingWork(status: Omit<MigrationStatus, 'left'>): readonly string[]
   const { queues, clients, goal, warnings } = status
   const [source, side] =
     goal === 'here' ? (['RabbitMQ', 'messages_there'] as const) : (['Warren', 'messages_here'] as const)
-  const left = [...warnings]
+  const left = [...warnings, ...remainingOfStreams(status.streams)]
   const report = <Item extends NamedQueue>(
     items: readonly Item[],
     countOf: (item: Item) => number,
@@ -174,6 +177,17 @@ function remainingWork(status: Omit<MigrationStatus, 'left'>): readonly string[]
     'saved after the destination queue was deleted',
   )
   return left
+}
+
+function remainingOfStreams(streams: readonly MigratedStream[]): readonly string[] {
+  const reasonOf = ({ problem, remaining, pending_offsets: pending }: MigratedStream): string => {
+    if (problem !== null) return `streams that cannot be copied (${problem})`
+    if (remaining > 0) return 'streams with messages that are not copied yet'
+    return pending.length > 0 ? 'streams with stored offsets that are not translated yet' : ''
+  }
+  return [...grouped(streams, reasonOf)].flatMap(([reason, some]) =>
+    reason === '' ? [] : `${reason}: ${namesOf(some)}`,
+  )
 }
 
 function whyNotMoved({ name, to, excluded, wait_queue }: MigratedQueue, goal: Side): string {

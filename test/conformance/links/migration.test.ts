@@ -131,12 +131,13 @@ test('long backlogs all come home, although they go a few at a time', async () =
 test('definitions of a file are taken over without their broker', async () => {
   const queue = { name: 'of-a-file', vhost: '/', durable: true, auto_delete: false, arguments: {} }
   const stream = { ...queue, name: 'log', type: 'stream' }
-  const definitions = { rabbitmq_version: '4.2.0', queues: [queue, stream] }
+  const unknown = { ...queue, name: 'odd', type: 'x-odd' }
+  const definitions = { rabbitmq_version: '4.2.0', queues: [queue, stream], exchanges: [unknown] }
   const planned = await ask('POST', '/migration/plan', { definitions })
-  expect(planned).toMatchObject({ value: { version: '4.2.0', differences: [{ name: 'log', isLeftOut: true }] } })
+  expect(planned).toMatchObject({ value: { version: '4.2.0', differences: [{ name: 'odd', isLeftOut: true }] } })
   const taken = await ask('PUT', '/migration', { definitions })
-  expect(taken).toMatchObject({ status: 200, value: { defined: 1 } })
-  await withChannel(here, (channel) => channel.checkQueue('of-a-file'))
+  expect(taken).toMatchObject({ status: 200, value: { defined: 2 } })
+  for (const name of ['of-a-file', 'log']) await withChannel(here, (channel) => channel.checkQueue(name))
   const other = { ...queue, arguments: { 'x-max-length': 5 } }
   const refused = await ask('PUT', '/migration', { definitions: { queues: [other] } })
   expect(refused).toMatchObject({ status: 409, value: { defined: null, plan: { obstacles: [expect.any(String)] } } })

@@ -5,7 +5,7 @@
  */
 import { tableToPlain } from '@warren/codec'
 import { ok, type Result, type VhostName } from '@warren/kernel'
-import { isInternalQueue, type Json, type Metadata, type QueueRecord } from '@warren/model'
+import { isInternalQueue, isStream, type Json, type Metadata, type QueueRecord } from '@warren/model'
 import {
   gatherRows,
   isOwnConsumer,
@@ -72,8 +72,11 @@ export function demandSetting(queue: QueueRecord, { restartsTtl }: MigrationReco
 
 /** Queues that are not deleted with their clients. */
 export function lastingQueues(metadata: Metadata): readonly QueueRecord[] {
-  return [...metadata.queues()].filter(({ name, autoDelete, exclusiveOwner }) => {
-    return !autoDelete && exclusiveOwner === undefined && name !== UNROUTED && !isInternalQueue(name)
+  return [...metadata.queues()].filter((queue) => {
+    const { name, autoDelete, exclusiveOwner } = queue
+    return (
+      !autoDelete && exclusiveOwner === undefined && name !== UNROUTED && !isInternalQueue(name) && !isStream(queue)
+    )
   })
 }
 

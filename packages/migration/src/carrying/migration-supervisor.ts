@@ -10,6 +10,7 @@ import { errorMessage, type Log } from '@warren/kernel'
 import type { NodeControl, Place } from '@warren/operations'
 import { RabbitmqApi } from '../rabbitmq/rabbitmq-api.ts'
 import { type MigrationRecord, migrationOf } from '../state/migration-record.ts'
+import { StreamCopier } from '../streams/stream-copier.ts'
 import { BacklogTurns } from './backlog-turns.ts'
 import { bothSides, consumersOnRabbitmq, consumersOnWarren, type SideConsumers } from './carried-queue.ts'
 import { clearShovels, turnShovels } from './migration-shovels.ts'
@@ -41,6 +42,7 @@ interface Supervision {
 export class MigrationSupervisor {
   readonly #node: NodeControl
   readonly #log: Log
+  readonly #streams: StreamCopier
   #timer: NodeJS.Timeout | undefined
   #problem: string | undefined
   #isOver = false
@@ -50,6 +52,7 @@ export class MigrationSupervisor {
   constructor(node: NodeControl, log: Log) {
     this.#node = node
     this.#log = log.scope('migration')
+    this.#streams = new StreamCopier(this.#log)
     this.#schedule(POLL_MS)
   }
 
@@ -98,7 +101,9 @@ export class MigrationSupervisor {
       before !== undefined && isDeepStrictEqual(before.record, record)
         ? before
         : { record, turns: new BacklogTurns(), ...blank }
-    return this.#pollWarren({ node, app }, this.#supervision)
+    const supervision = this.#supervision
+    void this.#streams.poll({ node, app }, record, () => !this.#isOver && this.#supervision === supervision)
+    return this.#pollWarren({ node, app }, supervision)
   }
 
   async #pollWarren(place: Place, supervision: Supervision): Promise<number> {

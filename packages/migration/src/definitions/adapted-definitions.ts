@@ -188,8 +188,6 @@ function adaptParameter(adaption: Adaption, item: JsonObject): readonly JsonObje
 }
 
 function leftOutText(item: JsonObject, error: DomainError): string {
-  if (argumentsOf(item)['x-queue-type'] === 'stream')
-    return 'Warren has no streams: keep its clients on RabbitMQ, or switch them to a queue'
   if (error.kind === 'unknownExchangeType') return `Warren has no exchange type ${item['type']}`
   return domainErrorText(error).text
 }
@@ -207,8 +205,6 @@ interface PolicySetting {
  * `policies` is empty if the policy is skipped.
  */
 function adaptPolicy(item: JsonObject, { version, isOperatorPolicy, refusal }: PolicySetting): TranslatedPolicy {
-  if (item['apply-to'] === 'streams')
-    return { policies: [], changes: ['applies to streams, which Warren does not have'] }
   const { policy, changes } = withoutRefused(item, refusal)
   if (policy === undefined) return { policies: [], changes }
   if (version === undefined) return { policies: [policy], changes }

@@ -5,6 +5,7 @@ import type { Json } from '@warren/model'
 import { isJsonObject, type JsonObject } from '@warren/operations'
 import { HttpClient, HttpError, NETWORK_ERRORS } from '@warren/platform'
 import { keyOf, type NamedQueue } from '../state/migration-exchanges.ts'
+import type { StreamPorts } from '../state/migration-record.ts'
 
 export interface RabbitmqQueue extends NamedQueue {
   readonly type: string
@@ -42,6 +43,12 @@ interface DelayedExchange extends NamedQueue {
   readonly messages: number
 }
 
+/** A stream's stored offsets and the last ids of its named publishers, by name. */
+export interface RabbitmqTracking {
+  readonly offsets: ReadonlyMap<string, number>
+  readonly sequences: ReadonlyMap<string, bigint>
+}
+
 export interface RabbitmqOverview {
   readonly version: string
   readonly clusterName: string
@@ -52,6 +59,7 @@ export interface RabbitmqOverview {
   readonly amqpPort: number | undefined
   /** The protocols of all listeners, such as `mqtt/ssl`. */
   readonly listeners: readonly string[]
+  readonly streamPorts: StreamPorts
   /** Includes the types of plugins. Undefined if RabbitMQ does not report them. */
   readonly exchangeTypes: readonly string[] | undefined
 }
@@ -98,15 +106,19 @@ export class RabbitmqApi {
     const tags = String(who.value['tags'])
       .split(',')
       .map((tag) => tag.trim())
-    const amqp = objects(listeners).find(({ protocol }) => protocol === 'amqp')
+    const portOf = (name: string): number | undefined => {
+      const listener = objects(listeners).find(({ protocol }) => protocol === name)
+      return listener && Number(listener['port'])
+    }
     return ok({
       version: String(version),
       clusterName: String(clusterName ?? ''),
       user: String(who.value['name']),
       isAdministrator: tags.includes('administrator'),
       tags,
-      amqpPort: amqp === undefined ? undefined : Number(amqp['port']),
       listeners: objects(listeners).map(({ protocol }) => String(protocol)),
+      amqpPort: portOf('amqp'),
+      streamPorts: { plain: portOf('stream'), tls: portOf('stream/ssl') },
       exchangeTypes: Array.isArray(types) ? objects(types).map(({ name }) => String(name)) : undefined,
     })
   }
@@ -158,6 +170,18 @@ export class RabbitmqApi {
         counted.map((one) => [keyOf(one['vhost'], one['name']), numberIn(one, 'message_stats', 'publish_in')]),
       )
     })
+  }
+
+  async tracking({ vhost, name }: NamedQueue): Promise<Result<RabbitmqTracking, string>> {
+    const answer = await this.#ask(`/stream/${[vhost, name].map(encodeURIComponent).join('/')}/tracking`)
+    if (!answer.ok)
+      return fail(`cannot read the stored offsets (is rabbitmq_stream_management enabled?): ${answer.error}`)
+    const { offsets, writers } = isJsonObject(answer.value) ? answer.value : {}
+    const integers = <Value>(values: Json | undefined, read: (digits: string) => Value) =>
+      new Map(
+        Object.entries(isJsonObject(values) ? values : {}).map(([key, value]) => [key, read(stringifyJson(value))]),
+      )
+    return ok({ offsets: integers(offsets, Number), sequences: integers(writers, BigInt) })
   }
 
   nodeCount(): Promise<Result<number, string>> {

@@ -22,7 +22,12 @@ export type MigrationRecord = {
   readonly rules?: readonly QueueRule[]
   /** Messages of wait queues are moved too. */
   readonly restartsTtl?: boolean
+  /** The streams that are copied to Warren, and the ports of RabbitMQ's stream listeners. */
+  readonly streams?: readonly { readonly vhost: string; readonly name: string }[]
+  readonly streamPorts?: StreamPorts
 }
+
+export type StreamPorts = { readonly plain?: number | undefined; readonly tls?: number | undefined }
 
 /** Lists and exports of parameters omit this component, because the record has a password. */
 const PLACE = { component: 'migration', vhost: '', name: 'migration' } as const
