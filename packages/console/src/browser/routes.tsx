@@ -23,6 +23,7 @@ import { OverviewPage } from './pages/overview/overview-page.tsx'
 import { PoliciesPage, PolicyPage } from './pages/policies/policies-page.tsx'
 import { QueuePage } from './pages/queues/queue-page.tsx'
 import { QueuesPage } from './pages/queues/queues-page.tsx'
+import { StreamsPage, SuperStreamPage } from './pages/streams/streams-page.tsx'
 import { Notice } from './parts/notice.tsx'
 import type { ObjectName } from './state/api-types.ts'
 
@@ -55,6 +56,7 @@ const SHOVELS: Readonly<Record<number, Open>> = {
 const PAGES: Readonly<Record<string, Readonly<Record<number, Open>>>> = {
   '': { 0: page('Overview', OverviewPage) },
   queues: { 0: page('Queues', QueuesPage), 2: pageInVhost(QueuePage) },
+  streams: { 0: page('Streams', StreamsPage), 2: pageInVhost(SuperStreamPage) },
   exchanges: { 0: page('Exchanges', ExchangesPage), 2: pageInVhost(ExchangePage) },
   connections: { 0: page('Connections', ConnectionsPage), 1: namedPage(ConnectionPage) },
   applications: { 0: page('Applications', ApplicationsPage) },
@@ -80,10 +82,10 @@ const PAGES: Readonly<Record<string, Readonly<Record<number, Open>>>> = {
   nodes: { 0: page('Cluster', ClusterPage), 1: namedPage(NodePage) },
 }
 
-/** Maps RabbitMQ's process, ETS table and stream pages to the node or connection pages. */
+/** Maps RabbitMQ's process, ETS table and stream pages to the nearest pages. */
 function nearest(path: readonly string[]): readonly string[] {
   const [first = ''] = path
-  if (first === 'stream') return ['connections']
+  if (first === 'stream') return [path[1] === 'super-streams' ? 'streams' : 'connections']
   if (first !== 'top' && first !== 'process') return path
   const node = path.find((part) => part.includes('@'))
   return node === undefined ? ['nodes'] : ['nodes', node]

@@ -15,6 +15,7 @@ const MENU: readonly (readonly MenuEntry[])[] = [
   [
     { to: '', title: 'Overview', icon: 'overview' },
     { to: 'queues', title: 'Queues', icon: 'queues' },
+    { to: 'streams', title: 'Streams', icon: 'streams' },
     { to: 'exchanges', title: 'Exchanges', icon: 'exchanges' },
     { to: 'connections', title: 'Connections', icon: 'connections', also: ['applications'] },
     { to: 'channels', title: 'Channels', icon: 'channels', also: ['consumers'] },

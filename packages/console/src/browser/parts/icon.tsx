@@ -4,6 +4,7 @@ import type { JSX } from 'preact'
 const PATHS = {
   overview: 'M4 13h6V4H4zM14 20h6V4h-6zM4 20h6v-3H4z',
   queues: 'M4 6h16M4 12h16M4 18h10',
+  streams: 'M3 9h4v6H3zM7 9h4v6H7zM11 9h4v6h-4zM15 12h6M18 9l3 3-3 3',
   exchanges: 'M4 12h5l4-6h7M9 12l4 6h7M17 3l3 3-3 3M17 15l3 3-3 3',
   connections: 'M9 7V3M15 7V3M7 7h10v4a5 5 0 0 1-10 0zM12 16v5',
   channels: 'M4 8h12M13 5l3 3-3 3M20 16H8M11 13l-3 3 3 3',

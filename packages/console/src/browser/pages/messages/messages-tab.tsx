@@ -38,7 +38,7 @@ export function MessagesTab({ queue }: { readonly queue: Queue }): JSX.Element {
   const isSeen = found.seenAtMs > 0
   return (
     <>
-      <Search wanted={wanted} onAgain={found.again} />
+      <Search wanted={wanted} isStream={queue.type === 'stream'} onAgain={found.again} />
       {found.error === undefined ? null : <Failure error={found.error} what="messages" />}
       <div class="bar-line">
         <p class="quiet" aria-live="polite">
@@ -91,6 +91,7 @@ interface ListProps {
 function List({ queue, found, wanted, picked, select }: ListProps): JSX.Element {
   const { path, query } = address.value
   const { items } = found
+  const isStream = queue.type === 'stream'
   const hrefOf = (index: number): string => hashOf(path, { ...query, form: undefined, message: String(index) })
   return (
     <>
@@ -100,17 +101,22 @@ function List({ queue, found, wanted, picked, select }: ListProps): JSX.Element 
         <div class="listed">
           <Table
             label="Messages"
-            columns={messageColumns({ items, hrefOf, areDelayed: parseStorageQueue(queue.name)?.kind === 'delayed' })}
+            columns={messageColumns({
+              items,
+              hrefOf,
+              isStream,
+              areDelayed: parseStorageQueue(queue.name)?.kind === 'delayed',
+            })}
             rows={items}
             keyOf={({ index }) => String(index)}
             selected={picked}
-            onSelect={select}
+            onSelect={isStream ? undefined : select}
           />
         </div>
       )}
       <div class="pages">
         {found.isEnd ? (
-          <span class="quiet">End of queue.</span>
+          <span class="quiet">End of {isStream ? 'stream' : 'queue'}.</span>
         ) : (
           <button type="button" aria-disabled={found.isBusy} onClick={found.isBusy ? undefined : found.more}>
             {found.isBusy ? 'Loading …' : 'Load more'}
@@ -143,7 +149,13 @@ function SaveButton({ queue, wanted }: { readonly queue: Queue; readonly wanted:
   )
 }
 
-function Search({ wanted, onAgain }: { readonly wanted: MessageFilter; readonly onAgain: () => void }): JSX.Element {
+interface SearchProps {
+  readonly wanted: MessageFilter
+  readonly isStream: boolean
+  readonly onAgain: () => void
+}
+
+function Search({ wanted, isStream, onAgain }: SearchProps): JSX.Element {
   const submit = (event: SubmitEvent): void => {
     event.preventDefault()
     const form = new FormData(event.currentTarget as HTMLFormElement)
@@ -165,7 +177,7 @@ function Search({ wanted, onAgain }: { readonly wanted: MessageFilter; readonly 
       {field('contains', 'Contains', wanted.contains, 'in body, key, headers')}
       {field('key', 'Routing key', wanted.routingKey, 'exactly')}
       {field('header', 'Header', wanted.header, 'name, or name=value')}
-      {field('from', 'From', wanted.from, 'index, or 2026-12-22T14:03Z')}
+      {field('from', 'From', wanted.from, `${isStream ? 'offset' : 'index'}, or 2026-12-22T14:03Z`)}
       <AddressChoice
         name="order"
         label="Order"
@@ -342,13 +354,16 @@ interface Shown {
   readonly items: readonly MessageItem[]
   /** Whether the messages belong to a delayed exchange. */
   readonly areDelayed: boolean
+  readonly isStream: boolean
   readonly hrefOf: (index: number) => string
 }
 
 /** Omits columns that would be empty for these messages. */
-function messageColumns({ items, areDelayed, hrefOf }: Shown): readonly Column<MessageItem>[] {
+function messageColumns({ items, areDelayed, isStream, hrefOf }: Shown): readonly Column<MessageItem>[] {
   const has = (property: string): boolean => items.some(({ properties }) => properties[property] !== undefined)
   return commonColumns(hrefOf).flatMap((column) => {
+    if (isStream && column.id === 'index') return [{ ...column, title: 'Offset' }]
+    if (isStream && column.id === 'state') return items.some(isDeadLetter) ? [DEATH] : []
     if (column.id === 'state') return areDelayed ? [DUE] : items.some(isDeadLetter) ? [column, DEATH] : [column]
     if (column.id !== 'type') return [column]
     return [...(has('content_type') ? [column] : []), ...(has('message_id') ? [ID] : [])]

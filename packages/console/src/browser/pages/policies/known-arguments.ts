@@ -164,6 +164,39 @@ export const QUEUE_ARGUMENTS: readonly KnownArgument[] = [
   ...DEDUPLICATION,
 ]
 
+/** Listed by policy key, like `BOTH`. */
+const OF_STREAMS: readonly KnownArgument[] = [
+  { name: 'max-age', title: 'Max age', kind: 'text', help: 'How long a stream keeps messages, for example 12h or 7D.' },
+  {
+    name: 'stream-max-segment-size-bytes',
+    title: 'Stream segment size',
+    kind: 'bytes',
+    help: 'Retention deletes whole segments. The default is 500 MB.',
+  },
+  {
+    name: 'initial-cluster-size',
+    title: 'Stream replicas',
+    kind: 'count',
+    help: 'The number of replicas of a new stream. The default is all nodes.',
+  },
+]
+
+export const STREAM_ARGUMENTS: readonly KnownArgument[] = [
+  {
+    name: 'x-max-length-bytes',
+    title: 'Max length bytes',
+    kind: 'bytes',
+    help: 'The size on disk to keep, for example 20 GiB.',
+  },
+  ...OF_STREAMS.map((one) => ({ ...one, name: `x-${one.name}` })),
+  {
+    name: 'x-stream-compaction-key',
+    title: 'Compaction key',
+    kind: 'text',
+    help: 'Keeps only the latest message for each value of this header.',
+  },
+]
+
 export const EXCHANGE_ARGUMENTS: readonly KnownArgument[] = [
   ALTERNATE_EXCHANGE,
   {
@@ -217,6 +250,7 @@ export const POLICY_KEYS: readonly KnownArgument[] = [
   },
   ...BOTH,
   GROUP_KEY,
+  ...OF_STREAMS,
   {
     name: 'federation-upstream-set',
     title: 'Federation upstream set',

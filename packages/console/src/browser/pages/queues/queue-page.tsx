@@ -30,6 +30,8 @@ import { BindForm, BindingTable } from '../exchanges/bindings.tsx'
 import { PublishForm } from '../exchanges/publish-form.tsx'
 import { QueueDiagnosis } from '../findings/findings.tsx'
 import { MessagesTab } from '../messages/messages-tab.tsx'
+import { StreamGroups } from '../streams/stream-groups.tsx'
+import { StreamReplicas, StreamStats, TruncateForm, useStreamStatus } from '../streams/stream-state.tsx'
 import { HttpClients, QueueClients } from './clients/queue-clients.tsx'
 import { ChangeForm, RetryForm, Spreading } from './in-place/change-forms.tsx'
 import { numberSetting, textSetting } from './in-place/queue-settings.ts'
@@ -88,10 +90,12 @@ function Parts({ queue, permissions }: QueueProps): JSX.Element {
       {storage === undefined ? null : <StorageQueueNote vhost={vhost} storage={storage} />}
       <Tabs tabs={hasDropped ? [...TABS, { ...DROPPED, title: DROPPED.title + count }] : TABS} />
       {tab === 'state' ? <QueueDiagnosis queue={queue} /> : null}
-      {tab === 'state' ? <QueueState queue={queue} /> : null}
+      {tab === 'state' ? <QueueState queue={queue} permissions={permissions} /> : null}
       {tab === 'messages' ? <MessagesTab queue={queue} /> : null}
       {tab === 'clients' ? <QueueClients queue={queue} /> : null}
-      {tab === 'clients' && storage === undefined ? <HttpClients queue={queue} permissions={permissions} /> : null}
+      {tab === 'clients' && storage === undefined && queue.type !== 'stream' ? (
+        <HttpClients queue={queue} permissions={permissions} />
+      ) : null}
       {tab === 'routes' ? <QueueRoutes queue={queue} mayUnbind={permissions.write} /> : null}
       {tab === 'dropped' ? <DroppedTab queue={queue} kept={kept} /> : null}
     </>
@@ -108,7 +112,8 @@ function QueueActions({ queue, permissions }: QueueProps): JSX.Element {
   const isServed = isShared && queue.state !== 'down'
   const mayPublish = permissions.publish && storage === undefined
   const mayBind = permissions.write && isServed && storage === undefined
-  const mayChange = permissions.configure && isServed && !name.startsWith('amq.')
+  const isStream = queue.type === 'stream'
+  const mayChange = permissions.configure && isServed && !name.startsWith('amq.') && !isStream
   return (
     <>
       {permissions.read && isServed && delayed > 0 ? <FormLink form="pauses">Retry now</FormLink> : null}
@@ -116,6 +121,7 @@ function QueueActions({ queue, permissions }: QueueProps): JSX.Element {
       {mayBind ? <FormLink form="bind">Bind</FormLink> : null}
       {mayChange ? <FormLink form="change">Edit</FormLink> : null}
       {mayChange ? <Spreading queue={queue} /> : null}
+      {permissions.configure && isServed && isStream ? <FormLink form="truncate">Truncate</FormLink> : null}
       {permissions.read && isServed ? (
         <button type="button" onClick={() => confirmPurge(queue)}>
           Purge
@@ -127,6 +133,7 @@ function QueueActions({ queue, permissions }: QueueProps): JSX.Element {
         </button>
       ) : null}
       {form === 'pauses' && permissions.read ? <RetryForm queue={queue} /> : null}
+      {form === 'truncate' && isStream ? <TruncateForm vhost={vhost} name={name} /> : null}
       {form === 'publish' && mayPublish ? <PublishForm vhost={vhost} exchange="" routingKey={name} /> : null}
       {form === 'bind' && permissions.write ? <BindForm vhost={vhost} toQueue={name} /> : null}
       {form === 'change' && permissions.configure ? (
@@ -252,37 +259,14 @@ const RATES: readonly RateLine[] = [
 
 /** A queue's figures, charts, settings and replicas. */
 
-function QueueState({ queue }: { readonly queue: Queue }): JSX.Element {
-  const { message_stats: stats, oldest_message_age_seconds: oldest } = queue
+function QueueState({ queue, permissions }: QueueProps): JSX.Element {
+  const { message_stats: stats } = queue
+  const isStream = queue.type === 'stream'
+  const stream = useStreamStatus(queue)
   return (
     <>
-      <Stats
-        stats={[
-          { name: 'Ready', value: countText(queue.messages_ready) },
-          { name: 'Unacknowledged', value: countText(queue.messages_unacknowledged) },
-          ...(queue.messages_delayed === undefined
-            ? []
-            : [{ name: 'Delayed', value: countText(queue.messages_delayed), note: 'waiting for a retry' }]),
-          ...(queue.message_groups === undefined
-            ? []
-            : [{ name: 'Groups', value: countText(queue.message_groups), note: 'one consumer per group' }]),
-          ...(queue.messages_deduplicated === undefined
-            ? []
-            : [
-                {
-                  name: 'Duplicates',
-                  value: countText(queue.messages_deduplicated),
-                  note: `${counted(queue.deduplication_ids ?? 0, 'ID')} cached`,
-                },
-              ]),
-          { name: 'Consumers', value: countText(queue.consumers), tone: isIdle(queue) ? 'fair' : undefined },
-          { name: 'Incoming', value: <QueueRate queue={queue} counter="publish" /> },
-          { name: 'Outgoing', value: <QueueRate queue={queue} counter="deliver_get" /> },
-          { name: 'Acknowledged', value: <QueueRate queue={queue} counter="ack" /> },
-          { name: 'Oldest message', value: isKnown(oldest) ? durationText(oldest * 1000) : '–' },
-          { name: 'Size', value: bytesText(queue.message_bytes) },
-        ]}
-      />
+      {isStream ? <StreamStats queue={queue} status={stream.value} /> : <QueueStats queue={queue} />}
+      {isStream ? <StreamGroups of={queue} mayChange={permissions.read} /> : null}
       <div class="charts">
         <RangeChoice longest="hour" />
         <Chart title="Messages" series={lengthSeries(queue as unknown as Counted)} text={countText} />
@@ -298,10 +282,43 @@ function QueueState({ queue }: { readonly queue: Queue }): JSX.Element {
           <Settings queue={queue} />
         </Section>
         <Section title="Replicas" actions={<Synchronise queue={queue} />}>
-          <Places queue={queue} />
+          {isStream ? <StreamReplicas {...stream} /> : <Places queue={queue} />}
         </Section>
       </div>
     </>
+  )
+}
+
+function QueueStats({ queue }: { readonly queue: Queue }): JSX.Element {
+  const { oldest_message_age_seconds: oldest } = queue
+  return (
+    <Stats
+      stats={[
+        { name: 'Ready', value: countText(queue.messages_ready) },
+        { name: 'Unacknowledged', value: countText(queue.messages_unacknowledged) },
+        ...(queue.messages_delayed === undefined
+          ? []
+          : [{ name: 'Delayed', value: countText(queue.messages_delayed), note: 'waiting for a retry' }]),
+        ...(queue.message_groups === undefined
+          ? []
+          : [{ name: 'Groups', value: countText(queue.message_groups), note: 'one consumer per group' }]),
+        ...(queue.messages_deduplicated === undefined
+          ? []
+          : [
+              {
+                name: 'Duplicates',
+                value: countText(queue.messages_deduplicated),
+                note: `${counted(queue.deduplication_ids ?? 0, 'ID')} cached`,
+              },
+            ]),
+        { name: 'Consumers', value: countText(queue.consumers), tone: isIdle(queue) ? 'fair' : undefined },
+        { name: 'Incoming', value: <QueueRate queue={queue} counter="publish" /> },
+        { name: 'Outgoing', value: <QueueRate queue={queue} counter="deliver_get" /> },
+        { name: 'Acknowledged', value: <QueueRate queue={queue} counter="ack" /> },
+        { name: 'Oldest message', value: isKnown(oldest) ? durationText(oldest * 1000) : '–' },
+        { name: 'Size', value: bytesText(queue.message_bytes) },
+      ]}
+    />
   )
 }
 

@@ -27,7 +27,7 @@ import { hashOf } from '../../text/address.ts'
 import { bytesText, isKnown } from '../../text/amounts.ts'
 import { durationText } from '../../text/times.ts'
 import { findingLabel } from '../findings/finding-text.ts'
-import { QUEUE_ARGUMENTS, QUEUE_TYPES } from '../policies/known-arguments.ts'
+import { QUEUE_ARGUMENTS, QUEUE_TYPES, STREAM_ARGUMENTS } from '../policies/known-arguments.ts'
 import { conflictOf } from './in-place/queue-change.ts'
 import { confirmBulkAction } from './queue-confirmations.ts'
 
@@ -175,7 +175,7 @@ export function Features({ queue }: { readonly queue: Queue }): JSX.Element {
   ]
   return (
     <span class="tags">
-      <Tag text={type ?? 'classic'} tone={type === 'quorum' ? 'good' : 'quiet'} />
+      <Tag text={type ?? 'classic'} tone={type === 'quorum' || type === 'stream' ? 'good' : 'quiet'} />
       {words.map((word) => (
         <Tag key={word} text={word} tone="quiet" />
       ))}
@@ -230,7 +230,8 @@ export function QueuesPage(): JSX.Element {
   )
 }
 
-type QueueType = 'classic' | 'quorum'
+const NEW_TYPES = [...QUEUE_TYPES, ['stream', 'stream: a replicated log that consumers can replay']] as const
+type QueueType = (typeof NEW_TYPES)[number][0]
 
 function QueueForm(): JSX.Element {
   const [vhost, setVhost] = useVhost('configure')
@@ -241,9 +242,9 @@ function QueueForm(): JSX.Element {
   const [node, setNode] = useState('')
   const [rows, setRows] = useState<readonly ArgumentRow[]>([])
   const given = argumentTable(rows)
-  const table = { ...(type === 'quorum' ? { 'x-queue-type': type } : {}), ...(given.ok ? given.table : {}) }
+  const table = { ...(type === 'classic' ? {} : { 'x-queue-type': type }), ...(given.ok ? given.table : {}) }
   const body = {
-    durable: isDurable || type === 'quorum',
+    durable: isDurable || type !== 'classic',
     auto_delete: isAutoDelete && type === 'classic',
     arguments: table,
     ...(node === '' ? {} : { node }),
@@ -259,8 +260,8 @@ function QueueForm(): JSX.Element {
       >
         <VhostField vhost={vhost} access="configure" onChange={setVhost} />
         <TextField label="Name" value={name} onChange={setName} isRequired />
-        <ChoiceField label="Type" apiKey="x-queue-type" value={type} values={QUEUE_TYPES} onChange={setType} />
-        {type === 'quorum' ? null : (
+        <ChoiceField label="Type" apiKey="x-queue-type" value={type} values={NEW_TYPES} onChange={setType} />
+        {type !== 'classic' ? null : (
           <>
             <CheckField
               label="Durable"
@@ -287,7 +288,12 @@ function QueueForm(): JSX.Element {
             onChange={setNode}
           />
         )}
-        <ArgumentEditor legend="Arguments" known={QUEUE_ARGUMENTS} rows={rows} onChange={setRows} />
+        <ArgumentEditor
+          legend="Arguments"
+          known={type === 'stream' ? STREAM_ARGUMENTS : QUEUE_ARGUMENTS}
+          rows={rows}
+          onChange={setRows}
+        />
       </Form>
     </Panel>
   )

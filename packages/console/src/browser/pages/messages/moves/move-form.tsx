@@ -198,7 +198,7 @@ function MovePreview({ vhost, forecast, problem }: OutlookProps): JSX.Element | 
 }
 
 /** The message operations that the queue's kind and the user's permissions allow. */
-export function usePurposes({ vhost, name }: Queue): readonly Purpose[] {
+export function usePurposes({ vhost, name, type }: Queue): readonly Purpose[] {
   const storage = parseStorageQueue(name)
   const own = usePermissions('queues', vhost, name)
   const owners = usePermissions(storage?.kind === 'dropped' ? 'queues' : 'exchanges', vhost, storage?.owner)
@@ -213,5 +213,6 @@ export function usePurposes({ vhost, name }: Queue): readonly Purpose[] {
     [{ kind: 'move', verb: 'Move', owner }, own.read],
     [{ kind: 'delete', verb: storage?.kind === 'delayed' ? 'Cancel' : 'Delete', owner }, own.read],
   ]
-  return all.flatMap(([purpose, isAllowed]) => (isAllowed ? [purpose] : []))
+  // Single messages cannot be removed from a stream.
+  return all.flatMap(([purpose, isAllowed]) => (isAllowed && type !== 'stream' ? [purpose] : []))
 }
