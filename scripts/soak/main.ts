@@ -56,6 +56,7 @@ const RUNS: Readonly<Record<string, Run>> = {
   compare: program('test/compare/amqp.ts', 'AMQP behaviour compared with an installed RabbitMQ'),
   'compare-http': program('test/compare/http.ts', 'the HTTP API compared with an installed RabbitMQ'),
   'compare-commands': program('test/compare/commands.ts', 'ctl compared with an installed RabbitMQ'),
+  'compare-streams': program('test/compare/streams.ts', 'the stream protocol compared with an installed RabbitMQ'),
   frameworks: program('test/frameworks/main.ts', 'Celery, Symfony, NestJS and other frameworks'),
   installed: program('scripts/package/installed.ts', 'the package, installed outside the clone', ''),
   containers: program('test/containers/main.ts', 'the files for Docker, Compose and Kubernetes', ''),
