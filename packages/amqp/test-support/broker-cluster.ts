@@ -42,6 +42,7 @@ export class BrokerCluster {
   /** Of traced queues, by all nodes, as they ended. */
   readonly spans: (Span & { readonly node: string })[] = []
   readonly #nodes = new Map<string, BrokerNode>()
+  readonly #streamDisks = new Map<string, { disk: MemoryDisk; close(): Promise<void> }>()
   readonly #clients: TestClient[] = []
   readonly #incarnations = new Map<string, number>()
 
@@ -77,6 +78,7 @@ export class BrokerCluster {
     })
     while (!isStopped) await this.pass(500)
     await messageLog.close()
+    await this.#streamDisks.get(name)?.close()
     await this.commit({ kind: 'nodeDown', node: id, incarnation: this.#incarnations.get(name) as never })
     this.#markUp(name)
     await this.#boot(name, broker.services.config, undefined, disk)
@@ -170,7 +172,9 @@ export class BrokerCluster {
     const log = listLog(logLines)
     const onFailure = (error: Error) => Promise.reject(error)
     const opened = await MessageLog.open({ disk, crc32, log: SILENT_LOG, onFailure, segmentBytes: 1_048_576 })
-    const streams = await openStreamStorage({ disk: new MemoryDisk(), crc32, clock: this.time, log, onFailure })
+    const streamDisk = this.#streamDisks.get(name)?.disk ?? new MemoryDisk()
+    const streams = await openStreamStorage({ disk: streamDisk, crc32, clock: this.time, log, onFailure })
+    this.#streamDisks.set(name, { disk: streamDisk, close: () => streams.store.close() })
     const broker = new Broker({
       streams,
       decompress,

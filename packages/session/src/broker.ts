@@ -449,7 +449,12 @@ export class Broker {
     }
     this.closeConnections("broker forced connection closure with reason 'shutdown'")
     this.turn.run()
-    if (this.#connections.size === 0) this.#allClosed?.()
+    this.#finishStopIfClosed()
+  }
+
+  #finishStopIfClosed(): void {
+    if (this.#connections.size === 0 && this.#allClosed !== undefined)
+      this.streamGroups.afterLeaving(() => this.#allClosed?.())
   }
 
   *#channels(): Iterable<OpenChannel> {
@@ -464,7 +469,7 @@ export class Broker {
     if (vhost !== undefined && this.#context.metadata.metadata.vhost(vhost) !== undefined)
       this.counters.vhostConnectionClosed(facts)
     if (connection.session !== undefined) this.#context.events.connection('closed', connection)
-    if (this.#connections.size === 0) this.#allClosed?.()
+    this.#finishStopIfClosed()
   }
 
   #onEvent(event: MetadataEvent): void {

@@ -7,6 +7,7 @@ import { MIRROR_FAULTS } from './mirror.ts'
 import { MQTT_FAULTS } from './mqtt.ts'
 import { RAFT_FAULTS } from './raft.ts'
 import { STORAGE_FAULTS } from './storage.ts'
+import { STREAM_GROUP_FAULTS } from './stream-groups.ts'
 import { STREAM_FAULTS } from './streams.ts'
 
 export const PLANTED_FAULTS: readonly PlantedFault[] = [
@@ -15,6 +16,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   ...MIRROR_FAULTS,
   ...STORAGE_FAULTS,
   ...STREAM_FAULTS,
+  ...STREAM_GROUP_FAULTS,
   ...DEDUPLICATION_FAULTS,
   ...DEAD_LETTER_FAULTS,
   ...COMBINED_FAULTS,

@@ -240,7 +240,8 @@ export class StreamHandle implements Stream, ReaderSource {
       get isConnected() {
         return link.isConnected && links.has(listener)
       },
-      send(message) {
+      send: (message) => {
+        this.#producer.seal() // A consumer's last stored offset must not be overtaken by its leaving.
         if (links.has(listener)) link.send({ kind: 'toCoordinator', message })
       },
       close: () => void links.delete(listener),

@@ -26,7 +26,7 @@ export type GroupLag = {
   readonly members: readonly { readonly name: string; readonly node: string; readonly active: boolean }[]
 }
 
-const GROUP = z.string().min(1).max(255)
+const GROUP = z.string().min(1).max(1_000)
 const GROUP_OF_STREAM = { vhost: VHOST, stream: z.string(), group: GROUP }
 
 export const listStreamGroups = defineAction({

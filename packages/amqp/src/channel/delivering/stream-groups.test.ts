@@ -9,7 +9,7 @@ import {
   StreamConsumer,
   streamOf,
 } from '../../../test-support/stream-clients.ts'
-import { bindOf, type TestClient } from '../../../test-support/test-client.ts'
+import { bindOf, queueDeclare, type TestClient } from '../../../test-support/test-client.ts'
 
 let cluster: BrokerCluster
 let publisher: TestClient
@@ -53,6 +53,7 @@ describe('a group on a stream', () => {
   })
 
   test('a group that started at next keeps its place while it has no member', async () => {
+    await publishAll(publisher, 's', 'old')
     ;(await join()).client.vanish()
     await publishAll(publisher, 's', 'a b')
     expect(await (await join()).bodies()).toBe('a b')
@@ -84,6 +85,8 @@ describe('a group on a stream', () => {
     await publisher.declareQueue(1, 'dead', { arguments: full })
     await publisher.call(1, bindOf('dead', 'amq.direct', 'failed'))
     await publishAll(publisher, 'dead', 'blocker')
+    await publisher.declareQueue(1, 'copies')
+    await publisher.call(1, bindOf('copies', 'amq.direct', 'failed'))
     const member = await join({ 'x-dead-letter-exchange': 'amq.direct', 'x-dead-letter-routing-key': 'failed' })
     await publishAll(publisher, 's', 'a')
     member.reject(1, false)
@@ -92,11 +95,21 @@ describe('a group on a stream', () => {
     await get()
     await cluster.pass(1_000)
     expect(await storedOffset()).toBe(0n)
+    expect((await publisher.call(1, queueDeclare('copies'))).method.messageCount).toBe(1)
     expect(tableToPlain((await get()).properties.headers)).toMatchObject({
       'x-first-death-queue': 's',
       'x-first-death-reason': 'rejected',
       'x-stream-offset': 0,
     })
+  })
+
+  test('a node that stops commits the last acknowledgements first', async () => {
+    const member = await join()
+    await publishAll(publisher, 's', 'a b')
+    member.ack(1)
+    await cluster.restart()
+    await publishAll(await openClient(cluster), 's', 'c')
+    expect(await (await join()).bodies()).toBe('b! c')
   })
 
   test('filtered messages advance the offset', async () => {

@@ -6,7 +6,7 @@
  * F2 Requeued messages are delivered again before any later message, in the order of their offsets.
  * F3 A stopping feed delivers nothing, and lets go of the stream only when the client has settled all its messages.
  */
-import type { Timer } from '@warren/kernel'
+import type { QueueUid, Timer } from '@warren/kernel'
 import type { SettleOutcome } from '../../queue-operations.ts'
 import type { ChunkListener, Stream } from '../../stream-operations.ts'
 import type { GroupClaim } from '../groups/group-claim.ts'
@@ -97,7 +97,7 @@ export class GroupFeed implements Feed, ChunkListener {
   settle(message: StreamMessage, outcome: SettleOutcome): void {
     if (outcome === 'discard') {
       this.#rejecting += 1
-      this.#deadLetter(message)
+      this.#deadLetter(message, new Set())
       return
     }
     if (outcome === 'ack') {
@@ -140,11 +140,11 @@ export class GroupFeed implements Feed, ChunkListener {
     if (noAck) this.settle(message, 'ack')
   }
 
-  #deadLetter(message: StreamMessage): void {
+  #deadLetter(message: StreamMessage, reached: Set<QueueUid>): void {
     const { rejected, timers } = this.#dependencies
     const ended = (isSafe: boolean): void => {
       if (!isSafe && this.#stopped === undefined) {
-        timers.after(DEAD_LETTER_RETRY_MS, () => this.#deadLetter(message))
+        timers.after(DEAD_LETTER_RETRY_MS, () => this.#deadLetter(message, reached))
         return
       }
       if (isSafe) this.#finish(message)
@@ -152,7 +152,7 @@ export class GroupFeed implements Feed, ChunkListener {
       if (this.#rejecting === REJECTED_MAX - 1) this.readable()
       this.#settled()
     }
-    rejected.publish(message, this.#format, this.#subscription.streamOptions.group, ended)
+    rejected.publish(message, this.#format, this.#subscription.streamOptions.group, reached, ended)
   }
 
   #finish({ offset }: StreamMessage): void {

@@ -1,5 +1,6 @@
 /** Publishes the messages that members of groups reject to their dead-letter exchanges. */
 import { ByteWriter } from '@warren/codec'
+import type { QueueUid } from '@warren/kernel'
 import { type DeadLetterFacts, writeDeadLetter } from '../../dead-letters/dead-letter.ts'
 import { InternalPublisher, type OutgoingMessage } from '../../publishing/internal-publisher.ts'
 import type { ConsumerDependencies, GroupOptions, StreamMessage } from './consume-options.ts'
@@ -17,11 +18,15 @@ export class RejectedMessages {
     this.#publisher = new InternalPublisher({ ...dependencies, onRoom: () => {} })
   }
 
-  /** `ended` gets true once every target queue has the message, and at once without a dead-letter exchange. */
+  /**
+   * `ended` gets true once every target queue has the message, and at once without a dead-letter exchange. `reached`
+   * collects the queues that have it, which a retry omits.
+   */
   publish(
     message: StreamMessage,
     format: ContentFormat,
     group: GroupOptions | undefined,
+    reached: Set<QueueUid>,
     ended: (isSafe: boolean) => void,
   ): void {
     if (this.#isClosed) return
@@ -49,8 +54,8 @@ export class RejectedMessages {
       vhost,
       exchange,
       isDeadLetter: true,
-      goesTo: () => true,
-      reached() {},
+      goesTo: ({ uid }) => !reached.has(uid),
+      reached: (uid) => reached.add(uid),
       ended,
     }
     this.#publisher.publish(outgoing, writer.buffer, 0, writer.length)

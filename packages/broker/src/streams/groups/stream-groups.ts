@@ -23,6 +23,8 @@ export interface JoinOptions {
 }
 
 const LEASE_POLL_MS = 100
+/** A stopping node waits this long for the last offsets of its members. Their streams may have no leader any more. */
+const LEAVE_WAIT_MS = 1_000
 
 export class StreamGroups {
   readonly #dependencies: StreamGroupsDependencies
@@ -31,6 +33,7 @@ export class StreamGroups {
   readonly #subscriptions: readonly (() => void)[]
   readonly #awaitingLease = new Set<() => void>()
   #leaseTimer: Timer | undefined = undefined
+  #allLeft: (() => void) | undefined = undefined
   #lastId = 0
   #isClosed = false
 
@@ -89,6 +92,22 @@ export class StreamGroups {
     this.request(stream, { kind: 'describe' }, (result) => done(result.ok ? ok(result.value.groups ?? []) : result))
   }
 
+  /** Before the node stops: calls `done` once the departures of its members are committed, possibly at once. */
+  afterLeaving(done: () => void): void {
+    if (this.#links.size === 0) {
+      done()
+      return
+    }
+    const { timers } = this.#dependencies
+    const finish = (): void => {
+      this.#allLeft = undefined
+      deadline.cancel()
+      timers.soon(done)
+    }
+    const deadline = timers.after(LEAVE_WAIT_MS, finish)
+    this.#allLeft = finish
+  }
+
   close(): void {
     this.#isClosed = true
     for (const unsubscribe of this.#subscriptions) unsubscribe()
@@ -101,6 +120,7 @@ export class StreamGroups {
     const { incarnation, timers } = this.#dependencies
     const closed = (): void => {
       if (this.#links.get(stream) === link) this.#links.delete(stream)
+      if (this.#links.size === 0) this.#allLeft?.()
     }
     const link = new GroupLink(stream, { incarnation, timers, closed })
     this.#links.set(stream, link)

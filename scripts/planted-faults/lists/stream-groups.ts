@@ -1,0 +1,74 @@
+/** Faults in the consumer groups of streams. */
+import type { PlantedFault } from '../planted-fault.ts'
+
+const STREAMS = 'packages/broker/src/streams'
+const COORDINATOR = `${STREAMS}/groups/group-coordinator.ts`
+const FEED = `${STREAMS}/consuming/group-feed.ts`
+const test = 'packages/amqp/src/channel/delivering/stream-groups.test.ts'
+
+export const STREAM_GROUP_FAULTS: readonly PlantedFault[] = [
+  {
+    name: 'groups/grant-is-sent-before-it-is-committed',
+    file: COORDINATOR,
+    original:
+      "this.#store.afterCommit(() => this.#send(member, { kind: 'grant', generation, position, missed, deliveredEnd }))",
+    faulty: "this.#send(member, { kind: 'grant', generation, position, missed, deliveredEnd })",
+    test,
+  },
+  {
+    name: 'groups/broken-connection-frees-the-partition',
+    file: COORDINATOR,
+    original: 'this.#nodes.get(holder.node) === holder.incarnation && ',
+    faulty: '',
+    test,
+  },
+  {
+    name: 'groups/member-delivers-without-a-lease',
+    file: `${STREAMS}/groups/group-claim.ts`,
+    original: ' && this.#host.hasLease(this.#resume)',
+    faulty: '',
+    test,
+  },
+  {
+    name: 'groups/acknowledgement-undoes-a-rewind',
+    file: COORDINATOR,
+    original: ' && state.isRewound !== true',
+    faulty: '',
+    test,
+  },
+  {
+    name: 'groups/commit-passes-an-unacknowledged-message',
+    file: FEED,
+    original: 'const [position = this.cursor.position] = this.#unfinished',
+    faulty: 'const { position } = this.cursor',
+    test,
+  },
+  {
+    name: 'groups/partition-moves-with-unsettled-messages',
+    file: FEED,
+    original: ' || this.#unsettled > 0',
+    faulty: '',
+    test,
+  },
+  {
+    name: 'groups/refused-dead-letter-is-committed',
+    file: FEED,
+    original: 'const ended = (isSafe: boolean): void => {',
+    faulty: 'const ended = (_isSafe: boolean, isSafe = true): void => {',
+    test,
+  },
+  {
+    name: 'groups/start-of-a-new-group-is-not-stored',
+    file: `${STREAMS}/consuming/stream-consumers.ts`,
+    original: 'group, start: start.value }',
+    faulty: 'group }',
+    test,
+  },
+  {
+    name: 'groups/added-partition-overtakes-its-parent',
+    file: `${STREAMS}/consuming/parent-gate.ts`,
+    original: '(reply.value.position ?? 0) >= end',
+    faulty: 'end >= 0',
+    test,
+  },
+]
