@@ -120,6 +120,19 @@ describe('persistent sessions', () => {
     expect(await channel.bodies()).toEqual(['hosts/a.b/up', 'hosts/a/b/up'])
   })
 
+  test('receive a topic with dots also if its route depends on headers', async () => {
+    const world = await open()
+    const destination = { kind: 'exchange', name: 'amq.headers' }
+    await commit(world, { kind: 'bind', source: 'amq.topic', destination, routingKey: '#', arguments: [] })
+    await bindQueue(world, 'by-header', 'unused')
+    const queue = { kind: 'queue', name: 'by-header' }
+    const wanted = [{ name: 'site', value: { type: 'longstr', value: 'north' } }]
+    await commit(world, { kind: 'bind', source: 'amq.headers', destination: queue, routingKey: '', arguments: wanted })
+    const client = await world.subscriber('hosts/+', 0, DEVICE)
+    await world.publish('hosts/a.b', 'x', { qos: 1 })
+    expect(await client.messages()).toEqual(['hosts/a.b x'])
+  })
+
   test('continue on another node after a failure, with DUP and the same packet ids', async () => {
     const world = await open()
     const first = await world.subscriber('t', 2, DEVICE)

@@ -1,4 +1,4 @@
-/** What the parts of one MQTT connection share. `MqttClient` implements it. */
+/** The state that the parts of one MQTT connection share. `MqttClient` implements it. */
 import type { RetainedLeader, SessionNotes } from '@warren/broker'
 import type { BrokerContext } from '../node/broker-context.ts'
 import type { NodePublisher } from './cluster/node-publisher.ts'

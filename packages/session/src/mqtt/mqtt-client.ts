@@ -109,7 +109,7 @@ export class MqttClient implements MqttSession, ClientContext {
     return this.#queue !== undefined
   }
 
-  /** Permissions are checked first, so that a refused client disturbs nobody. */
+  /** Permissions are checked first, so that a refused client cannot end another connection. */
   open({ cleanStart, will }: MqttOptions): void {
     const check = (): SessionError | undefined => {
       const willRefusal = will && this.permissions.toPublish(contentRoutingKey(will.content, 0))

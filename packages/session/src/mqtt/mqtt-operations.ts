@@ -1,4 +1,4 @@
-/** What operators can see of MQTT sessions and retained messages, and their deletion. */
+/** Lists and deletes MQTT sessions and retained messages for operators. */
 import type { RetainedList } from '@warren/broker'
 import { fail, ok, type Result, type VhostName } from '@warren/kernel'
 import { MQTT_RETAINED_QUEUE, type QueueRecord } from '@warren/model'

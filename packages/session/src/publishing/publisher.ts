@@ -217,13 +217,14 @@ export class ChannelPublisher implements Publisher {
     const { replies } = this.#scope.broker
     for (const name of message.replyNames) replies.deliver(name, message.source, message.start, message.end)
     const isReply = route.isReply || message.replyNames.length > 0
-    if (message.targets.length === 0 && !isReply && !this.#isUnroutable(source, start, bits, end)) return
+    const targets = this.#extend?.({ ...route, targets: message.targets }).targets ?? message.targets
+    if (targets.length === 0 && !isReply && !this.#isUnroutable(source, start, bits, end)) return
     const ttlMs = expirationAt(source, scan.expirationStart)
     const { isPersistent, bodyBytes, priority } = scan
     this.#message.begin(message.source, message.start, message.end, isPersistent, bodyBytes, priority, ttlMs)
     if (message.hiddenKeys.length > 0) this.#message.hideKeys(message.hiddenKeys)
-    this.#routedCorrection += message.targets.length - route.targets.length
-    const { trace, targets, delayMs } = message
+    this.#routedCorrection += targets.length - route.targets.length
+    const { trace, delayMs } = message
     const confirms = trace === undefined ? this.#confirms : trace.before(this.#confirms)
     this.#send(targets, contentBitsOffset(message.source, message.start), delayMs, confirms, isReply)
     trace?.handedOn()

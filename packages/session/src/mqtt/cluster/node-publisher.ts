@@ -10,7 +10,7 @@ import {
   rewriteContent,
 } from '@warren/codec'
 import { MessageRef, NO_TTL, type VhostName } from '@warren/kernel'
-import { MQTT_RETAINED_QUEUE, type QueueRecord } from '@warren/model'
+import { isDelayQueue, MQTT_RETAINED_QUEUE, type QueueRecord } from '@warren/model'
 import type { BrokerContext } from '../../node/broker-context.ts'
 import { whenAll } from '../../node/when-all.ts'
 import { exactKey, isSubscriberQueue, type TopicSpace } from '../rules/names.ts'
@@ -111,6 +111,7 @@ export class NodePublisher {
   #send(queue: QueueRecord, content: Buffer, done: (isSafe: boolean) => void): void {
     const { dispatcher, directory } = this.#broker
     takeContent(this.#message, content, 0, content.length)
+    if (isDelayQueue(queue.name)) this.#message.limitTo(dispatcher.delayFor(headersOf(content)))
     dispatcher.publish([directory.get(queue)], 1, this.#message, new SinglePublish(done), 0)
     this.#message.dropSource()
   }

@@ -13,7 +13,7 @@ import type { MqttSink, Qos } from '../rules/contract.ts'
 
 const DERIVED_IDS = 32_768
 const PACKET_ID_MAX = 65_535
-/** Leaves a free id whatever an earlier connection has left unfinished. */
+/** Far fewer than there are ids, so that one is free even while an earlier connection's exchanges are unfinished. */
 export const IN_FLIGHT_MAX = 8_192
 
 /** A message's place in a queue. */

@@ -7,7 +7,7 @@ import type { MqttSubscription, Qos } from '../rules/contract.ts'
 const NO_CONTENT = Buffer.alloc(0)
 const NO_IDS: readonly number[] = []
 
-/** What a client's matching subscriptions ask for together. */
+/** The combined options of a client's matching subscriptions. */
 export interface Grant {
   readonly qos: Qos
   readonly retainAsPublished: boolean

@@ -60,7 +60,7 @@ export interface MqttDelivery {
   readonly isDuplicate: boolean
   readonly retain: boolean
   readonly subscriptionIds: readonly number[]
-  /** What remains of the message's expiry interval, or `NO_TTL`. */
+  /** The remainder of the message's expiry interval, or `NO_TTL`. */
   readonly ttlLeftMs: number
 }
 
