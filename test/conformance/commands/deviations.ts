@@ -40,7 +40,7 @@ const FROM_ANY_RELEASE: readonly CommandDeviation[] = [
     at: OUTPUT,
   },
   {
-    why: "Listener reports show Warren's own listeners, without AMQP 1.0.",
+    why: "Listener reports show Warren's own listeners.",
     line: /-diagnostics (?:listeners|check_port_connectivity|check_port_listener|check_protocol_listener)/,
     at: TEXTS,
   },

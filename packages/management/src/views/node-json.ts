@@ -98,7 +98,7 @@ export function nodeJson({ member, snapshot, totals, partitions }: NodeFacts, gr
     db_dir: snapshot.dataDirectory,
     disk_free_alarm: snapshot.alarms.includes('disk'),
     disk_free_limit: snapshot.diskFreeLimitBytes,
-    enabled_plugins: ['rabbitmq_management', 'rabbitmq_prometheus'],
+    enabled_plugins: ['rabbitmq_management', 'rabbitmq_prometheus', ...(snapshot.protocolPlugins ?? [])],
     ...versionsJson(snapshot),
     exchange_types: EXCHANGE_TYPES,
     fd_total: fileDescriptors.totalLimit,

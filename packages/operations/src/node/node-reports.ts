@@ -137,6 +137,8 @@ export type NodeSnapshot = {
   readonly netTicktimeSeconds: number
   /** The SASL mechanisms offered to clients. Absent from older nodes. */
   readonly authMechanisms?: readonly string[]
+  /** The enabled protocol plugins. Absent from older nodes. */
+  readonly protocolPlugins?: readonly string[]
   /** The number of CPUs. Absent from older nodes. */
   readonly processors?: number
   readonly connectionCount: number

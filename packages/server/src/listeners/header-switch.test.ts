@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { HeaderSwitch } from './header-switch.ts'
 
 /** What each of the two protocols receives when the chunks arrive and the transport closes. */
@@ -23,4 +23,12 @@ test('the header chooses the protocol, which receives all input however it is sp
   expect(received('AMQP\x03', '\x01\0', '\0a', 'b')).toEqual(['$', 'AMQP\x03\x01\0\0ab$'])
   expect(received('GET')).toEqual(['GET$', ''])
   expect(received('AMQ')).toEqual(['AMQ$', ''])
+})
+
+test('input after the close starts no connection', () => {
+  const startOther = vi.fn()
+  const connection = new HeaderSwitch({ receive() {}, transportClosed() {} }, startOther, () => {})
+  connection.transportClosed()
+  connection.receive(Buffer.from('AMQP\x03\x01\0\0'), 8)
+  expect(startOther).not.toHaveBeenCalled()
 })

@@ -50,6 +50,7 @@ export class HeaderSwitch implements ProtocolConnection {
 
   transportClosed(error?: Error): void {
     if (this.#start !== undefined && this.#start.length > 0) this.#connection.receive(this.#start, this.#start.length)
+    this.#start = undefined // Input that the fence still holds must not start a connection on a closed transport.
     this.#connection.transportClosed(error)
   }
 }

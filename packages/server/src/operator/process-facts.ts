@@ -13,8 +13,9 @@ import {
   openDescriptors,
 } from '@warren/platform'
 import type { Application } from '../application/application.ts'
-import { diskFreeLimitBytes, memoryLimitBytes, type ResourceLimits } from '../application/resource-monitor.ts'
+import { diskFreeLimitBytes, memoryLimitBytes } from '../application/resource-monitor.ts'
 import { shownKeptAside } from '../partitions/kept-aside.ts'
+import type { RunningSettings } from './running-settings.ts'
 
 interface SnapshotSources {
   readonly config: Config
@@ -25,7 +26,7 @@ interface SnapshotSources {
   /** The listeners other than those for clients and for other nodes. */
   readonly otherListeners: readonly ListenerSnapshot[]
   readonly loopMonitor: LoopMonitor
-  readonly settings: ResourceLimits
+  readonly settings: RunningSettings
 }
 
 export function nodeSnapshot(sources: SnapshotSources): NodeSnapshot {
@@ -59,6 +60,7 @@ export function nodeSnapshot(sources: SnapshotSources): NodeSnapshot {
     },
     netTicktimeSeconds: config.netTicktimeSeconds,
     authMechanisms: config.authMechanisms,
+    protocolPlugins: settings.plugins.enabled,
     processors: availableParallelism(),
     connectionCount: connections,
     targetClusterSize: config.targetClusterSize,
