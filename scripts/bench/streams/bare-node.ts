@@ -26,6 +26,7 @@ export async function startBareNode(): Promise<StreamSystem> {
   return {
     name: 'bare Node',
     processId: sender.pid,
+    publishesInLoad: true,
     reset: async () => writeFileSync(path, ''),
     publish: async (load) => appendAndSync(path, load),
     async replay(messages) {

@@ -17,6 +17,8 @@ export interface PublishLoad {
 export interface StreamSystem {
   readonly name: string
   readonly processId: number | undefined
+  /** Publishing is not the work of that process, so it has no CPU figure. */
+  readonly publishesInLoad?: true
   /** Replaces the stream with an empty one. */
   reset(): Promise<void>
   publish(load: PublishLoad): Promise<number>

@@ -99,7 +99,8 @@ async function runRow(name: string, row: Row): Promise<void> {
 async function takeSample(row: Row, system: StreamSystem, sampleSeconds: number): Promise<Sample> {
   const [startMs, usedBeforeMs] = [performance.now(), processorMs([system.processId])]
   const { messages, rate = (messages * 1000) / (performance.now() - startMs) } = await row.run(system, sampleSeconds)
-  const processorMicros = ((processorMs([system.processId]) - usedBeforeMs) * 1000) / messages
+  const usedMs = system.publishesInLoad && !row.isReplay ? 0 : processorMs([system.processId]) - usedBeforeMs
+  const processorMicros = (usedMs * 1000) / messages
   if (!row.isReplay) await system.reset()
   return { rate, processorMicros, confirmP50Ms: 0, confirmP99Ms: 0, longestGapMs: 0, toolCoreShare: 0 }
 }
