@@ -21,7 +21,6 @@ const FROM_ANY_RELEASE: readonly CommandDeviation[] = [
     why: 'Commands for the Erlang runtime, its database and encrypted values are refused, with a pointer to the alternative.',
     line: /-diagnostics (?:erlang_version|resolver_info|erlang_cookie_sources|discover_peers|runtime_thread_stats|maybe_stuck|schema_info|consume_event_stream)|(?:en|dis)able_auth_attempt_source_tracking|ctl (?:list_ciphers|list_hashes|encode|decode|exec|eval_file)/,
   },
-  { why: 'Stream commands are refused.', line: /stream_status/ },
   { why: '`eval` supports only a fixed set of expressions.', line: /eval '1 \+'/ },
   {
     why: 'Every program name accepts every command, except that `rabbitmq-plugins` has its own commands.',

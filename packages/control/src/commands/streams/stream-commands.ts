@@ -37,7 +37,7 @@ import { chosenColumns } from '../../lists/columns.ts'
 export const STREAM_COMMANDS: ControlCommandTable = {
   stream_status: actionCommand(streamStatus, {
     arguments: 1,
-    queue: streamArgument,
+    queue: (context) => streamArgument(context, 'get stream status of'),
     input: () => ({}),
     reply: statusTable,
   }),
@@ -67,10 +67,10 @@ export const STREAM_COMMANDS: ControlCommandTable = {
 }
 
 /** The stream that the first argument names. Throws CommandRefusal. */
-async function streamArgument(context: AppContext): Promise<QueueRecord> {
+async function streamArgument(context: AppContext, action = 'run a stream command on'): Promise<QueueRecord> {
   const record = await queueArgument(context, refused('not_found'))
   if (!isStream(record))
-    throw new CommandRefusal(refused(`'${record.name}' is a ${record.settings.type} queue, not a stream`))
+    throw new CommandRefusal(refused(`Cannot ${action} a ${record.settings.type} queue`))
   return record
 }
 
