@@ -6,7 +6,17 @@ import { type ChannelModel, connect } from 'amqplib'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { AWKWARD, ConsoleTour } from './support/console-tour.ts'
 
-const COMMON = ['Overview', 'Queues', 'Exchanges', 'Connections', 'Channels', 'Policies', 'Jobs', 'Virtual hosts']
+const COMMON = [
+  'Overview',
+  'Queues',
+  'Streams',
+  'Exchanges',
+  'Connections',
+  'Channels',
+  'Policies',
+  'Jobs',
+  'Virtual hosts',
+]
 const MENUS = {
   management: COMMON,
   policymaker: COMMON,

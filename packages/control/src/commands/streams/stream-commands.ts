@@ -69,8 +69,7 @@ export const STREAM_COMMANDS: ControlCommandTable = {
 /** The stream that the first argument names. Throws CommandRefusal. */
 async function streamArgument(context: AppContext, action = 'run a stream command on'): Promise<QueueRecord> {
   const record = await queueArgument(context, refused('not_found'))
-  if (!isStream(record))
-    throw new CommandRefusal(refused(`Cannot ${action} a ${record.settings.type} queue`))
+  if (!isStream(record)) throw new CommandRefusal(refused(`Cannot ${action} a ${record.settings.type} queue`))
   return record
 }
 
