@@ -168,7 +168,8 @@ test('a certificate names the user and the client id, and a global parameter giv
   const certificate = { cert: pem('sensor'), key: pem('sensor-key') }
   await expect(connect(urlOf('mqtts'), { ...certificate, clientId: 'other' })).rejects.toThrow('Identifier rejected')
   await connect(urlOf('mqtts'), { ...certificate, clientId: 'sensor' })
-  expect(readFileSync(node.logFile, 'utf8')).toMatch(/connection opened.*user=sensor vhost=plant client_id=sensor/)
+  const opened = /connection opened.*user=sensor vhost=plant client_id=sensor/
+  await until('the login is logged', () => opened.test(readFileSync(node.logFile, 'utf8')))
 })
 
 test('MQTT 5.0 and AMQP 0-9-1 exchange messages with properties, through different nodes', async () => {
@@ -250,12 +251,16 @@ test('Home Assistant discovers zigbee2mqtt and Tasmota devices on other nodes, a
   expect(await assistant.subscribeAsync([...states, 'zigbee2mqtt/bridge/state', 'tele/plug/LWT'])).toHaveLength(500)
   await assistant.publishAsync('cmnd/plug/POWER', 'ON')
   expect(await tasmota.received(1)).toEqual(['cmnd/plug/POWER ON'])
+  // A live message follows all retained ones, so the wills below cannot arrive as retained messages too.
+  await zigbee.publishAsync('zigbee2mqtt/device0', 'state', { qos: 1 })
+  await assistant.received(3)
   for (const device of [zigbee, tasmota]) device.stream.destroy()
-  expect((await assistant.received(4)).sort()).toEqual([
+  expect((await assistant.received(5)).sort()).toEqual([
     'homeassistant/sensor/0x00158d/temperature/config zigbee (retained)',
     'homeassistant/switch/1A2B3C/config tasmota (retained)',
     'tele/plug/LWT Offline',
     'zigbee2mqtt/bridge/state offline',
+    'zigbee2mqtt/device0 state',
   ])
 })
 
