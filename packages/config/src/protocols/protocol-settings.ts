@@ -139,18 +139,6 @@ const MQTT_SETTINGS = {
     default: 10,
     text: 'Maximum number of unacknowledged deliveries to one MQTT client.',
   }),
-  mqttQueueType: single({
-    key: 'mqtt.durable_queue_type',
-    type: oneOf({ classic: 'classic', quorum: 'quorum' } as const, 'quorum'),
-    default: 'classic' as const,
-    text: 'The queue type of persistent sessions.',
-  }),
-  mqttMailboxSoftLimit: single({
-    key: 'mqtt.mailbox_soft_limit',
-    type: wholeNumber(0, 1e9, 200),
-    default: 200,
-    text: 'Number of waiting QoS 0 messages above which further ones are dropped for a client that does not read.',
-  }),
   mqttLoginPacketBytesMax: size(
     'mqtt.max_packet_size_unauthenticated',
     64 * KIB,
@@ -339,8 +327,6 @@ function mqttOf(values: ProtocolValues) {
     sslCertLogin: values.mqttCertificateLogin,
     sslCertClientId: values.mqttClientIdFrom !== undefined,
     sparkplug: values.mqttSparkplug,
-    durableQueueType: values.mqttQueueType,
-    mailboxSoftLimit: values.mqttMailboxSoftLimit,
   })
 }
 

@@ -28,6 +28,7 @@ export const TAKEN_KEYS: Readonly<Record<string, string>> = {
   'management.tcp.max_keepalive': '*',
   'management.tcp.request_timeout': '*',
   'management.tcp.shutdown_timeout': '*',
+  'mqtt.durable_queue_type': 'quorum',
   'mqtt.retained_message_store': 'rabbit_mqtt_retained_msg_store_dets rabbit_mqtt_retained_msg_store_ets',
   'mqtt.retained_message_store_dets_sync_interval': '*',
   'num_acceptors.ssl': '*',

@@ -29,7 +29,7 @@ export interface DisconnectPacket {
   readonly sessionExpirySeconds: number | undefined
 }
 
-/** Hot path. Reads what follows the packet identifier of PUBACK, PUBREC, PUBREL or PUBCOMP. */
+/** Hot path. Reads the reason code and the properties of PUBACK, PUBREC, PUBREL or PUBCOMP. */
 export function readAckReason(first: number, reader: FieldReader, version: Version): number {
   let reason = 0
   if (version === 5 && reader.hasMore) {

@@ -43,7 +43,7 @@ export function readProtocolLevel(reader: FieldReader): ProtocolLevel {
   throw new MqttError(Reason.unsupportedProtocolVersion, `${name} has no protocol level ${level}`)
 }
 
-/** Reads what follows the protocol level. */
+/** Reads the fields after the protocol level. */
 export function readConnect(reader: FieldReader, version: Version): ConnectPacket {
   const flags = reader.u8()
   if ((flags & FLAG_RESERVED) !== 0) throw malformed('the reserved connect flag is set')

@@ -1,4 +1,4 @@
-/** What all connections of the protocol share, so that an idle connection needs no buffer of its own. */
+/** The objects that all connections of the protocol share, so that an idle connection needs no buffer of its own. */
 import { FieldReader } from '../codec/field-reader.ts'
 import { MessageView } from '../codec/message-view.ts'
 import { ContentWriter } from '../content/content-writer.ts'

@@ -1,4 +1,4 @@
-/** What a CONNECT and the configuration together decide about a connection. */
+/** The negotiated parameters of a connection, from its CONNECT and the configuration. */
 import { type FieldTable, longstr } from '@warren/codec'
 import type { MqttOptions, MqttWill } from '@warren/session'
 import type { ConnectPacket, ProtocolLevel } from '../codec/connect-packet.ts'
@@ -15,12 +15,12 @@ export const PACKET_BYTES_MAX: number = FIXED_HEADER_BYTES_MAX + VARINT_MAX
 
 export const PROTOCOL_TITLES: Readonly<Record<Version, string>> = { 3: 'MQTT 3-1', 4: 'MQTT 3-1-1', 5: 'MQTT 5-0' }
 
-/** It holds no view of the packet. */
+/** The terms outlive the packet's buffer, so they hold no view of it. */
 export interface Terms extends ProtocolLevel, MqttOptions {
   readonly isClientIdAssigned: boolean
   readonly keepAliveSeconds: number
   readonly hasAskedForExpiry: boolean
-  /** The limits of what is sent to the client. */
+  /** The limits of the packets that are sent to the client. */
   readonly packetBytesMax: number
   readonly topicAliasMax: number
   readonly userProperties: readonly UserProperty[] | undefined

@@ -28,7 +28,7 @@ const CONVERTED_FLAGS = 0xa420
 /** The property, and one more byte for each of the two lengths that it may lengthen. */
 const ALIAS_BYTES_MAX = 5
 
-/** What a delivery depends on in the receiving connection. */
+/** The state of the receiving connection that a delivery depends on. */
 export interface Recipient {
   readonly output: Output
   readonly version: Version

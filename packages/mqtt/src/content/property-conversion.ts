@@ -27,7 +27,7 @@ const AMQP10_CONTENT_TYPE = 'message/vnd.rabbitmq.amqp'
 /** CC and BCC must be arrays of routing keys, and the broker sets the others for QoS 2 and retained messages. */
 const RESERVED_HEADER = /^(?:B?CC$|x-deduplication-header$|x-mqtt-)/
 
-/** Whatever AMQP 0-9-1 cannot hold is omitted. MQTT subscribers receive the original from the extension. */
+/** Properties that AMQP 0-9-1 cannot hold are omitted. MQTT subscribers receive the original from the extension. */
 export function toBasicProperties(properties: Properties, deliveryMode: number): BasicProperties {
   const { contentType, correlationData, messageExpirySeconds } = properties
   const correlationId = correlationData && shortTextOf(correlationData)
