@@ -30,6 +30,7 @@ export { type IndexRange, RetainedLeader, type RetainedList, type RetainedMatche
 export { type SessionChange, type SessionNotes, type SessionState, serveSessionNotes } from './mqtt/session-notes.ts'
 export { TopicTree } from './mqtt/topic-tree.ts'
 export type {
+  BrowsedPage,
   CancelReason,
   Claim,
   ConsumeOptions,

@@ -88,6 +88,15 @@ export interface GotMessage {
   readonly remaining: number
 }
 
+/** Copies of ready messages, which stay in their queue. A page may be empty although more messages follow. */
+export interface BrowsedPage {
+  readonly messages: readonly { readonly redelivered: boolean; readonly content: Buffer }[]
+  /** The index at which the next page starts. */
+  readonly next: number
+  /** The queue has no later message now. */
+  readonly isLast: boolean
+}
+
 export interface ConsumerFacts {
   readonly consumerTag: string
   readonly channelName: string

@@ -1,5 +1,5 @@
 export { ByteReader, bytesEqual } from './bytes/byte-reader.ts'
-export { ByteWriter } from './bytes/byte-writer.ts'
+export { ByteWriter, cutText } from './bytes/byte-writer.ts'
 export type { DecodeError } from './bytes/decode-error.ts'
 export { readU16, readU32, readU64, writeU16, writeU32, writeU64 } from './bytes/integers.ts'
 export * from './chunks/chunk.ts'

@@ -36,8 +36,10 @@ import {
 import type { DataLanes, MetadataAccess } from '@warren/cluster'
 import { ByteWriter, type Decompress } from '@warren/codec'
 import type { Clock, Log, NodeId, NodeName, QueueUid, Random, Result, Secrets, Timers, VhostName } from '@warren/kernel'
+
 import { present } from '@warren/kernel'
-import type { MetadataEvent, QueueRecord, UserRecord } from '@warren/model'
+import type { Json, MetadataEvent, QueueRecord, UserRecord } from '@warren/model'
+
 import type { MessageLog, RecoveredQueues } from '@warren/storage'
 import { LRUCache } from 'lru-cache'
 import { type ClientConnection, OpenConnection, type ProtocolNames } from './client-connection.ts'
@@ -239,6 +241,11 @@ export class Broker {
     }
   }
 
+  get nodeName(): string {
+    const { metadata, nodeId } = this.#context
+    return metadata.metadata.member(nodeId)?.name ?? nodeId
+  }
+
   get clusterName(): string {
     return this.#context.metadata.metadata.clusterName
   }
@@ -317,6 +324,15 @@ export class Broker {
       const connection = this.#connections.get(serial)
       if (connection !== undefined) yield connection.facts()
     }
+  }
+
+  /** Undefined if the connection is gone, or its protocol has no sessions. */
+  listSessions(serial: number): readonly Json[] | undefined {
+    return this.#connections.get(serial)?.sink.sessionFacts?.()
+  }
+
+  hasFeatureFlag(name: string): boolean {
+    return this.#context.metadata.metadata.featureFlags.has(name)
   }
 
   listChannels(): readonly ChannelFacts[] {
@@ -412,6 +428,7 @@ export class Broker {
     if (alarms.reason === before) return
     this.#context.events.alarm(kind, isRaised)
     log.warn('resource alarms changed', { alarms: alarms.reason ?? 'none' })
+    for (const { sink } of this.#connections.values()) sink.alarms?.changed()
     if (alarms.reason !== undefined) return
     for (const connection of this.#connections.values()) connection.session?.alarmsEnded()
   }

@@ -25,7 +25,7 @@ import { Reading } from './transport/reading.ts'
 import type { ClientTransport } from './transport/transport.ts'
 
 /** A connection as protocols see it. */
-export type ClientConnection = Omit<OpenConnection, 'sink' | 'session' | 'wait'>
+export type ClientConnection = Omit<OpenConnection, 'sink' | 'session'>
 
 /** How a protocol appears in the records of logins. */
 export interface ProtocolNames {
@@ -206,6 +206,7 @@ export class OpenConnection implements SessionHost {
     }
   }
 
+  /** Holds the input until `start` calls back, then runs `action`, unless the connection has closed. */
   wait<Value>(start: (resume: (value: Value) => void) => void, action: (value: Value) => void): void {
     this.sink.holdInput()
     this.reading.hold()

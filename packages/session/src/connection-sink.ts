@@ -1,5 +1,6 @@
 /** The contract between a wire protocol and the node's connections. */
 import type { ConnectionFacts } from '@warren/broker'
+import type { Json } from '@warren/model'
 import type { SessionError } from './node/session-error.ts'
 import type { Backpressure } from './transport/outbox.ts'
 
@@ -29,6 +30,14 @@ export interface ConnectionSink {
   resumeInput(): void
   /** A resource alarm has blocked the connection's publishes; undefined when it is unblocked. */
   blocked(reason: string | undefined): void
+  /** For a protocol that stops its publishers itself during an alarm, and keeps reading. */
+  readonly alarms?: {
+    changed(): void
+    /** Whether to accept a publish despite the alarm, because the client sent it before it was stopped. */
+    admitsPublish(): boolean
+  }
+  /** The sessions of an AMQP 1.0 connection, with the fields of RabbitMQ's HTTP API. */
+  sessionFacts?(): readonly Json[]
   /** An operator, a deleted user or vhost, or the node's shutdown ends the connection. */
   forceClose(reason: string): void
   /** Called twice a second, for heartbeats and deadlines. Returns true if it has closed the connection. */

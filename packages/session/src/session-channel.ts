@@ -7,6 +7,7 @@
  * `ChannelSink.ready`. A `done` callback may make the next request.
  */
 import type {
+  BrowsedPage,
   ChannelConsumerFacts,
   ChannelFacts,
   Claim,
@@ -16,15 +17,19 @@ import type {
   StreamClientFacts,
 } from '@warren/broker'
 import type { QueueUid } from '@warren/kernel'
+import type { BindingRecord, QueueRecord } from '@warren/model'
 import type { DeliverySink } from './consuming/consumer.ts'
 import { type ConsumerSpec, Consumers, type Got } from './consuming/consumers.ts'
 import type { Deliveries } from './consuming/deliveries.ts'
 import { DeliveryTimeout } from './consuming/delivery-timeout.ts'
 import { ChannelTotals } from './node/broker-counters.ts'
+import type { ReplySink } from './node/direct-replies.ts'
 import { randomName } from './node/random-name.ts'
 import { Refusal, type SessionError } from './node/session-error.ts'
 import type { ConfirmSink } from './publishing/confirm-tracker.ts'
 import { ChannelPublisher, type Publisher } from './publishing/publisher.ts'
+import { declareSchedule } from './publishing/schedule.ts'
+import { Transaction } from './publishing/transaction.ts'
 import type { ChannelScope } from './requests/channel-scope.ts'
 import { OpenStreams, type StreamRequests } from './streams/stream-requests.ts'
 import {
@@ -35,6 +40,7 @@ import {
   type ExchangeDeletion,
   type ExchangeSpec,
 } from './topology/exchanges.ts'
+import { browseQueue, checkTarget, findBindings, findQueue, replicaNames } from './topology/lookups.ts'
 import {
   type DeclaredQueue,
   declareQueue,
@@ -134,6 +140,50 @@ export class OpenChannel {
     this.#scope.request(() => changeBinding(this.#scope, change, spec, done))
   }
 
+  /** From this node's metadata, without a read barrier. It is no request. */
+  findQueue(name: string): QueueRecord | undefined {
+    return findQueue(this.#scope, name)
+  }
+
+  /** The names of the queue's nodes, its leader first. */
+  replicaNames(queue: QueueRecord): readonly string[] {
+    return replicaNames(this.#scope, queue)
+  }
+
+  listBindings(
+    source: string,
+    destination: BindingSpec['destination'],
+    done: (bindings: readonly BindingRecord[]) => void,
+  ): void {
+    const scope = this.#scope
+    scope.request(() => scope.refresh(() => done(findBindings(scope, source, destination))))
+  }
+
+  /** Checks that the user may publish to the exchange. On the default exchange, the key must name a queue. */
+  checkTarget(exchange: string, routingKey: string, done: () => void): void {
+    this.#scope.request(() => {
+      checkTarget(this.#scope, exchange, routingKey)
+      done()
+    })
+  }
+
+  /** Creates the vhost's `SCHEDULE_QUEUE`, which `Publisher.isScheduling` needs. */
+  declareSchedule(done: () => void): void {
+    this.#scope.request(() => declareSchedule(this.#scope, done))
+  }
+
+  /** Copies up to `max` ready messages from index `from` on. Needs the feature flag `PROTOCOL_EXTENSIONS`. */
+  browse(queue: string, from: number, max: number, done: (page: BrowsedPage) => void): void {
+    this.#scope.request(() => browseQueue(this.#scope, queue, from, max, done))
+  }
+
+  /** A direct reply-to address, for a protocol that shows it to the client. The caller must close it. */
+  openReplyAddress(sink: ReplySink): { readonly name: string; close(): void } {
+    const { replies } = this.#scope.broker
+    const name = replies.open(sink)
+    return { name, close: () => replies.close(name) }
+  }
+
   /** A global limit covers the whole channel and applies at once. Any other applies to future consumers and ends it. */
   setPrefetch(count: number, isGlobal: boolean): void {
     this.#consumers.setPrefetch(count, isGlobal)
@@ -203,6 +253,14 @@ export class OpenChannel {
       this.#publisher.enableTransactions()
       done()
     })
+  }
+
+  /**
+   * For a protocol that mixes transactions with confirms. It sets `Publisher.transaction` for each publish, settlement and
+   * `endTransaction` that belongs to one. A commit settles only if all its publishes are safe.
+   */
+  createTransaction(): Transaction {
+    return new Transaction(this.#scope, this.#deliveries, true)
   }
 
   /** After a commit, `done` means the same as a confirm for every message. */

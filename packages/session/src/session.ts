@@ -149,6 +149,7 @@ export class OpenSession implements ChannelHost {
     const { reason } = alarms
     if (reason === undefined) return false
     const { reading, sink } = this.#host
+    if (sink.alarms?.admitsPublish() === true) return false
     this.#blockedAtMs = clock.wallMs()
     reading.hold()
     sink.holdInput()

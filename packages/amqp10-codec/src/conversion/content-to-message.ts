@@ -8,6 +8,8 @@ import {
   contentBodyBytes,
   contentBodyOffset,
   copyBody,
+  EXTENSION_AMQP10,
+  extensionKind,
   FRAME_HEAD_BYTES,
   FRAME_OVERHEAD_BYTES,
   readU32,
@@ -15,6 +17,7 @@ import {
   writeU16,
 } from '@warren/codec'
 import { Sections } from '../message/sections.ts'
+import { isBrokerHeader, OriginalMessage } from '../original/original-message.ts'
 import * as Descriptor from '../values/descriptors.ts'
 import { isAscii, isUtf8, rangeEquals } from '../values/encoded.ts'
 import { BINARY8, STRING8, SYMBOL8 } from '../values/format-codes.ts'
@@ -54,6 +57,7 @@ export class ContentToMessage {
   readonly #headers = new HeaderSplitter()
   readonly #carried = new ByteWriter()
   readonly #body = new Sections()
+  readonly #original = new OriginalMessage()
   /** The flags of the properties that AMQP 1.0 cannot express exactly. */
   #inexact = 0
 
@@ -62,6 +66,11 @@ export class ContentToMessage {
     const header = contentBitsOffset(source, start) + 2
     const body = contentBodyOffset(source, header)
     this.#fields.scan(source, header + FRAME_HEAD_BYTES + 12, body - 1) // The flags follow class, weight and size.
+    if (extensionKind(source, end) === EXTENSION_AMQP10) {
+      this.#restore(source, start, end, writer, delivery)
+      this.#original.writeBareMessage(source, start, body, end, writer)
+      return
+    }
     this.#inexact = 0
     for (let property = 0; property < BASIC_PROPERTIES; property += 1) {
       if (this.#fields.has(property) && !this.#isExact(source, property)) this.#inexact |= flagOf(property)
@@ -87,6 +96,27 @@ export class ContentToMessage {
       entry = next
     }
     return -1
+  }
+
+  /** Writes the header and the annotations of a message that was published with AMQP 1.0. */
+  #restore(source: Buffer, start: number, end: number, writer: ByteWriter, delivery: DeliveryFields | undefined): void {
+    const fields = this.#fields
+    this.#inexact =
+      fields.has(Basic.expiration) && !this.#isExact(source, Basic.expiration) ? flagOf(Basic.expiration) : 0
+    this.#writeHeader(source, writer, delivery)
+    Write.writeDescriptor(writer, Descriptor.MESSAGE_ANNOTATIONS)
+    const at = Write.beginCompound(writer)
+    writeShortstrAnnotation(writer, X_EXCHANGE, source, start)
+    writeShortstrAnnotation(writer, X_ROUTING_KEY, source, start + 1 + (source[start] as number))
+    let count = 4 + this.#original.writeAnnotations(source, end, writer)
+    const headersEnd = fields.has(Basic.headers) ? fields.end(Basic.headers) : 0
+    for (let entry = fields.start(Basic.headers) + 4; entry > 0 && entry < headersEnd; ) {
+      const next = entryEnd(source, entry, headersEnd)
+      if (isBrokerHeader(source, entry + 1, entryTag(source, entry)))
+        count += this.#headers.split(source, entry, next, writer)
+      entry = next
+    }
+    Write.endMap(writer, at, count + writeAdded(writer, delivery))
   }
 
   #isExact(source: Buffer, property: number): boolean {
@@ -167,11 +197,7 @@ export class ContentToMessage {
       this.#writeCarried(source, writer)
       count += 2
     }
-    if (delivery?.annotations !== undefined) {
-      for (const value of delivery.annotations.flat()) Write.writeValue(writer, value)
-      count += delivery.annotations.length * 2
-    }
-    Write.endMap(writer, at, count)
+    Write.endMap(writer, at, count + writeAdded(writer, delivery))
   }
 
   #writeCarried(source: Buffer, writer: ByteWriter): void {
@@ -240,6 +266,13 @@ export class ContentToMessage {
     Write.copyRange(writer, application.buffer, 0, application.length)
     Write.endMap(writer, at, applicationCount)
   }
+}
+
+/** Returns the number of keys plus values. */
+function writeAdded(writer: ByteWriter, delivery: DeliveryFields | undefined): number {
+  if (delivery?.annotations === undefined) return 0
+  for (const value of delivery.annotations.flat()) Write.writeValue(writer, value)
+  return delivery.annotations.length * 2
 }
 
 /** A routing key may be any bytes, and becomes a binary if it is not text. */

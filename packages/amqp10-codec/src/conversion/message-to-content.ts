@@ -30,6 +30,8 @@ export interface ContentOptions {
   readonly usesAnnotatedAddress: boolean
   /** These replace headers of the same name. */
   readonly headers?: FieldTable | undefined
+  /** The expiration of a message whose header has no TTL. */
+  readonly defaultTtlMs?: number | undefined
 }
 
 const NO_OFFSET = -1
@@ -108,6 +110,9 @@ export class MessageToContent {
       else if (carried?.fields.has(property) === true) {
         writer.range(carried.buffer, carried.fields.start(property), carried.fields.end(property))
       } else writeProperty(sections, property, writer)
+      if (property === Basic.expiration && writer.length === before && options.defaultTtlMs !== undefined) {
+        writer.shortstr(String(options.defaultTtlMs))
+      }
       if (writer.length > before) flags |= flagOf(property)
     }
     writeU16(writer.buffer, flagsAt, flags)

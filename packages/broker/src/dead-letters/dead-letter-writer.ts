@@ -7,7 +7,7 @@
  *    refused message is back in its place; the target refuses those that were already under way (`RefusedSources`).
  * W3 A message that reaches no queue goes to the retention queue, if `retain-dropped` is set. Otherwise it is dropped.
  */
-import { ByteWriter, contentBodyBytes } from '@warren/codec'
+import { ByteWriter, contentBodyBytes, contentExchange } from '@warren/codec'
 import {
   type ExchangeName,
   headHiddenKeys,
@@ -17,7 +17,7 @@ import {
   type QueueName,
   type QueueUid,
 } from '@warren/kernel'
-import { droppedQueueName, isDelayQueue, type QueueRecord, type QueueSettings } from '@warren/model'
+import { droppedQueueName, isDelayQueue, type QueueRecord, type QueueSettings, SCHEDULE_QUEUE } from '@warren/model'
 import type { DeadEnding, Endings } from '@warren/queue'
 import {
   InternalPublisher,
@@ -130,11 +130,13 @@ export class DeadLetterWriter {
     const { buffer, recordStart, contentStart, contentEnd } = this.#contents.take(index, position)
     const content = this.#content
     content.reset()
+    // The exchange of a scheduled message is only looked up.
+    const own = name === SCHEDULE_QUEUE ? (contentExchange(buffer, contentStart) as ExchangeName) : undefined
     const facts = {
       queue: name,
       ending,
       timeSeconds: Math.floor(this.#dependencies.clock.wallMs() / 1000),
-      exchange: isRetained ? undefined : settings.deadLetterExchange,
+      exchange: isRetained ? undefined : (own ?? settings.deadLetterExchange),
       routingKey: isRetained ? undefined : settings.deadLetterRoutingKey,
       hiddenKeys: headHiddenKeys(buffer, recordStart),
       recentDeaths: headRecentDeaths(buffer, recordStart),
@@ -209,7 +211,8 @@ export class DeadLetterWriter {
 
   /** Whether to skip a target with which the message would cycle, or wait in this queue, forever. */
   #isSkipped(deadLetter: DeadLetter, bodyBytes: number, { name, settings }: QueueRecord): boolean {
-    if (!isDelayQueue(this.#source.record.name) && isCycle(deadLetter, name)) {
+    const source = this.#source.record.name
+    if (isDelayQueue(source) ? source === SCHEDULE_QUEUE && name === source : isCycle(deadLetter, name)) {
       this.#warnOnce('dead-letter cycle detected: messages are not sent to this target', name)
     } else if (neverTakes(settings, bodyBytes)) {
       this.#warnOnce('dead-lettered messages exceed the length limit of the target queue and are not sent to it', name)

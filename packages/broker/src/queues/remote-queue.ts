@@ -7,6 +7,7 @@ import type { ByteReader } from '@warren/codec'
 import { fail, type LogIndex, ok, type QueueUid, type Result } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type {
+  BrowsedPage,
   ConsumeOptions,
   ConsumerFacts,
   ConsumerHandle,
@@ -39,6 +40,7 @@ import {
   KIND_PURGE,
   KIND_STATISTICS,
   readConsumerFacts,
+  readPage,
   readStatistics,
 } from './wire/peer-codec.ts'
 
@@ -118,6 +120,13 @@ export class RemoteQueue implements QueueOperations {
 
   isSameAs(other: QueueOperations): boolean {
     return other instanceof RemoteQueue && other.client === this.client && other.#sessionCount === this.#sessionCount
+  }
+
+  browse(from: number, max: number, done: (result: Result<BrowsedPage, QueueError>) => void): void {
+    this.#afterPublishes(() => {
+      if (this.isDown) done(fail({ kind: 'leaderDown' }))
+      else this.client.browse(this.uid, from, max, answered(readPage, done))
+    })
   }
 
   purge(done: (result: Result<number, QueueError>) => void): void {

@@ -44,6 +44,13 @@ export function delayQueueName(exchange: ExchangeName): QueueName {
   return `${DELAYED}${exchange}` as QueueName
 }
 
+/**
+ * The delayed-message exchange that holds messages with a delivery time for any other exchange. A due message is routed
+ * by the exchange to which it was published.
+ */
+export const SCHEDULE_EXCHANGE = 'warren.scheduled' as ExchangeName
+export const SCHEDULE_QUEUE: QueueName = delayQueueName(SCHEDULE_EXCHANGE)
+
 export function isHistoryQueue(name: string): boolean {
   return name.startsWith(HISTORY)
 }

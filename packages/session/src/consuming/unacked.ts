@@ -56,8 +56,20 @@ export class Unacked {
     const first = this.#tags[this.#head] as number // span > 0.
     let place = tag - first
     if (place < 0) return -1
-    if (place >= span || this.#tags[(this.#head + place) & mask] !== tag) place = this.#search(tag)
-    if (place < 0 || this.#sources[(this.#head + place) & mask] === HOLE) return -1
+    if (place >= span || this.#tags[(this.#head + place) & mask] !== tag) {
+      place = this.#search(tag)
+      if (place === span || this.tagAt(place) !== tag) return -1
+    }
+    if (this.#sources[(this.#head + place) & mask] === HOLE) return -1
+    return place
+  }
+
+  /** The place of the first outstanding tag that is at least `tag`, or `span`. Valid as for `find`. */
+  findFrom(tag: number): number {
+    if (this.#span === 0) return 0
+    let place = Math.max(0, tag - this.tagAt(0))
+    if (place > 0 && (place >= this.#span || this.tagAt(place) !== tag)) place = this.#search(tag)
+    while (place < this.#span && this.sourceAt(place) === HOLE) place += 1
     return place
   }
 
@@ -102,6 +114,7 @@ export class Unacked {
     this.trim()
   }
 
+  /** The place of the first entry whose tag is at least `tag`. */
   #search(tag: number): number {
     const mask = this.#tags.length - 1
     let low = 0
@@ -113,7 +126,7 @@ export class Unacked {
       if (found < tag) low = middle + 1
       else high = middle - 1
     }
-    return -1
+    return low
   }
 
   #makeRoom(): void {

@@ -17,7 +17,7 @@ const EXISTS_REQUEST = 'directReplyExists'
 const NO_BYTES = Buffer.alloc(0)
 
 /** Receives a reply for the requesting channel. See `STABLE_CONTENT_BYTES_MIN` for how long `source` is valid. */
-type ReplySink = (source: Buffer, contentStart: number, contentEnd: number) => void
+export type ReplySink = (source: Buffer, contentStart: number, contentEnd: number) => void
 
 export class DirectReplies {
   readonly #nodeId: NodeId

@@ -37,7 +37,7 @@ import { DEFAULT_EXCHANGE_RESOURCE } from '../requests/access.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
 import { type ConfirmSink, ConfirmTracker } from './confirm-tracker.ts'
 import { ExchangeTally } from './exchange-tally.ts'
-import { examineMessage } from './special-message.ts'
+import { examineMessage, scheduled } from './special-message.ts'
 import { Transaction } from './transaction.ts'
 
 /** Properties that take a message off the fast path. */
@@ -48,6 +48,10 @@ const ADDRESS_BYTES_MAX = 512
 const FRESH_MS = 2
 
 export interface Publisher {
+  /** While set, a message waits until the time in its header `x-deliver-at`. See `SessionChannel.declareSchedule`. */
+  isScheduling: boolean
+  /** While set, publishes and settlements belong to it. See `SessionChannel.createTransaction`. */
+  transaction: Transaction | undefined
   /** False, after `ChannelSink.refused`, if a body of this size is too large. Lets a protocol refuse it before reading it. */
   admitBody(bytes: number): boolean
   /**
@@ -70,6 +74,7 @@ export class ChannelPublisher implements Publisher {
   returned = 0
   /** Messages that no available queue accepted, without the client being notified. */
   dropped = 0
+  isScheduling = false
   transaction: Transaction | undefined = undefined
   readonly #scope: ChannelScope
   readonly #consumers: Consumers
@@ -224,9 +229,10 @@ export class ChannelPublisher implements Publisher {
     this.#message.begin(message.source, message.start, message.end, isPersistent, bodyBytes, priority, ttlMs)
     if (message.hiddenKeys.length > 0) this.#message.hideKeys(message.hiddenKeys)
     this.#routedCorrection += targets.length - route.targets.length
-    const { trace, delayMs } = message
+    const held = this.isScheduling && targets.length > 0 ? scheduled(this.#scope, message) : undefined
+    const { trace, delayMs } = held ?? message
     const confirms = trace === undefined ? this.#confirms : trace.before(this.#confirms)
-    this.#send(targets, contentBitsOffset(message.source, message.start), delayMs, confirms, isReply)
+    this.#send(held?.targets ?? targets, contentBitsOffset(message.source, message.start), delayMs, confirms, isReply)
     trace?.handedOn()
   }
 

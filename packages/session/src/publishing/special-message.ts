@@ -22,6 +22,7 @@ import { Refusal } from '../node/session-error.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
 import { findSenderSelected, HEADERS_MALFORMED, SENDER_SELECTED_NONE, SENDER_SELECTED_SOME } from './header-names.ts'
 import { checkExpiration, checkUserId, keysIn, senderSelectedKeys } from './message-checks.ts'
+import { scheduleQueue } from './schedule.ts'
 
 /** The message as it will be stored, and its target queues. */
 interface ExaminedMessage {
@@ -114,6 +115,12 @@ export function examineMessage(
   const stored = new ByteWriter(end - start)
   rewriteContent(source, start, end, { headers: shownHeaders, replyTo }, stored)
   return { source: stored.buffer, start: 0, end: stored.length, ...routed }
+}
+
+/** Replaces the targets of a routable message with the queue that holds it until the time in `x-deliver-at`. */
+export function scheduled(scope: ChannelScope, message: ExaminedMessage): ExaminedMessage {
+  const delayMs = checkedDelay(scope, headersOf(message.source, message.start))
+  return { ...message, targets: [scheduleQueue(scope)], delayMs }
 }
 
 /** The queues that a delayed message would reach if it were due now. Their sampling rates decide whether it is traced. */

@@ -43,8 +43,11 @@ export class Transaction {
   readonly #settledTags = new Set<number>()
   #heldBytes = 0
   #isRefused = false
+  readonly #settlesLast: boolean
 
-  constructor(scope: ChannelScope, deliveries: Deliveries) {
+  /** With `settlesLast`, a commit settles only after its publishes are safe, and fails rather than return one. */
+  constructor(scope: ChannelScope, deliveries: Deliveries, settlesLast = false) {
+    this.#settlesLast = settlesLast
     this.#deliveries = deliveries
     this.#scope = scope
   }
@@ -87,7 +90,8 @@ export class Transaction {
 
   /** `done` is called when all parts have settled. A refused publish is an error. */
   commit(done: () => void): void {
-    if (this.#isRefused) {
+    const isLost = ({ isMandatory, targets }: HeldPublish): boolean => isMandatory && isNoneUp(this.#current(targets))
+    if (this.#isRefused || (this.#settlesLast && this.#publishes.some(isLost))) {
       this.rollback()
       throw new Refusal({ kind: 'partialCommit' })
     }
@@ -113,10 +117,14 @@ export class Transaction {
       const gate = publishDelayed(broker.dispatcher, targets, message, publish.delayMs, parts, index)
       if (gate !== undefined) host.waitAtGate(gate)
     })
-    for (const { tag, outcome } of settlements) this.#deliveries.settle(tag, false, outcome)
+    const settle = (): void => {
+      for (const { tag, outcome } of settlements) this.#deliveries.settle(tag, false, outcome)
+    }
+    if (!this.#settlesLast) settle()
     parts.whenSettled((hasFailed) => {
       this.#scope.finish(() => {
         if (hasFailed) throw new Refusal({ kind: 'partialCommit' })
+        if (this.#settlesLast) settle()
         done()
       })
     })

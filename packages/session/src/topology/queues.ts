@@ -36,6 +36,8 @@ export interface DeclaredQueue {
   readonly queue: string
   readonly messageCount: number
   readonly consumerCount: number
+  /** Set if this declaration has created the queue. */
+  readonly isNew?: true
 }
 
 export interface QueueDeletion {
@@ -93,7 +95,7 @@ function createQueue(scope: ChannelScope, given: string, spec: QueueSpec, done: 
       broker.counters.queuesDeclared += 1
       if (outcome.kind === 'queueDeclared' && outcome.changed) {
         broker.counters.queuesCreated += 1
-        done({ queue: outcome.queue.name, messageCount: 0, consumerCount: 0 })
+        done({ queue: outcome.queue.name, messageCount: 0, consumerCount: 0, isNew: true })
         return
       }
       // The queue may have expired, or been deleted with its last consumer, since the metadata showed it.

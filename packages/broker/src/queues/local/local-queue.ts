@@ -34,6 +34,7 @@ import {
 } from '@warren/queue'
 import type { RecoveredQueue } from '@warren/storage'
 import type {
+  BrowsedPage,
   CancelReason,
   ConsumeOptions,
   ConsumerFacts,
@@ -398,6 +399,10 @@ export class LocalQueue implements QueueOperations {
 
   peek(): MessagePeek {
     return new MessagePeek(this.machine, this.#dependencies.messageLog, this.#dependencies.clock)
+  }
+
+  browse(from: number, max: number, done: (result: Result<BrowsedPage, QueueError>) => void): void {
+    this.peek().page(from, max, (page) => done(this.#closedWith === undefined ? ok(page) : fail(this.#closedWith)))
   }
 
   get mover(): MessageMover {

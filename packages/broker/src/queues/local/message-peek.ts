@@ -2,7 +2,11 @@
 import { type Clock, headArrival, type LogIndex } from '@warren/kernel'
 import type { HeldMessage, QueueMachine } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
-import type { LocalRequest } from '../../queue-operations.ts'
+import type { BrowsedPage, LocalRequest } from '../../queue-operations.ts'
+
+/** A page ends after this many messages in any state, or once it has this many bytes. */
+const PAGE_MESSAGES_MAX = 256
+const PAGE_BYTES_MAX = 1_048_576
 
 /** A message in its queue. `source` holds its content in wire form, and is valid only during the callback. */
 export interface PeekedMessage extends Omit<HeldMessage, 'position' | 'deadlineMs' | 'delayedUntilMs'> {
@@ -33,6 +37,29 @@ export class MessagePeek {
   /** Up to `max` indexes, starting at `from`, in ascending order or (`isBackwards`) descending order. */
   near(from: number, isBackwards: boolean, max: number): readonly LogIndex[] {
     return this.#machine.held.near(from, isBackwards, max)
+  }
+
+  /** Copies up to `max` ready messages in the order of their arrival, starting at index `from`. */
+  page(from: number, max: number, done: (page: BrowsedPage) => void): void {
+    const indexes = this.near(from, false, PAGE_MESSAGES_MAX)
+    const messages: BrowsedPage['messages'][number][] = []
+    let bytes = 0
+    const visit = (place: number, next: number): void => {
+      const index = indexes[place]
+      if (index === undefined || messages.length >= max || bytes >= PAGE_BYTES_MAX) {
+        done({ messages, next, isLast: index === undefined && place < PAGE_MESSAGES_MAX })
+        return
+      }
+      this.read(index, (message) => {
+        if (message?.state === 'ready' && (message.expiresMs ?? Number.POSITIVE_INFINITY) > this.#clock.wallMs()) {
+          const content = Buffer.from(message.source.subarray(message.contentStart, message.contentEnd))
+          messages.push({ redelivered: message.isRedelivered, content })
+          bytes += content.length
+        }
+        visit(place + 1, index + 1)
+      })
+    }
+    visit(0, from)
   }
 
   /** Calls `take` once, after a disk read if necessary. It gets undefined if the message is gone or damaged. */

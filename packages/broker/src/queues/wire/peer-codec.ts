@@ -12,6 +12,8 @@
  *               | i32 priority | u32 prefetch | names | arguments
  *   withdraw    request | u32 consumer | u32 link credit to take back | u8 1: reply after the possible deliveries
  *   cancel      request | u32 consumer | optional u8 1: its successor waits for a second cancel. Older nodes ignore it.
+ *   browse      request | u64 first index | u32 count. The reply has u64 next index | u8 1 for the last page | u32 count
+ *               | count x (u8 redelivered | u32 bytes | content).
  *   delete      request | u8 flags (bit 0 if-unused, bit 1 if-empty)
  *   get, purge, statistics, consumers, declared   request
  * From the leader:
@@ -33,7 +35,7 @@
 import { type ByteReader, type ByteWriter, encodeTable, type FieldTable, readTable } from '@warren/codec'
 import { assertNever, type LogIndex } from '@warren/kernel'
 import type { MachineOutcome } from '@warren/queue'
-import type { Claim, ConsumerFacts, QueueError, QueueStatistics } from '../../queue-operations.ts'
+import type { BrowsedPage, Claim, ConsumerFacts, QueueError, QueueStatistics } from '../../queue-operations.ts'
 
 /** Version 2 sends messages with their heads. Batches of another version are ignored. */
 export const PEER_PROTOCOL_VERSION = 2
@@ -66,6 +68,7 @@ export const KIND_CONSUMERS = 22
 export const KIND_DECLARED = 23
 export const KIND_CLAIMS = 24
 export const KIND_WITHDRAW = 29
+export const KIND_BROWSE = 30
 /** Every record about streams. See streams/protocol/stream-messages.ts. */
 export const KIND_STREAM = 64
 
@@ -247,6 +250,27 @@ export function readStatistics(reader: ByteReader): QueueStatistics {
     got: reader.u64(),
     messagesDelayed: reader.u64(),
   }
+}
+
+export function writePage({ messages, next, isLast }: BrowsedPage, writer: ByteWriter): void {
+  writer.u64(next)
+  writer.u8(isLast ? 1 : 0)
+  writer.u32(messages.length)
+  for (const { redelivered, content } of messages) {
+    writer.u8(redelivered ? 1 : 0)
+    writer.longBytes(content)
+  }
+}
+
+export function readPage(reader: ByteReader): BrowsedPage {
+  const next = reader.u64()
+  const isLast = reader.u8() === 1
+  const messages: BrowsedPage['messages'][number][] = []
+  for (let left = reader.u32(); left > 0 && reader.error === undefined; left -= 1) {
+    const message = { redelivered: reader.u8() === 1, content: Buffer.from(reader.longBytes()) }
+    if (reader.error === undefined) messages.push(message)
+  }
+  return { messages, next, isLast }
 }
 
 export function writeClaims(claims: readonly Claim[], writer: ByteWriter): void {

@@ -42,6 +42,7 @@ import { FlowGate } from '../../../flow-gate.ts'
 import type { ConsumeOptions, QueueError } from '../../../queue-operations.ts'
 import { type OutgoingSettles, PeerSettles, writeRecord } from '../../wire/outgoing-settles.ts'
 import {
+  KIND_BROWSE,
   KIND_CANCEL,
   KIND_CANCELLED,
   KIND_CLAIMS,
@@ -227,6 +228,14 @@ export class PeerClient implements ConsumerPeer {
     const body = this.#begin(request, uid, timeoutMs)
     if (flags !== undefined) body.u8(flags)
     this.#send(kind)
+  }
+
+  /** The lane must be open. */
+  browse(uid: QueueUid, from: number, max: number, request: PendingRequest): void {
+    const body = this.#begin(request, uid, REQUEST_TIMEOUT_MS)
+    body.u64(from)
+    body.u32(max)
+    this.#send(KIND_BROWSE)
   }
 
   wakeLater(consumer: RemoteConsumer): void {

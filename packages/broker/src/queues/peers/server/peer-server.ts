@@ -37,6 +37,7 @@ import { writeCancelled, writeSettled } from '../../wire/outgoing-settles.ts'
 import {
   DELETE_IF_EMPTY,
   DELETE_IF_UNUSED,
+  KIND_BROWSE,
   KIND_CANCEL,
   KIND_CLAIMS,
   KIND_CONSUME,
@@ -56,6 +57,7 @@ import {
   UID_BYTES,
   writeClaims,
   writeConsumerFacts,
+  writePage,
   writeStatistics,
 } from '../../wire/peer-codec.ts'
 import type { PeerLane } from '../../wire/peer-lane.ts'
@@ -280,6 +282,9 @@ export class PeerServer implements ConfirmParts, GateWaiter {
         break
       case KIND_GET:
         this.#get(id, queue)
+        break
+      case KIND_BROWSE:
+        queue.browse(reader.u64(), reader.u32(), (result) => this.#answers.result(id, result, writePage))
         break
       case KIND_PURGE:
         queue.purge((result) => this.#answers.result(id, result, (count, body) => body.u64(count)))

@@ -1,0 +1,62 @@
+import { ByteWriter, copyBody, longstr, rewriteContent } from '@warren/codec'
+import fc from 'fast-check'
+import { expect, test } from 'vitest'
+import { ContentToMessage, MessageToContent, Sections, stringValue, symbolValue, writeValue } from '../index.ts'
+import { Reader } from '../values/reader.ts'
+import { SIMPLE_VALUE, VALUE } from '../values/value.arbitrary.ts'
+import { appendOriginal } from './original-message.ts'
+
+const section = (code, value) => ({ type: 'described', descriptor: { type: 'ulong', value: code }, value })
+const mapOf = (key, value) =>
+  fc.array(fc.tuple(key, value), { maxLength: 3 }).map((entries) => ({ type: 'map', value: entries }))
+const some = (code, value, maxLength = 1) =>
+  fc.array(
+    value.map((each) => section(code, each)),
+    { maxLength },
+  )
+const LIST = fc.array(SIMPLE_VALUE, { maxLength: 13 }).map((value) => ({ type: 'list', value }))
+const DATA = fc
+  .constantFrom(null, 0, 5, 255, 256, 131_064, 140_000)
+  .map((bytes) => (bytes === null ? { type: 'null' } : { type: 'binary', value: Buffer.alloc(bytes, 'abcdefg') }))
+const ANNOTATIONS = mapOf(fc.constantFrom('x-a', 'x-b').map(symbolValue), VALUE)
+const MESSAGE = fc.tuple(
+  ANNOTATIONS.map((value) => [section(0x72, value)]),
+  some(0x73, LIST),
+  some(0x74, mapOf(fc.string().map(stringValue), SIMPLE_VALUE)),
+  fc.oneof(some(0x75, DATA, 3), some(0x76, LIST, 3), some(0x77, VALUE)),
+  some(0x78, ANNOTATIONS),
+)
+
+function scanned(write) {
+  const writer = new ByteWriter()
+  write(writer)
+  const sections = new Sections()
+  expect(sections.scan(writer.buffer, 0, writer.length)).toBe(true)
+  return sections
+}
+
+test('the bare message, the footer and the annotations survive a rewrite of the content', () => {
+  fc.assert(
+    fc.property(MESSAGE, (parts) => {
+      const sent = scanned((writer) => {
+        for (const value of parts.flat()) writeValue(writer, value)
+      })
+      const [content, rewritten] = [new ByteWriter(), new ByteWriter()]
+      new MessageToContent().convert(sent, { exchange: '', routingKey: 'q', usesAnnotatedAddress: false }, content)
+      appendOriginal(sent, content)
+      const headers = [{ name: 'x-first-death-queue', value: longstr('q') }]
+      rewriteContent(content.buffer, 0, content.length, { exchange: 'dead', headers }, rewritten)
+      const received = scanned((writer) =>
+        new ContentToMessage().convert(rewritten.buffer, 0, rewritten.length, writer),
+      )
+      const bare = ({ buffer, bareStart, end }) => buffer.subarray(bareStart, end)
+      expect(bare(received).equals(bare(sent))).toBe(true)
+      const annotations = (of) =>
+        new Reader().reset(of.buffer, of.sectionValue(of.messageAnnotations), of.end).value().value
+      const text = (key, value) => [symbolValue(key), stringValue(value)]
+      const address = [text('x-exchange', 'dead'), text('x-routing-key', 'q')]
+      expect(annotations(received)).toEqual([...address, ...annotations(sent), text('x-first-death-queue', 'q')])
+      if (sent.bodyKind === 'data') expect(copyBody(rewritten.buffer, 0, rewritten.length).length).toBe(sent.dataBytes)
+    }),
+  )
+})

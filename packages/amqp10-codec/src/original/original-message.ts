@@ -1,0 +1,134 @@
+/**
+ * Hot path: keeps an AMQP 1.0 message in the extension of its stored content, and restores it. The bare message and the
+ * footer keep their bytes. The body is stored once, in the content. The extension's payload is
+ *
+ *   u32 annotation keys plus values | u32 their bytes | u32 bytes of the two properties sections | u32 data sections
+ *   | annotations | properties | application properties | each data section without its bytes | footer
+ *
+ * The header and the annotations that the broker changes are not kept here: they are converted back from the content.
+ */
+import {
+  type ByteWriter,
+  contentBodyBytes,
+  contentFramesEnd,
+  EXTENSION_AMQP10,
+  EXTENSION_TRAILER_BYTES,
+  endExtension,
+  FRAME_HEAD_BYTES,
+  readU32,
+} from '@warren/codec'
+import type { Sections } from '../message/sections.ts'
+import { bytesEnd, bytesStart, rangeEquals, valueEnd } from '../values/encoded.ts'
+import { isText, NULL } from '../values/format-codes.ts'
+import { copyRange } from '../values/writer.ts'
+
+const FIXED_BYTES = 16
+const SHARED_NAMES = [
+  'x-delivery-count',
+  'x-delay',
+  'x-stream-offset',
+  ...['first', 'last'].flatMap((which) => ['exchange', 'queue', 'reason'].map((what) => `x-${which}-death-${what}`)),
+]
+const BROKER_ANNOTATIONS = [...SHARED_NAMES, 'x-exchange', 'x-routing-key', 'x-opt-deaths', 'x-cc'].map(toBytes)
+const BROKER_HEADERS = [...SHARED_NAMES, 'x-death', 'CC'].map(toBytes)
+
+/** Whether the broker may change the header with this name, so that a consumer gets it from the content. */
+export function isBrokerHeader(source: Buffer, start: number, end: number): boolean {
+  return isAmong(BROKER_HEADERS, source, start, end)
+}
+
+/** Appends the extension to the content that was converted from `sections`. */
+export function appendOriginal(sections: Sections, writer: ByteWriter): void {
+  const source = sections.buffer
+  const payload = writer.reserve(FIXED_BYTES)
+  writer.patchU32(payload, copyAnnotations(sections, writer))
+  writer.patchU32(payload + 4, writer.length - payload - FIXED_BYTES)
+  const body = sections.body < 0 ? sections.bareEnd : sections.body
+  copyRange(writer, source, sections.bareStart, body)
+  writer.patchU32(payload + 8, body - sections.bareStart)
+  let dataSections = 0
+  for (let section = body; sections.bodyKind === 'data' && section < sections.bodyEnd; dataSections += 1) {
+    const value = sections.sectionValue(section)
+    const end = valueEnd(source, value, sections.bodyEnd)
+    copyRange(writer, source, section, source[value] === NULL ? end : bytesStart(source, value))
+    section = end
+  }
+  writer.patchU32(payload + 12, dataSections)
+  copyRange(writer, source, sections.bareEnd, sections.end)
+  endExtension(EXTENSION_AMQP10, payload, writer)
+}
+
+/** Reads the extension of one content at a time. */
+export class OriginalMessage {
+  /** The body frame that is being copied: its next byte, and the end of its payload. */
+  #at = 0
+  #frameEnd = 0
+
+  /** Appends the publisher's annotations, and returns the number of their keys plus values. */
+  writeAnnotations(source: Buffer, end: number, writer: ByteWriter): number {
+    const payload = contentFramesEnd(source, end)
+    copyRange(writer, source, payload + FIXED_BYTES, payload + FIXED_BYTES + readU32(source, payload + 4))
+    return readU32(source, payload)
+  }
+
+  /** Appends the bare message and the footer. `body` is the offset of the content's first body frame. */
+  writeBareMessage(source: Buffer, start: number, body: number, end: number, writer: ByteWriter): void {
+    const payload = contentFramesEnd(source, end)
+    const properties = payload + FIXED_BYTES + readU32(source, payload + 4)
+    const dataSections = readU32(source, payload + 12)
+    let at = properties + readU32(source, payload + 8)
+    copyRange(writer, source, properties, at)
+    this.#at = this.#frameEnd = body - 1
+    if (dataSections === 0) this.#copyBody(source, contentBodyBytes(source, start), writer)
+    for (let left = dataSections; left > 0; left -= 1) {
+      const value = valueEnd(source, at + 1, end)
+      const isNull = source[value] === NULL
+      const next = isNull ? value + 1 : bytesStart(source, value)
+      copyRange(writer, source, at, next)
+      if (!isNull) this.#copyBody(source, bytesEnd(source, value) - next, writer)
+      at = next
+    }
+    copyRange(writer, source, at, end - EXTENSION_TRAILER_BYTES)
+  }
+
+  #copyBody(source: Buffer, bytes: number, writer: ByteWriter): void {
+    for (let left = bytes; left > 0; ) {
+      if (this.#at === this.#frameEnd) {
+        const frame = this.#frameEnd + 1
+        this.#at = frame + FRAME_HEAD_BYTES
+        this.#frameEnd = this.#at + readU32(source, frame + 3)
+      }
+      const piece = Math.min(left, this.#frameEnd - this.#at)
+      copyRange(writer, source, this.#at, this.#at + piece)
+      this.#at += piece
+      left -= piece
+    }
+  }
+}
+
+function copyAnnotations(sections: Sections, writer: ByteWriter): number {
+  if (sections.messageAnnotations < 0) return 0
+  const { buffer: source, messageAnnotationsEnd: end } = sections
+  let count = 0
+  for (let key = sections.entriesOf(sections.messageAnnotations); key < end; ) {
+    const value = valueEnd(source, key, end)
+    const next = valueEnd(source, value, end)
+    if (!isText(source[key]) || !isAmong(BROKER_ANNOTATIONS, source, bytesStart(source, key), value)) {
+      copyRange(writer, source, key, next)
+      count += 2
+    }
+    key = next
+  }
+  return count
+}
+
+function isAmong(names: readonly Buffer[], source: Buffer, start: number, end: number): boolean {
+  for (let index = 0; index < names.length; index += 1) {
+    if (rangeEquals(source, start, end, names[index] as Buffer)) return true // index < length.
+  }
+  return false
+}
+
+function toBytes(name: string): Buffer {
+  return Buffer.from(name)
+}

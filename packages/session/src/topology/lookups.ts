@@ -1,0 +1,64 @@
+/** Reads queues, exchanges and bindings for protocols that name their destination before they use it. */
+import { type BrowsedPage, isReplyName } from '@warren/broker'
+import type { ExchangeName, QueueName } from '@warren/kernel'
+import type { BindingRecord, QueueRecord } from '@warren/model'
+import { Refusal } from '../node/session-error.ts'
+import { checkAccess, openQueue, queueRefusal } from '../requests/access.ts'
+import type { ChannelScope } from '../requests/channel-scope.ts'
+import type { BindingSpec } from './exchanges.ts'
+
+/** The names of the nodes of a queue, its leader first. */
+export function replicaNames({ broker }: ChannelScope, { leader, mirrors }: QueueRecord): readonly string[] {
+  return [leader, ...mirrors].map((node) => broker.metadata.metadata.member(node)?.name ?? node)
+}
+
+export function findQueue({ broker, host }: ChannelScope, name: string): QueueRecord | undefined {
+  return broker.metadata.metadata.queue(host.vhost, name as QueueName) // Only looked up.
+}
+
+/** O(bindings of the vhost). */
+export function findBindings(
+  { broker, host }: ChannelScope,
+  source: string,
+  { kind, name }: BindingSpec['destination'],
+): readonly BindingRecord[] {
+  const found: BindingRecord[] = []
+  for (const binding of broker.metadata.metadata.bindings(host.vhost)) {
+    const { destination } = binding
+    if (binding.source === source && destination.kind === kind && destination.name === name) found.push(binding)
+  }
+  return found
+}
+
+/** Throws unless the user may publish to the exchange. On the default exchange, the key must name a queue. */
+export function checkTarget(scope: ChannelScope, exchange: string, routingKey: string): void {
+  const { vhost } = scope.host
+  checkAccess(scope, 'write', 'exchange', exchange)
+  if (exchange === '') {
+    if (isReplyName(routingKey) || findQueue(scope, routingKey) !== undefined) return
+    throw new Refusal({ kind: 'notFound', entity: 'queue', name: routingKey, vhost })
+  }
+  const record = scope.broker.metadata.metadata.exchange(vhost, exchange as ExchangeName) // Only looked up.
+  if (record === undefined) throw new Refusal({ kind: 'notFound', entity: 'exchange', name: exchange, vhost })
+  if (record.internal) throw new Refusal({ kind: 'internalExchange', exchange, vhost })
+}
+
+export function browseQueue(
+  scope: ChannelScope,
+  name: string,
+  from: number,
+  max: number,
+  done: (page: BrowsedPage) => void,
+): void {
+  checkAccess(scope, 'read', 'queue', name)
+  const queue = openQueue(scope, name)
+  // A stream has no browser, because its consumers remove nothing.
+  if (!('browse' in queue)) throw queueRefusal(scope, queue.record, { kind: 'notFound' })
+  scope.begin()
+  queue.browse(from, max, (result) => {
+    scope.finish(() => {
+      if (!result.ok) throw queueRefusal(scope, queue.record, result.error)
+      done(result.value)
+    })
+  })
+}
