@@ -22,6 +22,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   session: ['kernel', 'codec', 'amqp10-codec', 'model', 'storage', 'cluster', 'broker'],
   amqp: ['kernel', 'codec', 'model', 'session'],
   mqtt: ['kernel', 'codec', 'session'],
+  amqp10: ['kernel', 'codec', 'amqp10-codec', 'model', 'session'],
   operations: ['kernel', 'codec', 'amqp10-codec', 'model', 'cluster', 'broker', 'session', 'shovel'],
   'stream-protocol': ['kernel', 'codec', 'session'],
   // Types only: the console runs in a browser.
@@ -69,6 +70,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'session',
     'amqp',
     'mqtt',
+    'amqp10',
     'operations',
     'management',
     'stream-protocol',

@@ -54,6 +54,10 @@ const RUNS: Readonly<Record<string, Run>> = {
   migration: program('scripts/migration/main.ts', 'a RabbitMQ cluster migrates to Warren and back under load'),
   interop: program('scripts/migration/interop/main.ts', 'shovels, federation and migration with other releases'),
   compare: program('test/compare/amqp.ts', 'AMQP behaviour compared with an installed RabbitMQ'),
+  'compare-amqp10': program(
+    'packages/amqp10/test-support/compare-rabbitmq.ts',
+    'the AMQP 1.0 recording checked against RabbitMQ 4.2',
+  ),
   'compare-http': program('test/compare/http.ts', 'the HTTP API compared with an installed RabbitMQ'),
   'compare-commands': program('test/compare/commands.ts', 'ctl compared with an installed RabbitMQ'),
   'compare-streams': program('test/compare/streams.ts', 'the stream protocol compared with an installed RabbitMQ'),

@@ -130,6 +130,7 @@ export class FakeApp implements AppControl {
     listConsumers: () => this.consumers,
     listExchangeCounts: () => this.exchangeCounts,
     listLimitUsage: () => [],
+    listSessions: () => undefined,
     closeConnection: (serial, reason) => this.closed.push({ serial, reason }) > 0,
     tellHeld: () => undefined,
   }

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { processorMs } from '@warren/testkit/nodes'
 import { readFlags, stop, wholeNumber } from '../../command-line.ts'
+import { AMQP10_ROWS } from './amqp10-load.ts'
 import { type PeerName, type RunningBroker, startPeer, startWarren } from './brokers.ts'
 import { MQTT_ROWS } from './mqtt-load.ts'
 import type { Row } from './row.ts'
@@ -10,6 +11,7 @@ import { STOMP_ROWS } from './stomp-load.ts'
 const ROWS: Readonly<Record<string, Row>> = {
   ...STOMP_ROWS,
   ...MQTT_ROWS,
+  ...AMQP10_ROWS,
 }
 
 const USAGE = `Usage: npm run bench -- protocols [--only PREFIX] [--seconds N] [--rounds N] [--alone]

@@ -1,4 +1,5 @@
 import type { PlantedFault } from '../planted-fault.ts'
+import { AMQP10_FAULTS } from './amqp10.ts'
 import { CLUSTER_FAULTS } from './cluster.ts'
 import { COMBINED_FAULTS } from './combined.ts'
 import { DEAD_LETTER_FAULTS } from './dead-letter.ts'
@@ -19,6 +20,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   ...STREAM_GROUP_FAULTS,
   ...DEDUPLICATION_FAULTS,
   ...DEAD_LETTER_FAULTS,
+  ...AMQP10_FAULTS,
   ...COMBINED_FAULTS,
   ...MQTT_FAULTS,
 ]

@@ -1,4 +1,5 @@
 // Tokens as logins, signed with keys that a small service of the test publishes.
+import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -7,6 +8,7 @@ import { Authority } from '@warren/testkit/certificates'
 import { freePort, type ProcessCluster, startCluster, until } from '@warren/testkit/nodes'
 import { type ChannelModel, connect } from 'amqplib'
 import { exportJWK, generateKeyPair, SignJWT } from 'jose'
+import rhea from 'rhea'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 
 const folder = new Authority() // For its folder alone.
@@ -154,6 +156,27 @@ test('rights end with the token, unless a new secret comes in time', async () =>
     .catch(() => undefined)
   expect(await ended).toContain('the new secret was refused')
   await left.close()
+})
+
+test('an AMQP 1.0 client renews its token on the management node', async () => {
+  const login = { username: 'ann', password: await token({ scope: OWN }), reconnect: false }
+  const connection = rhea
+    .create_container()
+    .connect({ host: '127.0.0.1', port: cluster.node(1).options.amqpPort, ...login })
+  const pair = { name: 'pair', source: '/management', target: '/management', snd_settle_mode: 1 }
+  const [sender, receiver] = [connection.open_sender(pair), connection.open_receiver(pair)]
+  await once(sender, 'sendable')
+  const put = async (to, body) => {
+    sender.send({ message_id: 'id', subject: 'PUT', to, reply_to: '$me', body })
+    return (await once(receiver, 'message'))[0].message.subject
+  }
+  const renew = async (wanted) => put('/auth/tokens', Buffer.from(await token(wanted)))
+  expect(await put('/queues/other', {})).toBe('403')
+  expect(await renew({ user: 'bob', scope: OWN })).toBe('403')
+  expect(await renew({ scope: 'rabbitmq.configure:*/other' })).toBe('204')
+  expect([await put('/queues/other', {}), await put('/queues/ann.own', {})]).toEqual(['201', '403'])
+  connection.close()
+  await once(connection, 'connection_close')
 })
 
 test('the HTTP API takes tokens, and users of the cluster still get in', async () => {

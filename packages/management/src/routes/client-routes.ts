@@ -16,6 +16,7 @@ import {
   type ListQuery,
   parseProcessId,
   type Row,
+  sessionsOf,
 } from '@warren/operations'
 import { hasTag } from '../access/caller.ts'
 import { accepted } from '../endpoint/action-endpoint.ts'
@@ -216,14 +217,9 @@ async function connectionChannels(call: Call): Promise<Items> {
 /** Only AMQP 1.0 has sessions. */
 async function connectionSessions(call: Call): Promise<Reply> {
   const connection = await named(call, 'connections', 'monitoring')
-  if (connection['protocol_label'] !== 'amqp10') throw badRequest('connection does not use AMQP 1.0')
-  const rows = (await rowsOf(call, 'channels')).filter((row) => row['connection'] === connection['pid'])
-  return json(
-    rows.map((row) => ({
-      channel_number: row['number'] ?? 0,
-      outgoing_unsettled_deliveries: row['messages_unacknowledged'] ?? 0,
-    })),
-  )
+  const parsed = connection['protocol_label'] === 'amqp10' ? parseProcessId(String(connection['pid'])) : undefined
+  if (parsed?.kind !== 'connection') throw badRequest('connection does not use AMQP 1.0')
+  return json(existing(accepted(await sessionsOf(call, parsed.id)) ?? undefined))
 }
 
 async function userConnections(call: Call): Promise<Items> {

@@ -3,6 +3,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { ChannelConsumerFacts, ChannelFacts, ConnectionFacts, ExchangeCount, OwnerUsage } from '@warren/broker'
 import { assertNever, ok, type QueueName, type VhostName } from '@warren/kernel'
+import type { Json } from '@warren/model'
 import { z } from 'zod'
 import type { AppControl, Place } from '../node/node-control.ts'
 import { defineAction, type Outcome } from '../registry/action.ts'
@@ -258,6 +259,22 @@ export const closeConnection = defineAction({
   run: ({ app }, { incarnation, serial, reason }) =>
     ok(incarnation === app.incarnation && app.clients.closeConnection(serial, reason)),
 })
+
+/** The result is null unless the connection uses AMQP 1.0. */
+export const listSessions = defineAction({
+  name: 'listSessions',
+  summary: 'List the sessions and links of a connection',
+  input: z.object({ incarnation: z.number(), serial: z.number() }),
+  permission: { tag: 'monitoring' },
+  runsOn: 'namedNode',
+  run: ({ app }, { incarnation, serial }) =>
+    ok((incarnation === app.incarnation ? app.clients.listSessions(serial) : undefined) ?? null),
+})
+
+export async function sessionsOf(place: Place, id: ProcessId): Promise<Outcome<readonly Json[] | null>> {
+  const node = runningNodeNamed(place, id.node)
+  return node === undefined ? ok(null) : runOnNode(place, listSessions, node, id)
+}
 
 export async function gatherRows(place: Place, query: ListQuery): Promise<Gathered> {
   return gathered(place, await runOnAllNodes(place, listRows, query))

@@ -118,6 +118,7 @@ export type ClientControl = Pick<
   | 'listConsumers'
   | 'listExchangeCounts'
   | 'listLimitUsage'
+  | 'listSessions'
   | 'closeConnection'
   | 'tellHeld'
 >

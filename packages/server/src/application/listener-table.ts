@@ -1,6 +1,7 @@
 /** The node's client listeners: which protocol each address serves, and over which transport. */
 import { createHash } from 'node:crypto'
 import { AMQP_0_9_1 } from '@warren/amqp'
+import { amqp10Protocol } from '@warren/amqp10'
 import type { Config, PluginListener, ProtocolConfigs, TlsConfig, WebSocketConfig } from '@warren/config'
 import { present } from '@warren/kernel'
 import { mqttProtocol } from '@warren/mqtt'
@@ -15,10 +16,10 @@ type ProtocolName = PluginListener['protocol']
 
 /** A new protocol adds its line here. */
 const PROTOCOLS: { readonly [Name in ProtocolName]?: (configs: ProtocolConfigs) => Protocol } = {
-  // amqp10
   mqtt: ({ mqtt }) => mqttProtocol(mqtt),
   stomp: ({ stomp }) => stompProtocol(stomp, (bytes) => createHash('md5').update(bytes).digest()),
   stream: ({ stream }) => streamProtocol(stream),
+  amqp10: ({ amqp10 }) => amqp10Protocol(amqp10),
 }
 
 /** STOMP clients may omit the subprotocol. The other protocols' specifications require theirs. */

@@ -1,0 +1,294 @@
+import { describe, expect, test } from 'vitest'
+import { BrokerCluster } from '../../../amqp/test-support/broker-cluster.ts'
+import { declareMirrored } from '../../../session/test-support/test-channel.ts'
+import { connect, connectRaw } from '../../test-support/connect.ts'
+import {
+  AMQP_HEADER,
+  described,
+  frameOf,
+  messageOf,
+  SASL_HEADER,
+  symbol,
+  symbolMap,
+  symbols,
+  typed,
+} from '../../test-support/test-client.ts'
+
+const Q = '/queues/q'
+
+async function start({ node = 'a', login = {}, config = {}, declared = {} } = {}) {
+  const cluster = await BrokerCluster.open(['a', 'b', 'c'], config)
+  await declareMirrored(cluster, 'q', declared)
+  const client = await connect(cluster, node, login)
+  const sender = client.sender(Q)
+  await client.events()
+  return { cluster, client, sender }
+}
+
+describe('the handshake', () => {
+  test('requires SASL', async () => {
+    const client = connectRaw(await BrokerCluster.open())
+    client.bytes(AMQP_HEADER)
+    await client.read()
+    expect([client.frames, client.transport.isEnded]).toEqual([[{ name: 'protocol', fields: [3, 1, 0, 0] }], true])
+  })
+
+  test.each([
+    [undefined, []],
+    [{ anonymousLogin: undefined }, ['login refused 1']],
+    [{ anonymousLogin: { user: 'guest', password: 'wrong' } }, ['login refused 1']],
+  ])('may be pipelined, and ANONYMOUS follows the configuration %j', async (config, events) => {
+    const cluster = await BrokerCluster.open()
+    const client = connectRaw(cluster, 'a', config)
+    client.bytes(
+      Buffer.concat([SASL_HEADER, frameOf('saslInit', [symbol('ANONYMOUS')]), AMQP_HEADER, frameOf('open', ['c'])]),
+    )
+    await cluster.pass(4_000)
+    expect(await client.events()).toEqual(events)
+    expect(cluster.node().broker.listConnections()).toMatchObject(
+      events.length > 0 ? [] : [{ user: 'guest', details: { container_id: 'c' } }],
+    )
+  })
+
+  test('challenges a PLAIN login without a response', async () => {
+    const client = connectRaw(await BrokerCluster.open())
+    client.bytes(Buffer.concat([SASL_HEADER, frameOf('saslInit', [symbol('PLAIN')])]))
+    client.frame('saslResponse', [Buffer.from('\0guest\0guest')])
+    await client.read()
+    expect(client.frames.slice(2)).toMatchObject([{ name: 'saslChallenge' }, { name: 'saslOutcome', fields: [0] }])
+  })
+
+  test('ends at a frame above the limit before the login, and at the timeout', async () => {
+    const cluster = await BrokerCluster.open()
+    const [large, slow] = [connectRaw(cluster), connectRaw(cluster)]
+    large.bytes(
+      Buffer.concat([SASL_HEADER, frameOf('saslInit', [symbol('PLAIN'), Buffer.alloc(8_192)]).subarray(0, 8)]),
+    )
+    slow.bytes(SASL_HEADER)
+    expect([large.transport.isEnded, slow.transport.isEnded]).toEqual([true, false])
+    await cluster.pass(11_000)
+    expect(cluster.node().broker.connectionCount).toBe(0)
+  })
+
+  test.each([
+    [{ 2: 511 }, 'frame-size-too-small'],
+    [{ 4: 999 }, 'not-allowed'],
+    [{ 0: null }, 'invalid-field'],
+  ])('explains why the open %j is refused', async (open, condition) => {
+    expect(await (await connect(await BrokerCluster.open(), 'a', { open })).events()).toEqual([
+      `closed amqp:${condition}`,
+    ])
+  })
+
+  test('is refused until the feature flag is enabled', async () => {
+    const cluster = await BrokerCluster.open()
+    cluster.node().metadata.metadata.featureFlags.delete('protocol_extensions')
+    expect(await (await connect(cluster)).events()).toEqual(['closed amqp:not-implemented'])
+  })
+})
+
+test("empty frames meet the client's idle time-out, and a silent client is closed", async () => {
+  const { cluster, client } = await start({ login: { open: { 4: 2_000 } }, config: { heartbeatSeconds: 10 } })
+  await cluster.pass(9_000)
+  expect([await client.events(), client.emptyFrames >= 9]).toEqual([[], true])
+  await cluster.pass(2_000)
+  expect(await client.events()).toEqual(['closed amqp:resource-limit-exceeded'])
+})
+
+test('a message of many frames waits for the window, and a drain waits for the message', async () => {
+  const { client, sender } = await start({ node: 'c', login: { open: { 2: 512 } } })
+  const body = 'abcdefg'.repeat(30_000)
+  client.send(sender, 'aborted', { 5: true })
+  client.frame('transfer', Object.assign([sender], { 9: true }))
+  client.send(sender, body, {}, 7_001)
+  const receiver = client.receiver(Q)
+  client.window = 3
+  client.flow(receiver, 1, { drain: true })
+  expect((await client.events()).sort()).toEqual(['accepted 1', 'attached'])
+  expect(client.frames.filter(({ name }) => name === 'transfer').length).toBe(3)
+  client.window = 1_000
+  client.flow()
+  expect((await client.events()).map((event) => event.slice(0, 15))).toEqual(['message abcdefg', 'drained count=1'])
+  expect([client.messages[0].data === body, client.frames.every(({ bytes = 0 }) => bytes <= 512)]).toEqual([true, true])
+})
+
+test('the bare message keeps its bytes through a requeue, dead-lettering and a restart', async () => {
+  const cluster = await BrokerCluster.open()
+  const client = await connect(cluster)
+  // Symbolic descriptors and wide encodings of short values, which an encoder would not choose.
+  const properties = Buffer.concat([
+    Buffer.from('\0\xa3\x14amqp:properties:list', 'latin1'),
+    Buffer.from('d00000000b00000001b1000000026964', 'hex'),
+  ])
+  const bare = Buffer.concat([properties, Buffer.from('005375b000000001610080000000000000' + '0075a00162', 'hex')])
+  await client.manage('PUT', '/queues/dead', {})
+  await client.manage('PUT', Q, {
+    arguments: { 'x-queue-type': 'quorum', 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'dead' },
+  })
+  client.send(client.sender(Q), Buffer.concat([messageOf({ header: [true] }), bare]))
+  client.flow(client.receiver(Q), 5)
+  for (const outcome of [described('modified', [true]), described('modified', [true, true])]) {
+    await client.read()
+    client.dispose(client.messages.at(-1).id, outcome)
+  }
+  await client.read()
+  await cluster.restart()
+  const later = await connect(cluster)
+  later.flow(later.receiver('/queues/dead'), 1)
+  await later.read()
+  expect([...client.messages, ...later.messages].map((message) => message.bare)).toEqual([bare, bare, bare])
+  expect(later.messages[0].annotations['x-opt-deaths']).toMatchObject([{ queue: 'q', reason: 'rejected' }])
+})
+
+test("a publisher's credit and window are renewed, and one disposition settles a range of deliveries", async () => {
+  const { client, sender } = await start()
+  for (let n = 0; n < 2_100; n += 1) client.send(sender, 'm')
+  expect((await client.events()).length).toBe(2_100)
+  expect(client.frames.findLast(({ name }) => name === 'flow').fields.slice(0, 7)).toMatchObject({
+    0: 2_048,
+    5: 2_048,
+    6: 4_096,
+  })
+  const receiver = client.receiver(Q)
+  client.flow(receiver, 10)
+  await client.events()
+  client.dispose(2 ** 32 - 5, 'accepted', { last: 7 })
+  client.detach(receiver)
+  expect((await client.manage('GET', Q))[1].message_count).toBe(2_092)
+})
+
+test('an alarm stops only the sessions that publish, and a consumer on the same connection can settle', async () => {
+  const { cluster, client, sender } = await start()
+  cluster.node().broker.setAlarm('memory', true)
+  client.send(sender, 'in transit')
+  client.frame('begin', [null, 0, 100, 100], { channel: 1 })
+  client.channel = 1
+  const receiver = client.receiver(Q)
+  client.flow(receiver, 1)
+  await client.events()
+  client.dispose(0)
+  client.detach(receiver)
+  expect((await client.manage('GET', Q))[1].message_count).toBe(0)
+  const windows = (number) =>
+    client.frames.filter(({ name, channel }) => name === 'flow' && channel === number).map(({ fields }) => fields[1])
+  expect([windows(0).at(-1), windows(1).includes(0)]).toEqual([0, false])
+  client.channel = 0
+  for (let n = 0; n < 18; n += 1) client.send(sender, 'x'.repeat(1_000_000))
+  expect(client.transport.isPaused).toBe(true)
+})
+
+test('a close follows the frames before it, also if they wait for the cluster', async () => {
+  const { cluster, client } = await start({ node: 'c' })
+  client.send(client.sender('new'), 'm', { 4: true })
+  client.frame('close', [])
+  expect([await client.events(), client.transport.isEnded]).toEqual([['attached', 'closed'], true])
+  expect((await (await connect(cluster)).manage('GET', '/queues/new'))[1].message_count).toBe(1)
+})
+
+test('a channel can be used again at once, and operators see its links', async () => {
+  const { cluster, client } = await start({ node: 'c' })
+  client.receiver(Q)
+  client.frame('end', [])
+  client.frame('begin', [null, 0, 100, 100])
+  client.flow(client.receiver(Q, { 13: symbolMap({ 'rabbitmq:priority': typed('int', 3) }) }), 7)
+  expect(await client.events()).toEqual(['attached', 'ended', 'attached'])
+  const { broker } = cluster.node('c')
+  expect(broker.listSessions(broker.listConnections()[0].serial)).toMatchObject([
+    { channel_number: 0, incoming_links: [], outgoing_links: [{ link_name: 'link-2', queue_name: 'q', credit: 7 }] },
+  ])
+  expect(broker.listConsumers()).toMatchObject([
+    { consumerTag: '2', arguments: [{ name: 'x-priority', value: { value: 3 } }] },
+  ])
+})
+
+test.each([
+  [
+    'a malformed message',
+    (client, sender) => client.send(sender, Buffer.from([0, 0x53])),
+    ['rejected amqp:decode-error 0'],
+  ],
+  [
+    'a malformed settled message',
+    (client, sender) => client.send(sender, Buffer.from([1]), { 4: true }),
+    ['detached amqp:decode-error'],
+  ],
+  [
+    'another message format',
+    (client, sender) => client.send(sender, 'm', { 3: 1 }),
+    ['rejected amqp:not-implemented 0'],
+  ],
+  [
+    'large properties',
+    (client, sender) => client.send(sender, { application: { a: 'x'.repeat(131_100) } }),
+    ['rejected amqp:resource-limit-exceeded 0'],
+  ],
+  [
+    'a long user-id',
+    (client, sender) => client.send(sender, { properties: [null, Buffer.alloc(256)] }),
+    ['rejected amqp:invalid-field 0'],
+  ],
+  [
+    'an endless message',
+    (client, sender) => client.send(sender, 'x'.repeat(400_000)),
+    ['rejected amqp:link:message-size-exceeded 0', 'detached amqp:link:message-size-exceeded'],
+  ],
+  [
+    'a long address',
+    (client) => client.sender(`/exchanges/amq.topic/${'k'.repeat(256)}`),
+    ['refused', 'detached amqp:invalid-field'],
+  ],
+  ['a resumed link', (client) => client.sender(Q, { 7: { tag: null } }), ['refused', 'detached amqp:not-implemented']],
+  [
+    'transactional acquisition',
+    (client) => client.flow(client.receiver(Q), 1, { properties: symbolMap({ 'txn-id': Buffer.alloc(4) }) }),
+    ['attached', 'detached amqp:not-implemented'],
+  ],
+  ['an unknown handle', (client) => client.flow(9, 1), ['ended amqp:session:unattached-handle']],
+  ['a handle in use', (client) => client.sender(Q, { 1: 0 }), ['ended amqp:session:handle-in-use']],
+  ['too many links', (client) => client.sender(Q, { 1: 256 }), ['closed amqp:connection:framing-error']],
+  [
+    'too many sessions',
+    (client) => client.frame('begin', [null, 0, 1, 1], { channel: 64 }),
+    ['closed amqp:connection:framing-error'],
+  ],
+  [
+    'a large frame',
+    (client, sender) => client.send(sender, 'x'.repeat(140_000), {}, 140_000),
+    ['closed amqp:connection:framing-error'],
+  ],
+])('%s gets its error', async (_name, act, events) => {
+  const { client, sender } = await start({ config: { messageBytesMax: 1_000 } })
+  act(client, sender)
+  expect(await client.events()).toEqual(events)
+})
+
+test("a publisher's link ends when its queue is deleted", async () => {
+  const { cluster, client } = await start()
+  await client.manage('DELETE', Q)
+  await cluster.pass(1_000)
+  expect(await client.events()).toEqual(['detached amqp:resource-deleted'])
+})
+
+test('a message that is too large for a settled link stays in its queue', async () => {
+  const { client, sender } = await start()
+  for (const body of ['small', 'x'.repeat(500)]) client.send(sender, body)
+  await client.events()
+  client.flow(client.receiver(Q, { 3: typed('ubyte', 1), 10: typed('ulong', 200) }), 5)
+  expect(await client.events()).toEqual(['attached', 'message small', 'detached amqp:link:message-size-exceeded'])
+  expect((await client.manage('GET', Q))[1].message_count).toBe(1)
+})
+
+test('a direct reply reaches a requester on another node, also from AMQP 0-9-1', async () => {
+  const { cluster, client, sender } = await start({ node: 'c' })
+  const volatile = Object.assign([], { 2: symbol('link-detach'), 4: true, 10: symbols('rabbitmq:volatile-queue') })
+  const replies = client.receiver(volatile, { 3: typed('ubyte', 1) })
+  client.flow(replies, 5)
+  await client.events()
+  client.send(sender, { properties: [null, null, null, null, client.attached[replies][0]], data: 'request' })
+  await client.events()
+  const responder = await cluster.open('b')
+  await responder.channel()
+  const { properties } = await responder.call(1, { kind: 'basic.get', queue: 'q', noAck: true })
+  responder.publish(1, properties.replyTo, 'reply')
+  expect(await client.events()).toEqual(['message reply'])
+})

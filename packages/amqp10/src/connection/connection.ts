@@ -1,0 +1,341 @@
+/**
+ * One client's connection: handshake, sessions, idle time-outs and close. `receive` never throws because of a client's
+ * input.
+ *
+ * N1 Frames that preceded a close or the end of the transport are processed, within the close timeout, unless an alarm
+ * blocks them. The answer to a close follows the requeue of the client's messages.
+ * N2 During a resource alarm the sessions close their windows, and the connection keeps reading, so that its consumers can
+ * settle. A client that keeps publishing anyway is blocked like an AMQP 0-9-1 client.
+ */
+
+import { InvariantError } from '@warren/kernel'
+import type { Json } from '@warren/model'
+import {
+  type Broker,
+  type ClientConnection,
+  type ConnectionSink,
+  Liveness,
+  type Outbox,
+  type ProtocolConnection,
+  type ProtocolFacts,
+  type Session,
+  type SessionError,
+  type Transport,
+} from '@warren/session'
+import { ConnectionError, type Failure, failureOf } from '../frames/errors.ts'
+import { FRAME_AMQP, FRAME_HEADER_BYTES, type FrameHandler, FrameReader } from '../frames/frame-reader.ts'
+import { FrameWriter } from '../frames/frame-writer.ts'
+import { Code, errorValue, readFields } from '../frames/performatives.ts'
+import type { Amqp10Config, Workspace } from '../links/link-host.ts'
+import { Handshake, type HandshakeHost } from './handshake.ts'
+import { Sessions } from './sessions.ts'
+
+export const PROTOCOL_NAMES = { name: 'amqp', metricsLabel: 'amqp10' } as const
+/** More than the socket buffers hold of what a client had sent before its window closed. */
+const ALARM_BYTES_MAX = 16_777_216
+/** How long a client may take to answer a close, or to close its socket. */
+const CLOSE_WAIT_MS = 3_000
+/** Output is noticed one tick late, and a heartbeat can only be sent at the next. */
+const TWO_TICKS_MS = 1_000
+
+/** `refusing`: the SASL outcome is delayed. `finishing`: the client has closed, and earlier frames are processed. */
+type ConnectionState = 'handshake' | 'refusing' | 'running' | 'finishing' | 'closing' | 'closed'
+
+export class Connection implements ProtocolConnection, ConnectionSink, HandshakeHost, FrameHandler {
+  readonly broker: Broker
+  readonly config: Amqp10Config
+  readonly client: ClientConnection
+  readonly output: Outbox
+  readonly frames: FrameWriter
+  readonly #workspace: Workspace
+  readonly #transport: Transport
+  readonly #reader: FrameReader
+  readonly #liveness: Liveness
+  readonly #handshake: Handshake
+  #state: ConnectionState = 'handshake'
+  #session: Session | undefined = undefined
+  #sessions: Sessions | undefined = undefined
+  #isTransportClosed = false
+  #isOutputFull = false
+  #hasReceived = false
+  #receivedBytes = 0
+  #receivedCount = 0
+  #receivedBeforeAlarm = 0
+  #sentAtMs = 0
+
+  constructor(broker: Broker, transport: Transport, config: Amqp10Config, workspace: Workspace) {
+    const { clock, config: limits } = broker.services
+    this.broker = broker
+    this.config = config
+    this.#workspace = workspace
+    this.#transport = transport
+    this.output = broker.createOutbox(transport, () => this.#outputDrained())
+    this.frames = new FrameWriter(this.output, (bytes) => this.#frameTooLarge(bytes))
+    this.#reader = new FrameReader(this, limits.initialFrameMax)
+    this.#liveness = new Liveness(clock.nowMs(), limits.handshakeTimeoutMs)
+    this.#handshake = new Handshake(this)
+    this.client = broker.connect(PROTOCOL_NAMES, transport, this)
+  }
+
+  readonly alarms = {
+    changed: (): void => {
+      this.#receivedBeforeAlarm = this.#receivedBytes
+      for (const session of this.#sessions?.all() ?? []) session.alarmChanged()
+    },
+    admitsPublish: (): boolean => this.#receivedBytes - this.#receivedBeforeAlarm <= ALARM_BYTES_MAX,
+  }
+
+  receive(chunk: Buffer, length: number): void {
+    this.#hasReceived = true
+    this.#receivedBytes += length
+    this.#receivedCount += 1
+    if (this.#state === 'closed' || this.#state === 'refusing') return
+    this.#reader.receive(chunk, length)
+    if (!this.#isOutputFull && this.output.isFull()) {
+      this.#isOutputFull = true
+      this.client.reading.hold()
+    }
+    this.client.inputHandled(length)
+  }
+
+  transportClosed(error?: Error): void {
+    const { log } = this.broker.services
+    const fields = { ...this.#names(), ...(error === undefined ? {} : { reason: error.message }) }
+    if (this.#state === 'running') log.warn('client closed the TCP connection unexpectedly', fields)
+    else if (this.#session === undefined) log.debug('connection closed during the handshake', fields)
+    else log.info('connection closed', fields)
+    this.#isTransportClosed = true
+    this.output.close()
+    this.client.reading.releaseAll()
+    if (this.#state === 'running' && this.#session?.isBlocked === false) this.#finish()
+    else if (this.#state !== 'finishing') this.#leave()
+  }
+
+  header(buffer: Buffer, start: number): void {
+    if (this.#state === 'handshake') this.#handshake.header(buffer.subarray(start, start + FRAME_HEADER_BYTES))
+  }
+
+  /** Hot. */
+  frame(type: number, channel: number, buffer: Buffer, start: number, end: number): void {
+    const reader = this.#workspace.reader.reset(buffer, start, end)
+    const code = reader.descriptor()
+    if (this.#state === 'running') {
+      if (type !== FRAME_AMQP) throw new ConnectionError('connection:framing-error', `unexpected frame type ${type}`)
+      if (code === Code.close) this.#finish()
+      else this.#sessions?.receive(channel, code, buffer, start, end)
+    } else if (this.#state === 'handshake') this.#handshake.receive(type, code, readFields(reader))
+    else if (this.#state === 'closing' && code === Code.close) this.#end()
+  }
+
+  failed(thrown: unknown): void {
+    if (thrown instanceof InvariantError) throw thrown // A failed assertion stops the node.
+    if (thrown instanceof ConnectionError) {
+      this.#fail(thrown)
+      return
+    }
+    this.broker.services.log.error('connection crashed', { connection: this.client.name, error: thrown })
+    this.#fail({ condition: 'internal-error', description: 'internal error' })
+  }
+
+  writeHeader(header: Buffer): void {
+    this.output.append(header)
+  }
+
+  expectHeader(): void {
+    this.#reader.expectsHeader = true
+  }
+
+  refuseHeader(): void {
+    const reason = 'AMQP 1.0 clients must authenticate with SASL: set a user name, or enable the mechanism ANONYMOUS'
+    this.broker.services.log.error('handshake failed', { connection: this.client.name, reason })
+    this.#end()
+  }
+
+  opened(session: Session): void {
+    if (this.#state !== 'handshake') return
+    const { broker, config, client, frames, output } = this
+    const { containerId, frameBytesMax } = this.#handshake
+    const raise = (thrown: unknown): void => this.failed(thrown)
+    this.#state = 'running'
+    this.#session = session
+    this.#sessions = new Sessions({
+      broker,
+      config,
+      client,
+      frames,
+      output,
+      session,
+      containerId,
+      raise,
+      workspace: this.#workspace,
+    })
+    this.#reader.frameBytesMax = frameBytesMax
+    this.#liveness.setDeadline(undefined)
+    this.#liveness.setHeartbeat(broker.services.config.heartbeatSeconds / 2)
+    broker.services.log.info('connection opened', { ...this.#names(), protocol: 'AMQP 1.0', container: containerId })
+  }
+
+  refused(error: SessionError): void {
+    const { log, clock, config } = this.broker.services
+    if (error.kind === 'internal') this.failed(error.cause)
+    else if (error.kind === 'loginRefused') {
+      log.error(error.reason, { peer: this.#transport.facts.peerHost })
+      this.#state = 'refusing'
+      this.#liveness.setDeadline(clock.nowMs() + config.silentCloseDelayMs)
+      // The outcome is delayed only for an address with many failed logins, to slow down password guessing.
+      if (!error.isSilent) this.#refuseLogin()
+    } else if (this.#sessions === undefined) this.#fail(failureOf(error))
+    else this.#sessions.refused(error)
+  }
+
+  holdInput(): void {
+    this.#reader.hold()
+  }
+
+  resumeInput(): void {
+    this.#reader.resume()
+  }
+
+  blocked(): void {}
+
+  forceClose(reason: string): void {
+    if (this.#sessions === undefined) this.#transport.destroy()
+    else this.#fail({ condition: 'connection:forced', description: `Connection forced: ${reason}` })
+  }
+
+  tick(nowMs: number, stallMs: number): boolean {
+    const { output } = this
+    const isReadingHeld = this.client.reading.isHeld
+    const outcome = this.#liveness.check({
+      nowMs,
+      stallMs,
+      hasReceived: this.#hasReceived,
+      hasSent: true,
+      isReadingHeld,
+    })
+    this.#hasReceived = false
+    if (output.hasSent) this.#sentAtMs = nowMs
+    output.hasSent = false
+    if (outcome === 'deadlinePassed') return this.#timedOut()
+    if (this.#state !== 'running') return false
+    if (outcome === 'peerDead') {
+      this.#fail({ condition: 'resource-limit-exceeded', description: 'the client has exceeded the idle time-out' })
+      return true
+    }
+    const { idleMs } = this.#handshake
+    if (idleMs > 0 && nowMs - this.#sentAtMs + TWO_TICKS_MS >= idleMs / 2) this.frames.empty()
+    for (const session of this.#sessions?.all() ?? []) session.tick()
+    return false
+  }
+
+  facts(): ProtocolFacts {
+    const { output } = this
+    const { state, containerId, clientProperties, frameBytesMax } = this.#handshake
+    const own = this.#state
+    return {
+      protocol: 'AMQP 1-0',
+      details: { container_id: containerId },
+      state: own === 'handshake' || own === 'refusing' ? state : own === 'finishing' ? 'closing' : own,
+      channelMax: this.config.sessionsMax - 1,
+      frameMax: frameBytesMax,
+      heartbeatSeconds: this.broker.services.config.heartbeatSeconds,
+      clientProperties,
+      receivedBytes: this.#receivedBytes,
+      receivedCount: this.#receivedCount,
+      sentBytes: output.sentBytes,
+      sentCount: output.sentPackets,
+      sendPending: output.inFlightBytes + output.offset,
+    }
+  }
+
+  sessionFacts(): readonly Json[] {
+    return Array.from(this.#sessions?.all() ?? [], (session) => session.facts())
+  }
+
+  #outputDrained(): void {
+    if (this.#isOutputFull) this.client.reading.release()
+    this.#isOutputFull = false
+    for (const session of this.#sessions?.all() ?? []) session.resume()
+  }
+
+  /** The frame may have been written from any callback, so the connection closes later. */
+  #frameTooLarge(bytes: number): void {
+    const description = `a frame of ${bytes} bytes exceeds the client's max-frame-size`
+    this.broker.services.timers.soon(() => this.#fail({ condition: 'frame-size-too-small', description }))
+  }
+
+  #timedOut(): boolean {
+    if (this.#state === 'handshake')
+      this.broker.services.log.error('handshake timeout', { connection: this.client.name })
+    if (this.#state === 'refusing') this.#refuseLogin()
+    else if (this.#isTransportClosed) this.#leave()
+    else this.#transport.destroy()
+    return true
+  }
+
+  #refuseLogin(): void {
+    this.#handshake.sendOutcome(false)
+    this.#end()
+  }
+
+  /** N1 */
+  #finish(): void {
+    this.#wait('finishing', this.broker.services.config.closeTimeoutMs)
+    this.#sessions?.finish(() => {
+      if (this.#state !== 'finishing') return
+      this.#sessions?.terminate()
+      if (this.#isTransportClosed) this.#leave()
+      else this.client.close(() => this.#answerClose())
+    })
+  }
+
+  #answerClose(): void {
+    if (this.#isTransportClosed) this.#leave()
+    if (this.#state !== 'finishing') return
+    this.frames.performative(0, Code.close, [])
+    this.#end()
+  }
+
+  #fail(failure: Failure): void {
+    if (this.#state === 'closing' || this.#state === 'closed' || this.#state === 'refusing') return
+    this.broker.services.log.error('connection error', { ...this.#names(), reason: failure.description })
+    const { state } = this.#handshake
+    this.#wait('closing', CLOSE_WAIT_MS)
+    this.#sessions?.terminate()
+    this.client.close()
+    if (this.#isTransportClosed) this.#leave()
+    else if (state === 'starting' || state === 'tuning') this.#end()
+    else {
+      this.#handshake.sendOpen()
+      this.frames.performative(0, Code.close, [errorValue(failure)])
+      this.#reader.free()
+    }
+  }
+
+  /** Flushes the output and closes the transport. */
+  #end(): void {
+    this.#wait('closed', CLOSE_WAIT_MS)
+    this.client.close()
+    this.output.flush()
+    this.#transport.end()
+  }
+
+  #wait(state: ConnectionState, waitMs: number): void {
+    this.#state = state
+    this.#liveness.setHeartbeat(0)
+    this.#liveness.setDeadline(this.broker.services.clock.nowMs() + waitMs)
+    this.client.reading.releaseAll()
+  }
+
+  /** Removes the connection, once the transport has closed. */
+  #leave(): void {
+    this.#state = 'closed'
+    this.#sessions?.terminate()
+    this.client.release()
+  }
+
+  #names(): { readonly connection: string; readonly user: string; readonly vhost: string } {
+    const { user, vhost } = this.client.facts()
+    return { connection: this.client.name, user, vhost }
+  }
+}

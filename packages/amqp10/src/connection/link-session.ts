@@ -1,0 +1,340 @@
+/**
+ * One AMQP 1.0 session (§2.5) on one channel of the broker: it dispatches frames to links and keeps the incoming window.
+ * Both ends use the client's channel number. Frames wait while the channel is busy, so each link sees its requests in
+ * order. An error ends only its link wherever that is possible.
+ */
+import type { Json } from '@warren/model'
+import type { Backpressure, ChannelSink, CreateChannel, SessionChannel, SessionError } from '@warren/session'
+import { OutgoingTransfers } from '../deliveries/outgoing-transfers.ts'
+import { Publishes } from '../deliveries/publishes.ts'
+import { TaskQueue } from '../deliveries/task-queue.ts'
+import { Transactions } from '../deliveries/transactions.ts'
+import { UnsettledDeliveries } from '../deliveries/unsettled-deliveries.ts'
+import { ABSENT, type Disposition, type Flow } from '../frames/delivery-frames.ts'
+import { ConnectionError, type Failure, failureOf, LinkError } from '../frames/errors.ts'
+import type { LinkFlow } from '../frames/frame-writer.ts'
+import { type Begin, Code, errorValue, type Fields, readFields, required, uint } from '../frames/performatives.ts'
+import { readAttach } from '../links/attach.ts'
+import { Link } from '../links/link.ts'
+import type { ConnectionContext, LinkHost } from '../links/link-host.ts'
+import { ManagementLinks } from '../management/management-links.ts'
+import { attachLink } from './attach-link.ts'
+
+/** In frames. It is renewed when half is used, and is larger than a publisher's credit so as not to limit it. */
+const INCOMING_WINDOW = 16_384
+/** Some clients read a window as a signed integer. */
+const OUTGOING_WINDOW = 0x7fffffff
+/** What a waiting frame costs besides its bytes. */
+const TASK_BYTES = 128
+
+export interface SessionOwner extends ConnectionContext {
+  readonly output: Backpressure
+  nextTransactionId(): number
+  /** The channel number is free again. */
+  sessionEnded(session: LinkSession): void
+  /** Ends the connection. */
+  raise(thrown: unknown): void
+}
+
+export class LinkSession implements LinkHost, ChannelSink {
+  readonly connection: SessionOwner
+  readonly number: number
+  readonly channel: SessionChannel
+  readonly tasks: TaskQueue
+  readonly transfers: OutgoingTransfers
+  readonly unsettled: UnsettledDeliveries
+  readonly publishes: Publishes
+  readonly transactions: Transactions
+  readonly outgoingWindow = OUTGOING_WINDOW
+  nextIncomingId: number
+  incomingWindow = INCOMING_WINDOW
+  onRefusal: (error: SessionError) => void = () => {}
+  readonly #links = new Map<number, Link>()
+  readonly #management = new ManagementLinks()
+  #remoteOutgoingWindow: number
+  /** `ending`: Warren has sent its end, and waits for the client's. */
+  #state: 'running' | 'ending' | 'ended' = 'running'
+  #isChannelOpen = true
+  #isSuspended = false
+  #backlogBytes = 0
+
+  constructor(connection: SessionOwner, number: number, begin: Begin, create: CreateChannel) {
+    const { frames, broker } = connection
+    this.connection = connection
+    this.number = number
+    this.nextIncomingId = begin.nextOutgoingId
+    this.#remoteOutgoingWindow = begin.outgoingWindow
+    this.transfers = new OutgoingTransfers(number, frames, connection.output, begin.incomingWindow)
+    this.channel = create(number, this)
+    this.tasks = new TaskQueue({
+      timers: broker.services.timers,
+      isBusy: () => this.channel.isBusy || this.#isSuspended,
+      failed: (thrown) => connection.raise(thrown),
+    })
+    this.unsettled = new UnsettledDeliveries(number, frames, this.channel)
+    this.publishes = new Publishes(number, frames, this.channel)
+    this.transactions = new Transactions(this.channel, this.unsettled, () => connection.nextTransactionId())
+    this.channel.enableConfirms(this.publishes, () => {})
+    const windows = [uint(0), uint(INCOMING_WINDOW), uint(OUTGOING_WINDOW)]
+    const handleMax = uint(Math.min(connection.config.linksMax - 1, begin.handleMax))
+    frames.performative(number, Code.begin, [{ type: 'ushort', value: number }, ...windows, handleMax])
+  }
+
+  get isChannelOpen(): boolean {
+    return this.#isChannelOpen
+  }
+
+  get output(): OutgoingTransfers {
+    return this.transfers
+  }
+
+  get nextOutgoingId(): number {
+    return this.transfers.nextTransferId
+  }
+
+  /** Hot. The range is the frame's body. */
+  receive(buffer: Buffer, start: number, end: number): void {
+    if (!this.tasks.isIdle) {
+      this.#postpone(Buffer.from(buffer.subarray(start, end)))
+      return
+    }
+    this.tasks.enter()
+    try {
+      this.#dispatch(buffer, start, end)
+    } finally {
+      this.tasks.leave()
+    }
+  }
+
+  sendFlow(link: LinkFlow | undefined): void {
+    if (this.#state !== 'running') return
+    this.incomingWindow = this.#isStopped() ? 0 : INCOMING_WINDOW
+    this.connection.frames.flow(this.number, this, link)
+  }
+
+  suspend(): () => void {
+    this.#isSuspended = true
+    return () => {
+      this.#isSuspended = false
+      this.tasks.run()
+    }
+  }
+
+  ready(): void {
+    this.publishes.finish()
+    this.tasks.run()
+  }
+
+  refused(error: SessionError): void {
+    if (error.kind === 'internal' && !(error.cause instanceof LinkError)) {
+      this.connection.raise(error.cause)
+      return
+    }
+    try {
+      this.onRefusal(error)
+    } catch (thrown) {
+      // A refusal may be followed by another step, whose error is reported like that of a request.
+      this.refused({ kind: 'internal', cause: thrown })
+    }
+  }
+
+  aborted(error: SessionError): void {
+    this.#isChannelOpen = false
+    this.channel.release()
+    this.#fail(failureOf(error))
+  }
+
+  returned(seqNo: number): void {
+    this.publishes.returned(seqNo)
+  }
+
+  /** The output or the client's window has room again. */
+  resume(): void {
+    this.channel.outputDrained()
+    for (const { endpoint } of this.#links.values()) endpoint?.resume()
+  }
+
+  /** An alarm closes the window of a session that publishes. Other sessions can still declare, consume and commit. */
+  alarmChanged(): void {
+    if (this.#isStopped() !== (this.incomingWindow === 0)) this.sendFlow(undefined)
+  }
+
+  tick(): void {
+    for (const { endpoint } of this.#links.values()) endpoint?.tick()
+    if (this.incomingWindow === 0) this.alarmChanged()
+  }
+
+  /** The connection is closing, and aborts the channel itself. */
+  terminate(): void {
+    this.#state = 'ended'
+    this.#isChannelOpen = false
+    this.#release()
+  }
+
+  facts(): Json {
+    const links = [...this.#links.values()]
+    const factsOf = (isFromReceiver: boolean): readonly Json[] =>
+      links.flatMap(({ attach, endpoint }) =>
+        endpoint && attach.isFromReceiver === isFromReceiver ? [endpoint.facts()] : [],
+      )
+    return {
+      channel_number: this.number,
+      handle_max: this.connection.config.linksMax - 1,
+      next_incoming_id: this.nextIncomingId,
+      incoming_window: this.incomingWindow,
+      next_outgoing_id: this.nextOutgoingId >>> 0,
+      remote_incoming_window: this.transfers.window,
+      remote_outgoing_window: this.#remoteOutgoingWindow,
+      outgoing_unsettled_deliveries: this.unsettled.count,
+      incoming_links: factsOf(false),
+      outgoing_links: factsOf(true),
+    }
+  }
+
+  #isStopped(): boolean {
+    return this.connection.broker.isBlocked && [...this.#links.values()].some((link) => link.isPublishing)
+  }
+
+  #postpone(frame: Buffer): void {
+    const { broker, client } = this.connection
+    const max = broker.services.config.channelBacklogBytesMax
+    const bytes = frame.length + TASK_BYTES
+    this.#backlogBytes += bytes
+    if (this.#backlogBytes > max && this.#backlogBytes - bytes <= max) client.reading.hold()
+    this.tasks.add(() => {
+      this.#backlogBytes -= bytes
+      if (this.#backlogBytes <= max && this.#backlogBytes + bytes > max) client.reading.release()
+      this.#dispatch(frame, 0, frame.length)
+    })
+  }
+
+  /** Hot. */
+  #dispatch(buffer: Buffer, start: number, end: number): void {
+    const { workspace } = this.connection
+    const reader = workspace.reader.reset(buffer, start, end)
+    const code = reader.descriptor()
+    if (this.#state !== 'running') {
+      if (code === Code.end && this.#state === 'ending') this.#end()
+    } else if (code === Code.transfer) {
+      const transfer = workspace.transfer.read(reader)
+      this.nextIncomingId = (this.nextIncomingId + 1) >>> 0
+      if (this.incomingWindow > 0) this.incomingWindow -= 1
+      if (this.incomingWindow === INCOMING_WINDOW / 2) this.sendFlow(undefined)
+      this.#link(transfer.handle)?.endpoint?.transfer(transfer, buffer, reader.position, end)
+    } else if (code === Code.disposition) this.#dispose(workspace.disposition.read(reader))
+    else if (code === Code.flow) this.#flow(workspace.flow.read(reader))
+    else if (code === Code.attach) this.#attach(readFields(reader))
+    else if (code === Code.detach) this.#detach(readFields(reader))
+    else if (code === Code.end) this.#end()
+    else throw new ConnectionError('decode-error', 'unknown performative')
+  }
+
+  /** Warren settles what it receives, so a sender's disposition says nothing new. */
+  #dispose(disposition: Disposition): void {
+    const { state } = disposition
+    const { nextDeliveryId } = this.transfers
+    if (!disposition.isFromReceiver) return
+    if (state.transactionId !== ABSENT && !this.transactions.has(state.transactionId)) {
+      this.#fail({ condition: 'transaction:unknown-id', description: 'the transaction is not open on this session' })
+    } else if (state.hasAnnotations) {
+      const description = 'the outcome was applied, but its message annotations are not supported'
+      this.unsettled.dispose(
+        disposition,
+        nextDeliveryId,
+        this.#failLink.bind(this, { condition: 'not-implemented', description }),
+      )
+    } else this.unsettled.dispose(disposition, nextDeliveryId)
+  }
+
+  #failLink(failure: Failure, handle: number): void {
+    this.#links.get(handle)?.fail(failure)
+  }
+
+  /** The link's credit comes first, so that a wider window sends nothing that the same flow forbids. */
+  #flow(flow: Flow): void {
+    const { handle, isEcho, nextIncomingId, incomingWindow } = flow
+    this.#remoteOutgoingWindow = Math.max(0, flow.outgoingWindow)
+    const hasOpened = this.transfers.setWindow(nextIncomingId === ABSENT ? 0 : nextIncomingId, incomingWindow)
+    if (handle !== ABSENT) this.#link(handle)?.endpoint?.flow(flow)
+    else if (isEcho) this.sendFlow(undefined)
+    if (hasOpened) this.resume()
+  }
+
+  #attach(fields: Fields): void {
+    const attach = readAttach(fields)
+    const { linksMax } = this.connection.config
+    if (attach.handle >= linksMax)
+      throw new ConnectionError(
+        'connection:framing-error',
+        `handle ${attach.handle} exceeds the limit of ${linksMax} links`,
+      )
+    if (this.#links.has(attach.handle)) {
+      this.#fail({ condition: 'session:handle-in-use', description: `handle ${attach.handle} is in use` })
+      return
+    }
+    const link = new Link(this, attach)
+    this.#links.set(attach.handle, link)
+    attachLink(link, this.#management)
+  }
+
+  #detach(fields: Fields): void {
+    const link = this.#link(required(fields.number(0), 'handle'))
+    if (link === undefined) return
+    const isClosed = fields.flag(1)
+    this.#links.delete(link.handle)
+    link.detached(isClosed)
+  }
+
+  #link(handle: number): Link | undefined {
+    const link = this.#links.get(handle)
+    if (link === undefined)
+      this.#fail({ condition: 'session:unattached-handle', description: `handle ${handle} is not attached` })
+    return link
+  }
+
+  #fail(failure: Failure): void {
+    if (this.#state !== 'running') return
+    const { broker, client, frames } = this.connection
+    const fields = { connection: client.name, channel: this.number, reason: failure.description }
+    broker.services.channelLog.error('AMQP 1.0 session ended with an error', fields)
+    this.#state = 'ending'
+    this.#release()
+    this.publishes.close()
+    frames.performative(this.number, Code.end, [errorValue(failure)])
+    this.tasks.add(() => this.#close(() => {}))
+  }
+
+  /** The client has sent its end. */
+  #end(): void {
+    const isAnswered = this.#state === 'ending'
+    this.#state = 'ended'
+    this.#release()
+    this.#close(() => {
+      this.publishes.close()
+      if (!isAnswered) this.connection.frames.performative(this.number, Code.end, [])
+      this.connection.sessionEnded(this)
+    })
+  }
+
+  #release(): void {
+    for (const link of this.#links.values()) link.release()
+    this.transactions.close()
+  }
+
+  /** Ends the links one after the other, and then the channel. */
+  #close(done: () => void): void {
+    const [link] = this.#links.values()
+    if (!this.#isChannelOpen) done()
+    else if (link !== undefined) {
+      this.#links.delete(link.handle)
+      link.cleanUp(false, () => this.#close(done))
+    } else {
+      this.#isChannelOpen = false
+      const resume = this.suspend()
+      this.channel.close(() => {
+        done()
+        resume()
+      })
+    }
+  }
+}

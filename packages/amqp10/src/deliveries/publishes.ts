@@ -1,0 +1,154 @@
+/**
+ * Publishes the messages of one session and reports their outcomes: `accepted` is a confirm, `released` a message that
+ * reached no queue, and `rejected` a nack. Confirms of consecutive deliveries become one disposition.
+ */
+import type { Value } from '@warren/amqp10-codec'
+import { type ByteWriter, contentBitsOffset, PUBLISH_MANDATORY } from '@warren/codec'
+import { type ConfirmSink, type SessionChannel, type Transaction, Unacked } from '@warren/session'
+import type { Failure } from '../frames/errors.ts'
+import type { FrameWriter } from '../frames/frame-writer.ts'
+import { boolean, Code, described, errorValue, uint } from '../frames/performatives.ts'
+
+const REFUSED: Failure = {
+  condition: 'resource-limit-exceeded',
+  description: 'a queue is full or unavailable and has refused the message',
+}
+const UNAVAILABLE: Failure = { condition: 'internal-error', description: 'no queue is available for the message' }
+
+/** A link that has received a whole message. */
+export interface PublishingLink {
+  /** Unlike the handle, it is never used for another link of the session. */
+  readonly serial: number
+  readonly deliveryId: number
+  readonly isSettled: boolean
+  /** The message waits for its confirm. */
+  published(): void
+  confirmed(): void
+  /** The message is held in its transaction. */
+  enlisted(): void
+}
+
+export class Publishes implements ConfirmSink {
+  /** The links that are attached, by serial. */
+  readonly #links = new Map<number, PublishingLink>()
+  readonly #number: number
+  readonly #frames: FrameWriter
+  readonly #channel: SessionChannel
+  /** By sequence number: the delivery id, and the link's serial. */
+  readonly #unconfirmed = new Unacked()
+  readonly #returned = new Set<number>()
+  #lastSeqNo = 0
+  #lastSerial = 0
+  /** The link whose message the channel has neither taken nor refused yet. */
+  #current: PublishingLink | undefined = undefined
+
+  constructor(number: number, frames: FrameWriter, channel: SessionChannel) {
+    this.#number = number
+    this.#frames = frames
+    this.#channel = channel
+  }
+
+  /** Returns the link's serial. */
+  register(link: PublishingLink): number {
+    this.#lastSerial = (this.#lastSerial + 1) & 0x3fffffff
+    this.#links.set(this.#lastSerial, link)
+    return this.#lastSerial
+  }
+
+  unregister({ serial }: PublishingLink): void {
+    this.#links.delete(serial)
+  }
+
+  /** Hot. If the channel is busy afterwards, the session calls `finish` when it is ready. */
+  publish(
+    link: PublishingLink,
+    content: ByteWriter,
+    isMandatory: boolean,
+    isScheduled: boolean,
+    transaction: Transaction | undefined,
+  ): void {
+    const { publisher } = this.#channel
+    const bits = contentBitsOffset(content.buffer, 0)
+    if (isMandatory) content.buffer[bits] = PUBLISH_MANDATORY
+    this.#current = link
+    publisher.transaction = transaction
+    publisher.isScheduling = isScheduled
+    publisher.publish(content.buffer, 0, bits, content.length)
+    if (!this.#channel.isBusy) this.finish()
+  }
+
+  /** Hot. The channel has taken the current message, if there is one. */
+  finish(): void {
+    const link = this.#current
+    if (link === undefined) return
+    const isTransactional = this.#channel.publisher.transaction !== undefined
+    this.abandon()
+    if (isTransactional) {
+      link.enlisted()
+      return
+    }
+    this.#lastSeqNo += 1
+    if (link.isSettled) return
+    this.#unconfirmed.push(this.#lastSeqNo, link.deliveryId, link.serial)
+    link.published()
+  }
+
+  /** The channel has refused the current message, which gets no sequence number. */
+  abandon(): void {
+    this.#current = undefined
+    this.#channel.publisher.transaction = undefined
+  }
+
+  returned(seqNo: number): void {
+    if (this.#current?.isSettled === false) this.#returned.add(seqNo)
+  }
+
+  /** Hot. */
+  confirmed(seqNo: number, isMultiple: boolean): void {
+    const unconfirmed = this.#unconfirmed
+    let first = 0
+    let count = 0
+    let outcome: number = Code.accepted
+    let place = isMultiple ? 0 : unconfirmed.findFrom(seqNo)
+    for (; place < unconfirmed.span && unconfirmed.tagAt(place) <= seqNo; place += 1) {
+      if (unconfirmed.sourceAt(place) < 0) continue
+      const isReturned = this.#returned.size > 0 && this.#returned.delete(unconfirmed.tagAt(place))
+      const own = isReturned ? Code.released : Code.accepted
+      const id = unconfirmed.indexAt(place)
+      if (count > 0 && (id !== first + count || own !== outcome)) {
+        this.#frames.disposition(this.#number, true, first, first + count - 1, outcome)
+        count = 0
+      }
+      if (count === 0) first = id
+      outcome = own
+      count += 1
+      this.#remove(place)
+    }
+    if (count > 0) this.#frames.disposition(this.#number, true, first, first + count - 1, outcome)
+    unconfirmed.trim()
+  }
+
+  rejected(seqNo: number): void {
+    const place = this.#unconfirmed.find(seqNo)
+    if (place < 0) return
+    const failure = this.#returned.delete(seqNo) ? UNAVAILABLE : REFUSED
+    this.settle(this.#unconfirmed.indexAt(place), described(Code.rejected, [errorValue(failure)]))
+    this.#remove(place)
+    this.#unconfirmed.trim()
+  }
+
+  settle(deliveryId: number, state: Value): void {
+    const fields = [boolean(true), uint(deliveryId), undefined, boolean(true), state]
+    this.#frames.performative(this.#number, Code.disposition, fields)
+  }
+
+  /** The session has ended, so no further outcome may be sent. */
+  close(): void {
+    this.#unconfirmed.clear()
+  }
+
+  #remove(place: number): void {
+    this.#links.get(this.#unconfirmed.sourceAt(place))?.confirmed()
+    this.#unconfirmed.remove(place)
+  }
+}

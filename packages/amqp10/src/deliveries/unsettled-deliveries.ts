@@ -1,0 +1,128 @@
+/**
+ * The deliveries of one session that the client has not settled, and the outcomes that it gives them (AMQP 1.0 §3.4). An
+ * outcome within a transaction retires the delivery: it stays here, and only the discharge settles it (§4.4.2).
+ */
+import { type SessionChannel, type SettleOutcome, Unacked } from '@warren/session'
+import { ABSENT, type DeliveryState, type Disposition } from '../frames/delivery-frames.ts'
+import type { FrameWriter } from '../frames/frame-writer.ts'
+import { Code } from '../frames/performatives.ts'
+
+interface RetiredDelivery {
+  readonly transactionId: number
+  readonly outcome: SettleOutcome
+  readonly code: number
+  /** The client has settled the delivery or detached its link, so a rollback requeues it. */
+  isForgotten: boolean
+}
+
+export class UnsettledDeliveries {
+  readonly #number: number
+  readonly #frames: FrameWriter
+  readonly #channel: SessionChannel
+  /** By delivery id: the channel's delivery tag, and the link's handle. */
+  readonly #deliveries = new Unacked()
+  readonly #retired = new Map<number, RetiredDelivery>()
+
+  constructor(number: number, frames: FrameWriter, channel: SessionChannel) {
+    this.#number = number
+    this.#frames = frames
+    this.#channel = channel
+  }
+
+  get count(): number {
+    return this.#deliveries.count
+  }
+
+  /** Hot. */
+  add(deliveryId: number, tag: number, handle: number): void {
+    this.#deliveries.push(deliveryId, tag, handle)
+  }
+
+  /**
+   * Hot. Applies a disposition, and calls `visit` with the link of each delivery if it is given. Ids that are unknown or
+   * already settled are ignored. A requeue may cause new deliveries, so no place in the table is kept across one.
+   */
+  dispose(disposition: Disposition, nextDeliveryId: number, visit?: (handle: number) => void): void {
+    const { first, last, isSettled, state } = disposition
+    const deliveries = this.#deliveries
+    const firstId = nextDeliveryId - ((nextDeliveryId - first) >>> 0)
+    const lastId = Math.min(nextDeliveryId - 1, firstId + ((last - first) >>> 0))
+    const { outcome: code, transactionId } = state
+    const hasOutcome = code !== ABSENT
+    if (!hasOutcome && !isSettled) return
+    const outcome = outcomeOf(state)
+    for (let id = firstId; id <= lastId; id += 1) {
+      const place = deliveries.findFrom(id)
+      if (place === deliveries.span || deliveries.tagAt(place) > lastId) break
+      id = deliveries.tagAt(place)
+      visit?.(deliveries.sourceAt(place))
+      const retired = this.#retired.size === 0 ? undefined : this.#retired.get(id)
+      if (retired !== undefined) retired.isForgotten ||= isSettled
+      else if (transactionId !== ABSENT && hasOutcome) {
+        this.#retired.set(id, { transactionId, outcome, code, isForgotten: isSettled })
+      } else {
+        this.#channel.settle(this.#take(place), false, outcome)
+        if (!isSettled) this.#frames.disposition(this.#number, false, id, id, code)
+      }
+    }
+  }
+
+  /** Requeues the deliveries of a link that has ended, in order. O(unsettled deliveries of the session). */
+  requeue(handle: number): void {
+    const deliveries = this.#deliveries
+    const tags: number[] = []
+    for (let place = 0; place < deliveries.span; place += 1) {
+      if (deliveries.sourceAt(place) !== handle) continue
+      const retired = this.#retired.get(deliveries.tagAt(place))
+      if (retired !== undefined) retired.isForgotten = true
+      else {
+        tags.push(deliveries.indexAt(place))
+        deliveries.remove(place)
+      }
+    }
+    deliveries.trim()
+    for (const tag of tags) this.#channel.settle(tag, false, 'requeue')
+  }
+
+  /** Passes the outcomes of a transaction to the channel, whose transaction must be set. */
+  prepare(transactionId: number): void {
+    for (const [id, { outcome }] of this.#retiredBy(transactionId)) {
+      this.#channel.settle(this.#deliveries.indexAt(this.#deliveries.find(id)), false, outcome)
+    }
+  }
+
+  committed(transactionId: number): void {
+    for (const [id, { code, isForgotten }] of this.#retiredBy(transactionId)) {
+      this.#retired.delete(id)
+      this.#take(this.#deliveries.find(id))
+      if (!isForgotten) this.#frames.disposition(this.#number, false, id, id, code)
+    }
+  }
+
+  /** A delivery that the client has not settled stays with it, without an outcome. */
+  rolledBack(transactionId: number): void {
+    for (const [id, { isForgotten }] of this.#retiredBy(transactionId)) {
+      this.#retired.delete(id)
+      if (isForgotten) this.#channel.settle(this.#take(this.#deliveries.find(id)), false, 'requeue')
+    }
+  }
+
+  #retiredBy(transactionId: number): readonly (readonly [id: number, RetiredDelivery])[] {
+    return [...this.#retired].filter(([, retired]) => retired.transactionId === transactionId).sort(([a], [b]) => a - b)
+  }
+
+  /** Removes a delivery and returns its tag. */
+  #take(place: number): number {
+    const tag = this.#deliveries.indexAt(place)
+    this.#deliveries.remove(place)
+    this.#deliveries.trim()
+    return tag
+  }
+}
+
+/** A delivery that is settled without an outcome is released. */
+function outcomeOf({ outcome, isUndeliverable, hasFailed }: DeliveryState): SettleOutcome {
+  if (outcome === Code.accepted) return 'ack'
+  if (outcome === Code.rejected || isUndeliverable) return 'discard'
+  return hasFailed ? 'requeue' : 'release'
+}

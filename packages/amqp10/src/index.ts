@@ -1,0 +1,2 @@
+export { amqp10Protocol } from './connection/protocol.ts'
+export type { Amqp10Config } from './links/link-host.ts'

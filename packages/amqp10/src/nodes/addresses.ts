@@ -1,0 +1,75 @@
+/** RabbitMQ's two address formats, and the bare names of JMS. */
+import { LinkError } from '../frames/errors.ts'
+
+const TOPIC_EXCHANGE = 'amq.topic'
+/** Names and routing keys are AMQP 0-9-1 short strings. */
+const NAME_BYTES_MAX = 255
+
+export interface Address {
+  /** Empty for a queue, whose name is then the routing key. */
+  readonly exchange: string
+  /** Undefined if each message's subject is the key. */
+  readonly routingKey: string | undefined
+  /** The queue is declared if it does not exist. */
+  readonly isDeclared: boolean
+  /** The old format, in which an exchange can also be a source. */
+  readonly isLegacy: boolean
+}
+
+/** `isTopic` makes a bare name a routing key of `amq.topic`, and not a queue. */
+export function parseAddress(text: string, isTopic: boolean): Address {
+  const address = text.startsWith('/') ? parsePath(text) : isTopic ? legacy(TOPIC_EXCHANGE, text) : declared(text)
+  if (address === undefined || (address.exchange === '' && !address.routingKey)) {
+    throw new LinkError('invalid-field', `invalid address '${text}': use /queues/QUEUE or /exchanges/EXCHANGE/KEY`)
+  }
+  checkName(address.exchange)
+  checkName(address.routingKey ?? '')
+  return address
+}
+
+export function checkName(name: string): string {
+  if (Buffer.byteLength(name) <= NAME_BYTES_MAX) return name
+  throw new LinkError('invalid-field', `a name or routing key is longer than ${NAME_BYTES_MAX} bytes`)
+}
+
+export function queueAddress(name: string): string {
+  return `/queues/${encodeURIComponent(name)}`
+}
+
+export function percentDecoded(part: string): string {
+  try {
+    return decodeURIComponent(part)
+  } catch (cause) {
+    throw new LinkError('invalid-field', `'${part}' is not percent-encoded correctly: ${String(cause)}`)
+  }
+}
+
+function parsePath(text: string): Address | undefined {
+  const [kind, ...parts] = text.slice(1).split('/')
+  if (kind === 'queues' || kind === 'exchanges') return parseCurrent(kind, parts.map(percentDecoded))
+  // The old format escapes only the slash.
+  const [first, second, third] = parts.map((part) => part.replaceAll('%2F', '/'))
+  if (first === undefined || third !== undefined) return undefined
+  if (kind === 'exchange') return legacy(first === 'amq.default' ? '' : first, second)
+  if (kind === 'amq' && first === 'queue') return legacy('', second)
+  if (second !== undefined) return undefined
+  if (kind === 'topic') return legacy(TOPIC_EXCHANGE, first)
+  return kind === 'queue' ? declared(first) : undefined
+}
+
+function parseCurrent(kind: 'queues' | 'exchanges', parts: readonly string[]): Address | undefined {
+  const [name = '', routingKey = ''] = parts
+  const flags = { isDeclared: false, isLegacy: false }
+  if (kind === 'queues') return parts.length === 1 ? { exchange: '', routingKey: name, ...flags } : undefined
+  return parts.length > 2 || name === '' || name === 'amq.default'
+    ? undefined
+    : { exchange: name, routingKey, ...flags }
+}
+
+function legacy(exchange: string, routingKey: string | undefined): Address {
+  return { exchange, routingKey, isDeclared: false, isLegacy: true }
+}
+
+function declared(queue: string): Address {
+  return { exchange: '', routingKey: queue, isDeclared: true, isLegacy: true }
+}

@@ -1,0 +1,233 @@
+/** The frames that Qpid JMS sends for queues, topics, browsers, transactions and delivery delay. */
+import { describe, expect, test } from 'vitest'
+import { BrokerCluster } from '../../../amqp/test-support/broker-cluster.ts'
+import { declareMirrored, failNodeA } from '../../../session/test-support/test-channel.ts'
+import { connect } from '../../test-support/connect.ts'
+import { described, symbol, symbolMap, symbols, typed } from '../../test-support/test-client.ts'
+
+const OUTCOMES = symbols(...['accepted', 'rejected', 'released', 'modified'].map((name) => `amqp:${name}:list`))
+const DURABLE = { 1: 2, 2: symbol('never'), 6: symbol('copy') }
+const target = (address, kind = 'queue') => Object.assign([address], { 6: symbols(kind) })
+const source = (address, kind = 'queue', more = {}) =>
+  Object.assign([address, 0, symbol('link-detach')], {
+    8: described('modified', [true]),
+    9: OUTCOMES,
+    10: symbols(kind),
+    ...more,
+  })
+const text = (value, to, { kind = 0, annotations = {}, expiresMs = null } = {}) => ({
+  header: [true],
+  annotations: { 'x-opt-jms-msg-type': typed('byte', 5), 'x-opt-jms-dest': typed('byte', kind), ...annotations },
+  properties: Object.assign(['ID:1', null, to], { 8: expiresMs && typed('timestamp', expiresMs) }),
+  value,
+})
+
+async function start(node = 'c') {
+  const cluster = await BrokerCluster.open(['a', 'b', 'c'])
+  await declareMirrored(cluster, 'q')
+  const client = await connect(cluster, node)
+  const act = async (action) => {
+    const result = action()
+    await client.events()
+    return result
+  }
+  const produce = async (name, ...bodies) => {
+    const handle = await act(() => client.sender(target(name)))
+    for (const body of bodies) await act(() => client.send(handle, text(body, name)))
+    return handle
+  }
+  const ready = async (name) => (await client.manage('GET', `/queues/${name}`))[1].message_count
+  return { cluster, client, act, produce, ready }
+}
+
+test('a bare name is a durable queue, also for the anonymous producer of a JMSContext', async () => {
+  const { client, produce } = await start()
+  await produce('named', 'm')
+  client.send(client.sender(null), text('m', 'relayed'))
+  expect(await client.events()).toEqual(['attached', 'accepted 1'])
+  for (const name of ['named', 'relayed'])
+    expect(await client.manage('GET', `/queues/${name}`)).toMatchObject([200, { durable: true, message_count: 1 }])
+})
+
+test('every subscriber of a topic gets a message, and a topic without one accepts it', async () => {
+  const { cluster, client, act } = await start()
+  const producer = await act(() => client.sender(target('news', 'topic')))
+  client.send(producer, text('lost', 'news', { kind: 1 }))
+  expect(await client.events()).toEqual(['accepted 0'])
+  const subscribers = await act(() => [0, 1].map(() => client.receiver(source('news', 'topic'))))
+  for (const handle of subscribers) client.flow(handle, 1_000)
+  client.send(client.sender(null), text('m', 'news', { kind: 1 }))
+  expect((await client.events()).sort()).toEqual(['accepted 1', 'attached', 'message m', 'message m'])
+  await act(() => client.detach(subscribers[0]))
+  await act(() => client.frame('end', []))
+  expect([...cluster.node().metadata.metadata.queues('/')].map(({ name }) => name)).toEqual(['q'])
+})
+
+test('a durable subscription collects messages until it is changed or removed', async () => {
+  const { client, act } = await start()
+  const subscribe = (topic) => client.receiver(source(topic, 'topic', DURABLE), { 0: 'sub' })
+  const producer = await act(() => client.sender(target('news', 'topic')))
+  await act(() => client.detach(subscribe('news'), false))
+  await act(() => client.send(producer, text('kept', 'news', { kind: 1 })))
+  const active = subscribe('news')
+  client.flow(active, 1_000)
+  client.receiver(null, { 0: 'sub' })
+  expect((await client.events()).sort()).toEqual([
+    'attached',
+    'detached amqp:resource-locked',
+    'message kept',
+    'refused',
+  ])
+  await act(() => client.detach(active, false))
+  const changed = subscribe('sport')
+  client.flow(changed, 1_000)
+  expect(await client.events()).toEqual(['attached'])
+  await act(() => client.detach(changed, false))
+  client.detach(client.receiver(null, { 0: 'sub' }))
+  client.receiver(null, { 0: 'sub' })
+  expect(await client.events()).toEqual(['attached', 'detached', 'refused', 'detached amqp:not-found'])
+})
+
+test.each(['temporary-queue', 'temporary-topic'])('a dynamic target creates a %s', async (kind) => {
+  const { client, act } = await start()
+  const properties = symbolMap({ 'lifetime-policy': described('deleteOnClose') })
+  const creator = await act(() => client.sender([null, 0, symbol('link-detach'), 0, true, properties, symbols(kind)]))
+  const [address] = client.attached[creator]
+  await act(() => client.flow(client.receiver(source(address, kind)), 1_000))
+  client.send(client.sender(null), text('reply', address, { kind: kind === 'temporary-queue' ? 2 : 3 }))
+  expect((await client.events()).sort()).toEqual(['accepted 0', 'attached', 'message reply'])
+})
+
+test.each([
+  ['no-local', { 7: symbolMap({ 'no-local': described(0x468c00000003, 'NoLocalFilter{}') }) }],
+  ['a selector', { 7: symbolMap({ 'jms-selector': described(0x468c00000004, 'a = 1') }) }],
+  ['a shared subscription', { ...DURABLE, 10: symbols('topic', 'shared', 'global') }],
+])('%s is refused', async (_name, more) => {
+  const { client } = await start()
+  client.receiver(source('news', 'topic', more))
+  expect(await client.events()).toEqual(['refused', 'detached amqp:not-implemented'])
+})
+
+test.each(['a', 'c'])('a browser on %s gets copies of the ready messages until the drain ends', async (node) => {
+  const { client, act, produce, ready } = await start(node)
+  const producer = await produce('q', 'held')
+  await act(() => client.flow(client.receiver(source('q')), 1))
+  const bodies = Array.from({ length: 300 }, (_, n) => `${n}`)
+  await act(() => bodies.map((body) => client.send(producer, text(body, 'q'))))
+  const browser = await act(() =>
+    client.receiver(source('q', 'queue', { 6: symbol('copy') }), { 3: typed('ubyte', 1) }),
+  )
+  client.flow(browser, 2)
+  expect(await client.events()).toEqual(['message 0', 'message 1'])
+  client.flow(browser, 1_000, { drain: true })
+  expect(await client.events()).toEqual([
+    ...bodies.slice(2).map((body) => `message ${body}`),
+    'drained count=1002 credit=0',
+  ])
+  expect(await ready('q')).toBe(300)
+})
+
+test('a delivery time delays a message, and an expiry time drops one', async () => {
+  const { cluster, client, act, produce } = await start()
+  const producer = await produce('q')
+  const nowMs = cluster.time.wallMs()
+  const delayed = text('later', 'q', { annotations: { 'x-opt-delivery-time': typed('long', nowMs + 10_000) } })
+  client.send(producer, delayed)
+  client.send(producer, text('expires', 'q', { expiresMs: nowMs + 500 }))
+  client.send(producer, text('now', 'q', { annotations: { 'x-opt-delivery-time': typed('long', nowMs) } }))
+  expect((await client.events()).sort()).toEqual(['accepted 0', 'accepted 1', 'accepted 2'])
+  await cluster.pass(1_000)
+  client.flow(client.receiver(source('q')), 1_000)
+  expect(await client.events()).toEqual(['attached', 'message now'])
+  await act(() => client.dispose(0))
+  await cluster.pass(8_000)
+  expect(await client.events()).toEqual([])
+  await cluster.pass(2_000)
+  expect(await client.events()).toEqual(['message later'])
+  expect(client.messages[1].annotations).toMatchObject({ 'x-exchange': '', 'x-opt-delivery-time': nowMs + 10_000 })
+})
+
+describe('a transacted session', () => {
+  async function transacted() {
+    const started = await start()
+    const { client, act, produce } = started
+    await produce('q', 'in')
+    const producer = await produce('out')
+    const consumer = await act(() => client.receiver(source('q')))
+    await act(() => client.flow(consumer, 1_000))
+    const coordinator = await act(() => client.sender(described('coordinator', [symbols('amqp:local-transactions')])))
+    await act(() => client.send(coordinator, { value: described('declare') }))
+    const id = Buffer.from(client.frames.findLast(({ name }) => name === 'disposition').fields[4].declared[0], 'latin1')
+    const send = (handle, message) => client.send(handle, message, { 7: described('transactionalState', [id]) })
+    const accept = (isSettled = true) =>
+      client.dispose(0, described('transactionalState', [id, described('accepted')]), { isSettled })
+    const discharge = (fail) => client.send(coordinator, { value: described('discharge', [id, fail]) })
+    send(producer, text('out', 'out'))
+    expect(await client.events()).toEqual(['provisionally accepted 2'])
+    return { ...started, producer, consumer, coordinator, send, accept, discharge }
+  }
+
+  test('takes effect at the commit, even if its consumer has closed', async () => {
+    const { client, act, ready, consumer, accept, discharge } = await transacted()
+    accept()
+    await act(() => client.detach(consumer))
+    expect([await ready('q'), await ready('out')]).toEqual([0, 0])
+    discharge(false)
+    expect(await client.events()).toEqual(['accepted 5'])
+    await act(() => client.frame('end', []))
+    await act(() => client.frame('begin', [null, 0, 100, 100]))
+    client.management = undefined
+    expect([await ready('q'), await ready('out')]).toEqual([0, 1])
+  })
+
+  test.each(['a rollback', 'the end of the coordinator'])('is undone by %s, and the message is marked', async (how) => {
+    const { client, ready, coordinator, accept, discharge } = await transacted()
+    accept()
+    if (how === 'a rollback') discharge(true)
+    else client.detach(coordinator)
+    expect(await client.events()).toContain('message in')
+    expect([client.messages[1].header[4], await ready('out')]).toEqual([1, 0])
+  })
+
+  test('leaves an unsettled delivery with the client after a rollback', async () => {
+    const { client, accept, discharge } = await transacted()
+    accept(false)
+    discharge(true)
+    client.dispose(0, 'released', { isSettled: false })
+    expect(await client.events()).toEqual(['accepted 3', 'released 0', 'message in'])
+  })
+
+  test.each([
+    ['is full', { 'x-max-length': 0, 'x-overflow': 'reject-publish' }, false],
+    ['was deleted', {}, true],
+  ])('does not acknowledge its input if a queue %s', async (_name, declared, isDeleted) => {
+    const { cluster, client, act, send, accept, discharge } = await transacted()
+    await declareMirrored(cluster, 'other', declared)
+    await act(() => send(client.sender(null), text('m', 'other')))
+    if (isDeleted) await client.manage('DELETE', '/queues/other')
+    accept()
+    const id = discharge(false)
+    expect(await client.events()).toEqual([`rejected amqp:transaction:rollback ${id}`, 'message in'])
+  })
+
+  test('is rolled back if one of its messages was refused', async () => {
+    const { client, ready, producer, send, discharge } = await transacted()
+    send(producer, Buffer.from('no message'))
+    discharge(false)
+    expect(await client.events()).toEqual([
+      'provisionally rejected amqp:decode-error 3',
+      'rejected amqp:transaction:rollback 4',
+    ])
+    expect(await ready('out')).toBe(0)
+  })
+
+  test('is confirmed only when the mirrors have its messages, and survives a failover', async () => {
+    const { cluster, client, act, send, discharge } = await transacted()
+    await act(() => send(client.sender(null), text('mirrored', 'q')))
+    cluster.network.break('a', 'b')
+    discharge(false)
+    expect(await client.events()).not.toContain('accepted 4')
+    await failNodeA(cluster)
+    expect(await client.events()).toEqual(expect.arrayContaining(['accepted 4', 'message mirrored']))
+  })
+})

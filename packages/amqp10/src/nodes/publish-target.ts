@@ -1,0 +1,215 @@
+/** The target of a link that publishes: a queue, an exchange, or the address in each message (the anonymous relay). */
+import {
+  appendOriginal,
+  bytesEnd,
+  bytesStart,
+  FormatCode,
+  integerAt,
+  Property,
+  type Sections,
+  valueEnd,
+} from '@warren/amqp10-codec'
+import { ByteWriter, contentBodyOffset, contentHeaderOffset, type FieldTable } from '@warren/codec'
+import { SCHEDULE_QUEUE } from '@warren/model'
+import { randomName, type SessionError } from '@warren/session'
+import { ABSENT } from '../frames/delivery-frames.ts'
+import { failureOf, LinkError } from '../frames/errors.ts'
+import { Code } from '../frames/performatives.ts'
+import { type Terminus, withAddress } from '../links/attach.ts'
+import type { Link } from '../links/link.ts'
+import { type MessageTarget, ReceivingLink, SECTIONS_BYTES_MAX } from '../links/receiving-link.ts'
+import { type Address, checkName, parseAddress, queueAddress } from './addresses.ts'
+import { checkDynamic, declareIfMissing, declareTemporary, isDurableQueue, isTopic } from './queues.ts'
+
+const DELIVERY_TIME = Buffer.from('x-opt-delivery-time')
+const DELIVERY_DELAY = Buffer.from('x-opt-delivery-delay')
+/** Its values are 0 for a queue, 1 for a topic, 2 for a temporary queue and 3 for a temporary topic. */
+const JMS_DESTINATION = Buffer.from('x-opt-jms-dest')
+const USER_ID_BYTES_MAX = 255
+/** The session refuses a TTL of more than ten years. */
+const TTL_MS_MAX = 315_360_000_000
+
+export function attachPublisher(link: Link, terminus: Terminus): void {
+  const { host, attach } = link
+  const accept = (address: Address | undefined, created?: string): void => {
+    link.isPublishing = true
+    const target = created === undefined ? attach.target : withAddress(Code.target, terminus, created)
+    const name = address?.exchange === '' ? address.routingKey : undefined
+    const queue = name === undefined ? undefined : host.channel.findQueue(name)?.name
+    new ReceivingLink(link, target, new PublishTarget(address, isTopic(terminus), queue))
+  }
+  const check = (address: Address, created?: string): void =>
+    host.channel.checkTarget(address.exchange, address.routingKey ?? '', () => accept(address, created))
+  const checkCreated = (created: string): void => check(parseAddress(created, false), created)
+  if (terminus.isDynamic) {
+    checkDynamic(terminus)
+    if (isTopic(terminus)) checkCreated(`/topic/${randomName('temporary-', host.connection.broker.services.secrets)}`)
+    else declareTemporary(link, (queue) => checkCreated(queueAddress(queue)))
+  } else if (terminus.address === undefined || terminus.address === '') accept(undefined)
+  else {
+    const address = parseAddress(terminus.address, isTopic(terminus))
+    if (address.isDeclared)
+      declareIfMissing(host, address.routingKey ?? '', isDurableQueue(terminus), () => check(address))
+    else check(address)
+  }
+}
+
+class PublishTarget implements MessageTarget {
+  /** Undefined for the anonymous relay. */
+  readonly #address: Address | undefined
+  readonly #isTopic: boolean
+  /** The link ends when this queue is deleted. */
+  readonly #queue: string | undefined
+  readonly #options = {
+    exchange: '',
+    routingKey: '',
+    usesAnnotatedAddress: false,
+    headers: undefined as FieldTable | undefined,
+    defaultTtlMs: undefined as number | undefined,
+  }
+  #receiver: ReceivingLink | undefined = undefined
+  #lastRelayed: { readonly to: string; readonly isTopic: boolean; readonly address: Address } | undefined = undefined
+
+  constructor(address: Address | undefined, topic: boolean, queue: string | undefined) {
+    this.#address = address
+    this.#isTopic = topic
+    this.#queue = queue
+  }
+
+  /** Hot. */
+  receive(receiver: ReceivingLink, buffer: Buffer, start: number, end: number): void {
+    const { host } = receiver.link
+    const { workspace, broker } = host.connection
+    const { sections } = workspace
+    if (!sections.scan(buffer, start, end)) throw new LinkError('decode-error', `malformed message: ${sections.error}`)
+    checkSections(sections)
+    const jmsKind = this.#address === undefined ? numberAt(buffer, sections.annotation(JMS_DESTINATION)) : undefined
+    const toTopic = this.#isTopic || jmsKind === 1 || jmsKind === 3
+    const address = this.#address ?? this.#relayed(sections, toTopic)
+    const options = this.#options
+    options.exchange = address.exchange
+    options.routingKey = address.routingKey ?? checkName(textAt(buffer, sections.property(Property.subject)) ?? '')
+    this.#readTimes(sections, broker.services.clock)
+    this.#receiver = receiver
+    host.onRefusal = this.#refused
+    const transaction = receiver.transactionId === ABSENT ? undefined : host.transactions.get(receiver.transactionId)
+    const isScheduled = options.headers !== undefined
+    // A topic may have no subscriber. In a transaction, only a missing queue is worth failing the commit.
+    const isMandatory = transaction === undefined ? !receiver.isSettled && !toTopic : address.exchange === ''
+    const isQueueMissing = jmsKind === 0 && address.isDeclared && !host.channel.findQueue(options.routingKey)
+    const isScheduleMissing = isScheduled && host.channel.findQueue(SCHEDULE_QUEUE) === undefined
+    const content = isQueueMissing || isScheduleMissing ? new ByteWriter() : workspace.emptyContent()
+    workspace.toContent.convert(sections, options, content)
+    appendOriginal(sections, content)
+    checkHeaderSize(content)
+    if (isQueueMissing || isScheduleMissing) {
+      const queue = isQueueMissing ? options.routingKey : undefined
+      declareNodes(
+        receiver,
+        queue,
+        isScheduleMissing,
+        host.publishes.publish.bind(host.publishes, receiver, content, isMandatory, isScheduled, transaction),
+      )
+    } else host.publishes.publish(receiver, content, isMandatory, isScheduled, transaction)
+  }
+
+  tick(link: Link): void {
+    if (this.#queue === undefined || link.host.channel.findQueue(this.#queue) !== undefined) return
+    link.fail({ condition: 'resource-deleted', description: `queue '${this.#queue}' was deleted` })
+  }
+
+  /** An error that every later message would repeat also ends the link. */
+  readonly #refused = (error: SessionError): void => {
+    const failure = failureOf(error)
+    const isFixed = this.#address !== undefined
+    const isGone = isFixed && error.kind === 'notFound'
+    const endsLink =
+      isGone ||
+      (isFixed && failure.condition === 'unauthorized-access') ||
+      error.kind === 'userIdMismatch' ||
+      error.kind === 'messageTooLarge'
+    this.#receiver?.link.host.publishes.abandon()
+    this.#receiver?.reject(isGone ? { ...failure, condition: 'resource-deleted' } : failure, endsLink)
+  }
+
+  #relayed(sections: Sections, topic: boolean): Address {
+    const to = textAt(sections.buffer, sections.property(Property.to))
+    if (to === undefined)
+      throw new LinkError('precondition-failed', "a message on a link without an address needs 'to'")
+    if (this.#lastRelayed?.to !== to || this.#lastRelayed.isTopic !== topic)
+      this.#lastRelayed = { to, isTopic: topic, address: parseAddress(to, topic) }
+    return this.#lastRelayed.address
+  }
+
+  /** Turns a delivery time into the header `x-deliver-at`, and an absolute expiry time into a TTL. */
+  #readTimes(sections: Sections, clock: { wallMs(): number }): void {
+    const options = this.#options
+    const { buffer } = sections
+    const expiresAtMs = numberAt(buffer, sections.property(Property.absoluteExpiryTime)) ?? 0
+    const delayMs = numberAt(buffer, sections.annotation(DELIVERY_DELAY)) ?? 0
+    const timeMs = numberAt(buffer, sections.annotation(DELIVERY_TIME)) ?? 0
+    options.headers = undefined
+    options.defaultTtlMs = undefined
+    if (expiresAtMs <= 0 && delayMs <= 0 && timeMs <= 0) return
+    const nowMs = Math.floor(clock.wallMs())
+    const dueMs = Math.min(Math.max(nowMs, timeMs > 0 ? timeMs : nowMs + delayMs), Number.MAX_SAFE_INTEGER)
+    if (dueMs > nowMs) options.headers = [{ name: 'x-deliver-at', value: { type: 'long', value: dueMs } }]
+    if (expiresAtMs > 0) options.defaultTtlMs = Math.min(Math.max(0, expiresAtMs - dueMs), TTL_MS_MAX)
+  }
+}
+
+/** A JMS queue is created by its first message, as it is by a link that names it. */
+function declareNodes(
+  { link }: ReceivingLink,
+  queue: string | undefined,
+  hasSchedule: boolean,
+  done: () => void,
+): void {
+  const schedule = (): void => (hasSchedule ? link.host.channel.declareSchedule(done) : done())
+  if (queue === undefined) schedule()
+  else declareIfMissing(link.host, queue, true, schedule)
+}
+
+function checkSections(sections: Sections): void {
+  const { buffer, messageAnnotations, messageAnnotationsEnd: end } = sections
+  const bodyBytes = sections.bodyKind === 'data' ? sections.dataBytes : sections.bodyEnd - sections.body
+  if (sections.end - sections.start - bodyBytes > SECTIONS_BYTES_MAX) throw sectionsTooLarge()
+  // The session checks only a user-id that fits the AMQP 0-9-1 property.
+  const userId = sections.property(Property.userId)
+  if (userId >= 0) {
+    const hasBytes = FormatCode.isBinary(buffer[userId]) || FormatCode.isText(buffer[userId])
+    if (!hasBytes || bytesEnd(buffer, userId) - bytesStart(buffer, userId) > USER_ID_BYTES_MAX)
+      throw new LinkError('invalid-field', `user-id must be a binary of at most ${USER_ID_BYTES_MAX} bytes`)
+  }
+  if (messageAnnotations < 0) return
+  for (let key = sections.entriesOf(messageAnnotations); key < end; ) {
+    const value = valueEnd(buffer, key, end)
+    const name = bytesStart(buffer, key)
+    if (!FormatCode.isText(buffer[key]) || value - name < 2 || buffer[name] !== 0x78 || buffer[name + 1] !== 0x2d)
+      throw new LinkError('not-implemented', "the key of a message annotation must begin with 'x-'")
+    key = valueEnd(buffer, value, end)
+  }
+}
+
+/** Small numbers grow in the conversion. */
+function checkHeaderSize({ buffer }: ByteWriter): void {
+  const header = contentHeaderOffset(buffer, 0)
+  if (contentBodyOffset(buffer, header) - header > SECTIONS_BYTES_MAX) throw sectionsTooLarge()
+}
+
+function sectionsTooLarge(): LinkError {
+  return new LinkError('resource-limit-exceeded', `properties and annotations exceed ${SECTIONS_BYTES_MAX} bytes`)
+}
+
+function numberAt(buffer: Buffer, at: number): number | undefined {
+  if (at < 0 || buffer[at] === FormatCode.NULL) return undefined
+  const number = integerAt(buffer, buffer[at] ?? 0, at + 1)
+  if (number === undefined) throw new LinkError('invalid-field', 'a time, delay or destination type is not an integer')
+  return number
+}
+
+function textAt(buffer: Buffer, at: number): string | undefined {
+  return at >= 0 && FormatCode.isText(buffer[at])
+    ? buffer.toString('utf8', bytesStart(buffer, at), bytesEnd(buffer, at))
+    : undefined
+}

@@ -1,0 +1,152 @@
+/** The source of a link that consumes from a queue or stream. */
+import { mapLookup, type Value } from '@warren/amqp10-codec'
+import {
+  type ByteWriter,
+  type FieldTable,
+  fieldInteger,
+  readAcceptedHeaders,
+  readContentHeaders,
+  tableLookup,
+} from '@warren/codec'
+import type { DeliverySink } from '@warren/session'
+import { ABSENT } from '../frames/delivery-frames.ts'
+import { LinkError } from '../frames/errors.ts'
+import { UINT_MAX } from '../frames/performatives.ts'
+import type { Link } from '../links/link.ts'
+import type { Workspace } from '../links/link-host.ts'
+import { type MessageSource, SendingLink } from '../links/sending-link.ts'
+import { writeEntry } from './stream-entries.ts'
+import type { StreamSelection } from './stream-filters.ts'
+
+const FIRST_DELIVERY = { firstAcquirer: true, deliveryCount: 0 }
+
+export interface ConsumeRequest {
+  readonly queue: string
+  readonly source: Value | undefined
+  readonly isJms: boolean
+  readonly selection: StreamSelection
+}
+
+/** Subscribes, and accepts the link. */
+export function consume(link: Link, request: ConsumeRequest): void {
+  new QueueSource(link, request).subscribe()
+}
+
+/**
+ * Hot. The result is valid until the next conversion. JMS derives `JMSRedelivered` from the delivery count, so its
+ * consumers get at least 1 for a redelivery, also from a queue that does not count.
+ */
+export function toMessage(
+  workspace: Workspace,
+  redelivered: boolean,
+  isJms: boolean,
+  source: Buffer,
+  start: number,
+  end: number,
+): ByteWriter {
+  const message = workspace.emptyMessage()
+  const fields = redelivered
+    ? { firstAcquirer: false, deliveryCount: Math.max(isJms ? 1 : 0, deliveryCountOf(source, start)) }
+    : FIRST_DELIVERY
+  workspace.toMessage.convert(source, start, end, message, fields)
+  return message
+}
+
+class QueueSource implements MessageSource, DeliverySink {
+  readonly queue: string
+  readonly #link: Link
+  readonly #sender: SendingLink
+  readonly #request: ConsumeRequest
+  readonly #consumerTag: string
+  /** A message that exceeds the link's size limit must stay in its queue, so such a link always acknowledges. */
+  readonly #noAck: boolean
+
+  constructor(link: Link, request: ConsumeRequest) {
+    this.queue = request.queue
+    this.#link = link
+    this.#sender = new SendingLink(link, this)
+    this.#request = request
+    this.#consumerTag = String(link.handle)
+    this.#noAck = this.#sender.sendsSettled && link.attach.messageBytesMax === 0
+  }
+
+  subscribe(): void {
+    const link = this.#link
+    const { channel, unsettled } = link.host
+    const { queue, source, selection } = this.#request
+    const consumerTag = this.#consumerTag
+    const table = [...priorityOf(link.attach.properties), ...selection.arguments]
+    const spec = {
+      ...selection,
+      queue,
+      consumerTag,
+      noAck: this.#noAck,
+      exclusive: false,
+      arguments: table,
+      usesCredit: true,
+    }
+    channel.subscribe(spec, this, () => {
+      link.onRelease(() => channel.setCredit(consumerTag, 0))
+      link.onEnd((done) => {
+        // The next single active consumer starts with the cancel, and must receive the requeued messages first.
+        unsettled.requeue(link.handle)
+        channel.cancel(consumerTag, done)
+      })
+      link.accept(source, this.#sender)
+    })
+  }
+
+  setCredit(credit: number, drained: (() => void) | undefined): void {
+    this.#link.host.channel.setCredit(this.#consumerTag, credit, drained)
+  }
+
+  /** Hot. */
+  deliver(tag: number, redelivered: boolean, source: Buffer, start: number, end: number): void {
+    const { workspace } = this.#link.host.connection
+    this.#send(tag, toMessage(workspace, redelivered, this.#request.isJms, source, start, end))
+  }
+
+  /** Hot. The stream has checked that the entry is a message. */
+  deliverEntry(tag: number, redelivered: boolean, source: Buffer, start: number, end: number, offset: number): void {
+    const { workspace } = this.#link.host.connection
+    const message = workspace.emptyMessage()
+    workspace.entry.scan(source, start, end)
+    writeEntry(workspace.entry, offset, !redelivered, message)
+    this.#send(tag, message)
+  }
+
+  cancelled(): void {
+    this.#link.fail({
+      condition: 'resource-deleted',
+      description: `queue '${this.queue}' was deleted or is unavailable`,
+    })
+  }
+
+  #send(tag: number, message: ByteWriter): void {
+    const sender = this.#sender
+    const id = sender.send(message, sender.sendsSettled)
+    if (this.#noAck) return
+    if (id === ABSENT || sender.sendsSettled) this.#settleLater(tag, id === ABSENT ? 'return' : 'ack')
+    else this.#link.host.unsettled.add(id, tag, sender.handle)
+  }
+
+  #settleLater(tag: number, outcome: 'return' | 'ack'): void {
+    const { host } = this.#link
+    host.tasks.add(() => host.isChannelOpen && host.channel.settle(tag, false, outcome))
+  }
+}
+
+function priorityOf(properties: Value | undefined): FieldTable {
+  const priority = mapLookup(properties, 'rabbitmq:priority')
+  if (priority === undefined) return []
+  const value = 'value' in priority ? priority.value : undefined
+  if (typeof value !== 'number' || (value | 0) !== value)
+    throw new LinkError('invalid-field', 'the link property rabbitmq:priority must be an int')
+  return [{ name: 'x-priority', value: { type: 'signedint', value } }]
+}
+
+function deliveryCountOf(source: Buffer, start: number): number {
+  const headers = readContentHeaders(source, start, readAcceptedHeaders)
+  const count = headers.ok ? tableLookup(headers.value, 'x-delivery-count') : undefined
+  return Math.min(Number((count && fieldInteger(count)) ?? 0), UINT_MAX)
+}

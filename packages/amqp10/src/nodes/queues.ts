@@ -1,0 +1,62 @@
+/** The queues that a link creates: by an old or bare address, as a dynamic node, or for a topic subscription. */
+import { mapLookup } from '@warren/amqp10-codec'
+import { LinkError } from '../frames/errors.ts'
+import { Code, codeOf } from '../frames/performatives.ts'
+import type { Terminus } from '../links/attach.ts'
+import type { Link } from '../links/link.ts'
+import type { LinkHost } from '../links/link-host.ts'
+
+const FLAGS = { durable: false, exclusive: false, autoDelete: false, arguments: [] }
+const TOPIC_CAPABILITIES = ['topic', 'temporary-topic']
+const JMS_CAPABILITIES = [...TOPIC_CAPABILITIES, 'queue', 'temporary-queue']
+
+export function isTopic({ capabilities }: Terminus): boolean {
+  return capabilities.some((capability) => TOPIC_CAPABILITIES.includes(capability))
+}
+
+export function isJms({ capabilities }: Terminus): boolean {
+  return capabilities.some((capability) => JMS_CAPABILITIES.includes(capability))
+}
+
+/** JMS marks no terminus of a queue as durable, but expects persistent messages to survive a restart. */
+export function isDurableQueue(terminus: Terminus): boolean {
+  return terminus.isDurable || terminus.capabilities.includes('queue')
+}
+
+/** Declares the queue unless it exists, with whatever settings. Other refusals go to `host.onRefusal`. */
+export function declareIfMissing(host: LinkHost, queue: string, durable: boolean, done: () => void): void {
+  const { channel, onRefusal } = host
+  const declared = (): void => {
+    host.onRefusal = onRefusal
+    done()
+  }
+  const create = (): void => {
+    host.onRefusal = (error) => (error.kind === 'inequivalentArgument' ? declared() : onRefusal(error))
+    channel.declareQueue({ ...FLAGS, queue, durable, noWait: true }, declared)
+  }
+  if (channel.findQueue(queue) !== undefined) done()
+  else {
+    // A passive declaration needs no permission, and waits for a queue that this node has not learned of yet.
+    host.onRefusal = (error) => (error.kind === 'notFound' ? create() : onRefusal(error))
+    channel.declareQueue({ ...FLAGS, queue, passive: true, noWait: true }, declared)
+  }
+}
+
+/** Declares an exclusive queue that is deleted when the link ends. */
+export function declareTemporary(link: Link, done: (queue: string) => void): void {
+  link.host.channel.declareQueue({ ...FLAGS, queue: '', exclusive: true }, ({ queue }) => {
+    link.onEnd((ended) => deleteQueue(link.host, queue, ended))
+    done(queue)
+  })
+}
+
+export function deleteQueue({ channel }: LinkHost, queue: string, done: () => void): void {
+  channel.deleteQueue({ queue, ifUnused: false, ifEmpty: false }, done)
+}
+
+export function checkDynamic({ address, nodeProperties }: Terminus): void {
+  const policy = mapLookup(nodeProperties, 'lifetime-policy')
+  if (address !== undefined && address !== '') throw new LinkError('invalid-field', 'a dynamic terminus has an address')
+  if (policy !== undefined && codeOf(policy) !== Code.deleteOnClose)
+    throw new LinkError('not-implemented', 'the only lifetime policy of a dynamic node is delete-on-close')
+}
