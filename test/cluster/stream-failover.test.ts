@@ -5,6 +5,9 @@ import { ConfirmedLoad, open } from '@warren/testkit/clients'
 import { type LocalNode, type ProcessCluster, queueFacts, startCluster, until } from '@warren/testkit/nodes'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 
+/** amqplib has no methods for transactions. These are the class and method ids. */
+const [TxSelect, TxSelectOk, TxCommit, TxCommitOk] = [10, 11, 20, 21].map((method) => (90 << 16) | method)
+
 let cluster: ProcessCluster
 
 beforeAll(async () => {
@@ -64,6 +67,34 @@ test('every confirmed message is stored once and in order when the leader, and t
   expect(numbers.findIndex((number, offset) => number !== offset + 1)).toBe(-1)
   expect(numbers.length).toBeGreaterThanOrEqual(load.confirmed.size)
   expect((await replay(three, 'events')).length).toBe(numbers.length)
+})
+
+test('a transaction, dead-lettering, a delayed exchange, a move and a shovel publish into a stream', async () => {
+  const [one, two] = cluster.nodes
+  await declare(one, 'sink')
+  const connection = await open(two.uri)
+  const channel = await connection.createConfirmChannel()
+  await channel.assertQueue('expiring', { messageTtl: 0, deadLetterExchange: '', deadLetterRoutingKey: 'sink' })
+  await channel.assertExchange('later', 'x-delayed-message', { arguments: { 'x-delayed-type': 'fanout' } })
+  await channel.bindQueue('sink', 'later', '')
+  for (const queue of ['moved', 'shovelled']) await channel.assertQueue(queue)
+  channel.sendToQueue('expiring', Buffer.from('1'))
+  channel.publish('later', '', Buffer.from('2'), { headers: { 'x-delay': 10 } })
+  channel.sendToQueue('moved', Buffer.from('3'))
+  channel.sendToQueue('shovelled', Buffer.from('4'))
+  await channel.waitForConfirms()
+  const transaction = await connection.createChannel()
+  await transaction.rpc(TxSelect, {}, TxSelectOk)
+  transaction.sendToQueue('sink', Buffer.from('5'))
+  await transaction.rpc(TxCommit, {}, TxCommitOk)
+  await two.mustCtl('move_messages', 'moved', '--to-queue', 'sink')
+  const shovel = { 'src-uri': 'amqp://', 'src-queue': 'shovelled', 'dest-uri': 'amqp://', 'dest-queue': 'sink' }
+  await two.mustCtl('set_parameter', 'shovel', 'into-sink', JSON.stringify(shovel))
+  await until('all five have arrived', async () => (await channel.checkQueue('sink')).messageCount >= 5)
+  await two.mustCtl('clear_parameter', 'shovel', 'into-sink')
+  expect((await replay(two, 'sink')).toSorted()).toEqual([1, 2, 3, 4, 5])
+  expect((await channel.purgeQueue('sink')).messageCount).toBe(5)
+  await connection.close()
 })
 
 test("the operator's actions on queues work on a stream, or are refused", async () => {
