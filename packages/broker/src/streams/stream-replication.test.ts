@@ -135,6 +135,16 @@ test('messages, sequences and offsets survive the restart of all nodes', async (
   expect([cluster.tracker.state, await cluster.read('a')]).toEqual(['aa', '0:x'])
 })
 
+test('a stream that has lost its majority for good continues once those nodes are forgotten', async () => {
+  const cluster = await StreamCluster.open('abc')
+  await cluster.publish('c', 'x')
+  for (const node of 'ab') await cluster.crash(node)
+  await cluster.publish('c', 'y')
+  expect(cluster.tracker.state).toBe('aw')
+  for (const id of 'ab') await cluster.commit({ kind: 'removeMember', id })
+  expect([cluster.tracker.state, await cluster.read('c')]).toEqual(['aa', '0:x 1:y'])
+})
+
 test('a new replica starts at the retention of the leader, through a narrow lane, and a removed one is deleted', async () => {
   const small = { 'x-stream-max-segment-size-bytes': 512, 'x-max-length-bytes': 2000 }
   const cluster = await StreamCluster.open('ab', { 'x-initial-cluster-size': 1, ...small })
