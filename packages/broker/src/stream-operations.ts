@@ -1,4 +1,4 @@
-/** What a client can do with a stream, on any node, with or without a replica. Implemented in `streams/`. */
+/** The operations on a stream, on any node, with or without a replica. Implemented in `streams/`. */
 import type { ChunkCrc32, TrackingEntry } from '@warren/codec'
 import type { MessageRef, NodeId, Result } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
@@ -158,7 +158,7 @@ export interface StreamCoordinator {
   close(): void
 }
 
-/** What a coordinator may use of its leader. */
+/** The part of the leader that a coordinator may use. */
 export interface CoordinatorHost {
   readonly record: QueueRecord
   /** Includes the entries that are not committed yet. */

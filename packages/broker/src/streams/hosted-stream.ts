@@ -22,7 +22,7 @@ export interface HostingOptions {
 interface Term {
   readonly epochId: number
   service: LeaderService | undefined
-  /** What arrives while the log is being opened. */
+  /** The messages and lane changes that arrive while the log is being opened. */
   readonly backlog: ((service: LeaderService | undefined) => void)[]
   /** The last batch of each node that was refused because the log was not open. */
   readonly refused: Map<NodeId, BatchId>

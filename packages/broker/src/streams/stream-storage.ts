@@ -1,4 +1,4 @@
-/** Opens what a node stores for its streams. */
+/** Opens a node's stream logs and its saved chunks of lost histories. */
 import type { QueueUid } from '@warren/kernel'
 import { StreamStore, type StreamStoreOptions } from '@warren/storage'
 import type { StreamStorage } from './replica/stream-node.ts'

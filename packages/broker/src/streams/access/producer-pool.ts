@@ -8,8 +8,8 @@ const SPARES_MAX = 64
 const SPARES_FREED_PER_TICK = 8
 
 /**
- * What the producers of a node share. Busy streams reuse the buffers of their batches, because V8 starts a full
- * collection for every 64 MB of new buffers.
+ * The state that a node's producers share. Busy streams reuse the buffers of their batches, because V8 starts a full
+ * collection for every few dozen megabytes of new buffers.
  */
 export class ProducerPool {
   unansweredBytes = 0

@@ -2,14 +2,14 @@
  * Replicates a stream's log in one epoch, and decides what is committed (decision 0032). Placement, epochs, the sync set
  * and promotion are those of a quorum queue.
  *
- * 1 A replica is a prefix of the leader's log. At the start of a session it removes what the leader does not have, and
- * then copies forward. Behind the leader's retention it starts over.
+ * 1 A replica is a prefix of the leader's log. At the start of a session it removes the chunks that the leader
+ * lacks, and then copies forward. Behind the leader's retention it starts over.
  * 2 The commit point is the end of the last chunk that the leader, the whole sync set and every joining replica have
  * synced. It advances only while the sync set is a majority. A confirm waits for it.
  * 3 No reader passes the commit point, because an offset that is truncated is used again.
  * 4 Offsets have no gaps: the leader numbers the messages of each chunk from the end of its log, and tracking entries
  * use no offset.
- * 5 A promoted replica never truncates. It has everything that was committed, and commits the rest of its log anew.
+ * 5 A promoted replica never truncates. It has everything that was committed, and also commits the rest of its log.
  * 6 Chunks name their epoch by the lineage and Raft index at which it began, so two histories never share one by
  * accident. A replica that must truncate chunks that another history may have confirmed republishes them.
  *
@@ -76,7 +76,7 @@ export class StreamLeader {
     const isChanged = mirrorsChangedAt !== this.record.mirrorsChangedAt
     this.record = record
     for (const [node, feed] of this.#feeds) {
-      // The replica may have been removed and created again, so what it has acknowledged no longer counts.
+      // The replica may have been removed and created again, so its acknowledgements no longer count.
       if (mirrors.includes(node) && (!isChanged || syncSet.includes(node))) continue
       feed.close()
       this.#feeds.delete(node)

@@ -61,7 +61,7 @@ export type ToLeader =
   /** The replica has ended the session, and needs a new one. */
   | { readonly kind: 'restart'; readonly session: number }
 
-/** What a replica needs to compare its log with the leader's. */
+/** The facts with which a replica compares its log with the leader's. */
 export interface LogShape {
   readonly epochs: readonly EpochStart[]
   readonly firstIndex: number

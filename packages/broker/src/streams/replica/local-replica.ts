@@ -104,7 +104,7 @@ export class LocalReplica {
   }
 
   /**
-   * Only for a task. Removes what the leader's log does not have (invariant 1), and saves what may have been confirmed
+   * Only for a task. Removes the chunks that the leader lacks (invariant 1), and saves any that may be confirmed
    * (invariant 6). The log stays as it is if `isWanted` has turned false, because this node may lead by now.
    */
   async match(leader: LogShape, isWanted: () => boolean): Promise<void> {

@@ -1,4 +1,4 @@
-/** What the parts of a node's streams share. */
+/** The dependencies that the parts of a node's streams share. */
 import type { ChunkCrc32 } from '@warren/codec'
 import type { StreamStore } from '@warren/storage'
 import type { StreamPluginHost } from '../../queues/stream-plugin.ts'
