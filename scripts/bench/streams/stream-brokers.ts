@@ -34,7 +34,7 @@ export async function startRabbitmq(): Promise<StreamSystem> {
   return { name: `RabbitMQ ${first.release}`, processId: first.processId, amqpUri: first.uri, ...loadsOn(port), stop }
 }
 
-function loadsOn(port: number): Pick<StreamSystem, 'reset' | 'publish' | 'replay'> {
+export function loadsOn(port: number): Pick<StreamSystem, 'reset' | 'publish' | 'replay'> {
   return {
     async reset() {
       const { client } = await logIn(port)
@@ -47,7 +47,7 @@ function loadsOn(port: number): Pick<StreamSystem, 'reset' | 'publish' | 'replay
   }
 }
 
-async function logIn(port: number): Promise<{ client: StreamClient; connection: LoadSocket }> {
+export async function logIn(port: number): Promise<{ client: StreamClient; connection: LoadSocket }> {
   const connection = new LoadSocket(port)
   const client: StreamClient = new StreamClient({
     write: (bytes) => connection.socket.write(bytes),
@@ -90,7 +90,7 @@ async function replay(port: number, messages: number): Promise<number> {
 }
 
 /** Passes on the first bytes of each frame and skips the rest. Any other command ends the benchmark. */
-function frameHeads(command: 'confirm' | 'deliver', take: (head: Buffer) => void): (bytes: Buffer) => void {
+export function frameHeads(command: 'confirm' | 'deliver', take: (head: Buffer) => void): (bytes: Buffer) => void {
   const head = Buffer.alloc(HEAD_BYTES)
   let [filled, skipped] = [0, 0]
   return (bytes) => {

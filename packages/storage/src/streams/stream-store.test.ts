@@ -231,6 +231,13 @@ test('many streams share a bounded number of open files and a bounded cache', as
   expect([openFiles(), store.memoryBytes]).toEqual([0, 0])
 })
 
+test('an idle stream has no open file', async () => {
+  const { directory, maintain } = await filled(1)
+  expect(directory.openFiles).toBe(1)
+  for (let seconds = 0; seconds < 6; seconds += 1) await maintain()
+  expect(directory.openFiles).toBe(0)
+})
+
 test('streams leave threads free for the other logs', async () => {
   const site = new TestStore()
   const store = await site.open({ threads: 8 })

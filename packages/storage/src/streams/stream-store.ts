@@ -98,6 +98,7 @@ export class StreamStore {
   maintain(): void {
     for (const log of this.#logs.values()) log.maintain()
     this.#shared.buffers.shrink()
+    void this.#change(() => this.#shared.files.closeIdle())
     this.#shared.chunkBuffers.shrink()
   }
 

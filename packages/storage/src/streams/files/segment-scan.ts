@@ -16,6 +16,8 @@ export interface Run {
   readonly bytes: Buffer
   readonly start: Mark
   readonly end: Mark
+  /** The unverified length of the next chunk, if the read has reached its header. */
+  readonly nextBytes?: number
 }
 
 export function isDamage(run: Run): boolean {
@@ -42,10 +44,11 @@ export async function readValid(
     last = at
     at += chunkBytes(target, at)
   }
-  if (last >= 0) return { bytes: target.subarray(0, at), start, end: markAfter(target, last, start.position + last) }
-  const needed = length >= CHUNK_HEADER_BYTES ? chunkBytes(target, 0) : 0
-  if (needed <= target.length || needed > available) return { bytes: target.subarray(0, 0), start, end: start }
-  return readValid(directory, segment, { start, limit }, Buffer.allocUnsafeSlow(needed))
+  const bytes = target.subarray(0, at)
+  const nextBytes = length - at >= CHUNK_HEADER_BYTES ? chunkBytes(target, at) : 0
+  if (last >= 0) return { bytes, start, end: markAfter(target, last, start.position + last), nextBytes }
+  if (nextBytes <= target.length || nextBytes > available) return { bytes, start, end: start }
+  return readValid(directory, segment, { start, limit }, Buffer.allocUnsafeSlow(nextBytes))
 }
 
 /** Reads the chunks or the damaged range that follows `start`, which is before the segment's end. */

@@ -1,4 +1,12 @@
-import { chunkBytes, chunkEndIndex, chunkEndOffset, chunkFirstOffset, chunkRecords, cutChunk } from '@warren/codec'
+import {
+  CHUNK_HEADER_BYTES,
+  chunkBytes,
+  chunkEndIndex,
+  chunkEndOffset,
+  chunkFirstOffset,
+  chunkRecords,
+  cutChunk,
+} from '@warren/codec'
 import type { Boundary, Mark } from '../files/mark.ts'
 import type { Segment } from '../files/segment.ts'
 import { isDamage, type Run, readRun } from '../files/segment-scan.ts'
@@ -71,6 +79,7 @@ export class LogReader implements StreamReader {
   /** The place of the next disk read. */
   #cursor: { readonly segment: Segment; readonly mark: Mark } | undefined = undefined
   #readBytes = 0
+  #nextChunkBytes = 0
   #truncations: number
   /** Increases when the runs are discarded, so that a read in progress is discarded too. */
   #resets = 0
@@ -193,7 +202,11 @@ export class LogReader implements StreamReader {
     const { segment, mark } = cursor
     this.#readBytes = buffers.sizeAfter(this.#readBytes)
     const target = buffers.take(this.#readBytes)
-    const run = await readRun(directory, segment, mark, target)
+    // A large chunk is read with only the next header, because the chunk after it would probably not fit.
+    const isLarge = cursor === this.#cursor && this.#nextChunkBytes > target.length / 4
+    const used = isLarge ? target.subarray(0, this.#nextChunkBytes + CHUNK_HEADER_BYTES) : target
+    const run = await readRun(directory, segment, mark, used)
+    this.#nextChunkBytes = run.nextBytes ?? 0
     if (segment.isGone || resets !== this.#resets || this.#truncations !== directory.truncations) {
       this.#cursor = undefined
       return buffers.give(target)

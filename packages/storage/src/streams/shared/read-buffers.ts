@@ -2,7 +2,7 @@
 const SMALL_READ_BYTES = 64 * 1024
 /** Once readers hold this much, all reads are small. A reader holds at most two buffers. */
 const HELD_BYTES_MAX = 32 * 1024 * 1024
-const SPARE_BUFFERS_MAX = 16
+const SPARE_BUFFERS_MAX = 8
 
 /** Buffers for reading streams. Full-sized ones are reused: a fresh one costs a page fault per OS page. */
 export class ReadBuffers {
