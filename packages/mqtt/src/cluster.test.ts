@@ -150,6 +150,18 @@ describe('persistent sessions', () => {
     ])
   })
 
+  test('complete a PUBREL without an error if its first PUBCOMP was lost', async () => {
+    const world = await open()
+    const first = await world.connect(DEVICE)
+    first.publish('t', 'x', { qos: 2 })
+    await first.next()
+    first.send({ cmd: 'pubrel', messageId: 1 })
+    await first.next()
+    const second = await world.connect({ ...DEVICE, node: 'b' })
+    second.send({ cmd: 'pubrel', messageId: 1 })
+    expect(await second.next()).toMatchObject({ cmd: 'pubcomp', code: 0 })
+  })
+
   test('follow their queue to a new leader without sending a message twice', async () => {
     const world = await open()
     const client = await world.subscriber('t', 2, DEVICE)

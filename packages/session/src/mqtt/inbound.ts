@@ -96,11 +96,15 @@ export class Inbound implements ChannelSink, ConfirmSink {
     if (this.#isFull && this.#resumeInput === undefined) this.#holdInput()
   }
 
+  /**
+   * In a persistent session an unknown id counts as known: its PUBCOMP may have been lost with an earlier connection, and
+   * MQTT.js would report the delivered message as failed.
+   */
   release(packetId: number, done: (wasKnown: boolean) => void): void {
     const isKnown = this.#exchanges.get(packetId)?.unanswered === 0
     if (isKnown) this.#exchanges.delete(packetId)
     if (this.#store === undefined) done(isKnown)
-    else this.#store.write(isKnown ? [{ kind: 'incoming', packetId, text: '' }] : [], () => done(isKnown)) // P3
+    else this.#store.write(isKnown ? [{ kind: 'incoming', packetId, text: '' }] : [], () => done(true)) // P3
   }
 
   /** Calls `done` once the earlier publishes have been routed. The caller holds the input. */
