@@ -8,7 +8,6 @@ import { responseCode } from './wire/response-code.ts'
 function eventsOf([command, fields]) {
   if (command === 'confirm') return fields.ids.map((id) => `confirmed ${id}`)
   if (command === 'deliver') return fields.messages.map((body) => `delivered ${body}`)
-  if (command === 'close' && fields.code === Code.ok) return ['closed']
   return fields.code === undefined || fields.code === Code.ok ? [] : [fields.code]
 }
 
@@ -28,7 +27,10 @@ async function connect(cluster, node, { user, password, vhost }) {
     },
     subscribe: (stream) => client.send('subscribe', u32(5), u8(0), stream, offsetSpec('first'), u16(100)),
     disconnect: () => client.destroy(),
-    events: async () => (await client.drain()).flatMap(eventsOf),
+    async events() {
+      const events = (await client.drain()).flatMap(eventsOf)
+      return events.length === 0 && client.isClosed ? ['closed'] : events
+    },
   }
 }
 

@@ -69,7 +69,11 @@ const CLIENTS: Record<string, (node: LocalNode, username?: string) => Promise<Cl
   },
   async mqtt(node, username = 'guest') {
     const options = { protocolVersion: 5, reconnectPeriod: 0, clientId: `client-${node.port('mqtt')}` } as const
-    const client = await mqtt.connectAsync(`mqtt://127.0.0.1:${node.port('mqtt')}`, { ...options, username, password: username })
+    const client = await mqtt.connectAsync(`mqtt://127.0.0.1:${node.port('mqtt')}`, {
+      ...options,
+      username,
+      password: username,
+    })
     onTestFinished(() => client.endAsync(true))
     const { body, contentType, correlationId, colour } = SENT
     const properties = { contentType, correlationData: Buffer.from(correlationId), userProperties: { colour } }
@@ -120,7 +124,7 @@ const CLIENTS: Record<string, (node: LocalNode, username?: string) => Promise<Cl
   async stream(node, username = 'guest') {
     const login = { username, password: username, vhost: '/' }
     const client = await connectStream({ hostname: '127.0.0.1', port: node.port('stream'), ...login })
-    onTestFinished(() => client.close())
+    onTestFinished(() => client.close().catch(() => undefined))
     const { body, colour, ...messageProperties } = SENT
     return {
       async send(stream) {
@@ -154,7 +158,9 @@ beforeAll(async () => {
   const lines = [
     `log.audit.dir = ${join(folder, 'audit')}`,
     'auth_backends.1 = internal\nauth_backends.2 = http\nauth_http.http_method = get',
-    ...['user', 'vhost', 'resource', 'topic'].map((kind) => `auth_http.${kind}_path = http://127.0.0.1:${backend.address().port}/${kind}`),
+    ...['user', 'vhost', 'resource', 'topic'].map(
+      (kind) => `auth_http.${kind}_path = http://127.0.0.1:${backend.address().port}/${kind}`,
+    ),
   ]
   writeFileSync(join(folder, 'warren.conf'), `${lines.join('\n')}\n`)
   const flags = ['--config', join(folder, 'warren.conf'), '--metrics-host', '127.0.0.1', '--metrics-port', '0']

@@ -15,7 +15,7 @@ import type { ListenerTls } from '../listeners/tls-acceptor.ts'
 type ProtocolName = PluginListener['protocol']
 
 /** A new protocol adds its line here. */
-const PROTOCOLS: { readonly [Name in ProtocolName]?: (configs: ProtocolConfigs) => Protocol } = {
+const PROTOCOLS: { readonly [Name in ProtocolName]: (configs: ProtocolConfigs) => Protocol } = {
   mqtt: ({ mqtt }) => mqttProtocol(mqtt),
   stomp: ({ stomp }) => stompProtocol(stomp, (bytes) => createHash('md5').update(bytes).digest()),
   stream: ({ stream }) => streamProtocol(stream),
@@ -38,10 +38,10 @@ export type ClientCertificates = ReadonlyMap<TlsConfig, CertificateReloader>
 export class ListenerTable {
   readonly #config: Config
   readonly #certificates: ClientCertificates
-  readonly #protocols = new Map<ProtocolName, Protocol | undefined>()
+  readonly #protocols = new Map<ProtocolName, Protocol>()
   readonly #counts = new Map<string, ConnectionCount>()
   readonly #amqpRows: readonly ListenerSpec[]
-  readonly #pluginRows: ReadonlyMap<PluginListener, ListenerSpec | undefined>
+  readonly #pluginRows: ReadonlyMap<PluginListener, ListenerSpec>
 
   constructor(config: Config, certificates: ClientCertificates) {
     this.#config = config
@@ -60,10 +60,9 @@ export class ListenerTable {
     return [...this.#amqpRows, ...wanted.flatMap((listener) => this.#pluginRows.get(listener) ?? [])]
   }
 
-  #pluginRow(listener: PluginListener): ListenerSpec | undefined {
+  #pluginRow(listener: PluginListener): ListenerSpec {
     const { plugin, address, setting, webSocket, isProxied, connectionsMax } = listener
     const protocol = this.#protocol(listener.protocol)
-    if (protocol === undefined) return undefined
     if (connectionsMax !== undefined && !this.#counts.has(plugin))
       this.#counts.set(plugin, { max: connectionsMax, open: 0 })
     return {
@@ -91,9 +90,10 @@ export class ListenerTable {
     }
   }
 
-  #protocol(name: ProtocolName): Protocol | undefined {
-    if (!this.#protocols.has(name)) this.#protocols.set(name, PROTOCOLS[name]?.(this.#config.protocols))
-    return this.#protocols.get(name)
+  #protocol(name: ProtocolName): Protocol {
+    const protocol = this.#protocols.get(name) ?? PROTOCOLS[name](this.#config.protocols)
+    this.#protocols.set(name, protocol)
+    return protocol
   }
 
   #tls(options: TlsConfig | undefined): ListenerTls | undefined {

@@ -116,9 +116,13 @@ class Connection implements ProtocolConnection, ConnectionSink, FrameSink, Hands
     this.client.release()
   }
 
+  /** As in RabbitMQ, no Close frame is sent: the JavaScript client throws an uncaught exception when it receives one. */
   forceClose(reason: string): void {
     if (this.#commands === undefined) this.#transport.destroy()
-    else this.fail(Code.ok, reason)
+    else if (!this.#isClosed) {
+      this.#log('error', 'connection error', { reason })
+      this.#end()
+    }
   }
 
   tick(nowMs: number, stallMs: number): boolean {
