@@ -1,5 +1,5 @@
 /**
- * The rules of a consumer group, checked on what its members receive and acknowledge.
+ * The rules of a consumer group, checked on the deliveries and acknowledgements of its members.
  *
  * G1. The group skips nothing: a member gets a message only when each earlier one of the partition has been acknowledged,
  *     has gone to this member, or may have been removed.

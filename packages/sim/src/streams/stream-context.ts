@@ -1,4 +1,4 @@
-/** What the clients of a stream run share. */
+/** The state that the clients of a stream run share. */
 import type { ExchangeName, VhostName } from '@warren/kernel'
 import type { World } from '../world/world.ts'
 import type { GroupChecker } from './group-checker.ts'

@@ -29,7 +29,7 @@ export function idIn(text: string): string {
   return /id=([\w.:]+);/.exec(text)?.[1] ?? 'unknown'
 }
 
-/** The committed history of one stream, assembled from what its leaders append and its replicas commit. */
+/** The committed history of one stream, assembled from the chunks that its leaders append and its replicas commit. */
 export class StreamHistory {
   readonly name: string
   /** By offset. */

@@ -47,7 +47,7 @@ export class StreamLedger {
     return history
   }
 
-  /** Records what the node appends to this log and commits in it. */
+  /** Records the appends and commits of this log. */
   observe(stream: string, log: StreamLog): void {
     const history = this.history(stream)
     const [append, commit] = [log.append.bind(log), log.commit.bind(log)]

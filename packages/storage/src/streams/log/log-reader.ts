@@ -215,7 +215,7 @@ export class LogReader implements StreamReader {
     this.#runs.push(new LoadedRun(run, target, buffers))
   }
 
-  /** Continues at the cursor. A read ahead leaves any seek to the next `read`, which knows what is wanted by then. */
+  /** Continues at the cursor, or seeks. A read-ahead never seeks, because `nextIndex` is still before its buffered run. */
   async #nextPlace(): Promise<{ readonly segment: Segment; readonly mark: Mark } | undefined> {
     const { directory } = this.#log
     const cursor = this.#cursor

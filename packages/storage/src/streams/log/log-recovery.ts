@@ -46,7 +46,7 @@ export async function recoverLog(directory: StreamDirectory, replay: StateReplay
   return { state, indexedPosition, checkpointPosition: from.position }
 }
 
-/** Fills the list of segments, removes what an interrupted change has left, and returns the last segment. */
+/** Fills the list of segments, removes the leftovers of interrupted changes, and returns the last segment. */
 async function findSegments(directory: StreamDirectory, names: readonly string[]): Promise<Segment | undefined> {
   const found = names.flatMap((name) => Segment.parse(name) ?? [])
   found.sort((a, b) => a.start.index - b.start.index || b.generation - a.generation)

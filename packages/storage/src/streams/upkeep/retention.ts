@@ -17,7 +17,7 @@ export class Retention {
     this.#core = core
   }
 
-  /** Forgets what is known about the oldest message. */
+  /** Makes the next run check the age again. */
   restart(): void {
     this.#oldestTimeMs = 0
   }
