@@ -1,6 +1,6 @@
 // `npm run interop`: tests shovels, federation and migration between Warren and a real RabbitMQ, and prints each
 // result.
-//   npm run interop -- [--only links|trouble|move|clients]
+//   npm run interop -- [--only links|trouble|move|streams|clients]
 import { inspect } from 'node:util'
 import { rabbitmqInstalled } from '@warren/testkit/rabbitmq'
 import { readFlags } from '../../command-line.ts'
@@ -8,14 +8,16 @@ import { clientTrials } from './client-trials.ts'
 import { linkTrials } from './link-trials.ts'
 import { moveTrials } from './move-trials.ts'
 import { type Pair, startPair, type Trial } from './pair.ts'
+import { streamTrials } from './stream-trials.ts'
 import { troubleTrials } from './trouble-trials.ts'
 
-const USAGE = 'Usage: npm run interop -- [--only links|trouble|move|clients]'
+const USAGE = 'Usage: npm run interop -- [--only links|trouble|move|streams|clients]'
 /** Each group starts its own brokers. */
 const GROUPS: Readonly<Record<string, (pair: Pair) => Iterable<Trial> | Promise<Iterable<Trial>>>> = {
   links: linkTrials,
   trouble: troubleTrials,
   move: moveTrials,
+  streams: streamTrials,
   clients: clientTrials,
 }
 

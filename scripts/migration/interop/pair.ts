@@ -11,6 +11,7 @@ export interface Pair {
   readonly rabbitmq: Side
   readonly warrenNode: LocalNode
   readonly rabbitmqNode: RabbitmqNode
+  readonly rabbitmqStreamPort: number
   /** Whether the RabbitMQ is of release 4 or later. */
   readonly isRelease4: boolean
   stop(): Promise<void>
@@ -19,19 +20,27 @@ export interface Pair {
 /** A description, and a function that returns its observation or throws. */
 export type Trial = readonly [what: string, run: () => Promise<string>]
 
-const PLUGINS = ['rabbitmq_management', 'rabbitmq_shovel_management', 'rabbitmq_federation_management']
+const PLUGINS = ['management', 'shovel_management', 'federation_management', 'stream_management']
 
 export async function startPair(): Promise<Pair> {
-  const [ownPort, theirPort] = [await freePort(), await freePort()]
-  const cluster = await startCluster(1, { joined: false, flags: ['--http-port', String(ownPort)] })
+  const [ownPort, theirPort, rabbitmqStreamPort] = [await freePort(), await freePort(), await freePort()]
+  const cluster = await startCluster(1, {
+    joined: false,
+    protocols: ['stream'],
+    flags: ['--http-port', String(ownPort)],
+  })
   const warrenNode = cluster.node(1)
   const rabbitmqNode = new RabbitmqNode({
     name: `interop-${process.pid}@localhost`,
     folder: mkdtempSync(join(tmpdir(), 'interop-')),
     amqpPort: await freePort(),
     distributionPort: await freePort(),
-    plugins: PLUGINS,
-    settings: [`management.tcp.port = ${theirPort}`, 'management.tcp.ip = 127.0.0.1'],
+    plugins: PLUGINS.map((name) => `rabbitmq_${name}`),
+    settings: [
+      `management.tcp.port = ${theirPort}`,
+      'management.tcp.ip = 127.0.0.1',
+      `stream.listeners.tcp.1 = 127.0.0.1:${rabbitmqStreamPort}`,
+    ],
   })
   process.once('exit', () => rabbitmqNode.signal('SIGKILL'))
   const stop = async (): Promise<void> => {
@@ -67,6 +76,7 @@ export async function startPair(): Promise<Pair> {
     rabbitmq,
     warrenNode,
     rabbitmqNode,
+    rabbitmqStreamPort,
     isRelease4: !rabbitmqNode.hasMirroredQueues,
     stop,
   }
