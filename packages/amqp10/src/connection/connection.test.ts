@@ -140,6 +140,22 @@ test('the bare message keeps its bytes through a requeue, dead-lettering and a r
   expect(later.messages[0].annotations['x-opt-deaths']).toMatchObject([{ queue: 'q', reason: 'rejected' }])
 })
 
+test('the bare message keeps its bytes through a stream, and a drain ends at the end of the stream', async () => {
+  const cluster = await BrokerCluster.open(['a', 'b', 'c'])
+  await (await connect(cluster)).manage('PUT', Q, {
+    arguments: { 'x-queue-type': 'stream', 'x-initial-cluster-size': 1 },
+  })
+  const client = await connect(cluster, 'c')
+  const bare = Buffer.from('005373d00000000b00000001b1000000026964' + '005375b00000000161005375a00162', 'hex')
+  const [sender, receiver] = [client.sender(Q), client.receiver(Q)]
+  await client.events()
+  client.send(sender, bare)
+  await client.events()
+  client.flow(receiver, 5, { drain: true })
+  expect((await client.events()).map((event) => event.split(' ')[0])).toEqual(['message', 'drained'])
+  expect(client.messages).toMatchObject([{ bare, annotations: { 'x-stream-offset': 0 } }])
+})
+
 test("a publisher's credit and window are renewed, and one disposition settles a range of deliveries", async () => {
   const { client, sender } = await start()
   for (let n = 0; n < 2_100; n += 1) client.send(sender, 'm')

@@ -118,18 +118,23 @@ describe('a group on a stream', () => {
     expect(await storedOffset()).toBe(2n)
   })
 
-  test('an offset that truncation overtakes is kept, and the missed messages are counted', async () => {
-    ;(await join()).client.vanish()
-    await publishAll(publisher, 's', 'a b c')
-    await publishAll(publisher, 's', 'd')
-    await answerOf((done) => streamOf(cluster, 's').truncate(3, done))
-    expect(await groupOf()).toMatchObject({ position: 0, missed: 3 })
-    const member = await join()
-    expect(await member.bodies()).toBe('d')
-    member.ackAll()
-    await cluster.pass(100)
-    expect(await groupOf()).toMatchObject({ position: 4, missed: 3 })
-  })
+  test.each([{}, { 'x-stream-compaction-key': 'id' }])(
+    'an overtaken offset is kept, and the missed messages are counted (%j)',
+    async (declared) => {
+      await answerOf((done) => streamOf(cluster, 's').delete({}, done))
+      await declareStream(publisher, 's', declared)
+      ;(await join()).client.vanish()
+      await publishAll(publisher, 's', 'a b c')
+      await publishAll(publisher, 's', 'd')
+      await answerOf((done) => streamOf(cluster, 's').truncate(3, done))
+      expect(await groupOf()).toMatchObject({ position: 0, missed: 3 })
+      const member = await join()
+      expect(await member.bodies()).toBe('d')
+      member.ackAll()
+      await cluster.pass(100)
+      expect(await groupOf()).toMatchObject({ position: 4, missed: 3 })
+    },
+  )
 
   test('a rewind wins over the acknowledgements of the running member', async () => {
     const member = await join()

@@ -188,7 +188,16 @@ export class GroupCoordinator implements StreamCoordinator {
     return this.#nodes.get(holder.node) === holder.incarnation && !members.some((member) => isSame(member, holder))
   }
 
+  /** A member cannot tell the gaps that retention leaves in a compacted stream from those that compaction leaves. */
+  #countMissedIfCompacted(group: string): void {
+    const { firstOffset, record } = this.#host
+    const removed = firstOffset - (this.#store.position(group) ?? firstOffset)
+    if (removed <= 0 || record.settings.stream?.compactionKey === undefined) return
+    this.#store.write(group, { missed: this.#store.state(group).missed + removed }, firstOffset)
+  }
+
   #grant(member: Member, group: string): void {
+    this.#countMissedIfCompacted(group)
     const { generation, missed, deliveredEnd } = this.#store.state(group)
     const position = this.#store.position(group) ?? this.#host.firstOffset
     member.granted = generation
