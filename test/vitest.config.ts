@@ -18,6 +18,7 @@ const MOCKING = [
 /** Exhaustive searches that take ten seconds or more each. */
 const EXHAUSTIVE = [
   'packages/amqp/src/channel/delivering/failover.property.test.ts',
+  'packages/amqp10/src/connection/fuzz.test.ts',
   'packages/broker/src/queues/lane-break.test.ts',
   'packages/broker/src/queues/wire/record-layout.property.test.ts',
   'packages/mqtt/src/{conformance,connection/fuzz}.test.ts',

@@ -164,7 +164,11 @@ test('an AMQP 1.0 client renews its token on the management node', async () => {
     .create_container()
     .connect({ host: '127.0.0.1', port: cluster.node(1).options.amqpPort, ...login })
   const pair = { name: 'pair', source: '/management', target: '/management', snd_settle_mode: 1 }
-  const [sender, receiver] = [connection.open_sender(pair), connection.open_receiver(pair)]
+  // rhea finds links by their name alone, so the second of a pair can only be opened after the first.
+  const receiver = connection.open_receiver(pair)
+  await once(receiver, 'receiver_open')
+  await new Promise((flowSent) => setImmediate(flowSent))
+  const sender = connection.open_sender(pair)
   await once(sender, 'sendable')
   const put = async (to, body) => {
     sender.send({ message_id: 'id', subject: 'PUT', to, reply_to: '$me', body })
