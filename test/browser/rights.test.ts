@@ -10,6 +10,7 @@ const COMMON = [
   'Overview',
   'Queues',
   'Streams',
+  'MQTT',
   'Exchanges',
   'Connections',
   'Channels',
