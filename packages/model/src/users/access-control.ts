@@ -103,11 +103,15 @@ function patternFor(permission: PermissionRecord, access: Access): string {
   }
 }
 
-/** The values are escaped, so that a user's name cannot widen its own permission. */
+/**
+ * The values are escaped, so that a user's name cannot widen its own permission. A client chooses its id, so an id with a
+ * word that is a wildcard in a binding key is not inserted.
+ */
 function expandPlaceholders(pattern: string, user: UserName, vhost: VhostName, clientId: string | undefined): string {
   if (!pattern.includes('{')) return pattern
   return pattern.replace(/\{(?:username|vhost|client_id)\}/g, (placeholder) => {
     const value = placeholder === '{username}' ? user : placeholder === '{vhost}' ? vhost : clientId
-    return value === undefined ? placeholder : escapePattern(value)
+    const isWildcard = placeholder === '{client_id}' && value?.split('.').some((word) => word === '*' || word === '#')
+    return value === undefined || isWildcard === true ? placeholder : escapePattern(value)
   })
 }
