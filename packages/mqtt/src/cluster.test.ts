@@ -1,6 +1,6 @@
 /** The session state of MQTT across the nodes of a cluster, as clients and operators see it. */
 import { FEATURE_FLAG_NAMES } from '@warren/model'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { failNodeA, TestChannel } from '../../session/test-support/test-channel.ts'
 import { type MqttClient, MqttWorld, PERSISTENT } from '../test-support/test-client.ts'
 
@@ -217,6 +217,25 @@ describe('persistent sessions', () => {
     expect((await client.all()).map(({ topic, qos }) => `${topic} ${qos}`).sort()).toEqual(['one/x 1', 'zero/x 0'])
     await client.disconnect({ properties: { sessionExpiryInterval: 0 } })
     expect(queueNames(world)).toEqual([])
+  })
+
+  test('adopt an imported Sparkplug subscription', async () => {
+    const world = await open({ sparkplug: true })
+    await bindQueue(world, 'mqtt-subscription-deviceqos1', 'spBv1___0.plant.#')
+    await world.publish('spBv1.0/plant/NDATA', 'waiting', { qos: 1 })
+    expect(await (await world.connect(DEVICE)).messages()).toEqual(['spBv1.0/plant/NDATA waiting'])
+  })
+
+  test('do not resume until the node knows their subscriptions', async () => {
+    const world = await open()
+    await (await world.subscriber('t', 1, DEVICE)).disconnect()
+    const { metadata } = world.cluster.node('b')
+    const failing = vi.spyOn(metadata, 'barrier').mockImplementation((done) => done({ kind: 'unavailable', text: '' }))
+    const client = world.attempt({ ...DEVICE, node: 'b' })
+    expect(await client.all()).toEqual([])
+    failing.mockRestore()
+    await world.cluster.pass(1_000)
+    expect(await client.next()).toMatchObject({ cmd: 'connack', sessionPresent: true })
   })
 })
 

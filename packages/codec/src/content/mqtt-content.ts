@@ -24,7 +24,11 @@ export function topicToKey(topic: string, isSparkplug = false): string {
 /** A topic cannot be empty or contain a wildcard or U+0000, so `_` takes their place. */
 export function keyToTopic(key: string, isSparkplug = false): string {
   const topic = key.replaceAll('.', '/').replace(/[+#\0]|^$/g, '_')
-  return isSparkplug ? topic.replace(/^(sp[AB]v\d+)___(\d+\/)/, '$1.$2') : topic
+  return isSparkplug ? restoreSparkplugDot(topic) : topic
+}
+
+export function restoreSparkplugDot(topic: string): string {
+  return topic.replace(/^(sp[AB]v\d+)___(\d+\/)/, '$1.$2')
 }
 
 export interface MqttExtension {

@@ -15,7 +15,14 @@ import type { OfferedMessage } from './delivery/offered-message.ts'
 import { Outbound } from './delivery/outbound.ts'
 import { QueueSource } from './delivery/queue-source.ts'
 import { Inbound } from './inbound.ts'
-import { type ClaimedSession, deletionOf, openSession, sessionQueues, sessionRefusal } from './open-session.ts'
+import {
+  type ClaimedSession,
+  deletionOf,
+  openSession,
+  permittedSubscriptions,
+  sessionQueues,
+  sessionRefusal,
+} from './open-session.ts'
 import type {
   MqttEnd,
   MqttOptions,
@@ -113,16 +120,19 @@ export class MqttClient implements MqttSession, ClientContext {
   open({ cleanStart, will }: MqttOptions): void {
     const check = (): SessionError | undefined => {
       const willRefusal = will && this.permissions.toPublish(contentRoutingKey(will.content, 0))
-      return sessionRefusal(this, cleanStart) ?? willRefusal
+      return sessionRefusal(this) ?? willRefusal
     }
     this.session.holdInput((resume) => {
+      const takeOver = (): void =>
+        this.node.takeOver(this, cleanStart, () =>
+          openSession(this, cleanStart, (claimed) => this.#begin(claimed, will, resume)),
+        )
       const decided = (): void => {
         const refusal = check()
         if (refusal !== undefined) this.end(refusal)
         if (!this.isOpen) return
-        this.node.takeOver(this, cleanStart, () =>
-          openSession(this, cleanStart, (claimed) => this.#begin(claimed, will, resume)),
-        )
+        if (cleanStart) takeOver()
+        else permittedSubscriptions(this, takeOver)
       }
       this.broker.timers.soon(() => this.permissions.whenDecided(check, decided))
     })
@@ -240,13 +250,12 @@ export class MqttClient implements MqttSession, ClientContext {
       grantFor: (message) => subscriptions.grantFor(message),
       confirmOwner: (done) => store.write([], done),
     })
-    // A session that is resumed must be read with the subscriptions that other nodes have made for it.
-    broker.metadata.barrier(() => this.#source?.start(opened))
+    subscriptions.load(() => this.#source?.start(opened))
   }
 
   #resume({ queue, state }: ClaimedSession, subscriptions: Subscriptions): void {
     this.outbound.flights.resume(state.outgoing)
-    subscriptions.resume()
+    subscriptions.joinGroups()
     const imported = sessionQueues(this).find(({ uid }) => uid !== queue.uid)
     if (imported === undefined) return
     this.#importedSource = new QueueSource(this, imported.uid, {

@@ -1,9 +1,10 @@
 /** Finds, creates or discards the queue of a persistent MQTT session, and makes a connection its owner. */
 import type { SessionState } from '@warren/broker'
-import { type Command, MQTT_SESSIONS, PROTOCOL_EXTENSIONS, type QueueRecord } from '@warren/model'
+import { type BindingRecord, type Command, MQTT_SESSIONS, PROTOCOL_EXTENSIONS, type QueueRecord } from '@warren/model'
 import type { SessionError } from '../node/session-error.ts'
 import type { ClientContext } from './client-context.ts'
 import { changeExpiry, declareQuorumQueue, expiryArguments } from './cluster/durable-queues.ts'
+import type { MqttSubscription } from './rules/contract.ts'
 import { sessionQueueName, subscriptionOf } from './rules/names.ts'
 import { propose, retry } from './rules/retry.ts'
 
@@ -22,25 +23,45 @@ export function sessionQueues({ broker, space, clientId }: SessionClient): reado
   )
 }
 
+/** The bindings that stand for the subscriptions of a client's persistent session. */
+export function sessionBindings(client: SessionClient): readonly BindingRecord[] {
+  const { metadata } = client.broker.metadata
+  const bindings = sessionQueues(client).flatMap((queue) => metadata.bindingsTo(queue))
+  return bindings.filter(({ source }) => source === client.space.exchange)
+}
+
+/**
+ * Passes on the subscriptions of the client's persistent session, or ends the connection unless its user may make them
+ * all. Any user of the session, in any protocol, may have created their bindings.
+ */
+export function permittedSubscriptions(
+  client: ClientContext,
+  done: (subscriptions: readonly MqttSubscription[]) => void,
+): void {
+  const { permissions, space } = client
+  const bindings = sessionBindings(client)
+  const check = (binding: BindingRecord): SessionError | undefined =>
+    permissions.toSubscribe(binding.destination.name, subscriptionOf(binding, space).filter)
+  permissions.decideEach(bindings, check, (refusals) => {
+    const refusal = refusals.find((each) => each !== undefined)
+    if (refusal !== undefined) client.end(refusal)
+    if (client.isOpen) done(bindings.map((binding) => subscriptionOf(binding, space)))
+  })
+}
+
 export function deletionOf({ vhost, name, uid }: QueueRecord): Command {
   return { kind: 'deleteQueue', vhost, name, uid, force: true }
 }
 
-/** Why the client may not have the session. Another user's session needs the permissions for all its subscriptions. */
-export function sessionRefusal(client: ClientContext, cleanStart: boolean): SessionError | undefined {
-  const { broker, permissions, session, clientId, expirySeconds } = client
+/** Why the client may not use the queues of the session. */
+export function sessionRefusal(client: ClientContext): SessionError | undefined {
+  const { broker, permissions, clientId, expirySeconds } = client
   const { metadata } = broker.metadata
   const flag = [MQTT_SESSIONS, PROTOCOL_EXTENSIONS].find(({ name }) => !metadata.featureFlags.has(name))
   if (flag !== undefined) return { kind: 'featureFlagDisabled', flag: flag.name }
-  const refusals = sessionQueues(client).flatMap((queue) => {
-    const { name, exclusiveOwner, declaredBy, vhost } = queue
-    if (exclusiveOwner !== undefined) return [{ kind: 'resourceLocked', queue: name, vhost } as const]
-    const inherited = cleanStart || declaredBy === session.user ? [] : metadata.bindingsTo(queue)
-    return [
-      permissions.toUseQueue(name),
-      ...inherited.map((each) => permissions.toSubscribe(name, subscriptionOf(each).filter)),
-    ]
-  })
+  const refusals = sessionQueues(client).map(({ name, exclusiveOwner, vhost }): SessionError | undefined =>
+    exclusiveOwner === undefined ? permissions.toUseQueue(name) : { kind: 'resourceLocked', queue: name, vhost },
+  )
   if (expirySeconds > 0) refusals.push(permissions.toUseQueue(sessionQueueName(clientId)))
   return refusals.find((refusal) => refusal !== undefined)
 }
@@ -66,7 +87,7 @@ export function openSession(
       const queues = sessionQueues(client)
       const old = queues.find(({ uid }) => uid !== created?.uid)
       const queue = queues.find((each) => each.name === name)
-      const refusal = sessionRefusal(client, cleanStart) // The queue may have appeared since the first check.
+      const refusal = sessionRefusal(client) // The queue may have appeared since the first check.
       const expiry = queue !== undefined && expirySeconds > 0 ? changeExpiry(queue, expirySeconds) : undefined
       if (refusal !== undefined) failed(refusal)
       else if (cleanStart && old !== undefined) change(deletionOf(old))

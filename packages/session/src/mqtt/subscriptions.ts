@@ -13,6 +13,7 @@ import type { Hub } from './delivery/hub.ts'
 import { type Grant, grantOf, type OfferedMessage } from './delivery/offered-message.ts'
 import { QueueSource } from './delivery/queue-source.ts'
 import { RetainedReplay } from './delivery/retained-replay.ts'
+import { permittedSubscriptions, sessionBindings } from './open-session.ts'
 import type { MqttSubscription, SubscribeOutcome, UnsubscribeOutcome } from './rules/contract.ts'
 import {
   bindingFor,
@@ -54,9 +55,24 @@ export class Subscriptions {
     return this.#byFilter.size
   }
 
-  /** Takes over the subscriptions of a resumed session. */
-  resume(): void {
-    for (const binding of this.#bindings()) this.#activate(subscriptionOf(binding))
+  /**
+   * Takes over the subscriptions of a persistent session. Without the read barrier one that was made on another node could
+   * be missing, and its messages would be discarded. A failure ends the connection.
+   */
+  load(done: () => void): void {
+    const client = this.#client
+    const activate = (subscriptions: readonly MqttSubscription[]): void => {
+      for (const subscription of subscriptions) this.#activate(subscription)
+      done()
+    }
+    const failed = (error: SessionError): void => client.end(error)
+    retry(client.broker, { subject: 'MQTT subscriptions', isWanted: () => client.isOpen, failed }, (again) =>
+      client.broker.metadata.barrier((error) => (error ? again() : permittedSubscriptions(client, activate))),
+    )
+  }
+
+  /** Follows `load`, once the client can receive messages. */
+  joinGroups(): void {
     for (const filter of this.#byFilter.keys()) {
       if (isShared(filter))
         this.#prepareGroup(filter, (error) => (error ? this.#client.end(error) : this.#join(filter)))
@@ -71,10 +87,10 @@ export class Subscriptions {
 
   subscribe(requested: readonly MqttSubscription[], done: (outcomes: readonly SubscribeOutcome[]) => void): void {
     const { permissions } = this.#client
-    const check = (): SessionError | undefined => requested.map((each) => this.#refusal(each)).find((error) => error)
-    permissions.whenDecided(check, () => {
+    const check = (subscription: MqttSubscription): SessionError | undefined => this.#refusal(subscription)
+    permissions.decideEach(requested, check, (refusals) => {
       if (!this.#client.isOpen) return
-      const outcomes = this.#decide(requested)
+      const outcomes = this.#decide(requested, refusals)
       const granted = requested.flatMap((each, i) => {
         const qos = outcomes[i]
         return typeof qos === 'number' ? [{ ...each, qos }] : []
@@ -109,12 +125,11 @@ export class Subscriptions {
   }
 
   /** A group's queue passes an unacknowledged message on to another member, which QoS 2 forbids. So it grants QoS 1. */
-  #decide(requested: readonly MqttSubscription[]): SubscribeOutcome[] {
+  #decide(requested: readonly MqttSubscription[], refusals: readonly (SessionError | undefined)[]): SubscribeOutcome[] {
     const added = new Set<string>()
-    return requested.map((subscription, i) => {
-      const { filter, qos } = subscription
+    return requested.map(({ filter, qos }, i) => {
       const names = [exactKey(filter, this.#client.space), isShared(filter) ? sharedQueueName(filter) : '']
-      if (this.#refusal(subscription) !== undefined) return 'notAuthorized'
+      if (refusals[i] !== undefined) return 'notAuthorized'
       if (names.some((name) => Buffer.byteLength(name) > NAME_BYTES_MAX)) return 'failed'
       if (this.#queue !== undefined && i >= BINDINGS_PER_CHANGE_MAX) return 'quotaExceeded'
       if (!this.#byFilter.has(filter) && this.#byFilter.size + added.add(filter).size > SUBSCRIPTIONS_MAX)
@@ -188,17 +203,6 @@ export class Subscriptions {
     else source.stop(done)
   }
 
-  /** The bindings of the session's queue, and of an imported `qos0` queue. */
-  #bindings(): readonly BindingRecord[] {
-    const { broker, space, clientId } = this.#client
-    const { metadata } = broker.metadata
-    const queues =
-      this.#queue === undefined ? [] : [metadata.queue(space.vhost, sessionQueueName(clientId, 0)), this.#queue]
-    return queues
-      .flatMap((queue) => (queue ? metadata.bindingsTo(queue) : []))
-      .filter(({ source }) => source === space.exchange)
-  }
-
   /** Replaces the bindings of `filters` by those of `subscriptions`, in one change, or in none if they are the same. */
   #changeBindings(filters: ReadonlySet<string>, subscriptions: readonly MqttSubscription[], done: Done): void {
     const { space } = this.#client
@@ -212,7 +216,7 @@ export class Subscriptions {
     const wanted = new Map(subscriptions.map((each) => [each.filter, bindingFor(space, name, each)]))
     const wantedTexts = new Set(Array.from(wanted.values(), textOf))
     this.#change(done, () => {
-      const before = this.#bindings().filter((binding) => filters.has(subscriptionOf(binding).filter))
+      const before = sessionBindings(this.#client).filter((each) => filters.has(subscriptionOf(each, space).filter))
       const beforeTexts = new Set(before.map(textOf))
       const changes = [
         ...before

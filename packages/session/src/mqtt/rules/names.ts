@@ -1,5 +1,12 @@
 /** The queues, routing keys and bindings that stand for MQTT sessions and subscriptions. They follow RabbitMQ's. */
-import { type FieldTable, plainToTable, tableLookup, tableToPlain, topicToKey } from '@warren/codec'
+import {
+  type FieldTable,
+  plainToTable,
+  restoreSparkplugDot,
+  tableLookup,
+  tableToPlain,
+  topicToKey,
+} from '@warren/codec'
 import type { ExchangeName, QueueName, RoutingKey, VhostName } from '@warren/kernel'
 import { type BindingRecord, NAME_BYTES_MAX } from '@warren/model'
 import type { MqttOptions, MqttSubscription, Qos } from './contract.ts'
@@ -75,21 +82,23 @@ export function bindingFor(space: TopicSpace, queue: QueueName, subscription: Mq
   const table = plainToTable({
     'x-binding-key': routingKey,
     [OPTIONS_ARGUMENT]: options,
-    ...(filterOf(routingKey) === filter ? {} : { [FILTER_ARGUMENT]: filter }),
+    ...(filterOf(routingKey, space) === filter ? {} : { [FILTER_ARGUMENT]: filter }),
   })
   const destination = { kind: 'queue', name: queue } as const
   return { vhost: space.vhost, source: space.exchange, destination, routingKey, arguments: table }
 }
 
-/** Accepts any binding, because operators and imports create them too. */
-export function subscriptionOf({ routingKey, arguments: table, destination }: BindingRecord): MqttSubscription {
+/** Accepts any binding, because other protocols and imports create them too. Its arguments cannot contradict its key. */
+export function subscriptionOf(binding: BindingRecord, space: TopicSpace): MqttSubscription {
+  const { routingKey, arguments: table, destination } = binding
   const filter = tableLookup(table, FILTER_ARGUMENT)
+  const hasFilter = filter?.type === 'longstr' && exactKey(filter.value, space) === routingKey
   const given = tableLookup(table, OPTIONS_ARGUMENT)
   const options = given?.type === 'table' ? tableToPlain(given.value) : {}
   const { qos, id } = options
   const isValidId = typeof id === 'number' && Number.isInteger(id) && id > 0 && id < 2 ** 28
   return {
-    filter: filter?.type === 'longstr' ? filter.value : filterOf(routingKey),
+    filter: hasFilter ? filter.value : filterOf(routingKey, space),
     qos: (qos === 0 || qos === 1 || qos === 2 ? qos : destination.name.endsWith('qos0') ? 0 : 1) as Qos,
     noLocal: options['no-local'] === true,
     retainAsPublished: options['retain-as-published'] === true,
@@ -103,8 +112,9 @@ export function deduplicationArguments(idsMax: number): FieldTable {
   return plainToTable({ 'x-message-deduplication': true, 'x-cache-size': idsMax })
 }
 
-function filterOf(key: string): string {
-  return swapSeparators(key).replace(/(?<=^|\/)\*(?=\/|$)/g, '+')
+function filterOf(key: string, { isSparkplug }: TopicSpace): string {
+  const filter = swapSeparators(key).replace(/(?<=^|\/)\*(?=\/|$)/g, '+')
+  return isSparkplug ? restoreSparkplugDot(filter) : filter
 }
 
 function swapSeparators(text: string): string {

@@ -5,6 +5,11 @@ import type { SessionError } from '../../node/session-error.ts'
 import { routeError } from '../../publishing/publisher.ts'
 import { isShared, permissionKey, sharedQueueName, type TopicSpace } from './names.ts'
 
+/** A backend is asked at most 1,000 questions at once, and a shared subscription needs five. */
+const DECIDED_AT_ONCE = 200
+
+type Refusals = readonly (SessionError | undefined)[]
+
 export class MqttPermissions {
   readonly #broker: Pick<BrokerContext, 'metadata'>
   readonly #space: TopicSpace
@@ -22,6 +27,25 @@ export class MqttPermissions {
     if (check() === undefined) done()
     else if (rights === undefined) this.#broker.metadata.barrier(() => done())
     else rights.settle(done)
+  }
+
+  /** As `whenDecided`, for any number of checks. `done` receives the final result of each. */
+  decideEach<Item>(
+    items: readonly Item[],
+    check: (item: Item) => SessionError | undefined,
+    done: (refusals: Refusals) => void,
+  ): void {
+    const refusals: (SessionError | undefined)[] = []
+    const decideNext = (): void => {
+      const batch = items.slice(refusals.length, refusals.length + DECIDED_AT_ONCE)
+      const decided = (): void => {
+        refusals.push(...batch.map(check))
+        decideNext()
+      }
+      if (batch.length === 0) done(refusals)
+      else this.whenDecided(() => batch.map(check).find((refusal) => refusal !== undefined), decided)
+    }
+    decideNext()
   }
 
   toPublish(routingKey: string): SessionError | undefined {
