@@ -15,8 +15,10 @@ const REASONS: { readonly [Kind in MqttEnd['kind']]?: Reason } = {
   userConnectionLimit: Reason.quotaExceeded,
   userChannelLimit: Reason.quotaExceeded,
   nodeChannelLimit: Reason.quotaExceeded,
+  queueLimitReached: Reason.quotaExceeded,
   messageTooLarge: Reason.packetTooLarge,
   timedOut: Reason.serverUnavailable,
+  featureFlagDisabled: Reason.serverUnavailable,
   leaderDown: Reason.serverUnavailable,
   unverified: Reason.serverUnavailable,
 }
