@@ -72,6 +72,7 @@ export class Hub implements ConsumerSink {
   /** Calls `done` once every node routes the messages of these filters here. The caller then calls `add` at once. */
   bind(filters: readonly string[], done: Bound): void {
     const keys = [...new Set(filters.map((filter) => this.#keyOf(filter)))]
+    this.#forgetLostKeys()
     if (keys.every((key) => this.#covers(key))) done(undefined)
     else {
       this.#requests.push({ keys, done })
@@ -161,6 +162,14 @@ export class Hub implements ConsumerSink {
   #keyOf(filter: string): string {
     const [word = ''] = permissionKey(filter, this.#space).split('.', 1)
     return word === '*' || word === EVERYTHING || word.length > 64 ? EVERYTHING : `${word}.#`
+  }
+
+  /** The deletion of the exchange removes its bindings. */
+  #forgetLostKeys(): void {
+    const { metadata } = this.#broker.metadata
+    const queue = metadata.queue(this.#space.vhost, this.#name)
+    const keys = new Set<string>(queue && metadata.bindingsTo(queue).map(({ routingKey }) => routingKey))
+    for (const key of this.#bound) if (!keys.has(key)) this.#bound.delete(key)
   }
 
   #covers(key: string): boolean {
