@@ -57,6 +57,19 @@ describe('clean sessions', () => {
     expect(await client.messages()).toEqual(['level99/a x', 'level0/b x'])
   })
 
+  test('subscribe anew after their exchange was deleted and declared again', async () => {
+    const world = await open({ exchange: 'own' })
+    const flags = { durable: true, autoDelete: false, internal: false, arguments: [] }
+    const declaration = { kind: 'declareExchange', name: 'own', type: 'topic', ...flags }
+    await commit(world, declaration)
+    await world.subscriber('t/1')
+    await commit(world, { kind: 'deleteExchange', name: 'own', ifUnused: false })
+    await commit(world, declaration)
+    const client = await world.subscriber('t/2')
+    await world.publish('t/2', 'x')
+    expect(await client.messages()).toEqual(['t/2 x'])
+  })
+
   test.each([
     [0, false],
     [1, true],
@@ -224,6 +237,37 @@ describe('persistent sessions', () => {
     await bindQueue(world, 'mqtt-subscription-deviceqos1', 'spBv1___0.plant.#')
     await world.publish('spBv1.0/plant/NDATA', 'waiting', { qos: 1 })
     expect(await (await world.connect(DEVICE)).messages()).toEqual(['spBv1.0/plant/NDATA waiting'])
+  })
+
+  test('follow their queue when it is renamed', async () => {
+    const world = await open()
+    await (await world.subscriber('t', 1, DEVICE)).disconnect()
+    const { uid, arguments: table } = metadataOf(world).queue('/', 'mqtt-subscription-deviceqos1')
+    await world.cluster.commit({ kind: 'changeQueue', uid, name: 'renamed', arguments: table } as never)
+    await world.publish('t', 'waiting', { qos: 1 })
+    expect(await (await world.connect(DEVICE)).messages()).toEqual(['t waiting'])
+  })
+
+  test('are not present if their own declaration had an unknown outcome', async () => {
+    const world = await open()
+    const { metadata } = world.cluster.node('a')
+    const propose = metadata.propose.bind(metadata)
+    vi.spyOn(metadata, 'propose').mockImplementationOnce((command, done) =>
+      propose(command, () => done({ ok: false, error: { kind: 'unavailable', text: '' } })),
+    )
+    const client = world.attempt(DEVICE)
+    await world.cluster.pass(1_000)
+    expect(await client.next()).toMatchObject({ cmd: 'connack', code: 0, sessionPresent: false })
+  })
+
+  test('are refused with a return code of MQTT 3 at the queue limit, and before the feature flag', async () => {
+    const world = await MqttWorld.open(4)
+    const limit = { component: 'vhost-limits', name: 'limits', value: '{"max-queues":0}' }
+    await commit(world, { kind: 'setParameter', ...limit })
+    expect(await world.attempt(DEVICE).all()).toMatchObject([{ cmd: 'connack', code: 5 }])
+    const { featureFlags } = world.cluster.node('a').metadata.metadata
+    vi.spyOn(featureFlags, 'has').mockImplementation((name) => name !== 'mqtt_sessions')
+    expect(await world.attempt().all()).toMatchObject([{ cmd: 'connack', code: 3 }])
   })
 
   test('do not resume until the node knows their subscriptions', async () => {

@@ -77,18 +77,22 @@ export function openSession(
   const failed = (error: SessionError): void => client.end(error)
   /** The queue that this connection has declared. */
   let created: QueueRecord | undefined
+  /** A declaration whose outcome is unknown may have created the queue that the next attempt finds. */
+  let wasAbsent = false
   retry(broker, { subject: `MQTT session '${clientId}'`, isWanted: () => client.isOpen, failed }, (again) => {
     const change = (command: Command): void =>
       propose(broker, command, { again, failed }, (isChanged) => {
         if (command.kind === 'declareQueue' && isChanged) created = broker.metadata.metadata.queue(space.vhost, name)
-        if (client.isOpen) step()
+        if (!isChanged) again()
+        else if (client.isOpen) step()
       })
     const step = (): void => {
       const queues = sessionQueues(client)
       const old = queues.find(({ uid }) => uid !== created?.uid)
-      const queue = queues.find((each) => each.name === name)
+      const queue = broker.metadata.metadata.queue(space.vhost, name) // It may have been renamed.
       const refusal = sessionRefusal(client) // The queue may have appeared since the first check.
       const expiry = queue !== undefined && expirySeconds > 0 ? changeExpiry(queue, expirySeconds) : undefined
+      wasAbsent ||= queues.length === 0
       if (refusal !== undefined) failed(refusal)
       else if (cleanStart && old !== undefined) change(deletionOf(old))
       else if (queue === undefined && expirySeconds === 0) done(undefined)
@@ -97,7 +101,7 @@ export function openSession(
           declareQuorumQueue(broker, { vhost: space.vhost, name, user: session.user }, expiryArguments(expirySeconds)),
         )
       else if (expiry !== undefined) change(expiry)
-      else claim(client, queue, 0, again, (state) => done({ queue, state, isPresent: old !== undefined }))
+      else claim(client, queue, 0, again, (state) => done({ queue, state, isPresent: !wasAbsent }))
     }
     step()
   })
