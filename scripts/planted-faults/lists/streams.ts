@@ -79,6 +79,13 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
     test: SIMULATION,
   },
   {
+    name: 'stream/commits-past-damage-that-no-replica-has',
+    file: `${BROKER}/replica/local-replica.ts`,
+    original: ' || !this.maySkip(damage)',
+    faulty: '',
+    test: `${BROKER}/stream-replication.test.ts`,
+  },
+  {
     name: 'stream/replica-never-truncates',
     file: `${BROKER}/replica/local-replica.ts`,
     original: 'if (common >= log.endIndex && !isOutdated) return',

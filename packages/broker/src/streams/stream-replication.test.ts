@@ -163,15 +163,33 @@ test('a new replica starts at the retention of the leader, through a narrow lane
   expect(await (await cluster.streamsDisk('a')).listDirectories()).toEqual([])
 })
 
+async function flipByte(cluster: StreamCluster, node: string, text: string): Promise<void> {
+  const file = [...(await cluster.logDisk(node)).files.values()].find((bytes) => bytes.includes(text))
+  file[file.indexOf(text)] ^= 1
+}
+
+test.each(['abc', 'ab'])(
+  'a chunk that is damaged before any replica has it is stored again by another leader, among %s (7)',
+  async (running) => {
+    const cluster = await StreamCluster.open('abc')
+    await cluster.publish('a', 'x')
+    if (!running.includes('c')) await cluster.crash('c')
+    for (const node of running.slice(1)) cluster.queues.network.break('a', node)
+    for (const text of ['y-damaged', 'z']) await cluster.publish('a', text)
+    await flipByte(cluster, 'a', 'y-damaged')
+    for (const node of running.slice(1)) cluster.queues.network.connect('a', node)
+    await cluster.seconds(4)
+    expect([cluster.tracker.state, cluster.syncSet('a')]).toEqual(['aaa', running])
+    for (const node of running) expect(await cluster.read(node)).toBe('0:x 1:y-damaged 2:z')
+  },
+)
+
 /** Stops all nodes, flips a byte of the message `y` on some, and starts the nodes in `running`. */
 async function damaged(nodes: string, running: string): Promise<StreamCluster> {
   const cluster = await StreamCluster.open('abc', { 'x-stream-max-segment-size-bytes': 512 })
   for (const text of ['x', 'y-damaged', ...'klmnop']) await cluster.publish('a', text)
   for (const node of 'cba') await cluster.crash(node)
-  for (const node of nodes) {
-    const file = [...(await cluster.logDisk(node)).files.values()].find((bytes) => bytes.includes('y-damaged'))
-    file[file.indexOf('y-damaged')] ^= 1
-  }
+  for (const node of nodes) await flipByte(cluster, node, 'y-damaged')
   for (const node of running) await cluster.restart(node)
   return cluster
 }

@@ -129,21 +129,14 @@ export class StreamOperator {
     this.#context.world.schedule(RETRY_MS, () => isRecorded || this.#recordParentEnd(name, parent, boundAt))
   }
 
-  /**
-   * Flips a bit in a closed, committed segment. Recovery could take damage in the last segment for a torn write, and an
-   * uncommitted chunk may have no other copy.
-   */
-  #corrupt({ uid, name, mirrors, leader }: QueueRecord): void {
-    const { world, ledger } = this.#context
+  /** Flips a bit in a closed segment. Recovery could take damage in the last segment for a torn write. */
+  #corrupt({ uid, mirrors, leader }: QueueRecord): void {
+    const { world } = this.#context
     this.#rottingNode ??= leader
     const node = this.#cluster.nodes.get(this.#rottingNode)
     if (node?.isHealthy !== true || mirrors.length === 0) return
     const directory = node.disk.find('streams')?.find(String(uid))
-    const { commitIndex } = ledger.history(name)
-    // A segment's name begins with its first index.
-    const segments = (directory?.fileSizes() ?? []).filter(
-      ([file]) => file.endsWith('.segment') && Number.parseInt(file, 10) <= commitIndex,
-    )
+    const segments = (directory?.fileSizes() ?? []).filter(([file]) => file.endsWith('.segment'))
     const [file, bytes = 0] = world.pick(segments.slice(0, -1)) ?? []
     if (directory === undefined || file === undefined) return
     const position = world.random.below(bytes)

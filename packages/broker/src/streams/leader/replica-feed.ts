@@ -72,7 +72,17 @@ export class ReplicaFeed {
 
   /** Whether the replica has been sent all that is committed, so that it may start to join the sync set. */
   get isInSync(): boolean {
-    return this.#reader !== undefined && this.#sentIndex >= this.#source.replica.committed.index
+    return this.isReading && this.#sentIndex >= this.#source.replica.committed.index
+  }
+
+  /** Whether the replica has answered in this session, and is being fed. */
+  get isReading(): boolean {
+    return this.#reader !== undefined
+  }
+
+  /** Whether the replica is not known to have the chunks below `endIndex`. */
+  lacks(endIndex: number): boolean {
+    return this.#sentIndex < endIndex
   }
 
   open(session: number): void {

@@ -12,6 +12,8 @@
  * 5 A promoted replica never truncates. It has everything that was committed, and also commits the rest of its log.
  * 6 Chunks name their epoch by the lineage and Raft index at which it began, so two histories never share one by
  * accident. A replica that must truncate chunks that another history may have confirmed republishes them.
+ * 7 Nothing is committed past damaged chunks that a complete replica lacks. They were never confirmed, so that replica
+ * takes over, and the nodes resend their batches to it.
  *
  * A session runs: open -> have, then chunks -> ack, and commit. If a replica crashes, confirms wait until its removal
  * from the sync set is committed. If the leader crashes, the metadata promotes a member of the sync set, and the nodes
@@ -19,8 +21,8 @@
  */
 import type { ChunkBuilder } from '@warren/codec'
 import type { Epoch, LogIndex, NodeId, QueueUid } from '@warren/kernel'
-import { isBelowMinimum, type QueueRecord } from '@warren/model'
-import type { StreamLog } from '@warren/storage'
+import { completeReplicas, isBelowMinimum, type QueueRecord } from '@warren/model'
+import type { StreamDamage, StreamLog } from '@warren/storage'
 import { ackTimeoutMs, proposeWith, SyncSetChanges } from '../../queues/mirror/sync-set-changes.ts'
 import type { CommitPoint } from '../../stream-operations.ts'
 import type { ToLeader } from '../protocol/stream-messages.ts'
@@ -47,6 +49,7 @@ export class StreamLeader {
   /** The ends of the uncommitted chunks, each with the callbacks that wait for it. The first is the inherited log. */
   readonly #uncommitted: { readonly point: CommitPoint; readonly waiting: (() => void)[] }[] = []
   #lastSession = 0
+  #isHandingOver = false
   #isClosed = false
 
   constructor(node: StreamNode, replica: LocalReplica, log: StreamLog, record: QueueRecord, turns: CatchUpTurns) {
@@ -62,6 +65,7 @@ export class StreamLeader {
     this.#markEnd() // Invariant 5.
     replica.becomeCurrent(log)
     replica.onSynced = () => this.#advance()
+    replica.maySkip = (damage) => this.#lacking(damage).length === 0
     this.update(record)
   }
 
@@ -132,6 +136,7 @@ export class StreamLeader {
   /** Proposes to remove unresponsive replicas from the sync set, and to add those that have caught up. */
   tick(nowMs: number): void {
     const { record } = this
+    for (const damage of this.replica.repair?.unrepaired ?? []) this.#handOverAt(damage)
     for (const [node, feed] of this.#feeds) {
       if (feed.session === 0) this.#open(node)
       const isOverdue = feed.isOverdue(nowMs, ackTimeoutMs(record, node))
@@ -151,6 +156,24 @@ export class StreamLeader {
     for (const feed of this.#feeds.values()) feed.close()
     this.replica.isCurrent = false
     this.replica.onSynced = () => {}
+    this.replica.maySkip = () => true
+  }
+
+  /** The replicas that have every confirmed chunk, but are not known to have the damaged ones (invariant 7). */
+  #lacking({ endIndex }: StreamDamage): readonly NodeId[] {
+    if (endIndex <= this.log.commitIndex) return []
+    return completeReplicas(this.record).filter((node) => this.#feeds.get(node)?.lacks(endIndex) === true)
+  }
+
+  #handOverAt(damage: StreamDamage): void {
+    const to = this.#lacking(damage).find((node) => this.#feeds.get(node)?.isReading === true)
+    if (to === undefined || this.#isHandingOver) return
+    const fields = { ...this.replica.logFields, firstOffset: damage.firstOffset }
+    this.#node.log.warn('unconfirmed stream chunks damaged on disk: handing the stream to a replica', fields)
+    this.#isHandingOver = true
+    this.#node.metadata.propose({ kind: 'transferLeader', uid: this.uid, to, isRescue: true }, () => {
+      this.#isHandingOver = false
+    })
   }
 
   #open(node: NodeId): void {

@@ -4,7 +4,7 @@
  */
 import { errorMessage, type QueueUid } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
-import { type ChunkBatch, CorruptLogError, type StreamLog, type StreamReader } from '@warren/storage'
+import { type ChunkBatch, CorruptLogError, type StreamDamage, type StreamLog, type StreamReader } from '@warren/storage'
 import type { CommitPoint, ReplicaLogFacts } from '../../stream-operations.ts'
 import type { LogShape } from '../protocol/stream-messages.ts'
 import type { StreamName } from '../salvage/diverged-streams.ts'
@@ -31,6 +31,8 @@ export class LocalReplica {
   /** Increases when the log's readers become invalid. */
   generation = 0
   onSynced: () => void = () => {}
+  /** Whether readers may skip damage that no replica can repair. The leader sets it (invariant 7). */
+  maySkip: (damage: StreamDamage) => boolean = () => true
   readonly #node: StreamNode
   readonly #name: string
   #log: StreamLog | undefined = undefined
@@ -174,7 +176,8 @@ export class LocalReplica {
     for (;;) {
       const batch = reader.read(limitIndex, bytesMax)
       if (batch !== undefined) return batch
-      if (reader.damage === undefined || this.#repair?.isLost(reader.damage) !== true) break
+      const { damage } = reader
+      if (damage === undefined || this.#repair?.isLost(damage) !== true || !this.maySkip(damage)) break
       reader.skipDamage()
     }
     this.#waitingReaders.add(wake)
