@@ -168,6 +168,32 @@ test('compaction keeps the latest message of each key, and a deletion for a day,
   expect([await readAll(log), log.segmentCount]).toEqual([['1 no key', '3 c=1', '104 a=2'], 2])
 })
 
+test('a merged segment that is truncated and compacted again does not replace the segments after it', async () => {
+  const site = new TestStore()
+  const settings = { segmentBytes: 1000, compaction: { keyOf } }
+  const store = await site.open()
+  const log = await store.openLog('s', settings)
+  for (const messages of [['a=1'], ['b=1'], ['c=1'], ['d=1']]) {
+    append(log, messages)
+    await commit(log)
+    await log.compact()
+  }
+  await log.truncate(2)
+  await log.compact()
+  log.configure({ ...settings, segmentBytes: 100 })
+  append(log, ['a=2'])
+  await commit(log)
+  await log.compact()
+  await store.close()
+  expect(await readAll(await (await site.open()).openLog('s', settings))).toEqual(['1 b=1', '2 a=2'])
+})
+
+test('sequences are ordered by their last use, also after a restart', async () => {
+  const { log, reopen } = await filled(0)
+  for (const name of 'pqp') append(log, [name], [{ kind: 'sequence', name, value: 1n }])
+  expect([...(await reopen()).tracking.sequences.keys()]).toEqual(['q', 'p'])
+})
+
 test('a damaged chunk is reported with its offsets, and a repair restores it and its tracking entries', async () => {
   const { store, site, chunks, directory, fileNames } = await filled(3)
   await store.close()

@@ -132,6 +132,7 @@ export class StreamState implements Boundary {
   #track(entry: TrackingEntry): void {
     switch (entry.kind) {
       case 'sequence':
+        this.sequences.delete(entry.name) // The leader forgets publishers in this order, so an active one goes last.
         setOrDelete(this.sequences, entry.name, entry.value)
         break
       case 'offset':

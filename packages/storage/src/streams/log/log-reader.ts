@@ -200,6 +200,8 @@ export class LogReader implements StreamReader {
     const cursor = await this.#nextPlace()
     if (cursor === undefined) return
     const { segment, mark } = cursor
+    // The reader may have jumped to the end meanwhile. A read of nothing would report the next chunk as damaged.
+    if (mark.index >= segment.end.index) return
     this.#readBytes = buffers.sizeAfter(this.#readBytes)
     const target = buffers.take(this.#readBytes)
     // A large chunk is read with only the next header, because the chunk after it would probably not fit.

@@ -64,7 +64,9 @@ export async function rewriteSegments(
   const { truncations } = directory
   const last = present(sources.at(-1), 'a segment to rewrite')
   const generation = sources.reduce((highest, source) => Math.max(highest, source.generation), 0) + 1
-  const segment = new Segment(sources[0]?.start ?? last.start, generation, last.through)
+  // After a truncation, later segments may start within the range that the last source once replaced.
+  const through = Math.min(last.through, last.end.index - 1)
+  const segment = new Segment(sources[0]?.start ?? last.start, generation, through)
   const output = await writeTemporary(core, segment, temporary, fill)
   let isReplaced = false
   await writer.jobs.attempt(async () => {
