@@ -10,7 +10,7 @@ import { LocalReplica } from './replica/local-replica.ts'
 import { StreamFollower } from './replica/stream-follower.ts'
 import type { StreamNode } from './replica/stream-node.ts'
 
-/** A leader that cannot open its log tries again, and offers the stream to another replica, at this interval. */
+/** A leader that cannot open its log tries again at this interval. */
 const REOPEN_MS = 10_000
 
 export interface HostingOptions {
@@ -81,7 +81,9 @@ export class HostedStream {
     const term = this.#term
     term?.service?.tick(nowMs)
     this.replica.repair?.tick()
-    if (term?.reopenAtMs !== undefined && term.reopenAtMs <= nowMs) this.#start(term)
+    if (term?.reopenAtMs === undefined) return
+    this.#offerToReplica()
+    if (term.reopenAtMs <= nowMs) this.#start(term)
   }
 
   close(): void {
@@ -107,7 +109,7 @@ export class HostedStream {
     const node = this.#node
     term.reopenAtMs = undefined
     const start = async (): Promise<void> => {
-      const log = await replica.open()
+      const log = await replica.openToLead()
       if (this.#term !== term || replica.record === undefined) return
       const leader = new StreamLeader(node, replica, log, replica.record, this.#options.turns)
       term.service = new LeaderService(node, leader, this.#options.coordinator)
@@ -117,15 +119,20 @@ export class HostedStream {
   }
 
   #failedToStart(term: Term): void {
-    const { record } = this.replica
-    if (this.#term !== term || record === undefined) return
+    if (this.#term !== term) return
     term.reopenAtMs = this.#node.clock.nowMs() + REOPEN_MS
+    for (const action of term.backlog.splice(0)) action(undefined)
+  }
+
+  /** Only a tick calls it, because replicas that all fail would otherwise pass the stream on without a pause. */
+  #offerToReplica(): void {
+    const { record } = this.replica
+    if (record === undefined) return
     const { metadata } = this.#node
     const to = completeReplicas(record).find(
       (node) => node !== record.leader && metadata.metadata.member(node)?.running,
     )
-    if (to !== undefined) metadata.propose({ kind: 'transferLeader', uid: record.uid, to }, () => {})
-    for (const action of term.backlog.splice(0)) action(undefined)
+    if (to !== undefined) metadata.propose({ kind: 'transferLeader', uid: record.uid, to, isRescue: true }, () => {})
   }
 
   /**

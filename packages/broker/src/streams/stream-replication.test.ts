@@ -214,6 +214,18 @@ test('a chunk that is damaged on every replica is reported with its offsets and 
   expect([record.name, ranges]).toMatchObject(['s', [{ firstOffset: 1, endOffset: 2 }]])
 })
 
+test('damage that hides an epoch from the leader removes no intact copy (8)', async () => {
+  const cluster = await StreamCluster.open('abc')
+  await cluster.publish('a', 'x-damaged')
+  await cluster.seconds(1)
+  for (const node of 'cba') await cluster.crash(node)
+  await flipByte(cluster, 'a', 'x-damaged')
+  for (const node of 'abc') await cluster.restart(node)
+  await cluster.seconds(5)
+  await cluster.publish('a', 'y')
+  for (const node of 'abc') expect(await cluster.read(node)).toBe('0:x-damaged 1:y')
+})
+
 /** Stops all nodes and destroys the state files of the leader's log, so that it cannot be opened. */
 async function corrupted(names: string): Promise<{ cluster: StreamCluster; restore: () => void }> {
   const cluster = await StreamCluster.open(names, {
@@ -236,6 +248,33 @@ test('a leader that cannot open its log hands the stream to a replica, and copie
   await cluster.publish('a', 'y')
   expect([cluster.syncSet('a'), cluster.tracker.state.at(-1)]).toEqual(['ab', 'a'])
   expect(await cluster.read('a', 13)).toBe('13:x 14:y')
+})
+
+test('a replica that has not finished copying its unreadable log again does not lead (8)', async () => {
+  const { cluster } = await corrupted('ab')
+  cluster.hold('a', 'b')
+  await cluster.seconds(12)
+  expect(await (await cluster.streamsDisk('a')).listDirectories()).toEqual([expect.stringContaining('unreadable')])
+  await cluster.crash('b')
+  await cluster.restart('b')
+  cluster.queues.network.port('a').release('b')
+  await cluster.seconds(3)
+  await cluster.publish('a', 'y')
+  expect(await cluster.read('b', 13)).toBe('13:x 14:y')
+})
+
+test('replicas that all cannot open their logs pass the stream on once a second at most', async () => {
+  const cluster = await StreamCluster.open('ab')
+  for (const node of 'ba') await cluster.crash(node)
+  for (const node of 'ab') {
+    const streams = await cluster.streamsDisk(node)
+    await streams.subdirectory(String(cluster.uid))
+    streams.subdirectory = () => Promise.reject(new Error('permission denied'))
+  }
+  for (const node of 'ab') await cluster.restart(node)
+  const { epoch } = cluster.queues.record('a', cluster.uid)
+  await cluster.seconds(12)
+  expect(cluster.queues.record('a', cluster.uid).epoch - epoch).toBeLessThanOrEqual(12)
 })
 
 test('a stream whose only log cannot be opened refuses publishes and is reported, until the log is restored', async () => {

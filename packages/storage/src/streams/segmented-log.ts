@@ -107,6 +107,10 @@ export class SegmentedLog implements StreamLog {
     return this.#core.damage.all
   }
 
+  get isStateIncomplete(): boolean {
+    return this.#core.replay.incomplete.size > 0
+  }
+
   get mayMissDeletions(): boolean {
     const { settings, directory } = this.#core
     if (settings.compaction === undefined || this.endIndex === this.firstIndex) return false

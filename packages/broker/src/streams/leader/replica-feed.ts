@@ -6,7 +6,7 @@ import { errorMessage, type NodeId } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { StreamLog, StreamReader } from '@warren/storage'
 import type { CommitPoint } from '../../stream-operations.ts'
-import { type StreamAddress, shapeOf, type ToFollower } from '../protocol/stream-messages.ts'
+import { type Have, type StreamAddress, shapeOf, type ToFollower } from '../protocol/stream-messages.ts'
 import type { LocalReplica } from '../replica/local-replica.ts'
 import type { StreamNode } from '../replica/stream-node.ts'
 
@@ -58,6 +58,8 @@ export class ReplicaFeed {
   /** Defined from the replica's `have` on. */
   #reader: StreamReader | undefined = undefined
   #sentIndex = 0
+  /** For a replica that has lost its log, the index at which it has all confirmed chunks again. */
+  #completeAtIndex = 0
   #unacknowledged: { readonly endIndex: number; readonly bytes: number }[] = []
   #unacknowledgedBytes = 0
   /** When a tick first saw the replica behind, since its last progress. */
@@ -80,9 +82,13 @@ export class ReplicaFeed {
     return this.#reader !== undefined
   }
 
-  /** Whether the replica is not known to have the chunks below `endIndex`. */
+  get isPartial(): boolean {
+    return this.acknowledged < this.#completeAtIndex
+  }
+
+  /** Whether the replica is not known to have the chunks below `endIndex`, although it has lost none. */
   lacks(endIndex: number): boolean {
-    return this.#sentIndex < endIndex
+    return this.#sentIndex < endIndex && !this.isPartial
   }
 
   open(session: number): void {
@@ -98,12 +104,13 @@ export class ReplicaFeed {
     this.#stopReading()
   }
 
-  have(endIndex: number, syncedIndex: number): void {
+  have({ endIndex, syncedIndex, isPartial }: Have): void {
     this.#stopReading()
     this.hasReported = true
     this.acknowledged = syncedIndex
     this.#behindSinceMs = undefined
     this.#sentIndex = endIndex
+    this.#completeAtIndex = isPartial ? this.#source.log.endIndex : 0
     this.#reader = this.#source.log.reader({ index: endIndex }, this.pump)
     this.commit(this.#source.replica.committed)
     this.pump()

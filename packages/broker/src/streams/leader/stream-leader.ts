@@ -14,6 +14,8 @@
  * accident. A replica that must truncate chunks that another history may have confirmed republishes them.
  * 7 Nothing is committed past damaged chunks that a complete replica lacks. They were never confirmed, so that replica
  * takes over, and the nodes resend their batches to it.
+ * 8 A replica does not lead while its log may lack confirmed chunks or their epochs, because the others would truncate
+ * their intact copies. It offers the stream to another complete replica.
  *
  * A session runs: open -> have, then chunks -> ack, and commit. If a replica crashes, confirms wait until its removal
  * from the sync set is committed. If the leader crashes, the metadata promotes a member of the sync set, and the nodes
@@ -120,7 +122,7 @@ export class StreamLeader {
       this.#endSession(from, feed) // The next tick starts another.
       return
     }
-    if (message.kind === 'have') feed.have(message.endIndex, message.syncedIndex)
+    if (message.kind === 'have') feed.have(message)
     else feed.acknowledge(message.syncedIndex)
     this.#advance()
     if (message.kind === 'have' || this.#changes.isJoining(from)) this.#changes.grow(from, feed)
@@ -141,7 +143,7 @@ export class StreamLeader {
       if (feed.session === 0) this.#open(node)
       const isOverdue = feed.isOverdue(nowMs, ackTimeoutMs(record, node))
       // A member that has lost its disk must not be promoted.
-      const hasLostData = feed.hasReported && feed.acknowledged < this.log.commitIndex
+      const hasLostData = feed.isPartial || (feed.hasReported && feed.acknowledged < this.log.commitIndex)
       if (this.#changes.isInDoubt(node)) this.#changes.shrink(node)
       else if (record.syncSet.includes(node)) {
         if (isOverdue || hasLostData) this.#changes.shrink(node)

@@ -50,13 +50,22 @@ export type NodeQuestion =
   | { readonly kind: 'consumers' | 'logFacts' }
   | { readonly kind: 'intactChunks'; readonly firstIndex: number; readonly endIndex: number }
 
+/** The replica's log is now a prefix of the leader's. */
+export interface Have {
+  readonly kind: 'have'
+  readonly session: number
+  readonly endIndex: number
+  readonly syncedIndex: number
+  /** The replica has set an unreadable log aside, so it may lack confirmed chunks. */
+  readonly isPartial: boolean
+}
+
 export type ToLeader =
   | Batch
   | Usage
   | { readonly kind: 'askLeader'; readonly id: number; readonly question: LeaderQuestion }
   | { readonly kind: 'toCoordinator'; readonly message: unknown }
-  /** The replica's log is now a prefix of the leader's. */
-  | { readonly kind: 'have'; readonly session: number; readonly endIndex: number; readonly syncedIndex: number }
+  | Have
   | { readonly kind: 'ack'; readonly session: number; readonly syncedIndex: number }
   /** The replica has ended the session, and needs a new one. */
   | { readonly kind: 'restart'; readonly session: number }

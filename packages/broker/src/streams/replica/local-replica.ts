@@ -3,7 +3,7 @@
  * that replace parts of it one at a time, and lets readers see only its committed part (invariant 3 of `StreamLeader`).
  */
 import { errorMessage, type QueueUid } from '@warren/kernel'
-import type { QueueRecord } from '@warren/model'
+import { completeReplicas, type QueueRecord } from '@warren/model'
 import { type ChunkBatch, CorruptLogError, type StreamDamage, type StreamLog, type StreamReader } from '@warren/storage'
 import type { CommitPoint, ReplicaLogFacts } from '../../stream-operations.ts'
 import type { LogShape } from '../protocol/stream-messages.ts'
@@ -26,7 +26,7 @@ export class LocalReplica {
   committed = NOTHING_COMMITTED
   /** Whether the log is a prefix of the current leader's. The leader or the follower sets it. */
   isCurrent = false
-  /** Why the log cannot be opened, if that is so. */
+  /** Why the log cannot be opened or cannot lead, if that is so. */
   failure: string | undefined = undefined
   /** Increases when the log's readers become invalid. */
   generation = 0
@@ -41,6 +41,10 @@ export class LocalReplica {
   #waitingReaders = new Set<() => void>()
   /** For a marked log, the index that must be committed before the mark is removed (D1 in diverged-streams.ts). */
   #markedEnd = Number.POSITIVE_INFINITY
+  /** After a log was set aside, the index at which the new one has all confirmed chunks. */
+  #completeAtIndex = 0
+  /** Whether another replica has led since this one declined to. */
+  #hasYielded = false
   #isReplacing = false
   #isClosed = false
 
@@ -59,6 +63,11 @@ export class LocalReplica {
     return this.#repair
   }
 
+  /** Whether the log is still being copied after the previous one was set aside. */
+  get isPartial(): boolean {
+    return (this.#log?.syncedIndex ?? 0) < this.#completeAtIndex
+  }
+
   get logFields(): Record<string, unknown> {
     return { vhost: this.record?.vhost, stream: this.record?.name ?? this.uid }
   }
@@ -66,6 +75,10 @@ export class LocalReplica {
   update(record: QueueRecord | undefined): void {
     const isChanged = record?.settings !== this.record?.settings
     this.record = record
+    if (this.failure !== undefined && this.#log !== undefined && record?.leader !== this.#node.nodeId) {
+      this.failure = undefined
+      this.#hasYielded = true
+    }
     if (isChanged) this.#log?.configure(logSettings(record))
   }
 
@@ -97,10 +110,23 @@ export class LocalReplica {
     return this.#log
   }
 
+  /** Only for a task. Invariant 8. Damage is a reason to decline only once, because every replica may have some. */
+  async openToLead(): Promise<StreamLog> {
+    const log = await this.open()
+    const hasOthers = this.record !== undefined && completeReplicas(this.record).some((id) => id !== this.#node.nodeId)
+    this.failure = undefined
+    if (hasOthers && this.isPartial) this.failure = 'it has not been copied completely from another replica'
+    else if (hasOthers && log.isStateIncomplete && !this.#hasYielded) this.failure = 'its last segment is damaged'
+    if (this.failure !== undefined) throw new Error(`the log cannot lead: ${this.failure}`)
+    this.#completeAtIndex = 0
+    return log
+  }
+
   /** Only for a task. Keeps the files of a corrupt log for the operator, so that a new log can start. */
   async setAside(openError: unknown): Promise<void> {
     if (!(openError instanceof CorruptLogError)) throw openError
     const directory = `${this.#name}.unreadable-${this.#node.clock.wallMs()}`
+    this.#completeAtIndex = Number.POSITIVE_INFINITY
     await this.#node.store.setAside(this.#name, directory)
     this.#node.log.error('stream log cannot be opened: copying it from the leader', { ...this.logFields, directory })
   }
@@ -111,6 +137,7 @@ export class LocalReplica {
    */
   async match(leader: LogShape, isWanted: () => boolean): Promise<void> {
     const log = await this.open()
+    this.#completeAtIndex = this.isPartial ? leader.endIndex : 0
     const common = log.commonIndex(leader.epochs, leader.endIndex)
     const isOutdated = log.mayMissDeletions && common < leader.commitIndex
     if (common >= log.endIndex && !isOutdated) return

@@ -67,7 +67,8 @@ export class StreamFollower {
       this.#log = log
       replica.becomeCurrent(log)
       replica.onSynced = () => this.#send({ kind: 'ack', session: this.#session, syncedIndex: log.syncedIndex })
-      this.#send({ kind: 'have', session: this.#session, endIndex: log.endIndex, syncedIndex: log.syncedIndex })
+      const { endIndex, syncedIndex } = log
+      this.#send({ kind: 'have', session: this.#session, endIndex, syncedIndex, isPartial: replica.isPartial })
     }
     replica.run(task, () => this.#restart())
   }

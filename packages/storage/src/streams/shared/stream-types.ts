@@ -113,6 +113,8 @@ export interface StreamLog {
   readonly tracking: StreamTracking
   /** The damage found so far that has been neither repaired nor removed. */
   readonly damaged: readonly StreamDamage[]
+  /** Whether `epochs` and `tracking` were computed without damaged chunks, and may lack entries until a repair. */
+  readonly isStateIncomplete: boolean
   /**
    * Whether the log is compacted and ends so long ago that other replicas may have removed later deletions. If it also
    * lacks committed chunks, it must start over, or it would keep the deleted keys.
