@@ -207,6 +207,21 @@ test('a reader waits at a damaged chunk until a replica that has it is back', as
   expect(cluster.queues.node('a').directory.streams.damage()).toEqual([])
 })
 
+test('the repair of one range does not make readers skip a range that overlaps it', async () => {
+  const cluster = await StreamCluster.open('ab')
+  for (const text of ['x', 'y-first', 'z-second']) await cluster.publish('a', text)
+  await cluster.crash('b')
+  const readers = []
+  for (const text of ['z-second', 'y-first']) {
+    await flipByte(cluster, 'a', text)
+    readers.push(cluster.tail('a'))
+    await cluster.queues.quiet()
+  }
+  await cluster.restart('b')
+  await cluster.seconds(5)
+  for (const reader of readers) expect(reader.text).toBe('0:x 1:y-first 2:z-second')
+})
+
 test('a chunk that is damaged on every replica is reported with its offsets and skipped', async () => {
   const cluster = await damaged('abc', 'abc')
   expect(await cluster.read('b')).toBe(`0:x ${REST}`)

@@ -26,8 +26,8 @@ export class DamageRepair {
   readonly #node: StreamNode
   readonly #replica: RepairedReplica
   readonly #log: StreamLog
-  /** By the first index of the damage. */
-  readonly #attempts = new Map<number, Attempt>()
+  /** Damage that is found again after a repair of an overlapping range is a new object, and gets a new attempt. */
+  readonly #attempts = new Map<StreamDamage, Attempt>()
 
   constructor(node: StreamNode, replica: RepairedReplica, log: StreamLog) {
     this.#node = node
@@ -37,25 +37,23 @@ export class DamageRepair {
   }
 
   isLost(damage: StreamDamage): boolean {
-    return this.#attempts.get(damage.firstIndex)?.outcome === 'lost'
+    return this.#attempts.get(damage)?.outcome === 'lost'
   }
 
   /** The damage that an attempt has failed to repair. */
   get unrepaired(): readonly StreamDamage[] {
-    return this.#log.damaged.filter(({ firstIndex }) => this.#attempts.get(firstIndex)?.outcome !== undefined)
+    return this.#log.damaged.filter((damage) => this.#attempts.get(damage)?.outcome !== undefined)
   }
 
   tick(): void {
     const { record, isCurrent } = this.#replica
     const { damaged } = this.#log
-    for (const index of this.#attempts.keys()) {
-      if (!damaged.some(({ firstIndex }) => firstIndex === index)) this.#attempts.delete(index)
-    }
+    for (const damage of this.#attempts.keys()) if (!damaged.includes(damage)) this.#attempts.delete(damage)
     if (record === undefined || !isCurrent) return
     for (const damage of damaged) {
-      const attempt = this.#attempts.get(damage.firstIndex) ?? { outcome: undefined, retryAtMs: 0 }
+      const attempt = this.#attempts.get(damage) ?? { outcome: undefined, retryAtMs: 0 }
       if (attempt.retryAtMs > this.#node.clock.nowMs()) continue
-      this.#attempts.set(damage.firstIndex, attempt)
+      this.#attempts.set(damage, attempt)
       attempt.retryAtMs = Number.POSITIVE_INFINITY
       void this.#attempt(record, damage, attempt)
     }
@@ -69,10 +67,8 @@ export class DamageRepair {
       log.warn('stream repair failed: retrying', { ...fields, reason: errorMessage(error) })
       return 'waiting' as const
     })
-    if (outcome === 'repaired') {
-      this.#attempts.delete(damage.firstIndex)
-      log.warn('damaged stream chunks repaired from a replica', fields)
-    } else {
+    if (outcome === 'repaired') log.warn('damaged stream chunks repaired from a replica', fields)
+    else if (this.#log.damaged.includes(damage)) {
       if (outcome !== attempt.outcome) log.error(FAILURES[outcome], fields)
       attempt.outcome = outcome
       attempt.retryAtMs = clock.nowMs() + RETRY_MS[outcome]
