@@ -13,7 +13,10 @@ const USAGE = 'Usage: npm run installed -- [--only file|git]'
 const ROOT = resolve(import.meta.dirname, '../..')
 const EMBEDDED = `
 import { startBroker } from 'warren'
-const broker = await startBroker({ nodes: 2, http: true })
+const protocols = ['mqtt', 'stomp', 'stream', 'web-amqp', 'web-mqtt', 'web-stomp']
+const broker = await startBroker({ nodes: 2, http: true, protocols })
+const upgrade = await fetch(broker.urls['web-stomp'].replace('ws:', 'http:'))
+if (upgrade.status !== 426) throw new Error('web-stomp: ' + upgrade.status)
 const login = { authorization: 'Basic ' + btoa('guest:guest') }
 for (const path of ['exchanges?columns=name', 'applications', 'limits/vhosts']) {
   const { status } = await fetch(new URL('/api/' + path, broker.httpUrl).href, { headers: login })
