@@ -50,6 +50,12 @@ test('a frame before CONNECT is refused, unless implicit_connect is set', async 
   expect(await send(new StompClient(cluster, { config: { implicitConnect: true } }))).toEqual(['RECEIPT 1'])
 })
 
+test('an HTTP request does not log in by implicit_connect, so a web page cannot post frames', async () => {
+  const client = new StompClient(await BrokerCluster.open(), { config: { implicitConnect: true } })
+  client.bytes('POST / HTTP/1.1\r\nHost: localhost\r\n\r\n\0').send('SEND', { destination: 'q', receipt: 1 })
+  expect([await client.summary(), client.isClosed]).toEqual([['ERROR Illegal command'], true])
+})
+
 test('a client that does not log in, or misses three heartbeats, is closed', async () => {
   const cluster = await BrokerCluster.open()
   const silent = new StompClient(cluster)

@@ -261,7 +261,8 @@ class StompConnection implements ProtocolConnection, ConnectionSink, SessionHost
 
   #logIn(frame: Frame): void {
     const isConnect = frame.command === 'CONNECT' || frame.command === 'STOMP'
-    if (!isConnect && !this.config.implicitConnect)
+    // Any web page can send an HTTP request to this port, with frames as its body.
+    if (!isConnect && !(this.config.implicitConnect && /^[A-Z]+$/.test(frame.command)))
       throw new StompError('Illegal command', `${quoted(frame.command)} before CONNECT: you must log in first`, true)
     const headers: Headers = isConnect ? frame.headers : new Map()
     this.#state = 'opening'
@@ -319,18 +320,6 @@ class StompConnection implements ProtocolConnection, ConnectionSink, SessionHost
   /** Sends the remaining output and closes the transport, within the close timeout. */
   #end(): void {
     this.#setDeadline(this.#services.clock.nowMs() + this.#services.config.closeTimeoutMs)
-    this.output.flush()
-    this.output.flush()
-    this.output.flush()
-    this.output.flush()
-    this.output.flush()
-    this.output.flush()
-    this.output.flush()
-    this.output.flush()
-    this.output.flush()
-    this.output.flush()
-    this.output.flush()
-    this.output.flush()
     this.output.flush()
     this.output.close()
     this.#transport.end()
