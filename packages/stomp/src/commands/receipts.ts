@@ -25,9 +25,9 @@ export function rejection(subject: string): StompError {
 }
 
 export class Receipts implements ConfirmSink {
-  /** The sequence number of the last publish, and of the last rejected one. */
-  lastPublished = 0
-  lastRejected = 0
+  hasRejected = false
+  /** The sequence number of the last publish. */
+  #lastPublished = 0
   readonly #host: ReceiptHost
   /** The waiting receipts begin at `#firstId`. */
   #ids: string[] = []
@@ -44,7 +44,7 @@ export class Receipts implements ConfirmSink {
   }
 
   get isSettled(): boolean {
-    return this.#settled === this.lastPublished
+    return this.#settled === this.#lastPublished
   }
 
   get waitingCount(): number {
@@ -53,17 +53,17 @@ export class Receipts implements ConfirmSink {
 
   /** Hot path. Call it before each publish. */
   publishing(receiptId: string | undefined): void {
-    this.lastPublished += 1
+    this.#lastPublished += 1
     if (receiptId === undefined) return
     this.#ids.push(receiptId)
-    this.#publishes.push(-this.lastPublished)
+    this.#publishes.push(-this.#lastPublished)
   }
 
   /** For a frame that is complete and has no message. */
   add(receiptId: string | undefined): void {
     if (receiptId === undefined) return
     this.#ids.push(receiptId)
-    this.#publishes.push(this.lastPublished)
+    this.#publishes.push(this.#lastPublished)
     this.#advance(0)
   }
 
@@ -74,7 +74,7 @@ export class Receipts implements ConfirmSink {
   }
 
   rejected(seqNo: number): void {
-    this.lastRejected = Math.max(this.lastRejected, seqNo)
+    this.hasRejected = true
     this.#early.set(seqNo, true)
     this.#advance(0)
     this.#host.publishesSettled()

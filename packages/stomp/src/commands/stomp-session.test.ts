@@ -139,6 +139,17 @@ describe('messages', () => {
     expect([received['reply-to'], received['user-id']]).toEqual(['/reply-queue/answers', undefined])
   })
 
+  test('a header cannot pass for a reserved one with a client that trims names or drops CR', async () => {
+    const { cluster, open } = await start()
+    const client = (await open({ 'accept-version': '1.1' })).send('SUBSCRIBE', { destination: 'q' })
+    const publisher = await cluster.open()
+    publisher.send(1, { kind: 'channel.open' })
+    const headers = plainToTable({ 'content-\rlength': '0', 'user-id ': 'root', 'a b': 'kept' })
+    publisher.publish(1, 'q', 'm', { properties: { headers } })
+    const [{ headers: received }] = await client.frames()
+    expect(Object.keys(received)).toEqual(['destination', 'message-id', 'redelivered', 'a b', 'content-length'])
+  })
+
   test('receipts keep their order, and DISCONNECT waits for the disk', async () => {
     const { cluster, client, declare } = await start()
     await declare('q')
@@ -217,6 +228,53 @@ describe('transactions', () => {
     client.send('SEND', { destination: `/amq/queue/${queue}`, transaction: 't' })
     client.send('COMMIT', { transaction: 't', receipt: 1 }).send('DISCONNECT')
     expect([await client.summary(), await contents('in')]).toEqual([[answer], left])
+  })
+
+  test.each<[string, HeaderValues, string[]]>([
+    ['a missing exchange', { destination: '/exchange/missing' }, ['ERROR not_found 1']],
+    ["another user's user-id", { destination: 'out', 'user-id': 'ann' }, ['ERROR precondition_failed']],
+    ['an invalid header', { destination: 'out', priority: 'x' }, ['ERROR Invalid header', 'ERROR Bad transaction 1']],
+    ['an invalid destination', { destination: '/x/y' }, ['ERROR Unknown destination', 'ERROR Bad transaction 1']],
+  ])('a COMMIT has no effect if one SEND has %s', async (_, refused, answers) => {
+    const { client, contents } = await start()
+    client.send('SUBSCRIBE', { id: 1, destination: 'in', ack: 'client' }).send('SEND', { destination: 'in' }, 'm')
+    const [{ headers }] = await client.frames()
+    client.send('BEGIN', { transaction: 't' }).send('ACK', { id: headers.ack, transaction: 't' })
+    client.send('SEND', { destination: 'out', transaction: 't' }).send('SEND', { ...refused, transaction: 't' })
+    client.send('COMMIT', { transaction: 't', receipt: 1 }).send('DISCONNECT')
+    expect([await client.summary(), await contents('in'), await contents('out')]).toEqual([answers, ['MESSAGE m'], []])
+  })
+
+  test('a COMMIT publishes nothing if it acknowledges a message twice', async () => {
+    const { client, contents } = await start()
+    client.send('SUBSCRIBE', { id: 1, destination: 'in', ack: 'client' }).send('SEND', { destination: 'in' }, 'm')
+    const [{ headers }] = await client.frames()
+    client.send('BEGIN', { transaction: 't' }).send('SEND', { destination: 'out', transaction: 't' })
+    client.send('ACK', { id: headers.ack, transaction: 't' }).send('ACK', { id: headers.ack })
+    expect([await client.send('COMMIT', { transaction: 't' }).summary(), await contents('out')]).toEqual([
+      ['ERROR precondition_failed'],
+      [],
+    ])
+  })
+
+  test('a COMMIT that replaces a message of a deduplicating queue keeps the new one', async () => {
+    const { client, declare, contents } = await start()
+    await declare('q', { 'x-message-deduplication': true })
+    const message = { destination: '/amq/queue/q', 'x-deduplication-header': 'id' }
+    client.send('SUBSCRIBE', { id: 1, destination: '/amq/queue/q', ack: 'client' }).send('SEND', message, 'old')
+    const [{ headers }] = await client.frames()
+    client.send('UNSUBSCRIBE', { id: 1 }).send('BEGIN', { transaction: 't' })
+    client.send('ACK', { id: headers.ack, transaction: 't' }).send('SEND', { ...message, transaction: 't' }, 'new')
+    await client.send('COMMIT', { transaction: 't' }).frames()
+    expect(await contents('q')).toEqual(['MESSAGE new'])
+  })
+
+  test('a SEND and an ACK after a COMMIT take effect at once', async () => {
+    const { client, contents } = await start()
+    client.send('SUBSCRIBE', { id: 1, destination: 'q', ack: 'client' }).send('BEGIN', { transaction: 't' })
+    const [{ headers }] = await client.send('COMMIT', { transaction: 't' }).send('SEND', { destination: 'q' }).frames()
+    await client.send('ACK', { id: headers.ack }).send('DISCONNECT').frames()
+    expect(await contents('q')).toEqual([])
   })
 
   test('open transactions have a memory limit, which a COMMIT frees', async () => {

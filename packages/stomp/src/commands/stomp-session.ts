@@ -1,8 +1,8 @@
 /**
  * Executes the frames of a client that has logged in, in order, on one session channel.
  *
- * S3 A COMMIT publishes its messages, waits until all are confirmed, and only then applies its acknowledgements. So
- * neither a rejection nor a crash loses a message that the transaction consumed.
+ * S3 A COMMIT has no effect unless all its frames pass their checks. It then publishes its messages together, and
+ * applies its acknowledgements once all are safe. So no refusal or crash loses a message that the transaction consumed.
  */
 import { type ByteWriter, contentBitsOffset, encodeContent } from '@warren/codec'
 import {
@@ -47,6 +47,8 @@ interface Transaction {
   readonly messages: { readonly content: Buffer; readonly receiptId: string | undefined }[]
   readonly settlements: { readonly id: MessageId; readonly outcome: SettleOutcome }[]
   bytes: number
+  /** One of its frames got an ERROR that left the connection open. */
+  isIncomplete: boolean
 }
 
 export function stompErrorOf(error: SessionError): StompError {
@@ -67,6 +69,8 @@ export class StompSession implements ChannelSink {
   readonly #declared = new Set<string>()
   /** The `destination` header of the last SEND, and its meaning. */
   #last: { readonly text: string; readonly destination: Destination } | undefined = undefined
+  /** The transaction that the current frame belongs to. */
+  #joined: Transaction | undefined = undefined
   #isClosing = false
 
   constructor(host: SessionHost, session: Session, create: CreateChannel) {
@@ -90,6 +94,7 @@ export class StompSession implements ChannelSink {
     if (this.#channel.isBusy || this.#isClosing) return 'waiting'
     if (!this.#steps.isEmpty) return this.#steps.runNext() ? 'working' : 'waiting'
     this.receiptId = undefined
+    this.#joined = undefined
     return this.#receipts.waitingCount < WAITING_RECEIPTS_MAX ? 'idle' : 'waiting'
   }
 
@@ -111,6 +116,7 @@ export class StompSession implements ChannelSink {
   /** Abandons the current frame after an error. */
   abandonFrame(): void {
     this.#steps.clear()
+    if (this.#joined !== undefined) this.#joined.isIncomplete = true
   }
 
   outputDrained(): void {
@@ -122,7 +128,9 @@ export class StompSession implements ChannelSink {
   }
 
   refused(error: SessionError): void {
-    if (!this.#steps.tolerates(error)) this.#host.fail(stompErrorOf(error), this.receiptId)
+    if (this.#steps.tolerates(error)) return
+    const isRejected = error.kind === 'partialCommit'
+    this.#host.fail(isRejected ? rejection('a message of the transaction') : stompErrorOf(error), this.receiptId)
   }
 
   aborted(error: SessionError): void {
@@ -155,7 +163,7 @@ export class StompSession implements ChannelSink {
         this.#commit(this.#take(frame))
         return
       case 'ABORT':
-        this.#release(this.#take(frame))
+        this.#take(frame)
         return
       case 'CONNECT':
       case 'STOMP':
@@ -167,11 +175,11 @@ export class StompSession implements ChannelSink {
 
   #send(frame: Frame): void {
     const { headers } = frame
+    const transaction = this.#join(frame)
     const text = requiredHeader(frame, 'destination', 'Missing destination')
     if (this.#last?.text !== text)
       this.#last = { text, destination: parseDestination(text, this.#host.config.topicExchange) }
     const { destination } = this.#last
-    const transaction = this.#transactionOf(frame)
     const replyTo = headers.get('reply-to')
     const tempQueue = replyTo?.startsWith(TEMP_QUEUE) === true ? replyTo : undefined
     if (destination.kind === 'queue') this.#declare(destination.routingKey, frame)
@@ -218,7 +226,8 @@ export class StompSession implements ChannelSink {
     content.reset()
     encodeContent({ exchange, routingKey, properties, body }, content)
     if (transaction === undefined) {
-      this.#publish(content.buffer, content.length, this.receiptId)
+      this.#receipts.publishing(this.receiptId)
+      this.#publish(content.buffer, content.length)
       return
     }
     const error = this.#session.checkContent(properties, body.length)
@@ -227,14 +236,13 @@ export class StompSession implements ChannelSink {
     transaction.messages.push({ content: content.toBuffer(), receiptId: this.receiptId })
   }
 
-  #publish(content: Buffer, length: number, receiptId: string | undefined): void {
-    this.#receipts.publishing(receiptId)
+  #publish(content: Buffer, length: number): void {
     this.#channel.publisher.publish(content, 0, contentBitsOffset(content, 0), length)
   }
 
   #settle(frame: Frame, outcome: SettleOutcome): void {
+    const transaction = this.#join(frame)
     const id = this.#subscriptions.messageIdOf(frame)
-    const transaction = this.#transactionOf(frame)
     if (transaction === undefined) this.#subscriptions.settle(id, outcome)
     else {
       this.#hold(transaction, id.consumerTag.length)
@@ -242,9 +250,10 @@ export class StompSession implements ChannelSink {
     }
   }
 
-  #transactionOf({ headers }: Frame): Transaction | undefined {
+  #join({ headers }: Frame): Transaction | undefined {
     const name = headers.get('transaction')
-    return name === undefined ? undefined : this.#named(name)
+    this.#joined = name === undefined ? undefined : this.#named(name)
+    return this.#joined
   }
 
   #named(name: string): Transaction {
@@ -255,15 +264,17 @@ export class StompSession implements ChannelSink {
 
   #begin(name: string): void {
     if (this.#transactions.has(name)) throw new StompError('Bad transaction', `${quoted(name)} is already open`)
-    const transaction: Transaction = { messages: [], settlements: [], bytes: 0 }
+    const transaction: Transaction = { messages: [], settlements: [], bytes: 0, isIncomplete: false }
     this.#hold(transaction, name.length)
     this.#transactions.set(name, transaction)
   }
 
+  /** Ends the transaction that the frame names. */
   #take(frame: Frame): Transaction {
     const name = requiredHeader(frame, 'transaction', 'Missing transaction')
     const transaction = this.#named(name)
     this.#transactions.delete(name)
+    this.#session.holdBytes(-transaction.bytes)
     return transaction
   }
 
@@ -273,28 +284,26 @@ export class StompSession implements ChannelSink {
     if (error !== undefined) throw stompErrorOf(error)
   }
 
-  #release({ bytes }: Transaction): void {
-    this.#session.holdBytes(-bytes)
-  }
-
-  #commit(transaction: Transaction): void {
-    const { lastPublished } = this.#receipts
-    for (const { content, receiptId } of transaction.messages)
-      this.#steps.add(() => this.#publish(content, content.length, receiptId))
-    const finish = (): void => {
-      this.#release(transaction)
-      if (this.#receipts.lastRejected > lastPublished) throw rejection('a message of the transaction')
-    }
-    this.#steps.add(finish, { isDue: () => this.#receipts.isSettled })
-    for (const { id, outcome } of transaction.settlements)
-      this.#steps.add(() => this.#subscriptions.settle(id, outcome))
+  /** STOMP allows several open transactions, so a session's transaction exists only during the COMMIT. */
+  #commit({ messages, settlements, isIncomplete }: Transaction): void {
+    if (isIncomplete)
+      throw new StompError('Bad transaction', 'the transaction was aborted, because one of its frames was refused')
+    const [channel, steps] = [this.#channel, this.#steps]
+    channel.publisher.transaction = channel.createTransaction()
+    for (const { content } of messages) steps.add(() => this.#publish(content, content.length))
+    for (const { id, outcome } of settlements) steps.add(() => this.#subscriptions.settle(id, outcome))
+    steps.add(() => channel.endTransaction('commit', () => {}))
+    steps.add(() => {
+      channel.publisher.transaction = undefined
+      for (const { receiptId } of messages) this.#receipts.add(receiptId)
+    })
   }
 
   /** The receipt of a DISCONNECT covers every message of the connection, including those sent without a receipt. */
   #disconnect(): void {
     const { receiptId } = this
     const close = (): void => {
-      if (receiptId !== undefined && this.#receipts.lastRejected > 0) throw rejection('an earlier message')
+      if (receiptId !== undefined && this.#receipts.hasRejected) throw rejection('an earlier message')
       this.#isClosing = true
       this.#channel.close(() => this.#host.disconnected(receiptId))
     }

@@ -86,8 +86,9 @@ export function propertyLines(properties: BasicProperties, version: Version): st
     headerLine('app-id', properties.appId, version)
   if (properties.headers === undefined) return lines
   for (const { name, value } of properties.headers) {
-    // A client that sends `CC` back as text would be refused, because that header has to be an array.
-    if (RESERVED.has(name) || name === '' || name === 'CC') continue
+    // A client that sends `CC` back as text would be refused, because that header has to be an array. Some clients
+    // trim names or drop CR, so a name with white space could replace `content-length` or `user-id`.
+    if (RESERVED.has(name.replace(/\s/g, '')) || name === '' || name === 'CC') continue
     lines += headerLine(escapeValue(name, version).replaceAll(':', '\\c'), headerText(value), version)
   }
   return lines
