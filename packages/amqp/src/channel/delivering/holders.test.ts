@@ -15,14 +15,14 @@ const CLOSE: Method = { kind: 'channel.close', replyCode: 200, replyText: '', cl
 const ack = (deliveryTag: number): Method => ({ kind: 'basic.ack', deliveryTag, multiple: false })
 
 /** Queue `q` is led by `a` and mirrored on `b`. */
-async function open(declared: PlainTable, mirrorAheadMs = 0) {
+async function open(declared: PlainTable, mirrorAheadMs = 0, durable = true) {
   const cluster = await BrokerCluster.open([a, b, c])
   cluster.clocksAheadMs.set(b, mirrorAheadMs)
   await cluster.commit({
     kind: 'declareQueue',
     vhost,
     name: 'q' as QueueName,
-    durable: true,
+    durable,
     autoDelete: false,
     exclusive: false,
     serverNamed: false,
@@ -215,6 +215,32 @@ test('a single active consumer keeps its turn while it holds a message that the 
   expect([await received(holder), await received(other)]).toEqual(['', ''])
   holder.send(1, CLOSE)
   expect(await received(other)).toBe('next')
+})
+
+test('the acknowledgement of a message that the new leader never received settles no other message', async () => {
+  const scene = await open(SINGLE)
+  const { cluster, consumer, publish } = scene
+  const [holder, other] = [await consumer(c, 0), await consumer(b, 0)]
+  cluster.network.port(a).hold(b)
+  const publisher = await cluster.open(a)
+  await publisher.channel(1)
+  for (const body of '12345') publisher.publish(1, 'q', body)
+  expect(await received(holder)).toBe('1 2 3 4 5')
+  await CHANGES['a failover']?.(scene)
+  await cluster.pass(1_000)
+  await publish(...'abcde')
+  expect(await received(holder)).toBe('a b c d e')
+  holder.send(1, { kind: 'basic.ack', deliveryTag: 5, multiple: true })
+  holder.send(1, CLOSE)
+  expect(await received(other)).toBe('a b c d e')
+})
+
+test('a transient mirrored queue with groups delivers', async () => {
+  const { publish, consumer } = await open(GROUPS, 0, false)
+  const holder = await consumer(c, 0)
+  await publish('a1')
+  await publish('a2')
+  expect(await received(holder)).toBe('a1 a2')
 })
 
 test('a single active consumer that leaves while it subscribes again returns its messages in order', async () => {
