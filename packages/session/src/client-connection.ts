@@ -257,10 +257,16 @@ export class OpenConnection implements SessionHost {
       this.#refuseLogin(login.error.user, loginErrorText(this.#mechanism, login.error))
       return
     }
-    const { counters, clock } = this.#broker
-    counters.loggedIn(this.#protocol.metricsLabel, login.value.name, clock.wallMs())
+    const { counters, clock, config } = this.#broker
+    const user = login.value.name
+    if (this.#transport.isRelayed === true && config.loopbackUsers.includes(user)) {
+      const reason = loginErrorText(this.#mechanism, { kind: 'loopbackOnly', user })
+      this.#refuseLogin(user, `${reason}, not through an HTTP proxy or from a page whose origin is not in allow_origins`)
+      return
+    }
+    counters.loggedIn(this.#protocol.metricsLabel, user, clock.wallMs())
     this.#principal = login.value
-    this.#recordLogin(login.value.name, undefined)
+    this.#recordLogin(user, undefined)
     done()
   }
 

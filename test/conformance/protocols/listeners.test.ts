@@ -69,6 +69,21 @@ test('the upgrade checks the path, the subprotocol and the origin', async () => 
   expect((await fetch(stomp.replace('ws:', 'http:'))).status).toBe(426)
 })
 
+test('guest logs in only from a local or listed origin, and not through an HTTP proxy', async () => {
+  const [open, listed] = [await start(), await start({ 'web_stomp.allow_origins.1': 'https://app.example' })]
+  const logIn = async ({ urls }, options: ClientOptions, login = 'guest') => {
+    const client = new StompSocket(await openWebSocket(urls['web-stomp'], [], options))
+    return (await client.logIn({ login, passcode: login })).command
+  }
+  await open.addAnn()
+  for (const origin of ['http://localhost:5173', 'http://127.0.0.1', 'https://[::1]:8443'])
+    expect(await logIn(open, { origin })).toBe('CONNECTED')
+  for (const origin of ['https://localhost.example', 'null']) expect(await logIn(open, { origin })).toBe('ERROR')
+  expect(await logIn(open, { origin: 'https://app.example' }, 'ann')).toBe('CONNECTED')
+  expect(await logIn(listed, { origin: 'https://app.example' })).toBe('CONNECTED')
+  expect(await logIn(listed, { headers: { 'x-forwarded-for': '192.0.2.7' } })).toBe('ERROR')
+})
+
 test('STOMP output is text unless it is not UTF-8, and MQTT refuses text', async () => {
   const { urls } = await start()
   const client = new StompSocket(await openWebSocket(urls['web-stomp']))

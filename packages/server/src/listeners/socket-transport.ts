@@ -23,6 +23,7 @@ export class SocketTransport implements Transport {
   readonly facts: TransportFacts
   readonly loggedIn: () => void
   httpCredentials: Credentials | undefined = undefined
+  isRelayed = false
   readonly #socket: ClientSocket
   readonly #fence: Fence
   /** Paused by the broker. The per-turn limit and the fence pause the socket independently. */

@@ -238,13 +238,14 @@ export class TcpListener {
     const peer = `${endpoints.peerHost}:${endpoints.peerPort}`
     this.#webSocket?.accept(socket, rest, {
       refused: (reason) => this.#refusals.warn('connection refused', peer, reason),
-      upgraded: (stream, credentials) => {
+      upgraded: (stream, { credentials, isRelayed }) => {
         const client: Client = { connection: undefined, transport: undefined }
         const transport = new SocketTransport(stream, this.#dependencies.fence, this.#facts(endpoints, tls), () => {
           settled()
           stream.loggedIn()
         })
         transport.httpCredentials = credentials
+        transport.isRelayed = isRelayed
         stream.listen(
           (chunk) => this.#received(client, chunk, chunk.length),
           (error) => client.connection?.transportClosed(error),

@@ -6,6 +6,8 @@ export interface ClientTransport {
   readonly facts: TransportFacts
   /** For clients inside the process: a login under this name needs no password and has these permissions. */
   readonly insider?: Principal | undefined
+  /** A browser or an HTTP proxy connects for someone else, so a loopback address does not prove a local client. */
+  readonly isRelayed?: boolean
   /** Called when the client has opened a session and no longer counts as unauthenticated. */
   readonly loggedIn?: () => void
   /** No input follows until `resumeReading`, except for chunks that are already under way. */

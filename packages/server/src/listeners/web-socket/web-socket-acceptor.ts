@@ -8,6 +8,9 @@ import { WebSocketStream } from './web-socket-stream.ts'
 
 /** Leaves room for cookies and tokens. */
 const REQUEST_HEADER_BYTES_MAX = 32_768
+/** Pages on this machine. The origin `null` is not among them, because any site can obtain it with a sandboxed frame. */
+const LOCAL_ORIGIN = /^(?:file:\/\/|(?:https?|wss?):\/\/(?:(?:[\w.-]+\.)?localhost|127(?:\.\d+){3}|\[::1\])(?::\d+)?)$/i
+const PROXY_HEADERS = ['forwarded', 'x-forwarded-for', 'x-real-ip']
 
 export interface WebSocketOptions extends Omit<WebSocketConfig, 'tls'> {
   /** The listener's name in lists, such as `web-mqtt`. */
@@ -21,9 +24,15 @@ export interface WebSocketOptions extends Omit<WebSocketConfig, 'tls'> {
   readonly loginBytesMax: number
 }
 
+interface UpgradeFacts {
+  /** From the request's `Authorization: Basic` header. */
+  readonly credentials: Credentials | undefined
+  /** See `Transport.isRelayed`. */
+  readonly isRelayed: boolean
+}
+
 interface UpgradeCallbacks {
-  /** `credentials` are those of the request's `Authorization: Basic` header. */
-  readonly upgraded: (stream: WebSocketStream, credentials: Credentials | undefined) => void
+  readonly upgraded: (stream: WebSocketStream, facts: UpgradeFacts) => void
   /** Called after the socket has been closed. */
   readonly refused: (reason: string) => void
 }
@@ -62,9 +71,9 @@ export class WebSocketAcceptor {
     socket.on('error', () => undefined) // 'close' follows.
     this.#waiting.set(socket, {
       refused,
-      upgraded: (stream, credentials) => {
+      upgraded: (stream, facts) => {
         clearTimeout(timer)
-        upgraded(stream, credentials)
+        upgraded(stream, facts)
       },
     })
     this.#http.emit('connection', socket)
@@ -80,9 +89,17 @@ export class WebSocketAcceptor {
     else if (callbacks !== undefined) {
       this.#server.handleUpgrade(request, socket, head, (webSocket) => {
         this.#waiting.delete(socket)
-        callbacks.upgraded(new WebSocketStream(webSocket, socket, this.#options), basicCredentials(request))
+        const facts = { credentials: basicCredentials(request), isRelayed: this.#isRelayed(request) }
+        callbacks.upgraded(new WebSocketStream(webSocket, socket, this.#options), facts)
       })
     }
+  }
+
+  /** If the operator has listed origins, the request's origin is one of them, and is trusted. */
+  #isRelayed({ headers }: IncomingMessage): boolean {
+    const { origin } = headers
+    const isForeign = origin !== undefined && this.#options.origins === undefined && !LOCAL_ORIGIN.test(origin)
+    return isForeign || PROXY_HEADERS.some((name) => headers[name] !== undefined)
   }
 
   #refusalOfPath({ url = '' }: IncomingMessage): Refusal | undefined {
