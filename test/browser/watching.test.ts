@@ -4,6 +4,7 @@ import { chromiumPath, signIn, type Visit, visit } from '@warren/testkit/browser
 import { until } from '@warren/testkit/nodes'
 import { type ChannelModel, connect } from 'amqplib'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
+import { StompSocket } from '../conformance/protocols/stomp-socket.ts'
 import { type ConsoleCluster, startConsole } from './support/console-cluster.ts'
 
 describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
@@ -12,7 +13,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
   let clients: readonly ChannelModel[] = []
   let base = ''
   beforeAll(async () => {
-    console = await startConsole(3)
+    console = await startConsole(3, ['--stomp-port', '0'])
     base = console.bases[0] ?? ''
     await console.api('PUT', 'queues/%2F/mails', { durable: true })
     clients = await Promise.all(
@@ -148,6 +149,23 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await dialog.waitFor({ state: 'detached' })
     expect(page.url()).toBe(`${base}#/policies`)
     await page.unrouteAll()
+  })
+
+  test('the list of connections names the protocol of each', async () => {
+    const { page } = visited
+    const { listeners } = await console.api('GET', 'overview')
+    const client = await StompSocket.open(listeners.find(({ protocol }) => protocol === 'stomp').port)
+    const other = await connect(console.cluster.node(1).uri, { clientProperties: { connection_name: 'other' } })
+    await page.goto(`${base}#/connections`)
+    await page.getByRole('columnheader', { name: 'Protocol' }).waitFor()
+    await page.getByRole('row', { name: /other .* AMQP 0-9-1 / }).waitFor()
+    await page
+      .getByRole('row', { name: / STOMP 1\.2 / })
+      .getByRole('link')
+      .first()
+      .click()
+    await page.getByText('Session ID').waitFor()
+    await Promise.all([other.close(), client.send('DISCONNECT').closed()])
   })
 
   test('a node page shows its listeners', async () => {

@@ -261,7 +261,10 @@ export class OpenConnection implements SessionHost {
     const user = login.value.name
     if (this.#transport.isRelayed === true && config.loopbackUsers.includes(user)) {
       const reason = loginErrorText(this.#mechanism, { kind: 'loopbackOnly', user })
-      this.#refuseLogin(user, `${reason}, not through an HTTP proxy or from a page whose origin is not in allow_origins`)
+      this.#refuseLogin(
+        user,
+        `${reason}, not through an HTTP proxy or from a page whose origin is not in allow_origins`,
+      )
       return
     }
     counters.loggedIn(this.#protocol.metricsLabel, user, clock.wallMs())
