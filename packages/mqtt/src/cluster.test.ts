@@ -57,6 +57,17 @@ describe('clean sessions', () => {
     expect(await client.messages()).toEqual(['level99/a x', 'level0/b x'])
   })
 
+  test('leave no queue on a drained node, whose stop would make it reject publishes', async () => {
+    const world = await open()
+    const client = await world.subscriber('t')
+    world.cluster.node('a').broker.closeConnections('maintenance')
+    await client.expectClosed(0x98)
+    expect(queueNames(world)).toEqual([])
+    const late = await world.subscriber('t')
+    await world.publish('t', 'again')
+    expect(await late.messages()).toEqual(['t again'])
+  })
+
   test('subscribe anew after their exchange was deleted and declared again', async () => {
     const world = await open({ exchange: 'own' })
     const flags = { durable: true, autoDelete: false, internal: false, arguments: [] }

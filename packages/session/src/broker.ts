@@ -405,13 +405,14 @@ export class Broker {
   }
 
   /** Closes the matching connections, by default all, and returns their number. */
-  closeConnections(reason: string, matches: (facts: ConnectionFacts) => boolean = () => true): number {
+  closeConnections(reason: string, matches?: (facts: ConnectionFacts) => boolean): number {
     let closed = 0
     for (const connection of Array.from(this.#connections.values())) {
-      if (!matches(connection.facts())) continue
+      if (matches?.(connection.facts()) === false) continue
       connection.sink.forceClose(reason)
       closed += 1
     }
+    if (matches === undefined) this.mqtt.closeHubs()
     return closed
   }
 

@@ -121,6 +121,11 @@ export class MqttService implements ClientRegistry {
     if (this.#clients.get(client.key) === client) this.#clients.delete(client.key)
   }
 
+  /** Follows the closing of all connections. A hub that remained would get publishes rejected while this node stops. */
+  closeHubs(): void {
+    for (const hub of this.#hubs.values()) if (hub.isOpen) hub.close()
+  }
+
   stop(): void {
     this.#timer?.cancel()
     this.#timer = undefined

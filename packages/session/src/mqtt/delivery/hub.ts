@@ -100,6 +100,12 @@ export class Hub implements ConsumerSink {
     this.#change()
   }
 
+  /** Deletes the queue, and ends the connections that use it. */
+  close(): void {
+    this.cancelled()
+    this.#broker.releaseOwner(this.#ownerId, () => {})
+  }
+
   hasCredit(): boolean {
     return true
   }
@@ -202,7 +208,8 @@ export class Hub implements ConsumerSink {
           for (const key of keys) this.#bound.add(key)
           done(this.isOpen ? undefined : { kind: 'timedOut', subject: this.#name })
         })
-      if (keys.length === 0) done(undefined)
+      if (!this.isOpen) done({ kind: 'timedOut', subject: this.#name })
+      else if (keys.length === 0) done(undefined)
       else if (this.#isConsuming) bind()
       else propose(broker, this.#declaration(), { again, failed: done }, () => this.#consume(again, bind))
     })
@@ -212,8 +219,7 @@ export class Hub implements ConsumerSink {
   #removeUnusedKeys(done: () => void): void {
     this.#isSweepDue = false
     if (this.#clients.size === 0) {
-      this.isOpen = false
-      this.#broker.releaseOwner(this.#ownerId, () => {})
+      this.close()
       return
     }
     const needsEverything = [...this.#needed.keys()].some((key) => key === EVERYTHING || !this.#bound.has(key))
