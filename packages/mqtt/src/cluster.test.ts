@@ -310,6 +310,16 @@ describe('retained messages', () => {
     expect(world.cluster.node(leader).broker.directory.localQueue(uid).readyCount).toBe(1)
   })
 
+  test('of a client that disconnects at once do not replace a later message', async () => {
+    const world = await open()
+    await world.publish('t', 'first', RETAIN)
+    const [hasty, later, watcher] = [await world.connect(), await world.connect(), await world.subscriber('t')]
+    hasty.send({ cmd: 'publish', topic: 't', payload: 'old', qos: 0, retain: true }, { cmd: 'disconnect' })
+    later.publish('t', 'new', RETAIN)
+    expect((await watcher.messages()).sort()).toEqual(['t first', 't new', 't old'])
+    expect(await world.retained('t')).toEqual(['t new'])
+  })
+
   test('get a replica on a node that joins later', async () => {
     const world = await MqttWorld.open(5)
     await world.publish('t', 'x', RETAIN)

@@ -43,6 +43,13 @@ interface Publish {
   step: 'recording' | 'new' | 'checking' | 'allowed' | 'storing' | 'ready' | 'answered'
 }
 
+/** A message of a closed connection that still has to be routed. */
+export interface Unsent {
+  readonly content: Buffer
+  /** Storing it as retained again could replace a later message. */
+  readonly isStored: boolean
+}
+
 /** An open QoS 2 exchange. `unanswered` counts the PUBLISH packets of this connection that wait for their PUBREC. */
 interface Exchange {
   id: string
@@ -65,6 +72,7 @@ export class Inbound implements ChannelSink, ConfirmSink {
   #packetId = 0
   #resumeInput: (() => void) | undefined = undefined
   #whenIdle: (() => void) | undefined = undefined
+  #whenStored: (() => void) | undefined = undefined
   #isAdvancing = false
 
   constructor(client: ClientContext, store: SessionStore | undefined, incoming: SessionState['incoming']) {
@@ -114,13 +122,15 @@ export class Inbound implements ChannelSink, ConfirmSink {
   }
 
   /** The messages that were not routed yet, and that the client will not send again: it may not have waited for them. */
-  takeUnsent(): readonly Buffer[] {
+  takeUnsent(done: (unsent: readonly Unsent[]) => void): void {
     const { broker } = this.#client
+    const isStoring = this.#admitted.some(({ step }) => step === 'storing')
+    this.#whenStored = isStoring ? () => this.takeUnsent(done) : undefined
+    if (isStoring) return
     const unsent = [...this.#admitted.splice(0), ...this.#arrived.splice(0)]
-    return unsent
       .filter(({ step, packetId }) => step !== 'answered' && (packetId === 0 || this.#store === undefined))
-      .map(({ content }) => content)
-      .filter((content) => broker.alarms.reason === undefined && content.length <= broker.config.messageBytesMax)
+      .filter(({ content }) => broker.alarms.reason === undefined && content.length <= broker.config.messageBytesMax)
+    done(unsent.map(({ content, step }) => ({ content, isStored: step === 'ready' })))
   }
 
   ready(): void {
@@ -275,6 +285,7 @@ export class Inbound implements ChannelSink, ConfirmSink {
       this.#client.broker.timers.soon(() => {
         if (!isSafe) this.#answer(publish.packetId, 'rejected')
         this.#step(publish, isSafe || publish.packetId === 0 ? 'ready' : 'answered') // P1
+        this.#whenStored?.()
       })
     })
     return true

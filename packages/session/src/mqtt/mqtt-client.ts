@@ -14,7 +14,7 @@ import type { Will } from './cluster/wills.ts'
 import type { OfferedMessage } from './delivery/offered-message.ts'
 import { Outbound } from './delivery/outbound.ts'
 import { QueueSource } from './delivery/queue-source.ts'
-import { Inbound } from './inbound.ts'
+import { Inbound, type Unsent } from './inbound.ts'
 import {
   type ClaimedSession,
   deletionOf,
@@ -203,9 +203,12 @@ export class MqttClient implements MqttSession, ClientContext {
     this.#closing = waiting
     this.isOpen = false
     this.expirySeconds = expirySeconds
-    const unsent = this.#inbound?.takeUnsent() ?? []
     const steps: ((done: () => void) => void)[] = [
-      (done) => this.#publishLast(unsent, publishesWill, done),
+      (done) => {
+        const publishLast = (unsent: readonly Unsent[]): void => this.#publishLast(unsent, publishesWill, done)
+        if (this.#inbound === undefined) publishLast([])
+        else this.#inbound.takeUnsent(publishLast)
+      },
       (done) => this.#stopDeliveries(() => this.#settleExpiry(isChanged, done)),
     ]
     const closed = (): void => {
@@ -281,13 +284,14 @@ export class MqttClient implements MqttSession, ClientContext {
     })
   }
 
-  #publishLast(unsent: readonly Buffer[], publishesWill: boolean, done: () => void): void {
+  #publishLast(unsent: readonly Unsent[], publishesWill: boolean, done: () => void): void {
     const { publisher, wills } = this.node
-    const [content, ...rest] = unsent
+    const [first, ...rest] = unsent
     const will = this.#will
-    if (content !== undefined) {
+    if (first !== undefined) {
       const next = (): void => this.#publishLast(rest, publishesWill, done)
-      this.#checkPublish(content, (isAllowed) => (isAllowed ? publisher.publish(this.space, content, next) : next()))
+      const publish = (): void => publisher.publish(this.space, first.content, next, first.isStored)
+      this.#checkPublish(first.content, (isAllowed) => (isAllowed ? publish() : next()))
     } else if (will === undefined) done()
     else {
       this.#checkPublish(will.content, (isAllowed) => {

@@ -80,7 +80,7 @@ export class NodePublisher {
   }
 
   /** Publishes a message whose permissions were checked. A queue that does not confirm it is tried again for a while. */
-  publish(space: TopicSpace, content: Buffer, done: () => void): void {
+  publish(space: TopicSpace, content: Buffer, done: () => void, isStored = false): void {
     const { retain, qos } = this.#content.read(content, 0, content.length)
     const topic = this.#content.topicText()
     const insist = (send: (sent: (isSafe: boolean) => void) => void, ended: () => void): void => {
@@ -96,7 +96,7 @@ export class NodePublisher {
       const targets = this.#route(space, content, topic)
       whenAll(targets, (queue, ended) => insist((sent) => this.#send(queue, content, sent), ended), done)
     }
-    if (retain)
+    if (retain && !isStored)
       this.prepareRetained(space.vhost, () => insist((sent) => this.retain(space.vhost, content, sent), route))
     else route()
   }
