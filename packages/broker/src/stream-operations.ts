@@ -34,6 +34,9 @@ export interface Stream extends QueueOperations {
    *
    * `publisher` is empty, or the name under which entries are deduplicated: an entry is dropped, and still confirmed,
    * unless the u64 at `idAt` is above all earlier ones. `filterStart` is -1 for an entry without a filter value.
+   *
+   * Returns false if the entry is refused, which `confirm` reports only after all earlier outcomes. A named publisher must
+   * append nothing after the next `confirm`: the refused entry would pass for a duplicate when it is sent again.
    */
   append(
     publisher: string,
@@ -43,10 +46,10 @@ export interface Stream extends QueueOperations {
     idAt: number,
     filterStart: number,
     filterEnd: number,
-  ): void
+  ): boolean
   /**
    * Calls `partDone(seqNo)` once everything appended so far is committed, or `partFailed(seqNo)` if its outcome is
-   * unknown. Answers come in the order of the calls. `expect` is not called.
+   * unknown. Call it in the turn of the append. Answers come in order. `expect` is not called.
    */
   confirm(tracker: ConfirmParts, seqNo: number): void
   /** Stores or deletes offsets and states atomically. `done` is called once they are committed. */

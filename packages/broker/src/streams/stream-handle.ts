@@ -112,8 +112,8 @@ export class StreamHandle implements Stream, ReaderSource {
     idAt: number,
     filterStart: number,
     filterEnd: number,
-  ): void {
-    this.#producer.append(publisher, source, start, end, idAt, filterStart, filterEnd)
+  ): boolean {
+    return this.#producer.append(publisher, source, start, end, idAt, filterStart, filterEnd)
   }
 
   confirm(tracker: ConfirmParts, seqNo: number): void {

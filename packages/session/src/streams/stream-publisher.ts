@@ -55,6 +55,8 @@ export class OpenPublisher implements ConfirmParts {
   #confirmed = 0
   #batchStart = 0
   #isRefreshed = false
+  /** The stream has refused an entry. The failure of its batch ends the publisher before any later batch is answered. */
+  #isRefused = false
   #isClosed = false
 
   constructor(
@@ -104,7 +106,7 @@ export class OpenPublisher implements ConfirmParts {
 
   /** Hot path. */
   append({ source, start, end, idAt, filterStart, filterEnd }: PublishedEntry): void {
-    this.stream.append(this.spec.name, source, start, end, idAt, filterStart, filterEnd)
+    this.#isRefused ||= !this.stream.append(this.spec.name, source, start, end, idAt, filterStart, filterEnd)
     this.#published += 1
     const { broker, host } = this.#scope
     if (!broker.meters.isOn) return

@@ -1,6 +1,6 @@
 import { LIMITS_NAME, VHOST_LIMITS } from '@warren/model'
-import { publishFrame, subBatch, u8 } from '@warren/testkit/streams'
-import { expect, test } from 'vitest'
+import { publishFrame, sized, subBatch, u8 } from '@warren/testkit/streams'
+import { expect, test, vi } from 'vitest'
 import { entries, open, withStream } from '../../test-support/stream-cluster.ts'
 import { Code } from '../wire/commands.ts'
 
@@ -74,4 +74,48 @@ test("the messages of a sub-batch count against the vhost's rate limit", async (
   expect(client.transport.isPaused).toBe(true)
   await cluster.pass(6_000)
   expect(client.transport.isPaused).toBe(false)
+})
+
+test('no frame is stored after a refused one, which would then pass for a duplicate', async () => {
+  const { cluster, client } = await withStream({ nodes, name: 'p' })
+  const limit = (limits) =>
+    cluster.commit({
+      kind: 'setParameter',
+      component: VHOST_LIMITS,
+      vhost: '/',
+      name: LIMITS_NAME,
+      value: JSON.stringify(limits),
+    })
+  await limit({ 'max-length-bytes': 10_000 })
+  for (const node of ['b', 'c']) cluster.network.break('a', node)
+  client.write(publishFrame(0, entries(1)))
+  client.write(publishFrame(0, [[2, sized('x'.repeat(20_000))]]))
+  await limit({})
+  client.write(publishFrame(0, entries(3)))
+  for (const node of ['b', 'c']) cluster.network.connect('a', node)
+  expect((await client.next('publishError')).errors.map(([id]) => id)).toEqual([2, 3])
+  expect(confirmedIds(await client.drain())).toEqual([1])
+  await client.request('declarePublisher', u8(0), 'p', 's')
+  expect(await client.request('querySequence', 'p', 's')).toMatchObject({ sequence: 1 })
+  await client.publish(0, entries(2, 3))
+  await client.subscribe(0, 's', 'first')
+  expect(await client.messages(0, 3)).toEqual(['0:m1', '1:m2', '2:m3'])
+})
+
+test('small sub-batches that follow a large frame do not get a large buffer each', async () => {
+  const { client } = await withStream()
+  await client.publish(0, [[0, sized('x'.repeat(100_000))]])
+  const allocate = vi.spyOn(Buffer, 'allocUnsafeSlow')
+  await client.publish(
+    0,
+    Array.from({ length: 200 }, (_, id) => [id, subBatch(['m'])]),
+  )
+  const bytes = allocate.mock.calls.reduce((sum, [size]) => sum + size, 0)
+  allocate.mockRestore()
+  expect(bytes).toBeLessThan(5_000_000)
+})
+
+test.each(['x'.repeat(256), 'amq.rabbitmq.reply-to'])('Create refuses the name %j', async (name) => {
+  const { client } = await withStream()
+  expect(await client.request('create', name, {})).toEqual({ code: Code.preconditionFailed })
 })

@@ -118,11 +118,11 @@ export class StreamProducer {
     idAt: number,
     filterStart: number,
     filterEnd: number,
-  ): void {
+  ): boolean {
     const isAlone = isSubBatch(source, start)
     if (isAlone || (publisher !== '' && !this.#isAscending(source, idAt))) this.seal()
     this.#hasDropped ||= !this.#begin(publisher, end - start)
-    if (this.#hasDropped) return
+    if (this.#hasDropped) return false
     this.#builder.addEntry(source, start, end)
     if (filterStart >= 0) this.#builder.setFilter(source, filterStart, filterEnd)
     if (publisher !== '') {
@@ -130,6 +130,7 @@ export class StreamProducer {
       this.#ids.u32(readU32(source, idAt + 4))
     }
     if (isAlone) this.seal()
+    return true
   }
 
   /** Hot. */
@@ -260,6 +261,8 @@ export class StreamProducer {
     const batch = { message, chunk, pooled: this.#pooled, done }
     this.#pooled = undefined
     this.#turnBytes += chunk.length
+    // One frame can make tens of thousands of small batches, which must not take a pooled buffer each.
+    if (chunk.length < BUSY_BATCH_BYTES) this.#isBusy = false
     this.#unanswered.push(batch)
     this.#count(memoryOf(batch))
     this.#link.send(message, chunk)
