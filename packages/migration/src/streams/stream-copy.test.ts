@@ -106,3 +106,27 @@ test('a stream that was declared again on RabbitMQ is reported', async () => {
   source.add(0, 1)
   await expect(round()).rejects.toThrow('shorter than its copy')
 })
+
+test.each(['refused', 'lost'])(
+  'a chunk that is %s in the middle of a batch is copied by the next round',
+  async (how) => {
+    const { cluster, source, round } = await start()
+    const stream = cluster.stream('b')
+    const { append, confirm } = stream
+    // The second chunk is not stored. Only a confirm that is requested in the same turn reports that.
+    let hasFailed = false
+    stream.append = (...entry) => {
+      if (!entry[1].subarray(entry[2], entry[3]).includes('m2')) return append.apply(stream, entry)
+      hasFailed = true
+      queueMicrotask(() => {
+        hasFailed = false
+      })
+      return how === 'lost'
+    }
+    stream.confirm = (tracker, seqNo) => (hasFailed ? tracker.partFailed(seqNo) : confirm.call(stream, tracker, seqNo))
+    await expect(round()).rejects.toThrow('the stream on Warren')
+    Object.assign(stream, { append, confirm })
+    expect(await round({ c: chunkEndOffset(source.stored[2]) - 1 })).toEqual({ c: 7, pending: [] })
+    expect(cluster.stream('a').committed.endOffset).toBe(8)
+  },
+)

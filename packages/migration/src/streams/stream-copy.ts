@@ -3,6 +3,7 @@
  * node can continue after any failure. The methods throw an Error for the operator.
  *
  * S1 Each entry is copied once: its publishing id is its offset on RabbitMQ, and the stream deduplicates by that id.
+ * Nothing is appended after a chunk that has failed, because that chunk would then pass for a duplicate.
  * S2 RabbitMQ's offsets have gaps and Warren's have none, so an offset is translated by counting messages.
  * S3 A translated offset never lies beyond a message that was published on Warren directly. A consumer that has not
  * moved yet has not seen that message, so it receives some messages twice instead of skipping one.
@@ -32,6 +33,7 @@ const NAME = 'warren-migration'
 const FILTER_HEADER = Buffer.from('x-stream-filter-value')
 /** Converting this much blocks the event loop for a few milliseconds. */
 const BATCH_BYTES = 1_048_576
+const NOT_STORED = 'the stream on Warren accepts no messages now'
 
 interface Progress {
   /** The first offset on RabbitMQ that has not been copied. */
@@ -83,14 +85,24 @@ export class StreamCopy {
   /** Stops at RabbitMQ's end, or after the batch in which `deadlineMs` passes. */
   async copy(deadlineMs: number, decompress: Decompress | undefined): Promise<void> {
     const scratch = { writer: new ByteWriter(), sections: new Sections(), decompress }
-    let [bytes, { next, copied }] = [0, this.progress]
-    for await (const chunk of this.#source.chunks(this.#target.record.name, next, this.sourceEnd)) {
-      if (!this.#target.takesPublishes) throw new Error('the stream on Warren accepts no messages now')
-      appendChunk(this.#target, chunk, scratch)
+    const target = this.#target
+    let [bytes, hasFailed, { next, copied }] = [0, false, this.progress]
+    for await (const chunk of this.#source.chunks(target.record.name, next, this.sourceEnd)) {
+      if (hasFailed || !target.takesPublishes) throw new Error(NOT_STORED)
+      hasFailed = !appendChunk(target, chunk, scratch)
+      const answered = new Promise<void>((resolve) => {
+        const partFailed = (): void => {
+          hasFailed = true
+          resolve()
+        }
+        target.confirm({ expect: () => {}, partDone: () => resolve(), partFailed }, 0)
+      })
       next = chunkEndOffset(chunk)
       copied += chunkRecords(chunk)
       bytes += chunk.length
       if (bytes < BATCH_BYTES && next < this.sourceEnd) continue
+      await answered
+      if (hasFailed) throw new Error(NOT_STORED)
       await this.#save(next, copied)
       if (performance.now() >= deadlineMs) return
       bytes = 0
@@ -164,10 +176,6 @@ export class StreamCopy {
 
   async #save(next: number, copied: number): Promise<void> {
     const target = this.#target
-    await ask<void>((done) => {
-      const partFailed = (): void => done({ ok: false, error: { kind: 'leaderDown' } })
-      target.confirm({ expect: () => {}, partDone: () => done({ ok: true, value: undefined }), partFailed }, 0)
-    })
     const { committed } = await ask<StreamStatus>((done) => target.status(done))
     const progress = { next, copied, unmixed: committed.endOffset === copied ? copied : this.progress.unmixed }
     await ask<void>((done) => target.track([{ kind: 'state', name: NAME, value: JSON.stringify(progress) }], done))
@@ -181,8 +189,11 @@ interface Scratch {
   readonly decompress: Decompress | undefined
 }
 
-/** RabbitMQ does not deliver filter values. A message that came over AMQP has its value in a header too. */
-function appendChunk(target: Stream, chunk: Buffer, { writer, sections, decompress }: Scratch): void {
+/**
+ * Returns false if the stream refuses an entry. RabbitMQ does not deliver filter values, but a message that came over AMQP
+ * has its value in a header too.
+ */
+function appendChunk(target: Stream, chunk: Buffer, { writer, sections, decompress }: Scratch): boolean {
   let offset = chunkFirstOffset(chunk)
   for (let at = CHUNK_HEADER_BYTES; at < chunk.length; ) {
     const end = at + entryBytes(chunk, at)
@@ -200,10 +211,13 @@ function appendChunk(target: Stream, chunk: Buffer, { writer, sections, decompre
     const start = writer.length
     writer.range(chunk, at, end)
     const [filterStart, filterEnd] = filter === undefined ? [-1, -1] : [start - filter.length, start]
-    if (entryRecords(chunk, at) > 0) target.append(NAME, writer.buffer, start, writer.length, 0, filterStart, filterEnd)
-    offset += entryRecords(chunk, at)
+    const records = entryRecords(chunk, at)
+    if (records > 0 && !target.append(NAME, writer.buffer, start, writer.length, 0, filterStart, filterEnd))
+      return false
+    offset += records
     at = end
   }
+  return true
 }
 
 function stateOf<State>(tracking: StreamTracking, name: string): State | undefined {
