@@ -97,9 +97,15 @@ export class StreamSource {
   /** The offset after the last message; 0 if there is none. */
   async end(stream: string): Promise<number> {
     await this.#subscribe(stream, undefined, 1)
-    const chunk = await this.#chunk(LAST_CHUNK_MS)
-    await this.#unsubscribe()
-    return chunk === undefined ? 0 : chunkEndOffset(chunk)
+    let delivery = await this.#take([Key.deliver], LAST_CHUNK_MS)
+    this.#sendRequest(Key.unsubscribe, (writer) => writer.u8(0))
+    // A large chunk on a slow network may still be under way. It precedes the response.
+    for (;;) {
+      const frame = await this.#expect([Key.deliver, Key.unsubscribe | RESPONSE])
+      if (readU16(frame, 0) !== Key.deliver) break
+      delivery = frame
+    }
+    return delivery === undefined ? 0 : chunkEndOffset(this.#chunkOf(delivery))
   }
 
   /** The verified chunks that have messages from `from` up to `end`. A message must end at `end` or later. */
@@ -108,14 +114,15 @@ export class StreamSource {
     await this.#subscribe(stream, from, CREDIT)
     try {
       for (let count = 1, next = from; next < end; count += 1) {
-        const chunk = await this.#chunk(ANSWER_MS)
-        if (chunk === undefined) throw this.#error(`no message at offset ${next} within ${ANSWER_MS / 1000} seconds`)
+        const delivery = await this.#take([Key.deliver], ANSWER_MS)
+        if (delivery === undefined) throw this.#error(`no message at offset ${next} within ${ANSWER_MS / 1000} seconds`)
+        const chunk = this.#chunkOf(delivery)
         if (count % (CREDIT / 2) === 0) this.#send(Key.credit, (writer) => writer.bytes(Buffer.of(0, 0, CREDIT / 2)))
         next = chunkEndOffset(chunk)
         yield chunk
       }
     } finally {
-      if (this.#problem === undefined) await this.#unsubscribe()
+      if (this.#problem === undefined) await this.#request(Key.unsubscribe, (writer) => writer.u8(0))
     }
   }
 
@@ -131,7 +138,7 @@ export class StreamSource {
       writeText(writer, isExternal ? mechanism : 'PLAIN')
       writer.longstr(isExternal ? '' : `\0${user}\0${password}`)
     })
-    await this.#take(Login.tune, ANSWER_MS)
+    await this.#expect([Login.tune])
     this.#send(Login.tune, (writer) => writer.u64(0)) // No limit on frames, and no heartbeats.
     await this.#call(Login.open, `access to vhost "${vhost}"`, (writer) => writeText(writer, vhost))
   }
@@ -147,13 +154,8 @@ export class StreamSource {
     })
   }
 
-  #unsubscribe(): Promise<unknown> {
-    return this.#request(Key.unsubscribe, (writer) => writer.u8(0))
-  }
-
-  async #chunk(waitMs: number): Promise<Buffer | undefined> {
-    const chunk = (await this.#take(Key.deliver, waitMs))?.subarray(CHUNK_AT)
-    if (chunk === undefined) return undefined
+  #chunkOf(delivery: Buffer): Buffer {
+    const chunk = delivery.subarray(CHUNK_AT)
     const isWhole = chunk.length >= CHUNK_HEADER_BYTES && chunk.length === chunkDeliveredBytes(chunk)
     if (isWhole && crc32(chunk.subarray(CHUNK_HEADER_BYTES)) === readU32(chunk, CHECKSUM_AT)) return chunk
     throw this.#error('a chunk has a wrong length or checksum')
@@ -169,13 +171,21 @@ export class StreamSource {
   }
 
   async #request(key: number, write: Write): Promise<ByteReader> {
+    this.#sendRequest(key, write)
+    return new ByteReader(await this.#expect([key | RESPONSE]), 8)
+  }
+
+  #sendRequest(key: number, write: Write): void {
     this.#send(key, (writer) => {
       writer.u32(0)
       write(writer)
     })
-    const response = await this.#take(key | RESPONSE, ANSWER_MS)
-    if (response === undefined) throw this.#error(`no response within ${ANSWER_MS / 1000} seconds`)
-    return new ByteReader(response, 8)
+  }
+
+  async #expect(keys: readonly number[]): Promise<Buffer> {
+    const frame = await this.#take(keys, ANSWER_MS)
+    if (frame === undefined) throw this.#error(`no response within ${ANSWER_MS / 1000} seconds`)
+    return frame
   }
 
   #send(key: number, write: Write): void {
@@ -189,13 +199,13 @@ export class StreamSource {
     this.#socket.write(writer.view())
   }
 
-  /** Discards the frames before the next one with this key. Undefined if none arrives in time. */
-  async #take(key: number, waitMs: number): Promise<Buffer | undefined> {
+  /** Discards the frames before the next one with one of these keys. Undefined if none arrives in time. */
+  async #take(keys: readonly number[], waitMs: number): Promise<Buffer | undefined> {
     for (const deadlineMs = performance.now() + waitMs; ; ) {
       for (let frame = this.#frames.shift(); frame !== undefined; frame = this.#frames.shift()) {
         this.#waitingBytes -= frame.length
-        if (readU16(frame, 0) === key) return frame
-        if (key === Key.deliver && readU16(frame, 0) === Key.update)
+        if (keys.includes(readU16(frame, 0))) return frame
+        if (keys.includes(Key.deliver) && readU16(frame, 0) === Key.update)
           throw this.#error('the leader of the stream changed')
       }
       if (this.#problem !== undefined) throw this.#error(this.#problem)
