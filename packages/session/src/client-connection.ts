@@ -254,7 +254,11 @@ export class OpenConnection implements SessionHost {
 
   #decided(login: Login, done: () => void): void {
     if (!login.ok) {
-      this.#refuseLogin(login.error.user, loginErrorText(this.#mechanism, login.error))
+      this.#refuseLogin(
+        login.error.user,
+        loginErrorText(this.#mechanism, login.error),
+        login.error.kind === 'loopbackOnly',
+      )
       return
     }
     const { counters, clock, config } = this.#broker
@@ -273,12 +277,12 @@ export class OpenConnection implements SessionHost {
     done()
   }
 
-  #refuseLogin(user: string, reason: string): void {
+  #refuseLogin(user: string, reason: string, isLoopbackOnly = false): void {
     const { counters, failedLogins, clock } = this.#broker
     this.#recordLogin(user, reason)
     counters.loginsOf(this.#protocol.metricsLabel).failed += 1
     const isSilent = failedLogins.note(this.#transport.facts.peerHost, clock.nowMs())
-    this.sink.refused({ kind: 'loginRefused', mechanism: this.#mechanism, reason, isSilent })
+    this.sink.refused({ kind: 'loginRefused', mechanism: this.#mechanism, reason, isSilent, isLoopbackOnly })
   }
 
   #recordLogin(user: string, problem: string | undefined): void {

@@ -37,6 +37,7 @@ const ERRORS: Readonly<Record<number, string>> = {
   6: 'stream_not_available',
   7: 'sasl_mechanism_not_supported',
   8: 'authentication_failure',
+  11: 'sasl_authentication_failure_loopback',
   12: 'vhost_access_failure',
   13: 'unknown_frame',
   14: 'frame_too_large',

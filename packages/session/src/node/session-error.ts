@@ -7,7 +7,14 @@ export type SessionError = DomainError | ConnectionError | QueueRequestError | P
 
 type ConnectionError =
   /** `reason` is for the log only. `isSilent`: send no response, and delay the close, to slow down password guessing. */
-  | { readonly kind: 'loginRefused'; readonly mechanism: string; readonly reason: string; readonly isSilent: boolean }
+  | {
+      readonly kind: 'loginRefused'
+      readonly mechanism: string
+      readonly reason: string
+      readonly isSilent: boolean
+      /** The credentials are right, but the user may connect only through loopback. */
+      readonly isLoopbackOnly?: boolean | undefined
+    }
   | { readonly kind: 'secretRefused'; readonly reason: string }
   | { readonly kind: 'vhostAccessRefused'; readonly vhost: string; readonly user: string }
   | { readonly kind: 'vhostConnectionLimit'; readonly vhost: string; readonly user: string; readonly max: number }

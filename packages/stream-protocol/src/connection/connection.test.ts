@@ -112,3 +112,11 @@ test('a subscriber whose permission is revoked is disconnected', async () => {
   await cluster.pass(15_000)
   expect(await client.next('close')).toMatchObject({ code: Code.accessRefused })
 })
+
+test.each([
+  ['guest', Code.authenticationFailureLoopback],
+  ['wrong', Code.authenticationFailure],
+])('a loopback user from another host with the password %s gets code %i', async (password, code) => {
+  const client = new MemoryClient(await BrokerCluster.open(), 'a', {}, { peerHost: '192.0.2.1' })
+  expect(await client.logIn({ password })).toEqual({ code })
+})

@@ -45,6 +45,7 @@ export const Code = {
   streamNotAvailable: 6,
   saslMechanismNotSupported: 7,
   authenticationFailure: 8,
+  authenticationFailureLoopback: 11,
   virtualHostAccessFailure: 12,
   unknownFrame: 13,
   frameTooLarge: 14,

@@ -26,6 +26,7 @@ const CODES: Partial<Record<SessionError['kind'], number>> = {
 }
 
 export function responseCode(error: SessionError): number {
+  if (error.kind === 'loginRefused' && error.isLoopbackOnly === true) return Code.authenticationFailureLoopback
   return CODES[error.kind] ?? Code.preconditionFailed
 }
 
