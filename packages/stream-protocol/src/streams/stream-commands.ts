@@ -206,13 +206,15 @@ export class StreamCommands implements ChannelSink {
   /**
    * Names this node as the leader of every stream, and as a replica once for each other node. Behind a load balancer a
    * client reconnects until it reaches the node that it was told, and the number of replicas decides how often it tries.
+   * Each replica has a reference of its own, because the JavaScript client counts a repeated one once.
    */
   #metadata(names: readonly string[]): void {
     const { responder, address } = this.#host
     this.#streams.locate(names, (streams, runningNodes) => {
-      const replicas = new Array<number>(Math.max(0, runningNodes - 1)).fill(0)
+      const nodes = Array.from({ length: Math.max(1, runningNodes) }, (_, reference) => reference)
+      const replicas = nodes.slice(1)
       const frame = responder.start()
-      frame.list([address], ({ host, port }) => frame.u16(0).string(host).u32(port))
+      frame.list(nodes, (reference) => frame.u16(reference).string(address.host).u32(address.port))
       frame.list(streams, ({ name, state }) => {
         const isAvailable = state === 'available'
         frame
