@@ -112,6 +112,9 @@ test('rabbitmq-streams shows and changes a stream, its clients and its groups', 
     partition_index: 1,
     consumers: 1,
   })
+  await streams('activate_stream_consumer', ...group)
+  expect(await client.answerConsumerUpdate()).toMatchObject({ isActive: false })
+  expect(await client.answerConsumerUpdate()).toMatchObject({ isActive: true })
   await client.request('unsubscribe', u8(7))
   await streams('reset_offset', ...group)
   expect(await rows('list_stream_lag', 'sales')).toMatchObject([{ stream: 'sales-us', offset: 0, lag: 2 }])

@@ -161,6 +161,20 @@ export const deleteStreamGroup = defineAction({
   },
 })
 
+export const activateStreamConsumer = defineAction({
+  name: 'activateStreamConsumer',
+  summary: "Deactivate a group's active consumer, and choose and activate one again",
+  input: z.object(GROUP_OF_STREAM),
+  permission: { tag: 'management' },
+  runsOn: 'thisNode',
+  async run(context, named) {
+    const streams = await streamsOfGroup(context, named)
+    if (!streams.ok) return streams
+    const request = { kind: 'activate', group: named.group } as const
+    return allOf(await Promise.all(streams.value.map((record) => ask(context, record, request))))
+  },
+})
+
 /** A consumer can store any offset with the read permission, so an operator needs no more. */
 async function streamsOfGroup(
   context: ActionContext,

@@ -43,6 +43,8 @@ import {
 
 /** The limit on the names of publishers, stored offsets and groups is RabbitMQ's. */
 const REFERENCE_BYTES_MAX = 255
+/** A subscription keeps its properties, and every list of consumers repeats them. Thousands of filter values fit. */
+const PROPERTIES_BYTES_MAX = 131_072
 
 export type StreamState = 'available' | 'missing' | 'unavailable' | 'accessRefused'
 type Located = (
@@ -132,6 +134,7 @@ export class OpenStreams {
     done: (opened: StreamSubscription) => void,
   ): void {
     this.scope.request(() => {
+      checkProperties(spec.properties)
       const stream = this.#open(spec.stream, 'read')
       const add = (): OpenSubscription => {
         if (stream.isDeleted) throw queueRefusal(this.scope, stream.record, { kind: 'notFound' })
@@ -298,4 +301,11 @@ export class OpenStreams {
 function checkReference(field: string, name: string): void {
   if (name === '' || Buffer.byteLength(name) > REFERENCE_BYTES_MAX)
     throw new Refusal({ kind: 'invalidCommand', field, problem: `must have 1 to ${REFERENCE_BYTES_MAX} bytes` })
+}
+
+function checkProperties(properties: ReadonlyMap<string, string>): void {
+  const bytes = [...properties].flat().reduce((sum, text) => sum + Buffer.byteLength(text), 0)
+  if (bytes <= PROPERTIES_BYTES_MAX) return
+  const problem = `must have at most ${PROPERTIES_BYTES_MAX} bytes`
+  throw new Refusal({ kind: 'invalidCommand', field: 'the properties of a subscription', problem })
 }

@@ -119,3 +119,24 @@ test('the leaders of a super stream are spread, and repeating an interrupted cre
   expect([await create(), await create()]).toEqual([{ code: Code.ok }, { code: Code.streamAlreadyExists }])
   expect(await client.request('partitions', 'x')).toMatchObject({ streams: partitions })
 })
+
+test('a subscription with oversized properties is refused', async () => {
+  const { client } = await withStream()
+  const filters = (count) =>
+    Object.fromEntries(Array.from({ length: count }, (_, i) => [`filter.${i}`, 'x'.repeat(30_000)]))
+  expect(await client.subscribe(0, 's', 'first', 1, filters(5))).toEqual({ code: Code.preconditionFailed })
+  expect(await client.subscribe(0, 's', 'first', 1, filters(4))).toEqual({ code: Code.ok })
+})
+
+test("an operator's activation makes the active consumer choose its offset again", async () => {
+  const { cluster, client } = await withStream()
+  await client.publish(0, entries(1))
+  await client.subscribe(0, 's', 'next', 9, GROUP)
+  await client.answerConsumerUpdate()
+  const { broker, metadata } = cluster.node()
+  const stream = broker.directory.streams.get(metadata.metadata.queue('/', 's'))
+  broker.streamGroups.request(stream, { kind: 'activate', group: 'g' }, () => {})
+  expect(await client.answerConsumerUpdate()).toMatchObject({ isActive: false })
+  expect(await client.answerConsumerUpdate('first')).toMatchObject({ isActive: true })
+  expect(await client.messages(0, 1)).toEqual(['0:m1'])
+})

@@ -157,7 +157,7 @@ export class GroupCoordinator implements StreamCoordinator {
     })
   }
 
-  #reconcile(group: string): void {
+  #reconcile(group: string, isForced = false): void {
     const members = this.#members.get(group) ?? []
     this.#assign(members)
     const state = this.#store.state(group)
@@ -176,7 +176,7 @@ export class GroupCoordinator implements StreamCoordinator {
     if (member === undefined) return
     if (member.report.generation !== generation && member.granted !== generation) this.#grant(member, group)
     const isReplaced = index !== undefined && member !== chosen && this.#settling === undefined
-    if ((isReplaced || isRewound === true) && member.revoked !== generation) {
+    if ((isForced || isReplaced || isRewound === true) && member.revoked !== generation) {
       member.revoked = generation
       this.#store.afterCommit(() => this.#send(member, { kind: 'revoke', generation }))
     }
@@ -232,6 +232,10 @@ export class GroupCoordinator implements StreamCoordinator {
       return { groups: Array.from(names, (name) => this.#describe(name)) }
     }
     const { group } = request
+    if (request.kind === 'activate') {
+      this.#reconcile(group, true)
+      return {}
+    }
     const isHeld = store.state(group).holder !== undefined
     if (request.kind === 'delete') {
       if (isHeld || this.#members.has(group)) return { refusal: 'inUse' }

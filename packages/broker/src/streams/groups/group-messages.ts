@@ -41,6 +41,8 @@ export type GroupRequest =
   /** Returns the committed position, after storing `start` if the group has none. */
   | { readonly kind: 'position'; readonly group: string; readonly start?: number | undefined }
   | { readonly kind: 'rewind'; readonly group: string; readonly position: number }
+  /** Takes the stream from its holder, after which the coordinator chooses the active member again. */
+  | { readonly kind: 'activate'; readonly group: string }
   | { readonly kind: 'delete'; readonly group: string }
   | { readonly kind: 'describe' }
 

@@ -5,6 +5,7 @@ import type { ExchangeName, VhostName } from '@warren/kernel'
 import { parseAgeMs } from '@warren/model'
 import {
   type ActionOutput,
+  activateStreamConsumer,
   addPartitions,
   addSuperStream,
   deleteStreamGroup,
@@ -83,8 +84,16 @@ export const GROUP_COMMANDS: ControlCommandTable = {
         })),
   ),
   list_stream_group_consumers: groupList(namedGroup, (groups) => membersOf(groups).map(memberRow)),
-  // The coordinator activates a member whenever a group has none, so only the group's existence is left to check.
-  activate_stream_consumer: groupList(namedGroup, (groups) => membersOf(groups).slice(0, 0)),
+  activate_stream_consumer: {
+    needs: 'running',
+    arguments: 0,
+    async run(context) {
+      const input = { vhost: vhostOption(context.request), ...namedGroup(context.request) }
+      membersOf(accepted(await runAction(context, listStreamGroups, input)))
+      accepted(await runAction(context, activateStreamConsumer, input))
+      return DONE
+    },
+  },
   reset_offset: {
     needs: 'running',
     arguments: 0,

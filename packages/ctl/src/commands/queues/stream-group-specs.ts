@@ -97,7 +97,7 @@ export const GROUP_SPECS = inSection('Streams', [
   {
     ...ON_GROUP,
     name: 'activate_stream_consumer',
-    summary: 'Checks that a group has consumers. Warren activates one of them automatically',
+    summary: "Deactivates a group's active consumer, and activates one again",
     banner: () => 'Activating a consumer in the group ...',
   },
   {
