@@ -29,6 +29,7 @@ export { EXPIRES_AT_HEADER, expiryOf } from './mqtt/retained-index.ts'
 export { type IndexRange, RetainedLeader, type RetainedList, type RetainedMatches } from './mqtt/retained-leader.ts'
 export { type SessionChange, type SessionNotes, type SessionState, serveSessionNotes } from './mqtt/session-notes.ts'
 export { TopicTree } from './mqtt/topic-tree.ts'
+export type { PublishingDependencies } from './publishing/internal-publisher.ts'
 export type {
   BrowsedPage,
   CancelReason,
@@ -84,4 +85,6 @@ export { expirationAt, routingPart, takeContent } from './take-content.ts'
 export type { Attributes, AttributeValue, Span, SpanSink } from './tracing/span.ts'
 export { isAnyTraced, type TracedPublish, tracePublish } from './tracing/traced-publish.ts'
 export { Tracer } from './tracing/tracer.ts'
+export type { ExchangeTransactions, TransactionSummary } from './transactions/exchange-transactions.ts'
+export { NodeTransactions, type TransactionTotals } from './transactions/node-transactions.ts'
 export { Turn, type TurnMember } from './turn.ts'

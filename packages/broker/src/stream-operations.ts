@@ -28,6 +28,8 @@ export interface Stream extends QueueOperations {
 
   /** Hot. Appends AMQP 0-9-1 content as an AMQP 1.0 message. Use it through `MessageDispatcher`. */
   publish(message: MessageRef, tracker: ConfirmParts | undefined, seqNo: number): void
+  /** As `publish`, with one part. The stream discards the message unless `id` is above the publisher's last one. */
+  publishAs(publisher: string, id: number, message: MessageRef, tracker: ConfirmParts): void
   /**
    * Hot. Appends one validated entry, simple or sub-batch, including its header. Check `takesPublishes` first, and call
    * `confirm` after the last entry of a frame. `source` is read only during the call.

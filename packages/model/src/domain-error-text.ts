@@ -95,10 +95,10 @@ function textOf(error: DomainError): string {
       return error.type === undefined
         ? "Invalid argument, 'x-delayed-type' must be an existing exchange type"
         : `Invalid argument, '${error.type}' can't be used for 'x-delayed-type'`
+    case 'invalidTransactionalExchange':
+      return error.problem
     case 'invalidCacheArgument':
-      return error.argument === 'x-cache-persistence'
-        ? "Invalid argument, 'x-cache-persistence' must be either 'disk' or 'memory'"
-        : `${error.argument === 'x-cache-size' ? 'Missing or invalid' : 'Invalid'} argument, '${error.argument}' must be an integer greater than 0`
+      return cacheArgumentText(error.argument)
     case 'resourceLocked':
       return `cannot obtain exclusive access to locked queue '${error.queue}' in vhost '${error.vhost}'. ${LOCKED_HINT}`
     case 'homeNodeDown':
@@ -112,6 +112,12 @@ function textOf(error: DomainError): string {
     default:
       return operatorText(error)
   }
+}
+
+function cacheArgumentText(argument: string): string {
+  return argument === 'x-cache-persistence'
+    ? "Invalid argument, 'x-cache-persistence' must be either 'disk' or 'memory'"
+    : `${argument === 'x-cache-size' ? 'Missing or invalid' : 'Invalid'} argument, '${argument}' must be an integer greater than 0`
 }
 
 function bindingKeyText({

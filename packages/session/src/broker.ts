@@ -16,10 +16,12 @@ import {
   type LoginError,
   limitUsage,
   loginErrorText,
+  NodeTransactions,
   type NoteLogin,
   type OwnerUsage,
   type PasswordHash,
   type Principal,
+  type PublishingDependencies,
   PublishMeters,
   QueueDirectory,
   type QueueHandle,
@@ -115,6 +117,7 @@ export class Broker {
   readonly streamGroups: StreamGroups
   readonly decompress: Decompress | undefined
   readonly mqtt: MqttService
+  readonly transactions: NodeTransactions
   /** The node's services that a protocol needs besides its sessions. */
   readonly services: Pick<BrokerContext, 'config' | 'clock' | 'timers' | 'log' | 'channelLog' | 'writer' | 'secrets'>
   readonly #context: BrokerContext
@@ -139,6 +142,7 @@ export class Broker {
     this.streamGroups = new StreamGroups(options)
     this.decompress = options.decompress
     this.directory = this.#createDirectory(options, limits, tracer)
+    this.transactions = new NodeTransactions({ ...publishing(options, this.directory), directory: this.directory })
     const authenticator = new Authenticator({ hash: options.hash, loopbackUsers: config.loopbackUsers })
     const routes = new LRUCache<string, RouteCache>({ max: ROUTE_CACHES_MAX })
     let serial = 0
@@ -204,24 +208,19 @@ export class Broker {
       random,
       log,
       unsyncedBytesMax: options.config.unsyncedBytesMax,
+      transactions: { judgeOf: (uid) => this.transactions.of(uid), tick: () => this.transactions.tick() },
       createStreams: streams && ((host) => new StreamDirectory(host, streams)),
     })
   }
 
-  #createStreamConsumers({ metadata, messageLog, clock, timers, log, decompress }: BrokerOptions): StreamConsumers {
+  #createStreamConsumers(options: BrokerOptions): StreamConsumers {
     const { directory } = this
     return new StreamConsumers({
-      metadata,
-      messageLog,
-      clock,
-      timers,
-      decompress,
-      log: log.scope('queue'),
+      ...publishing(options, directory),
+      decompress: options.decompress,
       turn: this.turn,
       groups: this.streamGroups,
       streamOf: (record) => directory.streams.get(record),
-      publisherTo: (record) => directory.publisherTo(record),
-      delayFor: (headers) => directory.dispatcher.delayFor(headers),
     })
   }
 
@@ -457,6 +456,7 @@ export class Broker {
       giveUp.cancel()
       this.#connectionTimer.end()
       this.mqtt.stop()
+      this.transactions.close()
       this.turn.run()
       this.#unsubscribe()
       this.#context.streamConsumers.close()
@@ -539,5 +539,18 @@ function notifiers(
       options.noteLogin?.(fact)
       events.login(fact)
     },
+  }
+}
+
+function publishing(options: BrokerOptions, directory: QueueDirectory): PublishingDependencies {
+  const { metadata, messageLog, clock, timers, log } = options
+  return {
+    metadata,
+    messageLog,
+    clock,
+    timers,
+    log: log.scope('queue'),
+    publisherTo: (record) => directory.publisherTo(record),
+    delayFor: (headers) => directory.dispatcher.delayFor(headers),
   }
 }

@@ -2,6 +2,7 @@
  * The long form: `npm run sim -- --kind metadata --seeds 1000 --from 1`. Prints what the runs came to; the status is 1 when a seed
  * failed, or none was run.
  */
+
 import { parseArgs } from 'node:util'
 import { CarriedRun } from './carried/carried-run.ts'
 import { CombinedRun } from './combined/combined-run.ts'
@@ -12,6 +13,7 @@ import { MqttRun } from './mqtt/mqtt-run.ts'
 import { RaftRun } from './raft/raft-run.ts'
 import { SalvageRun } from './salvage/salvage-run.ts'
 import { StreamRun } from './streams/stream-run.ts'
+import { TransactionalRun } from './transactional/transactional-run.ts'
 import { TRACE_EVENTS } from './world/trace.ts'
 import { SimulationError } from './world/world.ts'
 
@@ -29,10 +31,11 @@ KIND is one of these, or all (the default):
   combined   AMQP clients on queues with random combinations of features
   stream     streams with publishers, readers and a consumer group
   mqtt       MQTT devices with persistent sessions, QoS 2 and retained messages
+  transactional  a transactional exchange whose producers crash
   salvage    both sides of a partition continue, and one wins
   members    nodes join and leave under operator commands
 --seeds: default 100, starting at 1. --mode: only the seeds with that partition handling (metadata, stored) or those
-faults (mqtt, combined, stream: none, crashes, all-faults). --trace: the last N events of a failure,
+faults (mqtt, combined, stream, transactional: none, crashes, all-faults). --trace: the last N events of a failure,
 default ${TRACE_EVENTS}. --failures: goes on until N seeds failed, default 3.`
 
 type Report = { readonly [name: string]: number | string }
@@ -70,6 +73,10 @@ const RUNS: Readonly<Record<string, (seed: number, traceEvents: number) => Run>>
   },
   mqtt: (seed, traceEvents) => {
     const run = new MqttRun(seed, traceEvents)
+    return { mode: run.faultMode, run: () => run.run() }
+  },
+  transactional: (seed, traceEvents) => {
+    const run = new TransactionalRun(seed, traceEvents)
     return { mode: run.faultMode, run: () => run.run() }
   },
   members: (seed, traceEvents) => ({ mode: 'members', run: () => new MembersRun(seed, traceEvents).run() }),

@@ -47,7 +47,7 @@ export const DEAD_LETTER_FAULTS: readonly PlantedFault[] = [
   {
     name: 'dead-letter/full-target-dead-letters-each-retry',
     file: 'packages/broker/src/queues/local/local-queue.ts',
-    original: "this.#refusesNext && message.isDeadLetter ? 'taken' : admittance",
+    original: "this.#refusesNext && (message.isDeadLetter || message.isCommitted) ? 'taken' : admittance",
     faulty: 'admittance',
     test: 'packages/broker/src/queues/local/queue-arguments.test.ts',
   },

@@ -94,7 +94,7 @@ function withDelayRestored(entry: FieldEntry): FieldEntry {
 }
 
 /** The routing keys in a header such as `CC`. */
-function keysOf(headers: FieldTable, name: string): readonly string[] {
+export function keysOf(headers: FieldTable, name: string): readonly string[] {
   const value = tableLookup(headers, name)
   return value?.type === 'array' ? value.value.flatMap((key) => (key.type === 'longstr' ? [key.value] : [])) : []
 }

@@ -20,6 +20,7 @@ import type { Tracer } from '../tracing/tracer.ts'
 import type { Turn } from '../turn.ts'
 import { DamageHandler } from './damage-handler.ts'
 import { DeliveryClaims } from './delivery-claims.ts'
+import type { TransactionJudge } from './local/admission.ts'
 import { LocalPublisher } from './local/local-publisher.ts'
 import type { LocalQueue } from './local/local-queue.ts'
 import { LocalQueues } from './local/local-queues.ts'
@@ -62,6 +63,8 @@ interface QueueDirectoryOptions {
   readonly watchEndings?: WatchEndings
   /** If absent, no queue is traced. */
   readonly tracer?: Tracer | undefined
+  /** If absent, the queues of transactional exchanges refuse every publish. */
+  readonly transactions?: { judgeOf(uid: QueueUid): TransactionJudge | undefined; tick(): void }
   /** Creates the node's streams. It may be absent only where no stream is ever used. */
   readonly createStreams?: ((host: StreamPluginHost) => StreamPlugin) | undefined
 }
@@ -84,6 +87,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
   readonly #unclaimed: UnclaimedMessages
   readonly #roles: QueueRoles
   readonly #streams: StreamPlugin
+  readonly #transactions: QueueDirectoryOptions['transactions']
   readonly #unsubscribe: (() => void)[] = []
   #maintenance: Timer | undefined = undefined
   #generation = 1
@@ -97,6 +101,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     this.timers = options.timers
     this.#nodeId = nodeId
     this.#metadata = metadata
+    this.#transactions = options.transactions
     this.#leadership = new OwnLeadership(nodeId, options.incarnation, metadata)
     this.#publisher = new LocalPublisher(messageLog, turn, clock, options.unsyncedBytesMax)
     this.dispatcher = new MessageDispatcher(this.#publisher)
@@ -306,6 +311,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
       this.messageLog.maintain()
       this.#mirrors.tick()
       this.#streams.tick()
+      this.#transactions?.tick()
       if (this.#leadership.isAnnounced) this.#unclaimed.releaseStrays(this.#metadata.metadata, this.#nodeId)
       this.#maintainLater()
     })

@@ -104,6 +104,12 @@ export class StreamHandle implements Stream, ReaderSource {
     else if (tracker !== undefined) this.#producer.confirm(tracker, seqNo)
   }
 
+  publishAs(publisher: string, id: number, message: MessageRef, tracker: ConfirmParts): void {
+    if (this.#isDeleted) tracker.partDone(0)
+    else if (this.takesPublishes && this.#producer.publishAs(publisher, id, message)) this.#producer.confirm(tracker, 0)
+    else tracker.partFailed(0)
+  }
+
   append(
     publisher: string,
     source: Buffer,

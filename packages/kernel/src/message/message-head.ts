@@ -28,6 +28,8 @@ export const HEAD_HIDDEN_KEYS = 16
 export const HEAD_REPLACES = 32
 /** A dead-lettered message that was sent while an earlier one for the same queue was unconfirmed. */
 export const HEAD_PIPELINED = 64
+/** A transactional exchange has released the message, and numbered it in a header. */
+export const HEAD_COMMITTED = 128
 export const HEAD_DEATHS_SHIFT = 8
 /** The count of recent deaths is one byte. This value stands for "all entries of `x-death`". */
 export const RECENT_DEATHS_MAX = 255

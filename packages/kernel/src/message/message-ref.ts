@@ -9,6 +9,7 @@ import {
   contentStartOf,
   encodeHiddenKeys,
   HEAD_ARRIVED,
+  HEAD_COMMITTED,
   HEAD_DEATHS_SHIFT,
   HEAD_HIDDEN_KEYS,
   HEAD_LETTER,
@@ -115,6 +116,16 @@ export class MessageRef {
 
   markAsPipelined(): void {
     this.#flags |= HEAD_PIPELINED
+  }
+
+  /** See `HEAD_COMMITTED`. */
+  get isCommitted(): boolean {
+    return (this.#flags & HEAD_COMMITTED) !== 0
+  }
+
+  /** Also makes the message persistent, because its sequence must survive a restart with it. */
+  markAsCommitted(): void {
+    this.#flags |= HEAD_COMMITTED | HEAD_PERSISTENT
   }
 
   /** See `HEAD_REPLACES`. */

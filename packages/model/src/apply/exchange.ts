@@ -1,4 +1,5 @@
 /** exchange.declare and exchange.delete (AMQP 0-9-1 §1.6), with RabbitMQ's order of checks. */
+
 import { bool, type FieldTable, fieldInteger, longstr, tableLookup } from '@warren/codec'
 import type { NodeId } from '@warren/kernel'
 import {
@@ -8,6 +9,7 @@ import {
   isPluginType,
 } from '../arguments/exchange-arguments.ts'
 import { type Difference, differentArgument, differentValue } from '../arguments/field-equality.ts'
+import { transactionalProblem } from '../arguments/transaction-arguments.ts'
 import type { DeclareExchange, DeclareQueue, DeleteExchange } from '../schema/command.ts'
 import type { DomainError } from '../schema/domain-error.ts'
 import {
@@ -17,6 +19,7 @@ import {
   type FeatureFlag,
   QUORUM_QUEUES,
   RABBITMQ_4_DEFINITIONS,
+  TRANSACTIONAL_EXCHANGE,
 } from '../schema/feature-flags.ts'
 import { DEFAULT_EXCHANGE, internalQueueName, isReservedName } from '../schema/names.ts'
 import type { ExchangeRecord, ExchangeType } from '../schema/record.ts'
@@ -50,6 +53,8 @@ export function decideDeclareExchange(state: MetadataState, command: DeclareExch
   const problem = checkTypeArguments(type, command.arguments)
   if (problem?.kind === 'invalidArgumentType') return refuse({ ...problem, entity: 'exchange', name, vhost })
   if (problem !== undefined) return refuse(problem)
+  const text = type === 'x-transactional' ? transactionalProblem(command) : undefined
+  if (text !== undefined) return refuse({ kind: 'invalidTransactionalExchange', problem: text })
   const flag = flagsOf(command).find((one) => !state.featureFlags.has(one.name))?.name
   if (flag !== undefined) return refuse({ kind: 'featureFlagDisabled', flag })
   const { durable, autoDelete, internal, arguments: declared } = command
@@ -67,6 +72,7 @@ function flagsOf(exchange: DeclareExchange): readonly FeatureFlag[] {
   const ofType = type === 'x-delayed-message' ? [DELAYED_EXCHANGE] : []
   if (type === 'x-message-deduplication') ofType.push(DEDUPLICATION_EXCHANGE)
   if (type === 'x-local-random') ofType.push(RABBITMQ_4_DEFINITIONS)
+  if (type === 'x-transactional') ofType.push(TRANSACTIONAL_EXCHANGE)
   return [EXCHANGE_TYPES, ...ofType, ...ofOwnQueue]
 }
 
@@ -115,6 +121,7 @@ function declareInternalQueue(state: MetadataState, exchange: ExchangeRecord): D
 }
 
 function argumentsOf({ type, name, arguments: declared }: ExchangeRecord): FieldTable {
+  if (type === 'x-transactional') return []
   return type === 'x-recent-history'
     ? [{ name: 'x-max-length', value: { type: 'long', value: historyLength(declared) } }]
     : [{ name: 'x-dead-letter-exchange', value: longstr(name) }] // An expired message returns to the exchange.

@@ -9,7 +9,7 @@ import { queueUid } from '../history/lineage.ts'
 import type { ConnectionClosed, DeclareQueue, DeleteQueue } from '../schema/command.ts'
 import type { DomainError } from '../schema/domain-error.ts'
 import type { QueueDeletedReason } from '../schema/metadata-event.ts'
-import { droppedQueueName, isDelayQueue, isReservedName, retainedFrom } from '../schema/names.ts'
+import { droppedQueueName, isHoldingQueue, isReservedName, retainedFrom } from '../schema/names.ts'
 import { withQuorum } from '../schema/quorum.ts'
 import type { QueueRecord } from '../schema/record.ts'
 import type { Change } from '../state/change.ts'
@@ -94,7 +94,7 @@ export function decideDeleteQueue(state: MetadataState, command: DeleteQueue): D
   if (queue.state === 'down' && !command.force) return refuse(homeNodeDown(state, queue))
   if (isLockedFor(queue, command.connection)) return refuse(locked(queue))
   // A delay queue holds undelivered messages, and is deleted only with its exchange.
-  if (isDelayQueue(name)) return refuse({ kind: 'reservedPrefix', entity: 'queue', name })
+  if (isHoldingQueue(name)) return refuse({ kind: 'reservedPrefix', entity: 'queue', name })
   const { epoch = queue.epoch, unusedMs = Number.POSITIVE_INFINITY } = command
   if (epoch !== queue.epoch) {
     return refuse({ kind: 'staleEpoch', queue: name, vhost, recorded: queue.epoch, received: epoch })

@@ -20,12 +20,15 @@ const PLUGIN_TYPES: ReadonlySet<string> = new Set<ExchangeType>([
   'x-recent-history',
   'x-delayed-message',
   'x-message-deduplication',
+  'x-transactional',
 ])
 /** The argument that names the routing type of an `x-delayed-message` exchange. */
 const DELAYED_TYPE = 'x-delayed-type'
-/** The first two have an internal queue already. The others route by the original publish, which a delay hides. */
+const TRANSACTIONAL_TYPE = 'x-transactional-type'
+/** The first three have an internal queue already. The others route by the original publish, which a delay hides. */
 const UNDELAYABLE_TYPES: ReadonlySet<string> = new Set<ExchangeType>([
   'x-delayed-message',
+  'x-transactional',
   'x-recent-history',
   'x-local-random',
   'x-message-deduplication',
@@ -33,7 +36,7 @@ const UNDELAYABLE_TYPES: ReadonlySet<string> = new Set<ExchangeType>([
 const HASH_PROPERTIES: readonly string[] = ['correlation_id', 'message_id', 'timestamp'] satisfies MessageProperty[]
 
 /** The exchange types that have a routing algorithm of their own. */
-type RoutingType = Exclude<ExchangeType, 'x-delayed-message'>
+type RoutingType = Exclude<ExchangeType, 'x-delayed-message' | 'x-transactional'>
 
 type ExchangeArgumentProblem =
   | { readonly kind: 'invalidArgumentType'; readonly argument: string; readonly type: string }
@@ -43,6 +46,7 @@ type ExchangeArgumentProblem =
   /** `type` is a type that cannot be delayed, or undefined if the argument is missing. */
   | { readonly kind: 'invalidDelayedType'; readonly type: string | undefined }
   | { readonly kind: 'unknownExchangeType'; readonly type: string }
+  | { readonly kind: 'invalidTransactionalExchange'; readonly problem: string }
   | CacheArgumentProblem
 
 export function isExchangeType(type: string): type is ExchangeType {
@@ -62,6 +66,7 @@ export function checkTypeArguments(type: ExchangeType, declared: FieldTable): Ex
     return isFit ? undefined : { kind: 'invalidHistoryLength', value }
   }
   if (type === 'x-delayed-message') return checkDelayedType(declared)
+  if (type === 'x-transactional') return checkTransactionalType(declared)
   if (type === 'x-message-deduplication') return checkCacheArguments(declared)
   if (type !== 'x-consistent-hash') return undefined
   const header = tableLookup(declared, 'hash-header')
@@ -82,11 +87,11 @@ export function checkTypeArguments(type: ExchangeType, declared: FieldTable): Ex
 
 /**
  * Returns the type whose routing algorithm the exchange uses: `x-delayed-type` for a delayed-message exchange,
- * otherwise its own.
+ * `x-transactional-type` for a transactional one, otherwise its own.
  */
 export function routingType({ type, arguments: declared }: Pick<ExchangeRecord, 'type' | 'arguments'>): RoutingType {
-  if (type !== 'x-delayed-message') return type
-  const value = tableLookup(declared, DELAYED_TYPE)
+  if (type !== 'x-delayed-message' && type !== 'x-transactional') return type
+  const value = tableLookup(declared, type === 'x-transactional' ? TRANSACTIONAL_TYPE : DELAYED_TYPE)
   return value?.type === 'longstr' ? (value.value as RoutingType) : 'direct' // Validated on declare.
 }
 
@@ -97,6 +102,14 @@ function checkDelayedType(declared: FieldTable): ExchangeArgumentProblem | undef
   if (!isExchangeType(type)) return { kind: 'unknownExchangeType', type }
   if (UNDELAYABLE_TYPES.has(type)) return { kind: 'invalidDelayedType', type }
   return checkTypeArguments(type, declared)
+}
+
+function checkTransactionalType(declared: FieldTable): ExchangeArgumentProblem | undefined {
+  const value = tableLookup(declared, TRANSACTIONAL_TYPE)
+  const type = value?.type === 'longstr' ? value.value : ''
+  if (isExchangeType(type) && !UNDELAYABLE_TYPES.has(type)) return checkTypeArguments(type, declared)
+  const problem = `Missing or invalid argument, '${TRANSACTIONAL_TYPE}' must be direct, fanout, topic, headers, x-consistent-hash, x-modulus-hash or x-random`
+  return { kind: 'invalidTransactionalExchange', problem }
 }
 
 /** Reads the argument `alternate-exchange`. Fails with the field's type if it is not a string. */

@@ -2,7 +2,7 @@
 
 import { assert, type PolicyName, type VhostName } from '@warren/kernel'
 import { compilePattern, type Pattern } from '../patterns/pattern.ts'
-import { isDelayQueue, isMqttQueue, retainedFrom } from '../schema/names.ts'
+import { isHoldingQueue, isMqttQueue, retainedFrom } from '../schema/names.ts'
 import { QUEUE_TYPE_NAMES, QUEUE_TYPES } from '../schema/queue-types.ts'
 import type { PolicyRecord, QueueType } from '../schema/record.ts'
 import { isForQueueType } from './policy-definition.ts'
@@ -84,8 +84,8 @@ export class Policy {
   isFor(subject: PolicySubject, name: string): boolean {
     if (isMqttQueue(name)) return false // A TTL or a length limit would drop retained messages.
     if (subject === 'exchange') return this.#subjects.has(subject) && this.#pattern.matches(name)
-    // No policy applies to a delay queue. A queue of dropped messages is matched by the name of its source queue.
-    return this.#subjects.has(subject) && !isDelayQueue(name) && this.#pattern.matches(retainedFrom(name) ?? name)
+    // No policy applies to a holding queue. A queue of dropped messages is matched by the name of its source queue.
+    return this.#subjects.has(subject) && !isHoldingQueue(name) && this.#pattern.matches(retainedFrom(name) ?? name)
   }
 
   /** The first name wins among equal priorities. In RabbitMQ the winner depends on hash table order. */

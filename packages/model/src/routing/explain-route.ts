@@ -2,7 +2,7 @@
 import { type FieldValue, tableLookup } from '@warren/codec'
 import type { ExchangeName, NodeId } from '@warren/kernel'
 import { type MessageProperty, routingType } from '../arguments/exchange-arguments.ts'
-import { delayQueueName } from '../schema/names.ts'
+import { delayQueueName, transactionQueueName } from '../schema/names.ts'
 import type { BindingRecord, QueueRecord } from '../schema/record.ts'
 import { headersAfterDelay, isDelayed, routedHeaders } from './delay/delay-headers.ts'
 import type { BindingNode, ExchangeNode, QueueNode, RouteTarget, RouteVisitor } from './graph/node.ts'
@@ -45,6 +45,10 @@ export function explainRoute(vhost: VhostTopology, start: ExchangeNode, publishe
     if (record.type === 'x-delayed-message' && isDelayed((name) => tableLookup(message.headers, name))) {
       message = { ...message, headers: routedHeaders(headersAfterDelay(message.headers)) }
       const why = `the message waits in ${delayQueueName(record.name)} until it is due`
+      steps.push({ exchange: record.name, binding: undefined, isTaken: true, why })
+    }
+    if (record.type === 'x-transactional') {
+      const why = `the message waits in ${transactionQueueName(record.name)} until its transaction commits`
       steps.push({ exchange: record.name, binding: undefined, isTaken: true, why })
     }
     const reached = new Reached(message)
@@ -119,6 +123,7 @@ const TAKEN: { readonly [type: string]: string } = {
 
 /** Collects the destinations that one exchange routes the message to. */
 class Reached implements RouteVisitor {
+  readonly isCommitted = true
   readonly targets = new Set<RouteTarget>()
   readonly aside = new Set<QueueNode>()
   readonly #message: ExplainedMessage

@@ -17,6 +17,7 @@ const NO_FIELDS: FieldTable = []
 
 export class RouteWalk implements RouteVisitor {
   localNode: NodeId | undefined = undefined
+  isCommitted = false
   #stamp = 0
   #matched = 0
   readonly #pending: ExchangeNode[] = []

@@ -78,6 +78,20 @@ export class Router {
     return this.#routeFrom(topology, start, routingKey, headers, out, extraKeys)
   }
 
+  /** Like `routeInternally`, for a message that a transactional exchange releases. */
+  routeCommitted(
+    vhost: VhostName,
+    exchange: ExchangeName,
+    routingKey: string,
+    headers: HeadersSource,
+    out: QueueRecord[],
+    extraKeys: readonly string[],
+  ): void {
+    this.#walk.isCommitted = true
+    this.routeInternally(vhost, exchange, routingKey, headers, out, extraKeys) // With extra keys, nothing is cached.
+    this.#walk.isCommitted = false
+  }
+
   /**
    * Traces the route that a message would take, for diagnostics; may take milliseconds. Undefined for an unknown
    * exchange.

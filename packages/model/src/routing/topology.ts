@@ -3,9 +3,10 @@
  * binding needs no rebuild. Iteration is in order of creation wherever a replicated decision depends on it; only the
  * SlotLists that routing uses are unordered.
  */
+
 import { assertNever, type ExchangeName, type QueueName } from '@warren/kernel'
 import { routingType } from '../arguments/exchange-arguments.ts'
-import { delayQueueName, historyQueueName } from '../schema/names.ts'
+import { delayQueueName, historyQueueName, transactionQueueName } from '../schema/names.ts'
 import type { BindingDestination, BindingRecord, ExchangeRecord, QueueRecord, VhostRecord } from '../schema/record.ts'
 import { bindingIdentity } from './graph/binding-identity.ts'
 import { BindingNode, ExchangeNode, type Matcher, QueueNode, type RouteTarget } from './graph/node.ts'
@@ -18,6 +19,7 @@ import { allAndHistory, ListMatcher, localRandomChoice, randomChoice } from './m
 import { ModulusHashMatcher } from './matchers/modulus-hash-matcher.ts'
 import { isSuperStream, SuperStreamMatcher } from './matchers/super-stream-matcher.ts'
 import { TopicMatcher } from './matchers/topic-matcher.ts'
+import { TransactionalMatcher } from './matchers/transactional-matcher.ts'
 
 /** Shared by all vhosts of one state, so that no number is reused, even if a vhost is deleted and recreated. */
 export interface RoutingCounter {
@@ -158,6 +160,8 @@ export class VhostTopology {
   #createMatcher(record: ExchangeRecord): Matcher {
     if (record.name === '') return new DefaultMatcher(this)
     const bindings = this.#createBindingMatcher(record)
+    if (record.type === 'x-transactional')
+      return new TransactionalMatcher(bindings, this.queues, transactionQueueName(record.name))
     return record.type === 'x-delayed-message'
       ? new DelayedMatcher(bindings, this.queues, delayQueueName(record.name))
       : bindings

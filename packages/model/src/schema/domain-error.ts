@@ -90,6 +90,7 @@ export type DomainError =
   | { readonly kind: 'invalidHashProperty'; readonly property: string }
   | { readonly kind: 'invalidHistoryLength'; readonly value: FieldValue }
   | { readonly kind: 'invalidDelayedType'; readonly type: string | undefined }
+  | { readonly kind: 'invalidTransactionalExchange'; readonly problem: string }
   | CacheArgumentProblem
   | { readonly kind: 'resourceLocked'; readonly queue: string; readonly vhost: string }
   | { readonly kind: 'homeNodeDown'; readonly node: NodeName; readonly queue: string; readonly vhost: string }

@@ -163,6 +163,9 @@ export const MQTT_SESSIONS = stableFlag('mqtt_sessions', 'MQTT sessions, subscri
  */
 export const STREAMS = stableFlag('streams', 'Support queues of type stream')
 
+/** Older members cannot route through this exchange type, and would enqueue a repeated committed message twice. */
+export const TRANSACTIONAL_EXCHANGE = stableFlag('transactional_exchange', 'The x-transactional exchange type')
+
 /** All flags that this version supports. A flag is never removed or renamed, because clusters have it enabled. */
 export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   stableFlag('cluster_member_rename', 'Renaming nodes with rename_cluster_node', ['renameMember']),
@@ -201,6 +204,7 @@ export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   PROTOCOL_EXTENSIONS,
   MQTT_SESSIONS,
   STREAMS,
+  TRANSACTIONAL_EXCHANGE,
   stableFlag('parameters', 'Runtime parameters and limits of vhosts and users', ['setParameter', 'clearParameter']),
 ]
 

@@ -26,6 +26,8 @@ export const EVENT_EXCHANGE_PARAMETER = 'event-exchange'
 const HISTORY = 'amq.recent-history.'
 /** The prefix of the queue in which an `x-delayed-message` exchange keeps messages until they are due. */
 const DELAYED = 'amq.delayed.'
+/** The prefix of the queue in which an `x-transactional` exchange keeps messages and decisions. */
+const TRANSACTIONS = 'amq.transactions.'
 /** The prefix of the queue that stores another queue's dropped messages (dropped-queue.ts). */
 const RETENTION = 'amq.dropped.'
 /** The prefix of the queues with a vhost's retained MQTT messages, and with the messages for a node's MQTT clients. */
@@ -34,6 +36,7 @@ export const MQTT_RETAINED_QUEUE = `${MQTT_QUEUE_PREFIX}retained` as QueueName
 const PREFIXES: { readonly [type in ExchangeType]?: string } = {
   'x-recent-history': HISTORY,
   'x-delayed-message': DELAYED,
+  'x-transactional': TRANSACTIONS,
 }
 
 export function historyQueueName(exchange: ExchangeName): QueueName {
@@ -59,13 +62,26 @@ export function isDelayQueue(name: string): boolean {
   return name.startsWith(DELAYED)
 }
 
+export function transactionQueueName(exchange: ExchangeName): QueueName {
+  return `${TRANSACTIONS}${exchange}` as QueueName
+}
+
+export function isTransactionQueue(name: string): boolean {
+  return name.startsWith(TRANSACTIONS)
+}
+
+/** True for the queue in which an exchange holds messages back. It has no policy, and is deleted only with its exchange. */
+export function isHoldingQueue(name: string): boolean {
+  return isDelayQueue(name) || isTransactionQueue(name)
+}
+
 export function isMqttQueue(name: string): boolean {
   return name.startsWith(MQTT_QUEUE_PREFIX)
 }
 
 /** True for an internal queue, which the broker declares for an exchange, for dropped messages or for MQTT. */
 export function isInternalQueue(name: string): boolean {
-  return isHistoryQueue(name) || isDelayQueue(name) || name.startsWith(RETENTION) || isMqttQueue(name)
+  return isHistoryQueue(name) || isHoldingQueue(name) || name.startsWith(RETENTION) || isMqttQueue(name)
 }
 
 /** The exchange or queue that an internal queue serves, and whose permissions it takes. Undefined for other queues. */
@@ -74,6 +90,7 @@ export function servedResource(
 ): { readonly kind: 'queue' | 'exchange'; readonly name: string } | undefined {
   if (name.startsWith(RETENTION)) return { kind: 'queue', name: name.slice(RETENTION.length) }
   if (isDelayQueue(name)) return { kind: 'exchange', name: name.slice(DELAYED.length) }
+  if (isTransactionQueue(name)) return { kind: 'exchange', name: name.slice(TRANSACTIONS.length) }
   return isHistoryQueue(name) ? { kind: 'exchange', name: name.slice(HISTORY.length) } : undefined
 }
 

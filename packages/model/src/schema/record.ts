@@ -19,7 +19,7 @@ export type ExchangeType =
   | ('direct' | 'fanout' | 'topic' | 'headers')
   // RabbitMQ provides these types as plugins.
   | ('x-consistent-hash' | 'x-modulus-hash' | 'x-random' | 'x-local-random' | 'x-recent-history')
-  | ('x-delayed-message' | 'x-message-deduplication')
+  | ('x-delayed-message' | 'x-message-deduplication' | 'x-transactional')
 
 export interface VhostRecord {
   readonly name: VhostName

@@ -11,7 +11,7 @@ import {
 } from '@warren/broker'
 import { fieldInteger, tableLookup } from '@warren/codec'
 import { type LogIndex, NO_TTL, type Result } from '@warren/kernel'
-import { QUEUE_TYPES, type QueueRecord } from '@warren/model'
+import { isTransactionQueue, QUEUE_TYPES, type QueueRecord } from '@warren/model'
 import { Refusal, type SessionError } from '../node/session-error.ts'
 import { whenAll } from '../node/when-all.ts'
 import { checkAccess, openQueue, queueRefusal } from '../requests/access.ts'
@@ -76,6 +76,7 @@ export class Consumers {
       done()
       return
     }
+    if (isTransactionQueue(spec.queue)) throw new Refusal({ kind: 'reservedPrefix', entity: 'queue', name: spec.queue })
     const queue = openConsumedQueue(scope, spec)
     const stream = queue.kind === 'stream' ? this.#streamOptions(spec, queue.record) : undefined
     const consumer = this.#createConsumer(spec, queue, sink, stream?.group?.superStream !== undefined)
@@ -124,6 +125,7 @@ export class Consumers {
   get(name: string, noAck: boolean, done: Got): void {
     const scope = this.#scope
     checkAccess(scope, 'read', 'queue', name)
+    if (isTransactionQueue(name)) throw new Refusal({ kind: 'reservedPrefix', entity: 'queue', name })
     const queue = openQueue(scope, name)
     if (queue.kind === 'stream') throw new Refusal({ kind: 'streamGetUnsupported', queue: queue.record })
     scope.begin()

@@ -17,7 +17,14 @@ import {
 } from '@warren/broker'
 import { ByteWriter, type FieldTable, type PropertyScan, readContentHeaders, rewriteContent } from '@warren/codec'
 import { NO_TTL } from '@warren/kernel'
-import { deliverAtProblem, type HeadersSource, headersAfterDelay, routedHeaders } from '@warren/model'
+import {
+  deliverAtProblem,
+  type HeadersSource,
+  headersAfterDelay,
+  isTransactionQueue,
+  readTransactionHeaders,
+  routedHeaders,
+} from '@warren/model'
 import { Refusal } from '../node/session-error.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
 import { findSenderSelected, HEADERS_MALFORMED, SENDER_SELECTED_NONE, SENDER_SELECTED_SOME } from './header-names.ts'
@@ -95,6 +102,7 @@ export function examineMessage(
       part === undefined ? headersOf(source, start) : routingPart(source, start, part)
     targets = host.routes.routeMessage(route, partsOf, undefined)
   }
+  if (targets !== route.targets) checkTransaction(targets, scan, source, start)
   const delayMs =
     targets !== route.targets && isAnyDelaying(targets) ? checkedDelay(scope, headersOf(source, start)) : NO_TTL
   const { tracer } = broker
@@ -134,6 +142,12 @@ function targetsWhenDue(
   const headers = routedHeaders(headersAfterDelay(headersOf(source, start)))
   const partsOf: HeadersSource = (part) => (part === undefined ? headers : routingPart(source, start, part))
   return host.routes.routeMessage(route, partsOf, [...keysIn(headers, 'CC'), ...hiddenKeys])
+}
+
+function checkTransaction(targets: readonly QueueHandle[], scan: PropertyScan, source: Buffer, start: number): void {
+  if (!targets.some(({ record }) => isTransactionQueue(record.name))) return
+  const read = readTransactionHeaders(headersOf(source, start), scan.bodyBytes)
+  if (!read.ok) throw new Refusal({ kind: 'invalidTransactionHeader', problem: read.error })
 }
 
 function checkedDelay({ broker }: ChannelScope, headers: FieldTable): number {

@@ -79,6 +79,7 @@ const REPLIES: { readonly [Kind in OwnError['kind']]: Reply<OwnError & { kind: K
     ({ expiration, problem }) => `invalid expiration '${expiration}': ${problem}`,
   ],
   invalidDeliverAt: [preconditionFailed, ({ problem }) => problem],
+  invalidTransactionHeader: [preconditionFailed, ({ problem }) => problem],
   invalidKeyHeader: [
     preconditionFailed,
     ({ header, type }) => `invalid message: {unacceptable_type_in_header,"${header}",${type}}`,

@@ -11,7 +11,7 @@ import {
   type StreamStatus,
 } from '@warren/broker'
 import type { FieldTable } from '@warren/codec'
-import { type Access, isReservedName, isStream } from '@warren/model'
+import { type Access, isReservedName, isStream, isTransactionQueue } from '@warren/model'
 import { ChannelTotals } from '../node/broker-counters.ts'
 import { Refusal, type SessionError } from '../node/session-error.ts'
 import { checkAccess, openQueue, queueRefusal } from '../requests/access.ts'
@@ -118,6 +118,8 @@ export class OpenStreams {
   ): void {
     this.scope.request(() => {
       if (spec.name !== '') checkReference('the name of a publisher', spec.name)
+      if (isTransactionQueue(spec.name))
+        throw new Refusal({ kind: 'invalidCommand', field: 'the name of a publisher', problem: 'is reserved' })
       const stream = this.#open(spec.stream, 'write')
       const publisher: OpenPublisher = new OpenPublisher(this, stream, spec, sink, () =>
         this.#publishers.delete(publisher),

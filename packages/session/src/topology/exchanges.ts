@@ -8,6 +8,7 @@ import {
   isExchangeType,
   isReservedName,
   stripLineBreaks,
+  transactionSettings,
 } from '@warren/model'
 import { Refusal } from '../node/session-error.ts'
 import { checkAccess, checkTopicRead } from '../requests/access.ts'
@@ -50,7 +51,9 @@ export function declareExchange(scope: ChannelScope, spec: ExchangeSpec, done: (
   if (!isExchangeType(type)) throw new Refusal({ kind: 'unknownExchangeType', type })
   const name = exchangeName(spec.exchange)
   checkAccess(scope, 'configure', 'exchange', name)
-  if (metadata.exchange(vhost, name) === undefined) checkNewExchange(scope, name, spec.arguments)
+  const isNew = metadata.exchange(vhost, name) === undefined
+  if (isNew) checkNewExchange(scope, name, spec.arguments)
+  if (isNew && type === 'x-transactional') checkTransactionTargets(scope, name, spec.arguments)
   const by = exchangeDeclarer(metadata.featureFlags, user)
   scope.change(
     { kind: 'declareExchange', vhost, name, type, durable, autoDelete, internal, arguments: spec.arguments, ...by },
@@ -91,6 +94,14 @@ function exchangeName(given: string): ExchangeName {
   const name = stripLineBreaks(given)
   if (name === '') throw new Refusal({ kind: 'defaultExchange' })
   return name as ExchangeName // The model validates it.
+}
+
+/** Checks and dead-lettering read the exchange's messages, and publish them on behalf of the user who declared it. */
+function checkTransactionTargets(scope: ChannelScope, name: ExchangeName, declareArguments: FieldTable): void {
+  const { checkQueue, deadLetterExchange } = transactionSettings(declareArguments)
+  checkAccess(scope, 'read', 'exchange', name)
+  if (checkQueue !== '') checkAccess(scope, 'write', 'queue', checkQueue) // The model refuses an empty name.
+  if (deadLetterExchange !== undefined) checkAccess(scope, 'write', 'exchange', deadLetterExchange)
 }
 
 /** The reserved prefix and the alternate exchange matter only for an exchange that does not exist yet. */

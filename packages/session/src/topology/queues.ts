@@ -5,8 +5,9 @@ import type { QueueName } from '@warren/kernel'
 import {
   declarer,
   entityText,
-  isDelayQueue,
+  isHoldingQueue,
   isReservedName,
+  isTransactionQueue,
   QUEUE_TYPES,
   queueTypeOf,
   stripLineBreaks,
@@ -122,7 +123,7 @@ export function deleteQueue(scope: ChannelScope, deletion: QueueDeletion, done: 
     })
     return
   }
-  if (isDelayQueue(name)) throw new Refusal({ kind: 'reservedPrefix', entity: 'queue', name })
+  if (isHoldingQueue(name)) throw new Refusal({ kind: 'reservedPrefix', entity: 'queue', name })
   const { ifUnused, ifEmpty } = deletion
   if ((ifUnused || ifEmpty) && !QUEUE_TYPES[queue.record.settings.type].allows.conditionalDelete)
     throw new Refusal({ kind: 'conditionalDeleteUnsupported', queue: queue.record, ifUnused })
@@ -138,6 +139,7 @@ export function deleteQueue(scope: ChannelScope, deletion: QueueDeletion, done: 
 
 export function purgeQueue(scope: ChannelScope, name: string, done: (messageCount: number) => void): void {
   checkAccess(scope, 'read', 'queue', name)
+  if (isTransactionQueue(name)) throw new Refusal({ kind: 'reservedPrefix', entity: 'queue', name })
   const queue = openQueue(scope, name)
   scope.begin()
   queue.purge((result) => {

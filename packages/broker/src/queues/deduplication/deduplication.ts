@@ -3,10 +3,12 @@
  * so, and also those routed through an `x-message-deduplication` exchange. Each queue remembers the exchange's ids for
  * itself, so that an id is stored atomically with its message.
  */
+
 import { contentExchange, readContentHeaders } from '@warren/codec'
 import type { LogIndex, MessageRef } from '@warren/kernel'
 import type { DeduplicationSettings, QueueRecord } from '@warren/model'
 import type { TurnTime } from '../../turn.ts'
+import { SEQUENCE_SCOPE } from './committed-sequences.ts'
 import type { DeduplicatingExchanges, ExchangesOnTheWay } from './deduplicating-exchanges.ts'
 import { idTtlMs, isDeadLetteredOrMoved, isForeignDeadLetter, messageId } from './message-id.ts'
 import {
@@ -67,8 +69,8 @@ export class Deduplication {
     dependencies: DeduplicationDependencies,
     before: OpenedState,
   ): Deduplication | undefined {
-    const scopes = idNotes(queue)
-    if (scopes.size === 0) return undefined
+    const scopes = [...idNotes(queue)].filter(([scope]) => !scope.startsWith(SEQUENCE_SCOPE))
+    if (scopes.length === 0) return undefined
     const deduplication = new Deduplication(queue, dependencies)
     for (const [scope, notes] of scopes) deduplication.#idsOf(scope).recall(notes, before)
     deduplication.prune()

@@ -1,7 +1,9 @@
 /** Decides whether a queue accepts a message. Every publish comes through here before anything is written. */
-import type { MessageRef } from '@warren/kernel'
-import { isBelowMinimum, type QueueRecord } from '@warren/model'
+
+import type { LogIndex, MessageRef, QueueUid } from '@warren/kernel'
+import { isBelowMinimum, isTransactionQueue, type QueueRecord } from '@warren/model'
 import { RefusedSources } from '../../dead-letters/refused-sources.ts'
+import { CommittedSequences } from '../deduplication/committed-sequences.ts'
 import {
   type DeduplicatingQueue,
   Deduplication,
@@ -26,8 +28,19 @@ export interface LengthLimiter {
   takes(vhost: string, declaredBy: string | undefined, bodyBytes: number): boolean
 }
 
+/** Decides which publishes the queue of a transactional exchange accepts. */
+export interface TransactionJudge {
+  judge(message: MessageRef): Admittance
+  /** Whether the message that was judged last is a commit or a rollback. */
+  readonly isDecision: boolean
+  /** The message that was judged last is about to be written. */
+  written(index: LogIndex, wallMs: number): void
+}
+
 export interface AdmissionDependencies extends DeduplicationDependencies {
   readonly lengthLimits: LengthLimiter
+  judgeOf(uid: QueueUid): TransactionJudge | undefined
+  isDeleted(uid: QueueUid): boolean
 }
 
 /** The duplicates discarded since the queue was opened here, and the number of ids that it remembers. */
@@ -43,11 +56,14 @@ interface AdmittingQueue extends DeduplicatingQueue {
 }
 
 export class Admission {
+  /** The queue belongs to a transactional exchange. */
+  readonly isTransactional: boolean
   readonly #queue: AdmittingQueue
   readonly #dependencies: AdmissionDependencies
   readonly #lengthLimits: LengthLimiter
   #deduplication: Deduplication | undefined = undefined
   #refusedSources: RefusedSources | undefined = undefined
+  #sequences: CommittedSequences | undefined = undefined
   #deduplicates = false
   #vhost = ''
   #declaredBy: string | undefined = undefined
@@ -59,11 +75,13 @@ export class Admission {
     this.#queue = queue
     this.#dependencies = dependencies
     this.#lengthLimits = dependencies.lengthLimits
+    this.isTransactional = isTransactionQueue(queue.record.name)
   }
 
   /** Restores the deduplication ids when the queue is opened. */
   recall(before: OpenedState): void {
     this.#deduplication = Deduplication.recall(this.#queue, this.#dependencies, before)
+    this.#sequences = CommittedSequences.recall(this.#queue, this.#dependencies, before)
   }
 
   purged(): void {
@@ -115,7 +133,31 @@ export class Admission {
 
   #ask(message: MessageRef, isConfirmed: boolean): Admittance {
     if (this.#isBelowMinimum && isConfirmed) return 'unsafe'
+    if (this.isTransactional) return this.#askJudge(message)
+    if (message.isCommitted) return this.#askOnce(message)
     if (!this.#deduplicates && !this.#dependencies.deduplicating.isOn) return this.#checkLengths(message.bodyBytes)
+    return this.#askDeduplication(message)
+  }
+
+  /** A decision is exempt from the length limits, because it makes room. */
+  #askJudge(message: MessageRef): Admittance {
+    const judge = this.#dependencies.judgeOf(this.#queue.record.uid)
+    const admittance = judge?.judge(message) ?? 'unsafe'
+    if (admittance !== 'taken') return admittance
+    this.#dependencies.awaitId()
+    return judge?.isDecision === true ? 'taken' : this.#checkLengths(message.bodyBytes)
+  }
+
+  /** A committed message is published to one queue at a time, so it is written if this queue admits it. */
+  #askOnce(message: MessageRef): Admittance {
+    this.#sequences ??= new CommittedSequences(this.#queue, this.#dependencies)
+    if (this.#sequences.isDuplicate(message)) return 'duplicate'
+    const admittance = this.#askDeduplication(message)
+    if (isWritten(admittance)) this.#sequences.note()
+    return admittance
+  }
+
+  #askDeduplication(message: MessageRef): Admittance {
     this.#deduplication ??= new Deduplication(this.#queue, this.#dependencies)
     if (this.#deduplication.isDuplicate(message)) return 'duplicate'
     const admittance = this.#checkLengths(message.bodyBytes)
@@ -126,6 +168,9 @@ export class Admission {
   /** Records the deduplication id of the last admitted message. Must precede the write of that message. */
   noteId(): void {
     this.#deduplication?.note()
+    if (!this.isTransactional) return
+    const { record, nextIndex } = this.#queue
+    this.#dependencies.judgeOf(record.uid)?.written(nextIndex, this.#dependencies.time.wallMs)
   }
 
   #checkLengths(bodyBytes: number): Admittance {

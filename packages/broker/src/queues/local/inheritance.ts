@@ -4,7 +4,7 @@
  */
 import type { LogIndex } from '@warren/kernel'
 import { NO_TTL, type Position, type PositionBatch } from '@warren/kernel'
-import { type QueueRecord, queueSettings } from '@warren/model'
+import { isTransactionQueue, type QueueRecord, queueSettings } from '@warren/model'
 import type { QueueMachine } from '@warren/queue'
 import { MESSAGE_REDELIVERED, MESSAGE_TIMED } from '@warren/queue'
 import type { MessageLog, RecoveredQueue } from '@warren/storage'
@@ -54,7 +54,8 @@ export class Inheritance {
     const watermark = ofThisOrder(inherited, record)
     if (watermark !== undefined) machine.reach.read(watermark)
     const delivered = watermark === undefined ? undefined : deliveredIndexes(notes)
-    const take = adoptWith({ machine, eras: this.#eras, hasPriorities, messageLog, time, delivered })
+    const expires = !isTransactionQueue(record.name)
+    const take = adoptWith({ machine, eras: this.#eras, hasPriorities, expires, messageLog, time, delivered })
     if (recovered !== undefined) for (const batch of recoveredBatches(recovered)) take(batch)
     const last = recovered?.lastIndex ?? replica?.handOver(take)
     if (last !== undefined) machine.skipTo(last)
@@ -86,6 +87,8 @@ interface AdoptionOptions {
   readonly machine: QueueMachine<LocalRequest>
   readonly eras: TtlEras
   readonly hasPriorities: boolean
+  /** False in the queue of a transactional exchange: a message's own TTL starts when it is committed. */
+  readonly expires: boolean
   readonly messageLog: MessageLog
   readonly time: TurnTime
   /** The messages above the watermark that count as delivered. Undefined if all messages do. */
@@ -98,7 +101,7 @@ interface AdoptionOptions {
  * whose clock is behind.
  */
 function adoptWith(options: AdoptionOptions): (batch: PositionBatch) => void {
-  const { machine, eras, hasPriorities, messageLog, time, delivered } = options
+  const { machine, eras, hasPriorities, expires, messageLog, time, delivered } = options
   const { nowMs, wallMs } = time
   const marked = (index: LogIndex, meta: number, priority: number): number => {
     const isMarked =
@@ -112,12 +115,12 @@ function adoptWith(options: AdoptionOptions): (batch: PositionBatch) => void {
     const ageMs = Math.max(0, wallMs - arrivalMs)
     machine.adopt(index, position, marked(index, meta, priority), priority, nowMs - ageMs + ttlMs)
   }
-  const needsHeads = hasPriorities || eras.hasAny
+  const needsHeads = expires && (hasPriorities || eras.hasAny)
   return ({ indexes, positions, metas }) => {
     for (let i = 0; i < indexes.length; i += 1) {
       const index = indexes[i] as LogIndex // i < length, as below.
       const meta = metas[i] as number
-      if (needsHeads || (meta & MESSAGE_TIMED) !== 0) adoptByHead(index, positions[i] as Position, meta)
+      if (needsHeads || (expires && (meta & MESSAGE_TIMED) !== 0)) adoptByHead(index, positions[i] as Position, meta)
       else machine.adopt(index, positions[i] as Position, marked(index, meta, 0))
     }
   }

@@ -232,7 +232,7 @@ export class LocalQueue implements QueueOperations {
     if (message.priority > NORMAL_PRIORITY_MAX) this.#notePriorities()
     const admittance = this.admission.ask(message, isConfirmed)
     this.#refusesNext = admittance === 'refusedAndDeadLettered'
-    return this.#refusesNext && message.isDeadLetter ? 'taken' : admittance // This queue dead-letters it in turn, so its source must not retry.
+    return this.#refusesNext && (message.isDeadLetter || message.isCommitted) ? 'taken' : admittance // This queue dead-letters it in turn, so its source must not retry.
   }
 
   note(key: string, text: string, index?: LogIndex): void {
@@ -251,7 +251,10 @@ export class LocalQueue implements QueueOperations {
     if (this.#refusesNext) {
       this.#refusesNext = false
       this.machine.enqueueRefused(position, bodyBytes, flags)
-    } else if (ttlMs === NO_TTL && this.#record.settings.messageTtlMs === undefined) {
+    } else if (
+      (ttlMs === NO_TTL || this.admission.isTransactional) &&
+      this.#record.settings.messageTtlMs === undefined
+    ) {
       this.machine.enqueue(position, bodyBytes, flags, priority)
     } else {
       const { nowMs, wallMs } = this.#dependencies.time

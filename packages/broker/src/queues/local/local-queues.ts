@@ -16,7 +16,7 @@ import { DeduplicatingExchanges } from '../deduplication/deduplicating-exchanges
 import { IdBudget } from '../deduplication/remembered-ids.ts'
 import type { MirrorLeader } from '../mirror/mirror-leader.ts'
 import type { Replica } from '../mirror/replica.ts'
-import type { LengthLimiter } from './admission.ts'
+import type { LengthLimiter, TransactionJudge } from './admission.ts'
 import type { LocalPublisher } from './local-publisher.ts'
 import { LocalQueue, type LocalQueueDependencies } from './local-queue.ts'
 import type { WatchEndings } from './pump/machine-host.ts'
@@ -44,6 +44,7 @@ interface LocalQueuesOptions {
   readonly collectClaims: (queue: LocalQueue) => void
   /** Opens the queue, if this node leads it. */
   readonly openQueue: (uid: QueueUid) => LocalQueue | undefined
+  readonly transactions?: { judgeOf(uid: QueueUid): TransactionJudge | undefined }
   readonly watchEndings?: WatchEndings
   readonly tracer?: Tracer | undefined
 }
@@ -93,6 +94,15 @@ export class LocalQueues implements LocalQueueDependencies, TimedQueues {
 
   find(uid: QueueUid): LocalQueue | undefined {
     return this.#queues.get(uid)
+  }
+
+  judgeOf(uid: QueueUid): TransactionJudge | undefined {
+    return this.#options.transactions?.judgeOf(uid)
+  }
+
+  isDeleted(uid: QueueUid): boolean {
+    const { metadata } = this.#options.metadata
+    return metadata.queueByUid(uid) === undefined && !metadata.mayComeYet(uid)
   }
 
   all(): Iterable<LocalQueue> {

@@ -19,6 +19,8 @@ export interface PeekedMessage extends Omit<HeldMessage, 'position' | 'deadlineM
   /** How often the message was requeued. Undefined if the queue does not count that. */
   readonly returns: number | undefined
   readonly source: Buffer
+  /** Where the head begins. Absent for a message of a stream. */
+  readonly recordStart?: number
   readonly contentStart: number
   readonly contentEnd: number
 }
@@ -85,6 +87,7 @@ export class MessagePeek {
       state,
       isRedelivered,
       source,
+      recordStart,
       contentStart,
       contentEnd,
       arrivedMs: headArrival(source, recordStart),

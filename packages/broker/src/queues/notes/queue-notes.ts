@@ -16,7 +16,7 @@ export const DELIVERED_NOTE = 'delivered'
 
 /** Whether a mirror syncs the note, and everything before it, before it acknowledges the note's index. */
 export function isSyncedNote([key]: Note): boolean {
-  return key.startsWith('mqtt ')
+  return key.startsWith('mqtt ') || key.startsWith('transaction ')
 }
 
 /** An empty text deletes the key. */

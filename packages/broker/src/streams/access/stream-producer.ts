@@ -16,6 +16,7 @@ import {
   FILTER_VALUE_BYTES_MAX,
   isSubBatch,
   readU32,
+  readU64,
   type TrackingEntry,
 } from '@warren/codec'
 import { fail, type MessageRef, ok } from '@warren/kernel'
@@ -95,8 +96,8 @@ export class StreamProducer {
   }
 
   /** Hot. Returns false if the message is refused. */
-  publish(message: MessageRef): boolean {
-    if (!this.#begin('', message.bodyBytes)) return false
+  publish(message: MessageRef, publisher = ''): boolean {
+    if (!this.#begin(publisher, message.bodyBytes)) return false
     const { source } = message
     const { converter } = this.#pool
     const builder = this.#builder
@@ -106,6 +107,15 @@ export class StreamProducer {
     if (value >= 0 && readU32(source, value) <= FILTER_VALUE_BYTES_MAX) {
       builder.setFilter(source, value + 4, value + 4 + readU32(source, value))
     }
+    return true
+  }
+
+  /** As `Stream.publishAs`. Returns false if the message is refused. */
+  publishAs(publisher: string, id: number, message: MessageRef): boolean {
+    const { buffer, length } = this.#ids
+    if (length > 0 && id <= readU64(buffer, length - 8)) this.seal() // P3
+    if (!this.publish(message, publisher)) return false
+    this.#ids.u64(id)
     return true
   }
 

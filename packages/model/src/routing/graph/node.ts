@@ -128,6 +128,8 @@ export interface Matcher {
 export interface RouteVisitor {
   /** The node that routes the message. */
   readonly localNode: NodeId | undefined
+  /** The message's transaction has committed, so it passes through transactional exchanges. */
+  readonly isCommitted?: boolean
   reach(target: RouteTarget): void
   reachAll(bindings: SlotList<BindingNode>): void
   /** Routes the message to the queue without counting that as a match. */

@@ -1,0 +1,193 @@
+import { plainToTable, tableToPlain } from '@warren/codec'
+import { expect, test } from 'vitest'
+import { BrokerCluster } from '../../../test-support/broker-cluster.ts'
+import { bindOf, closeText, consumeOf, exchangeDeclare, queueDeclare } from '../../../test-support/test-client.ts'
+
+const PENDING = 'amq.transactions.tx'
+
+function declaration(settings = {}, flags = {}) {
+  const table = { 'x-transactional-type': 'topic', 'x-check-queue': 'checks', ...settings }
+  return exchangeDeclare('tx', 'x-transactional', { durable: true, arguments: plainToTable(table), ...flags })
+}
+
+async function connect(cluster, node = 'a') {
+  const client = await cluster.open(node)
+  await client.channel(1)
+  await client.call(1, { kind: 'confirm.select', noWait: false })
+  const send = async (headers, body = '', properties = {}, key = 'orders.new') => {
+    client.publish(1, key, body, { exchange: 'tx', properties: { ...properties, headers: plainToTable(headers) } })
+    const answer = await client.next()
+    return answer.method.kind === 'channel.close' ? closeText(answer) : answer.method.kind.replace('basic.', '')
+  }
+  const drain = async (queue) => {
+    const found = []
+    for (;;) {
+      const { method, body, properties } = await client.call(1, { kind: 'basic.get', queue, noAck: true })
+      if (method.kind !== 'basic.get-ok') return found
+      found.push({ body: body.toString(), headers: tableToPlain(properties.headers), exchange: method.exchange })
+    }
+  }
+  return {
+    client,
+    send,
+    drain,
+    bodies: async (queue) => (await drain(queue)).map(({ body }) => body),
+    prepare: (id, body, properties?, key?) => send({ 'x-transaction-id': id }, body, properties, key),
+    decide: (id, outcome) => send({ 'x-transaction-id': id, 'x-transaction-outcome': outcome }),
+  }
+}
+
+/** The queue `q` is bound to the exchange `tx`. */
+async function open(settings = {}, nodes = ['a']) {
+  const cluster = await BrokerCluster.open(nodes)
+  const user = await connect(cluster, nodes.at(-1))
+  await user.client.call(1, declaration(settings))
+  for (const name of ['q', 'checks', 'dead']) await user.client.call(1, queueDeclare(name, { durable: true }))
+  await user.client.call(1, bindOf('q', 'tx', 'orders.*'))
+  return { cluster, ...user }
+}
+
+test('a commit routes the messages of its id in order, and a rollback discards them', async () => {
+  const { prepare, decide, bodies } = await open()
+  for (const body of ['a1', 'b1', 'a2']) expect(await prepare(body[0], body)).toBe('ack')
+  expect(await bodies('q')).toEqual([])
+  expect([await decide('b', 'rollback'), await decide('a', 'commit')]).toEqual(['ack', 'ack'])
+  expect(await bodies('q')).toEqual(['a1', 'a2'])
+})
+
+test('the first decision stands, also after a restart, and a late message follows it', async () => {
+  const first = await open()
+  for (const id of ['a', 'b', 'c']) await first.prepare(id, id, { expiration: '2000' })
+  await first.decide('a', 'commit')
+  await first.decide('b', 'rollback')
+  expect(await first.bodies('q')).toEqual(['a'])
+  await first.cluster.pass(3_000)
+  await first.cluster.restart()
+  await first.cluster.pass(1_000)
+  const { prepare, decide, bodies } = await connect(first.cluster)
+  expect([await decide('a', 'commit'), await decide('b', 'rollback')]).toEqual(['ack', 'ack'])
+  expect([await decide('a', 'rollback'), await decide('b', 'commit')]).toEqual(['nack', 'nack'])
+  expect([await decide('x', 'commit'), await decide('x', 'rollback')]).toEqual(['nack', 'nack'])
+  expect([await prepare('a', 'late a'), await prepare('b', 'late b')]).toEqual(['ack', 'nack'])
+  expect(await decide('c', 'commit')).toBe('ack')
+  expect(await bodies('q')).toEqual(['late a', 'c'])
+})
+
+test.each([{ 'x-decision-ttl': 1_000 }, { 'x-decision-limit': 1 }])(
+  'a decision is forgotten by %o',
+  async (settings) => {
+    const { cluster, prepare, decide } = await open(settings)
+    for (const id of ['a', 'b']) {
+      await prepare(id, id)
+      await decide(id, 'commit')
+    }
+    await cluster.pass(3_000)
+    expect(await decide('a', 'commit')).toBe('nack')
+    expect(await decide('b', 'commit')).toBe('x-decision-ttl' in settings ? 'nack' : 'ack')
+  },
+)
+
+test('an undecided transaction is checked up to the limit, and is kept until it can be dead-lettered', async () => {
+  const checks = { 'x-check-after': 2_000, 'x-check-interval': 2_000, 'x-check-limit': 2 }
+  const { cluster, client, prepare, decide, drain, bodies } = await open({
+    ...checks,
+    'x-dead-letter-exchange': 'amq.fanout',
+  })
+  for (const body of ['one', 'two']) await prepare('a', body)
+  await cluster.pass(1_500)
+  expect(await drain('checks')).toEqual([])
+  await cluster.pass(12_000)
+  expect(await drain('checks')).toEqual(
+    [1, 2].map((count) => ({
+      body: 'one',
+      exchange: 'tx',
+      headers: { 'x-transaction-id': 'a', 'x-check-count': count },
+    })),
+  )
+  await client.call(1, bindOf('dead', 'amq.fanout', ''))
+  await cluster.pass(4_000)
+  const death = { 'x-transaction-id': 'a', 'x-first-death-queue': PENDING, 'x-first-death-reason': 'expired' }
+  expect(await drain('dead')).toMatchObject(['one', 'two'].map((body) => ({ body, headers: death })))
+  expect(await decide('a', 'commit')).toBe('nack')
+  expect(await bodies('q')).toEqual([])
+})
+
+test('without a dead-letter exchange a transaction can be committed after its last check', async () => {
+  const { cluster, prepare, decide, bodies } = await open({
+    'x-check-after': 1,
+    'x-check-interval': 1,
+    'x-check-limit': 1,
+  })
+  await prepare('a', 'kept')
+  await cluster.pass(5_000)
+  expect(await decide('a', 'commit')).toBe('ack')
+  expect([await bodies('checks'), await bodies('q')]).toEqual([['kept'], ['kept']])
+})
+
+test('a full queue gets its messages later and once, and delays no other queue', async () => {
+  const { cluster, client, prepare, decide, bodies } = await open()
+  const limits = plainToTable({ 'x-max-length': 1, 'x-overflow': 'reject-publish' })
+  await client.call(1, queueDeclare('small', { durable: true, arguments: limits }))
+  await client.call(1, bindOf('small', 'tx', '#'))
+  for (const id of ['a', 'b']) {
+    await prepare(id, id)
+    await decide(id, 'commit')
+  }
+  expect([await bodies('q'), await bodies('small')]).toEqual([['a', 'b'], ['a']])
+  await cluster.restart()
+  await cluster.pass(3_000)
+  const again = await connect(cluster)
+  expect([await again.bodies('q'), await again.bodies('small')]).toEqual([[], ['b']])
+})
+
+test('a republished message is not mistaken for a repetition', async () => {
+  const { client, prepare, decide, drain, bodies } = await open()
+  await prepare('a', 'first')
+  await decide('a', 'commit')
+  const [{ headers }] = await drain('q')
+  client.publish(1, 'q', 'copy', { properties: { headers: plainToTable(headers) } })
+  await client.next()
+  expect(await bodies('q')).toEqual(['copy'])
+})
+
+test.each([
+  [{}, '', 'missing header x-transaction-id'],
+  [{ 'x-transaction-id': 7 }, '', 'invalid header x-transaction-id'],
+  [{ 'x-transaction-id': 'a'.repeat(256) }, '', 'invalid header x-transaction-id'],
+  [{ 'x-transaction-id': 'a', 'x-transaction-outcome': 'dead-letter' }, '', 'invalid header x-transaction-outcome'],
+  [
+    { 'x-transaction-id': 'a', 'x-transaction-outcome': 'commit' },
+    'body',
+    'x-transaction-outcome must have an empty body',
+  ],
+])('invalid headers close the channel: case %#', async (headers, body, text) => {
+  expect(await (await open()).send(headers, body)).toContain(text)
+})
+
+test.each([
+  [{ 'x-transactional-type': 'x-delayed-message' }, {}, "'x-transactional-type'"],
+  [{ 'x-check-queue': '' }, {}, "'x-check-queue'"],
+  [{ 'x-check-limit': 0 }, {}, "'x-check-limit'"],
+  [{ 'x-dead-letter-exchange': 'tx' }, {}, "'x-dead-letter-exchange'"],
+  [{}, { autoDelete: true }, 'durable and not auto-delete'],
+])('the declaration %o %o is refused', async (settings, flags, text) => {
+  const { client } = await connect(await BrokerCluster.open(['a']))
+  expect(await client.refusal(1, declaration(settings, flags))).toContain(text)
+})
+
+test('declaring needs the write permission on the check queue', async () => {
+  const cluster = await BrokerCluster.open(['a'])
+  await cluster.addUser('app', { configure: '.*', write: '^tx$', read: '.*' })
+  const client = await cluster.open('a', { user: 'app', password: 'app' })
+  await client.channel(1)
+  expect(await client.refusal(1, declaration())).toContain("queue 'checks'")
+})
+
+test.each([
+  consumeOf(PENDING),
+  { kind: 'basic.get', queue: PENDING, noAck: true },
+  { kind: 'queue.purge', queue: PENDING, noWait: false },
+  { kind: 'queue.delete', queue: PENDING, ifUnused: false, ifEmpty: false, noWait: false },
+])('$kind cannot take messages from the internal queue', async (method) => {
+  expect(await (await open()).client.refusal(1, method)).toContain('ACCESS_REFUSED')
+})

@@ -1,0 +1,103 @@
+/**
+ * Asks the application about undecided transactions, and has them dead-lettered after the last check. Only a check that
+ * the check queue has accepted counts. A transaction that cannot be dead-lettered stays pending.
+ */
+import { ByteWriter, rewriteContent } from '@warren/codec'
+import { DEFAULT_EXCHANGE } from '@warren/model'
+import { InternalPublisher } from '../publishing/internal-publisher.ts'
+import type { PeekedMessage } from '../queues/local/message-peek.ts'
+import { type HeldMessages, headersOf } from './held-messages.ts'
+import type { TransactionCounts } from './releaser.ts'
+import type { PendingTransaction, TransactionTable } from './transaction-table.ts'
+
+const CHECK_COUNT = 'x-check-count'
+/** A few milliseconds of work. */
+const CHECKS_AT_ONCE = 256
+
+export class Checker {
+  readonly #held: HeldMessages
+  readonly #table: TransactionTable
+  readonly #counts: TransactionCounts
+  readonly #deadLetter: (id: string) => void
+  readonly #publisher: InternalPublisher
+  readonly #content = new ByteWriter()
+  #isBusy = false
+  #hasWarned = false
+
+  constructor(
+    held: HeldMessages,
+    table: TransactionTable,
+    counts: TransactionCounts,
+    deadLetter: (id: string) => void,
+  ) {
+    this.#held = held
+    this.#table = table
+    this.#counts = counts
+    this.#deadLetter = deadLetter
+    this.#publisher = new InternalPublisher({ ...held.dependencies, onRoom: () => held.later(() => this.checkDue()) })
+  }
+
+  checkDue(): void {
+    if (this.#isBusy || !this.#publisher.hasRoom()) return
+    const held = this.#held
+    const due = this.#table.takeDue(held.dependencies.clock.wallMs(), CHECKS_AT_ONCE)
+    if (due.length === 0) return
+    this.#isBusy = true
+    const checkOne = (transaction: PendingTransaction, message: PeekedMessage | undefined): boolean => {
+      if (message === undefined || !this.#table.pending.has(transaction.id)) return true
+      if (transaction.checks < held.settings.checksMax) this.#ask(transaction, message)
+      else if (held.route(message, 'dead-letter').length > 0) this.#deadLetter(transaction.id)
+      return true
+    }
+    const goOn = (): void => {
+      this.#isBusy = false
+      this.checkDue()
+    }
+    held.readEach(due, firstOf, checkOne, () => held.later(goOn))
+  }
+
+  close(): void {
+    this.#publisher.close()
+  }
+
+  /** The check is a copy of the transaction's first message, with its exchange and routing key. */
+  #ask(transaction: PendingTransaction, message: PeekedMessage): void {
+    const { queue, settings } = this.#held
+    const headers = headersOf(message).filter(({ name }) => name !== CHECK_COUNT)
+    headers.push({ name: CHECK_COUNT, value: { type: 'long', value: transaction.checks + 1 } })
+    const content = this.#content
+    content.reset()
+    const { source, contentStart, contentEnd } = message
+    rewriteContent(source, contentStart, contentEnd, { headers, isWithoutExpiration: true }, content)
+    let isAccepted = false
+    const check = {
+      vhost: queue.record.vhost,
+      exchange: DEFAULT_EXCHANGE,
+      routingKey: settings.checkQueue,
+      extraKeys: [],
+      hiddenKeys: [],
+      headers,
+      isDeadLetter: false,
+      goesTo: () => true,
+      reached: () => {
+        isAccepted = true
+      },
+      ended: () => this.#asked(transaction, isAccepted),
+    }
+    this.#publisher.publish(check, content.buffer, 0, content.length)
+  }
+
+  #asked(transaction: PendingTransaction, isAccepted: boolean): void {
+    if (isAccepted) {
+      transaction.checks += 1
+      this.#counts.checks += 1
+    } else if (!this.#hasWarned) {
+      this.#held.warn('check queue is missing, full or unavailable', { queue: this.#held.settings.checkQueue })
+    }
+    this.#hasWarned = !isAccepted
+  }
+}
+
+function firstOf({ first }: PendingTransaction): PendingTransaction['first'] {
+  return first
+}

@@ -1,0 +1,132 @@
+/**
+ * The transactions of one exchange, on the leader of its internal queue (decision 0039). Each publish to that queue is
+ * judged here before it is written, so the queue's own confirms answer it on every node and in every protocol.
+ */
+import { ByteWriter, contentBodyBytes, encodeContent, longstr, readContentHeaders } from '@warren/codec'
+import { type LogIndex, MessageRef } from '@warren/kernel'
+import {
+  readTransactionHeaders,
+  TRANSACTION_ID,
+  TRANSACTION_OUTCOME,
+  type TransactionHeaders,
+  type TransactionOutcome,
+} from '@warren/model'
+import { SinglePublish } from '../confirm-parts.ts'
+import type { Admittance, TransactionJudge } from '../queues/local/admission.ts'
+import type { PeekedMessage } from '../queues/local/message-peek.ts'
+import { takeContent } from '../take-content.ts'
+import { Checker } from './checker.ts'
+import { type HeldMessages, headersOf } from './held-messages.ts'
+import { Releaser, type TransactionCounts } from './releaser.ts'
+import { TransactionTable } from './transaction-table.ts'
+
+/** About 20 ms of work. A shorter queue is loaded at once, so that its new leader refuses no publish. */
+const LOADED_AT_ONCE = 8_192
+const COUNTERS = { commit: 'committed', rollback: 'rolledBack', 'dead-letter': 'deadLettered' } as const
+
+export interface TransactionSummary {
+  readonly pending: number
+  /** When the oldest pending transaction began, in milliseconds since 1970. */
+  readonly oldestSinceMs: number | undefined
+  /** The messages of decided transactions that a target has yet to accept. */
+  readonly backlog: number
+}
+
+export class ExchangeTransactions implements TransactionJudge {
+  readonly held: HeldMessages
+  readonly table: TransactionTable
+  /** Until the table is complete, every publish is refused. */
+  isLoaded = false
+  readonly #counts: TransactionCounts
+  readonly #releaser: Releaser
+  readonly #checker: Checker
+  #admitted: TransactionHeaders | undefined = undefined
+  #isOwnDecision = false
+
+  constructor(held: HeldMessages, counts: TransactionCounts) {
+    this.held = held
+    this.table = new TransactionTable(held.settings)
+    this.#counts = counts
+    this.#releaser = new Releaser(held, this.table, counts)
+    this.#checker = new Checker(held, this.table, counts, (id) => held.later(() => this.#deadLetter(id)))
+    this.#load(0)
+  }
+
+  get summary(): TransactionSummary {
+    const { pending } = this.table
+    const oldestSinceMs = pending.values().next().value?.sinceMs
+    return { pending: pending.size, oldestSinceMs, backlog: this.#releaser.backlog }
+  }
+
+  judge(message: MessageRef): Admittance {
+    if (!this.isLoaded) return 'unsafe'
+    const headers = readContentHeaders(message.source, message.contentStart)
+    const read = readTransactionHeaders(headers.ok ? headers.value : [], message.bodyBytes, this.#isOwnDecision)
+    this.#admitted = read.ok ? read.value : undefined
+    return read.ok ? this.table.judge(read.value) : 'refused'
+  }
+
+  get isDecision(): boolean {
+    return this.#admitted?.outcome !== undefined
+  }
+
+  written(index: LogIndex, wallMs: number): void {
+    const admitted = this.#admitted
+    if (admitted === undefined) return
+    this.#admitted = undefined
+    this.table.apply(admitted, index, wallMs)
+    if (admitted.outcome !== undefined) this.#counts[COUNTERS[admitted.outcome]] += 1
+    if (this.table.decided.length > 0) this.#releaser.wake()
+  }
+
+  /** Publishes a decision as a client would. `done` receives whether it was confirmed. */
+  decide(id: string, outcome: TransactionOutcome, done: (isConfirmed: boolean) => void): void {
+    const { queue, exchange, dependencies } = this.held
+    const headers = [
+      { name: TRANSACTION_ID, value: longstr(id) },
+      { name: TRANSACTION_OUTCOME, value: longstr(outcome) },
+    ]
+    const content = new ByteWriter()
+    encodeContent({ exchange, routingKey: '', properties: { headers }, body: Buffer.alloc(0) }, content)
+    const message = new MessageRef()
+    takeContent(message, content.buffer, 0, content.length)
+    this.#isOwnDecision = true
+    dependencies.directory.dispatcher.publish([queue], 1, message, new SinglePublish(done), 0)
+    this.#isOwnDecision = false
+  }
+
+  tick(): void {
+    if (!this.isLoaded) return
+    this.#releaser.tick()
+    this.#checker.checkDue()
+  }
+
+  close(): void {
+    this.held.stop()
+    this.#checker.close()
+  }
+
+  #deadLetter(id: string): void {
+    this.decide(id, 'dead-letter', (isConfirmed) => {
+      if (isConfirmed) this.held.warn('transaction dead-lettered: its checks were not answered', { id })
+    })
+  }
+
+  #load(from: number): void {
+    const { held } = this
+    const indexes = held.queue.peek().near(from, false, LOADED_AT_ONCE)
+    const loadOne = (index: LogIndex, message: PeekedMessage | undefined): boolean => {
+      if (message === undefined) return true
+      const bodyBytes = contentBodyBytes(message.source, message.contentStart)
+      const read = readTransactionHeaders(headersOf(message), bodyBytes, true)
+      if (read.ok && !this.table.apply(read.value, index, message.arrivedMs)) held.later(() => held.queue.remove(index))
+      return true
+    }
+    const loaded = (): void => {
+      this.isLoaded = indexes.length < LOADED_AT_ONCE
+      if (this.isLoaded) this.#releaser.resume()
+      else held.later(() => this.#load((indexes.at(-1) ?? 0) + 1))
+    }
+    held.readEach(indexes, (index) => index, loadOne, loaded)
+  }
+}

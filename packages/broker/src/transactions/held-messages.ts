@@ -1,0 +1,108 @@
+/** Reads and routes the messages in the internal queue of a transactional exchange. */
+import { contentRoutingKey, type FieldTable, readAcceptedHeaders, readContentHeaders } from '@warren/codec'
+import { type ExchangeName, headHiddenKeys, type LogIndex } from '@warren/kernel'
+import type { HeadersSource, QueueRecord, TransactionOutcome, TransactionSettings } from '@warren/model'
+import { keysOf } from '../dead-letters/dead-letter.ts'
+import type { PublishingDependencies } from '../publishing/internal-publisher.ts'
+import type { LocalQueue } from '../queues/local/local-queue.ts'
+import type { PeekedMessage } from '../queues/local/message-peek.ts'
+import type { QueueDirectory } from '../queues/queue-directory.ts'
+import { routingPart } from '../take-content.ts'
+
+export interface TransactionDependencies extends PublishingDependencies {
+  readonly directory: QueueDirectory
+}
+
+export class HeldMessages {
+  readonly queue: LocalQueue
+  readonly exchange: ExchangeName
+  readonly settings: TransactionSettings
+  readonly dependencies: TransactionDependencies
+  #isStopped = false
+
+  constructor(
+    queue: LocalQueue,
+    exchange: ExchangeName,
+    settings: TransactionSettings,
+    dependencies: TransactionDependencies,
+  ) {
+    this.queue = queue
+    this.exchange = exchange
+    this.settings = settings
+    this.dependencies = dependencies
+  }
+
+  /** Whether this node no longer leads the queue, or the application has stopped. */
+  get isClosed(): boolean {
+    return this.#isStopped || this.queue.isClosed
+  }
+
+  stop(): void {
+    this.#isStopped = true
+  }
+
+  /** Runs `action` outside the current call, in which a queue may be reporting its safe messages. */
+  later(action: () => void): void {
+    this.dependencies.timers.soon(() => this.isClosed || action())
+  }
+
+  /**
+   * Passes the messages to `take` in order, until it returns false. A message is undefined if it is gone or damaged.
+   * Nothing is called once the queue is closed.
+   */
+  readEach<Item>(
+    items: readonly Item[],
+    indexOf: (item: Item) => LogIndex,
+    take: (item: Item, message: PeekedMessage | undefined) => boolean,
+    done: () => void,
+  ): void {
+    const peek = this.queue.peek()
+    let at = 0
+    let isWaiting = false
+    const taken = (message: PeekedMessage | undefined): void => {
+      if (this.isClosed) return
+      at = take(items[at] as Item, message) ? at + 1 : items.length // at < length.
+      if (isWaiting) readOn()
+    }
+    const readOn = (): void => {
+      isWaiting = false
+      while (at < items.length && !isWaiting) {
+        const before = at
+        peek.read(indexOf(items[at] as Item), taken) // at < length.
+        isWaiting = at === before
+      }
+      if (!isWaiting) done()
+    }
+    readOn()
+  }
+
+  /** The queues to which the message goes now. Dead-lettering without an exchange has none. */
+  route(message: PeekedMessage, outcome: TransactionOutcome): readonly QueueRecord[] {
+    const { source, contentStart } = message
+    const { deadLetterExchange, deadLetterRoutingKey } = this.settings
+    const exchange = outcome === 'commit' ? this.exchange : deadLetterExchange
+    const records: QueueRecord[] = []
+    if (exchange === undefined) return records
+    const headers = headersOf(message)
+    const newKey = outcome === 'commit' ? undefined : deadLetterRoutingKey
+    const extraKeys = newKey === undefined ? [...keysOf(headers, 'CC'), ...hiddenKeysOf(message)] : []
+    const partOf: HeadersSource = (part) => (part === undefined ? headers : routingPart(source, contentStart, part))
+    const key = newKey ?? contentRoutingKey(source, contentStart)
+    const { router } = this.dependencies.metadata.metadata
+    router.routeCommitted(this.queue.record.vhost, exchange, key, partOf, records, extraKeys)
+    return records
+  }
+
+  warn(text: string, fields: Readonly<Record<string, string | number>> = {}): void {
+    this.dependencies.log.warn(text, { vhost: this.queue.record.vhost, exchange: this.exchange, ...fields })
+  }
+}
+
+export function headersOf({ source, contentStart }: PeekedMessage): FieldTable {
+  const headers = readContentHeaders(source, contentStart, readAcceptedHeaders)
+  return headers.ok ? headers.value : []
+}
+
+export function hiddenKeysOf({ source, recordStart }: PeekedMessage): readonly string[] {
+  return recordStart === undefined ? [] : headHiddenKeys(source, recordStart)
+}

@@ -1,0 +1,71 @@
+/** A plan fixes the targets and the sequences of some decided messages. It is stored as a note of the internal queue. */
+import type { LogIndex, QueueUid } from '@warren/kernel'
+import type { Note } from '../queues/notes/queue-notes.ts'
+import type { DecidedMessage } from './transaction-table.ts'
+
+/** The plan's first sequence follows in the key. */
+export const PLAN_NOTE = 'transaction plan '
+
+export interface PlannedMessage extends DecidedMessage {
+  readonly plan: ReleasePlan
+  readonly sequence: number
+  readonly targets: readonly QueueUid[]
+  /** The number of targets that have not confirmed the message. */
+  unconfirmed: number
+}
+
+/** For each message in the order of the sequences: its index, and then the uids of its targets. */
+type StoredPlan = readonly (readonly number[])[]
+
+export class ReleasePlan {
+  readonly first: number
+  readonly messages: PlannedMessage[] = []
+  /** The number of messages that are still in the queue. */
+  left = 0
+
+  constructor(first: number) {
+    this.first = first
+  }
+
+  get key(): string {
+    return PLAN_NOTE + this.first
+  }
+
+  /** Only for a plan whose sequences have no gaps. */
+  get text(): string {
+    return JSON.stringify(this.messages.map(({ index, targets }) => [index, ...targets]) satisfies StoredPlan)
+  }
+
+  add({ index, decision }: DecidedMessage, targets: readonly QueueUid[], place = this.messages.length): void {
+    this.messages.push({
+      index,
+      decision,
+      plan: this,
+      sequence: this.first + place,
+      targets,
+      unconfirmed: targets.length,
+    })
+    this.left += 1
+  }
+}
+
+/**
+ * Restores a plan, and takes its messages out of `decided`. A message that is held but undecided is left out of the
+ * returned text: this leader has the plan without the decision, so the plan was never safe and nothing was sent.
+ */
+export function restorePlan(
+  [key, text]: Note,
+  decided: Map<LogIndex, DecidedMessage>,
+  holds: (index: LogIndex) => boolean,
+): { readonly plan: ReleasePlan; readonly text: string } {
+  const plan = new ReleasePlan(Number(key.slice(PLAN_NOTE.length)))
+  const stored = (JSON.parse(text) as StoredPlan).map((entry, place) => {
+    const [index, ...targets] = entry as [LogIndex, ...QueueUid[]] // As `ReleasePlan.text` wrote it.
+    const message = decided.get(index)
+    if (message === undefined) return holds(index) ? [0] : entry
+    decided.delete(index)
+    plan.add(message, targets, place)
+    return entry
+  })
+  return { plan, text: JSON.stringify(stored) }
+}

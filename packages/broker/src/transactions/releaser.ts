@@ -1,0 +1,198 @@
+/**
+ * Carries out the decisions of one exchange, in rounds: route the messages, store the plan, wait until it is safe, and pass
+ * the messages to the feeds of their targets. A message is removed when all its targets have confirmed it.
+ *
+ * R1 Nothing is sent or removed before its decision and its plan are safe, so every later leader has both.
+ * R2 A later leader repeats the plan and does not route again. A message therefore has one set of targets and one
+ * sequence, by which each target recognises a repetition, even if the bindings change or choose at random.
+ * R3 A plan is deleted only after the removal of its messages is safe. Otherwise they would be planned again.
+ * R4 Sequences ascend across leaders.
+ */
+import { EPOCH_INDEXES, type QueueUid } from '@warren/kernel'
+import { isBelowMinimum } from '@warren/model'
+import type { PeekedMessage } from '../queues/local/message-peek.ts'
+import type { HeldMessages } from './held-messages.ts'
+import { PLAN_NOTE, type PlannedMessage, ReleasePlan, restorePlan } from './release-plan.ts'
+import { ReleaseWriter, TargetFeed } from './target-feed.ts'
+import type { DecidedMessage, Decision, TransactionTable } from './transaction-table.ts'
+
+/** The next sequence. Each round writes this note, and waits until it is safe. */
+const SEQUENCE_NOTE = 'transaction sequence'
+/** A round takes about ten milliseconds, and its plan about 100 KB. */
+const ROUND_MESSAGES_MAX = 4_096
+const ROUND_TARGETS_MAX = 8_192
+
+export interface TransactionCounts {
+  committed: number
+  rolledBack: number
+  deadLettered: number
+  checks: number
+  /** Committed messages that no binding matched. */
+  unroutable: number
+}
+
+export class Releaser {
+  readonly #held: HeldMessages
+  readonly #table: TransactionTable
+  readonly #counts: TransactionCounts
+  readonly #writer: ReleaseWriter
+  readonly #feeds = new Map<QueueUid, TargetFeed>()
+  /** The plans that wait until they are safe (R1). */
+  #unsent: ReleasePlan[] = []
+  /** The plans without messages, and the decisions of removed messages, until those removals are safe (R3). */
+  #finished: ReleasePlan[] = []
+  #removed: Decision[] = []
+  /** The dead-lettered messages without a target. They are routed again at the next tick. */
+  #postponed: DecidedMessage[] = []
+  #planned = 0
+  #isBusy = false
+  #hasWarned = false
+
+  constructor(held: HeldMessages, table: TransactionTable, counts: TransactionCounts) {
+    this.#held = held
+    this.#table = table
+    this.#counts = counts
+    this.#writer = new ReleaseWriter(held)
+  }
+
+  /** The number of decided messages that are still in the queue. */
+  get backlog(): number {
+    return this.#table.decided.length + this.#postponed.length + this.#planned
+  }
+
+  /** Continues the plans of earlier leaders (R2). The table must be complete. */
+  resume(): void {
+    const { queue } = this.#held
+    const decided = new Map(this.#table.decided.map((message) => [message.index, message]))
+    for (const note of queue.notes.startingWith(PLAN_NOTE)) {
+      const { plan, text } = restorePlan(note, decided, (index) => queue.holds(index))
+      if (text !== note[1]) queue.note(plan.key, text)
+      this.#planned += plan.left
+      if (plan.left === 0) this.#finished.push(plan)
+      else this.#unsent.push(plan)
+    }
+    this.#unsent.sort((one, other) => one.first - other.first)
+    this.#table.decided = [...decided.values()]
+    this.#beginRound()
+  }
+
+  /** The table has new decided messages. */
+  wake(): void {
+    if (!this.#isBusy) this.#beginRound()
+  }
+
+  tick(): void {
+    for (const [uid, feed] of this.#feeds) {
+      if (feed.isEmpty) this.#feeds.delete(uid)
+      else feed.retry()
+    }
+    if (this.#postponed.length > 0) this.#table.decided = this.#table.decided.concat(this.#postponed.splice(0))
+    if (this.#table.decided.length + this.#unsent.length + this.#removed.length + this.#finished.length > 0) this.wake()
+    this.#forgetDecisions()
+  }
+
+  #beginRound(): void {
+    this.#isBusy = true
+    this.#held.later(() => {
+      if (isBelowMinimum(this.#held.queue.record)) this.#isBusy = false
+      else this.#route(false)
+    })
+  }
+
+  /** A message counts as unroutable only after a barrier (`isFresh`), because the metadata may be behind. */
+  #route(isFresh: boolean): void {
+    const held = this.#held
+    const messages = this.#table.decided.slice(0, ROUND_MESSAGES_MAX)
+    const routes: (readonly QueueUid[] | undefined)[] = []
+    let targetCount = 0
+    const routeOne = ({ decision: { outcome } }: DecidedMessage, read: PeekedMessage | undefined): boolean => {
+      const isDropped = read === undefined || outcome === 'rollback'
+      const targets = isDropped ? undefined : held.route(read, outcome).map(({ uid }) => uid)
+      routes.push(targets)
+      targetCount += targets?.length ?? 0
+      return targetCount < ROUND_TARGETS_MAX
+    }
+    const routed = (): void => {
+      if (isFresh || routes.every((targets) => targets?.length !== 0)) this.#plan(messages, routes)
+      else held.dependencies.metadata.barrier((error) => held.later(() => afterBarrier(error === undefined)))
+    }
+    const afterBarrier = (isCurrent: boolean): void => {
+      if (isCurrent) this.#route(true)
+      else this.#isBusy = false
+    }
+    held.readEach(messages, ({ index }) => index, routeOne, routed)
+  }
+
+  /** `routes` has the targets of the first messages; undefined for one that is to be discarded. */
+  #plan(messages: readonly DecidedMessage[], routes: readonly (readonly QueueUid[] | undefined)[]): void {
+    const { queue, dependencies } = this.#held
+    const first = Math.max(Number(queue.notes.get(SEQUENCE_NOTE) ?? 1), queue.epoch * EPOCH_INDEXES) // R4
+    const plan = new ReleasePlan(first)
+    this.#table.decided.splice(0, routes.length)
+    for (const [at, targets] of routes.entries()) {
+      const message = messages[at] as DecidedMessage // There are no more routes than messages.
+      if (targets?.length === 0) this.#reportUnroutable(message)
+      if (targets?.length === 0 && message.decision.outcome === 'dead-letter') this.#postponed.push(message)
+      else plan.add(message, targets ?? [])
+    }
+    if (plan.left > 0) {
+      queue.note(plan.key, plan.text)
+      this.#unsent.push(plan)
+      this.#planned += plan.left
+    }
+    const [finished, removed] = [this.#finished.splice(0), this.#removed.splice(0)]
+    dependencies.directory.noteSafely(queue, [SEQUENCE_NOTE, String(first + plan.left)], (isSafe) =>
+      this.#held.later(() => this.#endRound(isSafe, finished, removed)),
+    )
+  }
+
+  #endRound(isSafe: boolean, finished: ReleasePlan[], removed: Decision[]): void {
+    this.#isBusy = false
+    if (!isSafe) {
+      this.#finished = finished.concat(this.#finished)
+      this.#removed = removed.concat(this.#removed)
+      return
+    }
+    for (const { key } of finished) this.#held.queue.note(key, '') // R3
+    for (const decision of removed) decision.open -= 1
+    for (const { messages } of this.#unsent.splice(0)) for (const message of messages) this.#dispatch(message)
+    for (const feed of this.#feeds.values()) feed.send()
+    this.#forgetDecisions()
+    if (this.#table.decided.length > 0) this.#beginRound()
+  }
+
+  #dispatch(message: PlannedMessage): void {
+    if (message.targets.length === 0) this.#remove(message)
+    for (const uid of message.targets) {
+      let feed = this.#feeds.get(uid)
+      if (feed === undefined) {
+        feed = new TargetFeed(uid, this.#held, this.#writer, (delivered) => {
+          delivered.unconfirmed -= 1
+          if (delivered.unconfirmed === 0) this.#remove(delivered)
+        })
+        this.#feeds.set(uid, feed)
+      }
+      feed.add(message)
+    }
+  }
+
+  #remove({ index, decision, plan }: PlannedMessage): void {
+    this.#held.queue.remove(index)
+    this.#removed.push(decision)
+    this.#planned -= 1
+    plan.left -= 1
+    if (plan.left === 0) this.#finished.push(plan)
+  }
+
+  #forgetDecisions(): void {
+    const { queue, dependencies } = this.#held
+    this.#table.forget(dependencies.clock.wallMs(), (index) => queue.remove(index))
+  }
+
+  #reportUnroutable({ decision: { outcome } }: DecidedMessage): void {
+    if (outcome === 'commit') this.#counts.unroutable += 1
+    if (this.#hasWarned) return
+    this.#hasWarned = true
+    this.#held.warn('transactional message is unroutable', { outcome, action: outcome === 'commit' ? 'drop' : 'keep' })
+  }
+}

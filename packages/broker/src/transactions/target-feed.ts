@@ -1,0 +1,156 @@
+/**
+ * Sends the released messages of one exchange to one queue or stream, until it has confirmed them. Each target has a feed
+ * of its own, so that a full or unavailable one delays no other.
+ *
+ * F1 One batch is in flight, and it begins with the oldest unconfirmed message, whose sequence is the floor.
+ * F2 A batch ends at its first failure. A stream remembers only its highest sequence, so it must see no gap.
+ */
+import { ByteWriter, type FieldTable, rewriteContent } from '@warren/codec'
+import { MessageRef, type QueueUid } from '@warren/kernel'
+import { isDelayQueue, type QueueRecord } from '@warren/model'
+import { SinglePublish } from '../confirm-parts.ts'
+import { writeDeadLetter } from '../dead-letters/dead-letter.ts'
+import { SEQUENCE_HEADER, sequenceHeader } from '../queues/deduplication/committed-sequences.ts'
+import type { PeekedMessage } from '../queues/local/message-peek.ts'
+import type { QueueHandle } from '../queues/message-dispatcher.ts'
+import { takeContent } from '../take-content.ts'
+import { type HeldMessages, headersOf, hiddenKeysOf } from './held-messages.ts'
+import type { PlannedMessage } from './release-plan.ts'
+
+/** A batch takes one sync, so these allow well over 100,000 small messages per second. */
+const BATCH_MAX = 4_096
+const BATCH_BYTES_MAX = 2 * 1024 ** 2
+/** A stream stores the sequence under this name and the uid of the internal queue. No client may use such a name. */
+const TRANSACTION_PUBLISHER = 'amq.transactions.'
+
+/** Prepares messages for their targets. The feeds of an exchange share one, because it keeps its buffers. */
+export class ReleaseWriter {
+  readonly #held: HeldMessages
+  readonly #message = new MessageRef()
+  readonly #deadLetter = new ByteWriter()
+  readonly #content = new ByteWriter()
+
+  constructor(held: HeldMessages) {
+    this.#held = held
+  }
+
+  send(target: QueueHandle, planned: PlannedMessage, read: PeekedMessage, floor: number, tracker: SinglePublish): void {
+    const { queue, dependencies } = this.#held
+    const { source, start, end, headers, hiddenKeys } = this.#contentOf(planned, read)
+    const message = this.#message
+    if (target.kind === 'stream') {
+      takeContent(message, source, start, end)
+      tracker.expect(0, 1)
+      target.publishAs(TRANSACTION_PUBLISHER + queue.uid, planned.sequence, message, tracker)
+    } else {
+      const numbered = headers.filter(({ name }) => name !== SEQUENCE_HEADER)
+      numbered.push(sequenceHeader(queue.uid, planned.sequence, floor))
+      this.#content.reset()
+      rewriteContent(source, start, end, { headers: numbered }, this.#content)
+      takeContent(message, this.#content.buffer, 0, this.#content.length)
+      message.markAsCommitted()
+      if (hiddenKeys.length > 0) message.hideKeys(hiddenKeys)
+      if (isDelayQueue(target.record.name)) message.limitTo(dependencies.delayFor(headers))
+      dependencies.directory.dispatcher.publish([target], 1, message, tracker, 0)
+    }
+    message.dropSource()
+  }
+
+  #contentOf(
+    { decision }: PlannedMessage,
+    read: PeekedMessage,
+  ): { source: Buffer; start: number; end: number; headers: FieldTable; hiddenKeys: readonly string[] } {
+    const { source, contentStart: start, contentEnd: end } = read
+    const hiddenKeys = hiddenKeysOf(read)
+    if (decision.outcome === 'commit') return { source, start, end, headers: headersOf(read), hiddenKeys }
+    const { queue, settings } = this.#held
+    const facts = {
+      queue: queue.record.name,
+      ending: 'expired',
+      timeSeconds: Math.floor(decision.atMs / 1000),
+      exchange: settings.deadLetterExchange,
+      routingKey: settings.deadLetterRoutingKey,
+      hiddenKeys,
+      recentDeaths: 0,
+    } as const
+    const writer = this.#deadLetter
+    writer.reset()
+    const written = writeDeadLetter(source, start, end, facts, writer)
+    return { ...written, source: writer.buffer, start: 0, end: writer.length }
+  }
+}
+
+export class TargetFeed {
+  readonly #uid: QueueUid
+  readonly #held: HeldMessages
+  readonly #writer: ReleaseWriter
+  readonly #delivered: (message: PlannedMessage) => void
+  /** The unconfirmed messages, in the order of their sequences. */
+  #waiting: PlannedMessage[] = []
+  #state: 'idle' | 'sending' | 'refused' = 'idle'
+
+  constructor(uid: QueueUid, held: HeldMessages, writer: ReleaseWriter, delivered: (message: PlannedMessage) => void) {
+    this.#uid = uid
+    this.#held = held
+    this.#writer = writer
+    this.#delivered = delivered
+  }
+
+  get isEmpty(): boolean {
+    return this.#waiting.length === 0
+  }
+
+  add(message: PlannedMessage): void {
+    this.#waiting.push(message)
+  }
+
+  retry(): void {
+    if (this.#state === 'refused') this.#state = 'idle'
+    this.send()
+  }
+
+  send(): void {
+    if (this.#state !== 'idle' || this.isEmpty) return
+    const { metadata } = this.#held.dependencies.metadata
+    const record = metadata.queueByUid(this.#uid)
+    if (record !== undefined) this.#sendBatch(record)
+    else if (!metadata.mayComeYet(this.#uid)) for (const message of this.#waiting.splice(0)) this.#delivered(message)
+  }
+
+  #sendBatch(record: QueueRecord): void {
+    const held = this.#held
+    const batch = this.#waiting.slice(0, BATCH_MAX)
+    const floor = batch[0]?.sequence ?? 0 // F1
+    const confirmed = new Set<PlannedMessage>()
+    let [unanswered, bytes, hasFailed] = [1, 0, false]
+    const answered = (): void => {
+      unanswered -= 1
+      if (unanswered === 0) held.later(() => this.#endBatch(batch, confirmed, hasFailed))
+    }
+    const sendOne = (planned: PlannedMessage, read: PeekedMessage | undefined): boolean => {
+      if (hasFailed) return false // F2
+      if (read === undefined) {
+        confirmed.add(planned) // The queue reports it as damaged.
+        return true
+      }
+      unanswered += 1
+      bytes += read.contentEnd - read.contentStart
+      const tracker = new SinglePublish((isSafe) => {
+        if (isSafe) confirmed.add(planned)
+        else hasFailed = true
+        answered()
+      })
+      this.#writer.send(held.dependencies.directory.get(record), planned, read, floor, tracker)
+      return bytes < BATCH_BYTES_MAX
+    }
+    this.#state = 'sending'
+    held.readEach(batch, ({ index }) => index, sendOne, answered)
+  }
+
+  #endBatch(batch: readonly PlannedMessage[], confirmed: ReadonlySet<PlannedMessage>, hasFailed: boolean): void {
+    this.#waiting = batch.filter((message) => !confirmed.has(message)).concat(this.#waiting.slice(batch.length))
+    for (const message of confirmed) this.#delivered(message)
+    this.#state = hasFailed ? 'refused' : 'idle'
+    this.send()
+  }
+}

@@ -1,0 +1,131 @@
+/**
+ * The transactions of one exchange. Messages and decisions are both entries of the exchange's internal queue, and this
+ * table is a function of those entries in their order, so each new leader builds it again.
+ *
+ * X1 The first decision of an id stands. Only a pending transaction can be decided.
+ * X2 A message that arrives after the decision follows it: it is released after a commit, and refused otherwise.
+ * X3 A decision is forgotten only after the removal of all its messages is safe. Otherwise they would be pending again.
+ */
+import type { LogIndex } from '@warren/kernel'
+import type { TransactionHeaders, TransactionOutcome, TransactionSettings } from '@warren/model'
+
+/** About 1 GB of memory. Further transactions are refused. */
+const PENDING_MAX = 4_000_000
+/** The most decisions that one call of `forget` visits. */
+const FORGOTTEN_AT_ONCE = 32_768
+
+export interface PendingTransaction {
+  readonly id: string
+  readonly first: LogIndex
+  /** The other messages. Most transactions have none, and an array for each would add a third to their memory. */
+  more: LogIndex[] | undefined
+  /** When the first message arrived, in milliseconds since 1970. */
+  readonly sinceMs: number
+  /** The checks that the check queue has accepted from this leader. */
+  checks: number
+  /** When the last check was attempted; 0 before the first. */
+  askedMs: number
+}
+
+export interface Decision {
+  readonly outcome: TransactionOutcome
+  readonly index: LogIndex
+  readonly atMs: number
+  /** The messages whose removal is not safe yet (X3). */
+  open: number
+}
+
+/** A message of a decided transaction. */
+export interface DecidedMessage {
+  readonly index: LogIndex
+  readonly decision: Decision
+}
+
+export class TransactionTable {
+  /** In the order of their arrival. */
+  readonly pending = new Map<string, PendingTransaction>()
+  readonly decisions = new Map<string, Decision>()
+  /** The messages that have yet to be released, in the order of their decisions. */
+  decided: DecidedMessage[] = []
+  /** Each set is in the order in which its checks are due. */
+  readonly #unasked = new Set<PendingTransaction>()
+  readonly #asked = new Set<PendingTransaction>()
+  readonly #settings: TransactionSettings
+
+  constructor(settings: TransactionSettings) {
+    this.#settings = settings
+  }
+
+  judge({ id, outcome }: TransactionHeaders): 'taken' | 'duplicate' | 'refused' {
+    const first = this.decisions.get(id)?.outcome
+    if (first !== undefined && outcome !== undefined) return first === outcome ? 'duplicate' : 'refused' // X1
+    if (first !== undefined) return first === 'commit' ? 'taken' : 'refused' // X2
+    return this.pending.has(id) || (outcome === undefined && this.pending.size < PENDING_MAX) ? 'taken' : 'refused'
+  }
+
+  /** Applies an entry of the queue. Returns false for a second decision, which has no effect. */
+  apply({ id, outcome }: TransactionHeaders, index: LogIndex, atMs: number): boolean {
+    const known = this.decisions.get(id)
+    if (known !== undefined) {
+      if (outcome === undefined) this.#release(index, known)
+      return outcome === undefined
+    }
+    const transaction = this.pending.get(id)
+    if (outcome !== undefined) this.#decide(id, transaction, { outcome, index, atMs, open: 0 })
+    else if (transaction !== undefined) {
+      transaction.more ??= []
+      transaction.more.push(index)
+    } else {
+      const added = { id, first: index, more: undefined, sinceMs: atMs, checks: 0, askedMs: 0 }
+      this.pending.set(id, added)
+      this.#unasked.add(added)
+    }
+    return true
+  }
+
+  /** Returns up to `max` transactions whose check is due, and schedules their next one. */
+  takeDue(wallMs: number, max: number): readonly PendingTransaction[] {
+    const due: PendingTransaction[] = []
+    for (const transaction of this.#unasked) {
+      if (due.length >= max / 2 || transaction.sinceMs + this.#settings.checkAfterMs > wallMs) break
+      due.push(transaction)
+    }
+    for (const transaction of this.#asked) {
+      if (due.length >= max || transaction.askedMs + this.#settings.checkIntervalMs > wallMs) break
+      due.push(transaction)
+    }
+    for (const transaction of due) {
+      transaction.askedMs = wallMs
+      if (!this.#unasked.delete(transaction)) this.#asked.delete(transaction)
+      this.#asked.add(transaction)
+    }
+    return due
+  }
+
+  /** Forgets the decisions that are too old or too many, and passes their indexes to `remove`. */
+  forget(wallMs: number, remove: (index: LogIndex) => void): void {
+    const { decisionTtlMs, decisionsMax } = this.#settings
+    let left = Math.min(FORGOTTEN_AT_ONCE, this.decisions.size)
+    for (const [id, decision] of this.decisions) {
+      if (left === 0 || (this.decisions.size <= decisionsMax && decision.atMs + decisionTtlMs > wallMs)) return
+      left -= 1
+      this.decisions.delete(id)
+      if (decision.open > 0) this.decisions.set(id, decision)
+      else remove(decision.index) // X3
+    }
+  }
+
+  #decide(id: string, transaction: PendingTransaction | undefined, decision: Decision): void {
+    this.decisions.set(id, decision)
+    if (transaction === undefined) return
+    this.pending.delete(id)
+    if (!this.#unasked.delete(transaction)) this.#asked.delete(transaction)
+    this.#release(transaction.first, decision)
+    for (const index of transaction.more ?? []) this.#release(index, decision)
+  }
+
+  #release(index: LogIndex, decision: Decision): void {
+    decision.open += 1
+    this.decided.push({ index, decision })
+  }
+}

@@ -1,0 +1,14 @@
+import { TransactionalRun } from '@warren/sim'
+import { expect, test } from 'vitest'
+import { seedsFrom } from './seeds.ts'
+
+test.each([...seedsFrom(1, 60)])(
+  'a transactional message is enqueued once if its transaction commits, and never otherwise: seed %i',
+  async (seed) => {
+    expect((await new TransactionalRun(seed).run())['transactions']).toBeGreaterThan(0)
+  },
+)
+
+test('a seed of the transactional workload gives the same run each time', async () => {
+  expect(await new TransactionalRun(7).run()).toEqual(await new TransactionalRun(7).run())
+})
