@@ -308,3 +308,37 @@ test('a direct reply reaches a requester on another node, also from AMQP 0-9-1',
   responder.publish(1, properties.replyTo, 'reply')
   expect(await client.events()).toEqual(['message reply'])
 })
+
+test('an end is answered even if the channel is aborted while its links end', async () => {
+  const { cluster, client, sender } = await start({ node: 'c', config: { consumerTimeoutMs: 1_000 } })
+  client.send(sender, 'm')
+  client.receiver(Object.assign([], { 4: true }))
+  client.flow(client.receiver(Q), 1)
+  await client.events()
+  // The dynamic node is being deleted when the delivery times out.
+  client.frame('end', [])
+  const [channel] = cluster.node('c').broker.directory.claims.holders
+  for (const afterMs of [0, 60_000, 120_000]) channel.checkTimeout(cluster.time.nowMs() + afterMs)
+  client.frame('begin', [null, 0, 100, 100])
+  client.sender(Q)
+  expect(await client.events()).toEqual(['ended', 'attached'])
+})
+
+test('no detach follows the end of its session', async () => {
+  const { client } = await start()
+  const dynamic = client.sender(Object.assign([], { 4: true }))
+  await client.events()
+  client.receiver(client.attached[dynamic][0])
+  await client.events()
+  client.flow(9, 1)
+  expect(await client.events()).toEqual(['ended amqp:session:unattached-handle'])
+})
+
+test('the attach frames that a connection keeps are limited', async () => {
+  const { client } = await start()
+  const attach = () => client.sender(Q, { 13: symbolMap({ padding: 'x'.repeat(120_000) }) })
+  for (let n = 0; n < 80; n += 1) client.detach(attach())
+  expect(await client.events()).not.toContain('closed amqp:resource-limit-exceeded')
+  for (let n = 0; n < 80; n += 1) attach()
+  expect(await client.events()).toContain('closed amqp:resource-limit-exceeded')
+})

@@ -26,10 +26,14 @@ const INCOMING_WINDOW = 16_384
 const OUTGOING_WINDOW = 0x7fffffff
 /** What a waiting frame costs besides its bytes. */
 const TASK_BYTES = 128
+/** Links keep their decoded attach frames. This is 512 bytes for each link that a connection may have by default. */
+const ATTACH_BYTES_MAX = 8_388_608
 
 export interface SessionOwner extends ConnectionContext {
   readonly output: Backpressure
   nextTransactionId(): number
+  /** The sum over the connection's sessions. */
+  attachBytes(): number
   /** The channel number is free again. */
   sessionEnded(session: LinkSession): void
   /** Ends the connection. */
@@ -48,6 +52,8 @@ export class LinkSession implements LinkHost, ChannelSink {
   readonly outgoingWindow = OUTGOING_WINDOW
   nextIncomingId: number
   incomingWindow = INCOMING_WINDOW
+  /** The size of the attach frames of this session's links. */
+  attachBytes = 0
   onRefusal: (error: SessionError) => void = () => {}
   readonly #links = new Map<number, Link>()
   readonly #management = new ManagementLinks()
@@ -57,6 +63,8 @@ export class LinkSession implements LinkHost, ChannelSink {
   #isChannelOpen = true
   #isSuspended = false
   #backlogBytes = 0
+  /** Continues `#close` after a link's cleanup. */
+  #linkClosed: (() => void) | undefined = undefined
 
   constructor(connection: SessionOwner, number: number, begin: Begin, create: CreateChannel) {
     const { frames, broker } = connection
@@ -82,6 +90,10 @@ export class LinkSession implements LinkHost, ChannelSink {
 
   get isChannelOpen(): boolean {
     return this.#isChannelOpen
+  }
+
+  get isRunning(): boolean {
+    return this.#state === 'running'
   }
 
   get output(): OutgoingTransfers {
@@ -142,6 +154,9 @@ export class LinkSession implements LinkHost, ChannelSink {
     this.#isChannelOpen = false
     this.channel.release()
     this.#fail(failureOf(error))
+    // The channel's current request is never completed, so neither its callback nor `ready` follows.
+    this.#linkClosed?.()
+    this.tasks.add(() => {})
   }
 
   returned(seqNo: number): void {
@@ -223,7 +238,7 @@ export class LinkSession implements LinkHost, ChannelSink {
       this.#link(transfer.handle)?.endpoint?.transfer(transfer, buffer, reader.position, end)
     } else if (code === Code.disposition) this.#dispose(workspace.disposition.read(reader))
     else if (code === Code.flow) this.#flow(workspace.flow.read(reader))
-    else if (code === Code.attach) this.#attach(readFields(reader))
+    else if (code === Code.attach) this.#attach(readFields(reader), end - start)
     else if (code === Code.detach) this.#detach(readFields(reader))
     else if (code === Code.end) this.#end()
     else throw new ConnectionError('decode-error', 'unknown performative')
@@ -260,8 +275,8 @@ export class LinkSession implements LinkHost, ChannelSink {
     if (hasOpened) this.resume()
   }
 
-  #attach(fields: Fields): void {
-    const attach = readAttach(fields)
+  #attach(fields: Fields, bytes: number): void {
+    const attach = readAttach(fields, bytes)
     const { linksMax } = this.connection.config
     if (attach.handle >= linksMax)
       throw new ConnectionError(
@@ -272,6 +287,9 @@ export class LinkSession implements LinkHost, ChannelSink {
       this.#fail({ condition: 'session:handle-in-use', description: `handle ${attach.handle} is in use` })
       return
     }
+    if (this.connection.attachBytes() + bytes > ATTACH_BYTES_MAX)
+      throw new ConnectionError('resource-limit-exceeded', `the links' attach frames exceed ${ATTACH_BYTES_MAX} bytes`)
+    this.attachBytes += bytes
     const link = new Link(this, attach)
     this.#links.set(attach.handle, link)
     attachLink(link, this.#management)
@@ -282,6 +300,7 @@ export class LinkSession implements LinkHost, ChannelSink {
     if (link === undefined) return
     const isClosed = fields.flag(1)
     this.#links.delete(link.handle)
+    this.attachBytes -= link.attach.bytes
     link.detached(isClosed)
   }
 
@@ -324,10 +343,12 @@ export class LinkSession implements LinkHost, ChannelSink {
   /** Ends the links one after the other, and then the channel. */
   #close(done: () => void): void {
     const [link] = this.#links.values()
+    this.#linkClosed = undefined
     if (!this.#isChannelOpen) done()
     else if (link !== undefined) {
       this.#links.delete(link.handle)
-      link.cleanUp(false, () => this.#close(done))
+      this.#linkClosed = () => this.#close(done)
+      link.cleanUp(false, () => this.#linkClosed?.())
     } else {
       this.#isChannelOpen = false
       const resume = this.suspend()

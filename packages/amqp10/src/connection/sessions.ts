@@ -14,13 +14,14 @@ export class Sessions {
   #lastTransactionId = 0
   #tokenRenewed: ((error: SessionError | undefined) => void) | undefined = undefined
 
-  constructor(owner: Omit<SessionOwner, 'nextTransactionId' | 'sessionEnded' | 'renewToken'>) {
+  constructor(owner: Omit<SessionOwner, 'nextTransactionId' | 'attachBytes' | 'sessionEnded' | 'renewToken'>) {
     this.#owner = {
       ...owner,
       nextTransactionId: () => {
         this.#lastTransactionId = (this.#lastTransactionId % 0x7fffffff) + 1
         return this.#lastTransactionId
       },
+      attachBytes: () => [...this.all()].reduce((sum, { attachBytes }) => sum + attachBytes, 0),
       sessionEnded: (session) => this.#sessions.delete(session.number),
       renewToken: (token, done) => this.#renewToken(token, done),
     }

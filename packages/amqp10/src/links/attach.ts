@@ -35,9 +35,11 @@ export interface Attach {
   /** 0 is no limit. */
   readonly messageBytesMax: number
   readonly properties: Value | undefined
+  /** The size of the encoded performative. */
+  readonly bytes: number
 }
 
-export function readAttach(fields: Fields): Attach {
+export function readAttach(fields: Fields, bytes: number): Attach {
   const isFromReceiver = fields.flag(2)
   const source = fields.value(5)
   const target = fields.value(6)
@@ -55,6 +57,7 @@ export function readAttach(fields: Fields): Attach {
     initialDeliveryCount: (fields.number(9) ?? 0) >>> 0,
     messageBytesMax: fields.number(10) ?? 0,
     properties: fields.value(13),
+    bytes,
   }
 }
 

@@ -71,6 +71,8 @@ export interface LinkHost {
   readonly channel: SessionChannel
   /** A task must check this before it uses the channel. */
   readonly isChannelOpen: boolean
+  /** False once either side has sent its end, which ends all links. */
+  readonly isRunning: boolean
   readonly tasks: TaskQueue
   readonly transfers: OutgoingTransfers
   readonly unsettled: UnsettledDeliveries

@@ -68,7 +68,7 @@ export class Link {
 
   /** Refuses or ends the link. It may be called from any callback. */
   fail(failure: Failure): void {
-    if (this.#isDetached) return
+    if (this.#isDetached || !this.host.isRunning) return
     const { broker, client } = this.host.connection
     const fields = { connection: client.name, link: this.attach.name, reason: failure.description }
     broker.services.channelLog.warn('AMQP 1.0 link detached with an error', fields)
