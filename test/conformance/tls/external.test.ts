@@ -1,9 +1,11 @@
 // Login by certificate: the mechanism EXTERNAL.
+import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Authority } from '@warren/testkit/certificates'
 import { freePort, type ProcessCluster, startCluster } from '@warren/testkit/nodes'
 import { type ChannelModel, connect, credentials } from 'amqplib'
+import rhea from 'rhea'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 
 let authority: Authority
@@ -57,4 +59,27 @@ test('a certificate of no user, none at all, and a port without TLS let nobody i
   const log = readFileSync(cluster.node(1).logFile, 'utf8')
   expect(log).toContain("EXTERNAL login refused: user 'nobody' - invalid credentials")
   expect(log).toContain('EXTERNAL login refused: connection peer presented no TLS (x.509) certificate')
+})
+
+test('an AMQP 1.0 client logs in by its certificate on the same port', async () => {
+  const read = (file: string): Buffer => readFileSync(authority.file(file))
+  const open = (name: string) => {
+    const container = rhea.create_container()
+    const sasl_mechanisms = container.sasl.client_mechanisms()
+    sasl_mechanisms.enable_external()
+    const tls = { transport: 'tls', ca: [read('ca')], cert: read(name), key: read(`${name}-key`) }
+    return container.connect({ host: 'localhost', port, ...tls, sasl_mechanisms, reconnect: false })
+  }
+  const [{ error }] = await once(
+    open('nobody').on('disconnected', () => {}),
+    'connection_error',
+  )
+  expect(error.condition).toBe('amqp:unauthorized-access')
+  const connection = open('orders').on('disconnected', () => {})
+  const sender = connection.open_sender('tls')
+  await once(sender, 'sendable')
+  sender.send({ user_id: 'orders', body: 'm' })
+  const [{ message }] = await once(connection.open_receiver('tls'), 'message')
+  expect(message.body).toBe('m')
+  connection.close()
 })
