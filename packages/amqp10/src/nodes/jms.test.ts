@@ -147,6 +147,61 @@ test('a delivery time delays a message, and an expiry time drops one', async () 
   expect(client.messages[1].annotations).toMatchObject({ 'x-exchange': '', 'x-opt-delivery-time': nowMs + 10_000 })
 })
 
+describe('a delayed message', () => {
+  const DELAYED = '/queues/amq.delayed.warren.scheduled'
+  const later = (to, annotations = {}) =>
+    text('later', to, { annotations: { 'x-opt-delivery-delay': typed('long', 10_000), ...annotations } })
+
+  test('waits despite the header of a delayed-message exchange', async () => {
+    const { client, act, produce, ready } = await start()
+    const producer = await produce('q')
+    await act(() => client.send(producer, later('q', { 'x-delay': typed('long', -5) })))
+    expect(await ready('q')).toBe(0)
+  })
+
+  test('needs the permission for its own address, and only an administrator can reach it', async () => {
+    const { cluster, client } = await start()
+    await cluster.addUser('ann', { configure: '^[^q]', write: '^[^q]', read: '^[^q]' })
+    await cluster.addUser('bob', { configure: '', write: '', read: '' })
+    const [ann, bob] = [await connect(cluster, 'c', { user: 'ann' }), await connect(cluster, 'c', { user: 'bob' })]
+    expect((await ann.manage('PUT', '/exchanges/warren.scheduled', {}))[0]).toBe(403)
+    bob.send(bob.sender(null), later('q'))
+    expect(await bob.events()).toEqual(['attached', 'rejected amqp:unauthorized-access 0'])
+    ann.send(ann.sender(null), later('own'))
+    expect(await ann.events()).toEqual(['attached', 'accepted 1'])
+    for (const request of [
+      ['DELETE', '/exchanges/warren.scheduled'],
+      ['DELETE', `${DELAYED}/messages`],
+      ['DELETE', '/queues/amq.dropped.amq.delayed.warren.scheduled'],
+      ['POST', '/bindings', { source: 'amq.fanout', destination_exchange: 'warren.scheduled' }],
+      ['POST', '/bindings', { source: 'amq.fanout', destination_queue: 'amq.delayed.warren.scheduled' }],
+      ['POST', '/bindings', { source: 'warren.scheduled', destination_queue: 'own' }],
+      ['PUT', '/queues/dying', { arguments: { 'x-dead-letter-exchange': 'warren.scheduled' } }],
+    ])
+      expect((await ann.manage(...request))[0], request[1]).toBe(403)
+    ann.receiver(DELAYED)
+    ann.receiver(source(DELAYED, 'queue', { 6: symbol('copy') }))
+    expect((await ann.events()).filter((event) => event === 'detached amqp:unauthorized-access').length).toBe(2)
+    expect(await client.manage('DELETE', `${DELAYED}/messages`)).toEqual([200, { message_count: 1 }])
+  })
+
+  test('arrives once after the leader of its waiting queue has failed', async () => {
+    const { cluster, client, act, produce } = await start()
+    const producer = await produce('q')
+    await act(() => client.send(producer, later('q')))
+    const { leader } = cluster.node().metadata.metadata.queue('/', 'amq.delayed.warren.scheduled')
+    const others = ['a', 'b', 'c'].filter((node) => node !== leader)
+    for (const node of others) cluster.network.break(leader, node)
+    await cluster.commit({ kind: 'nodeDown', node: leader, incarnation: 1 })
+    await cluster.pass(2_000)
+    const consumer = await connect(cluster, others[0])
+    consumer.flow(consumer.receiver(source('q')), 5)
+    expect(await consumer.events()).toEqual(['attached'])
+    await cluster.pass(10_000)
+    expect(await consumer.events()).toEqual(['message later'])
+  })
+})
+
 describe('a transacted session', () => {
   async function transacted() {
     const started = await start()

@@ -4,7 +4,7 @@
  * tries the operation once more.
  */
 import type { ExchangeName, UserName, VhostName } from '@warren/kernel'
-import { type Access, isMqttQueue, type Metadata, servedResource } from '@warren/model'
+import { type Access, isMqttQueue, isScheduleName, type Metadata, servedResource } from '@warren/model'
 
 export type ResourceKind = 'queue' | 'exchange'
 
@@ -45,12 +45,13 @@ export function mayEnter(metadata: Metadata, { name, rights }: Principal, vhost:
  */
 export function mayAccess(
   metadata: Metadata,
-  { name: user, rights }: Principal,
+  { name: user, tags, rights }: Principal,
   resource: { readonly vhost: VhostName; readonly kind: ResourceKind; readonly name: string },
   access: Access,
 ): boolean {
   const { vhost } = resource
   if (resource.kind === 'queue' && isMqttQueue(resource.name)) return false
+  if (isScheduleName(resource.name) && !tags.includes('administrator')) return false
   const { kind, name } = (resource.kind === 'queue' ? servedResource(resource.name) : undefined) ?? resource
   if (rights === undefined) return metadata.access.mayAccess(user, vhost, access, name)
   return rights.mayAccess(vhost, access, kind, name === '' ? 'amq.default' : name)

@@ -54,6 +54,14 @@ export function delayQueueName(exchange: ExchangeName): QueueName {
 export const SCHEDULE_EXCHANGE = 'warren.scheduled' as ExchangeName
 export const SCHEDULE_QUEUE: QueueName = delayQueueName(SCHEDULE_EXCHANGE)
 
+/**
+ * Whether a name is that of `SCHEDULE_EXCHANGE` or of one of its queues. They hold the messages of all users, so only an
+ * administrator may use them.
+ */
+export function isScheduleName(name: string): boolean {
+  return name === SCHEDULE_EXCHANGE || (retainedFrom(name) ?? name) === SCHEDULE_QUEUE
+}
+
 export function isHistoryQueue(name: string): boolean {
   return name.startsWith(HISTORY)
 }

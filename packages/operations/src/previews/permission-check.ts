@@ -1,7 +1,7 @@
 /** Checks a user's permission and names the deciding pattern, and lists the objects that a pattern matches. */
 
 import { type ExchangeName, fail, ok, type VhostName } from '@warren/kernel'
-import { compilePattern, type Metadata, servedResource } from '@warren/model'
+import { compilePattern, isScheduleName, type Metadata, servedResource } from '@warren/model'
 import { z } from 'zod'
 import { defineAction, type Outcome, refusal } from '../registry/action.ts'
 import { USER, VHOST } from '../registry/fields.ts'
@@ -46,6 +46,7 @@ function decide(metadata: Metadata, question: z.output<typeof QUESTION>): Permis
   if (metadata.vhost(vhost) === undefined) return refused('no_vhost')
   const permission = metadata.permission(user, vhost)
   if (permission === undefined) return refused('no_permission')
+  if (isScheduleName(object) && !metadata.user(user)?.tags.includes('administrator')) return refused('no_permission')
   if (!metadata.access.mayAccess(user, vhost, action, servedResource(object)?.name ?? object))
     return refused('permission', permission[action])
   const isTopic = metadata.exchange(vhost, exchange)?.type === 'topic' && action !== 'configure'

@@ -127,7 +127,9 @@ export function examineMessage(
 
 /** Replaces the targets of a routable message with the queue that holds it until the time in `x-deliver-at`. */
 export function scheduled(scope: ChannelScope, message: ExaminedMessage): ExaminedMessage {
-  const delayMs = checkedDelay(scope, headersOf(message.source, message.start))
+  // `x-delay` would take precedence, although it is meant for a delayed-message exchange.
+  const headers = headersOf(message.source, message.start).filter(({ name }) => name !== 'x-delay')
+  const delayMs = checkedDelay(scope, headers)
   return { ...message, targets: [scheduleQueue(scope)], delayMs }
 }
 
