@@ -5,7 +5,9 @@ const connection = await amqplib.connect(process.env.AMQP_URL ?? 'amqp://guest:g
 const channel = await connection.createConfirmChannel()
 for (const amount of [10, 200, 30]) {
   for (const customer of ['ada', 'max']) {
-    channel.publish('orders', '', Buffer.from(`${customer} ${amount}`), { headers: { 'x-stream-key': customer, amount } })
+    channel.publish('orders', '', Buffer.from(`${customer} ${amount}`), {
+      headers: { 'x-stream-key': customer, amount },
+    })
   }
 }
 await channel.waitForConfirms()
