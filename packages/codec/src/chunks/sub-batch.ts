@@ -31,7 +31,10 @@ export function unpackSubBatch(
   }
   // The announced size may omit the length field of each entry.
   const plain = decompress(compression, data, plainBytes + records * SIMPLE_ENTRY_HEADER_BYTES)
-  return plain.ok ? checked(plain.value, records) : fail(`cannot decompress ${compression}: ${plain.error}`)
+  if (!plain.ok) return fail(`cannot decompress ${compression}: ${plain.error}`)
+  // Every reader allocates the announced size, but limits its work by the real one.
+  if (plainBytes > 2 * plain.value.length) return fail(`the sub-batch is far smaller than its ${plainBytes} announced bytes`)
+  return checked(plain.value, records)
 }
 
 function checked(entries: Buffer, records: number): Result<Buffer, string> {

@@ -44,6 +44,7 @@ test.each(CODECS)('%s is unpacked, and cannot exceed its announced size', (_name
   expect(unpack(code, data, 3, PLAIN.length).error).toBe('the sub-batch does not contain exactly 3 messages')
   expect(unpack(code, data, 2, 100).error).toMatch(/^cannot decompress/)
   expect(unpack(code, data, 2, 2 ** 31).error).toMatch(/more than the limit/)
+  expect(unpack(code, data, 2, 2 ** 20).error).toMatch(/far smaller/)
   fc.assert(
     fc.property(fc.nat(data.length - 1), fc.nat(255), (at, byte) => {
       const damaged = Buffer.from(data).fill(byte, at, at + 1)
@@ -51,5 +52,21 @@ test.each(CODECS)('%s is unpacked, and cannot exceed its announced size', (_name
       expect(result.ok ? result.value.length : 0).toBeLessThanOrEqual(PLAIN.length + 8)
     }),
     { numRuns: 50 },
+  )
+})
+
+test('a Snappy literal whose length has its top bit set is refused', () => {
+  expect(unpack(2, Buffer.from('08fcfaffffff00', 'hex'), 1, 8).error).toMatch(/a literal is out of bounds/)
+})
+
+test.each(CODECS.slice(1, 4))('%s restores random mixtures of literals and repetitions', (_name, code, compress) => {
+  const piece = fc.tuple(fc.uint8Array({ minLength: 1, maxLength: 400, size: 'max' }), fc.nat(30))
+  fc.assert(
+    fc.property(fc.array(piece), (pieces) => {
+      const body = Buffer.concat(pieces.map(([bytes, times]) => Buffer.alloc(bytes.length * times, bytes)))
+      const plain = entryOf(Buffer.concat([body, body]))
+      expect(unpack(code, compress(plain), 1, plain.length).value.equals(plain)).toBe(true)
+    }),
+    { numRuns: 30 },
   )
 })
