@@ -16,6 +16,10 @@ function superStream() {
       replica.declareQueue(name, { arguments: plainToTable({ 'x-queue-type': 'stream' }) })
       replica.bind('s', toQueue(name), name, plainToTable({ 'x-stream-partition-order': order, ...more }))
     },
+    remove(name) {
+      const { uid } = replica.metadata.queue(vhost, name)
+      replica.do({ kind: 'deleteQueue', vhost, name, uid, force: false })
+    },
     partitions: () => router.partitionsOf(vhost, exchangeName('s')).map(({ name, parent }) => `${name}${parent ?? ''}`),
     route(key, headers) {
       const out = []
@@ -53,4 +57,12 @@ test('added partitions count only when all of them are bound', () => {
   expect(partitions()).toEqual(['a', 'b'])
   add('d', 3, addition)
   expect(partitions()).toEqual(['a', 'b', 'c0', 'd1'])
+})
+
+test('added partitions stay, with their parents, when another partition is deleted', () => {
+  const { add, remove, partitions } = superStream()
+  const addition = { 'x-stream-partitions-before': 3, 'x-stream-partitions-after': 6 }
+  for (const [order, name] of [...'abcdef'].entries()) add(name, order, order < 3 ? {} : addition)
+  remove('b')
+  expect(partitions()).toEqual(['a', 'c', 'd0', 'e', 'f1'])
 })

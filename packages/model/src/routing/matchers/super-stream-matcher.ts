@@ -14,7 +14,7 @@ export const SUPER_STREAM_ARGUMENT = 'x-super-stream'
 export const PARTITION_ORDER_ARGUMENT = 'x-stream-partition-order'
 /**
  * The binding of a partition that was added later has the number of partitions before and after that addition. It is
- * ignored until all partitions of the addition are bound, so that keys move only once.
+ * ignored until the last partition of the addition is bound, so that keys move only once.
  */
 export const PARTITIONS_BEFORE_ARGUMENT = 'x-stream-partitions-before'
 export const PARTITIONS_AFTER_ARGUMENT = 'x-stream-partitions-after'
@@ -66,12 +66,15 @@ export class SuperStreamMatcher implements Matcher {
 
   partitions(): readonly StreamPartition[] {
     this.#ordered ??= orderedPartitions(this.bindings())
-    return this.#ordered.map((binding, index) => {
+    // The order differs from the index once a partition has been deleted.
+    const indexes = new Map(this.#ordered.map((binding, index) => [orderOf(binding), index]))
+    return this.#ordered.map((binding) => {
       const before = integerArgument(binding, PARTITIONS_BEFORE_ARGUMENT) ?? 0
+      const order = orderOf(binding)
       return {
         name: (binding.target as QueueNode).record.name, // `orderedPartitions` keeps only streams.
         bindingKey: binding.record.routingKey,
-        parent: before > 0 && before <= index ? index % before : undefined,
+        parent: before > 0 && before <= order ? indexes.get(order % before) : undefined,
       }
     })
   }
@@ -87,15 +90,20 @@ function keyBytes(value: FieldValue | undefined): Uint8Array | undefined {
 
 /** Bindings without an order come last. Ties are broken by name, so that all nodes agree. */
 function orderedPartitions(bindings: readonly BindingNode[]): readonly BindingNode[] {
-  const orderOf = (binding: BindingNode): number =>
-    integerArgument(binding, PARTITION_ORDER_ARGUMENT) ?? Number.MAX_VALUE
   const nameOf = ({ record }: BindingNode): string => `${record.destination.name}\0${record.routingKey}`
   const sorted = bindings
     .filter(({ target }) => target.kind === 'queue' && target.record.settings.type === 'stream')
     .sort((one, other) => orderOf(one) - orderOf(other) || (nameOf(one) < nameOf(other) ? -1 : 1))
   const seen = new Set<unknown>()
   const distinct = sorted.filter(({ target }) => !seen.has(target) && seen.add(target))
-  return distinct.filter((binding) => (integerArgument(binding, PARTITIONS_AFTER_ARGUMENT) ?? 0) <= distinct.length)
+  // Counting alone would not do: deleting one partition would hide all added ones, with their unread messages.
+  const lastOrder = distinct.map(orderOf).findLast((order) => order !== Number.MAX_VALUE) ?? 0
+  const total = Math.max(distinct.length, lastOrder + 1)
+  return distinct.filter((binding) => (integerArgument(binding, PARTITIONS_AFTER_ARGUMENT) ?? 0) <= total)
+}
+
+function orderOf(binding: BindingNode): number {
+  return integerArgument(binding, PARTITION_ORDER_ARGUMENT) ?? Number.MAX_VALUE
 }
 
 /** Some tools, and definitions in JSON, give the number as text. */
