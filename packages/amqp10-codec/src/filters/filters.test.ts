@@ -136,3 +136,9 @@ test('property filters match values, prefixes and suffixes', () => {
     "invalid value for the field 'a'",
   ])
 })
+
+test('an array is not decoded, however many elements it announces', () => {
+  const nulls = 'f000000005ffffffff40'
+  const message = scanned(Buffer.from(`005374c11102a10161005301${nulls}`, 'hex'))
+  expect(parseSqlFilter('a IS NOT NULL').value.matches(message, 0)).toBe(true)
+})

@@ -3,8 +3,8 @@ import { carriedHeader } from '../conversion/carried-properties.ts'
 import { headerOffset } from '../conversion/entry-headers.ts'
 import { fromFieldValue } from '../conversion/field-values.ts'
 import { Property, type Sections } from '../message/sections.ts'
-import { bytesEnd, bytesStart } from '../values/encoded.ts'
-import { isBinary, isText } from '../values/format-codes.ts'
+import { bytesEnd, bytesStart, valueEnd } from '../values/encoded.ts'
+import { DESCRIBED, isBinary, isText, LIST8 } from '../values/format-codes.ts'
 import { integerAt, Reader } from '../values/reader.ts'
 import type { Value } from '../values/value.ts'
 
@@ -43,9 +43,13 @@ export function operandOf(value: Value): Operand {
 }
 
 /** The operand at an offset that `sections` has returned. */
-export function operandAt({ buffer, end }: Sections, at: number): Operand {
-  if (at < 0) return undefined
+export function operandAt({ buffer, end }: Sections, start: number): Operand {
+  if (start < 0) return undefined
+  let at = start
+  while (buffer[at] === DESCRIBED) at = valueEnd(buffer, at + 1, end)
   const code = buffer[at] as number
+  // A compound is not decoded, because a few bytes can stand for a large array.
+  if (code >= LIST8) return OPAQUE
   if (isText(code) || isBinary(code)) return buffer.toString('latin1', bytesStart(buffer, at), bytesEnd(buffer, at))
   const integer = integerAt(buffer, code, at + 1)
   return Number.isSafeInteger(integer) ? integer : operandOf(new Reader().reset(buffer, at, end).value())
