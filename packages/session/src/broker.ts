@@ -220,6 +220,7 @@ export class Broker {
       decompress: options.decompress,
       turn: this.turn,
       groups: this.streamGroups,
+      frameBytesMax: options.config.frameMax,
       streamOf: (record) => directory.streams.get(record),
     })
   }

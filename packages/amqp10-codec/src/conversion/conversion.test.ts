@@ -266,3 +266,20 @@ test('a key has the same bytes whatever the width of its integer', () => {
   ]).toEqual(['7', '7', 'a'])
   expect([keyOf('id', { type: 'void' }), hasEmptyBody(sections)]).toEqual([undefined, true])
 })
+
+test('headers that do not fit a frame are omitted, and the others are kept', () => {
+  const properties = { application_properties: { a: 'a', large: 'x'.repeat(5000), z: 'z' }, message_id: 'id' }
+  const entry = rhea.message.encode({ ...properties, body: rhea.message.data_section(Buffer.from('b')) })
+  const whole = converted(entry, 1)
+  const frameBytes = whole.readUInt32BE(17) + 8
+  expect(converted(entry, 1, { ...OPTIONS, frameBytesMax: frameBytes })).toEqual(whole)
+  const { headers, messageId, body } = parts(converted(entry, 1, { ...OPTIONS, frameBytesMax: 4096 }))
+  expect([Object.keys(headers), messageId, body]).toEqual([
+    ['x-stream-offset.', 'a.', 'z.', 'x-stream-error.'],
+    'id',
+    'b',
+  ])
+  expect(converted(entry, 1, { ...OPTIONS, frameBytesMax: frameBytes - 1 }).readUInt32BE(17) + 8).toBeLessThan(
+    frameBytes,
+  )
+})

@@ -59,7 +59,8 @@ export class HeaderJoiner {
 
   /** `idsAsHeaders` has a bit for each of message-id and correlation-id that does not fit its property. */
   join(writer: ByteWriter, sections: Sections, idsAsHeaders: number): void {
-    this.#reader.reset(sections.buffer, sections.start, sections.end)
+    // The body is left out, so that it does not pay for array elements that have no width.
+    this.#reader.reset(sections.buffer, sections.start, sections.body < 0 ? sections.end : sections.body)
     this.#map(writer, sections, sections.messageAnnotations, sections.messageAnnotationsEnd)
     this.#map(writer, sections, sections.applicationProperties, sections.applicationPropertiesEnd)
     if ((idsAsHeaders & (1 << Property.messageId)) !== 0) {

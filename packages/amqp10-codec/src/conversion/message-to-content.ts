@@ -10,6 +10,7 @@ import {
   FRAME_BODY,
   FRAME_END,
   FRAME_HEADER,
+  FRAME_OVERHEAD_BYTES,
   writeU16,
 } from '@warren/codec'
 import { HeaderField, Property, Sections } from '../message/sections.ts'
@@ -22,6 +23,7 @@ import { BASIC_PROPERTIES, Basic, flagOf, SHORTSTR_BYTES_MAX } from './basic-fie
 import { type CarriedProperties, readCarriedProperties } from './carried-properties.ts'
 import { HeaderJoiner } from './header-joiner.ts'
 import { ENCODED_BODY_TYPE, X_BASIC_TYPE, X_EXCHANGE, X_ROUTING_KEY } from './names.ts'
+import { omitHeaders } from './omit-headers.ts'
 
 export interface ContentOptions {
   readonly exchange: string
@@ -32,9 +34,12 @@ export interface ContentOptions {
   readonly headers?: FieldTable | undefined
   /** The expiration of a message whose header has no TTL. */
   readonly defaultTtlMs?: number | undefined
+  /** Headers are omitted if the header frame would be larger. Absent or 0: no limit. */
+  readonly frameBytesMax?: number | undefined
 }
 
 const NO_OFFSET = -1
+const NO_LIMIT = Number.POSITIVE_INFINITY
 /** A message without any section but an empty body. */
 const EMPTY_MESSAGE = Buffer.from([0x00, 0x53, 0x75, 0xa0, 0x00])
 
@@ -104,6 +109,7 @@ export class MessageToContent {
     const flagsAt = writer.reserve(2)
     const carried = readCarriedProperties(sections)
     let flags = 0
+    let headersAt = -1
     for (let property = 0; property < BASIC_PROPERTIES; property += 1) {
       const before = writer.length
       if (property === Basic.headers) this.#writeHeaders(sections, options, carried, writer, offset)
@@ -113,8 +119,12 @@ export class MessageToContent {
       if (property === Basic.expiration && writer.length === before && options.defaultTtlMs !== undefined) {
         writer.shortstr(String(options.defaultTtlMs))
       }
-      if (writer.length > before) flags |= flagOf(property)
+      if (writer.length === before) continue
+      flags |= flagOf(property)
+      if (property === Basic.headers) headersAt = before
     }
+    const excessBytes = writer.length - sizeAt - 4 + FRAME_OVERHEAD_BYTES - (options.frameBytesMax || NO_LIMIT)
+    if (excessBytes > 0 && headersAt >= 0) omitHeaders(writer, headersAt, excessBytes)
     writeU16(writer.buffer, flagsAt, flags)
     writer.patchU32(sizeAt, writer.length - sizeAt - 4)
     writer.u8(FRAME_END)

@@ -136,6 +136,13 @@ describe('on one node', () => {
     ])
   })
 
+  test('a header that would exceed frame_max on delivery is omitted', async () => {
+    const consumer = await consume({})
+    await publishAll(publisher, 's', 'a', { large: 'x'.repeat(131_015), small: 1 })
+    const [{ headers }] = await consumer.take()
+    expect(Object.keys(headers)).toEqual(['x-stream-offset', 'small', 'x-stream-error'])
+  })
+
   test('deleting the stream cancels its consumers', async () => {
     const consumers = [await consume({}), await consume({ 'x-stream-group': 'g' })]
     await publisher.call(1, { kind: 'queue.delete', queue: 's', ifUnused: true, ifEmpty: true, noWait: false })

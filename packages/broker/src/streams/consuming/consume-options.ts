@@ -49,6 +49,8 @@ export interface StreamMessage {
 export interface ConsumerDependencies extends PublishingDependencies {
   readonly turn: Turn
   readonly groups: StreamGroups
+  /** The configured `frame_max`. */
+  readonly frameBytesMax: number
   readonly decompress?: Decompress | undefined
   streamOf(record: QueueRecord): Stream
 }

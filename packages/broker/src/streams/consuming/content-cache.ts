@@ -25,10 +25,15 @@ export class ContentCache {
   end = 0
   readonly #converter = new MessageToContent()
   readonly #formats = new WeakMap<Stream, readonly [plain: ContentFormat, ofGroups: ContentFormat]>()
+  readonly #frameBytesMax: number
   #lastFormatId = 0
   #page = new ByteWriter(0)
   /** Four numbers per slot: format id, offset, start and end. */
   readonly #slots = new Float64Array(SLOTS * 4)
+
+  constructor(frameBytesMax: number) {
+    this.#frameBytesMax = frameBytesMax
+  }
 
   /** Deliveries to a group also name their partition. */
   formatOf(stream: Stream, isForGroup: boolean): ContentFormat {
@@ -60,6 +65,7 @@ export class ContentCache {
   #createFormat({ record }: Stream, isForGroup: boolean): ContentFormat {
     this.#lastFormatId += 1
     const headers = isForGroup ? [{ name: 'x-stream-partition', value: longstr(record.name) }] : undefined
-    return { id: this.#lastFormatId, exchange: '', routingKey: record.name, usesAnnotatedAddress: true, headers }
+    const address = { exchange: '', routingKey: record.name, usesAnnotatedAddress: true }
+    return { id: this.#lastFormatId, ...address, headers, frameBytesMax: this.#frameBytesMax }
   }
 }

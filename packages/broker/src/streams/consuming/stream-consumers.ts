@@ -30,7 +30,7 @@ export class StreamConsumers {
   #isRefreshDue = false
 
   constructor(dependencies: ConsumerDependencies) {
-    const contents = new ContentCache()
+    const contents = new ContentCache(dependencies.frameBytesMax)
     this.#dependencies = {
       ...dependencies,
       contents,
