@@ -33,7 +33,8 @@ export function unpackSubBatch(
   const plain = decompress(compression, data, plainBytes + records * SIMPLE_ENTRY_HEADER_BYTES)
   if (!plain.ok) return fail(`cannot decompress ${compression}: ${plain.error}`)
   // Every reader allocates the announced size, but limits its work by the real one.
-  if (plainBytes > 2 * plain.value.length) return fail(`the sub-batch is far smaller than its ${plainBytes} announced bytes`)
+  if (plainBytes > 2 * plain.value.length)
+    return fail(`the sub-batch is far smaller than its ${plainBytes} announced bytes`)
   return checked(plain.value, records)
 }
 

@@ -33,8 +33,8 @@ interface ConsumerOptions {
   readonly priority: number
   readonly arguments: FieldTable
   readonly record: QueueRecord
-  /** The name for which the permission was checked. A renamed queue has another one in `record`. */
-  readonly requestedQueue: string
+  /** The names for which the permission was checked. A renamed queue has another one in `record`. */
+  readonly requestedQueues: Iterable<string>
 }
 
 export class Consumer implements ConsumerSink, EntrySink {

@@ -4,6 +4,7 @@ import {
   type ConsumeOptions,
   type ConsumerHandle,
   type GotMessage,
+  type GroupOptions,
   isReadRevoked,
   type QueueError,
   type QueueHandle,
@@ -79,7 +80,7 @@ export class Consumers {
     if (isTransactionQueue(spec.queue)) throw new Refusal({ kind: 'reservedPrefix', entity: 'queue', name: spec.queue })
     const queue = openConsumedQueue(scope, spec)
     const stream = queue.kind === 'stream' ? this.#streamOptions(spec, queue.record) : undefined
-    const consumer = this.#createConsumer(spec, queue, sink, stream?.group?.superStream !== undefined)
+    const consumer = this.#createConsumer(spec, queue, sink, stream?.group)
     // Registered before the queue responds, because a delivery may follow `done` immediately.
     this.byTag.set(tag, consumer)
     scope.begin()
@@ -147,7 +148,7 @@ export class Consumers {
   abortIfRevoked(): void {
     const { principal, vhost, user } = this.#scope.host
     if (principal.rights?.isRevoked === undefined || (this.byTag.size === 0 && this.replyConsumer === undefined)) return
-    const queues = Array.from(this.byTag.values(), ({ options }) => options.requestedQueue)
+    const queues = [...this.byTag.values()].flatMap(({ options }) => [...options.requestedQueues])
     const queue = queues.find((name) => isReadRevoked(principal, vhost, name))
     if (queue !== undefined || principal.rights.isRevoked(vhost))
       this.#abort({ kind: 'accessRevoked', queue, vhost, user })
@@ -207,7 +208,12 @@ export class Consumers {
     return options
   }
 
-  #createConsumer(spec: ConsumerSpec, queue: QueueHandle, sink: DeliverySink, isOnSuperStream: boolean): Consumer {
+  #createConsumer(
+    spec: ConsumerSpec,
+    queue: QueueHandle,
+    sink: DeliverySink,
+    group: GroupOptions | undefined,
+  ): Consumer {
     const { record } = queue
     const { allows } = QUEUE_TYPES[record.settings.type]
     const priority = checkedPriority(spec, record.vhost)
@@ -223,7 +229,7 @@ export class Consumers {
       priority,
       arguments: spec.arguments,
       record,
-      requestedQueue: isOnSuperStream ? record.name : spec.queue,
+      requestedQueues: group?.superStream === undefined ? [spec.queue] : group.permitted,
     }
     return new Consumer(options, queue, this.deliveries, sink, (consumer, reason) => this.#dropped(consumer, reason))
   }

@@ -77,7 +77,7 @@ export function streamOptions(
     filterValues: reader.filterValues(),
     matchesUnfiltered: reader.flag('x-stream-match-unfiltered'),
     filters: [...(spec.messageFilters ?? []), ...(filter === undefined ? [] : [filter.value])],
-    group: groupOptions(scope, reader, groupPartitions(scope, spec).length > 0),
+    group: groupOptions(scope, reader, groupPartitions(scope, spec)),
   }
 }
 
@@ -89,7 +89,12 @@ function groupPartitions({ broker, host }: ChannelScope, spec: StreamConsumerSpe
   return metadata.router.partitionsOf(host.vhost, spec.queue as ExchangeName)?.map(({ name }) => name) ?? []
 }
 
-function groupOptions(scope: ChannelScope, reader: ArgumentReader, isSuperStream: boolean): GroupOptions | undefined {
+/** `openConsumedQueue` has checked the permissions on `partitions`. */
+function groupOptions(
+  scope: ChannelScope,
+  reader: ArgumentReader,
+  partitions: readonly string[],
+): GroupOptions | undefined {
   const { broker, host } = scope
   const { vhost } = host
   const name = reader.name(GROUP)
@@ -107,14 +112,35 @@ function groupOptions(scope: ChannelScope, reader: ArgumentReader, isSuperStream
       throw new Refusal({ kind: 'notFound', entity: 'exchange', name: exchange, vhost })
     }
   }
+  const permitted = new Set(partitions)
   return {
     name,
-    superStream: isSuperStream ? (reader.queue.name as ExchangeName) : undefined, // It was found under this name.
+    superStream: partitions.length > 0 ? (reader.queue.name as ExchangeName) : undefined, // It was found under this name.
     deadLetterExchange: exchange,
     deadLetterRoutingKey: routingKey,
-    mayRead: (partition) =>
-      mayAccess(broker.metadata.metadata, host.principal, { vhost, kind: 'queue', name: partition }, 'read'),
+    permitted,
+    checkRead: (names, done) => checkRead(scope, names, permitted, done),
   }
+}
+
+/** Adds the readable partitions to `permitted`. An authentication backend refuses what it has not looked up yet. */
+function checkRead(
+  { broker, host }: ChannelScope,
+  names: readonly string[],
+  permitted: Set<string>,
+  done: (isAllowed: boolean) => void,
+): void {
+  const { principal, vhost } = host
+  const check = (lookedUp?: string): void => {
+    for (const name of names) {
+      if (permitted.has(name)) continue
+      if (mayAccess(broker.metadata.metadata, principal, { vhost, kind: 'queue', name }, 'read')) permitted.add(name)
+    }
+    const refused = names.find((name) => !permitted.has(name))
+    if (refused === undefined || refused === lookedUp || principal.rights === undefined) done(refused === undefined)
+    else principal.rights.settle(() => check(refused))
+  }
+  check()
 }
 
 class ArgumentReader {

@@ -1,3 +1,4 @@
+import { CachedPermissions } from '@warren/broker'
 import { plainToTable, tableToPlain } from '@warren/codec'
 import { beforeEach, describe, expect, test } from 'vitest'
 import { BrokerCluster } from '../../../test-support/broker-cluster.ts'
@@ -9,7 +10,7 @@ import {
   StreamConsumer,
   streamOf,
 } from '../../../test-support/stream-clients.ts'
-import { bindOf, queueDeclare, type TestClient } from '../../../test-support/test-client.ts'
+import { bindOf, closeText, consumeOf, queueDeclare, type TestClient } from '../../../test-support/test-client.ts'
 
 let cluster: BrokerCluster
 let publisher: TestClient
@@ -221,6 +222,25 @@ describe('a group on three nodes', () => {
     expect(await waiting.bodies()).toBe('a!')
   })
 
+  test('a single active consumer with the same name shares the stream and the offset with the group', async () => {
+    const events = []
+    const sink = { activate: () => events.push('active'), deactivate: (done) => done() }
+    const stream = streamOf(cluster, 's', 'b')
+    const holder = await join()
+    const claim = cluster.node('b').broker.streamGroups.join(stream, { group: 'g', label: 'b' }, sink)
+    await publishAll(publisher, 's', 'a b c')
+    await cluster.pass(1_500)
+    expect([await holder.bodies(), events]).toEqual(['a b c', []])
+    holder.ack(1)
+    await cluster.quiet()
+    holder.client.vanish()
+    const next = await join({}, { node: 'c' })
+    expect([await storedOffset(), events, await next.bodies()]).toEqual([0n, ['active'], ''])
+    stream.track([{ kind: 'offset', name: 'g', value: 1n }])
+    claim.leave()
+    expect(await next.bodies()).toBe('c!')
+  })
+
   test('the single active consumer of a partition is chosen by its index, after the previous one has stopped', async () => {
     const events = []
     const stops = []
@@ -306,5 +326,41 @@ describe('a group on a super stream', () => {
     await member.take()
     expect(member.isCancelled).toBe(true)
     expect((await join({}, { user: 'reader' })).refusal).toContain("403 ACCESS_REFUSED - access to queue 's-1'")
+  })
+
+  test('a partition that is added while the consumer is being accepted needs the permission too', async () => {
+    cluster = await BrokerCluster.open(['a', 'b'])
+    publisher = await openClient(cluster)
+    await declarePartitions(publisher, 's', 0, 1)
+    await cluster.addUser('reader', { configure: '', write: '', read: '^s(-0)?$' })
+    await declareStream(publisher, 's-1')
+    const client = await openClient(cluster, 'b', { user: 'reader' })
+    await client.call(1, { kind: 'basic.qos', prefetchSize: 0, prefetchCount: 1, global: false })
+    cluster.network.port('b').hold('a')
+    client.send(1, consumeOf('s', 'tag', { arguments: plainToTable({ 'x-stream-group': 'g' }) }))
+    await cluster.quiet()
+    await publisher.call(1, bindOf('s-1', 's', '1'))
+    cluster.network.port('b').release('a')
+    expect((await client.all()).map(({ method }) => method.kind)).toEqual(['basic.consume-ok', 'basic.cancel'])
+  })
+
+  test('an authentication backend is asked about an added partition, and can revoke it', async () => {
+    const refused = new Set()
+    const logIn = ({ user }, done) => {
+      const ask = ({ name }, answer) => cluster.time.soon(() => answer(!refused.has(name)))
+      const rights = new CachedPermissions({ ask, clock: cluster.time, holdsMs: 1_000, changed() {} })
+      done({ kind: 'accepted', name: user, tags: [], rights })
+    }
+    cluster = await BrokerCluster.open(['a'], {}, [{ authn: { logIn }, authz: [] }])
+    publisher = await openClient(cluster)
+    await declarePartitions(publisher, 's', 0, 1)
+    const member = await join()
+    await declarePartitions(publisher, 's', 1, 2)
+    streamOf(cluster, 's-1').track([{ kind: 'state', name: 'parent-end', value: '0' }])
+    await cluster.pass(1_000)
+    expect(await shares([member], 2)).toEqual(['01'])
+    refused.add('s-1')
+    await cluster.pass(11_000)
+    expect(closeText((await member.client.all())[0])).toContain("queue 's-1'")
   })
 })

@@ -33,8 +33,10 @@ export interface GroupOptions {
   readonly superStream: ExchangeName | undefined
   readonly deadLetterExchange: ExchangeName | undefined
   readonly deadLetterRoutingKey: RoutingKey | undefined
-  /** Whether the user may read a partition that was added after the subscription. */
-  mayRead(partition: QueueName): boolean
+  /** The partitions of the super stream for which the user's read permission has been checked. */
+  readonly permitted: ReadonlySet<string>
+  /** Checks the partitions that are not yet permitted. `done` may be called at once. */
+  checkRead(partitions: readonly QueueName[], done: (isAllowed: boolean) => void): void
 }
 
 /** One message of a stream, as it is stored. */

@@ -38,6 +38,8 @@ export class GroupMember implements FeedSource, LinkedMember {
   readonly #stopped: () => void
   readonly #joined = new Map<Stream, GroupPartition>()
   #partitions: readonly OpenPartition[] = []
+  /** Becomes `#partitions` once the permissions are checked. */
+  #latest: readonly OpenPartition[] = []
   #assigned: readonly string[]
   #isStopped = false
 
@@ -61,19 +63,24 @@ export class GroupMember implements FeedSource, LinkedMember {
 
   /** Follows the metadata. The consumer is cancelled if its first partition is gone, or it may not read a new one. */
   refresh(): void {
-    const known = this.#partitions
+    const known = this.#latest
     const partitions = partitionsOf(this.#first, this.#group, this.#dependencies)
     const isSame =
       partitions.length === known.length && partitions.every(({ stream }, at) => stream === known[at]?.stream)
     if (this.#isStopped || (isSame && known.length > 0)) return
-    const mayRead = partitions.every(({ stream }) => this.#group.mayRead(stream.record.name))
-    if (partitions[0]?.stream !== this.#first || (known.length > 0 && !mayRead)) {
-      this.#subscription.abort()
-      return
+    this.#latest = partitions
+    const checked = (isAllowed: boolean): void => {
+      if (this.#isStopped || this.#latest !== partitions) return
+      if (!isAllowed || partitions[0]?.stream !== this.#first) {
+        this.#subscription.abort()
+        return
+      }
+      this.#partitions = partitions
+      this.#report()
+      this.#join()
     }
-    this.#partitions = partitions
-    this.#report()
-    this.#join()
+    const names = partitions.map(({ stream }) => stream.record.name)
+    this.#group.checkRead(this.#group.superStream === undefined ? [] : names, checked)
   }
 
   stop(): void {
