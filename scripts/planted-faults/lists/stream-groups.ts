@@ -67,7 +67,7 @@ export const STREAM_GROUP_FAULTS: readonly PlantedFault[] = [
   {
     name: 'groups/added-partition-overtakes-its-parent',
     file: `${STREAMS}/consuming/parent-gate.ts`,
-    original: '(reply.value.position ?? 0) >= end',
+    original: 'next >= end',
     faulty: 'end >= 0',
     test,
   },

@@ -316,6 +316,21 @@ describe('a group on a super stream', () => {
     expect(await member.take()).toMatchObject([{ body: 'c', headers: { 'x-stream-partition': 's-1' } }])
   })
 
+  test('an added partition does not wait for messages that were removed from its parent', async () => {
+    cluster = await BrokerCluster.open()
+    publisher = await openClient(cluster)
+    await declarePartitions(publisher, 's', 0, 1)
+    ;(await join()).client.vanish()
+    await publishAll(publisher, '0', 'a b', {}, 's')
+    await declarePartitions(publisher, 's', 1, 2)
+    streamOf(cluster, 's-1').track([{ kind: 'state', name: 'parent-end', value: '2' }])
+    await publishAll(publisher, '1', 'c', {}, 's')
+    await answerOf((done) => streamOf(cluster, 's-0').purge(done))
+    const member = await join()
+    await cluster.pass(1_000)
+    expect(await member.bodies()).toBe('c')
+  })
+
   test('a member needs the read permission on every partition, also on added ones', async () => {
     cluster = await BrokerCluster.open()
     publisher = await openClient(cluster)

@@ -64,7 +64,9 @@ export class ParentGate {
 
   #awaitPosition(parent: Stream, end: number): void {
     this.#dependencies.groups.request(parent, { kind: 'position', group: this.#group }, (reply) => {
-      const isPassed = parent.isDeleted || (reply.ok && (reply.value.position ?? 0) >= end)
+      // A position moves past removed messages only with the parent's next message, which may never come.
+      const next = reply.ok ? Math.max(reply.value.position ?? 0, reply.value.firstOffset ?? 0) : -1
+      const isPassed = parent.isDeleted || next >= end
       if (!isPassed) {
         this.#later(() => this.#awaitPosition(parent, end))
         return

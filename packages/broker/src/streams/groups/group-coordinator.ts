@@ -251,7 +251,8 @@ export class GroupCoordinator implements StreamCoordinator {
     }
     const position = store.position(group)
     if (!isWritten) return { refusal: 'tooManyGroups' }
-    return { position, isKnown: position !== undefined || store.state(group).generation > 0 }
+    const isKnown = position !== undefined || store.state(group).generation > 0
+    return { position, firstOffset: this.#host.firstOffset, isKnown }
   }
 
   #describe(name: string): GroupFacts {

@@ -48,6 +48,8 @@ export type GroupRequest =
 
 export interface GroupReply {
   readonly position?: number | undefined
+  /** The stream's oldest message, which may be beyond the position. */
+  readonly firstOffset?: number
   /** The group has an offset, or has had a member. */
   readonly isKnown?: boolean
   readonly groups?: readonly GroupFacts[]
