@@ -98,6 +98,7 @@ test('each key stays in order while members join and partitions are added, and a
       partitions.add(message.properties.headers['x-stream-partition'])
       checker.take(message)
     })
+  await (await consume(1, 'orders', { 'x-stream-group': 'stopped' }, () => {})).close()
   const load = await startLoad(2, 'orders')
   const members = [await member(1)]
   await load.flows()
@@ -108,7 +109,9 @@ test('each key stays in order while members join and partitions are added, and a
   const rounds = await load.stop()
   await checker.reaches(rounds)
   expect(partitions.size).toBeGreaterThan(3)
-  const lag = async () => (await ctl('list_stream_lag', 'orders')).reduce((sum, row) => sum + row.lag, 0)
+  const lag = async (group = 'billing') =>
+    (await ctl('list_stream_lag', 'orders')).reduce((sum, row) => sum + (row.group === group ? row.lag : 0), 0)
+  expect(await lag('stopped')).toBe(rounds * KEYS.length)
   await until('the acknowledgements are committed', async () => (await lag()) === 0)
 
   for (const channel of members) await channel.close()

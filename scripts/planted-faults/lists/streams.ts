@@ -130,7 +130,7 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
   {
     name: 'stream/added-partition-overtakes-its-parent',
     file: `${BROKER}/consuming/parent-gate.ts`,
-    original: '(reply.value.position ?? 0) >= end',
+    original: 'next >= end',
     faulty: 'true',
     test: SIMULATION,
   },

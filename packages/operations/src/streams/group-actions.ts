@@ -175,6 +175,27 @@ export const activateStreamConsumer = defineAction({
   },
 })
 
+/** Starts each group that reads all `parents` in the added partitions, so that a stopped group's lag includes them. */
+export async function extendGroups(
+  place: Place,
+  parents: readonly QueueRecord[],
+  added: readonly QueueRecord[],
+): Promise<Outcome<unknown>> {
+  const described = allOf(await Promise.all(parents.map((record) => ask(place, record, { kind: 'describe' }))))
+  if (!described.ok) return described
+  const counts = new Map<string, number>()
+  for (const { name } of described.value.flatMap(({ groups }) => groups ?? [])) {
+    counts.set(name, (counts.get(name) ?? 0) + 1)
+  }
+  for (const [group, count] of counts) {
+    if (count < parents.length) continue
+    const request = { kind: 'position', group, start: 0 } as const
+    const started = allOf(await Promise.all(added.map((record) => ask(place, record, request))))
+    if (!started.ok) return started
+  }
+  return ok(undefined)
+}
+
 /** A consumer can store any offset with the read permission, so an operator needs no more. */
 async function streamsOfGroup(
   context: ActionContext,

@@ -24,6 +24,7 @@ import { z } from 'zod'
 import { type ActionContext, defineAction, type Outcome, refusal } from '../registry/action.ts'
 import { EXCHANGE, JSON_OBJECT, QUEUE_UID, VHOST } from '../registry/fields.ts'
 import { proposeAll, runOnAllNodes } from '../registry/run-action.ts'
+import { extendGroups } from './group-actions.ts'
 import { allOf, type Needed, partitionRecords, permitted } from './partitions.ts'
 import { askStream } from './stream-access.ts'
 
@@ -130,7 +131,11 @@ export const addPartitions = defineAction({
     }
     const partitions = { keys: numberedKeys(length, total), streamArguments: existing[0].arguments, existing }
     const created = await createPartitions(context, superStream, partitions)
-    return created.ok ? recordParentEnds(context, superStream, existing) : created
+    if (!created.ok) return created
+    const added = partitionRecords(context.app.metadata, superStream.vhost, superStream.name)?.slice(length) ?? []
+    const recorded = await recordParentEnds(context, existing, added)
+    const extended = recorded.ok ? await extendGroups(context, existing, added) : recorded
+    return extended.ok ? recorded : extended
   },
 })
 
@@ -158,10 +163,9 @@ export const flushStreams = defineAction({
 /** Every node routes to the new partitions by now. Without these ends, groups work them out after a delay. */
 async function recordParentEnds(
   context: ActionContext,
-  superStream: SuperStream,
   parents: readonly QueueRecord[],
+  added: readonly QueueRecord[],
 ): Promise<Outcome<{ readonly added: readonly string[]; readonly warnings: readonly string[] }>> {
-  const added = partitionRecords(context.app.metadata, superStream.vhost, superStream.name)?.slice(parents.length) ?? []
   const { warnings } = await runOnAllNodes(context, flushStreams, { uids: parents.map(({ uid }) => uid) })
   const recorded = (warnings.length > 0 ? [] : added).map(async (record, index) => {
     const parent = parents[index % parents.length] ?? record
