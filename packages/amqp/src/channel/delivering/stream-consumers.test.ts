@@ -151,6 +151,16 @@ describe('on one node', () => {
   })
 })
 
+test('a message whose headers are too large to filter is delivered', async () => {
+  cluster = await BrokerCluster.open(['a'], { frameMax: 1_000_000 })
+  publisher = await openClient(cluster, 'a', { frameMax: 1_000_000 })
+  await declareStream(publisher, 's')
+  const consumer = await consume({ 'x-stream-filter-sql': "text LIKE '%y'" })
+  await publishAll(publisher, 's', 'a', { text: 'x'.repeat(200_000) })
+  await publishAll(publisher, 's', 'b', { text: 'x'.repeat(300_000) })
+  expect(await consumer.bodies()).toBe('b')
+})
+
 test('consumers with and without a replica continue after a leader change', async () => {
   cluster = await BrokerCluster.open(['a', 'b', 'c', 'd'])
   await declareStream(await openClient(cluster), 's', { 'x-initial-cluster-size': 3 })

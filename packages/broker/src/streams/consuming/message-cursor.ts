@@ -19,6 +19,10 @@ export type CursorStep = 'message' | 'skipped' | 'idle'
 
 /** A waiting consumer holds one batch, so it is small. */
 const BATCH_BYTES = 256 * 1024
+/** The most expensive filter takes about 1 ms per KiB of headers. A message with more than this passes unfiltered. */
+const FILTERED_HEADER_BYTES_MAX = 256 * 1024
+/** Filtering a byte of headers counts as this many bytes of work. */
+const FILTER_WEIGHT = 4
 const NO_BYTES: Buffer = Buffer.alloc(0)
 /** Stands in for an entry that is not AMQP 1.0 when filters are evaluated. */
 const EMPTY_MESSAGE = Buffer.from([0x00, 0x53, 0x75, 0xa0, 0x00])
@@ -140,6 +144,9 @@ export class MessageCursor implements StreamMessage {
     const sections = this.#sections
     if (sections === undefined) return 'message'
     if (!sections.scan(source, start, end)) sections.scan(EMPTY_MESSAGE, 0, EMPTY_MESSAGE.length)
+    const headerBytes = (sections.body < 0 ? sections.end : sections.body) - sections.start
+    if (headerBytes > FILTERED_HEADER_BYTES_MAX) return 'message'
+    this.workBytes += headerBytes * FILTER_WEIGHT
     const nowMs = this.#dependencies.clock.wallMs()
     for (const filter of this.#options.filters) if (!filter.matches(sections, nowMs)) return 'skipped'
     return 'message'
