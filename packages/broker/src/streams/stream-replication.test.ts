@@ -222,6 +222,18 @@ test('the repair of one range does not make readers skip a range that overlaps i
   for (const reader of readers) expect(reader.text).toBe('0:x 1:y-first 2:z-second')
 })
 
+test('a damaged piece of a compacted chunk is repaired from a replica that has the whole chunk', async () => {
+  const cluster = await StreamCluster.open('ab', { 'x-stream-compaction-key': 'id' })
+  for (const id of ['x-damaged', 'y', 'y']) {
+    const headers = [{ name: 'id', value: { type: 'longstr', value: id } }]
+    cluster.queues.publish('a', [cluster.stream('a')], id, { properties: { headers } })
+  }
+  await cluster.queues.quiet()
+  await cluster.ask((done) => cluster.stream('a').compact(done))
+  await flipByte(cluster, 'a', 'x-damaged')
+  expect(await cluster.read('a')).toMatch(/^0:x-damaged (1:y )?2:y$/)
+})
+
 test('a chunk that is damaged on every replica is reported with its offsets and skipped', async () => {
   const cluster = await damaged('abc', 'abc')
   expect(await cluster.read('b')).toBe(`0:x ${REST}`)

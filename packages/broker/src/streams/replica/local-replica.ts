@@ -236,7 +236,7 @@ export class LocalReplica {
     }
     const hasRange = firstIndex >= log.firstIndex && endIndex <= log.endIndex
     const isIntact = hasRange && (await readRange(log, firstIndex, endIndex, take)) && bytes <= REPAIR_BYTES_MAX
-    if (generation !== this.generation) return undefined
+    if (generation !== this.generation || this.#isClosed) return undefined
     return isIntact ? Buffer.concat(parts) : 'missing'
   }
 

@@ -2,7 +2,8 @@ import type { StreamLog } from '@warren/storage'
 
 /**
  * Passes the stored chunks from `firstIndex` to `endIndex` to `take`, batch by batch. A batch is valid until `take` has
- * resolved. Damaged chunks are skipped, and the result says whether there were none. Not for the hot path.
+ * resolved. The last batch may reach beyond `endIndex`, because another replica may have compacted a chunk into pieces.
+ * Damaged chunks are skipped, and the result says whether the whole range was read. Not for the hot path.
  */
 export async function readRange(
   log: StreamLog,
@@ -18,15 +19,15 @@ export async function readRange(
       const readable = new Promise<void>((resolve) => {
         wake = resolve
       })
-      const batch = reader.read(endIndex)
+      const batch = reader.read(log.endIndex)
       if (batch !== undefined) {
         await take(batch.bytes)
         batch.release()
       } else if (reader.damage !== undefined) {
-        isIntact = false
+        isIntact &&= reader.damage.firstIndex >= endIndex
         reader.skipDamage()
       } else if (reader.isLoading) await readable
-      else break // Compaction has removed the end of the range.
+      else return false // Retention or a truncation has overtaken the reader, or the log is closed.
     }
   } finally {
     reader.close()
