@@ -288,3 +288,18 @@ test('an empty stream has no directory, a removed one loses it, and one that is 
   const [, again] = await Promise.all([store.remove('aside'), store.openLog('aside', SETTINGS)])
   expect([again.endIndex, await site.disk.listDirectories()]).toEqual([0, []])
 })
+
+test('large chunks count towards the memory of readers, which stop reading ahead at its limit', async () => {
+  const store = await new TestStore().open({ cacheBytes: 0 })
+  const log = await store.openLog('s', { segmentBytes: 1e9 })
+  for (let i = 0; i < 3; i += 1) append(log, ['x'.repeat(1_000_000)])
+  await commit(log)
+  const before = store.memoryBytes
+  for (let i = 0; i < 40; i += 1) {
+    const reader = log.reader({ offset: 0 }, () => reader.read(log.endIndex))
+    reader.read(log.endIndex)
+    await settled()
+  }
+  // The first 17 readers hold two chunks each.
+  expect(Math.round((store.memoryBytes - before) / 1_000_000)).toBe(40 + 17)
+})

@@ -40,7 +40,12 @@ class LoadedRun {
     this.run = run
     this.#target = target
     this.#buffers = buffers
-    buffers.heldBytes += target.length
+    buffers.heldBytes += this.#heldBytes
+  }
+
+  /** A chunk that does not fit the target has a buffer of its own. */
+  get #heldBytes(): number {
+    return Math.max(this.#target.length, this.run.bytes.length)
   }
 
   batch(start: number, end: number): ChunkBatch {
@@ -54,7 +59,7 @@ class LoadedRun {
   }
 
   drop(): void {
-    this.#buffers.heldBytes -= this.#target.length
+    this.#buffers.heldBytes -= this.#heldBytes
     this.#release()
   }
 
@@ -154,7 +159,8 @@ export class LogReader implements StreamReader {
       this.damage = this.#log.damage.report(run)
       return undefined
     }
-    if (this.#runs.length === 1 && this.#cursor !== undefined && this.#cursor.mark.index < limitIndex) this.#load()
+    const mayReadAhead = this.#runs.length === 1 && !this.#log.directory.shared.buffers.isExhausted
+    if (mayReadAhead && this.#cursor !== undefined && this.#cursor.mark.index < limitIndex) this.#load()
     const { bytes } = run
     let start = loaded.at
     while (chunkEndIndex(bytes, start) <= this.nextIndex || chunkEndOffset(bytes, start) <= this.#offset) {

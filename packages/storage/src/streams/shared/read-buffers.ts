@@ -1,6 +1,6 @@
 /** A reader starts with reads of this size and grows them, so that a short look at a stream stays cheap. */
 const SMALL_READ_BYTES = 64 * 1024
-/** Once readers hold this much, all reads are small. A reader holds at most two buffers. */
+/** Once readers hold this much, all reads are small and nobody reads ahead. A reader holds at most two buffers. */
 const HELD_BYTES_MAX = 32 * 1024 * 1024
 const SPARE_BUFFERS_MAX = 8
 
@@ -21,9 +21,13 @@ export class ReadBuffers {
     return this.#spares.length * this.fullBytes
   }
 
+  get isExhausted(): boolean {
+    return this.heldBytes > HELD_BYTES_MAX
+  }
+
   /** The size of a reader's next read. */
   sizeAfter(previousBytes: number): number {
-    if (this.heldBytes > HELD_BYTES_MAX) return this.smallBytes
+    if (this.isExhausted) return this.smallBytes
     return Math.min(this.fullBytes, Math.max(this.smallBytes, previousBytes * 4))
   }
 
