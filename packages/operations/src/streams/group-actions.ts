@@ -26,6 +26,8 @@ export type GroupLag = {
   readonly members: readonly { readonly name: string; readonly node: string; readonly active: boolean }[]
 }
 
+/** A stream that cannot commit does not respond. It must not delay the metrics beyond Prometheus's timeout of 10 s. */
+const LIST_WAIT_MS = 5_000
 const GROUP = z.string().min(1).max(1_000)
 const GROUP_OF_STREAM = { vhost: VHOST, stream: z.string(), group: GROUP }
 
@@ -49,17 +51,25 @@ export const listStreamGroups = defineAction({
     if (!streams.ok) return streams
     // One unavailable stream fails a question about it, but not the whole list.
     const lags =
-      stream === undefined ? ok(await groupLags(context, streams.value)) : allOf(await lagsOf(context, streams.value))
+      stream === undefined
+        ? ok(await groupLags(context, streams.value))
+        : allOf(await Promise.all(lagsOf(context, streams.value)))
     return lags.ok ? ok(lags.value.flat().filter((lag) => group === undefined || lag.group === group)) : lags
   },
 })
 
-/** Omits the streams that have no leader. */
+/** Omits the streams that do not respond in time. */
 export async function groupLags(place: Place, streams: readonly QueueRecord[]): Promise<readonly GroupLag[]> {
-  return (await lagsOf(place, streams)).flatMap((lags) => (lags.ok ? lags.value : []))
+  let timer: NodeJS.Timeout | undefined
+  const deadline = new Promise<undefined>((resolve) => {
+    timer = setTimeout(() => resolve(undefined), LIST_WAIT_MS)
+  })
+  const answers = await Promise.all(lagsOf(place, streams).map((lags) => Promise.race([lags, deadline])))
+  clearTimeout(timer)
+  return answers.flatMap((lags) => (lags?.ok === true ? lags.value : []))
 }
 
-function lagsOf(place: Place, streams: readonly QueueRecord[]): Promise<Outcome<readonly GroupLag[]>[]> {
+function lagsOf(place: Place, streams: readonly QueueRecord[]): Promise<Outcome<readonly GroupLag[]>>[] {
   const { metadata } = place.app
   const superStreams = new Map<QueueUid, string>()
   for (const vhost of new Set(streams.map((record) => record.vhost))) {
@@ -67,14 +77,12 @@ function lagsOf(place: Place, streams: readonly QueueRecord[]): Promise<Outcome<
       for (const { uid } of partitionRecords(metadata, vhost, name) ?? []) superStreams.set(uid, name)
     }
   }
-  return Promise.all(
-    streams.map(async (record) => {
-      const groups = await ask(place, record, { kind: 'describe' })
-      if (!groups.ok) return groups
-      const lags = (groups.value.groups ?? []).map((group) => lagOf(place, record, group, superStreams.get(record.uid)))
-      return allOf(await Promise.all(lags))
-    }),
-  )
+  return streams.map(async (record) => {
+    const groups = await ask(place, record, { kind: 'describe' })
+    if (!groups.ok) return groups
+    const lags = (groups.value.groups ?? []).map((group) => lagOf(place, record, group, superStreams.get(record.uid)))
+    return allOf(await Promise.all(lags))
+  })
 }
 
 async function lagOf(
