@@ -234,8 +234,10 @@ export class LocalReplica {
       bytes += chunks.length
       if (bytes <= REPAIR_BYTES_MAX) parts.push(Buffer.from(chunks))
     }
-    const hasRange = firstIndex >= log.firstIndex && endIndex <= log.endIndex
-    const isIntact = hasRange && (await readRange(log, firstIndex, endIndex, take)) && bytes <= REPAIR_BYTES_MAX
+    // Compaction merges segments differently on each replica, so retention may have removed only the start of the range.
+    const startIndex = Math.max(firstIndex, log.firstIndex)
+    const hasRange = startIndex < endIndex && endIndex <= log.endIndex
+    const isIntact = hasRange && (await readRange(log, startIndex, endIndex, take)) && bytes <= REPAIR_BYTES_MAX
     if (generation !== this.generation || this.#isClosed) return undefined
     return isIntact ? Buffer.concat(parts) : 'missing'
   }
