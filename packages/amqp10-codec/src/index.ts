@@ -1,3 +1,4 @@
+export { annotationsProblem, mergeAnnotations, withAnnotations } from './conversion/added-annotations.ts'
 export { ContentToMessage, type DeliveryFields } from './conversion/content-to-message.ts'
 export { entryHeader, hasEmptyBody, headerOffset } from './conversion/entry-headers.ts'
 export { fromFieldTable, fromFieldValue, toFieldTable, toFieldValue } from './conversion/field-values.ts'

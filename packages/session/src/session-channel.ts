@@ -227,6 +227,14 @@ export class OpenChannel {
     }
   }
 
+  /**
+   * Adds an encoded AMQP 1.0 map to the annotations of a delivery that is requeued or discarded next. Needs the feature
+   * flag `PROTOCOL_EXTENSIONS`.
+   */
+  annotate(tag: number, annotations: Buffer): void {
+    this.#deliveries.annotate(tag, annotations)
+  }
+
   /** Requeues all unacknowledged messages at once, except those that the open transaction settles. */
   recover(): void {
     const { transaction } = this.#publisher

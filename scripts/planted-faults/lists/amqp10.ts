@@ -34,6 +34,13 @@ export const AMQP10_FAULTS: readonly PlantedFault[] = [
     test: 'packages/amqp10/src/scenarios.test.ts',
   },
   {
+    name: 'amqp10/annotations-are-lost-in-a-failover',
+    file: 'packages/broker/src/queues/notes/annotation-notes.ts',
+    original: 'this.#queue.note(ANNOTATIONS_NOTE + index, text)',
+    faulty: 'this.#queue.notes.set(ANNOTATIONS_NOTE + index, text)',
+    test: 'packages/amqp10/src/deliveries/modified-outcome.test.ts',
+  },
+  {
     name: 'amqp10/commit-settles-before-its-messages-are-safe',
     file: 'packages/session/src/publishing/transaction.ts',
     original: 'if (!this.#settlesLast) settle()',

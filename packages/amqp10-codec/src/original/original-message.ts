@@ -20,7 +20,8 @@ import {
 import type { Sections } from '../message/sections.ts'
 import { bytesEnd, bytesStart, rangeEquals, valueEnd } from '../values/encoded.ts'
 import { isText, NULL } from '../values/format-codes.ts'
-import { copyRange } from '../values/writer.ts'
+import { type MapEntry, textOf } from '../values/value.ts'
+import { copyRange, writeValue } from '../values/writer.ts'
 
 const FIXED_BYTES = 16
 const SHARED_NAMES = [
@@ -55,6 +56,30 @@ export function appendOriginal(sections: Sections, writer: ByteWriter): void {
   }
   writer.patchU32(payload + 12, dataSections)
   copyRange(writer, source, sections.bareEnd, sections.end)
+  endExtension(EXTENSION_AMQP10, payload, writer)
+}
+
+/** Appends the extension of the content that ends at `end`, with `added` in place of annotations of the same name. */
+export function replaceAnnotations(source: Buffer, end: number, added: readonly MapEntry[], writer: ByteWriter): void {
+  const names = new Set(added.map(([key]) => textOf(key)))
+  const old = contentFramesEnd(source, end)
+  const annotationsEnd = old + FIXED_BYTES + readU32(source, old + 4)
+  const payload = writer.length
+  copyRange(writer, source, old, old + FIXED_BYTES)
+  let count = added.length * 2
+  for (let key = old + FIXED_BYTES; key < annotationsEnd; ) {
+    const value = valueEnd(source, key, annotationsEnd)
+    const next = valueEnd(source, value, annotationsEnd)
+    if (!isText(source[key]) || !names.has(source.toString('utf8', bytesStart(source, key), value))) {
+      copyRange(writer, source, key, next)
+      count += 2
+    }
+    key = next
+  }
+  for (const value of added.flat()) writeValue(writer, value)
+  writer.patchU32(payload, count)
+  writer.patchU32(payload + 4, writer.length - payload - FIXED_BYTES)
+  copyRange(writer, source, annotationsEnd, end - EXTENSION_TRAILER_BYTES)
   endExtension(EXTENSION_AMQP10, payload, writer)
 }
 

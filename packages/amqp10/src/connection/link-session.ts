@@ -3,6 +3,7 @@
  * Both ends use the client's channel number. Frames wait while the channel is busy, so each link sees its requests in
  * order. An error ends only its link wherever that is possible.
  */
+import { annotationsProblem } from '@warren/amqp10-codec'
 import type { Json } from '@warren/model'
 import type { Backpressure, ChannelSink, CreateChannel, SessionChannel, SessionError } from '@warren/session'
 import { OutgoingTransfers } from '../deliveries/outgoing-transfers.ts'
@@ -28,6 +29,8 @@ const OUTGOING_WINDOW = 0x7fffffff
 const TASK_BYTES = 128
 /** Links keep their decoded attach frames. This is 512 bytes for each link that a connection may have by default. */
 const ATTACH_BYTES_MAX = 8_388_608
+/** The annotations of a disposition are sent to the queue once for each of its deliveries. */
+const ANNOTATED_BYTES_MAX = 16_777_216
 
 export interface SessionOwner extends ConnectionContext {
   readonly output: Backpressure
@@ -251,18 +254,27 @@ export class LinkSession implements LinkHost, ChannelSink {
     if (!disposition.isFromReceiver) return
     if (state.transactionId !== ABSENT && !this.transactions.has(state.transactionId)) {
       this.#fail({ condition: 'transaction:unknown-id', description: 'the transaction is not open on this session' })
-    } else if (state.hasAnnotations) {
-      const description = 'the outcome was applied, but its message annotations are not supported'
-      this.unsettled.dispose(
-        disposition,
-        nextDeliveryId,
-        this.#failLink.bind(this, { condition: 'not-implemented', description }),
-      )
-    } else this.unsettled.dispose(disposition, nextDeliveryId)
+    } else if (state.annotations === undefined) this.unsettled.dispose(disposition, nextDeliveryId)
+    else this.#disposeAnnotated(disposition, state.annotations)
   }
 
-  #failLink(failure: Failure, handle: number): void {
-    this.#links.get(handle)?.fail(failure)
+  /** An outcome cannot be refused, so invalid annotations end the links of its deliveries. */
+  #disposeAnnotated(disposition: Disposition, annotations: Buffer): void {
+    const { nextDeliveryId } = this.transfers
+    const count = Math.min(this.unsettled.count, ((disposition.last - disposition.first) >>> 0) + 1)
+    const problem =
+      count * annotations.length > ANNOTATED_BYTES_MAX
+        ? `they exceed ${ANNOTATED_BYTES_MAX} bytes for all deliveries of the disposition`
+        : annotationsProblem(annotations)
+    if (problem === undefined) {
+      this.unsettled.dispose(disposition, nextDeliveryId)
+      return
+    }
+    disposition.state.annotations = undefined
+    const description = `the outcome was applied without its message annotations: ${problem}`
+    this.unsettled.dispose(disposition, nextDeliveryId, (handle) =>
+      this.#links.get(handle)?.fail({ condition: 'invalid-field', description }),
+    )
   }
 
   /** The link's credit comes first, so that a wider window sends nothing that the same flow forbids. */

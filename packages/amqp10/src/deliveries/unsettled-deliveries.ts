@@ -11,6 +11,7 @@ interface RetiredDelivery {
   readonly transactionId: number
   readonly outcome: SettleOutcome
   readonly code: number
+  readonly annotations: Buffer | undefined
   /** The client has settled the delivery or detached its link, so a rollback requeues it. */
   isForgotten: boolean
 }
@@ -47,7 +48,7 @@ export class UnsettledDeliveries {
     const deliveries = this.#deliveries
     const firstId = nextDeliveryId - ((nextDeliveryId - first) >>> 0)
     const lastId = Math.min(nextDeliveryId - 1, firstId + ((last - first) >>> 0))
-    const { outcome: code, transactionId } = state
+    const { outcome: code, transactionId, annotations } = state
     const hasOutcome = code !== ABSENT
     if (!hasOutcome && !isSettled) return
     const outcome = outcomeOf(state)
@@ -59,9 +60,9 @@ export class UnsettledDeliveries {
       const retired = this.#retired.size === 0 ? undefined : this.#retired.get(id)
       if (retired !== undefined) retired.isForgotten ||= isSettled
       else if (transactionId !== ABSENT && hasOutcome) {
-        this.#retired.set(id, { transactionId, outcome, code, isForgotten: isSettled })
+        this.#retired.set(id, { transactionId, outcome, code, annotations, isForgotten: isSettled })
       } else {
-        this.#channel.settle(this.#take(place), false, outcome)
+        this.#settle(this.#take(place), outcome, annotations)
         if (!isSettled) this.#frames.disposition(this.#number, false, id, id, code)
       }
     }
@@ -86,8 +87,8 @@ export class UnsettledDeliveries {
 
   /** Passes the outcomes of a transaction to the channel, whose transaction must be set. */
   prepare(transactionId: number): void {
-    for (const [id, { outcome }] of this.#retiredBy(transactionId)) {
-      this.#channel.settle(this.#deliveries.indexAt(this.#deliveries.find(id)), false, outcome)
+    for (const [id, { outcome, annotations }] of this.#retiredBy(transactionId)) {
+      this.#settle(this.#deliveries.indexAt(this.#deliveries.find(id)), outcome, annotations)
     }
   }
 
@@ -105,6 +106,11 @@ export class UnsettledDeliveries {
       this.#retired.delete(id)
       if (isForgotten) this.#channel.settle(this.#take(this.#deliveries.find(id)), false, 'requeue')
     }
+  }
+
+  #settle(tag: number, outcome: SettleOutcome, annotations: Buffer | undefined): void {
+    if (annotations !== undefined) this.#channel.annotate(tag, annotations)
+    this.#channel.settle(tag, false, outcome)
   }
 
   #retiredBy(transactionId: number): readonly (readonly [id: number, RetiredDelivery])[] {

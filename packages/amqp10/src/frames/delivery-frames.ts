@@ -19,11 +19,13 @@ export class DeliveryState {
   /** The fields of the outcome `modified`. */
   hasFailed = false
   isUndeliverable = false
-  hasAnnotations = false
+  /** A copy of the encoded map, unless it is empty. */
+  annotations: Buffer | undefined = undefined
 
   clear(): void {
     this.outcome = this.transactionId = ABSENT
-    this.hasFailed = this.isUndeliverable = this.hasAnnotations = false
+    this.hasFailed = this.isUndeliverable = false
+    this.annotations = undefined
   }
 
   read(reader: Reader): void {
@@ -39,7 +41,8 @@ export class DeliveryState {
     if (code === Code.modified) {
       this.hasFailed = count > 0 && reader.boolean(false)
       this.isUndeliverable = count > 1 && reader.boolean(false)
-      this.hasAnnotations = count > 2 && reader.map() > 0
+      const map = reader.position
+      if (count > 2 && reader.map() > 0) this.annotations = Buffer.from(reader.buffer.subarray(map, reader.compoundEnd))
     }
     reader.position = end
   }

@@ -127,7 +127,8 @@ export class DeadLetterWriter {
       return
     }
     const position = endings.table.takenPosition as Position
-    const { buffer, recordStart, contentStart, contentEnd } = this.#contents.take(index, position)
+    const stored = this.#contents.take(index, position)
+    const { buffer, contentStart, contentEnd } = this.#source.annotated(index, stored)
     const content = this.#content
     content.reset()
     // The exchange of a scheduled message is only looked up.
@@ -138,8 +139,8 @@ export class DeadLetterWriter {
       timeSeconds: Math.floor(this.#dependencies.clock.wallMs() / 1000),
       exchange: isRetained ? undefined : (own ?? settings.deadLetterExchange),
       routingKey: isRetained ? undefined : settings.deadLetterRoutingKey,
-      hiddenKeys: headHiddenKeys(buffer, recordStart),
-      recentDeaths: headRecentDeaths(buffer, recordStart),
+      hiddenKeys: headHiddenKeys(stored.buffer, stored.recordStart),
+      recentDeaths: headRecentDeaths(stored.buffer, stored.recordStart),
     }
     const write = isDelayQueue(name) ? writeDueMessage : writeDeadLetter
     const deadLetter = write(buffer, contentStart, contentEnd, facts, content)

@@ -12,16 +12,21 @@ import {
   rewriteContent,
   tableLookup,
 } from '@warren/codec'
-import type { ExchangeName, QueueName, RoutingKey } from '@warren/kernel'
+import type { ExchangeName, LogIndex, QueueName, RoutingKey } from '@warren/kernel'
 import { headersAfterDelay, type QueueRecord, routedHeaders } from '@warren/model'
 import type { DeadEnding } from '@warren/queue'
+import type { LocatedMessage } from '@warren/storage'
 import { type DeathHistory, type DeathReason, withDeath } from './death-record.ts'
+
+export type Content = Omit<LocatedMessage, 'recordStart'>
 
 /** A queue that dead-letters. */
 export interface DeadLetterSource {
   readonly record: QueueRecord
   /** Schedules the queue's pump, because a message has left or more can be published. */
   mark(): void
+  /** The content with the annotations that consumers have added. */
+  annotated(index: LogIndex, stored: Content): Content
 }
 
 const REASONS: Readonly<Record<DeadEnding, DeathReason>> = {

@@ -109,6 +109,10 @@ export class RemoteQueue implements QueueOperations {
     if (this.#sessionCount === this.client.sessionCount) this.client.settle(this.#settles, index, outcome)
   }
 
+  annotate(index: LogIndex, annotations: Buffer): void {
+    if (this.client.isOpen && !this.isOutdated) this.client.annotate(this.uid, index, annotations)
+  }
+
   takeBack(indexes: Float64Array): void {
     // The array holds log indexes.
     for (let i = 0; i < indexes.length; i += 1) this.settle(indexes[i] as LogIndex, 'requeue')

@@ -237,6 +237,15 @@ export class Deliveries {
     if (this.#isHeldBack) this.#wakeAll()
   }
 
+  /** A stream's messages never change. */
+  annotate(tag: number, annotations: Buffer): void {
+    const unacked = this.#unacked
+    const place = unacked.find(tag)
+    const queue = place < 0 ? undefined : this.#sources[unacked.sourceAt(place)]?.queue
+    if (queue === undefined || queue.kind === 'stream') return
+    queue.annotate(unacked.indexAt(place) as LogIndex, annotations) // `nextTag` was given a LogIndex.
+  }
+
   /** The tags that a settlement would settle; for transactions, which settle later. */
   outstandingTags(tag: number, isMultiple: boolean): readonly number[] {
     const unacked = this.#unacked

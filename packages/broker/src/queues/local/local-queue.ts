@@ -48,6 +48,7 @@ import type {
 import { isSyncedAutomatically } from '../mirror/mirror-fill.ts'
 import type { MirrorLeader } from '../mirror/mirror-leader.ts'
 import type { Replica } from '../mirror/replica.ts'
+import { AnnotationNotes } from '../notes/annotation-notes.ts'
 import { noteOf, QueueNotes } from '../notes/queue-notes.ts'
 import { returnsNote } from '../notes/return-notes.ts'
 import { Admission, type AdmissionDependencies, type Admittance } from './admission.ts'
@@ -84,6 +85,7 @@ export class LocalQueue implements QueueOperations {
   /** Persistent messages are logged. False for an exclusive queue, which ends with its connection. */
   readonly isDurable: boolean
   readonly notes: QueueNotes
+  readonly annotations = new AnnotationNotes(this)
   readonly machine: QueueMachine<LocalRequest>
   readonly pump: QueuePump
   readonly admission: Admission
@@ -101,6 +103,7 @@ export class LocalQueue implements QueueOperations {
   /** The message that was admitted last is refused, and is enqueued only to be dead-lettered. */
   #refusesNext = false
   #readyWhenClosed = 0
+  #hasDroppedAnnotations = false
 
   constructor(
     record: QueueRecord,
@@ -126,6 +129,7 @@ export class LocalQueue implements QueueOperations {
     if (recovered !== undefined) this.notes.recover(recovered.notes)
     this.#inheritance = new Inheritance(this)
     this.pump.notes.begin(this.#inheritance.adopt(this.machine, dependencies, recovered, replica))
+    this.annotations.recall()
     this.admission.recall({ lastIndex: this.lastIndex, isRestart: recovered !== undefined })
     this.#beginEpoch()
     this.#updateMirrors()
@@ -280,6 +284,17 @@ export class LocalQueue implements QueueOperations {
 
   settle(index: LogIndex, outcome: MachineOutcome): void {
     if (this.consumerRegistry.settle(index, outcome)) this.pump.markIfBusy()
+  }
+
+  /** Adds an encoded AMQP 1.0 map to the annotations of a message that is about to be requeued or rejected. */
+  annotate(index: LogIndex, annotations: Buffer): void {
+    if (this.isClosed || this.annotations.add(index, annotations) || this.#hasDroppedAnnotations) return
+    this.#hasDroppedAnnotations = true
+    const { vhost, name: queue } = this.#record
+    this.#dependencies.publishing.log.warn('too many annotated messages: further annotations are dropped', {
+      vhost,
+      queue,
+    })
   }
 
   takeBack(indexes: Float64Array): void {

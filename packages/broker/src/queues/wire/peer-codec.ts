@@ -12,6 +12,7 @@
  *               | i32 priority | u32 prefetch | names | arguments
  *   withdraw    request | u32 consumer | u32 link credit to take back | u8 1: reply after the possible deliveries
  *   cancel      request | u32 consumer | optional u8 1: its successor waits for a second cancel. Older nodes ignore it.
+ *   annotate    request | u64 index | u32 bytes | an AMQP 1.0 map. It precedes the message's settlement.
  *   browse      request | u64 first index | u32 count. The reply has u64 next index | u8 1 for the last page | u32 count
  *               | count x (u8 redelivered | u32 bytes | content).
  *   delete      request | u8 flags (bit 0 if-unused, bit 1 if-empty)
@@ -67,6 +68,7 @@ export const KIND_STATISTICS = 21
 export const KIND_CONSUMERS = 22
 export const KIND_DECLARED = 23
 export const KIND_CLAIMS = 24
+export const KIND_ANNOTATE = 28
 export const KIND_WITHDRAW = 29
 export const KIND_BROWSE = 30
 /** Every record about streams. See streams/protocol/stream-messages.ts. */

@@ -6,8 +6,7 @@ import { ByteWriter } from '@warren/codec'
 import type { Clock, LogIndex, Position } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import { type Ending, type QueueConsumer, type QueueHost, QueueMachine } from '@warren/queue'
-import type { LocatedMessage } from '@warren/storage'
-import { writeWithDeliveryCount } from '../../../dead-letters/dead-letter.ts'
+import { type Content, writeWithDeliveryCount } from '../../../dead-letters/dead-letter.ts'
 import type { LocalRequest } from '../../../queue-operations.ts'
 import { QueueTraces } from '../../../tracing/queue-traces.ts'
 import type { Tracer } from '../../../tracing/tracer.ts'
@@ -34,8 +33,6 @@ export type WatchEndings = (queue: PumpedQueue, index: LogIndex, position: Posit
  * `demoted`: the messages now belong to a replica on this node. `moved`: they live on other nodes only.
  */
 export type QueueEnd = 'deleted' | 'demoted' | 'moved'
-
-type Content = Omit<LocatedMessage, 'recordStart'>
 
 export class MachineHost implements QueueHost<LocalRequest> {
   readonly machine: QueueMachine<LocalRequest>
@@ -91,10 +88,17 @@ export class MachineHost implements QueueHost<LocalRequest> {
     const { located } = messageLog
     if (!redelivered) this.waits.ended(located)
     const returns = redelivered ? this.machine.returns.of(index) : 0
-    if (returns === 0 && !alwaysCounts) return located
+    const content = redelivered ? this.annotated(index, located) : located
+    if (returns === 0 && !alwaysCounts) return content
     const counted = new ByteWriter()
-    writeWithDeliveryCount(located.buffer, located.contentStart, located.contentEnd, returns, counted)
+    writeWithDeliveryCount(content.buffer, content.contentStart, content.contentEnd, returns, counted)
     return { buffer: counted.buffer, contentStart: 0, contentEnd: counted.length }
+  }
+
+  /** The content with the annotations that consumers have added, or `stored` itself. */
+  annotated(index: LogIndex, stored: Content): Content {
+    const buffer = this.#queue.annotations.apply(index, stored.buffer, stored.contentStart, stored.contentEnd)
+    return buffer === undefined ? stored : { buffer, contentStart: 0, contentEnd: buffer.length }
   }
 
   /** Hot. */
@@ -108,6 +112,7 @@ export class MachineHost implements QueueHost<LocalRequest> {
     if (this.end === undefined) {
       this.#queue.mirrors?.settled(index)
       if (logged) this.settled.add(index)
+      this.#queue.annotations.forget(index)
     }
     if (this.end !== 'demoted') messageLog.release(position)
   }

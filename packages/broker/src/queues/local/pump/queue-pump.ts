@@ -5,8 +5,11 @@
  * Three things can hold deliveries back: bulk work (`SlicedWork`), a delivery watermark that is not yet safe
  * (`DeliveryNotes`), and paged-out content (`ContentFetcher`). `afterDeliveries` waits for all of them.
  */
+
+import type { LogIndex } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { QueueMachine } from '@warren/queue'
+import type { Content } from '../../../dead-letters/dead-letter.ts'
 import { DeadLetterWriter } from '../../../dead-letters/dead-letter-writer.ts'
 import type { PublishingDependencies } from '../../../publishing/internal-publisher.ts'
 import type { LocalRequest } from '../../../queue-operations.ts'
@@ -169,6 +172,10 @@ export class QueuePump implements TurnMember {
   /** For `DeadLetterWriter`. */
   get record(): QueueRecord {
     return this.#queue.record
+  }
+
+  annotated(index: LogIndex, stored: Content): Content {
+    return this.#host.annotated(index, stored)
   }
 
   #writeDeadLetters(): void {

@@ -42,6 +42,7 @@ import { FlowGate } from '../../../flow-gate.ts'
 import type { ConsumeOptions, QueueError } from '../../../queue-operations.ts'
 import { type OutgoingSettles, PeerSettles, writeRecord } from '../../wire/outgoing-settles.ts'
 import {
+  KIND_ANNOTATE,
   KIND_BROWSE,
   KIND_CANCEL,
   KIND_CANCELLED,
@@ -228,6 +229,15 @@ export class PeerClient implements ConsumerPeer {
     const body = this.#begin(request, uid, timeoutMs)
     if (flags !== undefined) body.u8(flags)
     this.#send(kind)
+  }
+
+  /** The lane must be open. If the request fails, the settlement that follows it is lost too. */
+  annotate(uid: QueueUid, index: LogIndex, annotations: Buffer): void {
+    const ignore = (): void => {}
+    const body = this.#begin(new AnsweredRequest(ignore, ignore), uid, REQUEST_TIMEOUT_MS)
+    body.u64(index)
+    body.longBytes(annotations)
+    this.#send(KIND_ANNOTATE)
   }
 
   /** The lane must be open. */

@@ -37,6 +37,7 @@ import { writeCancelled, writeSettled } from '../../wire/outgoing-settles.ts'
 import {
   DELETE_IF_EMPTY,
   DELETE_IF_UNUSED,
+  KIND_ANNOTATE,
   KIND_BROWSE,
   KIND_CANCEL,
   KIND_CLAIMS,
@@ -282,6 +283,10 @@ export class PeerServer implements ConfirmParts, GateWaiter {
         break
       case KIND_GET:
         this.#get(id, queue)
+        break
+      case KIND_ANNOTATE:
+        queue.annotate(reader.u64() as LogIndex, Buffer.from(reader.longBytes())) // The queue ignores an unknown index.
+        this.#answers.status(id, undefined)
         break
       case KIND_BROWSE:
         queue.browse(reader.u64(), reader.u32(), (result) => this.#answers.result(id, result, writePage))

@@ -1,0 +1,77 @@
+/**
+ * The message annotations that a consumer adds with the outcome `modified` (AMQP 1.0 §3.4.5). They are passed around as
+ * an encoded map, and become headers of the same name for other protocols.
+ */
+import {
+  ByteWriter,
+  contentBodyOffset,
+  contentFramesEnd,
+  contentHeaderOffset,
+  EXTENSION_AMQP10,
+  extensionKind,
+  FRAME_BYTES_DEFAULT,
+  readAcceptedHeaders,
+  readContentHeaders,
+  rewriteContent,
+} from '@warren/codec'
+import { isBrokerHeader, replaceAnnotations } from '../original/original-message.ts'
+import { isAscii } from '../values/encoded.ts'
+import { Reader } from '../values/reader.ts'
+import { type MapEntry, symbolValue, textOf } from '../values/value.ts'
+import { writeValue } from '../values/writer.ts'
+import { SHORTSTR_BYTES_MAX } from './basic-fields.ts'
+import { toFieldTable } from './field-values.ts'
+import { isAnnotationName, isReservedName } from './names.ts'
+
+/** For all annotations that are added to one message in one queue. */
+const ADDED_ANNOTATIONS_BYTES_MAX = 8_192
+
+/** Why a consumer may not add these annotations; undefined if it may. */
+export function annotationsProblem(encoded: Buffer): string | undefined {
+  if (encoded.length > ADDED_ANNOTATIONS_BYTES_MAX) return `they exceed ${ADDED_ANNOTATIONS_BYTES_MAX} bytes`
+  const entries = entriesIn(encoded)
+  if (entries === undefined) return 'they are malformed'
+  for (const [key] of entries) {
+    const name = Buffer.from(textOf(key) ?? '')
+    const range = [name, 0, name.length] as const
+    if (!isAnnotationName(...range) || !isAscii(...range) || name.length > SHORTSTR_BYTES_MAX)
+      return `a key must begin with 'x-' and have at most ${SHORTSTR_BYTES_MAX} ASCII characters`
+    if (isReservedName(...range) || isBrokerHeader(...range)) return `the key '${name}' is reserved`
+  }
+  return undefined
+}
+
+/** The later value of a key counts. The earlier annotations are dropped if both together exceed the limit. */
+export function mergeAnnotations(earlier: Buffer, later: Buffer): Buffer {
+  const merged = new ByteWriter()
+  writeValue(merged, { type: 'map', value: latestEntries(earlier, later) })
+  return merged.length > ADDED_ANNOTATIONS_BYTES_MAX ? later : merged.toBuffer()
+}
+
+/** A copy of the content with the annotations. Undefined if its properties would no longer fit into one frame. */
+export function withAnnotations(source: Buffer, start: number, end: number, encoded: Buffer): Buffer | undefined {
+  const entries = latestEntries(encoded)
+  const added = toFieldTable(entries)
+  const names = new Set(added.map(({ name }) => name))
+  const own = readContentHeaders(source, start, readAcceptedHeaders)
+  const headers = [...(own.ok ? own.value : []).filter(({ name }) => !names.has(name)), ...added]
+  const isOriginal = extensionKind(source, end) === EXTENSION_AMQP10
+  const writer = new ByteWriter(end - start + 2 * encoded.length)
+  rewriteContent(source, start, isOriginal ? contentFramesEnd(source, end) : end, { headers }, writer)
+  const header = contentHeaderOffset(writer.buffer, 0)
+  if (contentBodyOffset(writer.buffer, header) - header > FRAME_BYTES_DEFAULT) return undefined
+  if (isOriginal) replaceAnnotations(source, end, entries, writer)
+  return writer.view()
+}
+
+function latestEntries(...maps: readonly Buffer[]): readonly MapEntry[] {
+  const entries = maps.flatMap((map) => entriesIn(map) ?? [])
+  const values = new Map(entries.map(([key, value]) => [textOf(key) ?? '', value]))
+  return Array.from(values, ([name, value]) => [symbolValue(name), value])
+}
+
+function entriesIn(encoded: Buffer): readonly MapEntry[] | undefined {
+  const reader = new Reader().reset(encoded)
+  const map = reader.value()
+  return reader.error === undefined && map.type === 'map' ? map.value : undefined
+}

@@ -1,0 +1,130 @@
+/** The annotations of the outcome `modified`, as `requeue(annotations)` and `discard(annotations)` of RabbitMQ's clients send them. */
+import { tableLookup } from '@warren/codec'
+import { expect, test } from 'vitest'
+import { BrokerCluster } from '../../../amqp/test-support/broker-cluster.ts'
+import { declareMirrored, failNodeA } from '../../../session/test-support/test-channel.ts'
+import { connect } from '../../test-support/connect.ts'
+import { described, symbolMap, typed } from '../../test-support/test-client.ts'
+
+const Q = '/queues/q'
+const DECLARED = { 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'dead' }
+const MESSAGE = {
+  header: [true],
+  annotations: { 'x-kept': 'k', 'x-opt-reason': 'none' },
+  properties: ['id'],
+  data: 'm',
+  footer: symbolMap({ 'x-f': 1 }),
+}
+const modified = (annotations, isUndeliverable = false) =>
+  described('modified', [true, isUndeliverable, symbolMap(annotations)])
+
+async function start(node, names = ['a', 'b', 'c']) {
+  const cluster = await BrokerCluster.open(names)
+  const client = await connect(cluster, node)
+  if (names.length > 1) await declareMirrored(cluster, 'q', DECLARED)
+  else await client.manage('PUT', Q, { arguments: { ...DECLARED, 'x-queue-type': 'quorum' } })
+  await client.manage('PUT', '/queues/dead', {})
+  const sender = client.sender(Q)
+  client.send(sender, MESSAGE)
+  client.flow(client.receiver(Q), 10)
+  await client.events()
+  const dispose = (state) => {
+    client.dispose(client.messages.at(-1).id, state)
+    return client.events()
+  }
+  return { cluster, client, sender, dispose }
+}
+
+const notesOn = (cluster, node) => {
+  const { broker, metadata } = cluster.node(node)
+  return broker.directory.get(metadata.metadata.queue('/', 'q')).notes.startingWith('annotations')
+}
+
+test.each(['a', 'c'])(
+  'annotations from node %s accumulate, and reach both protocols after dead-lettering',
+  async (node) => {
+    const { cluster, client, dispose } = await start(node)
+    const time = typed('timestamp', 1_234)
+    expect(await dispose(modified({ 'x-opt-reason': 'first', 'x-opt-time': time }))).toEqual(['message m'])
+    expect(await dispose('released')).toEqual(['message m'])
+    expect(await dispose(modified({ 'x-opt-reason': 'second' }, true))).toEqual([])
+    const dead = client.receiver('/queues/dead')
+    client.flow(dead, 1)
+    await client.events()
+    expect(client.messages.map(({ annotations }) => annotations)).toMatchObject([
+      { 'x-kept': 'k', 'x-opt-reason': 'none' },
+      { 'x-kept': 'k', 'x-opt-reason': 'first', 'x-opt-time': 1_234 },
+      { 'x-kept': 'k', 'x-opt-reason': 'first', 'x-opt-time': 1_234 },
+      { 'x-kept': 'k', 'x-opt-reason': 'second', 'x-opt-time': 1_234, 'x-first-death-reason': 'rejected' },
+    ])
+    expect(new Set(client.messages.map(({ bare }) => bare.toString('hex'))).size).toBe(1)
+    expect(notesOn(cluster, 'a')).toEqual([])
+    client.detach(dead)
+    const other = await cluster.open('b')
+    await other.channel()
+    const { properties } = await other.call(1, { kind: 'basic.get', queue: 'dead', noAck: true })
+    expect(tableLookup(properties.headers, 'x-opt-reason')).toEqual({ type: 'longstr', value: 'second' })
+  },
+)
+
+test('a message from AMQP 0-9-1 is annotated too', async () => {
+  const { cluster, client, dispose } = await start('c')
+  await dispose('accepted')
+  const other = await cluster.open('b')
+  await other.channel()
+  other.publish(1, 'q', 'other')
+  await client.events()
+  expect(await dispose(modified({ 'x-opt-reason': 'first' }))).toEqual(['message other'])
+  expect(client.messages.at(-1).annotations).toMatchObject({ 'x-opt-reason': 'first' })
+})
+
+test('annotations survive a failover', async () => {
+  const { cluster, client, dispose } = await start('a')
+  await dispose(modified({ 'x-opt-reason': 'first' }))
+  client.disconnect()
+  await failNodeA(cluster)
+  const later = await connect(cluster, 'c')
+  later.flow(later.receiver(Q), 1)
+  await later.events()
+  expect(later.messages).toMatchObject([{ annotations: { 'x-opt-reason': 'first' } }])
+  later.dispose(0)
+  await later.events()
+  expect(notesOn(cluster, 'b')).toEqual([])
+})
+
+test('annotations survive a restart, beside the delivery count', async () => {
+  const { cluster, dispose } = await start('a', ['a'])
+  await dispose(modified({ 'x-opt-reason': 'first' }))
+  await cluster.restart()
+  const later = await connect(cluster)
+  later.flow(later.receiver(Q), 1)
+  await later.events()
+  expect(later.messages[0].annotations['x-opt-reason']).toBe('first')
+  expect(later.messages[0].header[4]).toBeGreaterThan(0)
+})
+
+test.each([
+  [false, 'first'],
+  [true, 'none'],
+])('a transaction that is discharged with fail=%s leaves the annotation %s', async (fail, reason) => {
+  const { client, dispose } = await start('c')
+  const coordinator = client.sender(described('coordinator'))
+  client.send(coordinator, { value: described('declare') })
+  await client.events()
+  const id = Buffer.from(client.frames.findLast(({ name }) => name === 'disposition').fields[4].declared[0], 'latin1')
+  await dispose(described('transactionalState', [id, modified({ 'x-opt-reason': 'first' })]))
+  client.send(coordinator, { value: described('discharge', [id, fail]) })
+  await client.events()
+  expect(client.messages[1].annotations['x-opt-reason']).toBe(reason)
+})
+
+test.each([
+  ['a key without x-', { key: 1 }],
+  ['more routing keys', { 'x-cc': ['secret'] }],
+  ['a death record', { 'x-death': [] }],
+  ['too many bytes', { 'x-a': 'x'.repeat(8_192) }],
+])('an outcome with %s is applied without its annotations, and ends the link', async (_name, annotations) => {
+  const { client, dispose } = await start('a', ['a'])
+  expect(await dispose(modified(annotations, true))).toEqual(['detached amqp:invalid-field'])
+  expect((await client.manage('GET', '/queues/dead'))[1].message_count).toBe(1)
+})
