@@ -6,7 +6,9 @@ import {
   ByteWriter,
   contentBodyBytes,
   copyBody,
+  EXTENSION_MQTT,
   encodeContent,
+  endExtension,
   type PlainTable,
   plainToTable,
 } from '@warren/codec'
@@ -204,9 +206,14 @@ export class QueueCluster {
 }
 
 /** A message to no exchange, in the form in which it comes from a channel. */
-function contentWith(text: string, { exchange = '', routingKey = '', properties }: PublishOptions): Buffer {
+function contentWith(text: string, { exchange = '', routingKey = '', properties, extension }: PublishOptions): Buffer {
   const writer = new ByteWriter()
   encodeContent({ exchange, routingKey, properties: properties ?? {}, body: Buffer.from(text) }, writer)
+  if (extension !== undefined) {
+    const payloadStart = writer.length
+    writer.bytes(Buffer.from(extension))
+    endExtension(EXTENSION_MQTT, payloadStart, writer)
+  }
   return writer.toBuffer()
 }
 
@@ -219,6 +226,7 @@ interface PublishOptions {
   readonly routingKey?: string
   readonly ttlMs?: number
   readonly hiddenKeys?: readonly string[]
+  readonly extension?: string
   /** Body bytes; the text is padded with blanks. */
   readonly bytes?: number
 }

@@ -31,7 +31,7 @@ beforeAll(async () => {
   for (const node of others) await node.join(nodes[0])
   const connection = await connectAmqp(nodes[2].uri)
   const channel = await connection.createChannel()
-  for (const queue of ['rhea', 'web', 'proton', 'moved', 'requests']) await channel.assertQueue(queue)
+  for (const queue of ['rhea', 'web', 'proton', 'moved', 'requests', 'modified']) await channel.assertQueue(queue)
   for (const queue of ['replicated', 'replicated-proton'])
     await channel.assertQueue(queue, { arguments: { 'x-queue-type': 'quorum' } })
   await channel.assertQueue('stream', { arguments: { 'x-queue-type': 'stream' } })
@@ -131,6 +131,15 @@ test('rhea logs in anonymously over WebSocket, drains, and appears in the HTTP A
       outgoing_links: [{ queue_name: 'web', delivery_count: 5, credit: 0 }],
     },
   ])
+})
+
+test('rhea requeues a message with an annotation', async () => {
+  const connection = await connect(0)
+  await send(connection, '/queues/modified', [{ body: 'm' }])
+  const { receiver, received } = receive(connection, { source: '/queues/modified', autoaccept: false })
+  const [{ delivery }] = await once(receiver, 'message')
+  delivery.modified({ delivery_failed: true, message_annotations: { 'x-opt-reason': 'busy' } })
+  expect((await received(2))[1]).toMatchObject({ body: 'm', message_annotations: { 'x-opt-reason': 'busy' } })
 })
 
 test('rhea reads a stream from an offset with an SQL filter', async () => {

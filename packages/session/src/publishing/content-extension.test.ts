@@ -50,6 +50,20 @@ test('an extension survives a delay, a counted requeue, dead-lettering and a fai
   expect(client.errors).toEqual([])
 })
 
+test('an extension survives tracing and a move', async () => {
+  const { cluster, client } = await start({ 'x-trace-sampling-rate': 1 })
+  await declareMirrored(cluster, 'moved', { 'x-trace-sampling-rate': 1 })
+  await client.publish('q', 'm', { extension })
+  const { broker, metadata } = cluster.node('a')
+  const queue = broker.directory.localQueue(metadata.metadata.queue('/', 'q').uid)
+  const target = { exchange: '', routingKey: 'moved', extraKeys: [], headers: plainToTable({ moved: true }) }
+  queue.mover.move({ index: queue.lastIndex, isCopy: true, targetOf: () => target, done() {} })
+  for (const name of ['q', 'moved']) await client.subscribe(name)
+  client.channel.settle(0, true, 'ack')
+  expect(await client.take()).toMatchObject(Array(2).fill({ body: 'm', extension }))
+  expect(cluster.spans).not.toEqual([])
+})
+
 test('an extension is not stored until the feature flag is enabled', async () => {
   const { cluster, client } = await start()
   const flags = cluster.node('c').metadata.metadata.featureFlags as Set<string>

@@ -1,4 +1,4 @@
-import { copyBody } from '@warren/codec'
+import { contentFramesEnd, copyBody, EXTENSION_TRAILER_BYTES } from '@warren/codec'
 import type { ExchangeName, NodeId, PolicyName } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { consume, QueueCluster, TestSink, VHOST } from '../../../../test-support/queue-cluster.ts'
@@ -127,6 +127,20 @@ test('what an operator carries elsewhere arrives in order, although some of it c
   await cluster.quiet()
   expect(outcomes).toEqual(names.map(() => 'moved'))
   expect(await cluster.texts(target, COUNT)).toEqual(names)
+})
+
+test('a browser reads paged-out messages with their extensions', async () => {
+  const cluster = await QueueCluster.paging('a')
+  const uid = await cluster.declare('q', 'a')
+  for (const name of names) cluster.publish('a', [cluster.handle('a', uid)], name, { extension: `of ${name}` })
+  await rest(cluster)
+  const contents: Buffer[] = []
+  const queue = cluster.node('a').directory.localQueue(uid)
+  queue?.browse(0, COUNT, (page) => page.ok && contents.push(...page.value.messages.map(({ content }) => content)))
+  await cluster.quiet()
+  const extensionOf = (content: Buffer) =>
+    content.subarray(contentFramesEnd(content, content.length), -EXTENSION_TRAILER_BYTES).toString()
+  expect(contents.map(extensionOf)).toEqual(names.map((name) => `of ${name}`))
 })
 
 test('who only looks reads from the disk, too', async () => {
