@@ -1,4 +1,3 @@
-export { annotationsProblem, mergeAnnotations, withAnnotations } from './conversion/added-annotations.ts'
 export { ContentToMessage, type DeliveryFields } from './conversion/content-to-message.ts'
 export { entryHeader, hasEmptyBody, headerOffset } from './conversion/entry-headers.ts'
 export { fromFieldTable, fromFieldValue, toFieldTable, toFieldValue } from './conversion/field-values.ts'
@@ -8,6 +7,7 @@ export { parseApplicationPropertiesFilter, parsePropertiesFilter } from './filte
 export { parseSqlFilter } from './filters/sql-filter.ts'
 export { type BodyKind, HeaderField, Property, Sections } from './message/sections.ts'
 export { appendOriginal } from './original/original-message.ts'
+export { annotationsProblem, mergeAnnotations, withAnnotations } from './outcomes/added-annotations.ts'
 export * as Descriptor from './values/descriptors.ts'
 export { bytesEnd, bytesStart, textEquals, valueEnd } from './values/encoded.ts'
 export * as FormatCode from './values/format-codes.ts'

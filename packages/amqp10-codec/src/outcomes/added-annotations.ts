@@ -14,14 +14,14 @@ import {
   readContentHeaders,
   rewriteContent,
 } from '@warren/codec'
+import { SHORTSTR_BYTES_MAX } from '../conversion/basic-fields.ts'
+import { toFieldTable } from '../conversion/field-values.ts'
+import { isAnnotationName, isReservedName } from '../conversion/names.ts'
 import { isBrokerHeader, replaceAnnotations } from '../original/original-message.ts'
 import { isAscii } from '../values/encoded.ts'
 import { Reader } from '../values/reader.ts'
 import { type MapEntry, symbolValue, textOf } from '../values/value.ts'
 import { writeValue } from '../values/writer.ts'
-import { SHORTSTR_BYTES_MAX } from './basic-fields.ts'
-import { toFieldTable } from './field-values.ts'
-import { isAnnotationName, isReservedName } from './names.ts'
 
 /** For all annotations that are added to one message in one queue. */
 const ADDED_ANNOTATIONS_BYTES_MAX = 8_192
