@@ -121,7 +121,7 @@ export class Broker {
   /** The node's services that a protocol needs besides its sessions. */
   readonly services: Pick<BrokerContext, 'config' | 'clock' | 'timers' | 'log' | 'channelLog' | 'writer' | 'secrets'>
   readonly #context: BrokerContext
-  readonly #outboxPool = new OutboxPool()
+  readonly #outboxPool: OutboxPool
   readonly #messageLog: MessageLog
   readonly #timers: Timers
   readonly #unsubscribe: () => void
@@ -134,6 +134,7 @@ export class Broker {
   constructor(options: BrokerOptions) {
     const { metadata, messageLog, clock, timers, random, secrets, config, nodeId } = options
     this.#messageLog = messageLog
+    this.#outboxPool = new OutboxPool(messageLog.pins)
     this.#timers = timers
     this.#connectionTimer = new ConnectionTimer(this.#connections, { clock, timers })
     this.turn = new Turn(timers)

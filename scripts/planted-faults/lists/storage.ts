@@ -73,4 +73,11 @@ export const STORAGE_FAULTS: readonly PlantedFault[] = [
     faulty: 'if (false) throw',
     test: 'packages/storage/src/raft/raft-log.test.ts',
   },
+  {
+    name: 'storage/reuses-memory-that-a-socket-still-sends',
+    file: 'packages/session/src/transport/outbox.ts',
+    original: 'if (pooled === undefined) this.#pool.pins.pin(view)',
+    faulty: '',
+    test: 'packages/amqp/src/channel/delivering/large-messages.test.ts',
+  },
 ]

@@ -1,6 +1,6 @@
 /**
  * Writes bodies that are off the fast path, split into frames of the client's maximum size. Large bodies are sent as
- * views of the stored frames, which is safe because storage never reuses the memory of contents of that size.
+ * views of the stored frames, which the outbox pins until the socket has taken them.
  */
 import {
   contentBodyBytes,

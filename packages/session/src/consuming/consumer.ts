@@ -10,7 +10,7 @@ import { LinkCredit } from './link-credit.ts'
 /** The protocol's side of a consumer. */
 export interface DeliverySink {
   /**
-   * Hot path. The content is valid only during the call, unless it has at least `STABLE_CONTENT_BYTES_MIN`. It may end
+   * Hot path. The content is valid only during the call (but see `STABLE_CONTENT_BYTES_MIN`). It may end
    * with an extension. `ttlLeftMs` is what remains of its `expiration`, or `NO_TTL`.
    */
   deliver(tag: number, redelivered: boolean, source: Buffer, start: number, end: number, ttlLeftMs: number): void

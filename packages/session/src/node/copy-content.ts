@@ -1,4 +1,4 @@
-/** The memory of a delivered content of at least this size is never reused, so it can be sent later without a copy. */
+/** A delivered content of at least this size has memory of its own, and may be passed to `Outbox.appendView`. */
 export const STABLE_CONTENT_BYTES_MIN = 65_536
 
 /** A copy of the content from `start` to `end`, in memory of its own. */

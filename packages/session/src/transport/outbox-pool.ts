@@ -3,6 +3,8 @@
  * connections use none. There are two sizes, because most turns send a few hundred bytes and a busy consumer much more.
  */
 
+import type { MemoryPins } from '@warren/storage'
+
 /** Fits confirms, heartbeats and a few small deliveries. */
 export const OUTPUT_BYTES_SMALL = 4_096
 /** About as much as a socket accepts in one write without blocking. */
@@ -11,8 +13,14 @@ const KEPT_SMALL_MAX = 1_024
 const KEPT_LARGE_MAX = 64
 
 export class OutboxPool {
+  /** Protects the stored messages from which sockets send without a copy. */
+  readonly pins: MemoryPins
   readonly #small: Buffer[] = []
   readonly #large: Buffer[] = []
+
+  constructor(pins: MemoryPins) {
+    this.pins = pins
+  }
 
   take(isLarge: boolean): Buffer {
     const kept = (isLarge ? this.#large : this.#small).pop()

@@ -83,7 +83,7 @@ export class Outbox implements Backpressure, TurnMember {
     this.advance(bytes.length)
   }
 
-  /** Sends a large body without copying it. The bytes must not change afterwards, or until `sent` is called. */
+  /** Sends a large body without copying it. It pins a stored message; other bytes must not change before `sent`. */
   appendView(view: Buffer, sent?: () => void): void {
     this.flush()
     if (this.#isClosed) sent?.()
@@ -118,9 +118,11 @@ export class Outbox implements Backpressure, TurnMember {
     this.sentBytes += bytes
     this.sentPackets += 1
     this.hasSent = true
+    if (pooled === undefined) this.#pool.pins.pin(view)
     this.#transport.write(view, () => {
       this.inFlightBytes -= bytes
-      if (pooled !== undefined) this.#pool.giveBack(pooled)
+      if (pooled === undefined) this.#pool.pins.unpin(view)
+      else this.#pool.giveBack(pooled)
       sent?.()
       if (this.#wasCongested && this.inFlightBytes <= OUTBOX_BYTES_MAX / 2) {
         this.#wasCongested = false

@@ -42,6 +42,7 @@ import type { HeadFacts } from './segments/evicted-messages.ts'
 import { type LocatedMessage, MessageMemory } from './segments/message-memory.ts'
 import { MESSAGE_BYTES_MIN, Page } from './segments/page.ts'
 import type { SegmentFiles } from './segments/segment-files.ts'
+import type { MemoryPins } from './segments/spare-buffers.ts'
 import type { NoteTable } from './tables/note-table.ts'
 import type { QueueTable } from './tables/queue-table.ts'
 import type { IsSettled } from './upkeep/compaction.ts'
@@ -67,6 +68,8 @@ export class MessageLog {
    */
   isSettled: IsSettled | undefined = undefined
 
+  /** A reader that uses a large message after its release must pin it. */
+  readonly pins: MemoryPins
   readonly paging: Paging
   /** A reader that waits for a message checks here whether the message is damaged and will never arrive. */
   readonly damage: DamagedMessages
@@ -102,6 +105,7 @@ export class MessageLog {
     this.#queues = opened.queues
     this.#notes = opened.notes
     this.#memory = new MessageMemory(opened)
+    this.pins = opened.pages.spares
     this.damage = new DamagedMessages(this.#memory, opened.damaged)
     this.located = this.#memory.located
     this.head = this.#memory.head

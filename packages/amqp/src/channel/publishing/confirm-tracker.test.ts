@@ -11,7 +11,7 @@ function open() {
   const time = new ManualTime()
   const turn = new Turn(time)
   const transport = new TestTransport(time)
-  const outbox = new Outbox(transport, turn, new OutboxPool(), () => {})
+  const outbox = new Outbox(transport, turn, new OutboxPool({ pin() {}, unpin() {} }), () => {})
   const output = { outbox, frameBytesMax: 4_096, supportsConsumerCancel: false, write() {} }
   const tracker = new ConfirmTracker(turn, new ChannelWriter(output, 1))
   /** The announcements of a turn: `ack 3+` is multiple. */

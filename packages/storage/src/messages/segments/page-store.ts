@@ -7,6 +7,7 @@ import { EvictedPage } from './evicted-page.ts'
 import { Page } from './page.ts'
 import type { Segment } from './segment.ts'
 import { SLAB_PAGES, Slab } from './slab.ts'
+import { SpareBuffers } from './spare-buffers.ts'
 
 /** The offset takes the low 22 bits of a position, so a page is at most 4 MiB unless it holds a single record. */
 const PAGE_SPAN = 4194304
@@ -20,6 +21,7 @@ const IDLE_CALLS = 5
 const RELEASED_SLABS_MAX = 8
 
 export class PageStore {
+  readonly spares = new SpareBuffers()
   readonly #pageBytes: number
   readonly #pages = new Map<number, Page>()
   readonly #evicted = new Map<number, EvictedPage>()
@@ -195,6 +197,7 @@ export class PageStore {
 
   /** Call about once a second. Returns slabs that have been unused for several calls to the operating system. */
   releaseUnused(): void {
+    this.spares.releaseUnused()
     const spare = this.#sparePages - RESIDENT_PAGES_MIN
     this.#idleCalls = spare > 0 ? this.#idleCalls + 1 : 0
     if (this.#idleCalls >= IDLE_CALLS) this.#releaseSlabs(spare)
@@ -233,7 +236,7 @@ export class PageStore {
 
   #exact(bytes: number, isSingle: boolean): Page {
     this.#bytes += bytes
-    return new Page(Buffer.allocUnsafeSlow(bytes), undefined, isSingle)
+    return new Page(isSingle ? this.spares.take(bytes) : Buffer.allocUnsafeSlow(bytes), undefined, isSingle)
   }
 
   #add(page: Page, number: number, segment: Segment | undefined): Page {
@@ -252,8 +255,10 @@ export class PageStore {
 
   #free(page: Page): void {
     page.end()
-    if (page.slab === undefined) this.#bytes -= page.buffer.length
-    else {
+    if (page.slab === undefined) {
+      this.#bytes -= page.buffer.length
+      if (page.isSingle) this.spares.giveBack(page.buffer)
+    } else {
       page.slab.putBack(page)
       this.#freePages += 1
     }
