@@ -6,7 +6,7 @@ import { invalidWeight } from '../routing/matchers/consistent-hash-matcher.ts'
 import { invalidXMatch } from '../routing/matchers/headers-matcher.ts'
 import type { Bind, ChangeBindings, Unbind } from '../schema/command.ts'
 import type { LocalBindingProblem } from '../schema/domain-error.ts'
-import { DEFAULT_EXCHANGE, internalQueueName } from '../schema/names.ts'
+import { DEFAULT_EXCHANGE, internalQueueName, isTransactionQueue } from '../schema/names.ts'
 import type { BindingRecord, ExchangeRecord, QueueRecord } from '../schema/record.ts'
 import type { Change } from '../state/change.ts'
 import { change, type Decision, homeNodeDown, isLockedFor, keep, locked, notFound, refuse } from '../state/decision.ts'
@@ -22,6 +22,8 @@ export function decideBind(state: MetadataState, command: Bind, toDown = false):
   if (sourceNode === undefined) return refuse(notFound('exchange', source, vhost))
   const target = topology.target(destination)
   if (target === undefined) return refuse(notFound(destination.kind, destination.name, vhost))
+  if (target.kind === 'queue' && isTransactionQueue(target.record.name))
+    return refuse({ kind: 'reservedPrefix', entity: 'queue', name: target.record.name })
   const isDown = target.kind === 'queue' && target.record.state === 'down'
   if (isDown && !toDown) return refuse(homeNodeDown(state, target.record))
   const type = routingType(sourceNode.record)

@@ -1,6 +1,6 @@
 /** The metadata's part of queue.declare and queue.delete, with RabbitMQ's order of checks. */
 import { bool } from '@warren/codec'
-import type { Epoch, NodeId } from '@warren/kernel'
+import type { Epoch, ExchangeName, NodeId } from '@warren/kernel'
 import { type Difference, differentValue } from '../arguments/field-equality.ts'
 import { differenceInPlace } from '../arguments/former-queue.ts'
 import { checkQueueArguments, queueTypeError } from '../arguments/queue-arguments.ts'
@@ -9,14 +9,21 @@ import { queueUid } from '../history/lineage.ts'
 import type { ConnectionClosed, DeclareQueue, DeleteQueue } from '../schema/command.ts'
 import type { DomainError } from '../schema/domain-error.ts'
 import type { QueueDeletedReason } from '../schema/metadata-event.ts'
-import { droppedQueueName, isHoldingQueue, isReservedName, retainedFrom } from '../schema/names.ts'
+import {
+  droppedQueueName,
+  isHoldingQueue,
+  isReservedName,
+  isTransactionQueue,
+  retainedFrom,
+  servedResource,
+} from '../schema/names.ts'
 import { withQuorum } from '../schema/quorum.ts'
 import type { QueueRecord } from '../schema/record.ts'
 import type { Change } from '../state/change.ts'
 import { change, changeTo, type Decision, homeNodeDown, isLockedFor, keep, locked, refuse } from '../state/decision.ts'
 import { placeGroup, placeNew } from '../state/placement.ts'
 import type { MetadataState } from '../state/state.ts'
-import { removeInbound } from './binding.ts'
+import { removeExchange, removeInbound } from './binding.ts'
 import { queueLimitReached } from './parameter.ts'
 
 const FIRST_EPOCH = 1 as Epoch
@@ -127,6 +134,11 @@ export function removeQueue(target: Change, queue: QueueRecord, reason: QueueDel
   if (node !== undefined) removeInbound(target, node)
   // One of those exchanges may have had this queue as its internal queue, and deleted it.
   if (target.state.queuesByUid.has(queue.uid)) target.removeQueue(queue, reason)
+  if (!isTransactionQueue(queue.name)) return
+  // Without its queue, a transactional exchange would confirm every publish as unroutable.
+  const served = servedResource(queue.name)?.name as ExchangeName // Only looked up.
+  const exchange = target.state.vhosts.get(queue.vhost)?.exchanges.get(served)
+  if (exchange !== undefined) removeExchange(target, exchange)
 }
 
 /** Checks a redeclare against the existing queue: availability first, then owner, flags and arguments. */

@@ -107,6 +107,7 @@ export class RouteWalk implements RouteVisitor {
     }
     const name = exchange.record.alternateExchange
     if (this.#matched > 0 || name === undefined || name === '') return // The default exchange cannot be an alternate.
+    if (exchange.record.type === 'x-transactional' && !this.isCommitted) return // Its internal queue is down.
     const alternate = vhost.exchanges.get(name)
     if (alternate !== undefined) this.reach(alternate)
   }
