@@ -1,7 +1,13 @@
 /** Reads and routes the messages in the internal queue of a transactional exchange. */
 import { contentRoutingKey, type FieldTable, readAcceptedHeaders, readContentHeaders } from '@warren/codec'
 import { type ExchangeName, headHiddenKeys, type LogIndex } from '@warren/kernel'
-import type { HeadersSource, QueueRecord, TransactionOutcome, TransactionSettings } from '@warren/model'
+import {
+  type HeadersSource,
+  isTransactionQueue,
+  type QueueRecord,
+  type TransactionOutcome,
+  type TransactionSettings,
+} from '@warren/model'
 import { keysOf } from '../dead-letters/dead-letter.ts'
 import type { PublishingDependencies } from '../publishing/internal-publisher.ts'
 import type { LocalQueue } from '../queues/local/local-queue.ts'
@@ -47,8 +53,9 @@ export class HeldMessages {
   }
 
   /**
-   * Passes the messages to `take` in order, until it returns false. A message is undefined if it is gone or damaged.
-   * Nothing is called once the queue is closed.
+   * Passes the messages to `take` in order, until it returns false. A message is undefined if it is gone. A damaged one
+   * is awaited until `DamageHandler` drops it or passes the queue to a replica that has it. Nothing is called once the
+   * queue is closed.
    */
   readEach<Item>(
     items: readonly Item[],
@@ -61,7 +68,13 @@ export class HeldMessages {
     let isWaiting = false
     const taken = (message: PeekedMessage | undefined): void => {
       if (this.isClosed) return
-      at = take(items[at] as Item, message) ? at + 1 : items.length // at < length.
+      const item = items[at] as Item // at < length.
+      const damaged = message === undefined ? this.queue.positionOf(indexOf(item)) : undefined
+      if (damaged !== undefined) {
+        this.dependencies.messageLog.damage.await(damaged, () => this.later(readOn))
+        return
+      }
+      at = take(item, message) ? at + 1 : items.length
       if (isWaiting) readOn()
     }
     const readOn = (): void => {
@@ -76,7 +89,7 @@ export class HeldMessages {
     readOn()
   }
 
-  /** The queues to which the message goes now. Dead-lettering without an exchange has none. */
+  /** The queues to which the message goes now. A dead-lettered one stops at a transactional exchange. */
   route(message: PeekedMessage, outcome: TransactionOutcome): readonly QueueRecord[] {
     const { source, contentStart } = message
     const { deadLetterExchange, deadLetterRoutingKey } = this.settings
@@ -89,8 +102,10 @@ export class HeldMessages {
     const partOf: HeadersSource = (part) => (part === undefined ? headers : routingPart(source, contentStart, part))
     const key = newKey ?? contentRoutingKey(source, contentStart)
     const { router } = this.dependencies.metadata.metadata
-    router.routeCommitted(this.queue.record.vhost, exchange, key, partOf, records, extraKeys)
-    return records
+    const { vhost } = this.queue.record
+    if (outcome === 'commit') router.routeCommitted(vhost, exchange, key, partOf, records, extraKeys)
+    else router.routeInternally(vhost, exchange, key, partOf, records, extraKeys)
+    return records.filter(({ name }) => !isTransactionQueue(name))
   }
 
   warn(text: string, fields: Readonly<Record<string, string | number>> = {}): void {

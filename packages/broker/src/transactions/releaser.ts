@@ -95,14 +95,13 @@ export class Releaser {
     this.#isBusy = true
     this.#held.later(() => {
       if (isBelowMinimum(this.#held.queue.record)) this.#isBusy = false
-      else this.#route(false)
+      else this.#route(this.#table.decided.slice(0, ROUND_MESSAGES_MAX), false)
     })
   }
 
-  /** A message counts as unroutable only after a barrier (`isFresh`), because the metadata may be behind. */
-  #route(isFresh: boolean): void {
+  /** The metadata may be behind, so a message is unroutable only after a barrier that followed its decision (`isFresh`). */
+  #route(messages: readonly DecidedMessage[], isFresh: boolean): void {
     const held = this.#held
-    const messages = this.#table.decided.slice(0, ROUND_MESSAGES_MAX)
     const routes: (readonly QueueUid[] | undefined)[] = []
     let targetCount = 0
     const routeOne = ({ decision: { outcome } }: DecidedMessage, read: PeekedMessage | undefined): boolean => {
@@ -117,7 +116,7 @@ export class Releaser {
       else held.dependencies.metadata.barrier((error) => held.later(() => afterBarrier(error === undefined)))
     }
     const afterBarrier = (isCurrent: boolean): void => {
-      if (isCurrent) this.#route(true)
+      if (isCurrent) this.#route(messages, true)
       else this.#isBusy = false
     }
     held.readEach(messages, ({ index }) => index, routeOne, routed)
