@@ -17,7 +17,15 @@ import {
   type QueueName,
   type QueueUid,
 } from '@warren/kernel'
-import { droppedQueueName, isDelayQueue, type QueueRecord, type QueueSettings, SCHEDULE_QUEUE } from '@warren/model'
+import {
+  droppedQueueName,
+  isDelayQueue,
+  isTransactionQueue,
+  type QueueRecord,
+  type QueueSettings,
+  readTransactionHeaders,
+  SCHEDULE_QUEUE,
+} from '@warren/model'
 import type { DeadEnding, Endings } from '@warren/queue'
 import {
   InternalPublisher,
@@ -217,6 +225,8 @@ export class DeadLetterWriter {
       this.#warnOnce('dead-letter cycle detected: messages are not sent to this target', name)
     } else if (neverTakes(settings, bodyBytes)) {
       this.#warnOnce('dead-lettered messages exceed the length limit of the target queue and are not sent to it', name)
+    } else if (isTransactionQueue(name) && !readTransactionHeaders(deadLetter.headers, bodyBytes).ok) {
+      this.#warnOnce('dead-lettered messages lack valid transaction headers and are not sent to this target', name)
     } else return false
     return true
   }

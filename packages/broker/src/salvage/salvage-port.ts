@@ -1,7 +1,7 @@
 /** The services of the node that salvage uses. */
 
 import type { LogIndex, MessageRef, NodeId, QueueUid } from '@warren/kernel'
-import type { QueueRecord } from '@warren/model'
+import { isTransactionQueue, type QueueRecord } from '@warren/model'
 import type { ConfirmParts } from '../confirm-parts.ts'
 import type { FlowGate } from '../flow-gate.ts'
 import type { QueueHandle } from '../queues/message-dispatcher.ts'
@@ -36,6 +36,8 @@ export class DirectorySalvagePort implements SalvagePort {
   }
 
   publish(queue: QueueRecord, message: MessageRef, tracker: ConfirmParts, seqNo: number): FlowGate | undefined {
+    message.unmarkAsCommitted() // The two sides of a partition give the same sequences to different messages.
+    if (isTransactionQueue(queue.name)) message.markAsDeadLetter() // Like those, it would be retried for ever.
     this.#targets[0] = this.#directory.get(queue)
     return this.#directory.dispatcher.publish(this.#targets, 1, message, tracker, seqNo)
   }

@@ -61,9 +61,15 @@ export class ExchangeTransactions implements TransactionJudge {
   judge(message: MessageRef): Admittance {
     if (!this.isLoaded) return 'unsafe'
     const headers = readContentHeaders(message.source, message.contentStart)
-    const read = readTransactionHeaders(headers.ok ? headers.value : [], message.bodyBytes, this.#isOwnDecision)
+    const isOwn = this.#isOwnDecision || message.isDeadLetter // `DeadLetterWriter` has validated a client's headers.
+    const read = readTransactionHeaders(headers.ok ? headers.value : [], message.bodyBytes, isOwn)
     this.#admitted = read.ok ? read.value : undefined
-    return read.ok ? this.table.judge(read.value) : 'refused'
+    if (!read.ok) return 'refused'
+    const admittance = this.table.judge(read.value)
+    if (admittance !== 'refused' || !message.isDeadLetter) return admittance
+    // Its source would retry for ever. So a void decision is discarded, and a message follows its decision.
+    if (read.value.outcome !== undefined) return 'duplicate'
+    return this.table.decisions.has(read.value.id) ? 'taken' : 'refused'
   }
 
   get isDecision(): boolean {

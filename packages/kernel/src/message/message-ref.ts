@@ -128,6 +128,11 @@ export class MessageRef {
     this.#flags |= HEAD_COMMITTED | HEAD_PERSISTENT
   }
 
+  /** The message's sequence no longer counts. */
+  unmarkAsCommitted(): void {
+    this.#flags &= ~HEAD_COMMITTED
+  }
+
   /** See `HEAD_REPLACES`. */
   get isReplacement(): boolean {
     return (this.#flags & HEAD_REPLACES) !== 0

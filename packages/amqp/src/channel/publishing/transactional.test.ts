@@ -1,5 +1,7 @@
-import { plainToTable, tableToPlain } from '@warren/codec'
-import { expect, test } from 'vitest'
+import { DirectorySalvagePort, SinglePublish, takeContent } from '@warren/broker'
+import { ByteWriter, encodeContent, plainToTable, tableToPlain } from '@warren/codec'
+import { MessageRef } from '@warren/kernel'
+import { expect, test, vi } from 'vitest'
 import { BrokerCluster } from '../../../test-support/broker-cluster.ts'
 import { bindOf, closeText, consumeOf, exchangeDeclare, queueDeclare } from '../../../test-support/test-client.ts'
 
@@ -190,4 +192,108 @@ test.each([
   { kind: 'queue.delete', queue: PENDING, ifUnused: false, ifEmpty: false, noWait: false },
 ])('$kind cannot take messages from the internal queue', async (method) => {
   expect(await (await open()).client.refusal(1, method)).toContain('ACCESS_REFUSED')
+})
+
+test('the internal queue cannot be bound, which would release a committed message for ever', async () => {
+  expect(await (await open()).client.refusal(1, bindOf(PENDING, 'tx', '#'))).toContain('ACCESS_REFUSED')
+})
+
+test('the alternate exchange gets no undecided message while the internal queue is down', async () => {
+  const { cluster, client } = await open({ 'alternate-exchange': 'amq.fanout' })
+  await client.call(1, bindOf('dead', 'amq.fanout', ''))
+  cluster.shared.commit({ kind: 'nodeDown', node: 'a', incarnation: 1 })
+  const { metadata } = cluster.node().metadata
+  cluster.node().metadata.catchUp()
+  const targets = []
+  metadata.router.route('/', 'tx', 'orders.new', () => [], targets)
+  expect(targets).toMatchObject([{ name: PENDING, state: 'down' }])
+})
+
+test('a dead-lettered transaction does not pass through a transactional exchange', async () => {
+  const checks = { 'x-check-after': 1, 'x-check-interval': 1, 'x-check-limit': 1 }
+  const { cluster, client, prepare, bodies } = await open({ ...checks, 'x-dead-letter-exchange': 'amq.fanout' })
+  const binding = { source: 'amq.fanout', destination: 'tx', routingKey: '', noWait: false, arguments: [] }
+  await client.call(1, { kind: 'exchange.bind', ...binding })
+  await client.call(1, bindOf('dead', 'amq.fanout', ''))
+  await prepare('a', 'undecided')
+  await cluster.pass(5_000)
+  expect([await bodies('q'), await bodies('dead')]).toEqual([[], ['undecided']])
+})
+
+test.each([
+  {},
+  { 'x-transaction-id': 'rolled back' },
+  { 'x-transaction-id': 'rolled back', 'x-transaction-outcome': 'commit' },
+  { 'x-transaction-id': 'unknown', 'x-transaction-outcome': 'commit' },
+  { 'x-transaction-id': 'a', 'x-transaction-outcome': 'dead-letter' },
+])('a dead-lettered message with the headers %o does not block those behind it', async (refused) => {
+  const { cluster, client, prepare, decide, bodies } = await open()
+  const table = plainToTable({ 'x-message-ttl': 1, 'x-dead-letter-exchange': 'tx' })
+  await client.call(1, queueDeclare('orders.wait', { durable: true, arguments: table }))
+  await prepare('rolled back', 'never')
+  await decide('rolled back', 'rollback')
+  await prepare('a', 'first')
+  for (const [headers, body] of [
+    [refused, ''],
+    [{ 'x-transaction-id': 'a' }, 'second'],
+  ]) {
+    client.publish(1, 'orders.wait', body, { properties: { headers: plainToTable(headers) } })
+    await client.next()
+  }
+  await cluster.pass(3_000)
+  expect(await decide('a', 'commit')).toBe('ack')
+  expect(await bodies('q')).toEqual(['first', 'second'])
+})
+
+test('a committed message that is damaged here is kept while another replica may have it', async () => {
+  const { cluster, prepare, decide, bodies } = await open()
+  await prepare('a', 'kept')
+  const isDamaged = vi.spyOn(cluster.node().messageLog.damage, 'has').mockReturnValue(true)
+  await decide('a', 'commit')
+  await cluster.pass(2_000)
+  isDamaged.mockRestore()
+  await cluster.pass(2_000)
+  expect(await bodies('q')).toEqual(['kept'])
+})
+
+/** Republishes a record of the losing side of a partition. Resolves to whether it is confirmed. */
+async function salvage(cluster, queue, headers, body = '') {
+  const { broker, metadata } = cluster.node()
+  const content = new ByteWriter()
+  const properties = { headers: plainToTable(headers) }
+  encodeContent({ exchange: 'tx', routingKey: 'orders.new', properties, body: Buffer.from(body) }, content)
+  const message = new MessageRef()
+  takeContent(message, content.buffer, 0, content.length)
+  if (queue !== PENDING) message.markAsCommitted()
+  const done = vi.fn()
+  const port = new DirectorySalvagePort(broker.directory, () => false)
+  port.publish(metadata.metadata.queue('/', queue), message, new SinglePublish(done), 0)
+  await cluster.quiet()
+  return done.mock.lastCall[0]
+}
+
+test.each([1, 2 ** 50])('the sequence %i of a salvaged message makes no message a repetition', async (sequence) => {
+  const { cluster, prepare, decide, bodies } = await open()
+  const { uid } = cluster.node().metadata.metadata.queue('/', PENDING)
+  for (const id of ['before', 'after']) await prepare(id, id)
+  await decide('before', 'commit')
+  await salvage(cluster, 'q', { 'x-transaction-sequence': `${uid} ${sequence} ${sequence}` }, 'salvaged')
+  await decide('after', 'commit')
+  expect(await bodies('q')).toEqual(['before', 'salvaged', 'after'])
+})
+
+test.each(['commit', 'dead-letter'])('a salvaged %s of an unknown id does not stop the salvage', async (outcome) => {
+  const headers = { 'x-transaction-id': 'gone', 'x-transaction-outcome': outcome }
+  expect(await salvage((await open()).cluster, PENDING, headers)).toBe(true)
+})
+
+test('an exchange whose last replica is removed is deleted, so that it confirms nothing that it cannot hold', async () => {
+  const cluster = await BrokerCluster.open(['a'])
+  await (await connect(cluster)).client.call(1, declaration())
+  cluster.shared.commit({ kind: 'nodeDown', node: 'a', incarnation: 1 })
+  cluster.shared.commit({ kind: 'addMember', id: 'b', name: 'rabbit@b', role: 'disc', host: 'b', clusterPort: 1 })
+  cluster.shared.commit({ kind: 'removeMember', id: 'a' })
+  const other = cluster.shared.join('b')
+  other.catchUp()
+  expect([other.metadata.queue('/', PENDING), other.metadata.exchange('/', 'tx')]).toEqual([undefined, undefined])
 })
