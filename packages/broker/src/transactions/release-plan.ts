@@ -3,7 +3,7 @@ import type { LogIndex, QueueUid } from '@warren/kernel'
 import type { Note } from '../queues/notes/queue-notes.ts'
 import type { DecidedMessage } from './transaction-table.ts'
 
-/** The plan's first sequence follows in the key. */
+/** The plan's first sequence and its lineage follow in the key. */
 export const PLAN_NOTE = 'transaction plan '
 
 export interface PlannedMessage extends DecidedMessage {
@@ -19,16 +19,19 @@ type StoredPlan = readonly (readonly number[])[]
 
 export class ReleasePlan {
   readonly first: number
+  /** The lineage of the metadata when the plan was made. */
+  readonly lineage: number
   readonly messages: PlannedMessage[] = []
   /** The number of messages that are still in the queue. */
   left = 0
 
-  constructor(first: number) {
+  constructor(first: number, lineage: number) {
     this.first = first
+    this.lineage = lineage
   }
 
   get key(): string {
-    return PLAN_NOTE + this.first
+    return `${PLAN_NOTE}${this.first} ${this.lineage}`
   }
 
   /** Only for a plan whose sequences have no gaps. */
@@ -58,7 +61,8 @@ export function restorePlan(
   decided: Map<LogIndex, DecidedMessage>,
   holds: (index: LogIndex) => boolean,
 ): { readonly plan: ReleasePlan; readonly text: string } {
-  const plan = new ReleasePlan(Number(key.slice(PLAN_NOTE.length)))
+  const [first = 0, lineage = 0] = key.slice(PLAN_NOTE.length).split(' ').map(Number)
+  const plan = new ReleasePlan(first, lineage)
   const stored = (JSON.parse(text) as StoredPlan).map((entry, place) => {
     const [index, ...targets] = entry as [LogIndex, ...QueueUid[]] // As `ReleasePlan.text` wrote it.
     const message = decided.get(index)

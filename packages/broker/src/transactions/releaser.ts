@@ -6,7 +6,8 @@
  * R2 A later leader repeats the plan and does not route again. A message therefore has one set of targets and one
  * sequence, by which each target recognises a repetition, even if the bindings change or choose at random.
  * R3 A plan is deleted only after the removal of its messages is safe. Otherwise they would be planned again.
- * R4 Sequences ascend across leaders.
+ * R4 Sequences ascend across leaders. The two sides of a partition count independently, so a target compares only the
+ * sequences of one lineage.
  */
 import { EPOCH_INDEXES, type QueueUid } from '@warren/kernel'
 import { isBelowMinimum } from '@warren/model'
@@ -126,7 +127,7 @@ export class Releaser {
   #plan(messages: readonly DecidedMessage[], routes: readonly (readonly QueueUid[] | undefined)[]): void {
     const { queue, dependencies } = this.#held
     const first = Math.max(Number(queue.notes.get(SEQUENCE_NOTE) ?? 1), queue.epoch * EPOCH_INDEXES) // R4
-    const plan = new ReleasePlan(first)
+    const plan = new ReleasePlan(first, dependencies.metadata.metadata.lineage)
     this.#table.decided.splice(0, routes.length)
     for (const [at, targets] of routes.entries()) {
       const message = messages[at] as DecidedMessage // There are no more routes than messages.

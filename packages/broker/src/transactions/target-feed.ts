@@ -20,7 +20,7 @@ import type { PlannedMessage } from './release-plan.ts'
 /** A batch takes one sync, so these allow well over 100,000 small messages per second. */
 const BATCH_MAX = 4_096
 const BATCH_BYTES_MAX = 2 * 1024 ** 2
-/** A stream stores the sequence under this name and the uid of the internal queue. No client may use such a name. */
+/** A stream stores the sequence under this name and that of the sender. No client may use such a name. */
 const TRANSACTION_PUBLISHER = 'amq.transactions.'
 
 /** Prepares messages for their targets. The feeds of an exchange share one, because it keeps its buffers. */
@@ -38,13 +38,14 @@ export class ReleaseWriter {
     const { queue, dependencies } = this.#held
     const { source, start, end, headers, hiddenKeys } = this.#contentOf(planned, read)
     const message = this.#message
+    const sender = `${queue.uid}.${planned.plan.lineage}` // Releaser, R4
     if (target.kind === 'stream') {
       takeContent(message, source, start, end)
       tracker.expect(0, 1)
-      target.publishAs(TRANSACTION_PUBLISHER + queue.uid, planned.sequence, message, tracker)
+      target.publishAs(TRANSACTION_PUBLISHER + sender, planned.sequence, message, tracker)
     } else {
       const numbered = headers.filter(({ name }) => name !== SEQUENCE_HEADER)
-      numbered.push(sequenceHeader(queue.uid, planned.sequence, floor))
+      numbered.push(sequenceHeader(sender, planned.sequence, floor))
       this.#content.reset()
       rewriteContent(source, start, end, { headers: numbered }, this.#content)
       takeContent(message, this.#content.buffer, 0, this.#content.length)

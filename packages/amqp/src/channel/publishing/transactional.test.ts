@@ -277,9 +277,26 @@ test.each([1, 2 ** 50])('the sequence %i of a salvaged message makes no message 
   const { uid } = cluster.node().metadata.metadata.queue('/', PENDING)
   for (const id of ['before', 'after']) await prepare(id, id)
   await decide('before', 'commit')
-  await salvage(cluster, 'q', { 'x-transaction-sequence': `${uid} ${sequence} ${sequence}` }, 'salvaged')
+  await salvage(cluster, 'q', { 'x-transaction-sequence': `${uid}.0 ${sequence} ${sequence}` }, 'salvaged')
   await decide('after', 'commit')
   expect(await bodies('q')).toEqual(['before', 'salvaged', 'after'])
+})
+
+test('the sequences of a lost history make no message a repetition', async () => {
+  const { cluster, prepare, decide } = await open()
+  const { broker, metadata } = cluster.node()
+  await prepare('a', 'a')
+  await decide('a', 'commit')
+  const queue = broker.directory.localQueue(metadata.metadata.queue('/', 'q').uid)
+  const [[key]] = queue.notes.startingWith('floor ')
+  queue.note(key, String(2 ** 50)) // As if the exchange had run on elsewhere.
+  await cluster.restart()
+  await cluster.commit({ kind: 'startLineage', lineage: 7, node: 'a', forgotten: [], takesOver: false })
+  await cluster.pass(1_000)
+  const again = await connect(cluster)
+  await again.prepare('b', 'b')
+  await again.decide('b', 'commit')
+  expect(await again.bodies('q')).toEqual(['a', 'b'])
 })
 
 test.each(['commit', 'dead-letter'])('a salvaged %s of an unknown id does not stop the salvage', async (outcome) => {

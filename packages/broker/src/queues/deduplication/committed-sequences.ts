@@ -17,11 +17,12 @@ import {
 
 /** It counts only if the head marks the message as committed, which no client can do. */
 export const SEQUENCE_HEADER = 'x-transaction-sequence'
-/** The uid of the exchange's internal queue follows in the scope of the ids, and in the key of the floor. */
+/** The source follows in the scope of the ids, and in the key of the floor. */
 export const SEQUENCE_SCOPE = 'transactions-'
 const FLOOR_NOTE = 'floor '
 
-export function sequenceHeader(source: QueueUid, sequence: number, floor: number): FieldEntry {
+/** `source` is the uid of the exchange's internal queue, a dot, and a lineage. */
+export function sequenceHeader(source: string, sequence: number, floor: number): FieldEntry {
   return { name: SEQUENCE_HEADER, value: longstr(`${source} ${sequence} ${floor}`) }
 }
 
@@ -54,9 +55,9 @@ export class CommittedSequences {
     const sequences = new CommittedSequences(queue, known)
     const scopes = idNotes(queue)
     for (const [key, floor] of floors) {
-      const uid = key.slice(FLOOR_NOTE.length)
-      const source = sequences.#add(uid, Number(floor))
-      const notes = scopes.get(SEQUENCE_SCOPE + uid) ?? []
+      const name = key.slice(FLOOR_NOTE.length)
+      const source = sequences.#add(name, Number(floor))
+      const notes = scopes.get(SEQUENCE_SCOPE + name) ?? []
       source.ids.recall(notes, before)
       for (const { text } of notes) source.highest = Math.max(source.highest, Number(idOfNote(['id ', text])?.id))
     }
@@ -69,11 +70,11 @@ export class CommittedSequences {
     const value = headers.ok ? tableLookup(headers.value, SEQUENCE_HEADER) : undefined
     this.#source = undefined
     if (value?.type !== 'longstr') return false
-    const [uid = '', sequence = '', floor = ''] = value.value.split(' ')
-    const source = this.#sources.get(uid) ?? this.#addNew(uid)
+    const [name = '', sequence = '', floor = ''] = value.value.split(' ')
+    const source = this.#sources.get(name) ?? this.#addNew(name)
     if (Number(floor) > source.floor) {
       source.floor = Number(floor)
-      this.#queue.note(FLOOR_NOTE + uid, floor)
+      this.#queue.note(FLOOR_NOTE + name, floor)
       if (source.highest < source.floor) source.ids.clear()
     }
     this.#source = source
@@ -90,19 +91,19 @@ export class CommittedSequences {
   }
 
   /** A new exchange is the occasion to forget the deleted ones. */
-  #addNew(uid: string): Source {
+  #addNew(name: string): Source {
     for (const [known, { ids }] of this.#sources) {
-      if (!this.#known.isDeleted(Number(known) as QueueUid)) continue
+      if (!this.#known.isDeleted(Number.parseInt(known, 10) as QueueUid)) continue
       ids.clear()
       this.#queue.note(FLOOR_NOTE + known, '')
       this.#sources.delete(known)
     }
-    return this.#add(uid, 0)
+    return this.#add(name, 0)
   }
 
-  #add(uid: string, floor: number): Source {
-    const source = { ids: new RememberedIds(this.#queue, SEQUENCE_SCOPE + uid, false), floor, highest: 0 }
-    this.#sources.set(uid, source)
+  #add(name: string, floor: number): Source {
+    const source = { ids: new RememberedIds(this.#queue, SEQUENCE_SCOPE + name, false), floor, highest: 0 }
+    this.#sources.set(name, source)
     return source
   }
 }
