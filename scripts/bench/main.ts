@@ -17,6 +17,7 @@ const BENCHMARKS: Readonly<Record<string, readonly [file: string, summary: strin
   devices: ['./protocols/devices.ts', 'memory and reconnect time of 50,000 MQTT clients on three nodes'],
   shovels: ['./shovels.ts', "shovel throughput, beside RabbitMQ's"],
   delayed: ['./features/delayed.ts', 'publish rate and punctuality of delayed messages'],
+  transactional: ['./features/transactional.ts', 'transactions per second, and the memory of pending ones'],
   redrive: ['./features/redrive.ts', 'time to move dead-lettered messages back'],
   deduplication: ['./features/deduplication.ts', 'throughput with and without deduplication'],
   crowds: ['../crowds/main.ts', 'confirm latency while thousands of clients connect'],

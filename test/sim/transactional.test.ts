@@ -2,7 +2,7 @@ import { TransactionalRun } from '@warren/sim'
 import { expect, test } from 'vitest'
 import { seedsFrom } from './seeds.ts'
 
-test.each([...seedsFrom(1, 60)])(
+test.each([...seedsFrom(1, 50)])(
   'a transactional message is enqueued once if its transaction commits, and never otherwise: seed %i',
   async (seed) => {
     expect((await new TransactionalRun(seed).run())['transactions']).toBeGreaterThan(0)

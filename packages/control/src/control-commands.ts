@@ -32,6 +32,7 @@ import { MQTT_COMMANDS } from './commands/queues/mqtt-commands.ts'
 import { POLICY_COMMANDS } from './commands/queues/policy-commands.ts'
 import { QUEUE_COMMANDS } from './commands/queues/queue-commands.ts'
 import { QUORUM_COMMANDS } from './commands/queues/quorum-commands.ts'
+import { TRANSACTION_COMMANDS } from './commands/queues/transaction-commands.ts'
 import { GROUP_COMMANDS } from './commands/streams/group-commands.ts'
 import { STREAM_COMMANDS } from './commands/streams/stream-commands.ts'
 import { LIST_COMMANDS } from './lists/list-commands.ts'
@@ -61,6 +62,7 @@ const COMMANDS: ControlCommandTable = {
   ...GROUP_COMMANDS,
   ...MESSAGE_COMMANDS,
   ...MQTT_COMMANDS,
+  ...TRANSACTION_COMMANDS,
   ...LINK_COMMANDS,
   ...MIGRATE_COMMANDS,
   ...INSIGHT_COMMANDS,

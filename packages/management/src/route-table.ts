@@ -1,4 +1,5 @@
 /** All routes below `/api`, except those for signing in. */
+
 import type { Resources } from './endpoint/endpoint.ts'
 import { CLIENT_ROUTES } from './routes/client-routes.ts'
 import { DEFINITION_ROUTES } from './routes/definition-routes.ts'
@@ -12,6 +13,7 @@ import { BROWSE_ROUTES } from './routes/messages/browse-routes.ts'
 import { MESSAGE_ROUTES } from './routes/messages/message-routes.ts'
 import { MOVE_ROUTES } from './routes/messages/move-routes.ts'
 import { MQTT_ROUTES } from './routes/messages/mqtt-routes.ts'
+import { TRANSACTION_ROUTES } from './routes/messages/transaction-routes.ts'
 import { NODE_ROUTES } from './routes/node-routes.ts'
 import { QUEUE_ROUTES } from './routes/queue-routes.ts'
 import { PARAMETER_ROUTES } from './routes/rules/parameter-routes.ts'
@@ -35,6 +37,7 @@ export const ROUTES_BY_TAG: Readonly<Record<string, Resources>> = {
   },
   'Connections, channels and consumers': CLIENT_ROUTES,
   MQTT: MQTT_ROUTES,
+  Transactions: TRANSACTION_ROUTES,
   'Virtual hosts': VHOST_ROUTES,
   'Users and permissions': USER_ROUTES,
   Policies: POLICY_ROUTES,

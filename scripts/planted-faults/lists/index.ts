@@ -10,6 +10,7 @@ import { RAFT_FAULTS } from './raft.ts'
 import { STORAGE_FAULTS } from './storage.ts'
 import { STREAM_GROUP_FAULTS } from './stream-groups.ts'
 import { STREAM_FAULTS } from './streams.ts'
+import { TRANSACTIONAL_FAULTS } from './transactional.ts'
 
 export const PLANTED_FAULTS: readonly PlantedFault[] = [
   ...RAFT_FAULTS,
@@ -23,4 +24,5 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   ...AMQP10_FAULTS,
   ...COMBINED_FAULTS,
   ...MQTT_FAULTS,
+  ...TRANSACTIONAL_FAULTS,
 ]

@@ -51,11 +51,19 @@ async function resetVhost(): Promise<void> {
     exchanges: [
       { ...objects, name: 'x', type: 'direct' },
       { ...objects, name: 'y', type: 'x-delayed-message', arguments: { 'x-delayed-type': 'direct' } },
+      {
+        ...objects,
+        name: 't',
+        type: 'x-transactional',
+        arguments: { 'x-transactional-type': 'direct', 'x-check-queue': 'checks' },
+      },
     ],
     bindings: [{ ...objects, source: 'x', destination: 'q', destination_type: 'queue', routing_key: 'key' }],
   })
   expect(status).toBe(204)
   await admin('PUT', '/permissions/v/guest', EVERYTHING)
+  const prepared = { routing_key: '', payload: '', properties: { headers: { 'x-transaction-id': '1' } } }
+  await admin('POST', '/exchanges/v/t/messages', { messages: [prepared] })
   expect((await admin('PUT', '/stream/super-streams/v/s', { partitions: 1 })).status).toBe(204)
 }
 

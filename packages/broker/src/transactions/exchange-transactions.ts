@@ -30,6 +30,10 @@ export interface TransactionSummary {
   readonly oldestSinceMs: number | undefined
   /** The messages of decided transactions that a target has yet to accept. */
   readonly backlog: number
+  /** The oldest transaction has stayed undecided for a whole interval after its first check was due. */
+  readonly isOverdue: boolean
+  /** A target has refused a message of the backlog, or is unavailable. */
+  readonly isBlocked: boolean
 }
 
 export class ExchangeTransactions implements TransactionJudge {
@@ -55,7 +59,11 @@ export class ExchangeTransactions implements TransactionJudge {
   get summary(): TransactionSummary {
     const { pending } = this.table
     const oldestSinceMs = pending.values().next().value?.sinceMs
-    return { pending: pending.size, oldestSinceMs, backlog: this.#releaser.backlog }
+    const { settings, dependencies } = this.held
+    const ageMs = oldestSinceMs === undefined ? 0 : dependencies.clock.wallMs() - oldestSinceMs
+    const isOverdue = ageMs > settings.checkAfterMs + settings.checkIntervalMs
+    const { backlog, isBlocked } = this.#releaser
+    return { pending: pending.size, oldestSinceMs, backlog, isOverdue, isBlocked }
   }
 
   judge(message: MessageRef): Admittance {

@@ -61,6 +61,10 @@ export class Releaser {
     return this.#table.decided.length + this.#postponed.length + this.#planned
   }
 
+  get isBlocked(): boolean {
+    return this.#postponed.length > 0 || [...this.#feeds.values()].some(({ hasFailed }) => hasFailed)
+  }
+
   /** Continues the plans of earlier leaders (R2). The table must be complete. */
   resume(): void {
     const { queue } = this.#held

@@ -82,6 +82,8 @@ export class ReleaseWriter {
 }
 
 export class TargetFeed {
+  /** The target has not accepted all of the last batch. */
+  hasFailed = false
   readonly #uid: QueueUid
   readonly #held: HeldMessages
   readonly #writer: ReleaseWriter
@@ -151,6 +153,7 @@ export class TargetFeed {
   #endBatch(batch: readonly PlannedMessage[], confirmed: ReadonlySet<PlannedMessage>, hasFailed: boolean): void {
     this.#waiting = batch.filter((message) => !confirmed.has(message)).concat(this.#waiting.slice(batch.length))
     for (const message of confirmed) this.#delivered(message)
+    this.hasFailed = hasFailed
     this.#state = hasFailed ? 'refused' : 'idle'
     this.send()
   }

@@ -1,6 +1,6 @@
 /** The adapter between ctl and the registry of operator actions: arguments in, RabbitMQ's texts and exit codes out. */
-import type { QueueName, VhostName } from '@warren/kernel'
-import type { QueueRecord } from '@warren/model'
+import type { ExchangeName, QueueName, VhostName } from '@warren/kernel'
+import type { ExchangeRecord, QueueRecord } from '@warren/model'
 import {
   type Action,
   type ActionError,
@@ -75,6 +75,16 @@ export async function queueArgument(
   const queue = app.metadata.queue(vhost, name)
   if (queue === undefined) throw new CommandRefusal(noQueue)
   return queue
+}
+
+/** The exchange that the first argument names. Throws CommandRefusal. */
+export async function exchangeArgument({ app, request }: AppContext): Promise<ExchangeRecord> {
+  const name = nameArgument(request, 0, 'exchange name') as ExchangeName // Only looked up, like the vhost.
+  const vhost = vhostOption(request) as VhostName
+  if (app.metadata.exchange(vhost, name) === undefined) await app.barrier()
+  const exchange = app.metadata.exchange(vhost, name)
+  if (exchange === undefined) throw new CommandRefusal(queueRefusal('Exchange not found'))
+  return exchange
 }
 
 /** For RabbitMQ's commands that report a missing queue with this term. */

@@ -86,7 +86,35 @@ const MQTT = [
   }),
 ]
 
-export const NODE_METRICS = [...ALARMS, ...CHURN, ...RESOURCES, ...RESOURCE_LIMITS, ...SPANS, ...MQTT]
+/** Of the transactional exchanges whose queues this node leads. */
+const TRANSACTIONS = [
+  ...metrics<NodeSubject>('gauge', {
+    transactions_pending: ['Undecided transactions', ({ scraped }) => scraped.transactions.pending],
+    transactions_oldest_age_seconds: [
+      'Age of the oldest undecided transaction',
+      ({ scraped }) => scraped.transactions.oldestAgeMs / 1000,
+    ],
+    transactions_backlog_messages: [
+      'Decided messages that a queue has yet to accept',
+      ({ scraped }) => scraped.transactions.backlog,
+    ],
+  }),
+  ...metrics<NodeSubject>('counter', {
+    transactions_committed_total: ['Committed transactions', ({ scraped }) => scraped.transactions.committed],
+    transactions_rolled_back_total: ['Rolled back transactions', ({ scraped }) => scraped.transactions.rolledBack],
+    transactions_dead_lettered_total: [
+      'Transactions dead-lettered after their last check',
+      ({ scraped }) => scraped.transactions.deadLettered,
+    ],
+    transactions_checks_total: ['Checks sent to check queues', ({ scraped }) => scraped.transactions.checks],
+    transactions_unroutable_messages_total: [
+      'Committed messages that matched no binding',
+      ({ scraped }) => scraped.transactions.unroutable,
+    ],
+  }),
+]
+
+export const NODE_METRICS = [...ALARMS, ...CHURN, ...RESOURCES, ...RESOURCE_LIMITS, ...SPANS, ...MQTT, ...TRANSACTIONS]
 
 export const OBJECT_COUNTS = metrics<NodeSubject>('gauge', {
   connections: ['Connections currently open', ({ totals }) => totals.connections],

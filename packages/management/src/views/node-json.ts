@@ -29,6 +29,7 @@ export const EXCHANGE_TYPES: Json = [
   { name: 'x-recent-history', description: 'Recent History Exchange.', enabled: true },
   { name: 'x-delayed-message', description: 'Delayed Message Exchange.', enabled: true },
   { name: 'x-message-deduplication', description: 'Message Deduplication Exchange.', enabled: true },
+  { name: 'x-transactional', description: 'Routes messages when their transaction commits.', enabled: true },
   { name: 'x-random', description: 'Randomly picks a binding (queue) to route via (to).', enabled: true },
 ]
 

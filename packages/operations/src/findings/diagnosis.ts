@@ -30,7 +30,7 @@ const MUTES_MAX = 1_000
 /** Alarms and a lost quorum affect every client, so they cannot be muted. */
 const MUTABLE_CODES = [
   ...(['not_served', 'lacks_replicas', 'damaged', 'dead_letters_blocked', 'no_consumers', 'stuck'] as const),
-  ...(['in_circles', 'too_slow', 'node_down', 'partition'] as const),
+  ...(['in_circles', 'too_slow', 'old_transaction', 'commits_blocked', 'node_down', 'partition'] as const),
 ]
 
 export type ListedFinding = Finding & { readonly muted?: true }

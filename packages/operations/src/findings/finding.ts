@@ -19,7 +19,7 @@ export type Finding = {
 
 export type QueueFindingCode =
   | ('not_served' | 'no_consumers' | 'stuck' | 'in_circles' | 'one_works' | 'burst' | 'too_slow' | 'steady')
-  | ('lacks_replicas' | 'damaged' | 'dead_letters_blocked')
+  | ('lacks_replicas' | 'damaged' | 'dead_letters_blocked' | 'old_transaction' | 'commits_blocked')
 export type FindingCode = QueueFindingCode | 'alarm' | 'partition' | 'node_down' | 'no_majority'
 
 /** A mute is stored as a global parameter whose name has this prefix. */

@@ -1,7 +1,7 @@
 /** Derives the findings of one queue from its replicas and its recent rates. The first finding is the main cause. */
 
 import { BURST_FACTOR, type QueueTrend, type StreamDamageFacts } from '@warren/broker'
-import { isBelowMinimum, isInternalQueue, type QueueRecord, replicasMin } from '@warren/model'
+import { isBelowMinimum, isInternalQueue, type QueueRecord, replicasMin, servedResource } from '@warren/model'
 import type { LeaderQueueState } from '../node/node-reports.ts'
 import { type Members, messagesIn, synchronisedMirrors } from '../queues/queue-view.ts'
 import type { Finding, QueueFindingCode, Severity } from './finding.ts'
@@ -71,6 +71,16 @@ const CHECKS: readonly Check[] = [
     if (messages === 0) return undefined
     const { deadLetterExchange: exchange = null, deadLetterRoutingKey: key = null } = record.settings
     return finding(record, 'dead_letters_blocked', 'warning', { messages, exchange, routing_key: key })
+  },
+  ({ record, transactions }) => {
+    if (transactions?.isBlocked !== true) return undefined
+    const facts = { exchange: servedResource(record.name)?.name ?? null, messages: transactions.backlog }
+    return finding(record, 'commits_blocked', 'warning', facts)
+  },
+  ({ record, transactions }) => {
+    if (transactions?.isOverdue !== true) return undefined
+    const facts = { exchange: servedResource(record.name)?.name ?? null, pending: transactions.pending }
+    return finding(record, 'old_transaction', 'warning', facts, transactions.oldestSinceMs ?? null)
   },
   ({ record, numbers, trend }, wallMs, isDeadLetterTarget) => {
     if (numbers.consumers > 0 || numbers.messagesReady === 0 || isInternalQueue(record.name)) return undefined

@@ -179,7 +179,7 @@ export interface AppControl {
   /** The users that have logged in since the node started, with their last login in milliseconds since 1970. */
   lastLogins(): Iterable<readonly [user: string, atMs: number]>
   /** For opening sessions. Undefined while the node is paused. */
-  readonly servingBroker: Pick<Broker, 'connect' | 'services' | 'mqtt'> | undefined
+  readonly servingBroker: Pick<Broker, 'connect' | 'services' | 'mqtt' | 'transactions'> | undefined
   /**
    * For maintenance: closes client connections with 320 and refuses new ones until `openToClients`. Returns the number
    * closed.

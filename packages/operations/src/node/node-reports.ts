@@ -10,6 +10,8 @@ import type {
   QueueTrend,
   QueueWaits,
   RecentRates,
+  TransactionSummary,
+  TransactionTotals,
 } from '@warren/broker'
 import type { NodeName } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
@@ -40,6 +42,8 @@ export interface LeaderQueueState {
   readonly isOneServed: boolean
   /** Messages that were damaged on disk, in the order of the queue. */
   readonly lost: readonly LostMessages[]
+  /** Only for the queue of a transactional exchange. */
+  readonly transactions?: TransactionSummary | undefined
 }
 
 /** A quorum queue's last assigned index, its last confirmed index, and the index that each replica has reached. */
@@ -234,6 +238,7 @@ export interface ScrapedFacts {
   /** Messages that were damaged on this node's disk and had no other replica, since the node started. */
   readonly damaged: number
   readonly mqtt: MqttCounts
+  readonly transactions: TransactionTotals
   readonly connections: ConnectionSums
   readonly channels: ChannelSums
   /** This node's state of the metadata Raft group. */

@@ -342,7 +342,7 @@ function replicationOf({ lastIndex, mirrors, record }: LocalQueue): ReplicationF
 }
 
 /** The state of a queue that this node leads, for diagnosing why it grows. */
-function sightOf(queue: LocalQueue, { directory }: Broker): LeaderQueueState {
+function sightOf(queue: LocalQueue, { directory, transactions }: Broker): LeaderQueueState {
   const { record } = queue
   const numbers = queue.numbers()
   const trend = directory.counts.trends.of(queue.uid)
@@ -354,5 +354,6 @@ function sightOf(queue: LocalQueue, { directory }: Broker): LeaderQueueState {
     isHeldUp,
     isOneServed: record.settings.singleActiveConsumer,
     lost: lostMessages(queue.notes),
+    transactions: transactions.of(queue.uid)?.summary,
   }
 }

@@ -25,6 +25,7 @@ export async function scrapedFacts(
     dropped,
     damaged,
     mqtt: broker.mqtt.counts,
+    transactions: broker.transactions.totals,
     connections,
     channels,
     spans,

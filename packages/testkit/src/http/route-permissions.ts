@@ -278,8 +278,8 @@ const NEW = { name: 'new' }
 const DEAD_LETTERING = { 'x-dead-letter-exchange': 'x' }
 
 /**
- * The vhost has the queues `q`, `other` and `lettering` (which dead-letters to `x`), the exchanges `x` and `y`, and the
- * super stream `s` with one partition.
+ * The vhost has the queues `q`, `other` and `lettering` (which dead-letters to `x`), the exchanges `x`, `y` and `t`, and
+ * the super stream `s` with one partition.
  */
 const BY_PERMISSION: readonly Row[] = [
   needs(`PUT ${QUEUE}`, 'configure new', { parameters: NEW }),
@@ -314,6 +314,12 @@ const BY_PERMISSION: readonly Row[] = [
   ownNeeds(`POST ${EXCHANGE}/messages`, 'write x', { body: { messages: [MESSAGE] } }),
   ownNeeds(`GET ${EXCHANGE}/scheduled`, 'read y', { parameters: { name: 'y' } }),
   ownNeeds(`POST ${EXCHANGE}/scheduled/cancel`, 'read y', { parameters: { name: 'y' }, body: { select: 'all' } }),
+  ownNeeds(`GET ${EXCHANGE}/transactions`, 'read t', { parameters: { name: 't' } }),
+  ownNeeds(`GET ${EXCHANGE}/transactions/:id`, 'read t', { parameters: { name: 't', id: '1' } }),
+  ownNeeds(`POST ${EXCHANGE}/transactions/:id`, 'write t', {
+    parameters: { name: 't', id: '1' },
+    body: { outcome: 'commit' },
+  }),
   ownNeeds(`POST ${QUEUE}/messages/take`, 'read q'),
   ownNeeds(`GET ${QUEUE}/messages`, 'read q'),
   ownNeeds(`GET ${QUEUE}/messages`, 'read y', { parameters: { name: 'amq.delayed.y' } }),

@@ -1,6 +1,11 @@
 /** Internal queues that store messages for a queue or exchange. The name identifies the owner. */
 
-const PREFIXES = { dropped: 'amq.dropped.', delayed: 'amq.delayed.', history: 'amq.recent-history.' } as const
+const PREFIXES = {
+  dropped: 'amq.dropped.',
+  delayed: 'amq.delayed.',
+  history: 'amq.recent-history.',
+  transactions: 'amq.transactions.',
+} as const
 
 export interface StorageQueue {
   readonly kind: keyof typeof PREFIXES
@@ -14,6 +19,8 @@ export function storageQueueName({ kind, owner }: StorageQueue): string {
 
 /** Returns undefined for an ordinary queue. */
 export function parseStorageQueue(name: string): StorageQueue | undefined {
-  const kind = (['dropped', 'delayed', 'history'] as const).find((one) => name.startsWith(PREFIXES[one]))
+  const kind = (['dropped', 'delayed', 'history', 'transactions'] as const).find((one) =>
+    name.startsWith(PREFIXES[one]),
+  )
   return kind === undefined ? undefined : { kind, owner: name.slice(PREFIXES[kind].length) }
 }

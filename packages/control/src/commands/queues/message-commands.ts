@@ -1,7 +1,6 @@
 /** The commands that show messages without consuming them, and those on the jobs that move or delete messages. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { ExchangeName, VhostName } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import {
   type ActionInput,
@@ -23,7 +22,7 @@ import {
   stopJob,
 } from '@warren/operations'
 import type { ControlReply, ControlRequest } from '@warren/rpc'
-import { accepted, actionCommand, queueArgument, rowsReply } from '../../adapter/action-command.ts'
+import { accepted, actionCommand, exchangeArgument, queueArgument, rowsReply } from '../../adapter/action-command.ts'
 import {
   type AppContext,
   allowOptions,
@@ -33,12 +32,10 @@ import {
   DONE,
   done,
   flagOption,
-  nameArgument,
   numberOption,
   textOption,
-  vhostOption,
 } from '../../adapter/command.ts'
-import { badArgument, queueRefusal, refused } from '../../adapter/failures.ts'
+import { badArgument, refused } from '../../adapter/failures.ts'
 
 const FILTER_OPTIONS = ['contains', 'routing-key', 'header']
 const SELECTION_OPTIONS = ['all', 'first', 'indexes', ...FILTER_OPTIONS]
@@ -97,13 +94,9 @@ export const MESSAGE_COMMANDS: ControlCommandTable = {
 }
 
 /** The queue of the delayed-message exchange that the first argument names. Throws CommandRefusal. */
-async function scheduleArgument({ app, request }: AppContext): Promise<QueueRecord> {
-  const name = nameArgument(request, 0, 'exchange name') as ExchangeName // Only looked up, like the vhost.
-  const vhost = vhostOption(request) as VhostName
-  if (app.metadata.exchange(vhost, name) === undefined) await app.barrier()
-  const exchange = app.metadata.exchange(vhost, name)
-  if (exchange === undefined) throw new CommandRefusal(queueRefusal('Exchange not found'))
-  return accepted(scheduleQueue(app.metadata, exchange))
+async function scheduleArgument(context: AppContext): Promise<QueueRecord> {
+  const exchange = await exchangeArgument(context)
+  return accepted(scheduleQueue(context.app.metadata, exchange))
 }
 
 function browseCommand(queue: (context: AppContext) => Promise<QueueRecord>): ControlCommand {

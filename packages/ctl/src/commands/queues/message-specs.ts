@@ -67,6 +67,8 @@ function strictName({ spec, options }: Invocation): string {
   return isMisread ? `${spec.name}_strict` : spec.name
 }
 
+const TRANSACTIONAL_EXCHANGE = { name: 'exchange', text: 'Name of the transactional exchange' }
+
 export const MESSAGE_SPECS = inSection('Queues', [
   list({
     name: 'list_messages',
@@ -103,6 +105,31 @@ export const MESSAGE_SPECS = inSection('Queues', [
     check: named('queue name'),
     result: { kind: 'facts', text: indented },
   },
+  list({
+    name: 'list_transactions',
+    summary: 'Lists the pending transactions of a transactional exchange, oldest first',
+    usage: '[--vhost <vhost>] <exchange> [--count <count>] [--no-table-headers] [<column>, ...]',
+    banner: ({ vhost, arguments: [exchange] }) =>
+      `Listing transactions of exchange '${exchange}' in vhost '${vhost}' ...`,
+    preset: 'id since messages checks',
+    columns: 'id since messages checks',
+    kinds: { since: 'time' },
+    arguments: [TRANSACTIONAL_EXCHANGE],
+    options: [
+      { flags: '--count <count>', text: 'the most transactions to list, up to 10000 (default: 1000)', isNumber: true },
+    ],
+    check: named('exchange name'),
+  }),
+  {
+    ...onTransaction('show_transaction', 'Showing', 'Shows the messages of a pending transaction, or its decision'),
+    result: { kind: 'facts', text: indented },
+  },
+  onTransaction('commit_transaction', 'Committing', 'Commits a pending transaction, which routes its messages'),
+  onTransaction(
+    'rollback_transaction',
+    'Rolling back',
+    'Rolls back a pending transaction, which discards its messages',
+  ),
   list({
     name: 'list_damaged_messages',
     summary: 'Lists messages that are unreadable on disk and have no intact replica',
@@ -198,3 +225,16 @@ export const MESSAGE_SPECS = inSection('Queues', [
     banner: ({ arguments: [id] }) => `Stopping job ${id} ...`,
   },
 ])
+
+function onTransaction(name: string, verb: string, summary: string): Parameters<typeof inSection>[1][number] {
+  return {
+    name,
+    summary,
+    usage: '[--vhost <vhost>] <exchange> <id>',
+    arguments: [TRANSACTIONAL_EXCHANGE, { name: 'id', text: 'Transaction id' }],
+    banner: ({ vhost, arguments: [exchange, id] }) =>
+      `${verb} transaction '${id}' of exchange '${exchange}' in vhost '${vhost}' ...`,
+    check: named('exchange name'),
+    result: { kind: 'done' },
+  }
+}

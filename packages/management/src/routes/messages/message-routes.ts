@@ -5,7 +5,13 @@
 
 import type { ContentParts } from '@warren/codec'
 import type { ExchangeName, QueueName } from '@warren/kernel'
-import { deliverAtProblem, isDelayQueue, type QueueRecord, stripLineBreaks } from '@warren/model'
+import {
+  deliverAtProblem,
+  isDelayQueue,
+  type QueueRecord,
+  readTransactionHeaders,
+  stripLineBreaks,
+} from '@warren/model'
 import {
   actionErrorText,
   propertiesJson,
@@ -236,7 +242,10 @@ async function publishMessages(call: Call, { messages }: z.infer<typeof BATCH_BO
   await requirePublish(call, exchange, outgoing.flatMap(routingKeysOf))
   const { fates, failure } = await asUser(call, (session) => {
     for (const [at, message] of outgoing.entries()) {
-      const refusal = session.contentRefusal(message) ?? delayProblem(call, exchange, message)
+      const refusal =
+        session.contentRefusal(message) ??
+        delayProblem(call, exchange, message) ??
+        transactionProblem(call, exchange, message)
       if (refusal !== undefined) throw badRequest(`message ${at}: ${refusal}`)
     }
     return publishBatch(session, outgoing)
@@ -254,6 +263,12 @@ function delayProblem({ app, vhost }: Call, exchange: ExchangeName, message: Con
   const extraKeys = routingKeysOf(message).slice(1)
   app.metadata.router.route(vhost, exchange, message.routingKey, () => headers, reached, extraKeys)
   return reached.some(({ name }) => isDelayQueue(name)) ? problem : undefined
+}
+
+function transactionProblem({ app, vhost }: Call, exchange: ExchangeName, message: ContentParts): string | undefined {
+  if (app.metadata.exchange(vhost, exchange)?.type !== 'x-transactional') return undefined
+  const read = readTransactionHeaders(message.properties.headers ?? [], message.body.length)
+  return read.ok ? undefined : read.error
 }
 
 /** Topic permissions also apply to the keys in the headers CC and BCC. */

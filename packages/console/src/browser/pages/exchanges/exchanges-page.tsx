@@ -1,4 +1,6 @@
 /** The exchange list, an exchange’s page, and the actions on an exchange. */
+
+import type { TransactionList } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { Chart } from '../../parts/chart/chart.tsx'
@@ -28,6 +30,7 @@ import { MessagesTab } from '../messages/messages-tab.tsx'
 import { EXCHANGE_ARGUMENTS } from '../policies/known-arguments.ts'
 import { BindForm, BindingTable } from './bindings.tsx'
 import { PublishForm } from './publish-form.tsx'
+import { TransactionsTab } from './transactions-tab.tsx'
 
 function exchangeKey({ vhost, name }: ObjectName): string {
   return hashOf(['exchanges', vhost, exchangePart(name)])
@@ -99,12 +102,14 @@ const TYPES = [
   ['x-random', 'x-random: one random binding'],
   ['x-delayed-message', 'x-delayed-message: routes after a delay'],
   ['x-message-deduplication', 'x-message-deduplication: fanout without duplicates'],
+  ['x-transactional', 'x-transactional: routes when a transaction commits'],
   ['x-recent-history', 'x-recent-history: fanout that replays to new bindings'],
 ] as const
 
 /** The required argument of each exchange type, added to the form when the type is selected. */
 const NEEDED: Readonly<Record<string, Omit<ArgumentRow, 'id'>>> = {
   'x-delayed-message': { name: 'x-delayed-type', kind: 'text', text: 'direct' },
+  'x-transactional': { name: 'x-transactional-type', kind: 'text', text: 'direct' },
   'x-message-deduplication': { name: 'x-cache-size', kind: 'count', text: '10000' },
 }
 
@@ -218,7 +223,9 @@ export function ExchangePage({ vhost, name }: ObjectName): JSX.Element {
           {storage?.kind !== 'delayed' ? null : (
             <Tabs tabs={[STATE, { ...DELAYED, title: `${DELAYED.title} (${countText(waiting)})` }]} />
           )}
-          {storage?.kind !== 'delayed' || openTab([STATE, DELAYED]) === STATE.id ? (
+          {storage?.kind === 'transactions' && permissions.read ? (
+            <TransactionalExchange exchange={exchange} permissions={permissions} />
+          ) : storage?.kind !== 'delayed' || openTab([STATE, DELAYED]) === STATE.id ? (
             <ExchangeState exchange={exchange} permissions={permissions} />
           ) : kept === undefined ? (
             <Loading />
@@ -236,6 +243,23 @@ export function ExchangePage({ vhost, name }: ObjectName): JSX.Element {
 interface ExchangeProps {
   readonly exchange: Exchange
   readonly permissions: Permissions
+}
+
+function TransactionalExchange({ exchange, permissions }: ExchangeProps): JSX.Element {
+  const list = useLive<TransactionList>(
+    withQuery(apiPath('exchanges', exchange.vhost, exchange.name, 'transactions'), { count: 100 }),
+  )
+  const tabs = [STATE, { id: 'transactions', title: `Transactions (${countText(list.value?.pending ?? 0)})` }] as const
+  return (
+    <>
+      <Tabs tabs={tabs} />
+      {openTab(tabs) === STATE.id ? (
+        <ExchangeState exchange={exchange} permissions={permissions} />
+      ) : (
+        <TransactionsTab exchange={exchange} list={list} mayDecide={permissions.write} />
+      )}
+    </>
+  )
 }
 
 function ExchangeState({ exchange, permissions }: ExchangeProps): JSX.Element {
@@ -261,6 +285,7 @@ function ExchangeState({ exchange, permissions }: ExchangeProps): JSX.Element {
 
 function storageOfExchange({ name, type }: Exchange): StorageQueue | undefined {
   if (type === 'x-delayed-message') return { kind: 'delayed', owner: name }
+  if (type === 'x-transactional') return { kind: 'transactions', owner: name }
   return type === 'x-recent-history' ? { kind: 'history', owner: name } : undefined
 }
 

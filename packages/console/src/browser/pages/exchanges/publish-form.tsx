@@ -31,6 +31,14 @@ interface PublishProps {
 /** The headers that each exchange type interprets. */
 const HEADERS: Readonly<Record<string, readonly KnownArgument[]>> = {
   'x-delayed-message': [{ name: 'x-delay', title: 'Delay', kind: 'duration', help: 'For example 30 s, 5 min or 2 h.' }],
+  'x-transactional': [
+    {
+      name: 'x-transaction-id',
+      title: 'Transaction id',
+      kind: 'text',
+      help: 'The message waits until this transaction commits.',
+    },
+  ],
   'x-message-deduplication': [
     {
       name: 'x-deduplication-header',

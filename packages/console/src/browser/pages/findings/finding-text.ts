@@ -46,6 +46,14 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
     title: `consumers are stuck with ${counted(number(held), 'message')} unacknowledged`,
     advice: `${holderText(holders)}If the client is hung, close its connection to requeue the messages.`,
   }),
+  old_transaction: ({ exchange, pending }) => ({
+    title: `an old transaction is undecided (${counted(number(pending), 'transaction')} pending)`,
+    advice: `Check that the application consumes the check queue of exchange '${exchange}', or decide the transaction on that exchange's page.`,
+  }),
+  commits_blocked: ({ exchange, messages }) => ({
+    title: `routing is blocked for ${counted(number(messages), 'decided message')}`,
+    advice: `A queue behind exchange '${exchange}' is full or unavailable. Drain it, raise its length limit, or start its node.`,
+  }),
   dead_letters_blocked: ({ messages, exchange }) => ({
     title: `dead-lettering is blocked for ${counted(number(messages), 'message')}`,
     advice:

@@ -207,6 +207,19 @@ export const EXCHANGE_ARGUMENTS: readonly KnownArgument[] = [
     help: 'For x-delayed-message: how messages are routed after their delay.',
   },
   {
+    name: 'x-transactional-type',
+    title: 'Transactional exchange type',
+    kind: 'text',
+    choices: ['direct', 'topic', 'fanout', 'headers'],
+    help: 'For x-transactional: how messages are routed after their commit.',
+  },
+  {
+    name: 'x-check-queue',
+    title: 'Check queue',
+    kind: 'text',
+    help: 'Required for x-transactional: receives the checks of undecided transactions.',
+  },
+  {
     name: 'hash-header',
     title: 'Hash header',
     kind: 'text',

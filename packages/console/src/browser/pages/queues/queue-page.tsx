@@ -122,12 +122,12 @@ function QueueActions({ queue, permissions }: QueueProps): JSX.Element {
       {mayChange ? <FormLink form="change">Edit</FormLink> : null}
       {mayChange ? <Spreading queue={queue} /> : null}
       {permissions.configure && isServed && isStream ? <FormLink form="truncate">Truncate</FormLink> : null}
-      {permissions.read && isServed ? (
+      {permissions.read && isServed && storage?.kind !== 'transactions' ? (
         <button type="button" onClick={() => confirmPurge(queue)}>
           Purge
         </button>
       ) : null}
-      {permissions.configure && isShared && storage?.kind !== 'delayed' ? (
+      {permissions.configure && isShared && storage?.kind !== 'delayed' && storage?.kind !== 'transactions' ? (
         <button type="button" class="danger" onClick={() => void confirmDelete(queue)}>
           Delete
         </button>
@@ -147,6 +147,7 @@ const WORDS = {
   dropped: ['queue', 'dropped messages'],
   delayed: ['exchange', 'delayed messages'],
   history: ['exchange', 'recent history'],
+  transactions: ['exchange', 'pending messages and remembered decisions'],
 } as const
 
 /** Links an internal storage queue to the queue or exchange that it belongs to. */
