@@ -131,7 +131,7 @@ export class TransactionalRun {
     host.repeat(TRANSACTION_GAP_MS_MAX, () => {
       const service = this.#services.get(host.id)
       if (service?.isClosed !== false) this.#services.set(host.id, new ServiceClient(host, world, this.#ledger))
-      else if (this.#phase === 'running') {
+      else if (this.#phase === 'running' || this.#ledger.counts.transactions === 0) {
         service.runTransaction()
         if (world.chance(0.05)) host.timers.after(world.between(0, 20), () => service.crash())
       }
@@ -167,6 +167,7 @@ export class TransactionalRun {
   }
 
   #isDrained(): boolean {
+    if (this.#ledger.counts.transactions === 0) return false // The faults left no time, so one runs after them.
     const queue = this.#cluster.consensus.truth.queue(VHOST, PENDING_QUEUE)
     const transactions = queue && this.#hosts.get(queue.leader)?.broker.transactions.of(queue.uid)
     return transactions?.isLoaded === true && transactions.summary.pending + transactions.summary.backlog === 0
