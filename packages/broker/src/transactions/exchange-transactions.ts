@@ -118,6 +118,10 @@ export class ExchangeTransactions implements TransactionJudge {
   close(): void {
     this.held.stop()
     this.#checker.close()
+    const { pending, backlog } = this.summary
+    const isDeleted = this.held.queue.closedWith?.kind === 'notFound'
+    if (isDeleted && pending + backlog > 0)
+      this.held.warn('exchange deleted with its transactions', { pending, backlog })
   }
 
   #deadLetter(id: string): void {

@@ -314,3 +314,35 @@ test('an exchange whose last replica is removed is deleted, so that it confirms 
   other.catchUp()
   expect([other.metadata.queue('/', PENDING), other.metadata.exchange('/', 'tx')]).toEqual([undefined, undefined])
 })
+
+test('deleting an exchange with pending transactions is logged', async () => {
+  const { cluster, client, prepare } = await open()
+  await prepare('a', 'lost')
+  await client.call(1, { kind: 'exchange.delete', exchange: 'tx', ifUnused: false, noWait: false })
+  await cluster.pass(2_000)
+  expect(cluster.node().logLines).toContain(
+    'warn exchange deleted with its transactions vhost=/ exchange=tx pending=1 backlog=0',
+  )
+})
+
+test('an AMQP transaction prepares and commits only when it is committed', async () => {
+  const { cluster, bodies } = await open({}, ['a', 'b', 'c'])
+  const client = await cluster.open('b')
+  await client.channel(1)
+  await client.call(1, { kind: 'tx.select' })
+  for (const [id, kind] of [
+    ['a', 'tx.rollback'],
+    ['b', 'tx.commit'],
+  ]) {
+    for (const [body, more] of [
+      [id, {}],
+      ['', { 'x-transaction-outcome': 'commit' }],
+    ]) {
+      const headers = plainToTable({ 'x-transaction-id': id, ...more })
+      client.publish(1, 'orders.new', body, { exchange: 'tx', properties: { headers } })
+    }
+    expect((await client.call(1, { kind })).method.kind).toBe(`${kind}-ok`)
+  }
+  await cluster.pass(1_000)
+  expect(await bodies('q')).toEqual(['b'])
+})
