@@ -28,8 +28,9 @@ async function written(messages: readonly Written[]): Promise<MemoryDisk> {
     message.begin(Buffer.from(content), 0, content.length, isPersistent, content.length, 0, NO_TTL)
     const source = Buffer.alloc(3 + message.recordBytes + 3)
     message.write(source, 3)
-    await writer.add(index, source, 3, 3 + message.recordBytes)
-    source.fill(0xee) // It may change once the promise is resolved.
+    const added = writer.add(index, source, 3, 3 + message.recordBytes)
+    source.fill(0xee) // The page may be reused while the file is written.
+    await added
   }
   await writer.end()
   return disk

@@ -32,18 +32,22 @@ export class SalvageFileWriter {
     this.#crc32 = crc32
   }
 
-  /** Appends the record from `start` to `end` of `source`, which must not change until the promise resolves. */
+  /** Appends the record from `start` to `end` of `source`. It is copied at once: paging may reuse `source` later. */
   async add(index: number, source: Buffer, start: number, end: number): Promise<void> {
     const bytes = HEADER_BYTES + end - start
-    if (this.#used + bytes > PIECE_BYTES) await this.#flush()
-    const piece = bytes > PIECE_BYTES ? Buffer.allocUnsafe(bytes) : this.#piece
-    const at = this.#used
+    const fits = this.#used + bytes <= PIECE_BYTES
+    const piece = fits ? this.#piece : Buffer.allocUnsafe(bytes)
+    const at = fits ? this.#used : 0
     piece.writeUInt32BE(bytes, at)
     writeU64(piece, at + INDEX_OFFSET, index)
     source.copy(piece, at + HEADER_BYTES, start, end)
     piece.writeUInt32BE(this.#crc32(piece.subarray(at + CHECKED_OFFSET, at + bytes)), at + CRC_OFFSET)
-    if (piece === this.#piece) this.#used += bytes
-    else await this.#write(piece)
+    if (fits) {
+      this.#used += bytes
+      return
+    }
+    await this.#flush()
+    await this.#write(piece)
   }
 
   /** Resolves once the whole file is synced. */
