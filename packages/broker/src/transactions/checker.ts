@@ -7,8 +7,9 @@ import { DEFAULT_EXCHANGE } from '@warren/model'
 import { InternalPublisher } from '../publishing/internal-publisher.ts'
 import type { PeekedMessage } from '../queues/local/message-peek.ts'
 import { type HeldMessages, headersOf } from './held-messages.ts'
+import type { PendingTransaction } from './pending-transactions.ts'
 import type { TransactionCounts } from './releaser.ts'
-import type { PendingTransaction, TransactionTable } from './transaction-table.ts'
+import type { TransactionTable } from './transaction-table.ts'
 
 const CHECK_COUNT = 'x-check-count'
 /** A few milliseconds of work. */

@@ -8,24 +8,12 @@
  */
 import type { LogIndex } from '@warren/kernel'
 import type { TransactionHeaders, TransactionOutcome, TransactionSettings } from '@warren/model'
+import { type PendingTransaction, PendingTransactions } from './pending-transactions.ts'
 
 /** About 1 GB of memory. Further transactions are refused. */
 const PENDING_MAX = 4_000_000
 /** The most decisions that one call of `forget` visits. */
 const FORGOTTEN_AT_ONCE = 32_768
-
-export interface PendingTransaction {
-  readonly id: string
-  readonly first: LogIndex
-  /** The other messages. Most transactions have none, and an array for each would add a third to their memory. */
-  more: LogIndex[] | undefined
-  /** When the first message arrived, in milliseconds since 1970. */
-  readonly sinceMs: number
-  /** The checks that the check queue has accepted from this leader. */
-  checks: number
-  /** When the last check was attempted; 0 before the first. */
-  askedMs: number
-}
 
 export interface Decision {
   readonly outcome: TransactionOutcome
@@ -42,14 +30,10 @@ export interface DecidedMessage {
 }
 
 export class TransactionTable {
-  /** In the order of their arrival. */
-  readonly pending = new Map<string, PendingTransaction>()
+  readonly pending = new PendingTransactions()
   readonly decisions = new Map<string, Decision>()
   /** The messages that have yet to be released, in the order of their decisions. */
   decided: DecidedMessage[] = []
-  /** Each set is in the order in which its checks are due. */
-  readonly #unasked = new Set<PendingTransaction>()
-  readonly #asked = new Set<PendingTransaction>()
   readonly #settings: TransactionSettings
 
   constructor(settings: TransactionSettings) {
@@ -70,36 +54,14 @@ export class TransactionTable {
       if (outcome === undefined) this.#release(index, known)
       return outcome === undefined
     }
-    const transaction = this.pending.get(id)
-    if (outcome !== undefined) this.#decide(id, transaction, { outcome, index, atMs, open: 0 })
-    else if (transaction !== undefined) {
-      transaction.more ??= []
-      transaction.more.push(index)
-    } else {
-      const added = { id, first: index, more: undefined, sinceMs: atMs, checks: 0, askedMs: 0 }
-      this.pending.set(id, added)
-      this.#unasked.add(added)
-    }
+    if (outcome === undefined) this.pending.add(id, index, atMs)
+    else this.#decide(id, { outcome, index, atMs, open: 0 })
     return true
   }
 
   /** Returns up to `max` transactions whose check is due, and schedules their next one. */
   takeDue(wallMs: number, max: number): readonly PendingTransaction[] {
-    const due: PendingTransaction[] = []
-    for (const transaction of this.#unasked) {
-      if (due.length >= max / 2 || transaction.sinceMs + this.#settings.checkAfterMs > wallMs) break
-      due.push(transaction)
-    }
-    for (const transaction of this.#asked) {
-      if (due.length >= max || transaction.askedMs + this.#settings.checkIntervalMs > wallMs) break
-      due.push(transaction)
-    }
-    for (const transaction of due) {
-      transaction.askedMs = wallMs
-      if (!this.#unasked.delete(transaction)) this.#asked.delete(transaction)
-      this.#asked.add(transaction)
-    }
-    return due
+    return this.pending.takeDue(wallMs, max, this.#settings)
   }
 
   /** Forgets the decisions that are too old or too many, and passes their indexes to `remove`. */
@@ -115,11 +77,10 @@ export class TransactionTable {
     }
   }
 
-  #decide(id: string, transaction: PendingTransaction | undefined, decision: Decision): void {
+  #decide(id: string, decision: Decision): void {
     this.decisions.set(id, decision)
+    const transaction = this.pending.take(id)
     if (transaction === undefined) return
-    this.pending.delete(id)
-    if (!this.#unasked.delete(transaction)) this.#asked.delete(transaction)
     this.#release(transaction.first, decision)
     for (const index of transaction.more ?? []) this.#release(index, decision)
   }

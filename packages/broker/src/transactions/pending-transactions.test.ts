@@ -1,0 +1,34 @@
+import type { LogIndex } from '@warren/kernel'
+import { transactionSettings } from '@warren/model'
+import { expect, test } from 'vitest'
+import { PendingTransactions } from './pending-transactions.ts'
+
+const SETTINGS = { ...transactionSettings([]), checkAfterMs: 100, checkIntervalMs: 50 }
+
+test('a transaction keeps its messages and its place in the order after a check', () => {
+  const pending = new PendingTransactions()
+  for (const [at, id] of ['a', 'b', 'a', 'c', 'c'].entries()) pending.add(id, (at + 1) as LogIndex, at)
+  const dueAt = (wallMs: number) => pending.takeDue(wallMs, 10, SETTINGS).map(({ id }) => id)
+  expect([dueAt(99), dueAt(100), dueAt(101)]).toEqual([[], ['a'], ['b']])
+  pending.add('a', 6 as LogIndex, 102)
+  expect([...pending.values()]).toMatchObject([
+    { id: 'a', first: 1, more: [3, 6], sinceMs: 0 },
+    { id: 'b', first: 2, more: undefined, sinceMs: 1 },
+    { id: 'c', first: 4, more: [5], sinceMs: 3 },
+  ])
+  expect(dueAt(150)).toEqual(['c', 'a'])
+  pending.take('a')
+  expect([pending.size, dueAt(200)]).toEqual([2, ['b', 'c']])
+})
+
+test('transactions stay intact when the places of decided ones are reused or freed', () => {
+  const pending = new PendingTransactions()
+  const first = (serial: number) => (2 ** 32 + serial) as LogIndex
+  for (const count of [3, 5_000, 3]) {
+    const serials = Array.from({ length: count }, (_, serial) => serial)
+    for (const serial of serials) pending.add(`t${serial}`, first(serial), serial)
+    const taken = serials.map((serial) => pending.take(`t${serial}`))
+    expect(taken.map((each) => [each?.first, each?.sinceMs])).toEqual(serials.map((serial) => [first(serial), serial]))
+    expect(pending.size).toBe(0)
+  }
+})
