@@ -3,6 +3,8 @@ import { assert } from '@warren/kernel'
 import { writeU16, writeU32, writeU64 } from './integers.ts'
 
 const SHORTSTR_BYTES_MAX = 255 // The length is one byte (AMQP 0-9-1 §4.2.5.3).
+/** Up to this length, a loop is faster than a native call. */
+const LOOP_BYTES_MAX = 48
 
 export class ByteWriter {
   /** Valid up to `length`. Growing replaces the buffer. */
@@ -89,14 +91,14 @@ export class ByteWriter {
     }
     const at = this.reserve(1 + bytes)
     this.buffer[at] = bytes
-    this.buffer.write(kept, at + 1, bytes, 'utf8')
+    writeText(this.buffer, at + 1, kept, bytes)
   }
 
   longstr(text: string): void {
     const bytes = Buffer.byteLength(text)
     const at = this.reserve(4 + bytes)
     writeU32(this.buffer, at, bytes)
-    this.buffer.write(text, at + 4, bytes, 'utf8')
+    writeText(this.buffer, at + 4, text, bytes)
   }
 
   longBytes(source: Uint8Array): void {
@@ -112,7 +114,9 @@ export class ByteWriter {
   /** Copies `source` from `start` to `end`. */
   range(source: Buffer, start: number, end: number): void {
     const at = this.reserve(end - start)
-    source.copy(this.buffer, at, start, end)
+    const target = this.buffer
+    if (end - start > LOOP_BYTES_MAX) source.copy(target, at, start, end)
+    else for (let from = start, to = at; from < end; from += 1, to += 1) target[to] = source[from] as number
   }
 
   /** Fills in four bytes that were reserved earlier. */
@@ -130,6 +134,12 @@ export class ByteWriter {
   toBuffer(): Buffer {
     return Buffer.from(this.view())
   }
+}
+
+/** `bytes` is the length of `text` in UTF-8, which equals its number of characters only if it is ASCII. */
+function writeText(target: Buffer, at: number, text: string, bytes: number): void {
+  if (bytes > LOOP_BYTES_MAX || bytes !== text.length) target.write(text, at, bytes, 'utf8')
+  else for (let i = 0; i < bytes; i += 1) target[at + i] = text.charCodeAt(i)
 }
 
 /** Truncates `text` to at most `bytesMax` bytes of UTF-8, at a character boundary. */

@@ -24,6 +24,8 @@ const IDS_MAX = 1_000_000
 export const FOR_EVER = Number.POSITIVE_INFINITY
 /** Each new id checks this many of the oldest for expiry. With more than one, the number of ids can shrink. */
 const EXPIRY_CHECKS = 2
+/** The keys of this many slots are kept, because a new string must be flattened and hashed at each use. */
+const KEPT_KEYS_MAX = 4_096
 
 const TRANSIENT = '~'
 const SURE = '+'
@@ -59,6 +61,7 @@ export class RememberedIds {
   /** Slots, the oldest id first. */
   readonly #order = new NumberRing()
   readonly #free: number[] = []
+  readonly #keys: string[] = []
   #slotCount = 0
   /** The index of the last purge (S4), and the number of stored ids up to it. */
   #voidTo = 0
@@ -167,7 +170,9 @@ export class RememberedIds {
   }
 
   #key(slot: number): string {
-    return `${PREFIX}${slot} ${this.#scope}`
+    const key = this.#keys[slot] ?? `${PREFIX}${slot} ${this.#scope}`
+    if (slot === this.#keys.length && slot < KEPT_KEYS_MAX) this.#keys.push(key)
+    return key
   }
 }
 

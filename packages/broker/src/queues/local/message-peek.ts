@@ -79,9 +79,6 @@ export class MessagePeek {
     }
     this.#messageLog.locate(position)
     const { buffer: source, recordStart, contentStart, contentEnd } = this.#messageLog.located
-    const aheadMs = this.#clock.wallMs() - this.#clock.nowMs()
-    const timeOf = (ms: number): number | undefined =>
-      ms === Number.POSITIVE_INFINITY ? undefined : Math.round(aheadMs + ms)
     take({
       index,
       state,
@@ -91,9 +88,13 @@ export class MessagePeek {
       contentStart,
       contentEnd,
       arrivedMs: headArrival(source, recordStart),
-      expiresMs: timeOf(deadlineMs),
-      dueMs: timeOf(delayedUntilMs),
+      expiresMs: this.#wallMsOf(deadlineMs),
+      dueMs: this.#wallMsOf(delayedUntilMs),
       returns: returns.max === undefined ? undefined : returns.of(index),
     })
+  }
+
+  #wallMsOf(ms: number): number | undefined {
+    return ms === Number.POSITIVE_INFINITY ? undefined : Math.round(this.#clock.wallMs() - this.#clock.nowMs() + ms)
   }
 }
