@@ -15,11 +15,12 @@ const MOCKING = [
   'packages/platform/src/sockets/fence.test.ts',
   'packages/platform/src/heap/young-generation.test.ts',
 ]
-/** Exhaustive searches that take ten seconds or more each. */
+/** Exhaustive searches and large backlogs, which take ten seconds or more each. */
 const EXHAUSTIVE = [
   'packages/amqp/src/channel/delivering/failover.property.test.ts',
   'packages/amqp10/src/connection/fuzz.test.ts',
-  'packages/broker/src/queues/lane-break.test.ts',
+  'packages/broker/src/queues/{lane-break,message-dispatcher,local/queue-arguments}.test.ts',
+  'packages/model/src/patterns/pattern.test.ts',
   'packages/broker/src/queues/wire/record-layout.property.test.ts',
   'packages/mqtt/src/{conformance,connection/fuzz}.test.ts',
   'packages/sim/src/**/*-crash.test.ts',
