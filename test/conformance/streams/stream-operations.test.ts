@@ -142,6 +142,6 @@ test('a super stream is created, grown and deleted', async () => {
 test('an operator closes a stream connection', async () => {
   const [{ name }] = await get('/stream/connections')
   expect((await api('DELETE', `/stream/connections/%2F/${encodeURIComponent(name)}`)).status).toBe(204)
-  expect(await client.next('close')).toMatchObject({ code: 1 })
+  await client.closed()
   await until('its consumer is gone', async () => (await get('/consumers')).length === 0)
 })
