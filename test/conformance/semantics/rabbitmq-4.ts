@@ -3,6 +3,7 @@
 
 /** Warren answers as 4.2 does, so these cases are not compared with 3.10. */
 const FOLLOWS_4: readonly RegExp[] = [
+  /^negotiation: header of (1\.0|TLS)/,
   /^direct-replies: a (mandatory reply comes|reply after the cancel)/,
   /^permissions: publish with a copy to a topic/,
   /^quorum-queues: a consumer that is to be cancelled on a failover/,
@@ -14,10 +15,7 @@ const FOLLOWS_4: readonly RegExp[] = [
 
 /** Warren answers as 3.10 does, so these cases are not compared with 4.2. */
 const DIFFERENCES: readonly (readonly [reason: string, cases: RegExp])[] = [
-  [
-    '4.2 also speaks AMQP 1.0, and offers that to an unknown protocol',
-    /^negotiation: header (of (0-10|1\.0|TLS|another)|in lower case)/,
-  ],
+  ['4.2 offers AMQP 1.0 to an unknown protocol', /^negotiation: header (of (0-10|another)|in lower case)/],
   [
     '4.2 refuses a frame_max below 8192',
     /^negotiation: tune-ok with the lowest limits|^framing: a body (that fills|eight|nine)|^publishing: (.*frame_max 4096|a return of a large body by small|a body from (large|small) frames|headers longer than the frames)/,
