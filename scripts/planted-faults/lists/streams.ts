@@ -48,7 +48,7 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
     file: `${LOG}/upkeep/key-compaction.ts`,
     original: '.filter((segment) => segment.end.index <= commitIndex)',
     faulty: '',
-    test: CRASH_TEST,
+    test: STORE_TEST,
   },
   {
     name: 'stream/compaction-drops-the-start-of-an-epoch',
@@ -62,7 +62,7 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
     file: `${LOG}/log/log-recovery.ts`,
     original: 'if (segments.at(-1)?.replaces(segment) !== true) segments.push(segment)',
     faulty: 'segments.push(segment)',
-    test: CRASH_TEST,
+    test: STORE_TEST,
   },
   {
     name: 'stream/damaged-entries-are-delivered',

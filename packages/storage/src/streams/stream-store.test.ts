@@ -188,6 +188,44 @@ test('a merged segment that is truncated and compacted again does not replace th
   expect(await readAll(await (await site.open()).openLog('s', settings))).toEqual(['1 b=1', '2 a=2'])
 })
 
+test('an uncommitted message, which may still be truncated, replaces no earlier one in a compaction', async () => {
+  const store = await new TestStore().open()
+  const log = await store.openLog('s', { segmentBytes: 50, compaction: { keyOf } })
+  for (const message of ['a=1', 'b=1']) {
+    append(log, [message])
+    await commit(log)
+  }
+  for (const message of ['a=2', 'c=1']) {
+    append(log, [message])
+    log.flush()
+    await settled()
+  }
+  await log.compact()
+  await log.truncate(2)
+  expect(await readAll(log)).toEqual(['0 a=1', '1 b=1'])
+})
+
+test('segments that a crash left behind after their merge are ignored', async () => {
+  const site = new TestStore()
+  const store = await site.open()
+  const log = await store.openLog('s', { segmentBytes: 50 })
+  for (const message of ['a=1', 'b=1', 'a=2', 'c=1', 'd=1']) {
+    append(log, [message])
+    await commit(log)
+  }
+  const { files } = await site.disk.subdirectory('s')
+  const before = new Map(files)
+  log.configure({ segmentBytes: 1000, compaction: { keyOf } })
+  await log.compact()
+  const { segmentCount } = log
+  await store.close()
+  const removed = [...before].filter(([name]) => !files.has(name))
+  expect(removed.length).toBeGreaterThan(0)
+  for (const [name, bytes] of removed) files.set(name, bytes)
+  const reopened = await (await site.open()).openLog('s', SETTINGS)
+  expect([await readAll(reopened), reopened.segmentCount]).toEqual([['1 b=1', '2 a=2', '3 c=1', '4 d=1'], segmentCount])
+})
+
 test('sequences are ordered by their last use, also after a restart', async () => {
   const { log, reopen } = await filled(0)
   for (const name of 'pqp') append(log, [name], [{ kind: 'sequence', name, value: 1n }])
