@@ -334,7 +334,11 @@ export class MirrorNode {
   }
 
   async #openStreams(): Promise<StreamStore> {
-    const onFailure = (error: Error): void => this.#failed(error)
+    const { life } = this.process
+    // The store uses promises, so it can report an injected failure after the process has crashed.
+    const onFailure = (error: Error): void => {
+      if (this.process.isAlive && this.process.life === life) this.#failed(error)
+    }
     const ports = { disk: this.#disk, crc32: checksum, clock: this.process, log: SILENT_LOG }
     this.streams = await openStreamStorage({ ...ports, ...STREAM_SIZES, onFailure })
     return this.streams.store
