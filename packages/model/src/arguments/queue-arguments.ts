@@ -1,11 +1,12 @@
-/** The checks of `queue.declare`, with RabbitMQ 3.10's order and errors. The arguments are declared in queue-settings.ts. */
+/** The checks of `queue.declare`, with RabbitMQ 3.10's order and errors. The arguments are declared in setting-table.ts. */
 import { type FieldTable, type FieldValue, longstr, tableLookup } from '@warren/codec'
 import type { QueueName, VhostName } from '@warren/kernel'
 import type { ArgumentDetail, DomainError } from '../schema/domain-error.ts'
 import { QUEUE_TYPES } from '../schema/queue-types.ts'
 import type { QueueType } from '../schema/record.ts'
 import { type Difference, differentArgument, differentValue } from './field-equality.ts'
-import { ALL_SETTINGS, queueTypeOf, SETTINGS } from './queue-settings.ts'
+import { queueTypeOf } from './queue-settings.ts'
+import { ALL_SETTINGS, SETTINGS } from './setting-table.ts'
 
 type QueueArgumentProblem =
   | { readonly kind: 'invalidArgument'; readonly argument: string; readonly detail: ArgumentDetail }

@@ -4,7 +4,7 @@
 
 import { fail, ok, type Result } from '@warren/kernel'
 import { isPersistence } from '../arguments/exchange-arguments.ts'
-import { ALL_SETTINGS, mustBe, mustBePositive, type PolicyKey } from '../arguments/queue-settings.ts'
+import { ALL_SETTINGS, mustBe, mustBePositive, type PolicyKey } from '../arguments/setting-table.ts'
 import { POSITIVE } from '../arguments/value-types.ts'
 import { compilePattern } from '../patterns/pattern.ts'
 import type { PolicyProblem } from '../schema/domain-error.ts'
