@@ -1,61 +1,40 @@
-/** One node's broker: assembles its parts, and registers, lists and closes the connections of all protocols. */
+/** One node's broker: registers, lists and closes the connections of all protocols. */
 
 import {
-  AuthChain,
-  Authenticator,
-  type BackendStep,
   type ChannelConsumerFacts,
   type ChannelFacts,
   type ConnectionFacts,
-  ConnectionLimiter,
   type Credentials,
   type ExchangeCount,
-  FailedLogins,
   type HeldDelivery,
-  LimitTable,
   type LoginError,
   limitUsage,
   loginErrorText,
-  NodeTransactions,
-  type NoteLogin,
+  type NodeTransactions,
   type OwnerUsage,
-  type PasswordHash,
   type Principal,
-  type PublishingDependencies,
-  PublishMeters,
-  QueueDirectory,
+  type QueueDirectory,
   type QueueHandle,
-  RouteCache,
-  type SpanSink,
   type StreamClientFacts,
-  StreamConsumers,
-  StreamDirectory,
-  StreamGroups,
-  type StreamOptions,
-  Tracer,
-  Turn,
+  type StreamGroups,
+  type Turn,
 } from '@warren/broker'
-import type { DataLanes, MetadataAccess } from '@warren/cluster'
-import { ByteWriter, type Decompress } from '@warren/codec'
-import type { Clock, Log, NodeId, NodeName, QueueUid, Random, Result, Secrets, Timers, VhostName } from '@warren/kernel'
+import type { MetadataAccess } from '@warren/cluster'
+import type { Decompress } from '@warren/codec'
+import type { NodeId, QueueUid, Result, Timers } from '@warren/kernel'
 
 import { present } from '@warren/kernel'
 import type { Json, MetadataEvent, QueueRecord, UserRecord } from '@warren/model'
 
-import type { MessageLog, RecoveredQueues } from '@warren/storage'
-import { LRUCache } from 'lru-cache'
+import type { MessageLog } from '@warren/storage'
+import { assembleBroker, type BrokerOptions } from './broker-assembly.ts'
 import { type ClientConnection, OpenConnection, type ProtocolNames } from './client-connection.ts'
 import type { ConnectionSink } from './connection-sink.ts'
 import { ConnectionTimer } from './connection-timer.ts'
-import { EventExchange } from './events/event-exchange.ts'
-import { Firehose } from './events/firehose.ts'
 import { MqttService } from './mqtt/mqtt-service.ts'
-import { type AlarmKind, Alarms } from './node/alarms.ts'
-import type { BrokerConfig } from './node/broker-config.ts'
+import type { AlarmKind } from './node/alarms.ts'
 import type { BrokerContext } from './node/broker-context.ts'
-import { BrokerCounters, type ProtocolCounters, type ProtocolSums } from './node/broker-counters.ts'
-import { DirectReplies } from './node/direct-replies.ts'
-import { ExchangeCounts } from './node/exchange-counts.ts'
+import type { BrokerCounters, ProtocolCounters, ProtocolSums } from './node/broker-counters.ts'
 import type { OpenChannel } from './session-channel.ts'
 import { Outbox } from './transport/outbox.ts'
 import { OutboxPool } from './transport/outbox-pool.ts'
@@ -64,8 +43,6 @@ import type { ClientTransport, Transport } from './transport/transport.ts'
 /** How long `stop` waits for clients to close their connections. */
 const STOP_WAIT_MS = 5_000
 const OWNER_RETRY_MS = 5_000
-/** The number of user and vhost pairs whose routes are cached. */
-const ROUTE_CACHES_MAX = 256
 
 /** A wire protocol that a listener can serve. */
 export interface Protocol extends ProtocolNames {
@@ -82,36 +59,8 @@ export interface ProtocolConnection {
   transportClosed(error?: Error): void
 }
 
-export interface BrokerOptions {
-  readonly metadata: MetadataAccess
-  readonly lanes: DataLanes
-  readonly messageLog: MessageLog
-  /** The queues that `MessageLog.open` recovered. */
-  readonly recovered: RecoveredQueues
-  /** From `openStreamStorage`. It may be absent only where no stream is ever used. */
-  readonly streams?: StreamOptions | undefined
-  readonly clock: Clock
-  readonly timers: Timers
-  readonly random: Random
-  /** For the names of queues, consumers and reply addresses. */
-  readonly secrets: Secrets
-  readonly log: Log
-  readonly hash: PasswordHash
-  /** The authentication backends in order; undefined for internal users only. */
-  readonly backends?: readonly BackendStep[] | undefined
-  readonly noteLogin?: NoteLogin | undefined
-  /** Receives the spans of traced queues. */
-  readonly spans?: SpanSink | undefined
-  /** Without it, compressed sub-batches of streams are reported as unreadable. */
-  readonly decompress?: Decompress | undefined
-  readonly config: BrokerConfig
-  readonly nodeId: NodeId
-  readonly nodeName: NodeName
-  readonly incarnation: number
-}
-
 export class Broker {
-  readonly counters = new BrokerCounters()
+  readonly counters: BrokerCounters
   readonly turn: Turn
   readonly directory: QueueDirectory
   readonly streamGroups: StreamGroups
@@ -132,98 +81,23 @@ export class Broker {
 
   /** Queues are open when this returns; the metadata must be caught up by then. */
   constructor(options: BrokerOptions) {
-    const { metadata, messageLog, clock, timers, random, secrets, config, nodeId } = options
+    const { metadata, messageLog, clock, timers, nodeId } = options
+    const { context, transactions } = assembleBroker(options, (ownerId, done) => this.#releaseOwner(ownerId, done))
+    this.#context = context
     this.#messageLog = messageLog
     this.#outboxPool = new OutboxPool(messageLog.pins)
     this.#timers = timers
     this.#connectionTimer = new ConnectionTimer(this.#connections, { clock, timers })
-    this.turn = new Turn(timers)
-    const limits = new LimitTable(metadata)
-    const tracer = options.spans && new Tracer({ clock, random, sink: options.spans })
-    this.streamGroups = new StreamGroups(options)
-    this.decompress = options.decompress
-    this.directory = this.#createDirectory(options, limits, tracer)
-    this.transactions = new NodeTransactions({ ...publishing(options, this.directory), directory: this.directory })
-    const authenticator = new Authenticator({ hash: options.hash, loopbackUsers: config.loopbackUsers })
-    const routes = new LRUCache<string, RouteCache>({ max: ROUTE_CACHES_MAX })
-    let serial = 0
-    this.#context = {
-      config,
-      nodeId,
-      incarnation: options.incarnation,
-      clock,
-      timers,
-      random,
-      secrets,
-      log: options.log.scope('connection'),
-      channelLog: options.log.scope('channel'),
-      metadata,
-      directory: this.directory,
-      dispatcher: this.directory.dispatcher,
-      turn: this.turn,
-      authenticator,
-      failedLogins: new FailedLogins(),
-      ...notifiers(options, this.directory),
-      logins: options.backends && new AuthChain(authenticator, metadata, options.backends),
-      connectionLimiter: new ConnectionLimiter({ nodeId, metadata, limits, timers }),
-      meters: new PublishMeters({ nodeId, metadata, limits, clock, timers }),
-      tracer,
-      decompress: options.decompress,
-      streamGroups: this.streamGroups,
-      streamConsumers: this.#createStreamConsumers(options),
-      alarms: new Alarms(),
-      replies: new DirectReplies({ nodeId, metadata, secrets, log: options.log.scope('channel') }),
-      counters: this.counters,
-      exchangeCounts: new ExchangeCounts(metadata),
-      writer: new ByteWriter(),
-      nextSerial: () => ++serial,
-      routesOf: (vhost, user) =>
-        user.rights === undefined ? this.#routesOf(routes, vhost, user) : new RouteCache(this.#context, vhost, user),
-      releaseOwner: (ownerId, done) => this.#releaseOwner(ownerId, done),
-    }
-    this.services = this.#context
+    this.counters = context.counters
+    this.turn = context.turn
+    this.directory = context.directory
+    this.streamGroups = context.streamGroups
+    this.decompress = context.decompress
+    this.transactions = transactions
+    this.services = context
     this.directory.open()
     this.mqtt = new MqttService(this.#context)
     this.#unsubscribe = this.#follow(metadata, nodeId)
-  }
-
-  #createDirectory(options: BrokerOptions, limits: LimitTable, tracer: Tracer | undefined): QueueDirectory {
-    const { nodeId, incarnation, metadata, lanes, messageLog, recovered, clock, timers, random, log } = options
-    const streams: StreamOptions | undefined = options.streams && {
-      ...options.streams,
-      coordinator: (host) => this.streamGroups.coordinate(host),
-      settle: (stream, index, outcome) => this.#context.streamConsumers.settle(stream, index, outcome),
-    }
-    return new QueueDirectory({
-      limits,
-      tracer,
-      nodeId,
-      incarnation,
-      metadata,
-      lanes,
-      messageLog,
-      recovered,
-      turn: this.turn,
-      clock,
-      timers,
-      random,
-      log,
-      unsyncedBytesMax: options.config.unsyncedBytesMax,
-      transactions: { judgeOf: (uid) => this.transactions.of(uid), tick: () => this.transactions.tick() },
-      createStreams: streams && ((host) => new StreamDirectory(host, streams)),
-    })
-  }
-
-  #createStreamConsumers(options: BrokerOptions): StreamConsumers {
-    const { directory } = this
-    return new StreamConsumers({
-      ...publishing(options, directory),
-      decompress: options.decompress,
-      turn: this.turn,
-      groups: this.streamGroups,
-      frameBytesMax: options.config.frameMax,
-      streamOf: (record) => directory.streams.get(record),
-    })
   }
 
   /** Subscribes to metadata changes; returns the function that unsubscribes. */
@@ -514,45 +388,5 @@ export class Broker {
       if (outcome.ok || this.#state === 'stopped') return
       this.#timers.after(OWNER_RETRY_MS, () => this.#releaseOwner(ownerId, () => {}))
     })
-  }
-
-  #routesOf(caches: LRUCache<string, RouteCache>, vhost: VhostName, user: Principal): RouteCache {
-    const key = `${vhost.length}:${vhost}${user.name}`
-    let cache = caches.get(key)
-    if (cache === undefined) {
-      cache = new RouteCache(this.#context, vhost, user)
-      caches.set(key, cache)
-    }
-    return cache
-  }
-}
-
-/** The parts that report what happens in the broker: the firehose tracer, the event exchange and the login record. */
-function notifiers(
-  options: BrokerOptions,
-  directory: QueueDirectory,
-): Pick<BrokerContext, 'firehose' | 'events' | 'noteLogin'> {
-  const dependencies = { ...options, directory, dispatcher: directory.dispatcher, log: options.log.scope('channel') }
-  const events = new EventExchange(dependencies)
-  return {
-    firehose: new Firehose(dependencies),
-    events,
-    noteLogin: (fact) => {
-      options.noteLogin?.(fact)
-      events.login(fact)
-    },
-  }
-}
-
-function publishing(options: BrokerOptions, directory: QueueDirectory): PublishingDependencies {
-  const { metadata, messageLog, clock, timers, log } = options
-  return {
-    metadata,
-    messageLog,
-    clock,
-    timers,
-    log: log.scope('queue'),
-    publisherTo: (record) => directory.publisherTo(record),
-    delayFor: (headers) => directory.dispatcher.delayFor(headers),
   }
 }

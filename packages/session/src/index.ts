@@ -1,5 +1,6 @@
 export type { BrowsedPage, GotMessage, OffsetSpec, SettleOutcome } from '@warren/broker'
-export { Broker, type BrokerOptions, type Protocol, type ProtocolConnection } from './broker.ts'
+export { Broker, type Protocol, type ProtocolConnection } from './broker.ts'
+export type { BrokerOptions } from './broker-assembly.ts'
 export type { ClientConnection } from './client-connection.ts'
 export type { ConnectionSink, ProtocolFacts } from './connection-sink.ts'
 export type { DeliverySink } from './consuming/consumer.ts'

@@ -1,0 +1,212 @@
+/** Creates the parts of one node's broker and connects them. */
+
+import {
+  AuthChain,
+  Authenticator,
+  type BackendStep,
+  ConnectionLimiter,
+  FailedLogins,
+  LimitTable,
+  NodeTransactions,
+  type NoteLogin,
+  type PasswordHash,
+  type Principal,
+  type PublishingDependencies,
+  PublishMeters,
+  QueueDirectory,
+  RouteCache,
+  type SpanSink,
+  StreamConsumers,
+  StreamDirectory,
+  StreamGroups,
+  type StreamOptions,
+  Tracer,
+  Turn,
+} from '@warren/broker'
+import type { DataLanes, MetadataAccess } from '@warren/cluster'
+import { ByteWriter, type Decompress } from '@warren/codec'
+import type { Clock, Log, NodeId, NodeName, Random, Secrets, Timers, VhostName } from '@warren/kernel'
+
+import type { MessageLog, RecoveredQueues } from '@warren/storage'
+import { LRUCache } from 'lru-cache'
+import { EventExchange } from './events/event-exchange.ts'
+import { Firehose } from './events/firehose.ts'
+import { Alarms } from './node/alarms.ts'
+import type { BrokerConfig } from './node/broker-config.ts'
+import type { BrokerContext } from './node/broker-context.ts'
+import { BrokerCounters } from './node/broker-counters.ts'
+import { DirectReplies } from './node/direct-replies.ts'
+import { ExchangeCounts } from './node/exchange-counts.ts'
+
+/** The number of user and vhost pairs whose routes are cached. */
+const ROUTE_CACHES_MAX = 256
+
+export interface BrokerOptions {
+  readonly metadata: MetadataAccess
+  readonly lanes: DataLanes
+  readonly messageLog: MessageLog
+  /** The queues that `MessageLog.open` recovered. */
+  readonly recovered: RecoveredQueues
+  /** From `openStreamStorage`. It may be absent only where no stream is ever used. */
+  readonly streams?: StreamOptions | undefined
+  readonly clock: Clock
+  readonly timers: Timers
+  readonly random: Random
+  /** For the names of queues, consumers and reply addresses. */
+  readonly secrets: Secrets
+  readonly log: Log
+  readonly hash: PasswordHash
+  /** The authentication backends in order; undefined for internal users only. */
+  readonly backends?: readonly BackendStep[] | undefined
+  readonly noteLogin?: NoteLogin | undefined
+  /** Receives the spans of traced queues. */
+  readonly spans?: SpanSink | undefined
+  /** Without it, compressed sub-batches of streams are reported as unreadable. */
+  readonly decompress?: Decompress | undefined
+  readonly config: BrokerConfig
+  readonly nodeId: NodeId
+  readonly nodeName: NodeName
+  readonly incarnation: number
+}
+
+export interface BrokerParts {
+  readonly context: BrokerContext
+  readonly transactions: NodeTransactions
+}
+
+/** Leaves the queue directory unopened, because opening it calls back into the other parts. */
+export function assembleBroker(options: BrokerOptions, releaseOwner: BrokerContext['releaseOwner']): BrokerParts {
+  const { metadata, clock, timers, random, secrets, config, nodeId, decompress } = options
+  const turn = new Turn(timers)
+  const limits = new LimitTable(metadata)
+  const tracer = options.spans && new Tracer({ clock, random, sink: options.spans })
+  const { directory, streamGroups, streamConsumers, transactions } = createQueues(options, turn, limits, tracer)
+  const authenticator = new Authenticator({ hash: options.hash, loopbackUsers: config.loopbackUsers })
+  const routes = new LRUCache<string, RouteCache>({ max: ROUTE_CACHES_MAX })
+  const channelLog = options.log.scope('channel')
+  let serial = 0
+  const context: BrokerContext = {
+    config,
+    nodeId,
+    incarnation: options.incarnation,
+    clock,
+    timers,
+    random,
+    secrets,
+    log: options.log.scope('connection'),
+    channelLog,
+    metadata,
+    directory,
+    dispatcher: directory.dispatcher,
+    turn,
+    authenticator,
+    failedLogins: new FailedLogins(),
+    ...notifiers(options, directory),
+    logins: options.backends && new AuthChain(authenticator, metadata, options.backends),
+    connectionLimiter: new ConnectionLimiter({ nodeId, metadata, limits, timers }),
+    meters: new PublishMeters({ nodeId, metadata, limits, clock, timers }),
+    tracer,
+    decompress,
+    streamGroups,
+    streamConsumers,
+    alarms: new Alarms(),
+    replies: new DirectReplies({ nodeId, metadata, secrets, log: channelLog }),
+    counters: new BrokerCounters(),
+    exchangeCounts: new ExchangeCounts(metadata),
+    writer: new ByteWriter(),
+    nextSerial: () => ++serial,
+    routesOf: (vhost, user) =>
+      user.rights === undefined ? sharedRoutes(routes, context, vhost, user) : new RouteCache(context, vhost, user),
+    releaseOwner,
+  }
+  return { context, transactions }
+}
+
+/** The queue directory and the services that it calls, which in turn publish through it. */
+function createQueues(
+  options: BrokerOptions,
+  turn: Turn,
+  limits: LimitTable,
+  tracer: Tracer | undefined,
+): Pick<BrokerContext, 'directory' | 'streamGroups' | 'streamConsumers'> & Pick<BrokerParts, 'transactions'> {
+  const { nodeId, incarnation, metadata, lanes, messageLog, recovered, clock, timers, random, log } = options
+  const streamGroups = new StreamGroups(options)
+  const streams: StreamOptions | undefined = options.streams && {
+    ...options.streams,
+    coordinator: (host) => streamGroups.coordinate(host),
+    settle: (stream, index, outcome) => streamConsumers.settle(stream, index, outcome),
+  }
+  const directory: QueueDirectory = new QueueDirectory({
+    limits,
+    tracer,
+    nodeId,
+    incarnation,
+    metadata,
+    lanes,
+    messageLog,
+    recovered,
+    turn,
+    clock,
+    timers,
+    random,
+    log,
+    unsyncedBytesMax: options.config.unsyncedBytesMax,
+    transactions: { judgeOf: (uid) => transactions.of(uid), tick: () => transactions.tick() },
+    createStreams: streams && ((host) => new StreamDirectory(host, streams)),
+  })
+  const transactions = new NodeTransactions({ ...publishing(options, directory), directory })
+  const streamConsumers = new StreamConsumers({
+    ...publishing(options, directory),
+    decompress: options.decompress,
+    turn,
+    groups: streamGroups,
+    frameBytesMax: options.config.frameMax,
+    streamOf: (record) => directory.streams.get(record),
+  })
+  return { directory, streamGroups, streamConsumers, transactions }
+}
+
+function sharedRoutes(
+  caches: LRUCache<string, RouteCache>,
+  context: BrokerContext,
+  vhost: VhostName,
+  user: Principal,
+): RouteCache {
+  const key = `${vhost.length}:${vhost}${user.name}`
+  let cache = caches.get(key)
+  if (cache === undefined) {
+    cache = new RouteCache(context, vhost, user)
+    caches.set(key, cache)
+  }
+  return cache
+}
+
+/** The parts that report what happens in the broker: the firehose tracer, the event exchange and the login record. */
+function notifiers(
+  options: BrokerOptions,
+  directory: QueueDirectory,
+): Pick<BrokerContext, 'firehose' | 'events' | 'noteLogin'> {
+  const dependencies = { ...options, directory, dispatcher: directory.dispatcher, log: options.log.scope('channel') }
+  const events = new EventExchange(dependencies)
+  return {
+    firehose: new Firehose(dependencies),
+    events,
+    noteLogin: (fact) => {
+      options.noteLogin?.(fact)
+      events.login(fact)
+    },
+  }
+}
+
+function publishing(options: BrokerOptions, directory: QueueDirectory): PublishingDependencies {
+  const { metadata, messageLog, clock, timers, log } = options
+  return {
+    metadata,
+    messageLog,
+    clock,
+    timers,
+    log: log.scope('queue'),
+    publisherTo: (record) => directory.publisherTo(record),
+    delayFor: (headers) => directory.dispatcher.delayFor(headers),
+  }
+}
