@@ -13,8 +13,8 @@ import type {
   StreamSettings,
 } from '../schema/record.ts'
 import { keepDroppedPolicy } from './dropped-queue.ts'
-import { COUNT, EXPIRY_MS_MAX, parseAgeMs, STREAM_COUNT } from './value-types.ts'
 import { SETTINGS, type Setting } from './setting-table.ts'
+import { COUNT, EXPIRY_MS_MAX, parseAgeMs, STREAM_COUNT } from './value-types.ts'
 
 /** Unlike those in `SETTINGS`, this argument is neither validated nor compared. */
 const TARGET_GROUP_SIZE: Setting<number> = { argument: 'x-quorum-target-group-size', type: COUNT }

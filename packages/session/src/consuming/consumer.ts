@@ -54,7 +54,6 @@ export class Consumer implements ConsumerSink, EntrySink {
   #isStopped = false
   /** The client has cancelled the consumer, and the queue has not responded yet. */
   #isLeaving = false
-  #delaysHandOver = false
   /** Credit was refused since it was last announced. */
   #isStarved = false
   /** The number of the current attempt to follow the queue to a new leader. */
@@ -175,7 +174,8 @@ export class Consumer implements ConsumerSink, EntrySink {
 
   /**
    * Messages that were published before are still delivered, but none after `done`. Unacknowledged deliveries
-   * remain unacknowledged. The caller must call `handOver` after `done`.
+   * remain unacknowledged. The caller must call `handOver` after `done`, for any queue: it may have a single active
+   * consumer by the time its leader receives the cancel.
    */
   cancel(done: () => void): void {
     this.#isLeaving = true
@@ -185,20 +185,18 @@ export class Consumer implements ConsumerSink, EntrySink {
       this.#isStopped = true
       done()
     }
-    this.#delaysHandOver ||= this.source.queue.record.settings.singleActiveConsumer
     if (this.#handle === undefined) left()
-    else this.#handle.cancel(left, this.#delaysHandOver)
+    else this.#handle.cancel(left, true)
   }
 
   /** Cancels a subscription that the queue accepted after this consumer had left. Deliveries in transit return first. */
   abandon(handle: ConsumerHandle): void {
-    const delaysHandOver = this.source.queue.record.settings.singleActiveConsumer
-    handle.cancel(() => delaysHandOver && handle.handOver(), delaysHandOver)
+    handle.cancel(() => handle.handOver(), true)
   }
 
   /** Lets the next single active consumer start, after this one's messages were requeued. */
   handOver(): void {
-    if (this.#delaysHandOver) this.#handle?.handOver()
+    this.#handle?.handOver()
   }
 
   /** Makes the queue deliver its ready messages before a limit changes. */

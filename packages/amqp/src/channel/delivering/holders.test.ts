@@ -85,6 +85,25 @@ test.each(Object.keys(DEPARTURES).flatMap((how) => [a, c].map((node) => [node, h
   },
 )
 
+test('requeued messages come first if the queue gets a single active consumer while the cancel is in transit', async () => {
+  const { cluster, uid, publish, consumer } = await open(GROUPS)
+  const [leaving, successor] = [await consumer(c, 1), await consumer(a, 0)]
+  cluster.network.port(c).hold(a)
+  leaving.vanish()
+  await cluster.quiet()
+  await cluster.commit({
+    kind: 'changeQueue',
+    uid,
+    name: 'q' as QueueName,
+    arguments: plainToTable(SINGLE),
+    forgets: false,
+  })
+  await publish('a1', 'a2', 'a3')
+  cluster.network.port(c).release(a)
+  await cluster.quiet()
+  expect(await received(successor)).toBe('a1 a2 a3')
+})
+
 test('a successor does not wait for an unresponsive node from which the closed connection also consumed', async () => {
   const { cluster, publish, consumer } = await open(SINGLE)
   const [active, successor] = [await consumer(a, 1), await consumer(a, 0)]
