@@ -95,6 +95,12 @@ export class StreamCluster {
     return (await this.queues.node(node).disk.subdirectory('data')).subdirectory('streams')
   }
 
+  /** Damages the message with this text on the node's disk. */
+  async flipByte(node: string, text: string): Promise<void> {
+    const file = [...(await this.logDisk(node)).files.values()].find((bytes) => bytes.includes(text))
+    file[file.indexOf(text)] ^= 1
+  }
+
   hold(from: string, to: string): void {
     this.queues.network.port(from as NodeId).hold(to as NodeId)
   }

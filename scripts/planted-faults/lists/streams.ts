@@ -5,6 +5,7 @@ const LOG = 'packages/storage/src/streams'
 const BROKER = 'packages/broker/src/streams'
 const SIMULATION = 'test/sim/stream.test.ts'
 const STORE_TEST = `${LOG}/stream-store.test.ts`
+const RECOVERY_TEST = `${BROKER}/stream-recovery.test.ts`
 const CRASH_TEST = 'packages/sim/src/disk/stream-log-crash.test.ts'
 
 export const STREAM_FAULTS: readonly PlantedFault[] = [
@@ -84,6 +85,69 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
     original: ' || !this.maySkip(damage)',
     faulty: '',
     test: `${BROKER}/stream-replication.test.ts`,
+  },
+  {
+    name: 'stream/cut-log-is-trusted',
+    file: `${LOG}/log/log-recovery.ts`,
+    original: 'last.end\n  await directory.markUnverified()',
+    faulty: 'last.end',
+    test: SIMULATION,
+  },
+  {
+    name: 'stream/restart-forgets-that-the-log-is-unverified',
+    file: `${LOG}/log/log-recovery.ts`,
+    original: 'names.includes(UNVERIFIED_FILE)',
+    faulty: 'false',
+    test: RECOVERY_TEST,
+  },
+  {
+    name: 'stream/unverified-log-leads-although-another-is-longer',
+    file: `${BROKER}/leader/lead-check.ts`,
+    original: 'isUnverified && isExtension(other, own, other.commonIndex)',
+    faulty: 'false',
+    test: SIMULATION,
+  },
+  {
+    name: 'stream/unverified-log-leads-without-answers',
+    file: `${BROKER}/leader/lead-check.ts`,
+    original: 'if (answers.length < others.length) return undefined',
+    faulty: '',
+    test: RECOVERY_TEST,
+  },
+  {
+    name: 'stream/log-with-a-damaged-state-leads',
+    file: `${BROKER}/leader/lead-check.ts`,
+    original: 'if (!isUnverified && !isDamaged(own))',
+    faulty: 'if (!isUnverified)',
+    test: RECOVERY_TEST,
+  },
+  {
+    name: 'stream/missing-log-is-trusted',
+    file: `${BROKER}/leader/lead-check.ts`,
+    original: ' || (isPossiblyLost && !isEmptyStream)',
+    faulty: '',
+    test: RECOVERY_TEST,
+  },
+  {
+    name: 'stream/partly-copied-log-is-trusted',
+    file: `${BROKER}/replica/local-replica.ts`,
+    original: ' || log.syncedIndex < this.#completeAtIndex',
+    faulty: '',
+    test: RECOVERY_TEST,
+  },
+  {
+    name: 'stream/truncation-at-a-hidden-epoch-is-trusted',
+    file: `${BROKER}/replica/local-replica.ts`,
+    original: 'if (log.isStateIncomplete) await log.markUnverified()',
+    faulty: '',
+    test: RECOVERY_TEST,
+  },
+  {
+    name: 'stream/repair-takes-the-first-partial-copy',
+    file: `${BROKER}/replica/damage-repair.ts`,
+    original: 'else if (chunks.fromIndex > damage.firstIndex) partialCopies.push(chunks)',
+    faulty: '',
+    test: RECOVERY_TEST,
   },
   {
     name: 'stream/replica-never-truncates',

@@ -1,7 +1,9 @@
 /** A stream that has a replica on this node, or had one. It switches the replica between leading and following. */
 import { fail, type NodeId, type QueueUid } from '@warren/kernel'
 import { completeReplicas, type QueueRecord } from '@warren/model'
+import type { StreamLog } from '@warren/storage'
 import type { CreateCoordinator } from './leader/coordinator-slot.ts'
+import { LeadCheck } from './leader/lead-check.ts'
 import { LeaderService } from './leader/leader-service.ts'
 import type { CatchUpTurns } from './leader/replica-feed.ts'
 import { epochIdOf, StreamLeader } from './leader/stream-leader.ts'
@@ -12,6 +14,8 @@ import type { StreamNode } from './replica/stream-node.ts'
 
 /** A leader that cannot open its log tries again at this interval. */
 const REOPEN_MS = 10_000
+/** Requests wait this long for the comparison with the other replicas, which may be starting too. */
+const CHECK_PATIENCE_MS = 10_000
 
 export interface HostingOptions {
   readonly turns: CatchUpTurns
@@ -21,11 +25,16 @@ export interface HostingOptions {
 /** One epoch in which this node leads. */
 interface Term {
   readonly epochId: number
+  readonly startedMs: number
+  /** Set while the log is open, but may not be complete. */
+  check: LeadCheck | undefined
   service: LeaderService | undefined
   /** The messages and lane changes that arrive while the log is being opened. */
   readonly backlog: ((service: LeaderService | undefined) => void)[]
   /** The last batch of each node that was refused because the log was not open. */
   readonly refused: Map<NodeId, BatchId>
+  /** The nodes whose messages for the coordinator or usage reports were dropped, because the log was not open. */
+  readonly ignored: Set<NodeId>
   /** Set if the log could not be opened. */
   reopenAtMs: number | undefined
 }
@@ -75,12 +84,14 @@ export class HostedStream {
 
   laneChanged(node: NodeId, isOpen: boolean): void {
     this.#withLeader((service) => service?.laneChanged(node, isOpen))
+    if (isOpen) this.#term?.check?.run()
   }
 
   tick(nowMs: number): void {
     const term = this.#term
     term?.service?.tick(nowMs)
     this.replica.repair?.tick()
+    if (term?.check !== undefined) this.#checkAgain(term, term.check, nowMs)
     if (term?.reopenAtMs === undefined) return
     this.#offerToReplica()
     if (term.reopenAtMs <= nowMs) this.#start(term)
@@ -96,9 +107,12 @@ export class HostedStream {
     this.#resign()
     this.#term = {
       epochId: epochIdOf(record),
+      startedMs: this.#node.clock.nowMs(),
+      check: undefined,
       service: undefined,
       backlog: [],
       refused: new Map(),
+      ignored: new Set(),
       reopenAtMs: undefined,
     }
     this.#start(this.#term)
@@ -108,19 +122,43 @@ export class HostedStream {
     const { replica } = this
     const node = this.#node
     term.reopenAtMs = undefined
-    const start = async (): Promise<void> => {
-      const log = await replica.openToLead()
+    const open = async (): Promise<void> => {
+      const log = await replica.open()
+      const own = await replica.summary()
       if (this.#term !== term || replica.record === undefined) return
-      const leader = new StreamLeader(node, replica, log, replica.record, this.#options.turns)
-      term.service = new LeaderService(node, leader, this.#options.coordinator)
-      for (const action of term.backlog.splice(0)) action(term.service)
+      const isPossiblyLost = log.endIndex === 0 && !replica.wasComplete && replica.record.epoch > 1
+      term.check = new LeadCheck(node, replica, { log, own, isPossiblyLost }, () => this.#serve(term, log))
+      term.check.run()
     }
-    replica.run(start, () => this.#failedToStart(term))
+    replica.run(open, () => this.#failedToStart(term))
+  }
+
+  #serve(term: Term, log: StreamLog): void {
+    const { replica } = this
+    const node = this.#node
+    if (replica.record === undefined) return
+    term.check = undefined
+    replica.failure = undefined
+    const leader = new StreamLeader(node, replica, log, replica.record, this.#options.turns)
+    term.service = new LeaderService(node, leader, this.#options.coordinator)
+    for (const action of term.backlog.splice(0)) action(term.service)
+    for (const from of term.ignored) node.network.send(from, leader, { kind: 'reconnect' })
   }
 
   #failedToStart(term: Term): void {
     if (this.#term !== term) return
     term.reopenAtMs = this.#node.clock.nowMs() + REOPEN_MS
+    for (const action of term.backlog.splice(0)) action(undefined)
+  }
+
+  /** Repeats the comparison, and refuses the waiting requests once it takes longer than a restart of the other nodes. */
+  #checkAgain(term: Term, check: LeadCheck, nowMs: number): void {
+    check.run()
+    if (term.service !== undefined || nowMs - term.startedMs < CHECK_PATIENCE_MS) return
+    if (this.replica.failure === undefined) {
+      this.#node.log.error('stream replica may lack confirmed messages: waiting for another', this.replica.logFields)
+    }
+    this.replica.failure = 'it may lack confirmed messages, and no replica that has them all is reachable'
     for (const action of term.backlog.splice(0)) action(undefined)
   }
 
@@ -155,7 +193,7 @@ export class HostedStream {
       network.send(from, address, { kind: 'refused', incarnation, sequence, reason: text })
     } else if (message.kind === 'askLeader') {
       network.replyTo(from, address.uid, message.id)(fail({ kind: 'unavailable', text }))
-    }
+    } else this.#term?.ignored.add(from)
   }
 
   /** `action` gets undefined if the log cannot be opened. */
@@ -168,6 +206,7 @@ export class HostedStream {
 
   #resign(): void {
     const service = this.#term?.service
+    this.#term?.check?.close()
     this.#term = undefined
     service?.close()
   }

@@ -13,7 +13,13 @@ import { ProducerPool } from './access/producer-pool.ts'
 import { HostedStream, type HostingOptions } from './hosted-stream.ts'
 import type { CreateCoordinator } from './leader/coordinator-slot.ts'
 import { CatchUpTurns } from './leader/replica-feed.ts'
-import { type Envelope, type LogShape, type NodeQuestion, readEnvelope } from './protocol/stream-messages.ts'
+import {
+  type Envelope,
+  type LogShape,
+  type NodeQuestion,
+  readEnvelope,
+  type StreamAddress,
+} from './protocol/stream-messages.ts'
 import { type Reply, StreamNetwork } from './protocol/stream-network.ts'
 import type { StreamNode, StreamStorage } from './replica/stream-node.ts'
 import { StreamRepublisher } from './salvage/stream-republisher.ts'
@@ -241,11 +247,12 @@ export class StreamDirectory implements StreamPlugin {
         network.replied(from, body.id, body.result, bytes)
         break
       case 'askNode':
-        this.#answer(uid, body.question, network.replyTo(from, uid, body.id))
+        this.#answer({ uid, epoch }, body.question, network.replyTo(from, uid, body.id))
         break
       case 'committed':
       case 'refused':
       case 'fromCoordinator':
+      case 'reconnect':
         this.#handles.get(uid)?.receive(from, epoch, body)
         break
       case 'open':
@@ -260,7 +267,7 @@ export class StreamDirectory implements StreamPlugin {
     }
   }
 
-  #answer(uid: QueueUid, question: NodeQuestion, reply: Reply): void {
+  #answer({ uid, epoch }: StreamAddress, question: NodeQuestion, reply: Reply): void {
     const replica = this.#hosted.get(uid)?.replica
     const failed = (error: unknown): void => reply(fail({ kind: 'unavailable', text: errorMessage(error) }))
     if (question.kind === 'consumers') {
@@ -268,11 +275,20 @@ export class StreamDirectory implements StreamPlugin {
       writeConsumerFacts(this.#handles.get(uid)?.localConsumers() ?? [], writer)
       reply(ok(undefined), writer.view())
     } else if (question.kind === 'logFacts') reply(ok(replica?.facts()))
-    else if (question.kind === 'intactChunks' && replica !== undefined) {
+    else if (question.kind === 'logSummary' && replica !== undefined) {
+      const summarise = async (): Promise<void> => {
+        const summary = await replica.summary()
+        const { record } = replica
+        // In another epoch, or after the removal of this replica, its log says nothing about the asking leader's.
+        if (record?.epoch === epoch && record.mirrors.includes(this.#node.nodeId)) reply(ok(summary))
+        else failed('the stream has changed')
+      }
+      replica.run(summarise, () => failed('the log cannot be opened'))
+    } else if (question.kind === 'intactChunks' && replica !== undefined) {
       replica.intactChunks(question.firstIndex, question.endIndex).then((chunks) => {
         if (chunks === undefined) failed('the replica has not been compared with its leader yet')
         else if (chunks === 'missing') reply(ok(false))
-        else reply(ok(true), chunks)
+        else reply(ok(chunks.fromIndex), chunks.bytes)
       }, failed)
     } else failed('the node cannot answer the question')
   }

@@ -280,6 +280,10 @@ export class StreamHandle implements Stream, ReaderSource {
 
   receive(from: NodeId, epoch: number, message: ToClient): void {
     if (!this.link.isFromLeader(from, epoch)) return
+    if (message.kind === 'reconnect') {
+      this.link.reconnect()
+      return
+    }
     if (message.kind !== 'fromCoordinator' && message.incarnation !== this.#node.incarnation) return
     if (message.kind === 'committed') this.#producer.committed(message.sequence)
     else if (message.kind === 'refused') this.#producer.refused(message.sequence, message.reason)

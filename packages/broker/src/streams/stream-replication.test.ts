@@ -163,11 +163,6 @@ test('a new replica starts at the retention of the leader, through a narrow lane
   expect(await (await cluster.streamsDisk('a')).listDirectories()).toEqual([])
 })
 
-async function flipByte(cluster: StreamCluster, node: string, text: string): Promise<void> {
-  const file = [...(await cluster.logDisk(node)).files.values()].find((bytes) => bytes.includes(text))
-  file[file.indexOf(text)] ^= 1
-}
-
 test.each(['abc', 'ab'])(
   'a chunk that is damaged before any replica has it is stored again by another leader, among %s (7)',
   async (running) => {
@@ -176,7 +171,7 @@ test.each(['abc', 'ab'])(
     if (!running.includes('c')) await cluster.crash('c')
     for (const node of running.slice(1)) cluster.queues.network.break('a', node)
     for (const text of ['y-damaged', 'z']) await cluster.publish('a', text)
-    await flipByte(cluster, 'a', 'y-damaged')
+    await cluster.flipByte('a', 'y-damaged')
     for (const node of running.slice(1)) cluster.queues.network.connect('a', node)
     await cluster.seconds(4)
     expect([cluster.tracker.state, cluster.syncSet('a')]).toEqual(['aaa', running])
@@ -189,7 +184,7 @@ async function damaged(nodes: string, running: string): Promise<StreamCluster> {
   const cluster = await StreamCluster.open('abc', { 'x-stream-max-segment-size-bytes': 512 })
   for (const text of ['x', 'y-damaged', ...'klmnop']) await cluster.publish('a', text)
   for (const node of 'cba') await cluster.crash(node)
-  for (const node of nodes) await flipByte(cluster, node, 'y-damaged')
+  for (const node of nodes) await cluster.flipByte(node, 'y-damaged')
   for (const node of running) await cluster.restart(node)
   return cluster
 }
@@ -213,7 +208,7 @@ test('the repair of one range does not make readers skip a range that overlaps i
   await cluster.crash('b')
   const readers = []
   for (const text of ['z-second', 'y-first']) {
-    await flipByte(cluster, 'a', text)
+    await cluster.flipByte('a', text)
     readers.push(cluster.tail('a'))
     await cluster.queues.quiet()
   }
@@ -230,7 +225,7 @@ test('a damaged piece of a compacted chunk is repaired from a replica that has t
   }
   await cluster.queues.quiet()
   await cluster.ask((done) => cluster.stream('a').compact(done))
-  await flipByte(cluster, 'a', 'x-damaged')
+  await cluster.flipByte('a', 'x-damaged')
   expect(await cluster.read('a')).toMatch(/^0:x-damaged (1:y )?2:y$/)
 })
 
@@ -246,7 +241,7 @@ test('damage that hides an epoch from the leader removes no intact copy (8)', as
   await cluster.publish('a', 'x-damaged')
   await cluster.seconds(1)
   for (const node of 'cba') await cluster.crash(node)
-  await flipByte(cluster, 'a', 'x-damaged')
+  await cluster.flipByte('a', 'x-damaged')
   for (const node of 'abc') await cluster.restart(node)
   await cluster.seconds(5)
   await cluster.publish('a', 'y')
@@ -281,7 +276,8 @@ test('a replica that has not finished copying its unreadable log again does not 
   const { cluster } = await corrupted('ab')
   cluster.hold('a', 'b')
   await cluster.seconds(12)
-  expect(await (await cluster.streamsDisk('a')).listDirectories()).toEqual([expect.stringContaining('unreadable')])
+  expect(await (await cluster.streamsDisk('a')).listDirectories()).toContainEqual(expect.stringContaining('unreadable'))
+  expect([...(await cluster.logDisk('a')).files.keys()]).toEqual(['unverified'])
   await cluster.crash('b')
   await cluster.restart('b')
   cluster.queues.network.port('a').release('b')

@@ -62,6 +62,11 @@ export class MirrorFaults {
     })
   }
 
+  /** Crashes the nodes now, unless the faults are over. They restart by themselves. */
+  crash(nodes: readonly MirrorNode[]): void {
+    for (const node of this.#isOver ? [] : nodes) this.#crash(node)
+  }
+
   heal(): void {
     this.#isOver = true
     this.#world.note('heal')

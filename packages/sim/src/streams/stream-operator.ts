@@ -1,16 +1,20 @@
 import { PARENT_END_STATE, type Stream } from '@warren/broker'
 import { plainToTable } from '@warren/codec'
 import { assert, type NodeId, type QueueName, type RoutingKey } from '@warren/kernel'
-import type { Command, QueueRecord } from '@warren/model'
+import { type Command, completeReplicas, type QueueRecord } from '@warren/model'
 import type { MirrorCluster } from '../cluster/mirror-cluster.ts'
+import type { MirrorNode } from '../cluster/mirror-node.ts'
 import { KEY_HEADER, type StreamContext, SUPER_STREAM, VHOST } from './stream-context.ts'
 
 const PARTITIONS_MAX = 4
 const RETRY_MS = 200
+/** The last few chunks of a log. */
+const END_BYTES = 700
 const DURABLE = { vhost: VHOST, durable: true, autoDelete: false }
 
 /** Undefined while the node is not running or does not know the stream. */
 type StreamOn = (node: NodeId, name: string) => Stream | undefined
+type Crash = (nodes: readonly MirrorNode[]) => void
 
 /** Declares the super stream, then moves leaders and replicas, adds partitions, truncates, compacts and corrupts. */
 export class StreamOperator {
@@ -18,14 +22,16 @@ export class StreamOperator {
   readonly #cluster: MirrorCluster
   readonly #context: StreamContext
   readonly #streamOn: StreamOn
+  readonly #crash: Crash
   /** Only one node's disk corrupts data, so that the other replicas have intact copies. */
   #rottingNode: NodeId | undefined = undefined
   #partitions = 0
 
-  constructor(cluster: MirrorCluster, context: StreamContext, streamOn: StreamOn) {
+  constructor(cluster: MirrorCluster, context: StreamContext, streamOn: StreamOn, crash: Crash) {
     this.#cluster = cluster
     this.#context = context
     this.#streamOn = streamOn
+    this.#crash = crash
   }
 
   declare(): void {
@@ -129,20 +135,25 @@ export class StreamOperator {
     this.#context.world.schedule(RETRY_MS, () => isRecorded || this.#recordParentEnd(name, parent, boundAt))
   }
 
-  /** Flips a bit in a closed segment. Recovery could take damage in the last segment for a torn write. */
-  #corrupt({ uid, mirrors, leader }: QueueRecord): void {
+  /**
+   * Flips a bit in a segment. Half of the time it is near the end of the last one, where a recovery cannot tell damage
+   * from a torn write, and a crash often follows before the index is written.
+   */
+  #corrupt(record: QueueRecord): void {
     const { world } = this.#context
-    this.#rottingNode ??= leader
+    this.#rottingNode ??= record.leader
     const node = this.#cluster.nodes.get(this.#rottingNode)
-    if (node?.isHealthy !== true || mirrors.length === 0) return
-    const directory = node.disk.find('streams')?.find(String(uid))
+    if (node?.isHealthy !== true || completeReplicas(record).length < 2) return
+    const directory = node.disk.find('streams')?.find(String(record.uid))
     const segments = (directory?.fileSizes() ?? []).filter(([file]) => file.endsWith('.segment'))
-    const [file, bytes = 0] = world.pick(segments.slice(0, -1)) ?? []
+    const isAtEnd = world.chance(0.5)
+    const [file, bytes = 0] = (isAtEnd ? segments.at(-1) : world.pick(segments)) ?? []
     if (directory === undefined || file === undefined) return
-    const position = world.random.below(bytes)
+    const position = bytes - 1 - world.random.below(isAtEnd ? Math.min(bytes, END_BYTES) : bytes)
     world.note('corrupt', node.id, file, position)
     directory.rot(file, position)
     this.counts.corrupted += 1
+    if (isAtEnd && world.chance(0.7)) this.#crash(world.chance(0.3) ? [node] : [...this.#cluster.nodes.values()])
   }
 
   #pickNode(): NodeId {

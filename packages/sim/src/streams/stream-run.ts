@@ -49,8 +49,10 @@ export class StreamRun {
 
   async run(): Promise<Readonly<Record<string, number>>> {
     const [world, cluster, { ledger, group }] = [this.#world, this.#cluster, this.#context]
-    const operator = new StreamOperator(cluster, this.#context, (node, name) => {
-      return cluster.nodes.get(node)?.isHealthy === true ? this.#clients.get(node)?.stream(name) : undefined
+    const streamOn = (node: NodeId, name: string) =>
+      cluster.nodes.get(node)?.isHealthy === true ? this.#clients.get(node)?.stream(name) : undefined
+    const operator = new StreamOperator(cluster, this.#context, streamOn, (nodes) => {
+      if (this.faultMode !== 'none') this.#faults.crash(nodes)
     })
     this.#found()
     await cluster.until('all nodes serve', RECOVERY_MS_MAX, () => cluster.areServing())

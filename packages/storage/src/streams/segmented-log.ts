@@ -1,7 +1,7 @@
 /** The log of one stream on one node. `stream-types.ts` describes the interface, and `log-writer.ts` the invariants. */
 import type { ChunkBuilder } from '@warren/codec'
 import { assert } from '@warren/kernel'
-import type { StreamDirectory } from './files/stream-directory.ts'
+import { type StreamDirectory, UNVERIFIED_FILE } from './files/stream-directory.ts'
 import { StreamState } from './files/stream-state.ts'
 import { chunksInRange } from './log/chunks-in-range.ts'
 import { DamageList } from './log/damage-list.ts'
@@ -111,6 +111,10 @@ export class SegmentedLog implements StreamLog {
     return this.#core.replay.incomplete.size > 0
   }
 
+  get isUnverified(): boolean {
+    return this.#core.directory.isUnverified
+  }
+
   get mayMissDeletions(): boolean {
     const { settings, directory } = this.#core
     if (settings.compaction === undefined || this.endIndex === this.firstIndex) return false
@@ -174,6 +178,20 @@ export class SegmentedLog implements StreamLog {
     if (this.#applyHead() || isFirst) this.#startUpkeep()
   }
 
+  async markUnverified(): Promise<void> {
+    const isDone = await this.#writer.jobs.complete(() => this.#core.directory.markUnverified())
+    if (!isDone) return new Promise(() => undefined) // As in `#cut`.
+  }
+
+  markVerified(): void {
+    const { directory } = this.#core
+    if (!directory.isUnverified) return
+    directory.isUnverified = false
+    void this.#writer.jobs.complete(async () => {
+      if (!directory.isUnverified) await directory.removeFiles([UNVERIFIED_FILE])
+    })
+  }
+
   commonIndex(epochs: readonly EpochStart[], endIndex: number): number {
     const ends = new Map(epochs.map(({ epoch }, n) => [epoch, epochs[n + 1]?.firstIndex ?? endIndex]))
     let ownEnd = this.endIndex
@@ -223,9 +241,9 @@ export class SegmentedLog implements StreamLog {
     return (await this.#core.find((boundary) => boundary.offset > wanted)).end?.timeMs
   }
 
-  repair(damage: StreamDamage, chunks: Buffer): Promise<boolean> {
+  repair(damage: StreamDamage, chunks: Buffer, fromIndex = damage.firstIndex): Promise<boolean> {
     return this.#core.directory.shared.repairs.run(async () => {
-      if (!(await repairDamage(this.#core, damage, chunks))) return false
+      if (!(await repairDamage(this.#core, damage, chunks, fromIndex))) return false
       // The other replica's copy may contain messages that this one had compacted away.
       await this.#writer.jobs.complete(() => this.#compaction.invalidate(damage.firstIndex))
       return true

@@ -69,6 +69,11 @@ export class LeaderLink {
     for (const open of this.#questions) if (open.id === 0) this.#send(open)
   }
 
+  reconnect(): void {
+    this.#disconnect()
+    this.update(this.record)
+  }
+
   /** The message is dropped if there is no connection. */
   send(message: ToLeader, bytes?: Buffer): void {
     const connection = this.#connection

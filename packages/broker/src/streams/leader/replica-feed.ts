@@ -19,6 +19,8 @@ export interface FeedSource extends StreamAddress {
   readonly record: QueueRecord
   readonly replica: LocalReplica
   readonly log: StreamLog
+  /** The end of the log when this leader took over. An earlier leader may have confirmed all of it. */
+  readonly inheritedIndex: number
 }
 
 /** The turns of the replicas that catch up from this node. A turn lasts until the window is full. */
@@ -58,8 +60,9 @@ export class ReplicaFeed {
   /** Defined from the replica's `have` on. */
   #reader: StreamReader | undefined = undefined
   #sentIndex = 0
-  /** For a replica that has lost its log, the index at which it has all confirmed chunks again. */
-  #completeAtIndex = 0
+  /** As in `Open`. A replica that may have lost chunks has all confirmed ones again at this index. */
+  #confirmableIndex = 0
+  #wasPartial = false
   #unacknowledged: { readonly endIndex: number; readonly bytes: number }[] = []
   #unacknowledgedBytes = 0
   /** When a tick first saw the replica behind, since its last progress. */
@@ -83,7 +86,7 @@ export class ReplicaFeed {
   }
 
   get isPartial(): boolean {
-    return this.acknowledged < this.#completeAtIndex
+    return this.#wasPartial && this.acknowledged < this.#confirmableIndex
   }
 
   /** Whether the replica is not known to have the chunks below `endIndex`, although it has lost none. */
@@ -95,8 +98,11 @@ export class ReplicaFeed {
     this.close()
     if (!this.#node.network.isOpen(this.#to)) return
     this.session = session
-    const { mirrorsChangedAt } = this.#source.record
-    this.#send({ kind: 'open', session, mirrorsChangedAt, ...shapeOf(this.#source.log) })
+    const { record, log, inheritedIndex } = this.#source
+    const { mirrorsChangedAt } = record
+    const confirmableIndex = Math.max(this.#confirmableIndex, inheritedIndex, log.commitIndex, this.acknowledged)
+    this.#confirmableIndex = confirmableIndex
+    this.#send({ kind: 'open', session, mirrorsChangedAt, confirmableIndex, ...shapeOf(log) })
   }
 
   close(): void {
@@ -110,7 +116,7 @@ export class ReplicaFeed {
     this.acknowledged = syncedIndex
     this.#behindSinceMs = undefined
     this.#sentIndex = endIndex
-    this.#completeAtIndex = isPartial ? this.#source.log.endIndex : 0
+    this.#wasPartial = isPartial
     this.#reader = this.#source.log.reader({ index: endIndex }, this.pump)
     this.commit(this.#source.replica.committed)
     this.pump()

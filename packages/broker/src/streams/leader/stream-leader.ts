@@ -15,7 +15,7 @@
  * 7 Nothing is committed past damaged chunks that a complete replica lacks. They were never confirmed, so that replica
  * takes over, and the nodes resend their batches to it.
  * 8 A replica does not lead while its log may lack confirmed chunks or their epochs, because the others would truncate
- * their intact copies. It offers the stream to another complete replica.
+ * their intact copies. It compares its log with those of the other complete replicas first (`LeadCheck`).
  *
  * A session runs: open -> have, then chunks -> ack, and commit. If a replica crashes, confirms wait until its removal
  * from the sync set is committed. If the leader crashes, the metadata promotes a member of the sync set, and the nodes
@@ -42,6 +42,7 @@ export class StreamLeader {
   readonly epoch: Epoch
   readonly replica: LocalReplica
   readonly log: StreamLog
+  readonly inheritedIndex: number
   record: QueueRecord
   readonly #node: StreamNode
   readonly #turns: CatchUpTurns
@@ -58,6 +59,7 @@ export class StreamLeader {
     this.#node = node
     this.replica = replica
     this.log = log
+    this.inheritedIndex = log.endIndex
     this.record = record
     this.#turns = turns
     this.uid = record.uid
@@ -65,7 +67,7 @@ export class StreamLeader {
     this.#epochId = epochIdOf(record)
     this.#changes = new SyncSetChanges(this, proposeWith(node.metadata), () => this.#advance())
     this.#markEnd() // Invariant 5.
-    replica.becomeCurrent(log)
+    replica.becomeCurrent(log, 0)
     replica.onSynced = () => this.#advance()
     replica.maySkip = (damage) => this.#lacking(damage).length === 0
     this.update(record)

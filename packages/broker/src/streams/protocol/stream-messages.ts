@@ -47,7 +47,7 @@ export type LeaderQuestion =
 
 /** Any node answers these, in any epoch. */
 export type NodeQuestion =
-  | { readonly kind: 'consumers' | 'logFacts' }
+  | { readonly kind: 'consumers' | 'logFacts' | 'logSummary' }
   | { readonly kind: 'intactChunks'; readonly firstIndex: number; readonly endIndex: number }
 
 /** The replica's log is now a prefix of the leader's. */
@@ -56,7 +56,7 @@ export interface Have {
   readonly session: number
   readonly endIndex: number
   readonly syncedIndex: number
-  /** The replica has set an unreadable log aside, so it may lack confirmed chunks. */
+  /** The replica may lack confirmed chunks, until it has synced up to the session's `confirmableIndex`. */
   readonly isPartial: boolean
 }
 
@@ -78,8 +78,25 @@ export interface LogShape {
   readonly endIndex: number
 }
 
+/** The answer to `logSummary`, from a replica that no longer follows any earlier leader. */
+export interface LogSummary extends Pick<LogShape, 'epochs' | 'endIndex'> {
+  /** The replica may lack confirmed chunks. */
+  readonly isUnverified: boolean
+  /** Set if damage may hide epochs and tracking entries: the index at which the last damage ends. */
+  readonly damageEndIndex?: number | undefined
+}
+
+/** The leader starts a replication session. */
+export interface Open extends LogShape {
+  readonly kind: 'open'
+  readonly session: number
+  readonly mirrorsChangedAt: number
+  /** No chunk from this index on is confirmed, or will be without a new acknowledgement from the replica. */
+  readonly confirmableIndex: number
+}
+
 export type ToFollower =
-  | ({ readonly kind: 'open'; readonly session: number; readonly mirrorsChangedAt: number } & LogShape)
+  | Open
   /** The replica is behind the leader's retention, and starts over from the base in the bytes. */
   | { readonly kind: 'base'; readonly session: number }
   /** `fromIndex` is the end of the chunks that were sent before. */
@@ -94,6 +111,8 @@ export type ToClient =
   | ({ readonly kind: 'committed' } & BatchId)
   | ({ readonly kind: 'refused'; readonly reason: string } & BatchId)
   | { readonly kind: 'fromCoordinator'; readonly message: unknown }
+  /** The leader has dropped messages of the node while its log was not open. */
+  | { readonly kind: 'reconnect' }
 
 export type ToNode =
   | { readonly kind: 'askNode'; readonly id: number; readonly question: NodeQuestion }
@@ -101,7 +120,7 @@ export type ToNode =
 
 export type StreamMessage = ToLeader | ToFollower | ToClient | ToNode
 
-/** The epoch is 0 for `ToNode`. */
+/** The epoch is 0 for `ToNode`, unless the answer depends on it. */
 export interface StreamAddress {
   readonly uid: QueueUid
   readonly epoch: Epoch

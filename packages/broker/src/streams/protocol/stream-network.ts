@@ -88,14 +88,15 @@ export class StreamNetwork implements TurnMember {
     return id
   }
 
-  askNode<Value>(node: NodeId, uid: QueueUid, question: NodeQuestion, done: Reply<Value>): void {
+  /** With an `epoch`, the node answers only after it has applied that epoch. */
+  askNode<Value>(node: NodeId, uid: QueueUid, question: NodeQuestion, done: Reply<Value>, epoch = NO_EPOCH): void {
     if (!this.isOpen(node)) {
       this.later(() => done(fail({ kind: 'leaderDown' })))
       return
     }
     const deadlineMs = this.#host.clock.nowMs() + NODE_TIMEOUT_MS
     const id = this.#expect({ node, deadlineMs, done: done as Reply }) // The question determines the type of its answer.
-    this.send(node, { uid, epoch: NO_EPOCH }, { kind: 'askNode', id, question })
+    this.send(node, { uid, epoch }, { kind: 'askNode', id, question })
   }
 
   /** Returns the function that answers a question. */

@@ -10,6 +10,12 @@ import type { StreamNode } from './stream-node.ts'
 /** How often the other replicas are asked again. */
 const RETRY_MS = { waiting: 2_000, lost: 60_000 }
 
+/** A replica's chunks in a damaged range. Its retention has removed those before `fromIndex`. */
+export interface IntactChunks {
+  readonly fromIndex: number
+  readonly bytes: Buffer
+}
+
 interface RepairedReplica {
   readonly record: QueueRecord | undefined
   /** Whether the log is a prefix of the current leader's. */
@@ -78,11 +84,18 @@ export class DamageRepair {
 
   async #repair(record: QueueRecord, damage: StreamDamage): Promise<'repaired' | 'waiting' | 'lost'> {
     let outcome: 'waiting' | 'lost' = 'lost'
+    const partialCopies: IntactChunks[] = []
     for (const node of [record.leader, ...record.mirrors]) {
       if (node === this.#node.nodeId) continue
       const chunks = await this.#fetch(node, record, damage)
       if (chunks === undefined || !this.#replica.isCurrent) outcome = 'waiting'
-      else if (chunks !== 'missing' && (await this.#log.repair(damage, chunks))) return 'repaired'
+      else if (chunks === 'missing') continue
+      else if (chunks.fromIndex > damage.firstIndex) partialCopies.push(chunks)
+      else if (await this.#log.repair(damage, chunks.bytes)) return 'repaired'
+    }
+    if (outcome === 'waiting') return outcome // The replica that did not answer may have the whole range.
+    for (const { bytes, fromIndex } of partialCopies.sort((a, b) => a.fromIndex - b.fromIndex)) {
+      if (await this.#log.repair(damage, bytes, fromIndex)) return 'repaired'
     }
     return outcome
   }
@@ -92,11 +105,11 @@ export class DamageRepair {
     node: NodeId,
     { uid }: QueueRecord,
     { firstIndex, endIndex }: StreamDamage,
-  ): Promise<Buffer | 'missing' | undefined> {
+  ): Promise<IntactChunks | 'missing' | undefined> {
     return new Promise((resolve) => {
       this.#node.network.askNode(node, uid, { kind: 'intactChunks', firstIndex, endIndex }, (result, bytes) => {
-        if (result.ok) resolve(result.value === true ? bytes : 'missing')
-        else resolve(undefined)
+        if (!result.ok) resolve(undefined)
+        else resolve(typeof result.value === 'number' && bytes ? { fromIndex: result.value, bytes } : 'missing')
       })
     })
   }

@@ -3,12 +3,12 @@
  * that replace parts of it one at a time, and lets readers see only its committed part (invariant 3 of `StreamLeader`).
  */
 import { errorMessage, type QueueUid } from '@warren/kernel'
-import { completeReplicas, type QueueRecord } from '@warren/model'
+import type { QueueRecord } from '@warren/model'
 import { type ChunkBatch, CorruptLogError, type StreamDamage, type StreamLog, type StreamReader } from '@warren/storage'
 import type { CommitPoint, ReplicaLogFacts } from '../../stream-operations.ts'
-import type { LogShape } from '../protocol/stream-messages.ts'
+import type { LogSummary, Open } from '../protocol/stream-messages.ts'
 import type { StreamName } from '../salvage/diverged-streams.ts'
-import { DamageRepair } from './damage-repair.ts'
+import { DamageRepair, type IntactChunks } from './damage-repair.ts'
 import { logSettings } from './log-settings.ts'
 import { readRange } from './read-range.ts'
 import type { StreamNode } from './stream-node.ts'
@@ -41,10 +41,9 @@ export class LocalReplica {
   #waitingReaders = new Set<() => void>()
   /** For a marked log, the index that must be committed before the mark is removed (D1 in diverged-streams.ts). */
   #markedEnd = Number.POSITIVE_INFINITY
-  /** After a log was set aside, the index at which the new one has all confirmed chunks. */
-  #completeAtIndex = 0
-  /** Whether another replica has led since this one declined to. */
-  #hasYielded = false
+  /** While the log is current, the index at which it has all confirmed chunks. */
+  #completeAtIndex = Number.POSITIVE_INFINITY
+  #wasComplete = false
   #isReplacing = false
   #isClosed = false
 
@@ -63,9 +62,9 @@ export class LocalReplica {
     return this.#repair
   }
 
-  /** Whether the log is still being copied after the previous one was set aside. */
-  get isPartial(): boolean {
-    return (this.#log?.syncedIndex ?? 0) < this.#completeAtIndex
+  /** Whether the log has had every confirmed chunk at some time since this node started. */
+  get wasComplete(): boolean {
+    return this.#wasComplete
   }
 
   get logFields(): Record<string, unknown> {
@@ -75,10 +74,7 @@ export class LocalReplica {
   update(record: QueueRecord | undefined): void {
     const isChanged = record?.settings !== this.record?.settings
     this.record = record
-    if (this.failure !== undefined && this.#log !== undefined && record?.leader !== this.#node.nodeId) {
-      this.failure = undefined
-      this.#hasYielded = true
-    }
+    if (this.#log !== undefined && record?.leader !== this.#node.nodeId) this.failure = undefined
     if (isChanged) this.#log?.configure(logSettings(record))
   }
 
@@ -110,23 +106,27 @@ export class LocalReplica {
     return this.#log
   }
 
-  /** Only for a task. Invariant 8. Damage is a reason to decline only once, because every replica may have some. */
-  async openToLead(): Promise<StreamLog> {
-    const log = await this.open()
-    const hasOthers = this.record !== undefined && completeReplicas(this.record).some((id) => id !== this.#node.nodeId)
-    this.failure = undefined
-    if (hasOthers && this.isPartial) this.failure = 'it has not been copied completely from another replica'
-    else if (hasOthers && log.isStateIncomplete && !this.#hasYielded) this.failure = 'its last segment is damaged'
-    if (this.failure !== undefined) throw new Error(`the log cannot lead: ${this.failure}`)
-    this.#completeAtIndex = 0
-    return log
+  /** Only for a task. A corrupt log counts as one that has lost everything. */
+  async summary(): Promise<LogSummary> {
+    try {
+      const { epochs, endIndex, isUnverified, isStateIncomplete, damaged } = await this.open()
+      const damageEndIndex = damaged.reduce((index, damage) => Math.max(index, damage.endIndex), 0)
+      return {
+        epochs: [...epochs],
+        endIndex,
+        isUnverified,
+        damageEndIndex: isStateIncomplete ? damageEndIndex : undefined,
+      }
+    } catch (error) {
+      if (error instanceof CorruptLogError) return { epochs: [], endIndex: 0, isUnverified: true }
+      throw error
+    }
   }
 
   /** Only for a task. Keeps the files of a corrupt log for the operator, so that a new log can start. */
   async setAside(openError: unknown): Promise<void> {
     if (!(openError instanceof CorruptLogError)) throw openError
     const directory = `${this.#name}.unreadable-${this.#node.clock.wallMs()}`
-    this.#completeAtIndex = Number.POSITIVE_INFINITY
     await this.#node.store.setAside(this.#name, directory)
     this.#node.log.error('stream log cannot be opened: copying it from the leader', { ...this.logFields, directory })
   }
@@ -135,9 +135,10 @@ export class LocalReplica {
    * Only for a task. Removes the chunks that the leader lacks (invariant 1), and saves any that may be confirmed
    * (invariant 6). The log stays as it is if `isWanted` has turned false, because this node may lead by now.
    */
-  async match(leader: LogShape, isWanted: () => boolean): Promise<void> {
+  async match(leader: Open, isWanted: () => boolean): Promise<void> {
     const log = await this.open()
-    this.#completeAtIndex = this.isPartial ? leader.endIndex : 0
+    // An empty log may be a lost one, and must not pass for complete when it has been copied in part (invariant 8).
+    if (log.endIndex === 0 && leader.confirmableIndex > 0 && !this.#wasComplete) await log.markUnverified()
     const common = log.commonIndex(leader.epochs, leader.endIndex)
     const isOutdated = log.mayMissDeletions && common < leader.commitIndex
     if (common >= log.endIndex && !isOutdated) return
@@ -145,6 +146,8 @@ export class LocalReplica {
     const isLost = common < log.commitIndex && common >= leader.firstIndex
     const isKept = isLost || this.#node.diverged.isMarked(this.uid)
     if (isKept && this.record !== undefined) await this.save(this.record, common)
+    // Damage may hide an epoch that the leader has too, and then the removed chunks may be confirmed.
+    if (log.isStateIncomplete) await log.markUnverified()
     if (!isWanted()) return
     const isWhole = isOutdated || common < log.commitIndex || common < log.firstIndex
     if (isWhole) await this.replace(() => log.reset())
@@ -177,13 +180,16 @@ export class LocalReplica {
   async remove(): Promise<void> {
     this.#log = undefined
     this.#repair = undefined
+    this.#wasComplete = false
     await this.replace(() => this.#node.store.remove(this.#name))
     await this.#node.diverged.unmark(this.uid)
   }
 
-  /** The log is a prefix of the current leader's from now on. */
-  becomeCurrent(log: StreamLog): void {
+  /** The log is a prefix of the current leader's from now on, and has all confirmed chunks at `completeAtIndex`. */
+  becomeCurrent(log: StreamLog, completeAtIndex: number): void {
     this.isCurrent = true
+    this.#completeAtIndex = completeAtIndex
+    this.#checkComplete(log)
     log.flush() // The previous epoch may have ended between an append and its flush.
     if (this.#node.diverged.isMarked(this.uid)) this.#markedEnd = log.endIndex
   }
@@ -225,7 +231,7 @@ export class LocalReplica {
   }
 
   /** The chunks in the range, for the repair of another replica. Undefined if this replica cannot tell yet. */
-  async intactChunks(firstIndex: number, endIndex: number): Promise<Buffer | 'missing' | undefined> {
+  async intactChunks(firstIndex: number, endIndex: number): Promise<IntactChunks | 'missing' | undefined> {
     const { log, generation } = this
     if (log === undefined || (!this.isCurrent && endIndex > log.commitIndex)) return undefined
     const parts: Buffer[] = []
@@ -239,7 +245,7 @@ export class LocalReplica {
     const hasRange = startIndex < endIndex && endIndex <= log.endIndex
     const isIntact = hasRange && (await readRange(log, startIndex, endIndex, take)) && bytes <= REPAIR_BYTES_MAX
     if (generation !== this.generation || this.#isClosed) return undefined
-    return isIntact ? Buffer.concat(parts) : 'missing'
+    return isIntact ? { fromIndex: startIndex, bytes: Buffer.concat(parts) } : 'missing'
   }
 
   facts(): ReplicaLogFacts | undefined {
@@ -253,10 +259,18 @@ export class LocalReplica {
   }
 
   #synced(): void {
-    if (this.#isClosed || this.#isReplacing) return
+    const { log } = this
+    if (this.#isClosed || log === undefined) return
+    this.#checkComplete(log)
     this.onSynced()
     this.#applyCommit()
     this.#node.turn.hurry()
+  }
+
+  #checkComplete(log: StreamLog): void {
+    if (!this.isCurrent || log.syncedIndex < this.#completeAtIndex) return
+    this.#wasComplete = true
+    log.markVerified()
   }
 
   #applyCommit(): void {

@@ -1,7 +1,7 @@
 /** A replica's side of one replication session. The protocol and its invariants are described at `StreamLeader`. */
 import type { NodeId } from '@warren/kernel'
 import type { StreamLog } from '@warren/storage'
-import type { LogShape, StreamAddress, ToFollower, ToLeader } from '../protocol/stream-messages.ts'
+import type { Open, StreamAddress, ToFollower, ToLeader } from '../protocol/stream-messages.ts'
 import type { LocalReplica } from './local-replica.ts'
 import type { StreamNode } from './stream-node.ts'
 
@@ -13,6 +13,7 @@ export class StreamFollower {
   readonly #session: number
   /** Defined while the log is a prefix of the leader's, and accepts chunks. */
   #log: StreamLog | undefined = undefined
+  #confirmableIndex = Number.POSITIVE_INFINITY
   #isFlushDue = false
   #isClosed = false
 
@@ -24,8 +25,9 @@ export class StreamFollower {
     this.#session = session
   }
 
-  open(leader: LogShape): void {
+  open(leader: Open): void {
     const replica = this.#replica
+    this.#confirmableIndex = leader.confirmableIndex
     this.#change(async () => {
       await replica.open().catch((error: unknown) => replica.setAside(error))
       await replica.match(leader, () => !this.#isClosed)
@@ -65,10 +67,10 @@ export class StreamFollower {
       const log = await replica.open()
       if (this.#isClosed) return
       this.#log = log
-      replica.becomeCurrent(log)
+      replica.becomeCurrent(log, this.#confirmableIndex)
       replica.onSynced = () => this.#send({ kind: 'ack', session: this.#session, syncedIndex: log.syncedIndex })
       const { endIndex, syncedIndex } = log
-      this.#send({ kind: 'have', session: this.#session, endIndex, syncedIndex, isPartial: replica.isPartial })
+      this.#send({ kind: 'have', session: this.#session, endIndex, syncedIndex, isPartial: log.isUnverified })
     }
     replica.run(task, () => this.#restart())
   }

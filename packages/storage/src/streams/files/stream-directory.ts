@@ -6,6 +6,8 @@ import { encodeMarks, MARK_BYTES, SegmentIndex } from './segment-index.ts'
 import { StreamState } from './stream-state.ts'
 
 const NO_BYTES = Buffer.alloc(0)
+/** The file is empty, so that it needs no data block on a full disk. */
+export const UNVERIFIED_FILE = 'unverified'
 
 /** The files of one stream. The directory is created with the first segment. */
 export class StreamDirectory {
@@ -15,6 +17,8 @@ export class StreamDirectory {
   readonly segments: Segment[] = []
   /** Increases when chunks are removed from the end, which invalidates every position that a reader remembers. */
   truncations = 0
+  /** As `StreamLog.isUnverified`. The file may outlast it, but is durable before any chunk is given up (W5). */
+  isUnverified = false
   #disk: Disk | undefined = undefined
 
   constructor(name: string, shared: SharedResources) {
@@ -32,6 +36,12 @@ export class StreamDirectory {
 
   async open(): Promise<void> {
     this.#disk ??= await this.shared.disk.subdirectory(this.name)
+  }
+
+  async markUnverified(): Promise<void> {
+    await this.open()
+    await this.disk.replaceFile(UNVERIFIED_FILE)
+    this.isUnverified = true
   }
 
   /** The first segment whose end is past. */

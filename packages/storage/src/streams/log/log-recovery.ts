@@ -4,7 +4,7 @@ import { type Mark, markAt } from '../files/mark.ts'
 import { SEGMENT_HEADER_BYTES, Segment, STREAM_FORMAT, segmentFormat } from '../files/segment.ts'
 import { MARK_BYTES } from '../files/segment-index.ts'
 import { isDamage, readValid, seek, stepsOf } from '../files/segment-scan.ts'
-import { type StreamDirectory, writeAndSync } from '../files/stream-directory.ts'
+import { type StreamDirectory, UNVERIFIED_FILE, writeAndSync } from '../files/stream-directory.ts'
 import { StreamState } from '../files/stream-state.ts'
 import type { StateReplay } from './state-replay.ts'
 
@@ -22,6 +22,7 @@ export const EMPTY_POSITIONS = { indexedPosition: SEGMENT_HEADER_BYTES, checkpoi
 export async function recoverLog(directory: StreamDirectory, replay: StateReplay): Promise<RecoveredLog> {
   await directory.open()
   const names = await directory.disk.list()
+  directory.isUnverified = names.includes(UNVERIFIED_FILE)
   const last = await findSegments(directory, names)
   if (last === undefined) return { state: new StreamState(), ...EMPTY_POSITIONS }
   const fileBytes = await directory.disk.sizeOf(last.fileName('segment'))
@@ -62,6 +63,9 @@ async function findSegments(directory: StreamDirectory, names: readonly string[]
     if (next !== undefined) segment.end = markAt(next.start, await directory.disk.sizeOf(segment.fileName('segment')))
   }
   const unused = names.filter((name) => OWN_FILE.test(name) && !used.has(name))
+  // An index beyond the last segment is left by an interrupted change, or by the loss of its segment.
+  const isLater = (name: string): boolean => Number.parseInt(name, 10) > (last?.start.index ?? -1)
+  if (unused.some((name) => name.endsWith('.index') && isLater(name))) await directory.markUnverified()
   if (unused.length > 0) await directory.removeFiles(unused)
   return last
 }
@@ -100,7 +104,7 @@ async function recoverTail(directory: StreamDirectory, last: Segment, state: Str
   let markedPosition = last.end.position
   while (last.end.position < fileBytes) {
     const run = await readValid(directory, last, { start: last.end, limit: fileBytes }, target)
-    if (isDamage(run)) return directory.use(last, (file) => file.truncate(last.end.position))
+    if (isDamage(run)) return cutTail(directory, last, fileBytes)
     await directory.use(last, (file) => writeAndSync(file, [run.bytes], run.start.position))
     for (const { at, end } of stepsOf(run)) {
       state.apply(run.bytes, at)
@@ -110,4 +114,13 @@ async function recoverTail(directory: StreamDirectory, last: Segment, state: Str
     }
     last.end = run.end
   }
+}
+
+/** Damage to chunks that were synced but not indexed yet cannot be told from a torn write (W5). */
+async function cutTail(directory: StreamDirectory, last: Segment, fileBytes: number): Promise<void> {
+  const { offset, position } = last.end
+  await directory.markUnverified()
+  const fields = { directory: directory.name, offset, bytes: fileBytes - position }
+  directory.shared.log.warn('stream log ends with an incomplete or damaged write: removing it', fields)
+  await directory.use(last, (file) => file.truncate(position))
 }

@@ -7,6 +7,8 @@
  *     that data is.
  * W3. A segment is complete, with its index, before the next one exists. Only the last segment can be torn.
  * W4. A truncation is durable before anything is appended, so a crash cannot bring truncated chunks back.
+ * W5. A log is durably marked as unverified before it gives up chunks that may be confirmed: in recovery, in a reset,
+ *     and in a truncation that damage forces further back than requested.
  */
 import { chunkEndIndex } from '@warren/codec'
 import { present } from '@warren/kernel'
@@ -133,7 +135,7 @@ export class LogWriter {
     if (this.#isRollDue) await this.roll()
     if (index < this.durable.index || (this.#hasDebris && directory.segments.length > 0)) {
       while (isPast(this.#last().start)) await this.#removeLast()
-      await this.#cutLast(isPast)
+      await this.#cutLast(index, isPast)
       this.durable = await this.#replay.atEnd(this.#last())
     }
     this.#restartTail(kept)
@@ -142,6 +144,7 @@ export class LogWriter {
   /** Removes every segment, newest first, so that a crash leaves a prefix of the log. */
   async reset(base: StreamState): Promise<void> {
     const directory = this.#directory
+    await directory.markUnverified()
     if (this.#isRollDue) await this.roll()
     while (directory.segments.length > 0) await this.#removeLast()
     this.#replay.incomplete.clear()
@@ -192,10 +195,11 @@ export class LogWriter {
     await this.#directory.removeSegment(last)
   }
 
-  async #cutLast(isPast: (boundary: Boundary) => boolean): Promise<void> {
+  async #cutLast(endIndex: number, isPast: (boundary: Boundary) => boolean): Promise<void> {
     const directory = this.#directory
     const last = this.#last()
     const end = (await seek(directory, last, isPast))?.start ?? last.end
+    if (end.index < Math.min(endIndex, last.end.index)) await directory.markUnverified()
     const index = await directory.readIndex(last)
     const slots = index.slotsBefore((mark) => mark.index > end.index)
     directory.truncations += 1

@@ -116,6 +116,11 @@ export interface StreamLog {
   /** Whether `epochs` and `tracking` were computed without damaged chunks, and may lack entries until a repair. */
   readonly isStateIncomplete: boolean
   /**
+   * Whether the log may have lost chunks that it had synced, because recovery has cut off its end, or because it was
+   * reset or marked. It stays set, also across restarts, until `markVerified`.
+   */
+  readonly isUnverified: boolean
+  /**
    * Whether the log is compacted and ends so long ago that other replicas may have removed later deletions. If it also
    * lacks committed chunks, it must start over, or it would keep the deleted keys.
    */
@@ -143,6 +148,10 @@ export interface StreamLog {
   flush(): void
   /** Declares that the log below `index` will never be truncated. Retention and compaction stay below it. */
   commit(index: number): void
+  /** Durably sets `isUnverified`. */
+  markUnverified(): Promise<void>
+  /** Clears `isUnverified`. After a crash it may be set again. */
+  markVerified(): void
   /** The index up to which this log equals another log of the same stream. */
   commonIndex(epochs: readonly EpochStart[], endIndex: number): number
   /** Durably removes the chunks that end after `index`. Nothing may be appended until the promise resolves. */
@@ -162,9 +171,10 @@ export interface StreamLog {
   timeAt(offset: number): Promise<number | undefined>
   /**
    * Replaces damaged chunks with all chunks that another replica has in that range. Resolves to false if they are not
-   * suitable. Rejects if the repair may succeed later, for example when the disk is full.
+   * suitable. Rejects if the repair may succeed later, for example when the disk is full. `fromIndex` is the start of the
+   * other replica's log, if its retention has removed the start of the range.
    */
-  repair(damage: StreamDamage, chunks: Buffer): Promise<boolean>
+  repair(damage: StreamDamage, chunks: Buffer, fromIndex?: number): Promise<boolean>
   /** Compacts the committed messages now, if compaction is configured. */
   compact(): Promise<void>
 }

@@ -12,13 +12,18 @@ import { rewriteSegments, type SegmentOutput } from './segment-rewrite.ts'
 const NOT_NOW = 'the segment cannot be rewritten: the disk is full, or the stream has changed meanwhile'
 
 /** The segment is copied, because the replacement may differ in length and the old sectors are suspect. */
-export async function repairDamage(core: LogCore, range: StreamDamage, bytes: Buffer): Promise<boolean> {
+export async function repairDamage(
+  core: LogCore,
+  range: StreamDamage,
+  bytes: Buffer,
+  fromIndex: number,
+): Promise<boolean> {
   const { directory, writer, damage } = core
   const { firstIndex, endIndex } = range
   const chunks = chunksInRange(bytes, firstIndex, endIndex, directory.shared.crc32)
   const isKnown = damage.all.some((known) => known.firstIndex === firstIndex && known.endIndex === endIndex)
   if (chunks === undefined || !isKnown) return false
-  if (core.settings.compaction === undefined && !coversRange(chunks, range)) return false
+  if (core.settings.compaction === undefined && countIndexes(chunks) !== endIndex - fromIndex) return false
   const segment = directory.segmentFor((end) => end.index > firstIndex)
   if (segment === directory.segments.at(-1)) await writer.jobs.attempt(() => writer.roll())
   if (segment === undefined || segment === directory.segments.at(-1) || core.isPaused) throw new Error(NOT_NOW)
@@ -42,9 +47,8 @@ function lengthOf({ start, end }: { readonly start: Mark; readonly end: Mark }):
   return Math.max(0, end.position - start.position)
 }
 
-function coversRange(chunks: readonly Buffer[], range: StreamDamage): boolean {
-  const indexes = chunks.reduce((sum, chunk) => sum + chunkEndIndex(chunk) - chunkFirstIndex(chunk), 0)
-  return indexes === range.endIndex - range.firstIndex
+function countIndexes(chunks: readonly Buffer[]): number {
+  return chunks.reduce((sum, chunk) => sum + chunkEndIndex(chunk) - chunkFirstIndex(chunk), 0)
 }
 
 interface Replacement {

@@ -1,0 +1,127 @@
+/**
+ * Decides whether the replica that the metadata has promoted may lead (invariant 8 of `StreamLeader`). A log that is
+ * unverified, or whose state is damaged, is first compared with those of the other complete replicas.
+ *
+ * Each complete replica once had every confirmed chunk, and a log loses chunks only at its end. Of two such logs, one
+ * can therefore lack confirmed chunks that the other has only if it is a prefix of the other.
+ *
+ * C1 One answer from a replica that is verified and undamaged decides. Without one, all must have answered.
+ * C2 An unverified log yields to a log that extends it.
+ * C3 A log with a damaged state yields to an undamaged one. It stays if that one is unverified, ends earlier, and has a
+ * good copy of the damaged chunks, because C2 would then hand the stream back.
+ * C4 An empty log has no files, so it cannot be told from one whose directory was lost. It counts as unverified unless
+ * all replicas that answer, and at least one, are empty too.
+ */
+import type { NodeId } from '@warren/kernel'
+import { completeReplicas, type QueueRecord } from '@warren/model'
+import type { StreamLog } from '@warren/storage'
+import type { LogSummary } from '../protocol/stream-messages.ts'
+import type { Reply } from '../protocol/stream-network.ts'
+import type { LocalReplica } from '../replica/local-replica.ts'
+import type { StreamNode } from '../replica/stream-node.ts'
+
+interface Candidate {
+  readonly log: StreamLog
+  readonly own: LogSummary
+  /** The log is empty, and the stream may have had chunks before this node started (C4). */
+  readonly isPossiblyLost: boolean
+}
+
+interface Answer extends LogSummary {
+  readonly node: NodeId
+  /** The index up to which the log equals this node's. */
+  readonly commonIndex: number
+}
+
+export class LeadCheck {
+  readonly #node: StreamNode
+  readonly #replica: LocalReplica
+  readonly #candidate: Candidate
+  readonly #lead: () => void
+  /** An answer stays true for the whole epoch, because no replica changes its log without a leader. */
+  readonly #answers = new Map<NodeId, Answer>()
+  readonly #asked = new Set<NodeId>()
+  #isHandingOver = false
+  #isClosed = false
+
+  constructor(node: StreamNode, replica: LocalReplica, candidate: Candidate, lead: () => void) {
+    this.#node = node
+    this.#replica = replica
+    this.#candidate = candidate
+    this.#lead = lead
+  }
+
+  /** Acts if the answers suffice, and otherwise asks for the missing ones. Call it until `lead` has been called. */
+  run(): void {
+    const { record } = this.#replica
+    if (this.#isClosed || record === undefined || this.#decide(record)) return
+    for (const node of record.mirrors) if (!this.#answers.has(node) && !this.#asked.has(node)) this.#ask(node, record)
+  }
+
+  close(): void {
+    this.#isClosed = true
+  }
+
+  #ask(node: NodeId, { uid, epoch }: QueueRecord): void {
+    if (!this.#node.network.isOpen(node)) return
+    const answered: Reply<LogSummary> = (result) => {
+      const { record } = this.#replica
+      this.#asked.delete(node)
+      if (!result.ok || this.#isClosed || record === undefined) return
+      const { epochs, endIndex } = result.value
+      this.#answers.set(node, { ...result.value, node, commonIndex: this.#candidate.log.commonIndex(epochs, endIndex) })
+      this.#decide(record)
+    }
+    this.#asked.add(node)
+    this.#node.network.askNode(node, uid, { kind: 'logSummary' }, answered, epoch)
+  }
+
+  /** Returns whether this node leads now. */
+  #decide(record: QueueRecord): boolean {
+    const { nodeId, metadata, log } = this.#node
+    const to = this.#bestLeader(record)
+    if (to === nodeId) {
+      this.#isClosed = true
+      this.#lead()
+    } else if (to !== undefined && !this.#isHandingOver && metadata.metadata.member(to)?.running === true) {
+      log.warn('stream replica may lack confirmed messages: handing the stream to another', this.#replica.logFields)
+      this.#isHandingOver = true
+      metadata.propose({ kind: 'transferLeader', uid: record.uid, to, isRescue: true }, () => {
+        this.#isHandingOver = false
+      })
+    }
+    return to === nodeId
+  }
+
+  /** Undefined while answers are missing. */
+  #bestLeader(record: QueueRecord): NodeId | undefined {
+    const { nodeId } = this.#node
+    const { own, isPossiblyLost } = this.#candidate
+    const isEmptyStream = this.#answers.size > 0 && [...this.#answers.values()].every(({ endIndex }) => endIndex === 0)
+    const isUnverified = own.isUnverified || (isPossiblyLost && !isEmptyStream) // C4
+    if (!isUnverified && !isDamaged(own)) return nodeId
+    const others = completeReplicas(record).filter((node) => node !== nodeId)
+    const answers = others.flatMap((node) => this.#answers.get(node) ?? [])
+    const isLonger = (other: Answer): boolean => isUnverified && isExtension(other, own, other.commonIndex) // C2
+    const trusted = answers.find((other) => !other.isUnverified && !isDamaged(other))
+    if (trusted !== undefined) return isDamaged(own) || isLonger(trusted) ? trusted.node : nodeId // C1
+    if (answers.length < others.length) return undefined
+    answers.sort((a, b) => b.endIndex - a.endIndex)
+    const undamaged = answers.filter((other) => !isDamaged(other))
+    const mustYield = isDamaged(own) && !undamaged.some((other) => isExtension(own, other, other.commonIndex)) // C3
+    return ((mustYield ? undamaged[0] : undefined) ?? answers.find(isLonger))?.node ?? nodeId
+  }
+}
+
+function isDamaged(log: LogSummary): boolean {
+  return log.damageEndIndex !== undefined
+}
+
+/**
+ * Whether `longer` has all of `shorter` and more. Damage in `longer` must end before the logs part: only then are its
+ * epochs known to be right, and can it be repaired from `shorter`.
+ */
+function isExtension(longer: LogSummary, shorter: LogSummary, commonIndex: number): boolean {
+  const isPrefix = commonIndex >= shorter.endIndex && longer.endIndex > shorter.endIndex
+  return isPrefix && commonIndex > (longer.damageEndIndex ?? -1)
+}
