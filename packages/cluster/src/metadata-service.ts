@@ -91,6 +91,7 @@ export class MetadataService implements MetadataAccess {
       heartbeatMs: this.#settings.heartbeatMs,
       onRaftMessage: (message) => this.#replica.step(message),
       onVisibilityMessage: (from, message) => this.#replica.visibility.receive(from, message),
+      onLoss: () => this.#duties.judgeMembers(),
       lineage: () => this.#replica.lineage,
       ownVitals: () => this.#ownVitals(),
     })
@@ -151,6 +152,7 @@ export class MetadataService implements MetadataAccess {
       membersChanged: () => this.#membersChanged(),
       leaderChanged: (leader) => {
         for (const listener of this.#leaderListeners) listener(leader)
+        this.#duties.judgeMembers()
       },
       onFailure: (error) => {
         this.#halt()

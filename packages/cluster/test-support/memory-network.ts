@@ -19,6 +19,7 @@ export class MemoryNetwork {
   readonly time: ManualTime
   readonly #lanes = new Map<number, MemoryLanes>()
   readonly #cut = new Set<string>()
+  readonly #refusing = new Set<string>()
   /** One way. */
   latencyMs = 1
   /** Drops a message when it answers true; for losing just one. */
@@ -56,8 +57,19 @@ export class MemoryNetwork {
     }
   }
 
+  /** Resets the connection that `from` has dialled, and refuses new ones until `heal`. */
+  refuse(from: NodeId, to: NodeId): void {
+    this.#refusing.add(`${from} ${to}`)
+    for (const lanes of this.#lanes.values()) if (lanes.identity.id === from) lanes.peerClosed(to)
+  }
+
+  refuses(from: NodeId, to: NodeId): boolean {
+    return this.#refusing.has(`${from} ${to}`)
+  }
+
   heal(): void {
     this.#cut.clear()
+    this.#refusing.clear()
   }
 
   passes(from: NodeId, to: NodeId): boolean {
@@ -154,6 +166,8 @@ export class MemoryLanes implements ControlLanes {
         this.listener?.onDisconnected(id, 'unreachable')
       } else if (target === undefined || target.listener === undefined) {
         this.listener?.onDisconnected(id, 'refused')
+      } else if (this.#network.refuses(this.identity.id, id)) {
+        this.listener?.onDisconnected(id, target.#open.has(this.identity.id) ? 'unreachable' : 'refused')
       } else if (target.identity.id === id) {
         this.#open.add(id)
         this.listener?.onConnected(id)

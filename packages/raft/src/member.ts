@@ -23,6 +23,8 @@ type RoleState =
 
 /** The delay between consecutive candidates. An election among reachable servers takes no longer than this. */
 const RANK_TICKS = 2
+/** How long an ignored pre-vote is remembered. Servers notice a leader's exit within milliseconds of each other. */
+const IGNORED_TICKS = 2
 
 export class Member {
   readonly #state: RaftState
@@ -31,6 +33,10 @@ export class Member {
   /** Ticks since the last message from the leader, or since this election began. */
   #electionElapsedTicks = 0
   #electionTimeout = 0
+  /** The last pre-vote that was ignored because the leader seemed alive (I8). `leaderGone` answers it. */
+  #ignored: { readonly request: RequestVote; ticksLeft: number } | undefined = undefined
+  /** After `leaderGone`: this server is the only other voter, so it campaigns at once if the first one cannot win. */
+  #isSecondOfTwo = false
 
   constructor(state: RaftState) {
     this.#state = state
@@ -52,6 +58,7 @@ export class Member {
 
   tick(): void {
     const role = this.#role
+    if (this.#ignored !== undefined) this.#ignored.ticksLeft -= 1
     if (role.kind === 'leader') {
       if (!role.leadership.tick()) this.#follow(this.#state.term, undefined)
       return
@@ -75,8 +82,9 @@ export class Member {
   }
 
   /**
-   * Shortens the election timeout because the host knows that the leader's process has ended. Safety does not depend on
-   * this hint. Voters campaign one after another, so that they do not split the vote.
+   * Starts an election because the host believes that the leader's process has ended. Safety does not depend on this
+   * hint, and a wrong one raises no term: a pre-vote succeeds only if a majority has lost the leader. The first voter
+   * campaigns at once and the others one after another, so that they do not split the vote.
    */
   leaderGone(): void {
     if (this.#role.kind !== 'follower' || this.#leader === undefined) return
@@ -85,7 +93,13 @@ export class Member {
     this.#follow(term, undefined)
     const others = log.configuration.voters.filter((voter) => voter !== gone).sort()
     const rank = others.indexOf(id)
-    if (rank >= 0) this.#electionTimeout = Math.min(this.#electionTimeout, 1 + RANK_TICKS * rank)
+    if (rank === 0) this.campaign()
+    // The first voter tries once more before the second begins, in case its pre-vote came too early for the others.
+    if (rank >= 0) this.#electionTimeout = Math.min(this.#electionTimeout, Math.max(RANK_TICKS, 1 + RANK_TICKS * rank))
+    this.#isSecondOfTwo = rank === 1 && others.length === 2
+    const ignored = this.#ignored
+    this.#ignored = undefined
+    if (ignored !== undefined && ignored.ticksLeft > 0) this.step(ignored.request)
   }
 
   /** Becomes leader without an election. The entry's configuration has this server as its only voter. */
@@ -146,6 +160,7 @@ export class Member {
   #admitHigherTerm(message: Message): boolean {
     switch (message.kind) {
       case 'requestVote':
+        if (this.#hasLease && message.preVote) this.#ignored = { request: message, ticksLeft: IGNORED_TICKS }
         if (this.#hasLease && !message.transfer) return false
         if (message.preVote) return true
         break
@@ -246,6 +261,7 @@ export class Member {
     }
     const answerTerm = granted ? request.term : term
     this.#state.send({ kind: 'requestVoteReply', from: id, to, term: answerTerm, preVote, granted })
+    if (preVote && !granted && this.#isSecondOfTwo) this.campaign()
   }
 
   #countVote(reply: RequestVoteReply): void {
@@ -324,6 +340,7 @@ export class Member {
     if (this.#role.kind === 'leader') this.#role.leadership.end()
     else if (this.#role.kind === 'follower') this.#role.follower.end()
     this.#leader = undefined
+    this.#isSecondOfTwo = false
   }
 
   /** Once its own removal is committed, a leader notifies its peers and steps down (dissertation §4.2.2). */

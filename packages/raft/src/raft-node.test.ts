@@ -295,3 +295,27 @@ test('a passive server neither leads nor votes, and does both once it is passive
   group.elect('a')
   expect(group.node('a').role).toBe('leader')
 })
+
+test('a pre-vote that arrives before the voter has noticed the exit of the leader is answered when it does', () => {
+  const group = elected()
+  group.crash('a')
+  group.call('b', (node) => node.leaderGone())
+  group.deliverAll()
+  expect(group.node('b').role).toBe('preCandidate')
+  group.call('c', (node) => node.leaderGone())
+  group.deliverAll()
+  expect([group.node('b').role, group.node('b').term]).toEqual(['leader', 2])
+})
+
+test('a wrong report that the leader has exited raises no term', () => {
+  const group = elected()
+  for (const id of ['b', 'c']) {
+    group.call(id, (node) => node.leaderGone())
+    group.deliverAll()
+    for (let tick = 0; tick < 2; tick += 1) {
+      for (const each of ABC) group.tick(each, 1)
+      group.deliverAll()
+    }
+  }
+  expect(ABC.map((id) => [group.node(id).leader, group.node(id).term])).toEqual(ABC.map(() => ['a', 1]))
+})

@@ -42,6 +42,21 @@ test('while only one of two nodes reaches the other, its requests are answered',
   expect(a.control.messages).toMatchObject([{ peer: 'id-b', message: { kind: 'response', id: 7 } }])
 })
 
+test('a refused connection is reported as refused only if the peer has no stream open either', async () => {
+  const a = await node('a')
+  const b = await node('b')
+  const closed = await node('closed')
+  const { clusterPort } = closed.peer
+  await closed.endpoint.close()
+  b.endpoint.control.setPeers([a.peer])
+  await until(() => b.control.events.includes('connected id-a'), 'b reaches a')
+  a.endpoint.control.setPeers([{ ...b.peer, clusterPort }])
+  await until(() => a.control.events.length > 0, 'an attempt')
+  expect(a.control.events[0]).toBe('disconnected id-b unreachable')
+  await b.endpoint.close()
+  await until(() => a.control.events.at(-1) === 'disconnected id-b refused', 'a refusal')
+})
+
 test('nodes with different cookies do not connect, and each says so once', async () => {
   const a = await node('a')
   const b = await node('b', { cookie: 'ANOTHER' })

@@ -17,6 +17,20 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
     test: 'packages/cluster/src/peers/failure-detector.test.ts',
   },
   {
+    name: 'cluster/one-witness-declares-an-exit',
+    file: 'packages/cluster/src/membership/leader-duties.ts',
+    original: 'witnesses.length * 2 > voters.length',
+    faulty: 'true',
+    test: 'packages/cluster/src/peers/process-exit.test.ts',
+  },
+  {
+    name: 'cluster/one-way-refusal-counts-as-an-exit',
+    file: 'packages/rpc/src/lanes/grpc-control-lanes.ts',
+    original: "isOneWay ? 'unreachable' : reason",
+    faulty: 'reason',
+    test: 'packages/rpc/src/peer-endpoint.test.ts',
+  },
+  {
     name: 'cluster/pauses-for-a-listed-node-that-was-removed',
     file: 'packages/cluster/src/partition/partition-policy.ts',
     original: ' || !handling.nodes.some((name) => members.has(name))',

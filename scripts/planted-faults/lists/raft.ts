@@ -10,6 +10,20 @@ export const RAFT_FAULTS: readonly PlantedFault[] = [
     test: 'packages/raft/src/transcript.test.ts',
   },
   {
+    name: 'raft/exit-report-skips-the-pre-vote',
+    file: 'packages/raft/src/member.ts',
+    original: 'if (rank === 0) this.campaign()',
+    faulty: 'if (rank === 0) this.#campaign(true)',
+    test: 'packages/raft/src/raft-node.test.ts',
+  },
+  {
+    name: 'raft/exit-report-replaces-the-election',
+    file: 'packages/raft/src/member.ts',
+    original: 'if (rank === 0) this.campaign()',
+    faulty: 'if (rank === 0) return this.#lead(undefined)',
+    test: 'test/sim/raft.test.ts',
+  },
+  {
     name: 'raft/forgets-its-vote-on-restart',
     file: 'packages/raft/src/state/raft-state.ts',
     original: 'this.#votedFor = this.#saved.term === term ? votedFor : undefined',

@@ -81,8 +81,8 @@ export type ControlMessage =
   | { readonly kind: 'response'; readonly id: number; readonly result: ControlResponse }
 
 /**
- * - `refused`: nothing listens at the address.
- * - `unreachable`: a timeout, no route or an unknown host.
+ * - `refused`: nothing listens at the address, and the peer has no open stream to this node.
+ * - `unreachable`: a timeout, no route, an unknown host, or a refusal while the peer's own stream is open.
  * - `closed`: an open stream ended.
  * - `otherVersion`: the peer runs an incompatible release.
  * - `rejected`: the cookie does not match, or a different node has the address.

@@ -2,6 +2,8 @@
  * The changes that only the Raft leader proposes, checked at each tick: nodeDown for a member that is unreachable, has
  * restarted or follows another lineage, and the promotion of a disc node that has caught up. This puts one decision in
  * the log instead of leaving an opinion to each node.
+ *
+ * A member whose process has exited is declared down without waiting for a tick or for its lease (decision 0043).
  */
 import type { NodeId } from '@warren/kernel'
 import type { MemberRecord } from '@warren/model'
@@ -37,13 +39,17 @@ export class LeaderDuties {
       this.#heardElsewhere.clear()
       return
     }
-    for (const member of metadata.members()) {
-      if (member.id === self.id) continue
-      this.#judge(member)
-      this.#promote(member)
-    }
+    this.judgeMembers()
+    for (const member of metadata.members()) if (member.id !== self.id) this.#promote(member)
     this.#restoreVote()
     this.#settleDefinitions()
+  }
+
+  /** Proposes nodeDown where it is due. Also called between ticks: after an election, and when a peer is lost. */
+  judgeMembers(): void {
+    const { node, self, metadata } = this.#host
+    if (node.role !== 'leader') return
+    for (const member of metadata.members()) if (member.id !== self.id) this.#judge(member)
   }
 
   /** Forgets the recent changes that every member has, because no merge after a partition can need them. */
@@ -85,11 +91,25 @@ export class LeaderDuties {
       this.#heardElsewhere.delete(id)
       return
     }
-    if (isOnlyUnreachable && !detector.isGone(id, incarnation) && (this.#host.isLeased(id) || this.#handOver(id)))
-      return
+    const hasExited = this.#hasExited(member)
+    if (isOnlyUnreachable && !hasExited && (this.#host.isLeased(id) || this.#handOver(id))) return
     this.#proposed.add(id)
-    log.warn('node is down', { node: member.name, incarnation, reason: reasonOf(hasRestarted, isElsewhere) })
+    log.warn('node is down', { node: member.name, incarnation, reason: reasonOf(hasRestarted, isElsewhere, hasExited) })
     this.#host.propose({ kind: 'nodeDown', node: id, incarnation }, () => this.#proposed.delete(id))
+  }
+
+  /**
+   * Whether the member's port refuses this node, and a majority of the voters cannot reach the member. A firewall
+   * between two nodes looks like an exit to both of them, but not to the others.
+   */
+  #hasExited({ id, incarnation }: MemberRecord): boolean {
+    const { node, self, detector, hears, reachableFrom } = this.#host
+    if (!detector.isGone(id, incarnation)) return false
+    const voters = node.configuration.voters as readonly NodeId[]
+    const witnesses = voters.filter(
+      (voter) => voter === self.id || (hears(voter) && !reachableFrom(voter).includes(id)),
+    )
+    return witnesses.length * 2 > voters.length
   }
 
   /**
@@ -137,7 +157,8 @@ export class LeaderDuties {
   }
 }
 
-function reasonOf(hasRestarted: boolean, isElsewhere: boolean): string {
+function reasonOf(hasRestarted: boolean, isElsewhere: boolean, hasExited: boolean): string {
   if (hasRestarted) return 'restarted'
+  if (hasExited) return 'connection refused'
   return isElsewhere ? 'on another side of a partition' : 'missed heartbeats'
 }

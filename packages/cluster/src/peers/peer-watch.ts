@@ -43,6 +43,8 @@ interface PeerWatchOptions {
   readonly heartbeatMs: number
   readonly onRaftMessage: (message: Message) => void
   readonly onVisibilityMessage: (from: NodeId, message: AppliedMessage | SeenMessage) => void
+  /** Called when this node suspects a peer that has exited, or when a peer reports fewer reachable members. */
+  readonly onLoss: () => void
   readonly lineage: () => Lineage
   readonly ownVitals: () => PeerVitals
 }
@@ -203,12 +205,14 @@ export class PeerWatch {
   #heard(id: NodeId, heartbeat: Heartbeat): void {
     const { incarnation, name, host, clusterPort, lineage, generation, isRunning, hears, connections, alarms } =
       heartbeat
-    const before = this.#vitals.get(id)?.lineage
+    const before = this.#vitals.get(id)
     this.#vitals.set(id, { lineage, generation, isRunning, hears, connections, alarms })
-    if (before !== undefined && before !== lineage) this.#sideChanged(id)
+    if (before !== undefined && before.lineage !== lineage) this.#sideChanged(id)
     const isAddress = host !== '' && clusterPort > 0
     if (isAddress && this.#book.heard({ id, name, host, clusterPort }, this.#options.clock.nowMs())) this.#updatePeers()
-    this.#judge({ kind: 'heartbeat', from: id, incarnation })
+    // The leader must not count this node's earlier report against a peer that is back.
+    if (this.#judge({ kind: 'heartbeat', from: id, incarnation })) this.beat()
+    if (before?.hears.some((node) => !hears.includes(node))) this.#options.onLoss()
   }
 
   /** Called when a peer changes its lineage, which can make it reachable or unreachable. */
@@ -244,7 +248,10 @@ export class PeerWatch {
       this.requests.disconnected(peer)
       this.#judge({ kind: 'closed', node: peer })
     }
-    if (reason === 'refused') this.#judge({ kind: 'refused', node: peer })
+    if (reason === 'refused' && this.#judge({ kind: 'refused', node: peer })) {
+      this.beat() // The leader waits for a majority to report the exit.
+      this.#options.onLoss()
+    }
     if (reason === 'otherVersion') this.#ofOtherVersion.add(peer)
     else this.#ofOtherVersion.delete(peer)
   }

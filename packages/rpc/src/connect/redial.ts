@@ -20,12 +20,22 @@ interface RedialOptions {
   /** Undefined if another stream to the same peer already logs the failures. */
   readonly log: Log | undefined
   readonly listener: RedialListener
+  /** Redials at once when the stream ends, because the outcome tells whether the peer's process has exited. */
+  readonly isProbe?: boolean
   /** Returns another address to try after several consecutive failures. */
   readonly elsewhere?: () => Promise<PeerAddress | undefined>
 }
 
 const BACKOFF_MS_MIN = 100
 const BACKOFF_MS_MAX = 1000 // A restarted node is connected within a second.
+/**
+ * The delays of a probe's first attempts. The first attempt heals a reset, and its failure is not reported: a live peer
+ * that refuses connections gets until the second one to reconnect from its side. Further attempts follow quickly,
+ * because an exiting process may close its port after its connections.
+ */
+const PROBE_DELAYS_MS = [0, 10, 10, 20, 40]
+/** A stream that ends right after each opening must not be redialled in a tight loop. */
+const PROBE_INTERVAL_MS = 1000
 const DIAL_TIMEOUT_MS = 5000
 /**
  * A node that is joining or was reset briefly responds with its former id, so this is logged only after some seconds.
@@ -41,6 +51,9 @@ export class Redial {
   #stream: ByteStream | undefined = undefined
   #timer: NodeJS.Timeout | undefined = undefined
   #backoffMs = BACKOFF_MS_MIN
+  /** The number of attempts since the probe began. Infinite if no probe is in progress. */
+  #probeAttempts = Number.POSITIVE_INFINITY
+  #probedAtMs = Number.NEGATIVE_INFINITY
   /** The last logged failure. A line is logged per change, not per retry. */
   #logged: DialError['kind'] | undefined = undefined
   /** Consecutive attempts at which a node with another id responded. */
@@ -140,13 +153,26 @@ export class Redial {
         this.#stream = undefined
         if (this.#isStopped) return
         this.#options.listener.onClosed(end)
+        this.#beginProbe()
         this.#again()
       },
     }
   }
 
+  #beginProbe(): void {
+    const nowMs = performance.now()
+    const isDue = this.#options.isProbe === true && nowMs - this.#probedAtMs >= PROBE_INTERVAL_MS
+    this.#probeAttempts = isDue ? 0 : Number.POSITIVE_INFINITY
+    if (isDue) this.#probedAtMs = nowMs
+  }
+
   #failed(error: DialError): void {
     if (this.#isStopped) return
+    if (this.#probeAttempts <= PROBE_DELAYS_MS.length) {
+      if (this.#probeAttempts > 1) this.#options.listener.onFailed(reasonOf(error))
+      this.#again()
+      return
+    }
     this.#wrongNodes = error.kind === 'wrongNode' ? this.#wrongNodes + 1 : 0
     if (this.#wrongNodes === 0 || this.#wrongNodes >= WRONG_NODE_ATTEMPTS) this.#logOnce(error)
     this.#options.listener.onFailed(reasonOf(error))
@@ -157,10 +183,16 @@ export class Redial {
 
   #again(): void {
     if (this.#isStopped) return
+    const delayMs = PROBE_DELAYS_MS[this.#probeAttempts] ?? this.#backOff()
+    this.#probeAttempts += 1
+    this.#timer = setTimeout(() => this.#dial(), delayMs)
+  }
+
+  #backOff(): number {
     // Jitter keeps nodes that lost each other from dialling at the same moments.
     const delayMs = this.#backoffMs * (0.5 + Math.random() / 2)
     this.#backoffMs = Math.min(this.#backoffMs * 2, BACKOFF_MS_MAX)
-    this.#timer = setTimeout(() => this.#dial(), delayMs)
+    return delayMs
   }
 
   #logOnce(error: DialError): void {

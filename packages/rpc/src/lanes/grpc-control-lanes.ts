@@ -193,6 +193,7 @@ export class GrpcControlLanes implements ControlLanes {
       redial: new Redial({
         peerName: peer.name,
         log: this.#options.log,
+        isProbe: true,
         elsewhere: () => addressSearch.next(),
         dialOptions: () => ({
           ...dialOptions(),
@@ -215,7 +216,11 @@ export class GrpcControlLanes implements ControlLanes {
             outgoing.stream = undefined
             this.#listener?.onDisconnected(id, 'closed')
           },
-          onFailed: (reason) => this.#listener?.onDisconnected(id, reason),
+          onFailed: (reason) => {
+            // A peer whose own stream is open is running, so a firewall or a proxy has refused the connection.
+            const isOneWay = reason === 'refused' && this.#incoming.has(id)
+            this.#listener?.onDisconnected(id, isOneWay ? 'unreachable' : reason)
+          },
         },
       }),
     }

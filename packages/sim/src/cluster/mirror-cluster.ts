@@ -10,6 +10,8 @@ import { ModelledConsensus } from './modelled-consensus.ts'
 
 const DETECT_LOOK_MS = 70
 const WRONG_DETECTION = 0.002
+/** The chance, at each look, that refused connections reveal a crash. A machine that loses power refuses none. */
+const EXIT_DETECTION = 0.1
 /**
  * The number of events between two pauses in which promises settle. While a node starts, there is a pause after each.
  */
@@ -58,7 +60,10 @@ export class MirrorCluster {
     node.start()
   }
 
-  /** From now on a node that is unreachable for `detectMs` is declared down, and sometimes one that is only slow. */
+  /**
+   * From now on a node that is unreachable for `detectMs` is declared down, a crashed one often sooner, and sometimes
+   * one that is running.
+   */
   detect(detectMs: number): void {
     const attached = [...this.nodes.values()].filter((node) => this.#isAttached(node))
     for (const node of this.nodes.values()) {
@@ -67,7 +72,8 @@ export class MirrorCluster {
       else if (!this.#silentSince.has(node.id)) this.#silentSince.set(node.id, this.#world.nowMs)
       const silentMs = this.#world.nowMs - (this.#silentSince.get(node.id) ?? this.#world.nowMs)
       const isWrong = !this.isHealed && this.#world.chance(WRONG_DETECTION)
-      if (record?.running !== true || attached.length === 0 || !(silentMs > detectMs || isWrong)) continue
+      const isRefused = !node.process.isAlive && this.#world.chance(silentMs === 0 ? 0.5 : EXIT_DETECTION)
+      if (record?.running !== true || attached.length === 0 || !(silentMs > detectMs || isWrong || isRefused)) continue
       this.consensus.decide({ kind: 'nodeDown', node: node.id, incarnation: record.incarnation as Incarnation })
     }
     this.#world.schedule(DETECT_LOOK_MS, () => this.detect(detectMs))

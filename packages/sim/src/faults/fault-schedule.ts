@@ -28,6 +28,8 @@ export type FaultOptions = {
   readonly pauseMs: number
   /** Some partitions outlast failure detection and the reaction to it. */
   readonly hasLongPartitions?: boolean
+  /** Firewalls refuse the connections to running processes, which makes them look as if they had exited. */
+  readonly hasFalseRefusals?: boolean
   /** Clocks drift only slightly. */
   readonly hasTrueClocks?: boolean
 }
@@ -65,7 +67,31 @@ export class FaultSchedule {
       ['failing disk', (target) => target.failSync()],
       ['weather', (_target, durationMs) => this.#weather(durationMs)],
       ...(options.hasLongPartitions === true ? this.#longPartitions() : []),
+      ...(options.hasFalseRefusals === true ? this.#falseRefusals() : []),
     ]
+  }
+
+  #falseRefusals(): readonly (readonly [string, Fault])[] {
+    const others = (target: FaultTarget) => this.#options.targets().filter((other) => other !== target)
+    const oneOther = (target: FaultTarget) => [this.#world.pick(others(target)) ?? target]
+    return [
+      ['reset', (target) => this.#refuse(target, others(target), this.#world.between(1, 120), true)],
+      ['refuse inbound', (target, durationMs) => this.#refuse(target, others(target), durationMs, false)],
+      ['refuse between', (target, durationMs) => this.#refuse(target, oneOther(target), durationMs, true)],
+      ['refuse all', (target, durationMs) => this.#refuse(target, others(target), durationMs, true)],
+    ]
+  }
+
+  #refuse(target: FaultTarget, others: readonly FaultTarget[], durationMs: number, isMutual: boolean): void {
+    const { network } = this.#options
+    const set = (isRefusing: boolean): void => {
+      for (const { name } of others) {
+        network.setRefusing(name, target.name, isRefusing)
+        if (isMutual) network.setRefusing(target.name, name, isRefusing)
+      }
+    }
+    set(true)
+    this.#later(durationMs, () => set(false))
   }
 
   #longPartitions(): readonly (readonly [string, Fault])[] {

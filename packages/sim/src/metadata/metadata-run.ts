@@ -67,7 +67,8 @@ export class MetadataRun {
     this.#workload = new MetadataWorkload(world, this.#safety, () => this.#nodes.filter((node) => node.takesClients))
     this.#reads = new SeenReads({
       world,
-      nodes: () => this.#nodes.filter((node) => node.takesClients),
+      // A running node that a majority takes for dead serves stale reads for the rest of its lease (decision 0017).
+      nodes: () => this.#nodes.filter((node) => node.takesClients && !this.#network.everRefused.has(node.process.name)),
       answered: () => this.#workload.expectations(),
     })
     this.#usesRealStorage = options.usesRealStorage ?? false
@@ -99,6 +100,7 @@ export class MetadataRun {
       untilMs: startMs + FAULTS_MS,
       pauseMs: this.plan.faultPauseMs,
       hasLongPartitions: true,
+      hasFalseRefusals: this.#world.chance(0.4),
       hasTrueClocks: this.plan.hasTrueClocks,
     })
     this.#isFaulty = true

@@ -1,6 +1,7 @@
 /**
  * Simulates control lanes as TCP streams. Messages arrive in order while a stream lasts. A cut delays them until it
- * heals or the stream times out. A crash of either end breaks the stream and loses the messages in flight.
+ * heals or the stream times out. A crash of either end breaks the stream and loses the messages in flight, and so does
+ * a firewall that refuses connections.
  */
 import type {
   Answer,
@@ -18,6 +19,8 @@ import type { SimNetwork } from './sim-network.ts'
 
 const REDIAL_MS_MIN = 100
 const REDIAL_MS_MAX = 500
+/** The first attempt after a stream has ended follows within this time. */
+const PROBE_MS_MAX = 15
 const STALL_POLL_MS = 50
 const STALL_MS_MEAN = 5000 // How long a cut stream is kept open, on average.
 
@@ -169,6 +172,8 @@ export class SimControlLanes implements ControlLanes {
       const isCut = name !== undefined && (network.isCut(process.name, name) || network.isCut(name, process.name))
       if (isCut || target?.identity.process.isStopped === true) this.#dialFailed(stream, 'unreachable')
       else if (target?.listener === undefined) this.#dialFailed(stream, 'refused')
+      else if (network.isRefusing(process.name, target.identity.process.name))
+        this.#dialFailed(stream, target.#streams.get(this.identity.id)?.target === this ? 'unreachable' : 'refused')
       else if (target.identity.id !== stream.peer.id) this.#dialFailed(stream, 'rejected')
       else {
         stream.state = 'open'
@@ -180,11 +185,11 @@ export class SimControlLanes implements ControlLanes {
 
   #dialFailed(stream: Stream, reason: 'refused' | 'unreachable' | 'rejected'): void {
     this.listener?.onDisconnected(stream.peer.id, reason)
-    this.#redial(stream)
+    this.#redial(stream, this.#fabric.world.between(REDIAL_MS_MIN, REDIAL_MS_MAX))
   }
 
-  #redial(stream: Stream): void {
-    this.identity.process.afterTrue(this.#fabric.world.between(REDIAL_MS_MIN, REDIAL_MS_MAX), () => {
+  #redial(stream: Stream, delayMs: number): void {
+    this.identity.process.afterTrue(delayMs, () => {
       if (stream.state === 'dialling') this.#dial(stream)
     })
   }
@@ -204,6 +209,10 @@ export class SimControlLanes implements ControlLanes {
     const message = stream.onTheWay[0]
     if (message === undefined || !target.isAlive) return
     const from = this.identity.process.name
+    if (network.isRefusing(from, target.identity.process.name)) {
+      this.#break(stream)
+      return
+    }
     if (network.isCut(from, target.identity.process.name)) {
       if (world.chance(STALL_POLL_MS / STALL_MS_MEAN)) this.#break(stream)
       else world.schedule(STALL_POLL_MS, () => this.#arrive(stream))
@@ -227,7 +236,7 @@ export class SimControlLanes implements ControlLanes {
     process.run(() => {
       if (!this.isAlive) return
       this.listener?.onDisconnected(stream.peer.id, 'closed')
-      this.#redial(stream)
+      this.#redial(stream, this.#fabric.world.between(0, PROBE_MS_MAX))
     })
   }
 }

@@ -23,6 +23,10 @@ export class SimNetwork {
   readonly #world: World
   /** `from>to` for each direction that is cut. */
   readonly #cut = new Set<string>()
+  /** `from>to` for each direction in which a firewall resets connections and refuses new ones. */
+  readonly #refusing = new Set<string>()
+  /** The processes whose connections a firewall has ever refused. */
+  readonly everRefused = new Set<string>()
 
   constructor(world: World) {
     this.#world = world
@@ -38,6 +42,18 @@ export class SimNetwork {
 
   mendAll(): void {
     this.#cut.clear()
+    this.#refusing.clear()
+  }
+
+  setRefusing(from: string, to: string, isRefusing: boolean): void {
+    if (isRefusing) {
+      this.#refusing.add(`${from}>${to}`)
+      this.everRefused.add(to)
+    } else this.#refusing.delete(`${from}>${to}`)
+  }
+
+  isRefusing(from: string, to: string): boolean {
+    return this.#refusing.has(`${from}>${to}`)
   }
 
   isCut(from: string, to: string): boolean {

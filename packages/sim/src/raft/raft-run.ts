@@ -2,6 +2,7 @@
  * One seed of a group of bare RaftNodes. Random commands, reads, leadership transfers and membership changes run under
  * faults, and safety is checked at every step. After healing, the group must make progress.
  */
+import { ok } from '@warren/kernel'
 import type { Configuration, Entry, Message, RaftLimits } from '@warren/raft'
 import { RaftSafety } from '../checkers/raft-safety.ts'
 import { FaultSchedule } from '../faults/fault-schedule.ts'
@@ -88,6 +89,7 @@ export class RaftRun implements RaftServerHost {
     if (this.#isRestless) this.#network.conditions = { ...CALM_NETWORK, delayMsMax: this.#world.between(5, 60) }
     faults.start()
     this.#work(this.#world.pick([20, 100, 400]) ?? 100)
+    if (this.#world.chance(0.7)) this.#reportExits(this.#world.pick([300, 3000]) ?? 300)
     if (this.#world.chance(0.6)) this.#changeMembers(this.#world.pick([200, 1000, 4000]) ?? 1000)
     this.#world.run(FAULTS_MS)
     this.#isFaulty = false
@@ -163,6 +165,20 @@ export class RaftRun implements RaftServerHost {
         server.call((node) => node.transferLeadership(to))
       }
       this.#work(pauseMs)
+    })
+  }
+
+  /** Reports to some servers that their leader has exited: always if it is down, and sometimes by mistake. */
+  #reportExits(pauseMsMax: number): void {
+    this.#world.schedule(this.#world.between(10, pauseMsMax), () => {
+      if (!this.#isFaulty) return
+      const mistakeChance = this.#world.pick([0, 0, 0.3, 1]) ?? 0
+      for (const server of this.#servers.values()) {
+        const isDown = this.#servers.get(server.node?.leader ?? '')?.isUp === false
+        if (!isDown && !this.#world.chance(mistakeChance)) continue
+        this.#world.schedule(this.#world.between(0, 20), () => server.call((node) => ok(node.leaderGone())))
+      }
+      this.#reportExits(pauseMsMax)
     })
   }
 
