@@ -1,18 +1,20 @@
 // `npm run scale`: measures metadata at scale. It compares the declare rate on three nodes with RabbitMQ 3.10, if that
 // is installed. It then measures Warren with 10,000 queues, 50,000 bindings and 1,000 users, the cost of monitoring
-// such a node with 2,000 connections, and the response times of the console.
-//   npm run scale -- [--only rates|size|watched|consoles] [--pairs 5] [--seconds 6] [--queues 10000] [--bindings 50000] [--users 1000] [--connections 2000]
+// such a node with 2,000 connections, the response times of the console, and leader changes with many queues or a
+// large backlog.
 import { median } from '@warren/testkit/operator'
 import { readFlags, stop, wholeNumber } from '../command-line.ts'
 import { atSize, type SizeReport } from './at-size.ts'
 import { type ConsoleReport, consoles } from './consoles.ts'
 import { declareRates, type RateReport, type RateSample } from './declare-rates.ts'
+import { changesOfBacklog, type FailoverReport, failoverOfMany } from './failover.ts'
 import { longest, phaseLine } from './stall-watch.ts'
 import { type Answered, idleCost, watched } from './watched.ts'
 
 const RATIO_MIN = 5
 const JOIN_SECONDS_MAX = 10
 const STALL_MS_MAX = 100
+const FAILOVER_MS_MAX = 1000
 /**
  * The p99 targets in ms for requests that are polled. Each must stall the node for less than `WATCHED_STALL_MS_MAX`.
  */
@@ -22,9 +24,10 @@ const IDLE_BYTES_MAX = 15 * 1024 * 1024
 /** The targets for a list in the console, in any sort order. */
 const CONSOLE_TARGETS = { answerMs: 150, clickMs: 500, packedBytes: 15_000, heldMs: 10 }
 
-const USAGE = `Usage: npm run scale -- [--only rates|size|watched|consoles] [--pairs N] [--seconds N] [--queues N] [--bindings N] [--users N]
-  [--connections N]
-Each N is 1 to 1,000,000; default 5 pairs of 6 seconds, 10,000 queues, 50,000 bindings, 1,000 users, 2,000 connections`
+const USAGE = `Usage: npm run scale -- [--only rates|size|watched|consoles|failover|backlog] [--pairs N] [--seconds N] [--queues N]
+  [--bindings N] [--users N] [--connections N] [--millions N]
+Each N is 1 to 1,000,000; default 5 pairs of 6 seconds, 10,000 queues, 50,000 bindings, 1,000 users, 2,000 connections,
+and a backlog of 3 million messages`
 
 const values = readFlags(USAGE, {
   only: { type: 'string' },
@@ -34,9 +37,10 @@ const values = readFlags(USAGE, {
   bindings: { type: 'string', default: '50000' },
   users: { type: 'string', default: '1000' },
   connections: { type: 'string', default: '2000' },
+  millions: { type: 'string', default: '3' },
 })
 const count = (text: string): number => wholeNumber(text, { min: 1, max: 1_000_000, usage: USAGE })
-const PARTS = ['rates', 'size', 'watched', 'consoles']
+const PARTS = ['rates', 'size', 'watched', 'consoles', 'failover', 'backlog']
 if (values.only !== undefined && !PARTS.includes(values.only)) stop(USAGE)
 const isAsked = (part: string): boolean => values.only === undefined || values.only === part
 
@@ -62,6 +66,28 @@ if (isAsked('watched')) {
 
 if (isAsked('consoles')) {
   printConsoles(await consoles({ queues: count(values.queues), connections: count(values.connections) }))
+}
+
+if (isAsked('failover')) {
+  for (const led of ['a third', 'all'] as const) printFailover(await failoverOfMany(count(values.queues), led))
+}
+
+if (isAsked('backlog')) {
+  const phases = await changesOfBacklog(count(values.millions) * 1_000_000)
+  console.log(`\nWarren, three nodes, one quorum queue with ${values.millions} million messages`)
+  for (const phase of phases) console.log(phaseLine(phase))
+}
+
+function printFailover({ failoverMs, logLines, phase }: FailoverReport): void {
+  const { wallMs, cpuMs } = longest(phase.stalls)
+  console.log(`\nWarren, three nodes, ${phase.phase}`)
+  console.log(
+    `  failover: ${failoverMs.toFixed(0)} ms ${verdict(failoverMs <= FAILOVER_MS_MAX, `${FAILOVER_MS_MAX} ms`)}`,
+  )
+  console.log(
+    `  longest stall: ${wallMs} ms, CPU time ${cpuMs} ms ${verdict(wallMs <= STALL_MS_MAX, `${STALL_MS_MAX} ms`)}`,
+  )
+  console.log(`  log lines: ${logLines}`)
 }
 
 function printConsoles({ lists, calls, idleHeldMs, shares }: ConsoleReport): void {

@@ -1,13 +1,11 @@
 // Takes one sample: runs a scenario's load on one system for a given time.
-import { setTimeout as sleep } from 'node:timers/promises'
 import { processorMs, runPerf } from '@warren/testkit/nodes'
 import { connect } from 'amqplib'
+import { measureFailover } from './failover.ts'
 import type { Scenario } from './scenarios.ts'
 import { queueOf, type System, watch } from './systems.ts'
 
 const CONNECTING_CLIENTS = 20
-const FAILOVER_LOAD_BEFORE_MS = 1000
-const FAILOVER_MS_MAX = 60_000
 
 /** A figure that the load does not measure is 0. */
 export interface Sample {
@@ -53,7 +51,7 @@ async function runLoad(scenario: Scenario, system: System, queue: string, second
   const { load, queueCount } = scenario
   const [a = '', b = '', c = ''] = system.uris
   if (load === 'connections') return openConnections(a, seconds)
-  if (load === 'failover') return killLeader(system, b, queue, seconds)
+  if ('kills' in load) return { count: 0, longestGapMs: await measureFailover(system, load.kills, queue, seconds) }
   const targets =
     queueCount === undefined
       ? ['--publish-uri', scenario.isPublishedToLeader ? a : b, '--consume-uri', c, '--no-declare', '--no-delete']
@@ -85,34 +83,4 @@ async function openConnections(uri: string, seconds: number): Promise<Result> {
   }
   await Promise.all(Array.from({ length: CONNECTING_CLIENTS }, client))
   return { count, rate: (count * 1000) / (performance.now() - startMs) }
-}
-
-/** Publishes one message at a time through `uri`, from before node A is killed until `seconds` after. */
-async function killLeader(system: System, uri: string, queue: string, seconds: number): Promise<Result> {
-  if (system.killFirst === undefined) throw new Error(`${system.name} does not support the failover scenario`)
-  const connection = await connect(uri, { noDelay: true })
-  const channel = await connection.createConfirmChannel()
-  const body = Buffer.alloc(1024)
-  const publish = (): Promise<boolean> =>
-    new Promise((settle) => channel.sendToQueue(queue, body, { persistent: true }, (error) => settle(!error)))
-  const publishUntil = async (endMs: number): Promise<number> => {
-    let confirmedAtMs = performance.now()
-    let longestGapMs = 0
-    while (confirmedAtMs < endMs) {
-      const isConfirmed = await Promise.race([publish(), sleep(FAILOVER_MS_MAX, false, { ref: false })])
-      const nowMs = performance.now()
-      longestGapMs = Math.max(longestGapMs, nowMs - confirmedAtMs)
-      if (longestGapMs >= FAILOVER_MS_MAX) throw new Error(`${system.name}: no confirm for ${FAILOVER_MS_MAX} ms`)
-      if (isConfirmed) confirmedAtMs = nowMs
-    }
-    return longestGapMs
-  }
-  await publishUntil(performance.now() + FAILOVER_LOAD_BEFORE_MS)
-  const [longestGapMs, restart] = await Promise.all([
-    publishUntil(performance.now() + seconds * 1000),
-    system.killFirst(),
-  ])
-  await connection.close()
-  await restart()
-  return { count: 0, longestGapMs }
 }

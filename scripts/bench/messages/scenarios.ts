@@ -3,6 +3,9 @@
 /** The queue's replicas: one, `ha-mode: exactly` 2, `ha-mode: all`, or a quorum queue on all nodes. */
 export type Replicas = 1 | 2 | 'all' | 'quorum'
 
+/** The node that a failover row kills: it leads the queue and the metadata, only the queue, or neither. */
+export type Victim = 'leaderOfBoth' | 'queueLeader' | 'follower'
+
 export interface Scenario {
   readonly name: string
   readonly text: string
@@ -10,7 +13,7 @@ export interface Scenario {
   readonly durable: boolean
   readonly replicas: Replicas
   /** Options of warren-perf, or a workload that it does not offer. */
-  readonly load: readonly string[] | 'failover' | 'connections'
+  readonly load: readonly string[] | 'connections' | { readonly kills: Victim }
   /** Publishes on the node of the queue's leader instead of on another node. */
   readonly isPublishedToLeader?: true
   /** warren-perf declares this many quorum queues, and its clients use all nodes. */
@@ -202,11 +205,29 @@ export const SCENARIOS: readonly Scenario[] = [
   },
   {
     name: 'failover',
-    text: 'three nodes, quorum queue, kill -9 of its leader: longest gap between confirms on another node',
+    text: 'three nodes, quorum queue, kill -9 of the node that leads it and the metadata: longest gap between confirms',
     nodes: 3,
     durable: true,
     replicas: 'quorum',
     figure: 'longestGapMs',
-    load: 'failover',
+    load: { kills: 'leaderOfBoth' },
+  },
+  {
+    name: 'failover-queue',
+    text: 'as failover, but the killed node leads only the queue',
+    nodes: 3,
+    durable: true,
+    replicas: 'quorum',
+    figure: 'longestGapMs',
+    load: { kills: 'queueLeader' },
+  },
+  {
+    name: 'failover-follower',
+    text: 'as failover, but the killed node leads nothing',
+    nodes: 3,
+    durable: true,
+    replicas: 'quorum',
+    figure: 'longestGapMs',
+    load: { kills: 'follower' },
   },
 ]

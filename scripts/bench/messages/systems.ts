@@ -1,5 +1,13 @@
 // The brokers that are compared. Each starts empty on this machine.
-import { freePort, type ProcessCluster, startCluster } from '@warren/testkit/nodes'
+import { readFileSync } from 'node:fs'
+import {
+  freePort,
+  type LocalNode,
+  nodeNumber,
+  type ProcessCluster,
+  queueFacts,
+  startCluster,
+} from '@warren/testkit/nodes'
 import { startRabbitmqCluster } from '@warren/testkit/rabbitmq'
 import type { Replicas } from './scenarios.ts'
 
@@ -18,9 +26,24 @@ export interface System {
   processIds(): readonly (number | undefined)[]
   /** URLs to poll during each sample, as a monitoring system does. */
   readonly watchedUrls?: readonly string[]
-  /** Kills node A with SIGKILL. The returned function starts it again. */
-  killFirst?(): Promise<() => Promise<void>>
+  readonly members?: Members
   stop(): Promise<void>
+}
+
+/** What the failover rows need. A node is named by its place in `uris`, and -1 means none. */
+interface Members {
+  metadataLeader(): Promise<number>
+  /** The leader of a quorum queue, and the number of its replicas that are online. */
+  queueState(queue: string): Promise<{ readonly leader: number; readonly online: number }>
+  /** Sends SIGKILL. */
+  kill(node: number): Promise<void>
+  restart(node: number): Promise<void>
+}
+
+/** `row` is the queue's row in `list_queues`, and `nodes` are in the order of `uris`. */
+function stateOf(row: { leader?: unknown; online?: unknown } | undefined, nodes: readonly { readonly name: string }[]) {
+  const online = Array.isArray(row?.online) ? row.online.length : 0
+  return { leader: nodes.findIndex(({ name }) => name === row?.leader), online }
 }
 
 /** The queue's name selects its mirroring policy. */
@@ -48,15 +71,25 @@ export async function warrenOf(name: string, cluster: ProcessCluster, nodes: 1 |
     uris: [0, 1, 2].map((i) => (cluster.nodes[i] ?? cluster.node(1)).uri),
     hasMirroredQueues: true,
     processIds: () => cluster.nodes.map((node) => node.processId),
-    async killFirst() {
-      await cluster.node(1).kill()
-      return async () => {
-        cluster.node(1).start()
-        await cluster.node(1).ready()
-      }
+    members: {
+      metadataLeader: async () => cluster.nodes.findIndex(leadsMetadata),
+      queueState: async (queue) => stateOf(await queueFacts(cluster.node(1), queue, 'leader', 'online'), cluster.nodes),
+      kill: (node) => cluster.node(node + 1).kill(),
+      restart(node) {
+        cluster.node(node + 1).start()
+        return cluster.node(node + 1).ready()
+      },
     },
     stop: () => cluster.close(),
   }
+}
+
+function leadsMetadata({ logFile }: LocalNode): boolean {
+  return (
+    readFileSync(logFile, 'utf8')
+      .match(/(?<= role=)\w+(?= term=)/g)
+      ?.at(-1) === 'leader'
+  )
 }
 
 /** One node with its HTTP and metrics ports open. */
@@ -97,12 +130,23 @@ export async function startRabbitmq(nodes: 1 | 3): Promise<System> {
   return {
     name: `RabbitMQ ${first.release}`,
     hasMirroredQueues: first.hasMirroredQueues,
-    async killFirst() {
-      await first.kill()
-      return () => {
-        first.launch()
-        return first.ready()
-      }
+    members: {
+      async metadataLeader() {
+        if (first.hasMirroredQueues) return 0 // Mnesia has no leader.
+        const leader = await first.call('ra_leaderboard', 'lookup_leader', '[rabbitmq_metadata]')
+        return members.nodes.findIndex(({ name }) => leader?.includes(name))
+      },
+      async queueState(queue) {
+        const listed = first.ctl('list_queues', 'name', 'leader', 'online', '--formatter', 'json')
+        const row = (JSON.parse(listed) as Record<string, unknown>[]).find(({ name }) => name === queue)
+        return stateOf(row, members.nodes)
+      },
+      kill: (node) => nodeNumber(members.nodes, node + 1).kill(),
+      restart(node) {
+        const killed = nodeNumber(members.nodes, node + 1)
+        killed.launch()
+        return killed.ready()
+      },
     },
     uris: [0, 1, 2].map((i) => (members.nodes[i] ?? members.first).uri),
     processIds: () => members.nodes.map((node) => node.processId),
