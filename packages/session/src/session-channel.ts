@@ -232,7 +232,9 @@ export class OpenChannel {
    * flag `PROTOCOL_EXTENSIONS`.
    */
   annotate(tag: number, annotations: Buffer): void {
-    this.#deliveries.annotate(tag, annotations)
+    const { transaction } = this.#publisher
+    if (transaction === undefined) this.#deliveries.annotate(tag, annotations)
+    else transaction.annotate(tag, annotations)
   }
 
   /** Requeues all unacknowledged messages at once, except those that the open transaction settles. */

@@ -25,6 +25,17 @@ import { writeValue } from '../values/writer.ts'
 
 /** For all annotations that are added to one message in one queue. */
 const ADDED_ANNOTATIONS_BYTES_MAX = 8_192
+/**
+ * The prefixes of the headers that the broker acts on, apart from those that the conversions reserve. Dead-lettering
+ * publishes with the permissions of the queue's owner, so a consumer must not set them.
+ */
+const RESERVED_PREFIXES = [
+  ...['x-transaction-', 'x-check-count'], // Transactional exchanges.
+  ...['x-deduplication-header', 'x-cache-ttl'], // Deduplication.
+  ...['x-deliver-at', 'x-recent-history-', 'x-stream-'], // Other exchange types, and streams.
+  ...['x-moved', 'x-original-', 'x-received-from', 'x-bound-from', 'x-shovelled'], // Moves, federation and shovels.
+  ...['x-mqtt-', 'x-reply-to-topic'],
+]
 
 /** Why a consumer may not add these annotations; undefined if it may. */
 export function annotationsProblem(encoded: Buffer): string | undefined {
@@ -32,11 +43,13 @@ export function annotationsProblem(encoded: Buffer): string | undefined {
   const entries = entriesIn(encoded)
   if (entries === undefined) return 'they are malformed'
   for (const [key] of entries) {
-    const name = Buffer.from(textOf(key) ?? '')
+    const text = textOf(key) ?? ''
+    const name = Buffer.from(text)
     const range = [name, 0, name.length] as const
     if (!isAnnotationName(...range) || !isAscii(...range) || name.length > SHORTSTR_BYTES_MAX)
       return `a key must begin with 'x-' and have at most ${SHORTSTR_BYTES_MAX} ASCII characters`
-    if (isReservedName(...range) || isBrokerHeader(...range)) return `the key '${name}' is reserved`
+    const isActedOn = RESERVED_PREFIXES.some((prefix) => text.startsWith(prefix))
+    if (isActedOn || isReservedName(...range) || isBrokerHeader(...range)) return `the key '${text}' is reserved`
   }
   return undefined
 }

@@ -1,7 +1,9 @@
 /** The annotations of the outcome `modified`, as `requeue(annotations)` and `discard(annotations)` of RabbitMQ's clients send them. */
-import { tableLookup } from '@warren/codec'
+import { annotationsProblem, symbolValue, writeValue } from '@warren/amqp10-codec'
+import { ByteWriter, plainToTable, tableLookup } from '@warren/codec'
 import { expect, test } from 'vitest'
 import { BrokerCluster } from '../../../amqp/test-support/broker-cluster.ts'
+import { bindOf, exchangeDeclare, queueDeclare } from '../../../amqp/test-support/test-client.ts'
 import { declareMirrored, failNodeA } from '../../../session/test-support/test-channel.ts'
 import { connect } from '../../test-support/connect.ts'
 import { described, symbolMap, typed } from '../../test-support/test-client.ts'
@@ -116,6 +118,59 @@ test.each([
   client.send(coordinator, { value: described('discharge', [id, fail]) })
   await client.events()
   expect(client.messages[1].annotations['x-opt-reason']).toBe(reason)
+})
+
+test('a commit that fails adds no annotations', async () => {
+  const { cluster, client, dispose } = await start('c')
+  await declareMirrored(cluster, 'full', { 'x-max-length': 0, 'x-overflow': 'reject-publish' })
+  const [coordinator, sender] = [client.sender(described('coordinator')), client.sender('/queues/full')]
+  client.send(coordinator, { value: described('declare') })
+  await client.events()
+  const id = Buffer.from(client.frames.findLast(({ name }) => name === 'disposition').fields[4].declared[0], 'latin1')
+  client.send(sender, MESSAGE, { 7: described('transactionalState', [id]) })
+  await dispose(described('transactionalState', [id, modified({ 'x-opt-reason': 'first' })]))
+  client.send(coordinator, { value: described('discharge', [id, false]) })
+  expect(await client.events()).toEqual([expect.stringContaining('transaction:rollback'), 'message m'])
+  expect(client.messages[1].annotations['x-opt-reason']).toBe('none')
+})
+
+test('a disposition whose last id precedes its first settles nothing', async () => {
+  const { client } = await start('a', ['a'])
+  client.dispose(0, 'rejected', { last: 2 ** 32 - 1 })
+  await client.events()
+  expect((await client.manage('GET', '/queues/dead'))[1].message_count).toBe(0)
+})
+
+test('a consumer cannot add its message to a transaction of the dead-letter exchange', async () => {
+  const cluster = await BrokerCluster.open(['a'])
+  const owner = await cluster.open('a')
+  await owner.channel()
+  const settings = plainToTable({ 'x-transactional-type': 'fanout', 'x-check-queue': 'checks' })
+  await owner.call(1, exchangeDeclare('tx', 'x-transactional', { durable: true, arguments: settings }))
+  await owner.call(1, queueDeclare('q', { arguments: plainToTable({ 'x-dead-letter-exchange': 'tx' }) }))
+  await owner.call(1, queueDeclare('committed'))
+  await owner.call(1, bindOf('committed', 'tx', ''))
+  const publish = (body, headers) =>
+    owner.publish(1, '', body, { exchange: 'tx', properties: { headers: plainToTable(headers) } })
+  publish('own', { 'x-transaction-id': 'a' })
+  publish('', { 'x-transaction-id': 'a', 'x-transaction-outcome': 'commit' })
+  owner.publish(1, 'q', 'foreign')
+  const client = await connect(cluster)
+  client.flow(client.receiver(Q), 1)
+  await client.events()
+  client.dispose(0, modified({ 'x-transaction-id': 'a' }, true))
+  await client.events()
+  expect((await client.manage('GET', '/queues/committed'))[1].message_count).toBe(1)
+})
+
+test.each([
+  ...['x-transaction-outcome', 'x-transaction-sequence', 'x-check-count', 'x-deduplication-header', 'x-cache-ttl'],
+  ...['x-moved', 'x-original-exchange', 'x-deliver-at', 'x-stream-key', 'x-stream-filter-value', 'x-received-from'],
+  ...['x-bound-from', 'x-shovelled', 'x-recent-history-no-store', 'x-mqtt-expires-at', 'x-reply-to-topic'],
+])('%s is reserved, because the broker acts on it', (name) => {
+  const encoded = new ByteWriter()
+  writeValue(encoded, { type: 'map', value: [[symbolValue(name), symbolValue('value')]] })
+  expect(annotationsProblem(encoded.toBuffer())).toBe(`the key '${name}' is reserved`)
 })
 
 test.each([

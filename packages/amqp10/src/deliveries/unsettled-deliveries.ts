@@ -47,7 +47,7 @@ export class UnsettledDeliveries {
     const { first, last, isSettled, state } = disposition
     const deliveries = this.#deliveries
     const firstId = nextDeliveryId - ((nextDeliveryId - first) >>> 0)
-    const lastId = Math.min(nextDeliveryId - 1, firstId + ((last - first) >>> 0))
+    const lastId = Math.min(nextDeliveryId - 1, firstId + ((last - first) | 0)) // A reversed range is empty.
     const { outcome: code, transactionId, annotations } = state
     const hasOutcome = code !== ABSENT
     if (!hasOutcome && !isSettled) return

@@ -83,6 +83,13 @@ test("reads rhea's dispositions", () => {
   )
 })
 
+test('a field that extends beyond its delivery state is a decode error', () => {
+  const modified = [0x00, 0x53, Code.modified, 0xc0, 2, 1, 0x56] // The boolean's byte is not in the list.
+  const fields = [0x41, 0x43, 0x40, 0x41, ...modified, 0x41]
+  const reader = new Reader().reset(Buffer.from([0xc0, fields.length + 1, 6, ...fields]))
+  expect(() => new Disposition().read(reader)).toThrow('a field extends beyond its delivery state')
+})
+
 test("reads rhea's flows", () => {
   const session = {
     next_incoming_id: optional(UINT),

@@ -44,6 +44,7 @@ export class DeliveryState {
       const map = reader.position
       if (count > 2 && reader.map() > 0) this.annotations = Buffer.from(reader.buffer.subarray(map, reader.compoundEnd))
     }
+    if (reader.position > end) reader.fail('a field extends beyond its delivery state')
     reader.position = end
   }
 }

@@ -40,6 +40,7 @@ export class Transaction {
   readonly #deliveries: Deliveries
   #publishes: HeldPublish[] = []
   #settlements: HeldSettlement[] = []
+  #annotations: [tag: number, annotations: Buffer][] = []
   readonly #settledTags = new Set<number>()
   #heldBytes = 0
   #isRefused = false
@@ -88,6 +89,11 @@ export class Transaction {
     }
   }
 
+  /** The annotations are added when the commit settles the delivery. */
+  annotate(tag: number, annotations: Buffer): void {
+    this.#annotations.push([tag, annotations])
+  }
+
   /** `done` is called when all parts have settled. A refused publish is an error. */
   commit(done: () => void): void {
     const isLost = ({ isMandatory, targets }: HeldPublish): boolean => isMandatory && isNoneUp(this.#current(targets))
@@ -97,6 +103,7 @@ export class Transaction {
     }
     const publishes = this.#withReplacements()
     const settlements = this.#settlements
+    const annotated = this.#annotations
     this.rollback()
     const { host, broker, sink } = this.#scope
     this.#scope.begin()
@@ -118,6 +125,7 @@ export class Transaction {
       if (gate !== undefined) host.waitAtGate(gate)
     })
     const settle = (): void => {
+      for (const [tag, annotations] of annotated) this.#deliveries.annotate(tag, annotations)
       for (const { tag, outcome } of settlements) this.#deliveries.settle(tag, false, outcome)
     }
     if (!this.#settlesLast) settle()
@@ -174,6 +182,7 @@ export class Transaction {
   rollback(): void {
     this.#publishes = []
     this.#settlements = []
+    this.#annotations = []
     this.#settledTags.clear()
     this.#isRefused = false
     this.#scope.host.holdBytes(-this.#heldBytes)
