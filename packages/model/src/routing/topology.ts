@@ -12,14 +12,13 @@ import { bindingIdentity } from './graph/binding-identity.ts'
 import { BindingNode, ExchangeNode, type Matcher, QueueNode, type RouteTarget } from './graph/node.ts'
 import { ConsistentHashMatcher } from './matchers/consistent-hash-matcher.ts'
 import { DefaultMatcher } from './matchers/default-matcher.ts'
-import { DelayedMatcher } from './matchers/delayed-matcher.ts'
 import { DirectMatcher } from './matchers/direct-matcher.ts'
 import { HeadersMatcher } from './matchers/headers-matcher.ts'
+import { HoldingMatcher, holdUntilCommitted, holdUntilDue } from './matchers/holding-matcher.ts'
 import { allAndHistory, ListMatcher, localRandomChoice, randomChoice } from './matchers/list-matcher.ts'
 import { ModulusHashMatcher } from './matchers/modulus-hash-matcher.ts'
 import { isSuperStream, SuperStreamMatcher } from './matchers/super-stream-matcher.ts'
 import { TopicMatcher } from './matchers/topic-matcher.ts'
-import { TransactionalMatcher } from './matchers/transactional-matcher.ts'
 
 /** Shared by all vhosts of one state, so that no number is reused, even if a vhost is deleted and recreated. */
 export interface RoutingCounter {
@@ -161,9 +160,9 @@ export class VhostTopology {
     if (record.name === '') return new DefaultMatcher(this)
     const bindings = this.#createBindingMatcher(record)
     if (record.type === 'x-transactional')
-      return new TransactionalMatcher(bindings, this.queues, transactionQueueName(record.name))
+      return new HoldingMatcher(bindings, this.queues, transactionQueueName(record.name), holdUntilCommitted)
     return record.type === 'x-delayed-message'
-      ? new DelayedMatcher(bindings, this.queues, delayQueueName(record.name))
+      ? new HoldingMatcher(bindings, this.queues, delayQueueName(record.name), holdUntilDue)
       : bindings
   }
 
