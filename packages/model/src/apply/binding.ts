@@ -6,7 +6,7 @@ import { invalidWeight } from '../routing/matchers/consistent-hash-matcher.ts'
 import { invalidXMatch } from '../routing/matchers/headers-matcher.ts'
 import type { Bind, ChangeBindings, Unbind } from '../schema/command.ts'
 import type { LocalBindingProblem } from '../schema/domain-error.ts'
-import { DEFAULT_EXCHANGE, internalQueueName, isTransactionQueue } from '../schema/names.ts'
+import { DEFAULT_EXCHANGE, internalQueueName, isTransactionQueue, MQTT_RETAINED_QUEUE } from '../schema/names.ts'
 import type { BindingRecord, ExchangeRecord, QueueRecord } from '../schema/record.ts'
 import type { Change } from '../state/change.ts'
 import { change, type Decision, homeNodeDown, isLockedFor, keep, locked, notFound, refuse } from '../state/decision.ts'
@@ -22,7 +22,7 @@ export function decideBind(state: MetadataState, command: Bind, toDown = false):
   if (sourceNode === undefined) return refuse(notFound('exchange', source, vhost))
   const target = topology.target(destination)
   if (target === undefined) return refuse(notFound(destination.kind, destination.name, vhost))
-  if (target.kind === 'queue' && isTransactionQueue(target.record.name))
+  if (target.kind === 'queue' && isUnbindable(target.record.name))
     return refuse({ kind: 'reservedPrefix', entity: 'queue', name: target.record.name })
   const isDown = target.kind === 'queue' && target.record.state === 'down'
   if (isDown && !toDown) return refuse(homeNodeDown(state, target.record))
@@ -115,6 +115,11 @@ function internalQueue(state: MetadataState, exchange: ExchangeRecord): QueueNod
 /** Removes the bindings to a queue that is about to be deleted. */
 export function removeInbound(target: Change, queue: QueueNode): void {
   if (queue.isBound) for (const binding of queue.inbound.values()) removeBinding(target, binding)
+}
+
+/** The broker interprets the entries of these queues, so no exchange may add any. */
+function isUnbindable(queue: string): boolean {
+  return isTransactionQueue(queue) || queue === MQTT_RETAINED_QUEUE
 }
 
 function concernsDefaultExchange(command: Bind | Unbind): boolean {

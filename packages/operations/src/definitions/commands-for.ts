@@ -21,8 +21,11 @@ import {
   type DeclareQueue,
   EVENT_EXCHANGE,
   type FormerQueue,
+  isMqttQueue,
   isQueueType,
   isReservedName,
+  isScheduleName,
+  isTransactionQueue,
   queueTypeOf,
   RABBITMQ_4_DEFINITIONS,
   type SetOperatorPolicy,
@@ -341,7 +344,9 @@ function bindingCommands(context: ImportContext, item: JsonObject): readonly Com
   }
   const { kind, name } = destination
   const isToSkipped = kind === 'queue' && isReservedName(name) && !isRestoredServerNamed(context, name)
-  if (isToSkipped && context.place.app.metadata.queue(vhost, name) === undefined) return skipped(context, RESERVED)
+  const isPrivate = isMqttQueue(name) || isTransactionQueue(name) || isScheduleName(name)
+  if (isToSkipped && (isPrivate || context.place.app.metadata.queue(vhost, name) === undefined))
+    return skipped(context, RESERVED)
   const bind: Command = {
     kind: 'bind',
     vhost,

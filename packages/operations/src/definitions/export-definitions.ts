@@ -1,18 +1,20 @@
 /**
- * Exports the definitions of a cluster or of one vhost. Exclusive queues, predeclared exchanges and implicit bindings
- * are omitted.
+ * Exports the definitions of a cluster or of one vhost. Exclusive queues, implicit bindings, and the queues and exchanges
+ * that the broker declares are omitted.
  */
 
 import { type FieldTable, tableToPlain } from '@warren/codec'
 import { parseTrustedJson, stringifyJson, type VhostName } from '@warren/kernel'
 import {
   type BindingRecord,
+  type ExchangeRecord,
   isInternalQueue,
   type Json,
   type Metadata,
   type ParameterRecord,
   type PolicyRecord,
   type QueueRecord,
+  SCHEDULE_EXCHANGE,
   type UserRecord,
   VHOST_LIMITS,
   type VhostRecord,
@@ -62,10 +64,12 @@ export function definitionSections(metadata: Metadata, vhost?: VhostName): reado
   const names = vhosts.map(({ name }) => name)
   const queues = names.flatMap((name) => [...metadata.queues(name)].filter(isExported))
   const exported = new Set(queues)
-  const exchanges = names.flatMap((name) => [...metadata.exchanges(name)].filter((one) => !isPredeclared(one.name)))
+  const exchanges = names.flatMap((name) =>
+    [...metadata.exchanges(name)].filter((one) => !isPredeclared(one.name) && !isSchedule(one)),
+  )
   const isLasting = ({ vhost: of, source, destination }: BindingRecord): boolean => {
-    if (source === '') return false
-    if (destination.kind === 'exchange') return true
+    if (source === '' || isSchedule(metadata.exchange(of, source))) return false
+    if (destination.kind === 'exchange') return !isSchedule(metadata.exchange(of, destination.name))
     const queue = metadata.queue(of, destination.name)
     return queue !== undefined && exported.has(queue)
   }
@@ -198,6 +202,11 @@ function isExported({ exclusiveOwner, name }: QueueRecord): boolean {
 
 function isPredeclared(exchange: string): boolean {
   return exchange === '' || exchange.startsWith('amq.')
+}
+
+/** RabbitMQ would refuse its type. A user's exchange from an earlier version may have the same name. */
+function isSchedule(exchange: ExchangeRecord | undefined): boolean {
+  return exchange?.name === SCHEDULE_EXCHANGE && exchange.type === 'x-delayed-message' && exchange.internal
 }
 
 function plain(table: FieldTable): Json {

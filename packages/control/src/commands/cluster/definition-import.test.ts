@@ -52,6 +52,34 @@ test('queues and exchanges are durable unless the file says otherwise', async ()
   })
 })
 
+test('an import does not bind the queue of retained MQTT messages', async () => {
+  const name = 'amq.mqtt.retained'
+  const flags = { durable: true, autoDelete: false, exclusive: false, serverNamed: true }
+  const declaration = { kind: 'declareQueue', vhost: '/', name, ...flags, arguments: [], leader: node.id, mirrors: [] }
+  expect(await node.running.propose(declaration)).toMatchObject({ ok: true })
+  expect(await imported({ bindings: [{ ...BINDING, destination: name }] })).toEqual([expect.stringMatching(/reserved/)])
+  const destination = { kind: 'queue', name }
+  const binding = { kind: 'bind', vhost: '/', source: 'amq.fanout', destination, routingKey: '', arguments: [] }
+  expect(await node.running.propose(binding)).toMatchObject({ error: { kind: 'reservedPrefix' } })
+})
+
+test.each([
+  ["the broker's exchange for scheduled messages is not exported", 'x-delayed-message', 0],
+  ["a user's exchange that is named warren.scheduled is exported", 'direct', 1],
+])('%s, and the same holds for its bindings', async (_title, type, count) => {
+  const name = 'warren.scheduled'
+  await imported({
+    queues: [QUEUE],
+    exchanges: [{ vhost: '/', name, type, internal: true, arguments: { 'x-delayed-type': 'direct' } }],
+    bindings: [
+      { ...BINDING, source: name },
+      { ...BINDING, destination: name, destination_type: 'exchange' },
+    ],
+  })
+  const { exchanges, bindings } = JSON.parse(await exportedText())
+  expect([exchanges.length, bindings.length]).toEqual([count, 2 * count])
+})
+
 test('a queue without a type gets the default of its vhost, or else that of the node', async () => {
   node.settings.defaultQueueType = 'quorum'
   await imported({
