@@ -25,6 +25,7 @@ import {
   type QueueSettings,
   readTransactionHeaders,
   SCHEDULE_QUEUE,
+  transactionOrigin,
 } from '@warren/model'
 import type { DeadEnding, Endings } from '@warren/queue'
 import {
@@ -178,7 +179,7 @@ export class DeadLetterWriter {
       ...route,
       vhost: this.#source.record.vhost,
       isDeadLetter: true,
-      goesTo: (queue) => !reached.includes(queue.uid) && !this.#isSkipped(deadLetter, bodyBytes, queue),
+      goesTo: (queue) => !reached.includes(queue.uid) && !this.#isSkipped(deadLetter, route, bodyBytes, queue),
       reached: (queue) => reached.push(queue),
       refused: () => this.#failing.add(dead.index),
       ended: (isSafe) => {
@@ -219,14 +220,24 @@ export class DeadLetterWriter {
   }
 
   /** Whether to skip a target with which the message would cycle, or wait in this queue, forever. */
-  #isSkipped(deadLetter: DeadLetter, bodyBytes: number, { name, settings }: QueueRecord): boolean {
+  #isSkipped(
+    deadLetter: DeadLetter,
+    route: DeadLetterRoute,
+    bodyBytes: number,
+    { name, settings }: QueueRecord,
+  ): boolean {
     const source = this.#source.record.name
+    // Only a scheduled message still has the address for which its publisher's permissions were checked.
+    const origin = source === SCHEDULE_QUEUE ? transactionOrigin(name, route.exchange) : 'indirect'
     if (isDelayQueue(source) ? source === SCHEDULE_QUEUE && name === source : isCycle(deadLetter, name)) {
       this.#warnOnce('dead-letter cycle detected: messages are not sent to this target', name)
     } else if (neverTakes(settings, bodyBytes)) {
       this.#warnOnce('dead-lettered messages exceed the length limit of the target queue and are not sent to it', name)
-    } else if (isTransactionQueue(name) && !readTransactionHeaders(deadLetter.headers, bodyBytes).ok) {
-      this.#warnOnce('dead-lettered messages lack valid transaction headers and are not sent to this target', name)
+    } else if (isTransactionQueue(name) && !readTransactionHeaders(deadLetter.headers, bodyBytes, origin).ok) {
+      this.#warnOnce(
+        'dead-lettered messages are decisions or lack valid transaction headers, and are not sent to this target',
+        name,
+      )
     } else return false
     return true
   }

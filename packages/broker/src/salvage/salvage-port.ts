@@ -37,7 +37,8 @@ export class DirectorySalvagePort implements SalvagePort {
 
   publish(queue: QueueRecord, message: MessageRef, tracker: ConfirmParts, seqNo: number): FlowGate | undefined {
     message.unmarkAsCommitted() // The two sides of a partition give the same sequences to different messages.
-    if (isTransactionQueue(queue.name)) message.markAsDeadLetter() // Like those, it would be retried for ever.
+    // A transactional exchange discards a void decision with this mark. Salvage would retry a refusal indefinitely.
+    if (isTransactionQueue(queue.name)) message.markAsDeadLetter()
     this.#targets[0] = this.#directory.get(queue)
     return this.#directory.dispatcher.publish(this.#targets, 1, message, tracker, seqNo)
   }

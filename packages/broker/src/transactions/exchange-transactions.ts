@@ -2,14 +2,23 @@
  * The transactions of one exchange, on the leader of its internal queue (decision 0039). Each publish to that queue is
  * judged here before it is written, so the queue's own confirms answer it on every node and in every protocol.
  */
-import { ByteWriter, contentBodyBytes, encodeContent, longstr, readContentHeaders } from '@warren/codec'
+import {
+  ByteWriter,
+  contentBodyBytes,
+  contentExchange,
+  encodeContent,
+  longstr,
+  readContentHeaders,
+} from '@warren/codec'
 import { type LogIndex, MessageRef } from '@warren/kernel'
 import {
   readTransactionHeaders,
   TRANSACTION_ID,
   TRANSACTION_OUTCOME,
   type TransactionHeaders,
+  type TransactionOrigin,
   type TransactionOutcome,
+  transactionOrigin,
 } from '@warren/model'
 import { SinglePublish } from '../confirm-parts.ts'
 import type { Admittance, TransactionJudge } from '../queues/local/admission.ts'
@@ -69,13 +78,12 @@ export class ExchangeTransactions implements TransactionJudge {
   judge(message: MessageRef): Admittance {
     if (!this.isLoaded) return 'unsafe'
     const headers = readContentHeaders(message.source, message.contentStart)
-    const isOwn = this.#isOwnDecision || message.isDeadLetter // `DeadLetterWriter` has validated a client's headers.
-    const read = readTransactionHeaders(headers.ok ? headers.value : [], message.bodyBytes, isOwn)
+    const read = readTransactionHeaders(headers.ok ? headers.value : [], message.bodyBytes, this.#originOf(message))
     this.#admitted = read.ok ? read.value : undefined
     if (!read.ok) return 'refused'
     const admittance = this.table.judge(read.value)
     if (admittance !== 'refused' || !message.isDeadLetter) return admittance
-    // Its source would retry for ever. So a void decision is discarded, and a message follows its decision.
+    // Its source would retry a refusal indefinitely, so a void decision is discarded and a message follows its decision.
     if (read.value.outcome !== undefined) return 'duplicate'
     return this.table.decisions.has(read.value.id) ? 'taken' : 'refused'
   }
@@ -124,6 +132,11 @@ export class ExchangeTransactions implements TransactionJudge {
       this.held.warn('exchange deleted with its transactions', { pending, backlog })
   }
 
+  #originOf({ isDeadLetter, source, contentStart }: MessageRef): TransactionOrigin {
+    if (this.#isOwnDecision || isDeadLetter) return 'stored' // `DeadLetterWriter` has validated a client's headers.
+    return transactionOrigin(this.held.queue.record.name, contentExchange(source, contentStart))
+  }
+
   #deadLetter(id: string): void {
     this.decide(id, 'dead-letter', (isConfirmed) => {
       if (isConfirmed) this.held.warn('transaction dead-lettered: its checks were not answered', { id })
@@ -136,7 +149,7 @@ export class ExchangeTransactions implements TransactionJudge {
     const loadOne = (index: LogIndex, message: PeekedMessage | undefined): boolean => {
       if (message === undefined) return true
       const bodyBytes = contentBodyBytes(message.source, message.contentStart)
-      const read = readTransactionHeaders(headersOf(message), bodyBytes, true)
+      const read = readTransactionHeaders(headersOf(message), bodyBytes, 'stored')
       if (read.ok && !this.table.apply(read.value, index, message.arrivedMs)) held.later(() => held.queue.remove(index))
       return true
     }

@@ -1,7 +1,7 @@
 /** The arguments of an `x-transactional` exchange, and the headers of the messages that are published to it. */
 import { type FieldTable, type FieldValue, fieldInteger, tableLookup } from '@warren/codec'
 import { type ExchangeName, fail, ok, type QueueName, type Result, type RoutingKey } from '@warren/kernel'
-import { NAME_BYTES_MAX } from '../schema/names.ts'
+import { NAME_BYTES_MAX, servedResource } from '../schema/names.ts'
 import type { ExchangeRecord } from '../schema/record.ts'
 
 export const TRANSACTION_ID = 'x-transaction-id'
@@ -80,11 +80,22 @@ export function transactionalProblem(
   return undefined
 }
 
-/** Fails with a text that names the header. `isOwn`: the broker may have written the headers. */
+/**
+ * How a message has reached the exchange. `indirect`: through another exchange or by dead-lettering, so its publisher may
+ * lack the write permission. `stored`: the broker has accepted or written it before.
+ */
+export type TransactionOrigin = 'direct' | 'indirect' | 'stored'
+
+/** For a message that was published to `exchange`, and has reached the internal queue of a transactional exchange. */
+export function transactionOrigin(queue: QueueName, exchange: string): TransactionOrigin {
+  return servedResource(queue)?.name === exchange ? 'direct' : 'indirect'
+}
+
+/** Fails with a text that names the header. */
 export function readTransactionHeaders(
   headers: FieldTable,
   bodyBytes: number,
-  isOwn = false,
+  origin: TransactionOrigin,
 ): Result<TransactionHeaders, string> {
   const given = tableLookup(headers, TRANSACTION_ID)
   if (given === undefined) return fail(`missing header ${TRANSACTION_ID}, which a transactional exchange requires`)
@@ -93,8 +104,12 @@ export function readTransactionHeaders(
   const decision = tableLookup(headers, TRANSACTION_OUTCOME)
   if (decision === undefined) return ok({ id, outcome: undefined })
   const outcome = nameOf(decision)
-  if (outcome !== 'commit' && outcome !== 'rollback' && !(isOwn && outcome === 'dead-letter'))
+  if (outcome !== 'commit' && outcome !== 'rollback' && !(origin === 'stored' && outcome === 'dead-letter'))
     return fail(`invalid header ${TRANSACTION_OUTCOME}: expected 'commit' or 'rollback'`)
+  if (origin === 'indirect')
+    return fail(
+      `a message with the header ${TRANSACTION_OUTCOME} must be published to the transactional exchange itself`,
+    )
   if (bodyBytes > 0) return fail(`a message with the header ${TRANSACTION_OUTCOME} must have an empty body`)
   return ok({ id, outcome })
 }

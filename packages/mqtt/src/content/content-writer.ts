@@ -53,7 +53,7 @@ export class ContentWriter {
   }
 
   /**
-   * Returns a writer that holds the content. It is valid until the next call, or for ever if it has at least
+   * Returns a writer that holds the content. The next call overwrites a content that is smaller than
    * `STABLE_CONTENT_BYTES_MIN`. A `publisherId` that is not empty is recorded, for the option No Local.
    */
   write(message: MessageView, publisherId: string): ByteWriter {

@@ -24,6 +24,7 @@ import {
   isTransactionQueue,
   readTransactionHeaders,
   routedHeaders,
+  transactionOrigin,
 } from '@warren/model'
 import { Refusal } from '../node/session-error.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
@@ -102,7 +103,7 @@ export function examineMessage(
       part === undefined ? headersOf(source, start) : routingPart(source, start, part)
     targets = host.routes.routeMessage(route, partsOf, undefined)
   }
-  if (targets !== route.targets) checkTransaction(targets, scan, source, start)
+  if (targets !== route.targets) checkTransaction(route, targets, scan, source, start)
   const delayMs =
     targets !== route.targets && isAnyDelaying(targets) ? checkedDelay(scope, headersOf(source, start)) : NO_TTL
   const { tracer } = broker
@@ -146,10 +147,19 @@ function targetsWhenDue(
   return host.routes.routeMessage(route, partsOf, [...keysIn(headers, 'CC'), ...hiddenKeys])
 }
 
-function checkTransaction(targets: readonly QueueHandle[], scan: PropertyScan, source: Buffer, start: number): void {
-  if (!targets.some(({ record }) => isTransactionQueue(record.name))) return
-  const read = readTransactionHeaders(headersOf(source, start), scan.bodyBytes)
-  if (!read.ok) throw new Refusal({ kind: 'invalidTransactionHeader', problem: read.error })
+function checkTransaction(
+  route: Route,
+  targets: readonly QueueHandle[],
+  scan: PropertyScan,
+  source: Buffer,
+  start: number,
+): void {
+  for (const { record } of targets) {
+    if (!isTransactionQueue(record.name)) continue
+    const origin = transactionOrigin(record.name, route.exchange)
+    const read = readTransactionHeaders(headersOf(source, start), scan.bodyBytes, origin)
+    if (!read.ok) throw new Refusal({ kind: 'invalidTransactionHeader', problem: read.error })
+  }
 }
 
 function checkedDelay({ broker }: ChannelScope, headers: FieldTable): number {

@@ -142,6 +142,29 @@ test('a full queue gets its messages later and once, and delays no other queue',
   expect([await again.bodies('q'), await again.bodies('small')]).toEqual([[], ['b']])
 })
 
+test('a sequence header of the publisher is replaced', async () => {
+  const { send, decide, drain } = await open()
+  for (const body of ['one', 'two']) await send({ 'x-transaction-sequence': '1.0 1 9', 'x-transaction-id': 'a' }, body)
+  await decide('a', 'commit')
+  const sequences = (await drain('q')).map(({ headers }) => headers['x-transaction-sequence'])
+  expect(new Set(['1.0 1 9', ...sequences]).size).toBe(3)
+})
+
+test('a commit routes by the headers and by CC', async () => {
+  const { client, send, decide, bodies } = await open()
+  await client.call(1, {
+    kind: 'exchange.bind',
+    source: 'tx',
+    destination: 'amq.match',
+    routingKey: '#',
+    arguments: [],
+  })
+  await client.call(1, { ...bindOf('dead', 'amq.match', ''), arguments: plainToTable({ colour: 'red' }) })
+  await send({ colour: 'red', CC: ['orders.copy'], 'x-transaction-id': 'a' }, 'both', {}, 'other')
+  await decide('a', 'commit')
+  expect([await bodies('q'), await bodies('dead')]).toEqual([['both'], ['both']])
+})
+
 test('a republished message is not mistaken for a repetition', async () => {
   const { client, prepare, decide, drain, bodies } = await open()
   await prepare('a', 'first')
@@ -194,7 +217,7 @@ test.each([
   expect(await (await open()).client.refusal(1, method)).toContain('ACCESS_REFUSED')
 })
 
-test('the internal queue cannot be bound, which would release a committed message for ever', async () => {
+test('the internal queue cannot be bound, because a committed message would return to it in an endless loop', async () => {
   expect(await (await open()).client.refusal(1, bindOf(PENDING, 'tx', '#'))).toContain('ACCESS_REFUSED')
 })
 
@@ -243,6 +266,34 @@ test.each([
   await cluster.pass(3_000)
   expect(await decide('a', 'commit')).toBe('ack')
   expect(await bodies('q')).toEqual(['first', 'second'])
+})
+
+test.each([
+  ['a binding', 'amq.fanout', {}, 'must be published to the transactional exchange itself'],
+  ['an alternate exchange', 'front', {}, 'must be published to the transactional exchange itself'],
+  ['a delayed exchange', 'later', { 'x-delay': 1 }, 'basic.ack'],
+  ['dead-lettering', '', {}, 'basic.ack'],
+])('%s passes on a message, but no decision', async (_name, exchange, more, answered) => {
+  const { cluster, client, decide, bodies } = await open()
+  const declare = (name, type, table) => client.call(1, exchangeDeclare(name, type, { arguments: plainToTable(table) }))
+  await declare('front', 'direct', { 'alternate-exchange': 'tx' })
+  await declare('later', 'x-delayed-message', { 'x-delayed-type': 'fanout' })
+  for (const source of ['amq.fanout', 'later'])
+    await client.call(1, { kind: 'exchange.bind', source, destination: 'tx', routingKey: '', arguments: [] })
+  const table = plainToTable({ 'x-message-ttl': 1, 'x-dead-letter-exchange': 'tx' })
+  await client.call(1, queueDeclare('orders.wait', { arguments: table }))
+  const other = await connect(cluster)
+  const send = async (body, headers) => {
+    const properties = { headers: plainToTable({ 'x-transaction-id': 'a', ...more, ...headers }) }
+    other.client.publish(1, 'orders.wait', body, { exchange, properties })
+    const answer = await other.client.next()
+    await cluster.pass(1_000)
+    return answer.method.kind === 'channel.close' ? closeText(answer) : answer.method.kind
+  }
+  expect(await send('kept', {})).toBe('basic.ack')
+  expect(await send('', { 'x-transaction-outcome': 'rollback' })).toContain(answered)
+  expect(await decide('a', 'commit')).toBe('ack')
+  expect(await bodies('q')).toEqual(['kept'])
 })
 
 test('a committed message that is damaged here is kept while another replica may have it', async () => {

@@ -267,7 +267,7 @@ function delayProblem({ app, vhost }: Call, exchange: ExchangeName, message: Con
 
 function transactionProblem({ app, vhost }: Call, exchange: ExchangeName, message: ContentParts): string | undefined {
   if (app.metadata.exchange(vhost, exchange)?.type !== 'x-transactional') return undefined
-  const read = readTransactionHeaders(message.properties.headers ?? [], message.body.length)
+  const read = readTransactionHeaders(message.properties.headers ?? [], message.body.length, 'direct')
   return read.ok ? undefined : read.error
 }
 
