@@ -33,6 +33,13 @@ export const MQTT_FAULTS: readonly PlantedFault[] = [
     test: SIMULATION,
   },
   {
+    name: 'mqtt/delivers-qos-2-as-qos-1',
+    file: 'packages/session/src/mqtt/delivery/outbound.ts',
+    original: 'Math.min(content.qos, grant.qos)',
+    faulty: 'Math.min(content.qos, grant.qos, 1)',
+    test: SIMULATION,
+  },
+  {
     name: 'mqtt/forgets-outgoing-packet-ids',
     file: 'packages/broker/src/mqtt/session-notes.ts',
     original: 'else queue.note(OUTGOING + change.packetId, String(change.index))',

@@ -15,6 +15,8 @@ import {
 
 /** Few packet ids, so that each is reused often. */
 const PACKET_IDS = 4
+/** By the QoS of the publish. */
+const FIRST_RESPONSES = [undefined, PUBACK, PUBREC]
 const RECONNECT_MS_MAX = 150
 /** The device gives up a connection that does not answer, as its keep-alive would. */
 const PATIENCE_MS = 2_500
@@ -151,6 +153,8 @@ export class Device {
       this.#link?.acknowledge(PUBCOMP, packetId)
     } else if (sent === undefined)
       this.#world.fail(`${this.#options.clientId} got an answer for the unused id ${packetId}`)
+    else if (type !== (sent.isReleased ? PUBCOMP : FIRST_RESPONSES[sent.message.qos]))
+      this.#world.fail(`${this.#options.clientId} got a packet of type ${type} out of turn for the id ${packetId}`)
     else {
       if (type !== PUBCOMP) this.#options.acknowledged(sent.message)
       if (type !== PUBREC) this.#outgoing.delete(packetId)

@@ -5,6 +5,7 @@
  * Q2 A persistent subscriber receives a QoS 2 message at most once.
  * Q3 A retained message is the last one that was acknowledged before the SUBSCRIBE, or a later one.
  * Q4 A persistent session is present at every reconnect (device.ts).
+ * Q5 A message arrives with the topic and the QoS of its publish, but at QoS 1 in the group. A lower QoS would evade Q2.
  */
 import type { World } from '../world/world.ts'
 import type { Message } from './mqtt-link.ts'
@@ -20,6 +21,8 @@ export class MqttLedger {
   /** Both hold `receiver payload`. */
   readonly #owed = new Set<string>()
   readonly #received = new Set<string>()
+  /** By payload. */
+  readonly #published = new Map<string, Message>()
 
   constructor(world: World, subscribers: readonly string[]) {
     this.#world = world
@@ -29,6 +32,10 @@ export class MqttLedger {
   /** Q1 holds if this is empty at the end. */
   get owed(): readonly string[] {
     return [...this.#owed]
+  }
+
+  published(message: Message): void {
+    this.#published.set(message.payload, message)
   }
 
   acknowledged({ topic, payload, retain }: Message): void {
@@ -41,6 +48,9 @@ export class MqttLedger {
 
   delivered(subscriber: string, { topic, payload, qos, retain }: Message): void {
     const key = `${isShared(topic) ? GROUP : subscriber} ${payload}`
+    const sent = this.#published.get(payload)
+    if (topic !== sent?.topic || qos !== (isShared(topic) ? 1 : sent.qos))
+      this.#world.fail(`Q5: ${subscriber} received ${payload} on ${topic} at QoS ${qos}, unlike its publish`)
     if (retain) return
     if (this.#received.has(key) && qos === 2) this.#world.fail(`Q2: ${subscriber} received ${payload} twice`)
     this.counts[this.#received.has(key) ? 'duplicates' : 'delivered'] += 1

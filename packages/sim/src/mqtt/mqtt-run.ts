@@ -184,7 +184,9 @@ export class MqttRun {
 
   #message(topic: string, qos: number, retain: boolean): Message {
     this.#lastPayload += 1
-    return { topic, payload: String(this.#lastPayload), qos, retain }
+    const message = { topic, payload: String(this.#lastPayload), qos, retain }
+    this.#ledger.published(message)
+    return message
   }
 
   #beginFaults(): void {
