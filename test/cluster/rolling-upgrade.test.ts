@@ -7,10 +7,16 @@ import { withChannel } from '@warren/testkit/embedded'
 import { LocalNode, localNodes, nodeNumber, until } from '@warren/testkit/nodes'
 import { extractRelease, hasReleasedCommit, RELEASED_COMMIT } from '@warren/testkit/stored-data'
 import { type ConfirmChannel, connect } from 'amqplib'
+import mqtt from 'mqtt'
+import { connect as connectStream } from 'rabbitmq-stream-js-client'
+import rhea from 'rhea'
 import { expect, onTestFinished, test } from 'vitest'
+import { StompSocket } from '../conformance/protocols/stomp-socket.ts'
 
 const ROOT = resolve(import.meta.dirname, '../..')
 const TYPES = { mirrored: {}, quorum: { 'x-queue-type': 'quorum' } }
+const STREAM = { 'x-queue-type': 'stream' }
+const TRANSACTIONAL = { 'x-transactional-type': 'fanout', 'x-check-queue': 'checks' }
 /** One queue of each type is declared through each node, so that every node leads both. */
 const QUEUES = Object.keys(TYPES).flatMap((type) => [1, 2, 3].map((number) => `${type}.${number}`))
 /** Nobody consumes these until the end: their messages are written by both versions and survive every restart. */
@@ -106,6 +112,68 @@ async function deadLetter(name: string, first: LocalNode, second: LocalNode): Pr
   })
 }
 
+const LOGIN = { username: 'guest', password: 'guest' }
+/** The features that the released version lacks, with the text of their refusal until the feature flags are enabled. */
+const NEW_FEATURES: readonly (readonly [refusal: RegExp, use: (node: LocalNode) => Promise<unknown>])[] = [
+  [/feature flag 'streams'/, (node) => declare(node, (channel) => channel.assertQueue('log', { arguments: STREAM }))],
+  [/feature flag 'streams'/, (node) => node.mustCtl('add_super_stream', 'parts')],
+  [
+    /feature flag 'transactional_exchange'/,
+    (node) => declare(node, (channel) => channel.assertExchange('tx', 'x-transactional', { arguments: TRANSACTIONAL })),
+  ],
+  [
+    /code 17/, // Precondition failed.
+    async (node) => {
+      const client = await connectStream({ hostname: '127.0.0.1', port: node.port('stream'), vhost: '/', ...LOGIN })
+      await client.createStream({ stream: 'native' }).finally(() => client.close())
+    },
+  ],
+  [
+    /Server unavailable/,
+    async (node) => {
+      const options = { protocolVersion: 5, reconnectPeriod: 0, ...LOGIN } as const
+      await (await mqtt.connectAsync(`mqtt://127.0.0.1:${node.port('mqtt')}`, options)).endAsync()
+    },
+  ],
+  [
+    /feature flag 'protocol_extensions'/,
+    async ({ options }) => {
+      const connection = rhea
+        .create_container()
+        .connect({ host: '127.0.0.1', port: options.amqpPort, reconnect: false, ...LOGIN })
+      connection
+        .on('disconnected', () => undefined)
+        .create_session()
+        .begin()
+      await new Promise((opened, refused) => {
+        connection
+          .on('session_open', opened)
+          .on('connection_error', () => refused(new Error(connection.error.description)))
+      }).finally(() => connection.close())
+    },
+  ],
+]
+
+async function declare(node: LocalNode, declaration: (channel: ConfirmChannel) => Promise<unknown>): Promise<void> {
+  const connection = (await connect(node.uri)).on('error', () => undefined)
+  const channel = (await connection.createConfirmChannel()).on('error', () => undefined)
+  await declaration(channel).finally(() => connection.close().catch(() => undefined))
+}
+
+/** STOMP needs no feature flag, so it must work with a queue and the operator commands of the released version. */
+async function useStomp(upgraded: LocalNode, released: LocalNode): Promise<void> {
+  await declare(released, (channel) => channel.assertQueue('stomp'))
+  const client = await StompSocket.open(upgraded.port('stomp'), { login: 'guest', passcode: 'guest' })
+  client.send('SEND', { destination: '/queue/stomp', persistent: 'true', receipt: 1 }, 'hello')
+  expect(await client.next()).toMatchObject({ command: 'RECEIPT' })
+  client.send('SUBSCRIBE', { id: 1, destination: '/queue/stomp', ack: 'client' })
+  client.send('NACK', { id: (await client.next()).headers.ack })
+  expect(await client.next()).toMatchObject({ body: 'hello', headers: { redelivered: 'true' } })
+  for (const node of [upgraded, released]) expect(await node.mustCtl('list_connections', 'protocol')).toMatch(/STOMP/i)
+  for (const list of ['list_mqtt_sessions', 'list_mqtt_retained', 'list_stream_connections'])
+    await upgraded.mustCtl(list)
+}
+
 test('the Kubernetes manifest waits for the same queues as the manual before it drains a node', () => {
   const steps = (text: string): readonly string[] =>
     text.match(/await_online_(?:quorum|synchronized)\w+|\bdrain$/gm) ?? []
@@ -122,7 +190,8 @@ test('a rolling upgrade from the released version nacks and loses nothing', { ti
   const folder = mkdtempSync(join(tmpdir(), 'warren-upgrade-'))
   writeFileSync(join(folder, 'cookie'), 'TESTCOOKIE', { mode: 0o600 })
   const programs = extractRelease(folder)
-  const nodes = (await localNodes(3, folder)).map(({ options }) => new LocalNode({ ...options, programs }))
+  const upgraded = await localNodes(3, folder, [], ['mqtt', 'stomp', 'stream'])
+  const nodes = upgraded.map(({ options }) => new LocalNode({ ...options, ports: {}, programs }))
   const node = (number: number): LocalNode => nodeNumber(nodes, ((number - 1) % 3) + 1)
   onTestFinished(async () => {
     await Promise.all(nodes.map((each) => each.kill()))
@@ -149,15 +218,19 @@ test('a rolling upgrade from the released version nacks and loses nothing', { ti
         else if (line.startsWith('systemctl stop')) expect(await node(number).stop()).toBe(0)
         else if (line.startsWith('systemctl start')) {
           await load.progress()
-          nodes[number - 1] = new LocalNode({ ...options, programs: undefined })
+          nodes[number - 1] = nodeNumber(upgraded, number)
           node(number).start()
         }
       }
       await deadLetter(`forward.${number}`, node(number), node(number + 1))
       await deadLetter(`backward.${number}`, node(number + 1), node(number))
+      if (number > 1) return
+      for (const [refusal, use] of NEW_FEATURES) await expect(use(node(1))).rejects.toThrow(refusal)
+      await useStomp(node(1), node(2))
     })
   await load.during(node(1), async () => {
     await node(1).mustCtl('enable_feature_flag', 'all')
+    for (const [, use] of NEW_FEATURES) await use(node(1))
     await load.progress()
   })
 
