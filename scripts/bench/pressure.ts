@@ -1,10 +1,12 @@
 // Measures how misbehaving clients and peers affect two nodes with a backlog. For each phase it prints the longest
 // event loop stall, the peak memory, and the confirm latency of 2,000 messages per second through another queue.
+import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { createConnection, type Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { logIn, RawClient } from '@warren/testkit/clients'
 import { type LocalNode, queueFacts, residentMib, runPerf, startCluster, until } from '@warren/testkit/nodes'
+import { connect } from 'amqplib'
 import { readFlags, stop, wholeNumber } from '../command-line.ts'
 import { StallWatch } from '../scale/stall-watch.ts'
 
@@ -14,9 +16,11 @@ const STOPPED_MS = 8_000
 /** A deletion is confirmed before its messages have been released. */
 const LET_GO_MS = 3_000
 const PHASE_MS_MAX = 300_000
+const LARGE_BYTES = 100 * 1024 * 1024
+const PARTS = ['consumers', 'replicas', 'large']
 const BESIDE = ['--queue', 'beside', '--durable', '--persistent', '--confirm', '200', '--rate', '2000']
 
-const USAGE = `Usage: npm run bench -- pressure [--messages N] [--size BYTES] [--only consumers|replicas]
+const USAGE = `Usage: npm run bench -- pressure [--messages N] [--size BYTES] [--only ${PARTS.join('|')}]
 Default 10,000,000 messages, at least ${2 * HELD}, of 256 bytes`
 
 const flags = readFlags(USAGE, {
@@ -26,18 +30,53 @@ const flags = readFlags(USAGE, {
 })
 const messages = wholeNumber(flags.messages, { min: 2 * HELD, max: 100_000_000, usage: USAGE })
 wholeNumber(flags.size, { min: 16, max: 65_536, usage: USAGE })
-if (![undefined, 'consumers', 'replicas'].includes(flags.only)) stop(USAGE)
+const parts = flags.only === undefined ? PARTS : [flags.only]
+if (!parts.every((part) => PARTS.includes(part))) stop(USAGE)
 
 const cluster = await startCluster(2, { joined: true })
 const [home, other] = [cluster.node(1), cluster.node(2)]
 const watch = new StallWatch(cluster.nodes)
 try {
   await phase('nothing else', home, () => sleep(STOPPED_MS))
-  if (flags.only !== 'replicas') await consumers()
-  if (flags.only !== 'consumers') await replicas()
+  if (parts.includes('large')) await largeMessages()
+  if (parts.includes('consumers')) await consumers()
+  if (parts.includes('replicas')) await replicas()
 } finally {
   await watch.stop()
   await cluster.close()
+}
+
+/** Each queue's leader is `home`. Its publisher and its consumer use `via`. */
+async function largeMessages(): Promise<void> {
+  const body = Buffer.alloc(LARGE_BYTES, randomBytes(1021))
+  for (const { queue, via, persistent, type } of [
+    { queue: 'transient', via: home, persistent: false, type: 'classic' },
+    { queue: 'persistent', via: home, persistent: true, type: 'classic' },
+    { queue: 'forwarded', via: other, persistent: true, type: 'classic' },
+    { queue: 'replicated', via: other, persistent: true, type: 'quorum' },
+  ]) {
+    const [declaring, connection] = [await connect(home.uri), await connect(via.uri)]
+    await (await declaring.createChannel()).assertQueue(queue, { arguments: { 'x-queue-type': type } })
+    const channel = await connection.createConfirmChannel()
+    const publish = (): Promise<void> => {
+      channel.sendToQueue(queue, body, { persistent })
+      return channel.waitForConfirms()
+    }
+    const receive = async (): Promise<void> => {
+      const delivery = Promise.withResolvers<Buffer | undefined>()
+      const { consumerTag } = await channel.consume(queue, (got) => delivery.resolve(got?.content), { noAck: true })
+      if (!(await delivery.promise)?.equals(body)) throw new Error(`the message from '${queue}' has a wrong body`)
+      await channel.cancel(consumerTag)
+    }
+    await phase(`100 MiB, ${queue}: published and delivered`, home, () => Promise.all([receive(), publish()]))
+    await phase(`100 MiB, ${queue}: published, paged out, and delivered`, home, async () => {
+      await publish()
+      await until('it is paged out', async () => (await count(queue, 'messages_ram')) === 0, PHASE_MS_MAX)
+      await receive()
+    })
+    await channel.deleteQueue(queue)
+    await Promise.all([declaring.close(), connection.close()])
+  }
 }
 
 async function consumers(): Promise<void> {
@@ -103,7 +142,9 @@ async function phase(name: string, beside: LocalNode | undefined, action: () => 
     load?.stop()
   }
   const latency = (await load?.done)?.confirmLatencyMs
-  const noticed = latency ? `; another queue's confirms p50 ${latency.p50}, p99 ${latency.p99} ms` : ''
+  const noticed = latency
+    ? `; another queue's confirms p50 ${latency.p50}, p99 ${latency.p99}, max ${latency.max} ms`
+    : ''
   console.error(`    memory at most ${highestMib.map(Math.round).join(' / ')} MiB${noticed}`)
 }
 

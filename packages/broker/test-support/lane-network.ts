@@ -109,6 +109,7 @@ export class LanePort implements DataLanes {
       const lent = isStrict ? Buffer.from(records) : Buffer.from(records.buffer, records.byteOffset, records.length)
       this.#network.port(peer).listener?.onBatch(this.node, lent)
       if (isStrict) lent.fill(0xee)
+      this.listener?.onSent?.(batch)
       if (lane.isFull && lane.bytes <= this.#network.windowBytes / 2) {
         lane.isFull = false
         this.listener?.onWritable(peer)

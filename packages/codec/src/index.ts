@@ -27,7 +27,7 @@ export {
   readContentHeaders,
   readContentProperties,
 } from './content/content.ts'
-export { ContentAssembler } from './content/content-assembler.ts'
+export { ContentAssembler, type ContentBuffers } from './content/content-assembler.ts'
 export * from './content/content-extension.ts'
 export { rewriteContent } from './content/content-rewriter.ts'
 export * from './content/delivery-writer.ts'

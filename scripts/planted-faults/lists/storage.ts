@@ -75,9 +75,23 @@ export const STORAGE_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'storage/reuses-memory-that-a-socket-still-sends',
-    file: 'packages/session/src/transport/outbox.ts',
-    original: 'if (pooled === undefined) this.#pool.pins.pin(view)',
+    file: 'packages/session/src/transport/gathered-write.ts',
+    original: 'if (this.#buffers.pin(view)) this.#pinned.push(view)',
     faulty: '',
     test: 'packages/amqp/src/channel/delivering/large-messages.test.ts',
+  },
+  {
+    name: 'storage/reuses-memory-that-a-lane-still-sends',
+    file: 'packages/broker/src/queues/wire/batch-writer.ts',
+    original: '      buffers.unpin(content)\n      return false\n    }\n',
+    faulty: '      return false\n    }\n    buffers.unpin(content)\n',
+    test: 'packages/amqp/src/channel/delivering/large-messages.test.ts',
+  },
+  {
+    name: 'storage/adopts-memory-twice',
+    file: 'packages/storage/src/messages/segments/buffer-pool.ts',
+    original: '    lease.isAdoptable = false\n    lease.pins += 1',
+    faulty: '    lease.pins += 1',
+    test: 'packages/storage/src/messages/segments/buffer-pool.test.ts',
   },
 ]

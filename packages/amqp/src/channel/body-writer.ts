@@ -16,6 +16,9 @@ import {
 } from '@warren/codec'
 import { type Outbox, STABLE_CONTENT_BYTES_MIN } from '@warren/session'
 
+/** A smaller piece is copied, which costs less than a view. Pieces of the smallest frame_max are larger. */
+const VIEW_BYTES_MIN = 2048
+
 /** Whether the content can be sent with a single copy. Otherwise `writeBody` follows its method and header. */
 export function isOneCopy(source: Buffer, start: number, end: number, frameBytesMax: number): boolean {
   return end - start < STABLE_CONTENT_BYTES_MIN && contentHasFullFrames(source, start, end, frameBytesMax)
@@ -36,6 +39,7 @@ export function writeBody(
   end: number,
   isDelivery: boolean,
 ): void {
+  const isStable = isDelivery && end - start >= STABLE_CONTENT_BYTES_MIN
   let bodyLeft = contentBodyBytes(source, start)
   let storedFrame = bodyOffset(source, start)
   let at = storedFrame + FRAME_HEAD_BYTES
@@ -45,7 +49,7 @@ export function writeBody(
     for (let frameLeft = bytes; frameLeft > 0; ) {
       const storedEnd = storedFrame + FRAME_HEAD_BYTES + readU32(source, storedFrame + 3)
       const pieceEnd = Math.min(at + frameLeft, storedEnd)
-      writePiece(outbox, source, at, pieceEnd, isDelivery && pieceEnd - at >= STABLE_CONTENT_BYTES_MIN)
+      writePiece(outbox, source, at, pieceEnd, isStable && pieceEnd - at >= VIEW_BYTES_MIN)
       frameLeft -= pieceEnd - at
       at = pieceEnd
       if (at < storedEnd) continue

@@ -78,7 +78,7 @@ export class Channel implements ChannelSink {
     this.#host = host
     this.#channel = create(number, this)
     this.#writer = new ChannelWriter(host, number)
-    this.#publishes = new PublishReader(host.session, this.#channel.publisher)
+    this.#publishes = new PublishReader(host.session, this.#channel.publisher, host.outbox.buffers)
     this.#methods = new Methods(this.#channel, this.#writer)
     this.#backlog = new Backlog(host.frameBytesMax)
   }

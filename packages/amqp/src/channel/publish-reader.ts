@@ -5,6 +5,7 @@
 import {
   AmqpError,
   ContentAssembler,
+  type ContentBuffers,
   contentBitsOffset,
   expectedContentBody,
   expectedContentHeader,
@@ -28,11 +29,14 @@ const CONNECTION_KEPT_BYTES_MAX = 4_194_304
 export class PublishReader {
   readonly #session: Session
   readonly #publisher: Publisher
-  readonly #assembler = new ContentAssembler()
+  readonly #buffers: ContentBuffers
+  readonly #assembler: ContentAssembler
   /** Assembly memory above `CHANNEL_KEPT_BYTES_MAX`, as reported to the session. */
   #heldBytes = 0
 
-  constructor(session: Session, publisher: Publisher) {
+  constructor(session: Session, publisher: Publisher, buffers: ContentBuffers) {
+    this.#buffers = buffers
+    this.#assembler = new ContentAssembler(buffers)
     this.#session = session
     this.#publisher = publisher
   }
@@ -76,8 +80,12 @@ export class PublishReader {
     this.#accountForAssembly()
     if (!assembler.isComplete) return
     const { buffer, length } = assembler
+    const isBorrowed = assembler.handOver()
+    if (isBorrowed) this.#accountForAssembly()
     this.#publisher.publish(buffer, 0, contentBitsOffset(buffer, 0), length)
-    if (buffer.length > CHANNEL_KEPT_BYTES_MAX && this.#session.heldBytes > CONNECTION_KEPT_BYTES_MAX) this.abandon()
+    if (isBorrowed) this.#buffers.unpin(buffer)
+    else if (buffer.length > CHANNEL_KEPT_BYTES_MAX && this.#session.heldBytes > CONNECTION_KEPT_BYTES_MAX)
+      this.abandon()
   }
 
   /** Discards an incomplete publish and frees the assembly buffer. */

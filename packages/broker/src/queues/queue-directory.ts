@@ -140,13 +140,14 @@ export class QueueDirectory implements ServedQueues, LedQueues {
       claimRecovered: (uid) => this.#unclaimed.claim(uid),
     })
     const incarnation = options.incarnation ?? metadata.metadata.member(nodeId)?.incarnation ?? 0
-    this.#resendBuffers = new ResendBuffers({ ...shared, incarnation })
+    const { buffers } = options.messageLog
+    this.#resendBuffers = new ResendBuffers({ ...shared, incarnation, buffers })
     const lineage = () => metadata.metadata.lineage
     const replication = { ...shared, mirrors: this.#mirrors, resendBuffers: this.#resendBuffers }
     const { lengthLimits } = this.#local
     this.#streams =
       options.createStreams?.({ ...shared, incarnation, lengthLimits, dispatcher: this.dispatcher }) ?? NO_STREAMS
-    this.#links = new PeerConnections({ ...replication, served: this, lineage, streams: this.#streams })
+    this.#links = new PeerConnections({ ...replication, buffers, served: this, lineage, streams: this.#streams })
     this.#remote = new RemoteQueues(this.#links, this.#resendBuffers)
     const queues = { local: this.#local, remote: this.#remote, unclaimed: this.#unclaimed }
     this.#roles = new QueueRoles({ ...replication, ...queues, links: this.#links })

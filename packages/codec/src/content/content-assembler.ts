@@ -17,6 +17,16 @@ const NO_BYTES = Buffer.alloc(0)
 const FIRST_BYTES = 16384 // The announced size is not trusted: beyond this, the buffer grows as data arrives.
 const KEPT_BYTES_MAX = 1048576 // A buffer larger than this is not kept for the next message.
 const BASIC_PUBLISH_METHOD = 40
+/** A larger content has a page of its own in the message log, which can be the buffer that it was assembled in. */
+const OWN_BUFFER_BYTES_MAX = 65536
+/** A large content gets a buffer of its full size once it needs this share, so that little is copied twice. */
+const TRUSTED_SHARE = 1 / 16
+
+/** Lends the buffers for large contents. Storage's `BufferPool` implements it. */
+export interface ContentBuffers {
+  takeAdoptable(bytes: number): Buffer
+  unpin(buffer: Buffer): void
+}
 
 export class ContentAssembler {
   /** Holds the content from 0 to `length`. Valid until the next `begin`. */
@@ -29,6 +39,16 @@ export class ContentAssembler {
   /** Offset of the body frame being filled. */
   #frame = 0
   #frameBytesLeft = 0
+  /** The size of the complete content, or 0 before the header. */
+  #totalBytes = 0
+  readonly #buffers: ContentBuffers | undefined
+  /** While `buffer` is borrowed from `#buffers`: the buffer that replaces it afterwards. */
+  #ownBuffer: Buffer | undefined = undefined
+
+  /** With `buffers`, the caller must call `handOver` for each complete content. */
+  constructor(buffers?: ContentBuffers) {
+    this.#buffers = buffers
+  }
 
   /** The frame type expected next. */
   get awaits(): 'method' | 'header' | 'body' {
@@ -47,6 +67,7 @@ export class ContentAssembler {
   begin(source: Buffer, exchangeOffset: number, bitsOffset: number): void {
     if (this.buffer.length > KEPT_BYTES_MAX) this.buffer = NO_BYTES
     this.length = 0
+    this.#totalBytes = 0
     this.#receivedBytes = 0
     this.#frameBytesLeft = 0
     const bytes = bitsOffset + 1 - exchangeOffset
@@ -72,6 +93,7 @@ export class ContentAssembler {
     const bodyBytes = this.properties.bodyBytes
     const frames = Math.ceil(bodyBytes / BODY_PAYLOAD_BYTES_MAX)
     const total = payloadBytes + bodyBytes + (frames + 1) * FRAME_OVERHEAD_BYTES
+    this.#totalBytes = at + total
     this.#ensure(Math.min(total, payloadBytes + FRAME_OVERHEAD_BYTES + FIRST_BYTES))
     this.#frameHead(at, FRAME_HEADER, payloadBytes)
     source.copy(this.buffer, at + FRAME_HEAD_BYTES, payloadStart, payloadEnd)
@@ -102,8 +124,19 @@ export class ContentAssembler {
     return undefined
   }
 
+  /** Returns true if `buffer` was borrowed. The assembler then no longer refers to it, and the caller must unpin it. */
+  handOver(): boolean {
+    if (this.#ownBuffer === undefined) return false
+    this.buffer = this.#ownBuffer
+    this.#ownBuffer = undefined
+    this.length = 0
+    return true
+  }
+
   /** Discards an unfinished message, for example when its channel closes. */
   abandon(): void {
+    const { buffer } = this
+    if (this.handOver()) this.#buffers?.unpin(buffer)
     this.#state = 'idle'
     this.length = 0
     this.buffer = NO_BYTES
@@ -134,8 +167,16 @@ export class ContentAssembler {
   #ensure(bytes: number): void {
     const needed = this.length + bytes
     if (needed <= this.buffer.length) return
-    const grown = Buffer.allocUnsafeSlow(Math.max(needed, this.buffer.length * 2))
+    const grown = this.#borrow(needed) ?? Buffer.allocUnsafeSlow(Math.max(needed, this.buffer.length * 2))
     this.buffer.copy(grown, 0, 0, this.length)
     this.buffer = grown
+  }
+
+  #borrow(neededBytes: number): Buffer | undefined {
+    const total = this.#totalBytes
+    if (this.#buffers === undefined || total <= OWN_BUFFER_BYTES_MAX || neededBytes < total * TRUSTED_SHARE)
+      return undefined
+    this.#ownBuffer = this.buffer.length <= OWN_BUFFER_BYTES_MAX ? this.buffer : NO_BYTES
+    return this.#buffers.takeAdoptable(total)
   }
 }

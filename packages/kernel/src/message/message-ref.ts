@@ -187,23 +187,28 @@ export class MessageRef {
 
   /** Hot. Writes the record of `recordBytes` bytes at `at`, with one copy. */
   write(target: Buffer, at: number): void {
-    this.#write(target, at, this.#flags, this.#arrival)
+    this.#write(target, at, this.#flags, this.#arrival, this.contentEnd)
+  }
+
+  /** Like `write`, but stops before the content. */
+  writeWithoutContent(target: Buffer, at: number): void {
+    this.#write(target, at, this.#flags, this.#arrival, this.contentStart)
   }
 
   /** Hot. Like `write`, but marks the message as accepted by the queue leader at `nowMs`. */
   writeArrived(target: Buffer, at: number, nowMs: number): void {
-    this.#write(target, at, this.#flags | HEAD_ARRIVED, this.arrivalAt(nowMs))
+    this.#write(target, at, this.#flags | HEAD_ARRIVED, this.arrivalAt(nowMs), this.contentEnd)
   }
 
-  #write(target: Buffer, at: number, flags: number, arrival: number): void {
-    const { source, contentEnd } = this
+  #write(target: Buffer, at: number, flags: number, arrival: number, end: number): void {
+    const { source } = this
     const headStart = this.#headStart
     if (headStart === NO_HEAD) {
       let content = writeHead(target, at, flags, this.priority, this.bodyBytes, arrival, this.ttlMs)
       if (this.#hiddenKeys.length > 0) content = writeHiddenKeys(target, at, this.#hiddenKeys)
-      source.copy(target, content, this.contentStart, contentEnd)
+      source.copy(target, content, this.contentStart, end)
     } else {
-      source.copy(target, at, headStart, contentEnd)
+      source.copy(target, at, headStart, end)
       writeArrival(target, at, flags, arrival)
     }
   }

@@ -9,10 +9,15 @@ import type { Transport } from '@warren/session'
  */
 const READ_BYTES_PER_TURN = 524_288
 
+/** TLS encrypts all that a socket has buffered in one step, so a socket gets only this much of a large message at a time. */
+const GATHERED_BYTES_MAX = 4_194_304
+
 /** What a transport needs of a TCP socket, a TLS socket or a WebSocket. */
 export interface ClientSocket {
   readonly destroyed: boolean
   write(buffer: Buffer, done: () => void): unknown
+  cork?(): void
+  uncork?(): void
   pause(): unknown
   resume(): unknown
   end(): unknown
@@ -31,6 +36,10 @@ export class SocketTransport implements Transport {
   #readBytes = 0
   #isThrottled = false
   #isHeld = false
+  /** The bytes from `writeAll` that the socket has not sent yet. */
+  #gatheredBytes = 0
+  /** The calls that wait, in order, until those bytes are sent. */
+  #deferred: (() => void)[] | undefined = undefined
 
   /** `loggedIn` is called when the client has opened a session. */
   constructor(socket: ClientSocket, fence: Fence, facts: TransportFacts, loggedIn: () => void) {
@@ -41,8 +50,35 @@ export class SocketTransport implements Transport {
   }
 
   write(buffer: Buffer, done: () => void): void {
-    if (this.#fence.isShut) this.#fence.wait(() => this.#socket.write(buffer, done), done)
+    if (this.#deferred !== undefined) this.#deferred.push(() => this.write(buffer, done))
+    else if (this.#fence.isShut) this.#fence.wait(() => this.#socket.write(buffer, done), done)
     else this.#socket.write(buffer, done)
+  }
+
+  writeAll(parts: readonly Buffer[], bytes: number, done: () => void): void {
+    if (this.#gatheredBytes >= GATHERED_BYTES_MAX) this.#deferred ??= []
+    if (this.#deferred !== undefined) {
+      this.#deferred.push(() => this.writeAll(parts, bytes, done))
+      return
+    }
+    this.#gatheredBytes += bytes
+    let left = parts.length
+    const written = (): void => {
+      left -= 1
+      if (left > 0) return
+      this.#gatheredBytes -= bytes
+      if (this.#gatheredBytes === 0 && this.#deferred !== undefined) setImmediate(() => this.#runDeferred())
+      done()
+    }
+    this.#socket.cork?.()
+    for (const part of parts) this.write(part, written)
+    this.#socket.uncork?.()
+  }
+
+  #runDeferred(): void {
+    const deferred = this.#deferred ?? []
+    this.#deferred = undefined
+    for (const call of deferred) call()
   }
 
   pauseReading(): void {
@@ -88,7 +124,8 @@ export class SocketTransport implements Transport {
 
   end(): void {
     const end = (): void => void this.#socket.end()
-    if (this.#fence.isShut) this.#fence.wait(end, end)
+    if (this.#deferred !== undefined) this.#deferred.push(() => this.end())
+    else if (this.#fence.isShut) this.#fence.wait(end, end)
     else end()
   }
 

@@ -3,7 +3,7 @@
  * connections use none. There are two sizes, because most turns send a few hundred bytes and a busy consumer much more.
  */
 
-import type { MemoryPins } from '@warren/storage'
+import type { BufferPool } from '@warren/storage'
 
 /** Fits confirms, heartbeats and a few small deliveries. */
 export const OUTPUT_BYTES_SMALL = 4_096
@@ -14,12 +14,12 @@ const KEPT_LARGE_MAX = 64
 
 export class OutboxPool {
   /** Protects the stored messages from which sockets send without a copy. */
-  readonly pins: MemoryPins
+  readonly buffers: BufferPool
   readonly #small: Buffer[] = []
   readonly #large: Buffer[] = []
 
-  constructor(pins: MemoryPins) {
-    this.pins = pins
+  constructor(buffers: BufferPool) {
+    this.buffers = buffers
   }
 
   take(isLarge: boolean): Buffer {

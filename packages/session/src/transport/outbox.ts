@@ -5,6 +5,8 @@
  * frame before any other writer runs, so frames never interleave.
  */
 import type { Turn, TurnMember } from '@warren/broker'
+import type { BufferPool } from '@warren/storage'
+import { GatheredWrite } from './gathered-write.ts'
 import { OUTPUT_BYTES_LARGE, OUTPUT_BYTES_SMALL, type OutboxPool } from './outbox-pool.ts'
 import type { Transport } from './transport.ts'
 
@@ -28,7 +30,7 @@ export class Outbox implements Backpressure, TurnMember {
   marked = false
   buffer: Buffer = NO_BUFFER
   offset = 0
-  /** Bytes passed to the transport that the operating system has not accepted yet. */
+  /** The bytes outside `buffer` that the operating system has not accepted yet. */
   inFlightBytes = 0
   sentBytes = 0
   /** Writes handed to the transport. */
@@ -45,6 +47,8 @@ export class Outbox implements Backpressure, TurnMember {
   #wasCongested = false
   #isClosed = false
   #lastBytes = 0
+  /** The output of this turn, once it includes a view. */
+  #gathered: GatheredWrite | undefined = undefined
 
   /** `drained` is called when an outbox that had refused credit has room again. */
   constructor(transport: Transport, turn: Turn, pool: OutboxPool, drained: () => void) {
@@ -52,6 +56,11 @@ export class Outbox implements Backpressure, TurnMember {
     this.#turn = turn
     this.#pool = pool
     this.#drained = drained
+  }
+
+  /** The node's memory for large messages. */
+  get buffers(): BufferPool {
+    return this.#pool.buffers
   }
 
   hasRoom(): boolean {
@@ -85,12 +94,20 @@ export class Outbox implements Backpressure, TurnMember {
 
   /** Sends a large body without copying it. It pins a stored message; other bytes must not change before `sent`. */
   appendView(view: Buffer, sent?: () => void): void {
-    this.flush()
-    if (this.#isClosed) sent?.()
-    else this.#send(view, undefined, sent)
+    if (this.#isClosed) {
+      sent?.()
+      return
+    }
+    this.#gathered ??= new GatheredWrite(this.#pool.buffers)
+    this.#gathered.addCopied(this.buffer, this.offset)
+    this.#gathered.addView(view, sent)
+    this.inFlightBytes += view.length
+    if (this.#gathered.bytes >= OUTBOX_BYTES_MAX) this.flush()
+    else if (!this.marked) this.#turn.outboxDirty(this)
   }
 
   flush(): void {
+    if (this.#gathered !== undefined) this.#sendGathered(this.#gathered)
     if (this.offset === 0) return
     const buffer = this.buffer
     const bytes = this.offset
@@ -106,35 +123,51 @@ export class Outbox implements Backpressure, TurnMember {
 
   /** Stops sending. Deliveries get no credit any more; responses can still be written, and are discarded. */
   close(): void {
+    if (this.#gathered !== undefined) this.#sendGathered(this.#gathered)
     this.#isClosed = true
     this.#roomBytes = -1
     this.#fullBytes = Number.POSITIVE_INFINITY
     this.flush()
   }
 
-  #send(view: Buffer, pooled: Buffer | undefined, sent?: () => void): void {
+  #send(view: Buffer, pooled: Buffer): void {
     const bytes = view.length
     this.inFlightBytes += bytes
+    this.#countWrite(bytes)
+    this.#transport.write(view, () => this.#written(bytes, pooled))
+  }
+
+  #sendGathered(gathered: GatheredWrite): void {
+    const { buffer, offset } = this
+    gathered.addCopied(buffer, offset)
+    this.#gathered = undefined
+    this.buffer = NO_BUFFER
+    this.offset = 0
+    this.#lastBytes = offset
+    this.inFlightBytes += offset
+    this.#countWrite(gathered.bytes)
+    gathered.send(this.#transport, () => this.#written(gathered.bytes, buffer))
+  }
+
+  #countWrite(bytes: number): void {
     this.sentBytes += bytes
     this.sentPackets += 1
     this.hasSent = true
-    if (pooled === undefined) this.#pool.pins.pin(view)
-    this.#transport.write(view, () => {
-      this.inFlightBytes -= bytes
-      if (pooled === undefined) this.#pool.pins.unpin(view)
-      else this.#pool.giveBack(pooled)
-      sent?.()
-      if (this.#wasCongested && this.inFlightBytes <= OUTBOX_BYTES_MAX / 2) {
-        this.#wasCongested = false
-        this.#drained()
-      }
-    })
+  }
+
+  #written(bytes: number, pooled: Buffer): void {
+    this.inFlightBytes -= bytes
+    this.#pool.giveBack(pooled)
+    if (this.#wasCongested && this.inFlightBytes <= OUTBOX_BYTES_MAX / 2) {
+      this.#wasCongested = false
+      this.#drained()
+    }
   }
 
   #makeRoom(bytes: number): void {
     const old = this.buffer
     const kept = this.offset
-    if (kept > 0 && old.length >= OUTPUT_BYTES_LARGE) {
+    if (kept > 0 && (old.length >= OUTPUT_BYTES_LARGE || this.#gathered !== undefined)) {
       this.flush()
     } else if (kept > 0) {
       // A small buffer overflows into a large one, so that the turn still ends in one write.

@@ -26,6 +26,8 @@ export interface Transport extends ClientTransport {
   readonly httpCredentials?: Credentials | undefined
   /** Sends `buffer` in order. Its bytes belong to the transport until `done`, which is called even after a failure. */
   write(buffer: Buffer, done: () => void): void
+  /** Like `write` for each of `parts`, with fewer system calls. `bytes` is their total size. */
+  writeAll?(parts: readonly Buffer[], bytes: number, done: () => void): void
   /** Sends the queued output, then closes. */
   end(): void
 }

@@ -38,11 +38,11 @@ import {
 import { Paging } from './paging/paging.ts'
 import { LOG_UID, type OpenedLog, openLog } from './recovery/log-recovery.ts'
 import type { RecoveredQueue, RecoveredQueues } from './recovery/recovered-queues.ts'
+import type { BufferPool } from './segments/buffer-pool.ts'
 import type { HeadFacts } from './segments/evicted-messages.ts'
 import { type LocatedMessage, MessageMemory } from './segments/message-memory.ts'
 import { MESSAGE_BYTES_MIN, Page } from './segments/page.ts'
 import type { SegmentFiles } from './segments/segment-files.ts'
-import type { MemoryPins } from './segments/spare-buffers.ts'
 import type { NoteTable } from './tables/note-table.ts'
 import type { QueueTable } from './tables/queue-table.ts'
 import type { IsSettled } from './upkeep/compaction.ts'
@@ -68,8 +68,8 @@ export class MessageLog {
    */
   isSettled: IsSettled | undefined = undefined
 
-  /** A reader that uses a large message after its release must pin it. */
-  readonly pins: MemoryPins
+  /** The memory of large messages. A reader that uses one after its release must pin it. */
+  readonly buffers: BufferPool
   readonly paging: Paging
   /** A reader that waits for a message checks here whether the message is damaged and will never arrive. */
   readonly damage: DamagedMessages
@@ -105,7 +105,7 @@ export class MessageLog {
     this.#queues = opened.queues
     this.#notes = opened.notes
     this.#memory = new MessageMemory(opened)
-    this.pins = opened.pages.spares
+    this.buffers = opened.pages.buffers
     this.damage = new DamagedMessages(this.#memory, opened.damaged)
     this.located = this.#memory.located
     this.head = this.#memory.head
@@ -209,15 +209,24 @@ export class MessageLog {
    * Reserves space for a message with one reference. The caller then writes the record (head and content) to
    * `recordBuffer` at `recordOffset`, calls `setTarget` for each target, and calls `endMessage`, with no other append
    * in between. Targets are the queues that must recover the message after a restart; there are none unless `toDisk`.
+   * `source` has the content, which ends at `sourceEnd`. A large message may stay in that memory (`BufferPool.adopt`).
    */
-  beginMessage(toDisk: boolean, targetCount: number, recordBytes: number, isNumbered: boolean): Position {
+  beginMessage(
+    toDisk: boolean,
+    targetCount: number,
+    recordBytes: number,
+    isNumbered: boolean,
+    source?: Buffer,
+    sourceEnd = 0,
+  ): Position {
     assert(this.#openEnd === 0, 'the message before this one was not ended')
     assert(targetCount <= TARGETS_MAX && (toDisk || targetCount === 0), 'targets do not fit the message')
     const recordStart = MESSAGE_TARGETS + targetCount * TARGET_BYTES
     const entryBytes = recordStart + recordBytes
     // A head and an AMQP content take at least 40 bytes. Even a copy without targets must fill a live-bit granule.
     assert(MESSAGE_TARGETS + recordBytes >= MESSAGE_BYTES_MIN, 'a message without content')
-    const page = this.#memory.pageFor(toDisk ? this.#blocks.reserve(entryBytes) : undefined, entryBytes)
+    const segment = toDisk ? this.#blocks.reserve(entryBytes) : undefined
+    const page = this.#memory.pageFor(segment, entryBytes, source, sourceEnd)
     const start = page.used
     writePrefix(page.view, start, entryBytes, KIND_MESSAGE, isNumbered ? FLAG_NUMBERED : 0, targetCount)
     this.#openPage = page

@@ -1,6 +1,7 @@
+import { plainToTable } from '@warren/codec'
 import { expect, test } from 'vitest'
 import { BrokerCluster } from '../../../test-support/broker-cluster.ts'
-import { consumeOf } from '../../../test-support/test-client.ts'
+import { bindOf, consumeOf } from '../../../test-support/test-client.ts'
 
 test('a large message that a slow socket has yet to send is not overwritten by later ones', async () => {
   const cluster = await BrokerCluster.open(['a'])
@@ -17,4 +18,81 @@ test('a large message that a slow socket has yet to send is not overwritten by l
   slow.transport.unstick()
   const letters = (await slow.all()).map(({ body }) => [...new Set(String(body))].join(''))
   expect(letters).toEqual(['a', 'b', 'c'])
+})
+
+/** The period of the pattern is a prime, so that a part at a wrong offset differs too. */
+function bodyOf(number: number, bytes: number): Buffer {
+  return Buffer.alloc(bytes, Buffer.from(Array.from({ length: 251 }, (_, at) => at + number)))
+}
+
+test('a large message that a congested lane has yet to send is not overwritten by later ones', async () => {
+  const cluster = await BrokerCluster.open(['a', 'b'])
+  const [publisher, near, far] = [await cluster.open('a'), await cluster.open('a'), await cluster.open('b')]
+  for (const client of [publisher, near, far]) await client.channel(1)
+  for (const queue of ['near', 'far']) await publisher.declareQueue(1, queue)
+  await near.call(1, consumeOf('near', 't', { noAck: true }))
+  await far.call(1, consumeOf('far', 't', { noAck: true }))
+  cluster.network.windowBytes = 100_000
+  cluster.network.port('a').hold('b')
+  publisher.publish(1, 'far', bodyOf(0, 700_000))
+  await cluster.quiet()
+  expect(cluster.network.port('a').bytesTo('b')).toBeLessThan(300_000)
+  // Deleting the queue releases the message in the log.
+  await publisher.call(1, { kind: 'queue.delete', queue: 'far', ifUnused: false, ifEmpty: false, noWait: false })
+  publisher.publish(1, 'near', bodyOf(1, 700_000))
+  expect((await near.next()).body.equals(bodyOf(1, 700_000))).toBe(true)
+  cluster.network.port('a').release('b')
+  expect((await far.next()).body.equals(bodyOf(0, 700_000))).toBe(true)
+})
+
+test('large messages stay intact with fan-out, mirrors, requeues, small frames and slow consumers', async () => {
+  const cluster = await BrokerCluster.open(['a', 'b', 'c'])
+  cluster.network.windowBytes = 200_000
+  const queues = [
+    { name: 'local', leader: 'b', mirrors: [], consumer: 'b', frameMax: 4096 },
+    { name: 'forwarded', leader: 'a', mirrors: [], consumer: 'c', frameMax: 131_072 },
+    { name: 'mirrored', leader: 'a', mirrors: ['b', 'c'], consumer: 'c', frameMax: 50_000 },
+  ]
+  const publisher = await cluster.open('b')
+  await publisher.channel(1)
+  const consumers = []
+  for (const { name, leader, mirrors, consumer, frameMax } of queues) {
+    const facts = {
+      durable: true,
+      autoDelete: false,
+      exclusive: false,
+      serverNamed: false,
+      arguments: plainToTable({}),
+    }
+    await cluster.commit({ kind: 'declareQueue', vhost: '/', name, leader, mirrors, ...facts })
+    await publisher.call(1, bindOf(name, 'amq.fanout', ''))
+    const client = await cluster.open(consumer, { frameMax })
+    await client.channel(1)
+    await client.call(1, consumeOf(name, 't'))
+    consumers.push({ client, acknowledged: [] })
+  }
+  // Equal sizes make the pool reuse memory. 250,000 bytes also fit the memory of a batch.
+  const sizes = [70_000, 250_000, 600_000]
+  const bodies = Array.from({ length: 9 }, (_, number) => bodyOf(number, sizes[number % 3]))
+  for (let round = 0; round < bodies.length + 12; round += 1) {
+    const properties = { deliveryMode: 1 + (round % 2) }
+    if (round < bodies.length) publisher.publish(1, '', bodies[round], { exchange: 'amq.fanout', properties })
+    for (const [i, { client, acknowledged }] of consumers.entries()) {
+      client.transport.isStuck = round < bodies.length && (round + i) % 3 !== 0
+      client.transport.unstick()
+      for (const { method, body } of await client.all()) {
+        const { deliveryTag, redelivered } = method
+        expect(body.equals(bodies[body[0]])).toBe(true)
+        const isKept = redelivered || body[0] % 2 === 0
+        if (isKept) acknowledged.push(body[0])
+        client.send(
+          1,
+          isKept
+            ? { kind: 'basic.ack', deliveryTag, multiple: false }
+            : { kind: 'basic.reject', deliveryTag, requeue: true },
+        )
+      }
+    }
+  }
+  for (const { acknowledged } of consumers) expect(acknowledged.toSorted()).toEqual(bodies.map((_, number) => number))
 })

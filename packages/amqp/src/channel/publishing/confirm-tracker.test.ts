@@ -4,6 +4,7 @@ import { expect, test } from 'vitest'
 import { ConfirmTracker } from '../../../../session/src/publishing/confirm-tracker.ts'
 import { Outbox } from '../../../../session/src/transport/outbox.ts'
 import { OutboxPool } from '../../../../session/src/transport/outbox-pool.ts'
+import { BufferPool } from '../../../../storage/src/index.ts'
 import { TestTransport } from '../../../test-support/test-transport.ts'
 import { ChannelWriter } from '../channel-writer.ts'
 
@@ -11,7 +12,7 @@ function open() {
   const time = new ManualTime()
   const turn = new Turn(time)
   const transport = new TestTransport(time)
-  const outbox = new Outbox(transport, turn, new OutboxPool({ pin() {}, unpin() {} }), () => {})
+  const outbox = new Outbox(transport, turn, new OutboxPool(new BufferPool()), () => {})
   const output = { outbox, frameBytesMax: 4_096, supportsConsumerCancel: false, write() {} }
   const tracker = new ConfirmTracker(turn, new ChannelWriter(output, 1))
   /** The announcements of a turn: `ack 3+` is multiple. */

@@ -61,14 +61,22 @@ export class LocalPublisher {
     this.#logSequence = 0
     this.#mirroredCount = 0
     if (count === 0) return 0
-    const { recordBytes, isPersistent: persistent } = message
+    const { recordBytes, isPersistent: persistent, source, contentEnd } = message
     if (this.hasId) this.#noteIds(queues, count)
     let durableCount = 0
     if (persistent) {
       for (let i = 0; i < count; i += 1) if ((queues[i] as LocalQueue).isDurable) durableCount += 1 // i < count.
     }
     const messageLog = this.#messageLog
-    const position = messageLog.beginMessage(durableCount > 0, durableCount, recordBytes, producer !== undefined)
+    const isNumbered = producer !== undefined
+    const position = messageLog.beginMessage(
+      durableCount > 0,
+      durableCount,
+      recordBytes,
+      isNumbered,
+      source,
+      contentEnd,
+    )
     const { recordBuffer, recordOffset } = messageLog
     message.writeArrived(recordBuffer, recordOffset, this.time.wallMs)
     if (durableCount > 0) {
@@ -90,6 +98,7 @@ export class LocalPublisher {
       const { mirrors } = queue
       if (mirrors === undefined) continue
       this.#mirrored[this.#mirroredCount++] = queue
+      if (queue.isClosed) continue // The queue has released the message.
       const full = mirrors.append(
         queue.lastIndex,
         recordBuffer,

@@ -255,7 +255,7 @@ export class Replica implements TurnMember {
       this.#messages.take(index) // The new copy is later in the log, so recovery uses it.
       messageLog.release(position)
     }
-    const position = messageLog.beginMessage(toDisk, toDisk ? 1 : 0, end - start, producer > 0)
+    const position = messageLog.beginMessage(toDisk, toDisk ? 1 : 0, end - start, producer > 0, source, end)
     source.copy(messageLog.recordBuffer, messageLog.recordOffset, start, end)
     if (this.#aheadMs !== 0) this.#arriveByOwnClock(messageLog.recordBuffer, messageLog.recordOffset)
     if (toDisk) messageLog.setTarget(0, this.uid, this.#epoch, index)

@@ -1,9 +1,9 @@
 /** Both directions of queue traffic with one peer (`PeerClient` and `PeerServer`), and the lane that they share. */
 import type { DataLanes } from '@warren/cluster'
 import type { Clock, Lineage, Log, NodeId, QueueUid, Random, Timers } from '@warren/kernel'
+import type { BufferPool } from '@warren/storage'
 import type { Turn, TurnMember } from '../../turn.ts'
 import type { LocalPublisher } from '../local/local-publisher.ts'
-import type { BatchSlabs } from '../wire/batch-slabs.ts'
 import type { BatchWriter } from '../wire/batch-writer.ts'
 import { isMirrorKind } from '../wire/mirror-codec.ts'
 import { isForLeader, KIND_STREAM } from '../wire/peer-codec.ts'
@@ -18,7 +18,7 @@ import { type LedQueues, ProducedQueues } from './server/produced-queues.ts'
 export interface PeerConnectionOptions {
   readonly peer: NodeId
   readonly lanes: DataLanes
-  readonly slabs: BatchSlabs
+  readonly buffers: BufferPool
   /** The current lineage of this node's metadata. */
   readonly lineage: () => Lineage
   readonly served: ServedQueues & LedQueues
@@ -75,8 +75,8 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
   constructor(options: PeerConnectionOptions) {
     this.#options = options
     this.#mark = () => options.turn.linkDirty(this)
-    const { peer, lanes, slabs, lineage, random, timers, log, clock } = options
-    this.lane = new PeerLane({ peer, lanes, slabs, lineage, random, timers, log, listener: this })
+    const { peer, lanes, buffers, lineage, random, timers, log, clock } = options
+    this.lane = new PeerLane({ peer, lanes, buffers, lineage, random, timers, log, listener: this })
     const afterPublishes = options.resendBuffers.afterPublishes.bind(options.resendBuffers)
     this.client = new PeerClient({
       lane: this.lane,

@@ -1,15 +1,13 @@
 /** The connections to all peers, by node. Receives the events of the data lanes. */
 import type { DataLaneListener, DataLanes } from '@warren/cluster'
 import type { Lineage, NodeId, QueueUid } from '@warren/kernel'
-import { BatchSlabs } from '../wire/batch-slabs.ts'
 import { PeerConnection, type PeerConnectionOptions } from './peer-connection.ts'
 
-type PeerConnectionsOptions = Omit<PeerConnectionOptions, 'peer' | 'slabs'>
+type PeerConnectionsOptions = Omit<PeerConnectionOptions, 'peer'>
 
 export class PeerConnections implements DataLaneListener {
   readonly #options: PeerConnectionsOptions
   readonly #lanes: DataLanes
-  readonly #slabs = new BatchSlabs()
   readonly #peers = new Map<NodeId, PeerConnection>()
   /** The lineage at the last `metadataAdvanced`. */
   #lineage: Lineage
@@ -30,7 +28,7 @@ export class PeerConnections implements DataLaneListener {
   get(peer: NodeId): PeerConnection {
     let connection = this.#peers.get(peer)
     if (connection === undefined) {
-      connection = new PeerConnection({ ...this.#options, peer, slabs: this.#slabs })
+      connection = new PeerConnection({ ...this.#options, peer })
       this.#peers.set(peer, connection)
     }
     return connection
@@ -64,7 +62,7 @@ export class PeerConnections implements DataLaneListener {
   }
 
   onSent(batch: Uint8Array): void {
-    this.#slabs.sent(batch)
+    this.#options.buffers.unpin(batch)
   }
 
   /** Metadata was applied, so parked records may be handled now. */

@@ -278,9 +278,9 @@ export class ResendBuffer {
         foundFlags,
         foundOrigin,
         found.recordBytes,
+        found.contentEnd - found.contentStart,
       )
-      found.write(lane.writer.buffer, at)
-      lane.writer.end()
+      lane.writer.endWithMessage(found, at)
       peer.mark()
     }
   }

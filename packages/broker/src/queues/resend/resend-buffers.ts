@@ -2,6 +2,7 @@
 import { readU32, readU64 } from '@warren/codec'
 import type { Log, NodeId, QueueUid, Timers } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
+import type { BufferPool } from '@warren/storage'
 import type { TurnTime } from '../../turn.ts'
 import type { LocalPublisher } from '../local/local-publisher.ts'
 import type { LocalQueue } from '../local/local-queue.ts'
@@ -19,6 +20,7 @@ interface ResendBuffersOptions {
   readonly nodeId: NodeId
   readonly incarnation: number
   readonly publisher: LocalPublisher
+  readonly buffers: BufferPool
   readonly timers: Timers
   readonly log: Log
   readonly openQueue: (uid: QueueUid) => LocalQueue | undefined
@@ -33,7 +35,7 @@ export class ResendBuffers {
   readonly timers: Timers
   readonly time: TurnTime
   readonly log: Log
-  readonly slabs = new SlabPool()
+  readonly slabs: SlabPool
   readonly #options: ResendBuffersOptions
   readonly #resendBuffers = new Map<QueueUid, ResendBuffer>()
   /** The buffers that wait for a congested lane. */
@@ -43,6 +45,7 @@ export class ResendBuffers {
 
   constructor(options: ResendBuffersOptions) {
     this.#options = options
+    this.slabs = new SlabPool(options.buffers)
     this.nodeId = options.nodeId
     this.incarnation = options.incarnation
     this.publisher = options.publisher

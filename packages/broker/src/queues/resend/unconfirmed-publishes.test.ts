@@ -1,4 +1,5 @@
 import { MessageRef, NO_TTL } from '@warren/kernel'
+import { BufferPool } from '@warren/storage'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { ConfirmParts } from '../../confirm-parts.ts'
@@ -25,7 +26,7 @@ interface Known {
 test('what is kept is what a map of objects would keep, whatever settles when', () => {
   fc.assert(
     fc.property(steps, (run) => {
-      const kept = new UnconfirmedPublishes(new SlabPool())
+      const kept = new UnconfirmedPublishes(new SlabPool(new BufferPool()))
       const known = new Map<number, Known>()
       for (const step of run) {
         if (step.kind === 'add') add(kept, known, step.bytes, step.flags)
@@ -41,7 +42,7 @@ test('what is kept is what a map of objects would keep, whatever settles when', 
 })
 
 test('a ring that held many works on when it is small again', () => {
-  const kept = new UnconfirmedPublishes(new SlabPool())
+  const kept = new UnconfirmedPublishes(new SlabPool(new BufferPool()))
   const known = new Map<number, Known>()
   for (let round = 0; round < 2; round += 1) {
     for (let i = 0; i < 3_000; i += 1) add(kept, known, 20, 1)

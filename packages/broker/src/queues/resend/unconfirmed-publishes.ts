@@ -4,27 +4,32 @@
  * to the pool when all their records have settled.
  */
 import { MessageRef } from '@warren/kernel'
+import type { BufferPool } from '@warren/storage'
 import type { ConfirmParts } from '../../confirm-parts.ts'
 
+const SLAB_BYTES_MIN = 4096
+const SLAB_BYTES_MAX = 262_144
+/** A larger record has a slab of its own, which a lane may pin. A shared slab is overwritten once it is empty. */
+const SHARED_RECORD_BYTES_MAX = SLAB_BYTES_MAX / 4
 const SLOTS_INITIAL = 16
 const IDLE_SLOTS_MAX = 1024
 /** The memory that a message takes in addition to its record. */
 const SLOT_BYTES = 72
 
-/** Reusable memory for records. Allocating fresh memory costs more than copying into it. */
+/** The memory of one large record, or of several small ones. */
 export class Slab {
   readonly buffer: Buffer
   used = 0
   /** The number of unsettled messages in the slab. */
   live = 0
 
-  constructor(bytes: number) {
-    this.buffer = Buffer.allocUnsafeSlow(bytes)
+  constructor(buffer: Buffer) {
+    this.buffer = buffer
   }
 }
 
 /** The placeholder slab of messages that are still being read from disk. */
-const PAGED_OUT = new Slab(0)
+const PAGED_OUT = new Slab(Buffer.alloc(0))
 
 export class UnconfirmedPublishes {
   // The length stays a power of two, so that a mask replaces the modulo.
@@ -97,7 +102,7 @@ export class UnconfirmedPublishes {
 
   #write(slot: number, message: MessageRef): number {
     const bytes = message.recordBytes
-    const slab = this.#slabFor(bytes)
+    const slab = bytes > SHARED_RECORD_BYTES_MAX ? this.#pool.adopt(message) : this.#slabFor(bytes)
     const at = slab.used
     message.write(slab.buffer, at)
     slab.used = at + bytes
@@ -183,7 +188,6 @@ export class UnconfirmedPublishes {
     const current = this.#slab
     if (current !== undefined && current.used + bytes <= current.buffer.length) return current
     const slab = this.#pool.take(bytes, current)
-    if (slab.buffer.length === bytes) return slab // A large message has a slab of its own.
     if (current?.live === 0) this.#pool.give(current)
     this.#slab = slab
     return slab
@@ -235,28 +239,30 @@ export class UnconfirmedPublishes {
   }
 }
 
-const SLAB_BYTES_MIN = 4096
-const SLAB_BYTES_MAX = 262_144
-/** 8 MiB, about the amount in flight at full speed. Further slabs are left to the garbage collector. */
-const SPARE_MAX = 32
-
 export class SlabPool {
-  readonly #spare: Slab[] = []
+  readonly #buffers: BufferPool
+
+  constructor(buffers: BufferPool) {
+    this.#buffers = buffers
+  }
 
   /**
-   * Returns a slab for at least `bytes`. Each slab is twice as large as the full one before it (`last`), up to the
+   * Returns a shared slab for at least `bytes`. Each slab is twice as large as the full one before it (`last`), up to the
    * limit.
    */
   take(bytes: number, last: Slab | undefined): Slab {
-    if (bytes > SLAB_BYTES_MAX / 4) return new Slab(bytes)
     const length = last === undefined ? SLAB_BYTES_MIN : Math.min(SLAB_BYTES_MAX, last.buffer.length * 2)
-    if (length < SLAB_BYTES_MAX) return new Slab(Math.max(length, bytes * 4))
-    return this.#spare.pop() ?? new Slab(SLAB_BYTES_MAX)
+    if (length < SLAB_BYTES_MAX) return new Slab(Buffer.allocUnsafeSlow(Math.max(length, bytes * 4)))
+    return new Slab(this.#buffers.take(SLAB_BYTES_MAX))
+  }
+
+  /** Returns a slab for the record of this message alone. */
+  adopt({ source, contentEnd, recordBytes }: MessageRef): Slab {
+    return new Slab(this.#buffers.adopt(source, contentEnd, recordBytes))
   }
 
   /** Takes back a slab that has no unsettled message. */
   give(slab: Slab): void {
-    slab.used = 0
-    if (slab.buffer.length === SLAB_BYTES_MAX && this.#spare.length < SPARE_MAX) this.#spare.push(slab)
+    this.#buffers.unpin(slab.buffer)
   }
 }

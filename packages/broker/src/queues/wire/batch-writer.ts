@@ -2,12 +2,13 @@
  * Writes records into batches. A batch is a slice of a slab and belongs to the lane once it is emitted, so nothing is
  * copied twice. Each batch starts with `LANE_PREFIX_BYTES` that the lane uses for its own header.
  *
- * Hot: call `begin`, write exactly the announced bytes to `buffer` at `offset`, then call `end`.
+ * Hot: call `begin`, write exactly the announced bytes to `buffer` at `offset`, then call `end`. A record that ends with
+ * a message's content leaves that to `endWithContent` or `endWithMessage`, which copy a large content only once.
  */
 import { LANE_PREFIX_BYTES } from '@warren/cluster'
 import { writeU32, writeU64 } from '@warren/codec'
-import { assert, type Lineage } from '@warren/kernel'
-import type { BatchSlab, BatchSlabs } from './batch-slabs.ts'
+import type { Lineage, MessageRef } from '@warren/kernel'
+import type { BufferPool } from '@warren/storage'
 import {
   BATCH_HEADER_BYTES,
   FRAGMENT_HEADER_BYTES,
@@ -23,17 +24,34 @@ import {
  * A batch of this size is sent before the end of the turn. It is large enough to amortise the cost of a gRPC message.
  */
 const BATCH_BYTES = 131_072
+const SLAB_BYTES = 262_144
+/** A larger record is copied into batches only as fast as the lane sends them, so that it does not stall the node. */
+const COPIED_AT_ONCE_BYTES_MAX = 524_288
 const NO_BUFFER = Buffer.alloc(0)
 /** Makes a fragment, with its header, as large as the largest unfragmented record. */
 const FRAGMENT_BYTES = RECORD_BODY_BYTES_MAX - FRAGMENT_HEADER_BYTES
+
+/** A large record whose batches are written on demand. They take the place in the lane at which it was emitted. */
+export interface DeferredRecord {
+  readonly bytes: number
+  /** Passes the next batch, if there is a full one, to `send`. Returns false once the whole record has been sent. */
+  writeNext(): boolean
+}
+
+interface Deferrals {
+  /** Receives a deferred record, in order with the emitted batches. */
+  defer(record: DeferredRecord): void
+  /** Receives the batches that `DeferredRecord.writeNext` writes. */
+  readonly send: (batch: Buffer) => void
+}
 
 export class BatchWriter {
   /** The caller writes the body of the current record here. */
   buffer: Buffer = NO_BUFFER
   offset = 0
-  readonly #slabs: BatchSlabs
+  readonly #buffers: BufferPool
   readonly #emit: (batch: Buffer) => void
-  #lent: BatchSlab | undefined = undefined
+  readonly #deferrals: Deferrals | undefined
   #slab: Buffer = NO_BUFFER
   /** The current batch's range in the slab. Both are equal while it is empty. */
   #start = 0
@@ -42,9 +60,11 @@ export class BatchWriter {
   #session = 0
   #peerSession = 0
 
-  constructor(slabs: BatchSlabs, emit: (batch: Buffer) => void) {
-    this.#slabs = slabs
+  /** Each batch is pinned in `buffers` until the caller unpins it. Without `deferrals`, no record is deferred. */
+  constructor(buffers: BufferPool, emit: (batch: Buffer) => void, deferrals?: Deferrals) {
+    this.#buffers = buffers
     this.#emit = emit
+    this.#deferrals = deferrals
   }
 
   /**
@@ -56,11 +76,11 @@ export class BatchWriter {
     this.#peerSession = peerSession
   }
 
-  /** Starts a record of `kind`. This may emit the current batch. */
-  begin(kind: number, bodyBytes: number): void {
+  /** Starts a record of `kind`, whose last `contentBytes` the caller does not write. This may emit the current batch. */
+  begin(kind: number, bodyBytes: number, contentBytes = 0): void {
     if (bodyBytes > RECORD_BODY_BYTES_MAX) {
       this.#largeBytes = 1 + bodyBytes
-      this.buffer = Buffer.allocUnsafeSlow(this.#largeBytes)
+      this.buffer = Buffer.allocUnsafe(this.#largeBytes - contentBytes)
       this.buffer[0] = kind
       this.offset = 1
       return
@@ -78,8 +98,29 @@ export class BatchWriter {
 
   /** Completes the current record. */
   end(): void {
-    if (this.#largeBytes > 0) this.#fragment()
+    if (this.#largeBytes > 0) this.#endLarge(NO_BUFFER)
     else if (this.#end - this.#start >= BATCH_BYTES) this.seal()
+  }
+
+  /** Completes the current record with the range from `start` to `end` of `source`. */
+  endWithContent(source: Buffer, start: number, end: number): void {
+    if (this.#largeBytes > 0) {
+      this.#endLarge(source.subarray(start, end))
+      return
+    }
+    source.copy(this.#slab, this.#end - (end - start), start, end)
+    if (this.#end - this.#start >= BATCH_BYTES) this.seal()
+  }
+
+  /** Completes the current record with the head and the content of `message`, starting at `at` in `buffer`. */
+  endWithMessage(message: MessageRef, at: number): void {
+    if (this.#largeBytes > 0) {
+      message.writeWithoutContent(this.buffer, at)
+      this.#endLarge(message.source.subarray(message.contentStart, message.contentEnd))
+      return
+    }
+    message.write(this.#slab, at)
+    if (this.#end - this.#start >= BATCH_BYTES) this.seal()
   }
 
   /** Emits the current batch, unless it is empty. */
@@ -87,7 +128,7 @@ export class BatchWriter {
     if (this.#end === this.#start) return
     const batch = this.#slab.subarray(this.#start, this.#end)
     this.#start = this.#end
-    if (this.#lent !== undefined) this.#lent.lentCount += 1
+    this.#buffers.pin(batch)
     this.#emit(batch)
   }
 
@@ -103,9 +144,8 @@ export class BatchWriter {
     const needed = bytes + (isEmpty ? LANE_PREFIX_BYTES + BATCH_HEADER_BYTES : 0)
     if (this.#end + needed > this.#slab.length) {
       this.seal()
-      if (this.#lent !== undefined) this.#slabs.full(this.#lent)
-      this.#lent = this.#slabs.take()
-      this.#slab = this.#lent.buffer
+      this.#buffers.unpin(this.#slab)
+      this.#slab = this.#buffers.take(SLAB_BYTES)
       this.#start = 0
       this.#end = 0
     } else if (!isEmpty) {
@@ -118,18 +158,55 @@ export class BatchWriter {
     this.#end = at + BATCH_HEADER_BYTES
   }
 
-  #fragment(): void {
-    const whole = this.buffer
+  /** The record is `buffer` followed by `content`. */
+  #endLarge(content: Buffer): void {
+    const front = this.buffer
     const total = this.#largeBytes
-    assert(whole.length === total, 'a large record has a buffer of its own')
+    const deferrals = this.#deferrals
     this.#largeBytes = 0
-    for (let from = 0; from < total; from += FRAGMENT_BYTES) {
-      const to = Math.min(from + FRAGMENT_BYTES, total)
-      this.begin(KIND_FRAGMENT, FRAGMENT_HEADER_BYTES + to - from)
-      writeU32(this.buffer, this.offset, total)
-      writeU32(this.buffer, this.offset + 4, from)
-      whole.copy(this.buffer, this.offset + FRAGMENT_HEADER_BYTES, from, to)
-      this.end()
+    this.buffer = NO_BUFFER
+    // Content outside the pool is valid only during this call.
+    if (
+      deferrals !== undefined &&
+      total > COPIED_AT_ONCE_BYTES_MAX &&
+      (content.length === 0 || this.#buffers.pin(content))
+    ) {
+      this.seal()
+      deferrals.defer(this.#deferred(front, content, deferrals.send))
+      return
     }
+    for (let from = 0; from < total; from += FRAGMENT_BYTES) this.#writeFragment(front, content, from)
+  }
+
+  /** Takes over one pin of `content`. */
+  #deferred(front: Buffer, content: Buffer, send: (batch: Buffer) => void): DeferredRecord {
+    const buffers = this.#buffers
+    const bytes = front.length + content.length
+    const writer = new BatchWriter(buffers, send)
+    writer.setSessions(this.#session, this.#peerSession)
+    let from = 0
+    const writeNext = (): boolean => {
+      writer.#writeFragment(front, content, from)
+      from += FRAGMENT_BYTES
+      if (from < bytes) return true
+      writer.seal()
+      buffers.unpin(writer.#slab)
+      buffers.unpin(content)
+      return false
+    }
+    return { bytes, writeNext }
+  }
+
+  /** Writes the fragment that starts at `from` in the record that consists of `front` and `content`. */
+  #writeFragment(front: Buffer, content: Buffer, from: number): void {
+    const total = front.length + content.length
+    const to = Math.min(from + FRAGMENT_BYTES, total)
+    this.begin(KIND_FRAGMENT, FRAGMENT_HEADER_BYTES + to - from)
+    writeU32(this.buffer, this.offset, total)
+    writeU32(this.buffer, this.offset + 4, from)
+    let at = this.offset + FRAGMENT_HEADER_BYTES
+    if (from < front.length) at += front.copy(this.buffer, at, from, to)
+    if (to > front.length) content.copy(this.buffer, at, Math.max(0, from - front.length), to - front.length)
+    this.end()
   }
 }

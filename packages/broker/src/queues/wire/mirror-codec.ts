@@ -56,8 +56,14 @@ export interface MirrorHeader {
 }
 
 /** Starts a record and writes its header. The caller writes `bodyBytes` at the returned offset, and ends the record. */
-function beginMirrorRecord(writer: BatchWriter, kind: number, header: MirrorHeader, bodyBytes: number): number {
-  writer.begin(kind, MIRROR_HEADER_BYTES + bodyBytes)
+function beginMirrorRecord(
+  writer: BatchWriter,
+  kind: number,
+  header: MirrorHeader,
+  bodyBytes: number,
+  contentBytes = 0,
+): number {
+  writer.begin(kind, MIRROR_HEADER_BYTES + bodyBytes, contentBytes)
   writeU64(writer.buffer, writer.offset, header.uid)
   writeU32(writer.buffer, writer.offset + 8, header.epoch)
   return writer.offset + MIRROR_HEADER_BYTES
@@ -182,11 +188,10 @@ export function writeMirrorMessage(
   start: number,
   end: number,
 ): void {
-  const at = beginMirrorRecord(writer, KIND_MIRROR_MESSAGE, header, 9 + end - start)
+  const at = beginMirrorRecord(writer, KIND_MIRROR_MESSAGE, header, 9 + end - start, end - start)
   writeU64(writer.buffer, at, index)
   writer.buffer[at + 8] = flags
-  source.copy(writer.buffer, at + 9, start, end)
-  writer.end()
+  writer.endWithContent(source, start, end)
 }
 
 export function writeMirrorFilled(writer: BatchWriter, header: MirrorHeader, isAll: boolean): void {
@@ -207,14 +212,13 @@ export function writeNumberedMessage(
   producer: number,
   sequence: number,
 ): void {
-  const at = beginMirrorRecord(writer, KIND_MIRROR_MESSAGE, header, 9 + MIRROR_NUMBER_BYTES + end - start)
+  const at = beginMirrorRecord(writer, KIND_MIRROR_MESSAGE, header, 9 + MIRROR_NUMBER_BYTES + end - start, end - start)
   const { buffer } = writer
   writeU64(buffer, at, index)
   buffer[at + 8] = flags | MIRROR_NUMBERED
   writeU32(buffer, at + 9, producer)
   writeU64(buffer, at + 13, sequence)
-  source.copy(buffer, at + 9 + MIRROR_NUMBER_BYTES, start, end)
-  writer.end()
+  writer.endWithContent(source, start, end)
 }
 
 function writeBody(writer: BatchWriter, kind: number, header: MirrorHeader, body: ByteWriter): void {

@@ -1,9 +1,9 @@
 import { LANE_PREFIX_BYTES } from '@warren/cluster'
 import { ByteReader, ByteWriter, readU32 } from '@warren/codec'
+import { BufferPool } from '@warren/storage'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { QueueError } from '../../queue-operations.ts'
-import { BatchSlabs } from './batch-slabs.ts'
 import { BatchWriter } from './batch-writer.ts'
 import {
   BATCH_HEADER_BYTES,
@@ -121,7 +121,7 @@ test('records of any size come out of their batches as they went in', () => {
   fc.assert(
     fc.property(fc.array(fc.record({ bytes: size, seal: fc.boolean() }), { maxLength: 30 }), (steps) => {
       const batches: Buffer[] = []
-      const writer = new BatchWriter(new BatchSlabs(), (batch) => batches.push(batch.subarray(LANE_PREFIX_BYTES)))
+      const writer = new BatchWriter(new BufferPool(), (batch) => batches.push(batch.subarray(LANE_PREFIX_BYTES)))
       writer.setSessions(7, 8)
       for (const [i, { bytes, seal }] of steps.entries()) {
         writer.begin(100 + i, bytes)

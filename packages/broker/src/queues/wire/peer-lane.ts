@@ -22,8 +22,9 @@
 import type { DataLanes } from '@warren/cluster'
 import { readU32, readU64 } from '@warren/codec'
 import type { Lineage, Log, NodeId, Random, Timer, Timers } from '@warren/kernel'
-import type { BatchSlabs } from './batch-slabs.ts'
-import { BatchWriter } from './batch-writer.ts'
+import type { BufferPool } from '@warren/storage'
+import { BatchWriter, type DeferredRecord } from './batch-writer.ts'
+import { KIND_MIRROR_MESSAGE } from './mirror-codec.ts'
 import {
   BATCH_HEADER_BYTES,
   FRAGMENT_HEADER_BYTES,
@@ -31,9 +32,11 @@ import {
   HISTORY_BYTES,
   KIND_FRAGMENT,
   KIND_HISTORY,
+  KIND_PUBLISH,
   PEER_PROTOCOL_VERSION,
   RECORD_HEADER_BYTES,
 } from './peer-codec.ts'
+import { KIND_PRODUCE } from './resend-codec.ts'
 
 /** About what a fast peer sends while the metadata is applied slowly. More than that indicates a fault. */
 const PARKED_BYTES_MAX = 33_554_432
@@ -52,7 +55,7 @@ export interface PeerLaneListener {
 }
 
 interface PeerLaneOptions {
-  readonly slabs: BatchSlabs
+  readonly buffers: BufferPool
   readonly peer: NodeId
   readonly lanes: DataLanes
   /** The current lineage of this node's metadata. */
@@ -66,6 +69,7 @@ interface PeerLaneOptions {
 export class PeerLane {
   readonly peer: NodeId
   readonly writer: BatchWriter
+  readonly #buffers: BufferPool
   readonly #lanes: DataLanes
   readonly #lineage: () => Lineage
   readonly #random: Random
@@ -78,7 +82,7 @@ export class PeerLane {
   #session = 0
   #peerSession = 0
   #isCongested = false
-  #waiting: Buffer[] = []
+  #waiting: (Buffer | DeferredRecord)[] = []
   #waitingBytes = 0
   /** The record that is being reassembled from fragments. */
   #whole: Buffer | undefined = undefined
@@ -96,7 +100,11 @@ export class PeerLane {
     this.#timers = options.timers
     this.#log = options.log
     this.#listener = options.listener
-    this.writer = new BatchWriter(options.slabs, (batch) => this.#emit(batch))
+    this.#buffers = options.buffers
+    this.writer = new BatchWriter(options.buffers, (batch) => this.#emit(batch), {
+      defer: (record) => this.#defer(record),
+      send: (batch) => this.#send(batch),
+    })
   }
 
   get isOpen(): boolean {
@@ -143,15 +151,7 @@ export class PeerLane {
   writable(): void {
     if (!this.#isCongested) return
     this.#isCongested = false
-    const waiting = this.#waiting
-    let sent = 0
-    while (sent < waiting.length && !this.#isCongested) {
-      const batch = waiting[sent] as Buffer // sent < length.
-      sent += 1
-      this.#waitingBytes -= batch.length
-      if (!this.#lanes.send(this.peer, batch)) this.#isCongested = true
-    }
-    this.#waiting = waiting.slice(sent)
+    this.#sendWaiting()
     if (!this.#isCongested) this.#listener.writable()
   }
 
@@ -256,6 +256,30 @@ export class PeerLane {
     }
   }
 
+  #defer(record: DeferredRecord): void {
+    if (!this.#isUp) return
+    this.#waiting.push(record)
+    this.#waitingBytes += record.bytes
+    if (!this.#isCongested) this.#sendWaiting()
+  }
+
+  #sendWaiting(): void {
+    const waiting = this.#waiting
+    let sent = 0
+    while (sent < waiting.length && !this.#isCongested) {
+      const next = waiting[sent] as Buffer | DeferredRecord // sent < length.
+      if (!('writeNext' in next)) this.#send(next)
+      else if (next.writeNext()) continue
+      this.#waitingBytes -= 'writeNext' in next ? next.bytes : next.length
+      sent += 1
+    }
+    this.#waiting = waiting.slice(sent)
+  }
+
+  #send(batch: Buffer): void {
+    if (!this.#lanes.send(this.peer, batch)) this.#isCongested = true
+  }
+
   #read(buffer: Buffer, start: number, end: number): void {
     const session = this.#session
     let at = start
@@ -282,7 +306,8 @@ export class PeerLane {
     const offset = readU32(buffer, start + 4)
     const bytes = end - start - FRAGMENT_HEADER_BYTES
     if (offset === 0 && total > 0 && total <= FRAGMENTED_BYTES_MAX) {
-      this.#whole = Buffer.allocUnsafeSlow(total)
+      const isPooled = isForLog(buffer[start + FRAGMENT_HEADER_BYTES] as number) // The fragment is not empty.
+      this.#whole = isPooled ? this.#buffers.takeAdoptable(total) : Buffer.allocUnsafeSlow(total)
       this.#wholeFilled = 0
     }
     const whole = this.#whole
@@ -293,8 +318,10 @@ export class PeerLane {
     buffer.copy(whole, offset, start + FRAGMENT_HEADER_BYTES, end)
     this.#wholeFilled = offset + bytes
     if (this.#wholeFilled < total) return true
-    if (this.#listener.record(whole[0] as number, whole, 1, total, true)) {
+    const wholeKind = whole[0] as number
+    if (this.#listener.record(wholeKind, whole, 1, total, !isForLog(wholeKind))) {
       this.#whole = undefined
+      this.#buffers.unpin(whole)
       return true
     }
     // The last fragment is parked, and completes the record again on `resume`.
@@ -319,4 +346,9 @@ export class PeerLane {
     this.#parkTimer?.cancel()
     this.#parkTimer = undefined
   }
+}
+
+/** Whether the record's message goes to the log, which adopts its memory. No other listener retains such a record. */
+function isForLog(kind: number): boolean {
+  return kind === KIND_MIRROR_MESSAGE || kind === KIND_PRODUCE || kind === KIND_PUBLISH
 }

@@ -2,10 +2,10 @@ import { LANE_PREFIX_BYTES } from '@warren/cluster'
 import { readU32, readU64 } from '@warren/codec'
 import type { Epoch, QueueUid } from '@warren/kernel'
 import { IndexRuns, type Producer, ProducerTable, SettleRanges } from '@warren/queue'
+import { BufferPool } from '@warren/storage'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { noteOf, takeProducer } from '../notes/queue-notes.ts'
-import { BatchSlabs } from './batch-slabs.ts'
 import { BatchWriter } from './batch-writer.ts'
 import { MIRROR_HEADER_BYTES, readMirrorOpen, writeMirrorOpen } from './mirror-codec.ts'
 import { BATCH_HEADER_BYTES, RECORD_HEADER_BYTES } from './peer-codec.ts'
@@ -17,7 +17,7 @@ const BODY = LANE_PREFIX_BYTES + BATCH_HEADER_BYTES + RECORD_HEADER_BYTES
 /** The one record that `write` wrote: its body. */
 function written(write: (writer: BatchWriter) => void): Buffer {
   const batches: Buffer[] = []
-  const writer = new BatchWriter(new BatchSlabs(), (batch) => batches.push(Buffer.from(batch)))
+  const writer = new BatchWriter(new BufferPool(), (batch) => batches.push(Buffer.from(batch)))
   write(writer)
   writer.seal()
   expect(batches).toHaveLength(1)

@@ -39,9 +39,10 @@ export function writeProduce(
   flags: number,
   origin: number,
   messageBytes: number,
+  contentBytes = 0,
 ): number {
   const headerBytes = PRODUCE_HEADER_BYTES + ((flags & PRODUCE_HAD) === 0 ? 0 : PRODUCE_ORIGIN_BYTES)
-  writer.begin(KIND_PRODUCE, headerBytes + messageBytes)
+  writer.begin(KIND_PRODUCE, headerBytes + messageBytes, contentBytes)
   const { buffer, offset } = writer
   writeU64(buffer, offset, uid)
   writeU32(buffer, offset + 8, epoch)

@@ -105,11 +105,11 @@ async function loadSegment(
     const entryBytes = bytesAt(offset)
     let page: Page
     if (entryBytes > pages.sharedRecordBytesMax) {
-      page = pages.takeExact(entryBytes, segment, 'single')
+      page = pages.takeSingle(entryBytes, segment)
     } else {
       if (shared === undefined || shared.used + entryBytes > shared.buffer.length) {
         filled(shared)
-        shared = sharedBytes >= pages.pageBytes ? pages.take(segment) : pages.takeExact(sharedBytes, segment, 'exact')
+        shared = sharedBytes >= pages.pageBytes ? pages.take(segment) : pages.takeExact(sharedBytes, segment)
       }
       page = shared
       sharedBytes -= entryBytes

@@ -82,10 +82,13 @@ export class MessageMemory {
     return this.#pages
   }
 
-  /** Returns a page of `segment` with space for the entry at `used`. An undefined segment means memory only. */
-  pageFor(segment: Segment | undefined, entryBytes: number): Page {
+  /**
+   * Returns a page of `segment` with space for the entry at `used`. An undefined segment means memory only. For `source`,
+   * see `MessageLog.beginMessage`.
+   */
+  pageFor(segment: Segment | undefined, entryBytes: number, source?: Buffer, sourceEnd = 0): Page {
     if (entryBytes > this.#pages.sharedRecordBytesMax) {
-      const page = this.#pages.takeExact(entryBytes, segment, 'single')
+      const page = this.#pages.takeSingle(entryBytes, segment, source, sourceEnd)
       page.sealed = true
       return page
     }

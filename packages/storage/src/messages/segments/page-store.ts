@@ -3,11 +3,11 @@
  * position that outlives its message is detected.
  */
 import { assert, type Position } from '@warren/kernel'
+import { BufferPool } from './buffer-pool.ts'
 import { EvictedPage } from './evicted-page.ts'
 import { Page } from './page.ts'
 import type { Segment } from './segment.ts'
 import { SLAB_PAGES, Slab } from './slab.ts'
-import { SpareBuffers } from './spare-buffers.ts'
 
 /** The offset takes the low 22 bits of a position, so a page is at most 4 MiB unless it holds a single record. */
 const PAGE_SPAN = 4194304
@@ -21,7 +21,7 @@ const IDLE_CALLS = 5
 const RELEASED_SLABS_MAX = 8
 
 export class PageStore {
-  readonly spares = new SpareBuffers()
+  readonly buffers = new BufferPool()
   readonly #pageBytes: number
   readonly #pages = new Map<number, Page>()
   readonly #evicted = new Map<number, EvictedPage>()
@@ -83,16 +83,22 @@ export class PageStore {
     return this.#add(this.#common(), this.newNumber(), segment)
   }
 
-  /** Allocates an unpooled page of exactly `bytes`. `single` means that one record fills it. */
-  takeExact(bytes: number, segment: Segment | undefined, use: 'exact' | 'single'): Page {
-    return this.#add(this.#exact(bytes, use === 'single'), this.newNumber(), segment)
+  /** Allocates an unpooled page of exactly `bytes`. */
+  takeExact(bytes: number, segment: Segment | undefined): Page {
+    return this.#add(this.#exact(Buffer.allocUnsafeSlow(bytes), false), this.newNumber(), segment)
+  }
+
+  /** Allocates a page that one record fills. For `source`, see `BufferPool.adopt`. */
+  takeSingle(bytes: number, segment: Segment | undefined, source?: Buffer, sourceEnd = 0): Page {
+    const buffer = source === undefined ? this.buffers.take(bytes) : this.buffers.adopt(source, sourceEnd, bytes)
+    return this.#add(this.#exact(buffer, true), this.newNumber(), segment)
   }
 
   /** Allocates a page to read an evicted page into. The caller must pass it to `return` or `pageIn`. */
   lend({ used, isSingle }: EvictedPage): Page {
-    return isSingle || used > this.#pageBytes || used * 2 < this.#pageBytes
-      ? this.#exact(used, isSingle)
-      : this.#common()
+    if (isSingle) return this.#exact(this.buffers.take(used), true)
+    const fitsPooledPage = used <= this.#pageBytes && used * 2 >= this.#pageBytes
+    return fitsPooledPage ? this.#common() : this.#exact(Buffer.allocUnsafeSlow(used), false)
   }
 
   /** Frees a page from `lend` that is no longer needed. */
@@ -197,7 +203,7 @@ export class PageStore {
 
   /** Call about once a second. Returns slabs that have been unused for several calls to the operating system. */
   releaseUnused(): void {
-    this.spares.releaseUnused()
+    this.buffers.releaseUnused()
     const spare = this.#sparePages - RESIDENT_PAGES_MIN
     this.#idleCalls = spare > 0 ? this.#idleCalls + 1 : 0
     if (this.#idleCalls >= IDLE_CALLS) this.#releaseSlabs(spare)
@@ -234,9 +240,9 @@ export class PageStore {
     return slab.take()
   }
 
-  #exact(bytes: number, isSingle: boolean): Page {
-    this.#bytes += bytes
-    return new Page(isSingle ? this.spares.take(bytes) : Buffer.allocUnsafeSlow(bytes), undefined, isSingle)
+  #exact(buffer: Buffer, isSingle: boolean): Page {
+    this.#bytes += buffer.length
+    return new Page(buffer, undefined, isSingle)
   }
 
   #add(page: Page, number: number, segment: Segment | undefined): Page {
@@ -257,7 +263,7 @@ export class PageStore {
     page.end()
     if (page.slab === undefined) {
       this.#bytes -= page.buffer.length
-      if (page.isSingle) this.spares.giveBack(page.buffer)
+      if (page.isSingle) this.buffers.unpin(page.buffer)
     } else {
       page.slab.putBack(page)
       this.#freePages += 1

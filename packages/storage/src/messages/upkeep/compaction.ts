@@ -229,7 +229,7 @@ export class Compaction {
   #gather(segment: Segment | undefined, group: readonly Page[]): void {
     let bytes = 0
     for (const page of group) bytes += page.liveBytes
-    const to = this.#memory.pages.takeExact(bytes, segment, 'exact')
+    const to = this.#memory.pages.takeExact(bytes, segment)
     to.sealed = true
     for (const page of group) {
       for (let at = 0; at < page.used && page.liveMessages > 0; at += page.view.getUint32(at)) {

@@ -153,7 +153,8 @@ export class PeerClient implements ConsumerPeer {
     }
     const sequence = tracker === undefined ? 0 : this.#publishes.add(tracker, seqNo)
     const writer = this.#lane.writer
-    writer.begin(KIND_PUBLISH, PUBLISH_HEADER_BYTES + count * UID_BYTES + message.recordBytes)
+    const bodyBytes = PUBLISH_HEADER_BYTES + count * UID_BYTES + message.recordBytes
+    writer.begin(KIND_PUBLISH, bodyBytes, message.contentEnd - message.contentStart)
     const buffer = writer.buffer
     let at = writer.offset
     writeU64(buffer, at, sequence)
@@ -163,8 +164,7 @@ export class PeerClient implements ConsumerPeer {
       writeU64(buffer, at, this.#targets[i] as QueueUid) // i < #targetCount.
       at += UID_BYTES
     }
-    message.write(buffer, at)
-    writer.end()
+    writer.endWithMessage(message, at)
     this.#mark()
     if (this.#lane.isCongested) this.gate.shut()
   }

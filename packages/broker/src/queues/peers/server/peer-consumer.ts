@@ -88,16 +88,17 @@ export class PeerConsumer implements ConsumerSink {
     const writer = this.#lane.writer
     const hasTtl = ttlLeftMs !== NO_TTL && this.#readsTtl
     const headerBytes = hasTtl ? DELIVER_HEADER_BYTES + DELIVER_TTL_BYTES : DELIVER_HEADER_BYTES
-    writer.begin(KIND_DELIVER, headerBytes + (isThere ? 4 : bytes))
+    writer.begin(KIND_DELIVER, headerBytes + (isThere ? 4 : bytes), isThere ? 0 : bytes)
     const at = writer.offset
     writeU32(writer.buffer, at, this.id)
     writeU64(writer.buffer, at + 4, index)
     writer.buffer[at + 12] =
       (redelivered ? DELIVER_REDELIVERED : 0) | (isThere ? DELIVER_FROM_REPLICA : 0) | (hasTtl ? DELIVER_HAS_TTL : 0)
     if (hasTtl) writeU64(writer.buffer, at + DELIVER_HEADER_BYTES, ttlLeftMs)
-    if (isThere) writeU32(writer.buffer, at + headerBytes, bytes)
-    else source.copy(writer.buffer, at + headerBytes, contentStart, contentEnd)
-    writer.end()
+    if (isThere) {
+      writeU32(writer.buffer, at + headerBytes, bytes)
+      writer.end()
+    } else writer.endWithContent(source, contentStart, contentEnd)
     this.#mark()
   }
 

@@ -58,7 +58,8 @@ export class PeerReplies {
       return
     }
     const writer = this.#lane.writer
-    writer.begin(KIND_GOT_REPLY, GOT_REPLY_HEADER_BYTES + got.contentEnd - got.contentStart)
+    const contentBytes = got.contentEnd - got.contentStart
+    writer.begin(KIND_GOT_REPLY, GOT_REPLY_HEADER_BYTES + contentBytes, contentBytes)
     const { buffer, offset: at } = writer
     writeU32(buffer, at, id)
     writeU64(buffer, at + 4, uid)
@@ -66,8 +67,7 @@ export class PeerReplies {
     buffer[at + 13] = GOT_MESSAGE | (got.redelivered ? GOT_REDELIVERED : 0)
     writeU64(buffer, at + 14, got.index)
     writeU32(buffer, at + 22, got.remaining)
-    got.source.copy(buffer, at + GOT_REPLY_HEADER_BYTES, got.contentStart, got.contentEnd)
-    writer.end()
+    writer.endWithContent(got.source, got.contentStart, got.contentEnd)
     this.#mark()
   }
 

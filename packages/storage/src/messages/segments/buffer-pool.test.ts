@@ -1,0 +1,72 @@
+import { expect, test } from 'vitest'
+import { BufferPool } from './buffer-pool.ts'
+
+const MIB = 1024 * 1024
+
+test('a buffer is reused for a message of about its size, and only once', () => {
+  const spares = new BufferPool()
+  const first = spares.take(MIB)
+  spares.unpin(first)
+  expect(spares.take(MIB + 1).buffer === first.buffer).toBe(false)
+  expect(spares.take(MIB / 2).buffer === first.buffer).toBe(false)
+  const again = spares.take(MIB - 100)
+  expect([again.buffer === first.buffer, again.length]).toEqual([true, MIB - 100])
+  expect(spares.take(MIB).buffer === first.buffer).toBe(false)
+})
+
+test('a buffer is not reused until every view of it is unpinned', () => {
+  const spares = new BufferPool()
+  const first = spares.take(MIB)
+  const views = [first.subarray(0, 10), first.subarray(10)]
+  for (const view of views) spares.pin(view)
+  spares.unpin(first)
+  for (const view of views) {
+    expect(spares.take(MIB).buffer === first.buffer).toBe(false)
+    spares.unpin(view)
+  }
+  expect(spares.take(MIB).buffer === first.buffer).toBe(true)
+})
+
+test('at most 32 MiB are kept, and none while no large message arrives', () => {
+  const spares = new BufferPool()
+  const taken = Array.from({ length: 6 }, () => spares.take(8 * MIB))
+  const reused = () => taken.map(() => spares.take(8 * MIB)).filter((one) => taken.some((t) => t.buffer === one.buffer))
+  for (const buffer of taken) spares.unpin(buffer)
+  const kept = reused()
+  expect(kept.length).toBe(4)
+  for (const buffer of kept) spares.unpin(buffer)
+  spares.releaseUnused()
+  spares.releaseUnused()
+  expect(reused().length).toBe(0)
+})
+
+test('a steady small load does not keep the spares of an earlier burst', () => {
+  const pool = new BufferPool()
+  const burst = Array.from({ length: 8 }, () => pool.take(MIB))
+  for (const buffer of burst) pool.unpin(buffer)
+  pool.releaseUnused()
+  pool.unpin(pool.take(MIB))
+  pool.releaseUnused()
+  const reused = burst.map(() => pool.take(MIB)).filter((one) => burst.some(({ buffer }) => buffer === one.buffer))
+  expect(reused.length).toBe(1)
+})
+
+test('received memory is adopted once, in place, and only if the record fits its headroom', () => {
+  const pool = new BufferPool()
+  const received = pool.takeAdoptable(MIB)
+  expect(pool.adopt(received, MIB, 2 * MIB).buffer === received.buffer).toBe(false)
+  const record = pool.adopt(received, MIB, MIB + 100)
+  expect([record.buffer === received.buffer, record.byteOffset]).toEqual([true, received.byteOffset - 100])
+  expect(pool.adopt(received, MIB, MIB + 100).buffer === received.buffer).toBe(false)
+  pool.unpin(received)
+  expect(pool.takeAdoptable(MIB).buffer === received.buffer).toBe(false)
+  pool.unpin(record)
+  expect(pool.takeAdoptable(MIB).buffer === received.buffer).toBe(true)
+})
+
+test('memory from elsewhere is neither pinned nor adopted', () => {
+  const pool = new BufferPool()
+  const foreign = Buffer.alloc(MIB)
+  expect(pool.pin(foreign)).toBe(false)
+  expect(pool.adopt(foreign, MIB, 1000).buffer === foreign.buffer).toBe(false)
+})
