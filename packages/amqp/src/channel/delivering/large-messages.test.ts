@@ -96,3 +96,21 @@ test('large messages stay intact with fan-out, mirrors, requeues, small frames a
   }
   for (const { acknowledged } of consumers) expect(acknowledged.toSorted()).toEqual(bodies.map((_, number) => number))
 })
+
+test("a consumer on a mirror's node gets more large messages than the byte window before its credit returns", async () => {
+  const cluster = await BrokerCluster.open(['a', 'b'])
+  const facts = { durable: false, autoDelete: false, exclusive: false, serverNamed: false, arguments: plainToTable({}) }
+  await cluster.commit({ kind: 'declareQueue', vhost: '/', name: 'q', leader: 'a', mirrors: ['b'], ...facts })
+  const [publisher, consumer] = [await cluster.open('a'), await cluster.open('b')]
+  for (const client of [publisher, consumer]) await client.channel(1)
+  await consumer.call(1, consumeOf('q', 't'))
+  consumer.transport.isStuck = true
+  const bodies = Array.from({ length: 14 }, (_, number) => bodyOf(number, 500_000))
+  for (const body of bodies) publisher.publish(1, 'q', body)
+  await cluster.quiet()
+  cluster.network.port('b').hold('a')
+  consumer.transport.isStuck = false
+  consumer.transport.unstick()
+  const received = await consumer.all()
+  expect(received.map(({ body }, number) => body.equals(bodies[number]))).toEqual(bodies.map(() => true))
+})

@@ -10,7 +10,7 @@
  */
 import { readU32, readU64 } from '@warren/codec'
 import { type Clock, fail, type LogIndex, NO_TTL, type QueueUid, type Result } from '@warren/kernel'
-import type { LocatedMessage } from '@warren/storage'
+import type { LocatedMessage, MessageLog } from '@warren/storage'
 import type {
   CancelReason,
   ConsumeOptions,
@@ -39,6 +39,7 @@ const UNLIMITED_MESSAGES = 0x7fffffff
 
 /** The replicas of this node. */
 export interface LocatesReplicated {
+  readonly messageLog: Pick<MessageLog, 'buffers'>
   /** Starts reading a paged-out message and returns true, or returns false if no read is needed or possible. */
   fetchIfPagedOut(uid: QueueUid, index: LogIndex, arrived: () => void): boolean
   /** Undefined if no replica has the message. The result is overwritten by the next lookup in the log. */
@@ -68,7 +69,7 @@ export type ConsumeDone = (result: Result<ConsumerHandle, QueueError>) => void
 interface StashedMessage {
   readonly index: LogIndex
   readonly redelivered: boolean
-  /** The content, or only its size if the message is paged out in this node's replica. */
+  /** The content, or only its size if the message is paged out in this node's replica. A large one is pinned there. */
   readonly content: Buffer | number
   /** By this node's monotonic clock; `NO_TTL` if the message has no TTL of its own. */
   readonly expiresAtMs: number
@@ -177,7 +178,7 @@ export class RemoteConsumer implements ConsumerHandle {
     this.#stash.push({
       index,
       redelivered,
-      content: isOwned ? view : Buffer.from(view),
+      content: isOwned || this.#client.replicas.messageLog.buffers.pin(view) ? view : Buffer.from(view),
       expiresAtMs: this.#expiry(ttlLeftMs),
     })
   }
@@ -224,7 +225,10 @@ export class RemoteConsumer implements ConsumerHandle {
       const ttlLeftMs =
         expiresAtMs === NO_TTL ? NO_TTL : Math.max(0, Math.ceil(expiresAtMs - this.#client.clock.nowMs()))
       if (isStored) this.#handStored(index, redelivered, content, ttlLeftMs)
-      else this.#hand(index, redelivered, content, 0, content.length, ttlLeftMs)
+      else {
+        this.#hand(index, redelivered, content, 0, content.length, ttlLeftMs)
+        this.#client.replicas.messageLog.buffers.unpin(content)
+      }
     }
     this.#stash = this.#stash.slice(this.#stashHead)
     this.#stashHead = 0

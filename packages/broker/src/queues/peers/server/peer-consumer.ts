@@ -20,6 +20,14 @@ import type { PeerLane } from '../../wire/peer-lane.ts'
 import { isCreditedWhenTaken, WINDOW_BYTES, WINDOW_MESSAGES } from '../client/remote-consumer.ts'
 import type { HeldMessages } from './held-messages.ts'
 
+/** The peer stashes a message of this size from its replica without a copy. */
+const LARGE_BYTES_MIN = 65_536
+/**
+ * Such deliveries may exceed the byte window by this much. They wait in the lane behind the replicated messages, so with
+ * a smaller window than the publishers have in flight, the consumer would fall behind.
+ */
+const REPLICA_EXTRA_BYTES = 7 * WINDOW_BYTES
+
 interface PeerConsumerOptions {
   readonly record: ConsumeRecord
   readonly lane: PeerLane
@@ -43,6 +51,8 @@ export class PeerConsumer implements ConsumerSink {
   /** A drain that waits for byte credit or for the lane. */
   #drained: (() => void) | undefined = undefined
   #bytes = WINDOW_BYTES
+  /** Negative if the last delivery referred to a large message in the peer's replica. That adds little to the lane. */
+  #bytesMin = 0
   /** A delivery was refused because the lane was congested, so `resume` must wake the queue. */
   isBlocked = false
 
@@ -59,8 +69,8 @@ export class PeerConsumer implements ConsumerSink {
   }
 
   hasCredit(): boolean {
-    if (this.#messages <= 0 || this.#bytes <= 0) return false
-    if (!this.#lane.isCongested) return true
+    if (this.#messages <= 0 || this.#bytes <= this.#bytesMin) return false
+    if (!this.#lane.isCongested || this.#bytesMin < 0) return true
     this.isBlocked = true
     return false
   }
@@ -85,6 +95,7 @@ export class PeerConsumer implements ConsumerSink {
     this.held.add(index, this.id)
     // If the peer mirrors the queue and has received the message on this lane, only the index is sent.
     const isThere = isAsStored && this.held.queue.mirrors?.isAt(this.#lane.peer, index) === true
+    this.#bytesMin = isThere && bytes >= LARGE_BYTES_MIN ? -REPLICA_EXTRA_BYTES : 0
     const writer = this.#lane.writer
     const hasTtl = ttlLeftMs !== NO_TTL && this.#readsTtl
     const headerBytes = hasTtl ? DELIVER_HEADER_BYTES + DELIVER_TTL_BYTES : DELIVER_HEADER_BYTES
@@ -121,7 +132,7 @@ export class PeerConsumer implements ConsumerSink {
   afterDeliveries(done: () => void): void {
     this.#drained = undefined
     this.handle?.afterDeliveries(() => {
-      if (this.#messages > 0 && (this.#bytes <= 0 || this.isBlocked)) this.#drained = done
+      if (this.#messages > 0 && (this.#bytes <= this.#bytesMin || this.isBlocked)) this.#drained = done
       else done()
     })
   }
