@@ -15,6 +15,9 @@ const QUEUED_BYTES_MAX = 1024 * 1024 * 1024
 /** Up to this size, copying a message after its prefix is cheaper than a second write. */
 const JOINED_BYTES_MAX = 16 * 1024
 
+/** Smaller read buffers are left to the garbage collector, which costs less than freeing each. */
+const FREED_BYTES_MIN = 16 * 1024
+
 /** Calls `onMessage` for each message. After a framing error it calls `onBroken` once and ignores the rest. */
 export function readMessages(
   stream: Http2Stream,
@@ -22,8 +25,13 @@ export function readMessages(
 ): MessageReader {
   const reader = new MessageReader(options)
   let isBroken = false
+  let readBuffer: ArrayBufferLike | undefined
   stream.on('data', (chunk: Buffer) => {
     if (isBroken) return
+    if (options.isBorrowed === true && chunk.buffer !== readBuffer) {
+      freeReadBuffer(readBuffer)
+      readBuffer = chunk.buffer
+    }
     const read = reader.read(chunk)
     if (read.ok) return
     isBroken = true
@@ -50,6 +58,15 @@ export function writeMessage(stream: Http2Stream, message: Uint8Array, sent?: ()
   stream.write(message, written)
   stream.uncork()
   return true
+}
+
+/**
+ * Node allocates a buffer for each read of an HTTP/2 connection, and V8 runs a full collection for every 64 MiB of them.
+ * A data lane is the only stream of its connection and `MessageReader` copies each chunk, so a buffer is unused once a
+ * chunk of the next one arrives. Node 20 has no `transfer`.
+ */
+function freeReadBuffer(buffer: ArrayBufferLike | undefined): void {
+  if (buffer instanceof ArrayBuffer && buffer.byteLength >= FREED_BYTES_MIN) buffer.transfer?.(0)
 }
 
 function codeOf({ kind }: FramingError): number {
