@@ -24,7 +24,7 @@ export interface MessageLogOptions {
   readonly memorySlackBytes?: number
   /** The memory budget for message contents. The excess is paged out. Unlimited by default. */
   readonly memoryBytes?: number
-  /** Awaited regularly during recovery, so that the process stays responsive. */
+  /** Awaited regularly during recovery and long checksums, so that the process stays responsive. */
   readonly pause?: Pause
   /** Parses the content from `start` to `end` into `message`. Needed for format 1, whose messages have no head. */
   readonly takeContent?: TakeContent

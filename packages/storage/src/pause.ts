@@ -1,6 +1,6 @@
 /**
  * Recovery takes seconds, during which the process must still vote and answer heartbeats and `ctl`. Recovery therefore
- * awaits a `Pause` after every few milliseconds of work.
+ * awaits a `Pause` after every few milliseconds of work, and so does the checksum of a huge message.
  */
 export type Pause = () => Promise<void>
 

@@ -7,7 +7,8 @@
  *
  * L1. An entry is in exactly one page, block and segment. The entries of a page all belong to one segment, or are all
  *     in memory only.
- * L2. An entry's bytes do not change from `endMessage` until its page is freed. A page is freed when it is sealed, has
+ * L2. An entry's bytes do not change from `endMessage` until its page is freed, except for the checksum of a
+ *     huge entry, which is set before the entry is written. A page is freed when it is sealed, has
  *     no live message and is not being written.
  * L3. After `onDurable(upTo)`, every entry with an append sequence up to `upTo` survives a power loss.
  * L4. Recovery returns a message if it was durable and no later durable settle names its index. A crash may lose
@@ -255,7 +256,7 @@ export class MessageLog {
     this.#openEnd = 0
     this.#memory.add(page, start, end)
     if (page.segment === undefined) return 0
-    sealEntry(page.view, start, end, page.segment.owner.seed)
+    if (!page.isHuge) sealEntry(page.view, start, end, page.segment.owner.seed)
     this.#unsyncedBytes += end - start
     return this.#blocks.append(page, start, end)
   }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { checksumOf, joinChecksum } from './checksum.ts'
+import { checksumInSteps, checksumOf, joinChecksum } from './checksum.ts'
 import { viewOf } from './entry.ts'
 
 const of = (text: string, seed = 0): string => checksumOf(viewOf(Buffer.from(text)), 0, text.length, seed).toString(16)
@@ -29,4 +29,11 @@ test('joined checksums depend on each and on their order', () => {
   const join = (...sums: number[]): number => sums.reduce(joinChecksum, 1)
   const all = [join(1, 2), join(2, 1), join(1), join(1, 2, 0), join(0, 1, 2), join(0), 1]
   expect(new Set(all).size).toBe(all.length)
+})
+
+test.each([16, 31, 2_097_152, 2_097_175])('the checksum of %i bytes is the same in steps', async (bytes) => {
+  const { buffer } = Buffer.alloc(bytes + 3, 'some text of 23 letters')
+  const view = new DataView(buffer)
+  const inSteps = await checksumInSteps(view, 3, bytes + 3, 0xfedcba98, async () => {})
+  expect(inSteps).toBe(checksumOf(view, 3, bytes + 3, 0xfedcba98))
 })

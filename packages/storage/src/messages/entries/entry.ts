@@ -10,7 +10,8 @@
  * is seeded like the segment's blocks, so message content cannot forge an entry. A message that is only in memory has
  * no checksum. Readers skip unknown kinds of 128 and above.
  */
-import { checksumOf } from './checksum.ts'
+import type { Pause } from '../../pause.ts'
+import { checksumInSteps, checksumOf } from './checksum.ts'
 
 export const KIND_MESSAGE = 1
 export const KIND_SETTLE = 2
@@ -24,6 +25,9 @@ export const TARGET_BYTES = 20
 export const QUEUE_ENTRY_BYTES = 32
 export const RANGE_BYTES = 12
 export const TARGETS_MAX = 65535
+
+/** The checksum of a larger entry would stall the node, so it is computed in steps. Such an entry fills a page and a block. */
+export const HUGE_ENTRY_BYTES = 8 * 1024 * 1024
 
 const ENTRY_CHECKSUM = 4
 const ENTRY_CHECKED = 8
@@ -104,6 +108,16 @@ export function sealEntry(view: DataView, at: number, end: number, seed: number)
 
 export function isEntryIntact(view: DataView, at: number, end: number, seed: number): boolean {
   return entryChecksum(view, at) === checksumOf(view, at + ENTRY_CHECKED, end, seed)
+}
+
+/** `sealEntry` for a huge entry that fills `view`. */
+export async function sealHugeEntry(view: DataView, seed: number, pause: Pause): Promise<void> {
+  view.setUint32(ENTRY_CHECKSUM, await checksumInSteps(view, ENTRY_CHECKED, view.byteLength, seed, pause))
+}
+
+/** `isEntryIntact` for a huge entry that fills `view`. */
+export async function isHugeEntryIntact(view: DataView, seed: number, pause: Pause): Promise<boolean> {
+  return entryChecksum(view, 0) === (await checksumInSteps(view, ENTRY_CHECKED, view.byteLength, seed, pause))
 }
 
 export function viewOf(bytes: Uint8Array): DataView {

@@ -10,7 +10,7 @@ import { type DiskFile, type Log, UnreadableError } from '@warren/kernel'
 import type { DamagedMessages, DamagedOffsets } from '../damage/damaged-messages.ts'
 import { type DamagedTarget, targetsAt } from '../damage/damaged-target.ts'
 import { logGap, readAround } from '../damage/unreadable-sectors.ts'
-import { ENTRY_KIND, ENTRY_PREFIX_BYTES, isEntryIntact } from '../entries/entry.ts'
+import { ENTRY_KIND, ENTRY_PREFIX_BYTES, isEntryIntact, isHugeEntryIntact } from '../entries/entry.ts'
 import type { EvictedPage } from '../segments/evicted-page.ts'
 import type { MessageMemory } from '../segments/message-memory.ts'
 import type { Page } from '../segments/page.ts'
@@ -135,10 +135,10 @@ export class PageReader {
     evicted.isReading = true
     const page = this.#options.memory.pages.lend(evicted)
     this.#read(evicted, page).then(
-      () => this.#done(evicted, page),
+      (isVerified) => this.#done(evicted, page, isVerified),
       (error: unknown) => {
         if (evicted.liveMessages === 0) {
-          this.#done(evicted, page) // The page has no live message left, so its file may have been retired.
+          this.#done(evicted, page, false) // The page has no live message left, so its file may have been retired.
           return
         }
         this.#ended(evicted)
@@ -158,11 +158,11 @@ export class PageReader {
     this.#start()
   }
 
-  #done(evicted: EvictedPage, page: Page): void {
+  #done(evicted: EvictedPage, page: Page, isVerified: boolean): void {
     const { memory, damage } = this.#options
     this.#ended(evicted)
     if (this.#isClosed) return
-    const damaged = verifyPage(evicted, page)
+    const damaged = verifyPage(evicted, page, isVerified)
     const quarantined = damaged.size === 0 ? undefined : damage.quarantine(evicted, damaged)
     if (evicted.liveMessages > 0) {
       memory.pageIn(evicted, page)
@@ -196,9 +196,10 @@ export class PageReader {
     for (const arrived of awaited) arrived()
   }
 
-  async #read(evicted: EvictedPage, page: Page): Promise<void> {
-    const { file } = evicted.spill ?? evicted.segment ?? {}
-    if (file === undefined) throw new Error('an evicted page has no file')
+  /** Resolves to true if the page is a huge entry with a correct checksum. */
+  async #read(evicted: EvictedPage, page: Page): Promise<boolean> {
+    const { file, owner } = evicted.spill ?? evicted.segment ?? {}
+    if (file === undefined || owner === undefined) throw new Error('an evicted page has no file')
     const open = this.#open(file)
     open.reads += 1
     open.isIdle = false
@@ -218,6 +219,8 @@ export class PageReader {
     } finally {
       open.reads -= 1
     }
+    const isWhole = page.isHuge && page.view.getUint32(0) === page.buffer.length
+    return isWhole && isHugeEntryIntact(page.view, owner.seed, this.#options.files.pause)
   }
 
   #open(file: SegmentFile): OpenFile {
@@ -244,7 +247,7 @@ export class PageReader {
  * Verifies the live messages of a page that was read back, and returns the damaged ones. Each gap between intact
  * messages becomes one dead entry, so that the page can be iterated again.
  */
-function verifyPage(evicted: EvictedPage, page: Page): DamagedOffsets {
+function verifyPage(evicted: EvictedPage, page: Page, isVerified: boolean): DamagedOffsets {
   const { view } = page
   const { owner } = evicted.spill ?? evicted.segment ?? {}
   const damaged = new Map<number, readonly DamagedTarget[]>()
@@ -252,7 +255,7 @@ function verifyPage(evicted: EvictedPage, page: Page): DamagedOffsets {
   evicted.forEachLive((offset) => {
     const entryEnd = offset + view.getUint32(offset)
     const isWhole = entryEnd >= offset + ENTRY_PREFIX_BYTES && entryEnd <= evicted.used
-    if (!isWhole || owner === undefined || !isEntryIntact(view, offset, entryEnd, owner.seed)) {
+    if (!isWhole || owner === undefined || !(isVerified || isEntryIntact(view, offset, entryEnd, owner.seed))) {
       damaged.set(offset, targetsAt(view, offset, evicted.used))
       return
     }

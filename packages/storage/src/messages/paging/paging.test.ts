@@ -51,6 +51,55 @@ async function settled(log: MessageLog, bytes: number): Promise<void> {
 }
 
 test.each([true, false])(
+  'a huge message is checksummed in steps, and comes back as it was (durable: %s)',
+  async (isDurable) => {
+    const disk = new MemoryDisk()
+    const pause = vi.fn(async () => {})
+    const options = { disk, crc32, log: SILENT_LOG, onFailure: vi.fn(), segmentBytes: 65_536, memoryBytes: 8192, pause }
+    const { log } = await MessageLog.open(options)
+    const body = Buffer.alloc(9_000_001, 'huge message ')
+    const { position } = writeMessage(log, body, isDurable ? [[QUEUE, 1]] : [])
+    pause.mockClear()
+    await synced(log)
+    await vi.waitFor(() => {
+      log.maintain()
+      expect(log.paging.isPagedOut(position)).toBe(true)
+    }, PATIENCE)
+    expect((await read(log, position)) === String(body)).toBe(true)
+    expect(pause.mock.calls.length).toBeGreaterThanOrEqual(10)
+    await log.close()
+    // Recovery verifies the checksum in one step.
+    const again = await MessageLog.open({ ...options, memoryBytes: undefined })
+    expect(again.recovered.get(QUEUE)?.positions.length ?? 0).toBe(isDurable ? 1 : 0)
+    expect(again.log.damage.hasAny).toBe(false)
+    await again.log.close()
+  },
+)
+
+test('compaction moves a huge message to a new segment without copying it in memory', async () => {
+  const options = { disk: new MemoryDisk(), crc32, log: SILENT_LOG, onFailure: vi.fn(), segmentBytes: 1_000_000 }
+  const { log } = await MessageLog.open({ ...options, diskSlackBytes: 0 })
+  const body = Buffer.alloc(8_400_000, 'huge message ')
+  const { position } = writeMessage(log, body, [[QUEUE, 1]])
+  log.locate(position)
+  const { buffer } = log.located
+  const checksum = () => buffer.readUInt32BE(4)
+  await synced(log)
+  const before = checksum()
+  for (let i = 2; i < 14; i += 1)
+    log.release(writeMessage(log, Buffer.alloc(600_000), [[(QUEUE + 1) as QueueUid, i]]).position)
+  await vi.waitFor(() => {
+    log.maintain()
+    expect(checksum()).not.toBe(before)
+  }, PATIENCE)
+  await log.close()
+  const again = await MessageLog.open(options)
+  const [recovered] = again.recovered.get(QUEUE).positions
+  expect((await read(again.log, recovered)) === String(body)).toBe(true)
+  await again.log.close()
+})
+
+test.each([true, false])(
   'contents beyond the budget leave memory, and come back as they were (durable: %s)',
   async (isDurable) => {
     const { log, onFailure } = await open(new MemoryDisk(), 4 * PAGE_BYTES)

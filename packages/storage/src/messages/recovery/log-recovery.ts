@@ -66,6 +66,7 @@ export async function openLog(options: MessageLogOptions): Promise<OpenedLog> {
     salt: options.salt ?? 0,
     segmentBytes: options.segmentBytes ?? SEGMENT_BYTES,
     hasSummaries: Number.isFinite(options.memoryBytes ?? Number.POSITIVE_INFINITY),
+    pause: options.pause,
   })
   const pages = new PageStore(options.pageBytes ?? PAGE_BYTES)
   try {

@@ -94,6 +94,14 @@ export class PageStore {
     return this.#add(this.#exact(buffer, true), this.newNumber(), segment)
   }
 
+  /** Returns a sealed page that shares the memory of `single`, which is about to be freed. */
+  takeSameMemory(single: Page, segment: Segment | undefined): Page {
+    this.buffers.pin(single.buffer)
+    const page = this.#add(this.#exact(single.buffer, true), this.newNumber(), segment)
+    page.sealed = true
+    return page
+  }
+
   /** Allocates a page to read an evicted page into. The caller must pass it to `return` or `pageIn`. */
   lend({ used, isSingle }: EvictedPage): Page {
     if (isSingle) return this.#exact(this.buffers.take(used), true)

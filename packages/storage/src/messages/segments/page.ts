@@ -4,7 +4,7 @@
  * them (L2).
  */
 import { assert } from '@warren/kernel'
-import { viewOf } from '../entries/entry.ts'
+import { HUGE_ENTRY_BYTES, viewOf } from '../entries/entry.ts'
 import { PageLocation } from './page-location.ts'
 import type { Segment } from './segment.ts'
 import type { Slab } from './slab.ts'
@@ -53,6 +53,11 @@ export class Page {
     this.buffer = buffer
     this.view = viewOf(buffer)
     this.#liveBits = new Uint32Array(isSingle ? 1 : (buffer.length >>> (GRANULE_SHIFT + 5)) + 1)
+  }
+
+  /** The page is one entry whose checksum is computed in steps, just before it is written. */
+  get isHuge(): boolean {
+    return this.isSingle && this.buffer.length > HUGE_ENTRY_BYTES
   }
 
   begin(number: number, segment: Segment | undefined): void {

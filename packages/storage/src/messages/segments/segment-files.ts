@@ -9,6 +9,7 @@
 import { type Disk, type DiskFile, DiskFullError, type Log, UnreadableError } from '@warren/kernel'
 import type { BlockOwner, Crc32 } from '../../block.ts'
 import { encodeFileHeader, FILE_HEADER_BYTES, ownerOf } from '../../file-header.ts'
+import { NO_PAUSE, type Pause } from '../../pause.ts'
 import { type Segment, segmentOf } from './segment.ts'
 import { type ReadSummary, readSummary, SegmentSummary } from './segment-summary.ts'
 
@@ -40,6 +41,7 @@ interface SegmentFilesOptions {
   readonly segmentBytes: number
   /** Whether summaries are written and read. Messages recovered from a summary start paged out. */
   readonly hasSummaries: boolean
+  readonly pause?: Pause | undefined
 }
 
 export class SegmentFiles {
@@ -57,6 +59,8 @@ export class SegmentFiles {
   #nextFileNumber = 1
   #bytes = 0
   readonly segmentBytes: number
+  /** For the checksums of huge entries that are written to these files or read from them. */
+  readonly pause: Pause
 
   constructor(options: SegmentFilesOptions) {
     this.#disk = options.disk
@@ -66,6 +70,7 @@ export class SegmentFiles {
     this.#log = options.log
     this.segmentBytes = options.segmentBytes
     this.#hasSummaries = options.hasSummaries
+    this.pause = options.pause ?? NO_PAUSE
   }
 
   /** The size of all files, including spares. */

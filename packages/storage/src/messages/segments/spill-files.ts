@@ -5,7 +5,7 @@
  */
 import { DiskFullError } from '@warren/kernel'
 import type { BlockOwner } from '../../block.ts'
-import { ENTRY_KIND, KIND_MESSAGE, sealEntry } from '../entries/entry.ts'
+import { ENTRY_KIND, KIND_MESSAGE, sealEntry, sealHugeEntry } from '../entries/entry.ts'
 import type { Page } from './page.ts'
 import { PageLocation } from './page-location.ts'
 import type { SegmentFile, SegmentFiles, SpillSegment } from './segment-files.ts'
@@ -81,6 +81,7 @@ export class SpillFiles {
     const { files, onFailure } = this.#options
     try {
       const target = await this.#target()
+      for (const page of pages) if (page.isHuge) await sealHugeEntry(page.view, target.owner.seed, files.pause)
       let offset = target.file.bytes
       const parts: Buffer[] = []
       const places = pages.map((page) => {
@@ -146,7 +147,7 @@ function forEachLiveRun(page: Page, seed: number, take: (start: number, end: num
   for (let left = page.liveMessages; left > 0; ) {
     const end = at + view.getUint32(at)
     if (view.getUint8(at + ENTRY_KIND) === KIND_MESSAGE && page.isLive(at)) {
-      sealEntry(view, at, end, seed)
+      if (!page.isHuge) sealEntry(view, at, end, seed)
       if (start < 0) start = at
       left -= 1
     } else if (start >= 0) {

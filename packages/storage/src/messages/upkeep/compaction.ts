@@ -145,6 +145,7 @@ export class Compaction {
     let moved = 0
     for (let at = 0; at < used && page.liveMessages > 0 && moved < budget; at += view.getUint32(at)) {
       if (view.getUint8(at + ENTRY_KIND) !== KIND_MESSAGE || !page.isLive(at)) continue
+      if (page.isHuge && page.unsyncedExtents > 0) continue // A write reads the checksum that the copy would change.
       if (page.isShared(at) && this.#options.isSettled() === undefined) continue
       moved += this.#reappendMessage(page, at)
     }
@@ -158,12 +159,14 @@ export class Compaction {
     const targets = page.view.getUint16(at + ENTRY_COUNT)
     const bytes = page.view.getUint32(at) - (targets - kept.length) * TARGET_BYTES
     const segment = kept.length > 0 ? blocks.reserve(bytes) : undefined
-    const to = this.#memory.pageFor(segment, bytes)
+    // A huge entry that keeps its targets stays in the same memory, where only its checksum changes.
+    const isInPlace = page.isHuge && kept.length === targets
+    const to = isInPlace ? this.#memory.pages.takeSameMemory(page, segment) : this.#memory.pageFor(segment, bytes)
     const start = to.used
     this.#copy(page, at, to, kept)
     this.#memory.move(page, at, to, start, bytes)
     if (segment === undefined) return 0
-    sealEntry(to.view, start, start + bytes, segment.owner.seed)
+    if (!to.isHuge) sealEntry(to.view, start, start + bytes, segment.owner.seed)
     blocks.append(to, start, start + bytes)
     this.#options.appended(bytes)
     return bytes

@@ -8,14 +8,14 @@ import { assert } from '@warren/kernel'
 import { BLOCK_HEADER_BYTES } from '../../block.ts'
 import { FILE_HEADER_BYTES } from '../../file-header.ts'
 import { joinChecksum } from '../entries/checksum.ts'
-import { entryChecksum } from '../entries/entry.ts'
+import { entryChecksum, HUGE_ENTRY_BYTES } from '../entries/entry.ts'
 import { NO_ENTRIES } from '../entries/entry-block.ts'
 import type { Page } from '../segments/page.ts'
 import type { Segment } from '../segments/segment.ts'
 import type { SegmentFiles } from '../segments/segment-files.ts'
 
 /** Limits the size of one write. A larger entry gets a block of its own. */
-const BLOCK_BYTES_MAX = 8 * 1024 * 1024
+const BLOCK_BYTES_MAX = HUGE_ENTRY_BYTES
 
 class Extent {
   readonly page: Page

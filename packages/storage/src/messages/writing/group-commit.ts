@@ -13,7 +13,10 @@
  */
 import { type DiskFile, DiskFullError } from '@warren/kernel'
 import { BLOCK_HEADER_BYTES } from '../../block.ts'
-import { sealEntryBlock } from '../entries/entry-block.ts'
+import { joinChecksum } from '../entries/checksum.ts'
+import { entryChecksum, sealHugeEntry } from '../entries/entry.ts'
+import { NO_ENTRIES, sealEntryBlock } from '../entries/entry-block.ts'
+import type { Page } from '../segments/page.ts'
 import type { Segment } from '../segments/segment.ts'
 import type { SegmentFile, SegmentFiles } from '../segments/segment-files.ts'
 import type { Block, BlockQueue } from './block-queue.ts'
@@ -97,8 +100,11 @@ export class GroupCommit {
     if (block === undefined) return
     this.#writing = block
     const file = block.segment.file
-    if (file?.handle !== undefined && file.bytes >= block.offset + block.bytes) this.#write(block)
-    else this.#openThenWrite(block)
+    const page = block.extents[0]?.page
+    if (page?.isHuge === true)
+      this.#writeAfter(Promise.all([this.#allocate(block), this.#sealHuge(block, page)]), block)
+    else if (file?.handle !== undefined && file.bytes >= block.offset + block.bytes) this.#write(block)
+    else this.#writeAfter(this.#allocate(block), block)
   }
 
   /** Creates the file for the next segment in the background. */
@@ -113,8 +119,14 @@ export class GroupCommit {
     this.#nextFile = { id, file }
   }
 
-  #openThenWrite(block: Block): void {
-    this.#allocate(block).then(
+  /** The huge entry is the only one in its block. */
+  async #sealHuge(block: Block, { view }: Page): Promise<void> {
+    await sealHugeEntry(view, block.segment.owner.seed, this.#files.pause)
+    block.checksum = joinChecksum(NO_ENTRIES, entryChecksum(view, 0))
+  }
+
+  #writeAfter(prepared: Promise<unknown>, block: Block): void {
+    prepared.then(
       () => {
         if (!this.#failed) this.#write(block)
       },
