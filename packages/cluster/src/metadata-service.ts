@@ -41,7 +41,9 @@ import { LeaderDuties } from './membership/leader-duties.ts'
 import { MembershipCheck } from './membership/membership-check.ts'
 import { type ForgetError, forgetMember } from './membership/membership-client.ts'
 import { MembershipCoordinator } from './membership/membership-coordinator.ts'
+import { OwnLabels } from './membership/own-labels.ts'
 import { type DeclaredDown, OwnStanding } from './membership/own-standing.ts'
+import { ReplicaRebuilder } from './membership/replica-rebuilder.ts'
 import { type StartRefusal, StartUp } from './membership/start-up.ts'
 import { IsolationDetector } from './partition/isolation-detector.ts'
 import { PartitionMonitor } from './partition/partition-monitor.ts'
@@ -64,6 +66,8 @@ export class MetadataService implements MetadataAccess {
   readonly #host: ClusterHost
   readonly #coordinator: MembershipCoordinator
   readonly #duties: LeaderDuties
+  readonly #labels: OwnLabels
+  readonly #rebuilder: ReplicaRebuilder | undefined
   readonly #doubt: MembershipCheck
   readonly #standing: OwnStanding
   readonly #partition: PartitionMonitor
@@ -118,6 +122,8 @@ export class MetadataService implements MetadataAccess {
     this.#coordinator = new MembershipCoordinator(this.#host)
     this.#isolation = new IsolationDetector(self.id, this.#watch.detector, this.#settings.heartbeatMs)
     this.#duties = new LeaderDuties(this.#host)
+    this.#labels = new OwnLabels(this.#host)
+    this.#rebuilder = options.rebuild && new ReplicaRebuilder(this, options.rebuild, log)
     this.#doubt = new MembershipCheck(this.#host, () => this.#standing.declareDown('removed'))
     this.#partitionNotifier = new PartitionNotifier({
       self,
@@ -200,6 +206,7 @@ export class MetadataService implements MetadataAccess {
     const hears = this.#watch.heard()
     const { featureFlags = FEATURE_FLAG_NAMES } = this.#options.self
     const facts = { host, clusterPort, amqpPort, version, hears, featureFlags }
+    this.#labels.publish() // Before nodeUp, which places mirrors on this node.
     this.propose({ kind: 'nodeUp', node: id, incarnation, ...facts }, (outcome) => {
       if (outcome.ok) this.#standing.announced()
       done(outcome)
@@ -405,6 +412,9 @@ export class MetadataService implements MetadataAccess {
     this.#isolation.tick(nowMs, this.#replica.node.configuration.voters as readonly NodeId[], this.isCurrent(nowMs))
     this.#partition.tick(nowMs, this.#standing.isAnnounced)
     if (this.#standing.isStarted) this.#doubt.tick(nowMs)
+    if (!this.#standing.isAnnounced) return
+    this.#labels.publish()
+    this.#rebuilder?.tick(nowMs, this.isLeader)
   }
 
   #halt(): void {

@@ -5,6 +5,7 @@ import type { Command, Metadata } from '@warren/model'
 import type { ControlLanes, OwnVitals, Peer } from './interfaces/control.ts'
 import type { ClusterSettings, LocalMember, ProposeDone } from './interfaces/metadata-access.ts'
 import type { RaftRecovery, RaftStore } from './interfaces/raft-store.ts'
+import type { RebuildSettings } from './membership/replica-rebuilder.ts'
 import type { PartitionHandling } from './partition/partition-handling.ts'
 
 /** Intercepts a command before it is proposed. A filter calls `next.propose`, or calls `done` asynchronously. */
@@ -31,6 +32,8 @@ export interface MetadataServiceOptions {
   readonly lineage?: Lineage
   /** Default: auto. */
   readonly partitionHandling?: PartitionHandling
+  /** Default: replicas are never rebuilt. */
+  readonly rebuild?: RebuildSettings
   /** Starts a new lineage alone and removes these members (force_boot, forget_cluster_node --offline). */
   readonly forced?: { readonly forget: readonly NodeId[] }
   /** Enforce this node's configuration, in this order. */

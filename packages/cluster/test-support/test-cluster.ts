@@ -48,6 +48,7 @@ export class TestNode {
   /** Of clients, as it tells the others. */
   connections = 0
   alarms: readonly Alarm[] = []
+  labels: Pick<LocalMember, 'zone' | 'machine'> = {}
   /** What partitions asked of it, in order. */
   readonly partition: string[] = []
   /** Of a history that it has left, for the one that it follows. */
@@ -78,6 +79,7 @@ export class TestNode {
       clusterPort: this.port,
       amqpPort: 5672,
       version: '1',
+      ...this.labels,
       ...(this.#cluster.featureFlags === undefined ? {} : { featureFlags: this.#cluster.featureFlags }),
     }
   }
@@ -212,7 +214,7 @@ export class TestNode {
   }
 
   #newService(forced?: MetadataServiceOptions['forced']): MetadataService {
-    const { time, network, settings, handling } = this.#cluster
+    const { time, network, settings, handling, rebuild } = this.#cluster
     const isRam = this.role === 'ram'
     const options: MetadataServiceOptions = {
       self: this.self,
@@ -227,6 +229,7 @@ export class TestNode {
       settings,
       onFailure: (error) => this.failures.push(error),
       ...(forced === undefined ? {} : { forced }),
+      ...(rebuild === undefined ? {} : { rebuild }),
       ...(handling === undefined ? {} : { partitionHandling: handling }),
       ...(this.lineage === undefined ? {} : { lineage: this.lineage }),
       vitals: () => ({ connections: this.connections, alarms: this.alarms }),
@@ -284,6 +287,7 @@ export class TestCluster {
   readonly featureFlags: readonly string[] | undefined
   /** Nodes that were declared down start over. */
   restarts = false
+  rebuild: MetadataServiceOptions['rebuild'] = undefined
   #lastId: number
 
   constructor(

@@ -59,7 +59,21 @@ export function describeConfig(config: Config): { readonly [key: string]: Json }
     described[setting] = listeners.map(({ address }) => showAddress(address))
   if (config.clusterName !== undefined) described['cluster_name'] = config.clusterName
   Object.assign(described, describeFormation(config), describeInterNodeTls(config), ...describePorts(config))
+  Object.assign(described, describeFailureDomains(config))
   return Object.fromEntries(Object.entries(described).sort(([a], [b]) => (a < b ? -1 : 1)))
+}
+
+function describeFailureDomains(config: Config): Record<string, Json> {
+  const { zone, machine, rebuildAfterSeconds, isReconciling, targetGroupSize } = config
+  const values = {
+    'node.zone': zone,
+    'node.machine': machine,
+    'replicas.rebuild_after': rebuildAfterSeconds,
+    'quorum_queue.continuous_membership_reconciliation.target_group_size': isReconciling ? targetGroupSize : undefined,
+  }
+  return Object.fromEntries(
+    Object.entries(values).flatMap(([key, value]) => (value === undefined ? [] : [[key, value]])),
+  )
 }
 
 function describeFormation({ formation }: Config): Record<string, Json> {

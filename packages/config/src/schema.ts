@@ -4,6 +4,7 @@
  */
 
 import type { QueueType } from '@warren/model'
+import { FAILURE_DOMAIN_SETTINGS } from './cluster/failure-domain-settings.ts'
 import { FORMATION_SETTINGS } from './cluster/formation-settings.ts'
 import { INTER_NODE_TLS_SETTINGS } from './cluster/inter-node-tls.ts'
 import { PARTITION_SETTINGS } from './cluster/partition-settings.ts'
@@ -61,6 +62,7 @@ export function settingsTable(ownHost: string) {
     ...VHOST_DEFAULT_SETTINGS,
     ...PASSWORD_SETTINGS,
     ...CLUSTER_SETTINGS,
+    ...FAILURE_DOMAIN_SETTINGS,
     ...PARTITION_SETTINGS,
     ...FORMATION_SETTINGS,
     ...INTER_NODE_TLS_SETTINGS,

@@ -4,12 +4,21 @@ import { decideBind, decideChangeBindings, decideUnbind } from './apply/binding.
 import { decideChangeQueue } from './apply/change-queue.ts'
 import { decideBootstrap, decideEnableFeatureFlag, decideSetClusterName, decideStartLineage } from './apply/cluster.ts'
 import { decideDeclareExchange, decideDeleteExchange } from './apply/exchange.ts'
-import { decideAddMember, decideRemoveMember, decideRenameMember, decideSetMemberRole } from './apply/member.ts'
+import {
+  decideAddMember,
+  decideRemoveMember,
+  decideRenameMember,
+  decideSetFailureDomain,
+  decideSetMemberRole,
+} from './apply/member.ts'
 import {
   decideAddReplica,
+  decideGrowReplicas,
   decideGrowSyncSet,
+  decideRebuildReplica,
   decideRemoveReplica,
   decideShrinkSyncSet,
+  decideSpreadReplicas,
   decideTransferLeader,
 } from './apply/mirroring.ts'
 import { decideNodeDown, decideNodeUp, decideSetDraining } from './apply/node.ts'
@@ -70,6 +79,7 @@ const DECIDERS: Deciders = {
   nodeUp: decideNodeUp,
   nodeDown: decideNodeDown,
   setDraining: decideSetDraining,
+  setFailureDomain: decideSetFailureDomain,
   connectionClosed: decideConnectionClosed,
   startLineage: decideStartLineage,
   renameMember: decideRenameMember,
@@ -78,6 +88,9 @@ const DECIDERS: Deciders = {
   transferLeader: decideTransferLeader,
   addReplica: decideAddReplica,
   removeReplica: decideRemoveReplica,
+  spreadReplicas: decideSpreadReplicas,
+  rebuildReplica: decideRebuildReplica,
+  growReplicas: decideGrowReplicas,
   setPolicy: decideSetPolicy,
   clearPolicy: decideClearPolicy,
   setOperatorPolicy: decideSetOperatorPolicy,

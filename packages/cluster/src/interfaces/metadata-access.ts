@@ -14,6 +14,8 @@ export interface LocalMember {
   readonly clusterPort: number
   readonly amqpPort: number
   readonly version: string
+  readonly zone?: string | undefined
+  readonly machine?: string | undefined
   /** The feature flags that the software supports. Default: all. Tests restrict them to imitate an older release. */
   readonly featureFlags?: readonly string[]
 }

@@ -3,7 +3,7 @@
  * them.
  */
 import type { Incarnation, NodeName } from '@warren/kernel'
-import type { AddMember, RemoveMember, RenameMember, SetMemberRole } from '../schema/command.ts'
+import type { AddMember, RemoveMember, RenameMember, SetFailureDomain, SetMemberRole } from '../schema/command.ts'
 import type { MemberRecord } from '../schema/record.ts'
 import type { Change } from '../state/change.ts'
 import { change, type Decision, keep, refuse } from '../state/decision.ts'
@@ -30,6 +30,8 @@ export function decideAddMember(state: MetadataState, command: AddMember): Decis
       upSince: 0,
       isDraining: false,
       featureFlags: command.featureFlags ?? [],
+      zone: undefined,
+      machine: undefined,
     }),
   )
 }
@@ -64,6 +66,13 @@ export function decideRenameMember(state: MetadataState, command: RenameMember):
   if (member.name === command.name) return keep()
   if (isTaken(state, command.name)) return refuse({ kind: 'memberNameTaken', node: command.name })
   return change((target) => target.replaceMember('memberChanged', { ...member, name: command.name }))
+}
+
+export function decideSetFailureDomain(state: MetadataState, { node, zone, machine }: SetFailureDomain): Decision {
+  const member = state.members.get(node)
+  if (member === undefined) return refuse({ kind: 'noSuchMember', node })
+  if (member.zone === zone && member.machine === machine) return keep()
+  return change((target) => target.replaceMember('memberChanged', { ...member, zone, machine }))
 }
 
 function isTaken(state: MetadataState, name: NodeName): boolean {

@@ -12,13 +12,23 @@
  * (state/parted.ts).
  */
 
-import type { AddReplica, GrowSyncSet, RemoveReplica, ShrinkSyncSet, TransferLeader } from '../schema/command.ts'
+import type {
+  AddReplica,
+  GrowReplicas,
+  GrowSyncSet,
+  RebuildReplica,
+  RemoveReplica,
+  ShrinkSyncSet,
+  SpreadReplicas,
+  TransferLeader,
+} from '../schema/command.ts'
 import type { DomainError } from '../schema/domain-error.ts'
 import { isStream, needsMajority } from '../schema/queue-types.ts'
-import { completeReplicas, replicasMin } from '../schema/quorum.ts'
-import type { QueueRecord } from '../schema/record.ts'
+import { completeReplicas, isBelowMinimum, replicasMin } from '../schema/quorum.ts'
+import type { QueueRecord, ReplicaMove } from '../schema/record.ts'
 import { change, type Decision, homeNodeDown, keep, refuse } from '../state/decision.ts'
-import { place, promote, without } from '../state/placement.ts'
+import { grownGroup, place, promote, startMove, without } from '../state/placement.ts'
+import { bestMove, moveFrom } from '../state/spread.ts'
 import type { MetadataState } from '../state/state.ts'
 
 export function decideGrowSyncSet(state: MetadataState, command: GrowSyncSet): Decision {
@@ -127,4 +137,39 @@ export function decideRemoveReplica(state: MetadataState, { uid, node }: RemoveR
 function quorumQueue(state: MetadataState, uid: AddReplica['uid']): QueueRecord | undefined {
   const queue = state.queueByUid(uid)
   return queue !== undefined && needsMajority(queue) ? queue : undefined
+}
+
+// The next three commands repair the placement of a queue. Each chooses its nodes when it is applied, and has no effect if
+// nothing needs repair by then, so a late or repeated proposal is harmless. The placement rules finish or cancel a move
+// (P10), whatever happens to its proposer.
+
+export function decideSpreadReplicas(state: MetadataState, { uid }: SpreadReplicas): Decision {
+  const queue = repairable(state, uid)
+  return queue === undefined ? keep() : decideMove(queue, bestMove(state, queue))
+}
+
+export function decideRebuildReplica(state: MetadataState, { uid, node }: RebuildReplica): Decision {
+  const queue = repairable(state, uid)
+  if (queue === undefined || !needsMajority(queue) || !queue.mirrors.includes(node)) return keep()
+  return state.isRunning(node) ? keep() : decideMove(queue, moveFrom(state, queue, state.sharedId(node)))
+}
+
+export function decideGrowReplicas(state: MetadataState, { uid, size }: GrowReplicas): Decision {
+  const queue = repairable(state, uid)
+  if (queue === undefined || !needsMajority(queue)) return keep()
+  const mirrors = grownGroup(state, queue, size)
+  if (mirrors.length <= queue.mirrors.length) return keep()
+  return change((target) => target.replaceQueue({ ...queue, mirrors, mirrorsChangedAt: target.index }))
+}
+
+/** A policy that names nodes, or all nodes, leaves no choice. A minority of a group does not change the group. */
+function repairable(state: MetadataState, uid: QueueRecord['uid']): QueueRecord | undefined {
+  const queue = state.queueByUid(uid)
+  if (queue === undefined || queue.state === 'down' || queue.move !== undefined) return undefined
+  if (needsMajority(queue)) return isBelowMinimum(queue) ? undefined : queue
+  return queue.settings.mirroring?.mode === 'exactly' ? queue : undefined
+}
+
+function decideMove(queue: QueueRecord, move: ReplicaMove | undefined): Decision {
+  return move === undefined ? keep() : change((target) => target.replaceQueue(startMove(queue, move, target.index)))
 }

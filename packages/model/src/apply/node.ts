@@ -25,7 +25,7 @@ import { completeReplicas } from '../schema/quorum.ts'
 import type { MemberRecord, QueueRecord } from '../schema/record.ts'
 import type { Change } from '../state/change.ts'
 import { change, type Decision, keep, refuse } from '../state/decision.ts'
-import { nextEpoch, place, promote, without, withoutMirrors } from '../state/placement.ts'
+import { nextEpoch, place, promote, respread, without, withoutMirrors } from '../state/placement.ts'
 import type { MetadataState } from '../state/state.ts'
 import { removeExchange } from './binding.ts'
 import { removeQueue } from './queue.ts'
@@ -243,7 +243,7 @@ function restoreQueues(target: Change, node: NodeId): void {
     if (queue.leader === node) target.replaceQueue(resume(state, queue, index))
     else if (queue.state === 'running') {
       if (queue.mirrors.includes(node)) updatePlacement(target, withNewMirror(queue, index))
-      else if (queue.settings.mirroring !== undefined) updatePlacement(target, queue)
+      else if (queue.settings.mirroring !== undefined) updatePlacement(target, queue, respread)
     } else if (completeReplicas(queue).includes(node)) {
       target.replaceQueue(revived(state, promote(state, queue, { successor: node, index }), index))
     }
@@ -255,8 +255,8 @@ function withNewMirror(queue: QueueRecord, index: number): QueueRecord {
   return { ...queue, mirrorsChangedAt: index }
 }
 
-function updatePlacement(target: Change, queue: QueueRecord): void {
-  const placed = place(target.state, queue, target.index)
+function updatePlacement(target: Change, queue: QueueRecord, rule = place): void {
+  const placed = rule(target.state, queue, target.index)
   if (placed !== target.state.queueByUid(queue.uid)) target.replaceQueue(placed)
 }
 

@@ -189,6 +189,7 @@ function newQueue(state: MetadataState, command: DeclareQueue, index: number): Q
       names: command.former.names.filter((former) => state.queue(vhost, former) === undefined),
       reorderedAt: 0,
     },
+    move: undefined,
   }
 }
 

@@ -118,6 +118,10 @@ const READERS: Readers = {
     const message = embedded<'SetDraining'>(command.setDraining)
     return { kind: 'setDraining', ...readNode(message), isDraining: message.isDraining }
   },
+  setFailureDomain(command) {
+    const { node, zone, machine } = embedded<'SetFailureDomain'>(command.setFailureDomain)
+    return { kind: 'setFailureDomain', node: node as NodeId, zone: zone ?? undefined, machine: machine ?? undefined }
+  },
   connectionClosed(command) {
     const { connection } = embedded<'ConnectionClosed'>(command.connectionClosed)
     return { kind: 'connectionClosed', connection }
@@ -150,6 +154,18 @@ const READERS: Readers = {
   },
   addReplica: ({ addReplica }) => ({ kind: 'addReplica', ...readReplica(embedded<'Replica'>(addReplica)) }),
   removeReplica: ({ removeReplica }) => ({ kind: 'removeReplica', ...readReplica(embedded<'Replica'>(removeReplica)) }),
+  spreadReplicas(command) {
+    const { uid } = embedded<'SpreadReplicas'>(command.spreadReplicas)
+    return { kind: 'spreadReplicas', uid: wireInteger(uid) as QueueUid }
+  },
+  rebuildReplica: (command) => ({
+    kind: 'rebuildReplica',
+    ...readReplica(embedded<'Replica'>(command.rebuildReplica)),
+  }),
+  growReplicas(command) {
+    const { uid, size } = embedded<'GrowReplicas'>(command.growReplicas)
+    return { kind: 'growReplicas', uid: wireInteger(uid) as QueueUid, size }
+  },
   setPolicy: (command) => ({ kind: 'setPolicy', ...readPolicy(embedded<'Policy'>(command.setPolicy)) }),
   clearPolicy: (command) => ({ kind: 'clearPolicy', ...readPolicyNames(embedded<'ClearPolicy'>(command.clearPolicy)) }),
   setOperatorPolicy(command) {

@@ -38,6 +38,7 @@ const WRITERS: Writers = {
   nodeUp: (command) => ({ nodeUp: writeNodeUp(command) }),
   nodeDown: (command) => ({ nodeDown: command }),
   setDraining: (command) => ({ setDraining: command }),
+  setFailureDomain: ({ node, zone = null, machine = null }) => ({ setFailureDomain: { node, zone, machine } }),
   startLineage: ({ forgotten, apart = [], ...command }) => ({
     startLineage: { ...command, forgotten: [...forgotten], apart: [...apart] },
   }),
@@ -47,6 +48,9 @@ const WRITERS: Writers = {
   transferLeader: (command) => ({ transferLeader: command }),
   addReplica: (command) => ({ addReplica: command }),
   removeReplica: (command) => ({ removeReplica: command }),
+  spreadReplicas: (command) => ({ spreadReplicas: command }),
+  rebuildReplica: (command) => ({ rebuildReplica: command }),
+  growReplicas: (command) => ({ growReplicas: command }),
   setPolicy: (command) => ({ setPolicy: command }),
   clearPolicy: (command) => ({ clearPolicy: command }),
   setOperatorPolicy: (command) => ({ setOperatorPolicy: command }),

@@ -32,6 +32,7 @@ import type {
   PolicyRecord,
   PolicyTarget,
   QueueRecord,
+  ReplicaMove,
   TopicPermissionRecord,
   UserRecord,
   VhostRecord,
@@ -40,10 +41,10 @@ import type { MetadataState } from '../state/state.ts'
 import { bytesToTable, embedded, MalformedError, type Read, tableToBytes, type Written, wireInteger } from './wire.ts'
 
 export function writeMember(member: MemberRecord): Written<'Member'> {
-  const { role, featureFlags, isDraining, ...rest } = member
+  const { role, featureFlags, isDraining, zone = null, machine = null, ...rest } = member
   // Omitted when false, so that the state hash matches that of versions without the field.
   const drained = isDraining ? { isDraining } : {}
-  return { ...rest, ram: role === 'ram', featureFlags: [...featureFlags], ...drained }
+  return { ...rest, ram: role === 'ram', featureFlags: [...featureFlags], zone, machine, ...drained }
 }
 
 export function readMember(message: Read<'Member'>): MemberRecord {
@@ -60,6 +61,8 @@ export function readMember(message: Read<'Member'>): MemberRecord {
     upSince: wireInteger(message.upSince),
     isDraining: message.isDraining,
     featureFlags: message.featureFlags,
+    zone: message.zone ?? undefined,
+    machine: message.machine ?? undefined,
   }
 }
 
@@ -112,6 +115,7 @@ export function writeQueue(queue: QueueRecord): Written<'Queue'> {
     operatorPolicy: queue.operatorPolicy ?? null,
     mirrorsChangedAt: queue.mirrorsChangedAt,
     former: queue.former === undefined ? null : writeFormer(queue.former),
+    move: queue.move ?? null,
   }
 }
 
@@ -158,7 +162,12 @@ export function readQueue(message: Read<'Queue'>, state: MetadataState): QueueRe
     quorum: state.sharedIds(message.quorum as NodeId[]),
     state: message.down ? 'down' : 'running',
     former: message.former == null ? undefined : readFormer(embedded<'FormerQueue'>(message.former)),
+    move: message.move == null ? undefined : readMove(embedded<'ReplicaMove'>(message.move), state),
   }
+}
+
+function readMove({ from, to }: Read<'ReplicaMove'>, state: MetadataState): ReplicaMove {
+  return { from: state.sharedId(from as NodeId), to: state.sharedId(to as NodeId) }
 }
 
 function readEpoch(message: Read<'QueueEpoch'>, state: MetadataState): EpochRecord {

@@ -290,7 +290,11 @@ export const warren = $root.warren = (() => {
              * @property {warren.metadata.Replica.$Properties|null} [removeReplica] Command removeReplica
              * @property {warren.metadata.ChangeQueue.$Properties|null} [changeQueue] Command changeQueue
              * @property {warren.metadata.ChangeBindings.$Properties|null} [changeBindings] Command changeBindings
-             * @property {"bootstrap"|"declareExchange"|"deleteExchange"|"declareQueue"|"deleteQueue"|"bind"|"unbind"|"addVhost"|"deleteVhost"|"addUser"|"deleteUser"|"changePassword"|"setUserTags"|"setPermissions"|"clearPermissions"|"setTopicPermissions"|"clearTopicPermissions"|"setClusterName"|"addMember"|"removeMember"|"setMemberRole"|"nodeUp"|"nodeDown"|"connectionClosed"|"startLineage"|"renameMember"|"enableFeatureFlag"|"setPolicy"|"clearPolicy"|"growSyncSet"|"shrinkSyncSet"|"transferLeader"|"setDraining"|"setOperatorPolicy"|"clearOperatorPolicy"|"mergeDefinition"|"settleDefinitions"|"setParameter"|"clearParameter"|"addReplica"|"removeReplica"|"changeQueue"|"changeBindings"} [kind] Command kind
+             * @property {warren.metadata.SetFailureDomain.$Properties|null} [setFailureDomain] Command setFailureDomain
+             * @property {warren.metadata.SpreadReplicas.$Properties|null} [spreadReplicas] Command spreadReplicas
+             * @property {warren.metadata.Replica.$Properties|null} [rebuildReplica] Command rebuildReplica
+             * @property {warren.metadata.GrowReplicas.$Properties|null} [growReplicas] Command growReplicas
+             * @property {"bootstrap"|"declareExchange"|"deleteExchange"|"declareQueue"|"deleteQueue"|"bind"|"unbind"|"addVhost"|"deleteVhost"|"addUser"|"deleteUser"|"changePassword"|"setUserTags"|"setPermissions"|"clearPermissions"|"setTopicPermissions"|"clearTopicPermissions"|"setClusterName"|"addMember"|"removeMember"|"setMemberRole"|"nodeUp"|"nodeDown"|"connectionClosed"|"startLineage"|"renameMember"|"enableFeatureFlag"|"setPolicy"|"clearPolicy"|"growSyncSet"|"shrinkSyncSet"|"transferLeader"|"setDraining"|"setOperatorPolicy"|"clearOperatorPolicy"|"mergeDefinition"|"settleDefinitions"|"setParameter"|"clearParameter"|"addReplica"|"removeReplica"|"changeQueue"|"changeBindings"|"setFailureDomain"|"spreadReplicas"|"rebuildReplica"|"growReplicas"} [kind] Command kind
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -348,9 +352,13 @@ export const warren = $root.warren = (() => {
              *   removeReplica?: warren.metadata.Replica.$Shape|null;
              *   changeQueue?: warren.metadata.ChangeQueue.$Shape|null;
              *   changeBindings?: warren.metadata.ChangeBindings.$Shape|null;
+             *   setFailureDomain?: warren.metadata.SetFailureDomain.$Shape|null;
+             *   spreadReplicas?: warren.metadata.SpreadReplicas.$Shape|null;
+             *   rebuildReplica?: warren.metadata.Replica.$Shape|null;
+             *   growReplicas?: warren.metadata.GrowReplicas.$Shape|null;
              *   $unknowns?: Array.<Uint8Array>;
              * } & (
-             *   ({ kind?: undefined; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null }|{ kind?: "bootstrap"; bootstrap: warren.metadata.Bootstrap.$Shape; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null }|{ kind?: "declareExchange"; bootstrap?: null; declareExchange: warren.metadata.DeclareExchange.$Shape; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null }|{ kind?: "deleteExchange"; bootstrap?: null; declareExchange?: null; deleteExchange: warren.metadata.DeleteExchange.$Shape; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null }|{ kind?: "declareQueue"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue: warren.metadata.DeclareQueue.$Shape; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null }|{ kind?: "deleteQueue"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue: warren.metadata.DeleteQueue.$Shape; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null }|{ kind?: "bind"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind: warren.metadata.Binding.$Shape; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null }|{ kind?: "unbind"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind: warren.metadata.Binding.$Shape; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null }|{ kind?: "addVhost"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost: warren.metadata.AddVhost.$Shape; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null }|{ kind?: "deleteVhost"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost: warren.metadata.DeleteVhost.$Shape; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null }|{ kind?: "addUser"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser: warren.metadata.AddUser.$Shape; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null }|{ kind?: "deleteUser"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser: warren.metadata.DeleteUser.$Shape; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null }|{ kind?: "changePassword"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword: warren.metadata.ChangePassword.$Shape; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null }|{ kind?: "setUserTags"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags: warren.metadata.SetUserTags.$Shape; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null }|{ kind?: "setPermissions"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions: warren.metadata.Permission.$Shape; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null }|{ kind?: "clearPermissions"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions: warren.metadata.ClearPermissions.$Shape; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null }|{ kind?: "setTopicPermissions"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions: warren.metadata.TopicPermission.$Shape; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null }|{ kind?: "clearTopicPermissions"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions: warren.metadata.ClearTopicPermissions.$Shape; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null }|{ kind?: "setClusterName"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName: warren.metadata.SetClusterName.$Shape; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null }|{ kind?: "addMember"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember: warren.metadata.AddMember.$Shape; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null }|{ kind?: "removeMember"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember: warren.metadata.RemoveMember.$Shape; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null }|{ kind?: "setMemberRole"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole: warren.metadata.SetMemberRole.$Shape; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null }|{ kind?: "nodeUp"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp: warren.metadata.NodeUp.$Shape; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null }|{ kind?: "nodeDown"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown: warren.metadata.NodeDown.$Shape; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null }|{ kind?: "connectionClosed"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed: warren.metadata.ConnectionClosed.$Shape; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null }|{ kind?: "startLineage"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage: warren.metadata.StartLineage.$Shape; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null }|{ kind?: "renameMember"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember: warren.metadata.RenameMember.$Shape; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null }|{ kind?: "enableFeatureFlag"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag: warren.metadata.EnableFeatureFlag.$Shape; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null }|{ kind?: "setPolicy"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy: warren.metadata.Policy.$Shape; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null }|{ kind?: "clearPolicy"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy: warren.metadata.ClearPolicy.$Shape; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null }|{ kind?: "growSyncSet"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet: warren.metadata.GrowSyncSet.$Shape; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null }|{ kind?: "shrinkSyncSet"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet: warren.metadata.ShrinkSyncSet.$Shape; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null }|{ kind?: "transferLeader"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader: warren.metadata.TransferLeader.$Shape; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null }|{ kind?: "setDraining"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining: warren.metadata.SetDraining.$Shape; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null }|{ kind?: "setOperatorPolicy"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy: warren.metadata.Policy.$Shape; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null }|{ kind?: "clearOperatorPolicy"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy: warren.metadata.ClearPolicy.$Shape; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null }|{ kind?: "mergeDefinition"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition: warren.metadata.MergeDefinition.$Shape; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null }|{ kind?: "settleDefinitions"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions: warren.metadata.SettleDefinitions.$Shape; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null }|{ kind?: "setParameter"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter: warren.metadata.Parameter.$Shape; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null }|{ kind?: "clearParameter"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter: warren.metadata.Parameter.$Shape; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null }|{ kind?: "addReplica"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica: warren.metadata.Replica.$Shape; removeReplica?: null; changeQueue?: null; changeBindings?: null }|{ kind?: "removeReplica"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica: warren.metadata.Replica.$Shape; changeQueue?: null; changeBindings?: null }|{ kind?: "changeQueue"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue: warren.metadata.ChangeQueue.$Shape; changeBindings?: null }|{ kind?: "changeBindings"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings: warren.metadata.ChangeBindings.$Shape })
+             *   ({ kind?: undefined; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica?: null; growReplicas?: null }|{ kind?: "bootstrap"; bootstrap: warren.metadata.Bootstrap.$Shape; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica?: null; growReplicas?: null }|{ kind?: "declareExchange"; bootstrap?: null; declareExchange: warren.metadata.DeclareExchange.$Shape; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica?: null; growReplicas?: null }|{ kind?: "deleteExchange"; bootstrap?: null; declareExchange?: null; deleteExchange: warren.metadata.DeleteExchange.$Shape; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica?: null; growReplicas?: null }|{ kind?: "declareQueue"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue: warren.metadata.DeclareQueue.$Shape; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica?: null; growReplicas?: null }|{ kind?: "deleteQueue"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue: warren.metadata.DeleteQueue.$Shape; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica?: null; growReplicas?: null }|{ kind?: "bind"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind: warren.metadata.Binding.$Shape; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica?: null; growReplicas?: null }|{ kind?: "unbind"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind: warren.metadata.Binding.$Shape; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica?: null; growReplicas?: null }|{ kind?: "addVhost"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost: warren.metadata.AddVhost.$Shape; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica?: null; growReplicas?: null }|{ kind?: "deleteVhost"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost: warren.metadata.DeleteVhost.$Shape; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica?: null; growReplicas?: null }|{ kind?: "addUser"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser: warren.metadata.AddUser.$Shape; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica?: null; growReplicas?: null }|{ kind?: "deleteUser"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser: warren.metadata.DeleteUser.$Shape; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica?: null; growReplicas?: null }|{ kind?: "changePassword"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword: warren.metadata.ChangePassword.$Shape; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica?: null; growReplicas?: null }|{ kind?: "setUserTags"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags: warren.metadata.SetUserTags.$Shape; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica?: null; growReplicas?: null }|{ kind?: "setPermissions"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions: warren.metadata.Permission.$Shape; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica?: null; growReplicas?: null }|{ kind?: "clearPermissions"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions: warren.metadata.ClearPermissions.$Shape; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica?: null; growReplicas?: null }|{ kind?: "setTopicPermissions"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions: warren.metadata.TopicPermission.$Shape; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica?: null; growReplicas?: null }|{ kind?: "clearTopicPermissions"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions: warren.metadata.ClearTopicPermissions.$Shape; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica?: null; growReplicas?: null }|{ kind?: "setClusterName"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName: warren.metadata.SetClusterName.$Shape; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica?: null; growReplicas?: null }|{ kind?: "addMember"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember: warren.metadata.AddMember.$Shape; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica?: null; growReplicas?: null }|{ kind?: "removeMember"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember: warren.metadata.RemoveMember.$Shape; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica?: null; growReplicas?: null }|{ kind?: "setMemberRole"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole: warren.metadata.SetMemberRole.$Shape; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica?: null; growReplicas?: null }|{ kind?: "nodeUp"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp: warren.metadata.NodeUp.$Shape; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica?: null; growReplicas?: null }|{ kind?: "nodeDown"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown: warren.metadata.NodeDown.$Shape; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica?: null; growReplicas?: null }|{ kind?: "connectionClosed"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed: warren.metadata.ConnectionClosed.$Shape; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica?: null; growReplicas?: null }|{ kind?: "startLineage"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage: warren.metadata.StartLineage.$Shape; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica?: null; growReplicas?: null }|{ kind?: "renameMember"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember: warren.metadata.RenameMember.$Shape; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica?: null; growReplicas?: null }|{ kind?: "enableFeatureFlag"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag: warren.metadata.EnableFeatureFlag.$Shape; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica?: null; growReplicas?: null }|{ kind?: "setPolicy"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy: warren.metadata.Policy.$Shape; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica?: null; growReplicas?: null }|{ kind?: "clearPolicy"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy: warren.metadata.ClearPolicy.$Shape; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica?: null; growReplicas?: null }|{ kind?: "growSyncSet"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet: warren.metadata.GrowSyncSet.$Shape; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica?: null; growReplicas?: null }|{ kind?: "shrinkSyncSet"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet: warren.metadata.ShrinkSyncSet.$Shape; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica?: null; growReplicas?: null }|{ kind?: "transferLeader"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader: warren.metadata.TransferLeader.$Shape; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica?: null; growReplicas?: null }|{ kind?: "setDraining"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining: warren.metadata.SetDraining.$Shape; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica?: null; growReplicas?: null }|{ kind?: "setOperatorPolicy"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy: warren.metadata.Policy.$Shape; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica?: null; growReplicas?: null }|{ kind?: "clearOperatorPolicy"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy: warren.metadata.ClearPolicy.$Shape; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica?: null; growReplicas?: null }|{ kind?: "mergeDefinition"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition: warren.metadata.MergeDefinition.$Shape; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica?: null; growReplicas?: null }|{ kind?: "settleDefinitions"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions: warren.metadata.SettleDefinitions.$Shape; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica?: null; growReplicas?: null }|{ kind?: "setParameter"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter: warren.metadata.Parameter.$Shape; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica?: null; growReplicas?: null }|{ kind?: "clearParameter"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter: warren.metadata.Parameter.$Shape; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica?: null; growReplicas?: null }|{ kind?: "addReplica"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica: warren.metadata.Replica.$Shape; removeReplica?: null; changeQueue?: null; changeBindings?: null; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica?: null; growReplicas?: null }|{ kind?: "removeReplica"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica: warren.metadata.Replica.$Shape; changeQueue?: null; changeBindings?: null; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica?: null; growReplicas?: null }|{ kind?: "changeQueue"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue: warren.metadata.ChangeQueue.$Shape; changeBindings?: null; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica?: null; growReplicas?: null }|{ kind?: "changeBindings"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings: warren.metadata.ChangeBindings.$Shape; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica?: null; growReplicas?: null }|{ kind?: "setFailureDomain"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null; setFailureDomain: warren.metadata.SetFailureDomain.$Shape; spreadReplicas?: null; rebuildReplica?: null; growReplicas?: null }|{ kind?: "spreadReplicas"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null; setFailureDomain?: null; spreadReplicas: warren.metadata.SpreadReplicas.$Shape; rebuildReplica?: null; growReplicas?: null }|{ kind?: "rebuildReplica"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica: warren.metadata.Replica.$Shape; growReplicas?: null }|{ kind?: "growReplicas"; bootstrap?: null; declareExchange?: null; deleteExchange?: null; declareQueue?: null; deleteQueue?: null; bind?: null; unbind?: null; addVhost?: null; deleteVhost?: null; addUser?: null; deleteUser?: null; changePassword?: null; setUserTags?: null; setPermissions?: null; clearPermissions?: null; setTopicPermissions?: null; clearTopicPermissions?: null; setClusterName?: null; addMember?: null; removeMember?: null; setMemberRole?: null; nodeUp?: null; nodeDown?: null; connectionClosed?: null; startLineage?: null; renameMember?: null; enableFeatureFlag?: null; setPolicy?: null; clearPolicy?: null; growSyncSet?: null; shrinkSyncSet?: null; transferLeader?: null; setDraining?: null; setOperatorPolicy?: null; clearOperatorPolicy?: null; mergeDefinition?: null; settleDefinitions?: null; setParameter?: null; clearParameter?: null; addReplica?: null; removeReplica?: null; changeQueue?: null; changeBindings?: null; setFailureDomain?: null; spreadReplicas?: null; rebuildReplica?: null; growReplicas: warren.metadata.GrowReplicas.$Shape })
              * )} warren.metadata.Command.$Shape
              */
 
@@ -713,17 +721,49 @@ export const warren = $root.warren = (() => {
              */
             Command.prototype.changeBindings = null;
 
+            /**
+             * Command setFailureDomain.
+             * @member {warren.metadata.SetFailureDomain.$Properties|null|undefined} setFailureDomain
+             * @memberof warren.metadata.Command
+             * @instance
+             */
+            Command.prototype.setFailureDomain = null;
+
+            /**
+             * Command spreadReplicas.
+             * @member {warren.metadata.SpreadReplicas.$Properties|null|undefined} spreadReplicas
+             * @memberof warren.metadata.Command
+             * @instance
+             */
+            Command.prototype.spreadReplicas = null;
+
+            /**
+             * Command rebuildReplica.
+             * @member {warren.metadata.Replica.$Properties|null|undefined} rebuildReplica
+             * @memberof warren.metadata.Command
+             * @instance
+             */
+            Command.prototype.rebuildReplica = null;
+
+            /**
+             * Command growReplicas.
+             * @member {warren.metadata.GrowReplicas.$Properties|null|undefined} growReplicas
+             * @memberof warren.metadata.Command
+             * @instance
+             */
+            Command.prototype.growReplicas = null;
+
             // OneOf field names bound to virtual getters and setters
             let $oneOfFields;
 
             /**
              * Command kind.
-             * @member {"bootstrap"|"declareExchange"|"deleteExchange"|"declareQueue"|"deleteQueue"|"bind"|"unbind"|"addVhost"|"deleteVhost"|"addUser"|"deleteUser"|"changePassword"|"setUserTags"|"setPermissions"|"clearPermissions"|"setTopicPermissions"|"clearTopicPermissions"|"setClusterName"|"addMember"|"removeMember"|"setMemberRole"|"nodeUp"|"nodeDown"|"connectionClosed"|"startLineage"|"renameMember"|"enableFeatureFlag"|"setPolicy"|"clearPolicy"|"growSyncSet"|"shrinkSyncSet"|"transferLeader"|"setDraining"|"setOperatorPolicy"|"clearOperatorPolicy"|"mergeDefinition"|"settleDefinitions"|"setParameter"|"clearParameter"|"addReplica"|"removeReplica"|"changeQueue"|"changeBindings"|undefined} kind
+             * @member {"bootstrap"|"declareExchange"|"deleteExchange"|"declareQueue"|"deleteQueue"|"bind"|"unbind"|"addVhost"|"deleteVhost"|"addUser"|"deleteUser"|"changePassword"|"setUserTags"|"setPermissions"|"clearPermissions"|"setTopicPermissions"|"clearTopicPermissions"|"setClusterName"|"addMember"|"removeMember"|"setMemberRole"|"nodeUp"|"nodeDown"|"connectionClosed"|"startLineage"|"renameMember"|"enableFeatureFlag"|"setPolicy"|"clearPolicy"|"growSyncSet"|"shrinkSyncSet"|"transferLeader"|"setDraining"|"setOperatorPolicy"|"clearOperatorPolicy"|"mergeDefinition"|"settleDefinitions"|"setParameter"|"clearParameter"|"addReplica"|"removeReplica"|"changeQueue"|"changeBindings"|"setFailureDomain"|"spreadReplicas"|"rebuildReplica"|"growReplicas"|undefined} kind
              * @memberof warren.metadata.Command
              * @instance
              */
             $Object.defineProperty(Command.prototype, "kind", {
-                get: $util.oneOfGetter($oneOfFields = ["bootstrap", "declareExchange", "deleteExchange", "declareQueue", "deleteQueue", "bind", "unbind", "addVhost", "deleteVhost", "addUser", "deleteUser", "changePassword", "setUserTags", "setPermissions", "clearPermissions", "setTopicPermissions", "clearTopicPermissions", "setClusterName", "addMember", "removeMember", "setMemberRole", "nodeUp", "nodeDown", "connectionClosed", "startLineage", "renameMember", "enableFeatureFlag", "setPolicy", "clearPolicy", "growSyncSet", "shrinkSyncSet", "transferLeader", "setDraining", "setOperatorPolicy", "clearOperatorPolicy", "mergeDefinition", "settleDefinitions", "setParameter", "clearParameter", "addReplica", "removeReplica", "changeQueue", "changeBindings"]),
+                get: $util.oneOfGetter($oneOfFields = ["bootstrap", "declareExchange", "deleteExchange", "declareQueue", "deleteQueue", "bind", "unbind", "addVhost", "deleteVhost", "addUser", "deleteUser", "changePassword", "setUserTags", "setPermissions", "clearPermissions", "setTopicPermissions", "clearTopicPermissions", "setClusterName", "addMember", "removeMember", "setMemberRole", "nodeUp", "nodeDown", "connectionClosed", "startLineage", "renameMember", "enableFeatureFlag", "setPolicy", "clearPolicy", "growSyncSet", "shrinkSyncSet", "transferLeader", "setDraining", "setOperatorPolicy", "clearOperatorPolicy", "mergeDefinition", "settleDefinitions", "setParameter", "clearParameter", "addReplica", "removeReplica", "changeQueue", "changeBindings", "setFailureDomain", "spreadReplicas", "rebuildReplica", "growReplicas"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -845,6 +885,14 @@ export const warren = $root.warren = (() => {
                     $root.warren.metadata.ChangeQueue.encode(message.changeQueue, writer.uint32(/* id 42, wireType 2 =*/338).fork(), _depth + 1).ldelim();
                 if (message.changeBindings != null && $Object.hasOwnProperty.call(message, "changeBindings"))
                     $root.warren.metadata.ChangeBindings.encode(message.changeBindings, writer.uint32(/* id 50, wireType 2 =*/402).fork(), _depth + 1).ldelim();
+                if (message.setFailureDomain != null && $Object.hasOwnProperty.call(message, "setFailureDomain"))
+                    $root.warren.metadata.SetFailureDomain.encode(message.setFailureDomain, writer.uint32(/* id 51, wireType 2 =*/410).fork(), _depth + 1).ldelim();
+                if (message.spreadReplicas != null && $Object.hasOwnProperty.call(message, "spreadReplicas"))
+                    $root.warren.metadata.SpreadReplicas.encode(message.spreadReplicas, writer.uint32(/* id 52, wireType 2 =*/418).fork(), _depth + 1).ldelim();
+                if (message.rebuildReplica != null && $Object.hasOwnProperty.call(message, "rebuildReplica"))
+                    $root.warren.metadata.Replica.encode(message.rebuildReplica, writer.uint32(/* id 53, wireType 2 =*/426).fork(), _depth + 1).ldelim();
+                if (message.growReplicas != null && $Object.hasOwnProperty.call(message, "growReplicas"))
+                    $root.warren.metadata.GrowReplicas.encode(message.growReplicas, writer.uint32(/* id 54, wireType 2 =*/434).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -1188,6 +1236,34 @@ export const warren = $root.warren = (() => {
                                 break;
                             message.changeBindings = $root.warren.metadata.ChangeBindings.decode(reader, reader.size(), $undefined, _depth + 1, message.changeBindings);
                             message.kind = "changeBindings";
+                            continue;
+                        }
+                    case 51: {
+                            if (wireType !== 2)
+                                break;
+                            message.setFailureDomain = $root.warren.metadata.SetFailureDomain.decode(reader, reader.size(), $undefined, _depth + 1, message.setFailureDomain);
+                            message.kind = "setFailureDomain";
+                            continue;
+                        }
+                    case 52: {
+                            if (wireType !== 2)
+                                break;
+                            message.spreadReplicas = $root.warren.metadata.SpreadReplicas.decode(reader, reader.size(), $undefined, _depth + 1, message.spreadReplicas);
+                            message.kind = "spreadReplicas";
+                            continue;
+                        }
+                    case 53: {
+                            if (wireType !== 2)
+                                break;
+                            message.rebuildReplica = $root.warren.metadata.Replica.decode(reader, reader.size(), $undefined, _depth + 1, message.rebuildReplica);
+                            message.kind = "rebuildReplica";
+                            continue;
+                        }
+                    case 54: {
+                            if (wireType !== 2)
+                                break;
+                            message.growReplicas = $root.warren.metadata.GrowReplicas.decode(reader, reader.size(), $undefined, _depth + 1, message.growReplicas);
+                            message.kind = "growReplicas";
                             continue;
                         }
                     }
@@ -8215,6 +8291,533 @@ export const warren = $root.warren = (() => {
             return Replica;
         })();
 
+        metadata.SetFailureDomain = (function() {
+
+            /**
+             * Properties of a SetFailureDomain.
+             * @typedef {Object} warren.metadata.SetFailureDomain.$Properties
+             * @property {string|null} [node] SetFailureDomain node
+             * @property {string|null} [zone] SetFailureDomain zone
+             * @property {string|null} [machine] SetFailureDomain machine
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+
+            /**
+             * Properties of a SetFailureDomain.
+             * @memberof warren.metadata
+             * @interface ISetFailureDomain
+             * @augments warren.metadata.SetFailureDomain.$Properties
+             * @deprecated Use warren.metadata.SetFailureDomain.$Properties instead.
+             */
+
+            /**
+             * Shape of a SetFailureDomain.
+             * @typedef {warren.metadata.SetFailureDomain.$Properties} warren.metadata.SetFailureDomain.$Shape
+             */
+
+            /**
+             * Constructs a new SetFailureDomain.
+             * @memberof warren.metadata
+             * @classdesc Represents a SetFailureDomain.
+             * @constructor
+             * @param {warren.metadata.SetFailureDomain.$Properties=} [properties] Properties to set
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+            const SetFailureDomain = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            /**
+             * SetFailureDomain node.
+             * @member {string} node
+             * @memberof warren.metadata.SetFailureDomain
+             * @instance
+             */
+            SetFailureDomain.prototype.node = "";
+
+            /**
+             * SetFailureDomain zone.
+             * @member {string|null|undefined} zone
+             * @memberof warren.metadata.SetFailureDomain
+             * @instance
+             */
+            SetFailureDomain.prototype.zone = null;
+
+            /**
+             * SetFailureDomain machine.
+             * @member {string|null|undefined} machine
+             * @memberof warren.metadata.SetFailureDomain
+             * @instance
+             */
+            SetFailureDomain.prototype.machine = null;
+
+            // OneOf field names bound to virtual getters and setters
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(SetFailureDomain.prototype, "_zone", {
+                get: $util.oneOfGetter($oneOfFields = ["zone"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(SetFailureDomain.prototype, "_machine", {
+                get: $util.oneOfGetter($oneOfFields = ["machine"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            /**
+             * Creates a new SetFailureDomain instance using the specified properties.
+             * @function create
+             * @memberof warren.metadata.SetFailureDomain
+             * @static
+             * @param {warren.metadata.SetFailureDomain.$Properties=} [properties] Properties to set
+             * @returns {warren.metadata.SetFailureDomain} SetFailureDomain instance
+             * @type {{
+             *   (properties: warren.metadata.SetFailureDomain.$Shape): warren.metadata.SetFailureDomain & warren.metadata.SetFailureDomain.$Shape;
+             *   (properties?: warren.metadata.SetFailureDomain.$Properties): warren.metadata.SetFailureDomain;
+             * }}
+             */
+            SetFailureDomain.create = function(properties) {
+                return new SetFailureDomain(properties);
+            };
+
+            /**
+             * Encodes the specified SetFailureDomain message. Does not implicitly {@link warren.metadata.SetFailureDomain.verify|verify} messages.
+             * @function encode
+             * @memberof warren.metadata.SetFailureDomain
+             * @static
+             * @param {warren.metadata.SetFailureDomain.$Properties} message SetFailureDomain message or plain object to encode
+             * @param {$protobuf.Writer} [writer] Writer to encode to
+             * @returns {$protobuf.Writer} Writer
+             */
+            SetFailureDomain.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.node != null && $Object.hasOwnProperty.call(message, "node") && message.node !== "")
+                    writer.uint32(/* id 1, wireType 2 =*/10).string(message.node);
+                if (message.zone != null && $Object.hasOwnProperty.call(message, "zone"))
+                    writer.uint32(/* id 2, wireType 2 =*/18).string(message.zone);
+                if (message.machine != null && $Object.hasOwnProperty.call(message, "machine"))
+                    writer.uint32(/* id 3, wireType 2 =*/26).string(message.machine);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            /**
+             * Decodes a SetFailureDomain message from the specified reader or buffer.
+             * @function decode
+             * @memberof warren.metadata.SetFailureDomain
+             * @static
+             * @param {$protobuf.Reader|Uint8Array} reader Reader or buffer to decode from
+             * @param {number} [length] Message length if known beforehand
+             * @returns {warren.metadata.SetFailureDomain & warren.metadata.SetFailureDomain.$Shape} SetFailureDomain
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            SetFailureDomain.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.warren.metadata.SetFailureDomain();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.node = value;
+                            else
+                                delete message.node;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            message.zone = reader.stringVerify();
+                            message._zone = "zone";
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            message.machine = reader.stringVerify();
+                            message._machine = "machine";
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return SetFailureDomain;
+        })();
+
+        metadata.SpreadReplicas = (function() {
+
+            /**
+             * Properties of a SpreadReplicas.
+             * @typedef {Object} warren.metadata.SpreadReplicas.$Properties
+             * @property {number|Long|null} [uid] SpreadReplicas uid
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+
+            /**
+             * Properties of a SpreadReplicas.
+             * @memberof warren.metadata
+             * @interface ISpreadReplicas
+             * @augments warren.metadata.SpreadReplicas.$Properties
+             * @deprecated Use warren.metadata.SpreadReplicas.$Properties instead.
+             */
+
+            /**
+             * Shape of a SpreadReplicas.
+             * @typedef {warren.metadata.SpreadReplicas.$Properties} warren.metadata.SpreadReplicas.$Shape
+             */
+
+            /**
+             * Constructs a new SpreadReplicas.
+             * @memberof warren.metadata
+             * @classdesc Represents a SpreadReplicas.
+             * @constructor
+             * @param {warren.metadata.SpreadReplicas.$Properties=} [properties] Properties to set
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+            const SpreadReplicas = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            /**
+             * SpreadReplicas uid.
+             * @member {number|Long} uid
+             * @memberof warren.metadata.SpreadReplicas
+             * @instance
+             */
+            SpreadReplicas.prototype.uid = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+
+            /**
+             * Creates a new SpreadReplicas instance using the specified properties.
+             * @function create
+             * @memberof warren.metadata.SpreadReplicas
+             * @static
+             * @param {warren.metadata.SpreadReplicas.$Properties=} [properties] Properties to set
+             * @returns {warren.metadata.SpreadReplicas} SpreadReplicas instance
+             * @type {{
+             *   (properties: warren.metadata.SpreadReplicas.$Shape): warren.metadata.SpreadReplicas & warren.metadata.SpreadReplicas.$Shape;
+             *   (properties?: warren.metadata.SpreadReplicas.$Properties): warren.metadata.SpreadReplicas;
+             * }}
+             */
+            SpreadReplicas.create = function(properties) {
+                return new SpreadReplicas(properties);
+            };
+
+            /**
+             * Encodes the specified SpreadReplicas message. Does not implicitly {@link warren.metadata.SpreadReplicas.verify|verify} messages.
+             * @function encode
+             * @memberof warren.metadata.SpreadReplicas
+             * @static
+             * @param {warren.metadata.SpreadReplicas.$Properties} message SpreadReplicas message or plain object to encode
+             * @param {$protobuf.Writer} [writer] Writer to encode to
+             * @returns {$protobuf.Writer} Writer
+             */
+            SpreadReplicas.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.uid != null && $Object.hasOwnProperty.call(message, "uid") && (typeof message.uid === "object" ? message.uid.low || message.uid.high : message.uid !== 0))
+                    writer.uint32(/* id 1, wireType 0 =*/8).uint64(message.uid);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            /**
+             * Decodes a SpreadReplicas message from the specified reader or buffer.
+             * @function decode
+             * @memberof warren.metadata.SpreadReplicas
+             * @static
+             * @param {$protobuf.Reader|Uint8Array} reader Reader or buffer to decode from
+             * @param {number} [length] Message length if known beforehand
+             * @returns {warren.metadata.SpreadReplicas & warren.metadata.SpreadReplicas.$Shape} SpreadReplicas
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            SpreadReplicas.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.warren.metadata.SpreadReplicas();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.uid = value;
+                            else
+                                delete message.uid;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return SpreadReplicas;
+        })();
+
+        metadata.GrowReplicas = (function() {
+
+            /**
+             * Properties of a GrowReplicas.
+             * @typedef {Object} warren.metadata.GrowReplicas.$Properties
+             * @property {number|Long|null} [uid] GrowReplicas uid
+             * @property {number|null} [size] GrowReplicas size
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+
+            /**
+             * Properties of a GrowReplicas.
+             * @memberof warren.metadata
+             * @interface IGrowReplicas
+             * @augments warren.metadata.GrowReplicas.$Properties
+             * @deprecated Use warren.metadata.GrowReplicas.$Properties instead.
+             */
+
+            /**
+             * Shape of a GrowReplicas.
+             * @typedef {warren.metadata.GrowReplicas.$Properties} warren.metadata.GrowReplicas.$Shape
+             */
+
+            /**
+             * Constructs a new GrowReplicas.
+             * @memberof warren.metadata
+             * @classdesc Represents a GrowReplicas.
+             * @constructor
+             * @param {warren.metadata.GrowReplicas.$Properties=} [properties] Properties to set
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+            const GrowReplicas = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            /**
+             * GrowReplicas uid.
+             * @member {number|Long} uid
+             * @memberof warren.metadata.GrowReplicas
+             * @instance
+             */
+            GrowReplicas.prototype.uid = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+
+            /**
+             * GrowReplicas size.
+             * @member {number} size
+             * @memberof warren.metadata.GrowReplicas
+             * @instance
+             */
+            GrowReplicas.prototype.size = 0;
+
+            /**
+             * Creates a new GrowReplicas instance using the specified properties.
+             * @function create
+             * @memberof warren.metadata.GrowReplicas
+             * @static
+             * @param {warren.metadata.GrowReplicas.$Properties=} [properties] Properties to set
+             * @returns {warren.metadata.GrowReplicas} GrowReplicas instance
+             * @type {{
+             *   (properties: warren.metadata.GrowReplicas.$Shape): warren.metadata.GrowReplicas & warren.metadata.GrowReplicas.$Shape;
+             *   (properties?: warren.metadata.GrowReplicas.$Properties): warren.metadata.GrowReplicas;
+             * }}
+             */
+            GrowReplicas.create = function(properties) {
+                return new GrowReplicas(properties);
+            };
+
+            /**
+             * Encodes the specified GrowReplicas message. Does not implicitly {@link warren.metadata.GrowReplicas.verify|verify} messages.
+             * @function encode
+             * @memberof warren.metadata.GrowReplicas
+             * @static
+             * @param {warren.metadata.GrowReplicas.$Properties} message GrowReplicas message or plain object to encode
+             * @param {$protobuf.Writer} [writer] Writer to encode to
+             * @returns {$protobuf.Writer} Writer
+             */
+            GrowReplicas.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.uid != null && $Object.hasOwnProperty.call(message, "uid") && (typeof message.uid === "object" ? message.uid.low || message.uid.high : message.uid !== 0))
+                    writer.uint32(/* id 1, wireType 0 =*/8).uint64(message.uid);
+                if (message.size != null && $Object.hasOwnProperty.call(message, "size") && message.size !== 0)
+                    writer.uint32(/* id 2, wireType 0 =*/16).uint32(message.size);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            /**
+             * Decodes a GrowReplicas message from the specified reader or buffer.
+             * @function decode
+             * @memberof warren.metadata.GrowReplicas
+             * @static
+             * @param {$protobuf.Reader|Uint8Array} reader Reader or buffer to decode from
+             * @param {number} [length] Message length if known beforehand
+             * @returns {warren.metadata.GrowReplicas & warren.metadata.GrowReplicas.$Shape} GrowReplicas
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            GrowReplicas.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.warren.metadata.GrowReplicas();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.uid = value;
+                            else
+                                delete message.uid;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.size = value;
+                            else
+                                delete message.size;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return GrowReplicas;
+        })();
+
         metadata.TransferLeader = (function() {
 
             /**
@@ -10354,6 +10957,8 @@ export const warren = $root.warren = (() => {
              * @property {number|Long|null} [upSince] Member upSince
              * @property {Array.<string>|null} [featureFlags] Member featureFlags
              * @property {boolean|null} [isDraining] Member isDraining
+             * @property {string|null} [zone] Member zone
+             * @property {string|null} [machine] Member machine
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -10483,6 +11088,37 @@ export const warren = $root.warren = (() => {
             Member.prototype.isDraining = false;
 
             /**
+             * Member zone.
+             * @member {string|null|undefined} zone
+             * @memberof warren.metadata.Member
+             * @instance
+             */
+            Member.prototype.zone = null;
+
+            /**
+             * Member machine.
+             * @member {string|null|undefined} machine
+             * @memberof warren.metadata.Member
+             * @instance
+             */
+            Member.prototype.machine = null;
+
+            // OneOf field names bound to virtual getters and setters
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(Member.prototype, "_zone", {
+                get: $util.oneOfGetter($oneOfFields = ["zone"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(Member.prototype, "_machine", {
+                get: $util.oneOfGetter($oneOfFields = ["machine"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            /**
              * Creates a new Member instance using the specified properties.
              * @function create
              * @memberof warren.metadata.Member
@@ -10539,6 +11175,10 @@ export const warren = $root.warren = (() => {
                         writer.uint32(/* id 11, wireType 2 =*/90).string(message.featureFlags[i]);
                 if (message.isDraining != null && $Object.hasOwnProperty.call(message, "isDraining") && message.isDraining !== false)
                     writer.uint32(/* id 12, wireType 0 =*/96).bool(message.isDraining);
+                if (message.zone != null && $Object.hasOwnProperty.call(message, "zone"))
+                    writer.uint32(/* id 13, wireType 2 =*/106).string(message.zone);
+                if (message.machine != null && $Object.hasOwnProperty.call(message, "machine"))
+                    writer.uint32(/* id 14, wireType 2 =*/114).string(message.machine);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -10688,6 +11328,20 @@ export const warren = $root.warren = (() => {
                                 message.isDraining = value;
                             else
                                 delete message.isDraining;
+                            continue;
+                        }
+                    case 13: {
+                            if (wireType !== 2)
+                                break;
+                            message.zone = reader.stringVerify();
+                            message._zone = "zone";
+                            continue;
+                        }
+                    case 14: {
+                            if (wireType !== 2)
+                                break;
+                            message.machine = reader.stringVerify();
+                            message._machine = "machine";
                             continue;
                         }
                     }
@@ -11054,6 +11708,7 @@ export const warren = $root.warren = (() => {
              * @property {Array.<string>|null} [quorum] Queue quorum
              * @property {string|null} [declaredBy] Queue declaredBy
              * @property {warren.metadata.FormerQueue.$Properties|null} [former] Queue former
+             * @property {warren.metadata.ReplicaMove.$Properties|null} [move] Queue move
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -11250,6 +11905,14 @@ export const warren = $root.warren = (() => {
              */
             Queue.prototype.former = null;
 
+            /**
+             * Queue move.
+             * @member {warren.metadata.ReplicaMove.$Properties|null|undefined} move
+             * @memberof warren.metadata.Queue
+             * @instance
+             */
+            Queue.prototype.move = null;
+
             // OneOf field names bound to virtual getters and setters
             let $oneOfFields;
 
@@ -11280,6 +11943,12 @@ export const warren = $root.warren = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(Queue.prototype, "_former", {
                 get: $util.oneOfGetter($oneOfFields = ["former"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(Queue.prototype, "_move", {
+                get: $util.oneOfGetter($oneOfFields = ["move"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -11360,6 +12029,8 @@ export const warren = $root.warren = (() => {
                     writer.uint32(/* id 19, wireType 2 =*/154).string(message.declaredBy);
                 if (message.former != null && $Object.hasOwnProperty.call(message, "former"))
                     $root.warren.metadata.FormerQueue.encode(message.former, writer.uint32(/* id 20, wireType 2 =*/162).fork(), _depth + 1).ldelim();
+                if (message.move != null && $Object.hasOwnProperty.call(message, "move"))
+                    $root.warren.metadata.ReplicaMove.encode(message.move, writer.uint32(/* id 21, wireType 2 =*/170).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -11569,6 +12240,13 @@ export const warren = $root.warren = (() => {
                             message._former = "former";
                             continue;
                         }
+                    case 21: {
+                            if (wireType !== 2)
+                                break;
+                            message.move = $root.warren.metadata.ReplicaMove.decode(reader, reader.size(), $undefined, _depth + 1, message.move);
+                            message._move = "move";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -11587,6 +12265,178 @@ export const warren = $root.warren = (() => {
             };
 
             return Queue;
+        })();
+
+        metadata.ReplicaMove = (function() {
+
+            /**
+             * Properties of a ReplicaMove.
+             * @typedef {Object} warren.metadata.ReplicaMove.$Properties
+             * @property {string|null} [from] ReplicaMove from
+             * @property {string|null} [to] ReplicaMove to
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+
+            /**
+             * Properties of a ReplicaMove.
+             * @memberof warren.metadata
+             * @interface IReplicaMove
+             * @augments warren.metadata.ReplicaMove.$Properties
+             * @deprecated Use warren.metadata.ReplicaMove.$Properties instead.
+             */
+
+            /**
+             * Shape of a ReplicaMove.
+             * @typedef {warren.metadata.ReplicaMove.$Properties} warren.metadata.ReplicaMove.$Shape
+             */
+
+            /**
+             * Constructs a new ReplicaMove.
+             * @memberof warren.metadata
+             * @classdesc Represents a ReplicaMove.
+             * @constructor
+             * @param {warren.metadata.ReplicaMove.$Properties=} [properties] Properties to set
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+            const ReplicaMove = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            /**
+             * ReplicaMove from.
+             * @member {string} from
+             * @memberof warren.metadata.ReplicaMove
+             * @instance
+             */
+            ReplicaMove.prototype.from = "";
+
+            /**
+             * ReplicaMove to.
+             * @member {string} to
+             * @memberof warren.metadata.ReplicaMove
+             * @instance
+             */
+            ReplicaMove.prototype.to = "";
+
+            /**
+             * Creates a new ReplicaMove instance using the specified properties.
+             * @function create
+             * @memberof warren.metadata.ReplicaMove
+             * @static
+             * @param {warren.metadata.ReplicaMove.$Properties=} [properties] Properties to set
+             * @returns {warren.metadata.ReplicaMove} ReplicaMove instance
+             * @type {{
+             *   (properties: warren.metadata.ReplicaMove.$Shape): warren.metadata.ReplicaMove & warren.metadata.ReplicaMove.$Shape;
+             *   (properties?: warren.metadata.ReplicaMove.$Properties): warren.metadata.ReplicaMove;
+             * }}
+             */
+            ReplicaMove.create = function(properties) {
+                return new ReplicaMove(properties);
+            };
+
+            /**
+             * Encodes the specified ReplicaMove message. Does not implicitly {@link warren.metadata.ReplicaMove.verify|verify} messages.
+             * @function encode
+             * @memberof warren.metadata.ReplicaMove
+             * @static
+             * @param {warren.metadata.ReplicaMove.$Properties} message ReplicaMove message or plain object to encode
+             * @param {$protobuf.Writer} [writer] Writer to encode to
+             * @returns {$protobuf.Writer} Writer
+             */
+            ReplicaMove.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.from != null && $Object.hasOwnProperty.call(message, "from") && message.from !== "")
+                    writer.uint32(/* id 1, wireType 2 =*/10).string(message.from);
+                if (message.to != null && $Object.hasOwnProperty.call(message, "to") && message.to !== "")
+                    writer.uint32(/* id 2, wireType 2 =*/18).string(message.to);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            /**
+             * Decodes a ReplicaMove message from the specified reader or buffer.
+             * @function decode
+             * @memberof warren.metadata.ReplicaMove
+             * @static
+             * @param {$protobuf.Reader|Uint8Array} reader Reader or buffer to decode from
+             * @param {number} [length] Message length if known beforehand
+             * @returns {warren.metadata.ReplicaMove & warren.metadata.ReplicaMove.$Shape} ReplicaMove
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            ReplicaMove.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.warren.metadata.ReplicaMove();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.from = value;
+                            else
+                                delete message.from;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.to = value;
+                            else
+                                delete message.to;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return ReplicaMove;
         })();
 
         metadata.FormerQueue = (function() {

@@ -209,6 +209,17 @@ const nodeCommands: fc.Arbitrary<Command>[] = [
     { requiredKeys: ['kind', 'uid', 'to'] },
   ),
   fc.record({ kind: fc.constantFrom('addReplica' as const, 'removeReplica' as const), uid: uids, node: nodes }),
+  fc.record({
+    kind: fc.constant('setFailureDomain' as const),
+    node: nodes,
+    zone: fc.constantFrom('a', 'b', undefined),
+    machine: fc.constantFrom('m', undefined),
+  }),
+  fc.oneof(
+    fc.record({ kind: fc.constant('spreadReplicas' as const), uid: uids }),
+    fc.record({ kind: fc.constant('rebuildReplica' as const), uid: uids, node: nodes }),
+    fc.record({ kind: fc.constant('growReplicas' as const), uid: uids, size: fc.nat(4) }),
+  ),
   connections.map((connection): Command => ({ kind: 'connectionClosed', connection })),
   fc.nat(40).map((upTo): Command => ({ kind: 'settleDefinitions', upTo })),
   fc

@@ -282,6 +282,14 @@ export interface SetDraining {
   readonly isDraining: boolean
 }
 
+/** Replaces both labels of a member. Existing replicas stay where they are. */
+export interface SetFailureDomain {
+  readonly kind: 'setFailureDomain'
+  readonly node: NodeId
+  readonly zone: string | undefined
+  readonly machine: string | undefined
+}
+
 /** Deletes the exclusive queues of that connection. */
 export interface ConnectionClosed {
   readonly kind: 'connectionClosed'
@@ -354,6 +362,7 @@ export type Command =
   | NodeUp
   | NodeDown
   | SetDraining
+  | SetFailureDomain
   | ConnectionClosed
   | StartLineage
   | RenameMember
@@ -362,6 +371,9 @@ export type Command =
   | TransferLeader
   | AddReplica
   | RemoveReplica
+  | SpreadReplicas
+  | RebuildReplica
+  | GrowReplicas
   | SetPolicy
   | ClearPolicy
   | SetOperatorPolicy
@@ -419,6 +431,22 @@ interface ReplicaCommand<Kind extends string> {
 }
 export type AddReplica = ReplicaCommand<'addReplica'>
 export type RemoveReplica = ReplicaCommand<'removeReplica'>
+
+/** Starts to move a group's replica away from `node`, unless that node is running. */
+export type RebuildReplica = ReplicaCommand<'rebuildReplica'>
+
+/** Starts to move one replica, if that spreads the queue better over zones and machines. */
+export interface SpreadReplicas {
+  readonly kind: 'spreadReplicas'
+  readonly uid: QueueUid
+}
+
+/** Adds replicas to a group until it has `size`, as far as nodes are available. */
+export interface GrowReplicas {
+  readonly kind: 'growReplicas'
+  readonly uid: QueueUid
+  readonly size: number
+}
 
 /** The leader of `epoch` reports that `node` has all its messages, and that every further confirm waits for `node`. */
 export interface GrowSyncSet {

@@ -166,6 +166,13 @@ export const STREAMS = stableFlag('streams', 'Support queues of type stream')
 /** Older members cannot route through this exchange type, and would enqueue a repeated committed message twice. */
 export const TRANSACTIONAL_EXCHANGE = stableFlag('transactional_exchange', 'The x-transactional exchange type')
 
+/** Older members would place replicas without regard to zones and machines. */
+export const FAILURE_DOMAINS = stableFlag(
+  'failure_domains',
+  'Replicas are spread over zones and machines, and can be rebuilt on other nodes',
+  ['setFailureDomain', 'spreadReplicas', 'rebuildReplica', 'growReplicas'],
+)
+
 /** All flags that this version supports. A flag is never removed or renamed, because clusters have it enabled. */
 export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   stableFlag('cluster_member_rename', 'Renaming nodes with rename_cluster_node', ['renameMember']),
@@ -205,6 +212,7 @@ export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   MQTT_SESSIONS,
   STREAMS,
   TRANSACTIONAL_EXCHANGE,
+  FAILURE_DOMAINS,
   stableFlag('parameters', 'Runtime parameters and limits of vhosts and users', ['setParameter', 'clearParameter']),
 ]
 

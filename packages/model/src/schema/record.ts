@@ -188,6 +188,14 @@ export interface QueueRecord {
   readonly state: 'running' | 'down'
   /** Undefined if the queue was never changed in place. */
   readonly former: FormerQueue | undefined
+  /** Undefined unless a replica is moving to another node. See P10 in state/placement.ts. */
+  readonly move: ReplicaMove | undefined
+}
+
+/** Both nodes have a replica. The one on `from` is removed when the one on `to` is in sync. */
+export interface ReplicaMove {
+  readonly from: NodeId
+  readonly to: NodeId
 }
 
 /**
@@ -339,6 +347,9 @@ export interface MemberRecord {
   readonly isDraining: boolean
   /** The flags that the node's latest incarnation supports. */
   readonly featureFlags: readonly string[]
+  /** The node's failure domains, from its configuration. See state/spread.ts. */
+  readonly zone: string | undefined
+  readonly machine: string | undefined
 }
 
 export interface FormerQueue {

@@ -51,12 +51,17 @@ const RULES: { readonly [Kind in Command['kind']]: Rule<Kind> } = {
   addReplica: ({ uid, node }) => ['replica', String(uid), node],
   removeReplica: ({ uid, node }) => ['replica', String(uid), node],
   enableFeatureFlag: 'refused',
+  // If a majority loses, the winning side repairs its own placement.
+  spreadReplicas: 'refused',
+  rebuildReplica: 'refused',
+  growReplicas: 'refused',
 
   bootstrap: 'transient',
   startLineage: 'transient',
   nodeUp: 'transient',
   nodeDown: 'transient',
   setDraining: 'transient',
+  setFailureDomain: 'transient',
   setMemberRole: 'transient',
   renameMember: 'transient',
   connectionClosed: 'transient',

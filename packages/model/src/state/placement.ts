@@ -14,11 +14,18 @@
  * P7 A drained member gets no new mirrors but keeps those it has. It hands over each queue that it leads as soon as a
  * mirror is in sync.
  * P8 A quorum queue's group is chosen on declare, preferring running members, and does not change when a node is down.
+ * P9 Wherever P2 and P8 leave a choice, the replicas are spread over zones and then over machines (spread.ts).
+ * P10 A replica moves by adding one first. The command that puts the new replica in the sync set also removes the old
+ * one, so a move never shrinks the sync set. The move is cancelled if the new replica's node goes down, or if the old
+ * replica is in sync and at least as well placed.
+ * P11 When a node starts, an `exactly` queue moves a mirror if that improves its spread. This undoes the replacements
+ * that P3 had to make while a zone was down.
  */
 import type { Epoch, NodeId, NodeName } from '@warren/kernel'
 import { begunAt } from '../history/lineage.ts'
 import { PORTABLE_QUEUE_CHANGES } from '../schema/feature-flags.ts'
-import type { MirrorPlaces, QueueRecord } from '../schema/record.ts'
+import type { MirrorPlaces, QueueRecord, ReplicaMove } from '../schema/record.ts'
+import { bestMove, freeNodes, gain, pickSpread } from './spread.ts'
 import type { MetadataState } from './state.ts'
 
 type QueueGroup = Extract<MirrorPlaces, { mode: 'group' }>
@@ -33,8 +40,49 @@ const EPOCHS_MAX = 8
 export function place(state: MetadataState, queue: QueueRecord, index: number): QueueRecord {
   const { mirroring } = queue.settings
   if (queue.state === 'down' || mirroring === undefined) return queue // P1
-  const led = handOver(state, queue, { places: mirroring, index })
-  return withMirrors(led, mirrorsOf(state, led, mirroring), index)
+  const led = handOver(state, advanceMove(state, queue, index), { places: mirroring, index })
+  const placed = withMirrors(led, mirrorsOf(state, led, mirroring), index)
+  // A lower `exactly` count may have dropped one end of the move, and would then leave one mirror too many.
+  return placed.move === undefined || hasBothEnds(placed, placed.move) ? placed : place(state, placed, index)
+}
+
+/** `place`, followed by P11. */
+export function respread(state: MetadataState, queue: QueueRecord, index: number): QueueRecord {
+  const placed = place(state, queue, index)
+  if (placed.settings.mirroring?.mode !== 'exactly' || placed.move !== undefined) return placed
+  const move = bestMove(state, placed)
+  return move === undefined ? placed : startMove(placed, move, index)
+}
+
+/** P10 */
+export function startMove(queue: QueueRecord, move: ReplicaMove, index: number): QueueRecord {
+  return withMirrors({ ...queue, move }, [...queue.mirrors, move.to], index)
+}
+
+/** Finishes or cancels the queue's move, or lets it continue (P10). */
+function advanceMove(state: MetadataState, queue: QueueRecord, index: number): QueueRecord {
+  const { move, syncSet } = queue
+  if (move === undefined) return queue
+  const { from, to } = move
+  const ended = withoutMove(queue)
+  const mode = queue.settings.mirroring?.mode
+  if (!hasBothEnds(queue, move) || (mode !== 'group' && mode !== 'exactly')) return ended
+  if (syncSet.includes(to)) {
+    // A failover during the move may have made the old replica the leader.
+    const led = queue.leader === from ? promote(state, ended, { successor: to, index }) : ended
+    return withMirrors(led, without(led.mirrors, from), index)
+  }
+  const isNeedless = syncSet.includes(from) && gain(state, queue, move) <= 0
+  if (isNeedless || !state.isRunning(to)) return withMirrors(ended, without(queue.mirrors, to), index)
+  return mode === 'exactly' && !state.isRunning(from) ? ended : queue // P3 replaces a mirror that is down.
+}
+
+function hasBothEnds({ leader, mirrors }: QueueRecord, { from, to }: ReplicaMove): boolean {
+  return [from, to].every((node) => node === leader || mirrors.includes(node))
+}
+
+function withoutMove(queue: QueueRecord): QueueRecord {
+  return queue.move === undefined ? queue : { ...queue, move: undefined }
 }
 
 /** Places a new queue's mirrors. Also replaces a leader that is drained or not listed. */
@@ -56,14 +104,14 @@ export function placeGroup(state: MetadataState, queue: QueueRecord, index: numb
   const isDown = queue.state === 'down'
   if (isDown && !state.featureFlags.has(PORTABLE_QUEUE_CHANGES.name)) return queue
   const count = Math.max(Math.max(mirroring.size, mirroring.target) - 1, isDown ? queue.mirrors.length : 0) // P1
-  const kept = isDown ? group(state, queue, count + 1) : exactly(state, queue, count)
-  const others = [...state.members.keys()].filter((id) => id !== queue.leader && !kept.includes(id))
-  return withMirrors(queue, [...kept, ...others].slice(0, count), index)
+  const settled = withoutMove(queue)
+  const kept = isDown ? grownGroup(state, settled, count + 1) : exactly(state, settled, count)
+  return withMirrors(settled, fillWithAnyMember(state, settled, kept, count), index)
 }
 
 /** Removes all mirrors, unless the queue is down (P1). */
 export function withoutMirrors(queue: QueueRecord, index: number): QueueRecord {
-  return queue.state === 'down' ? queue : withMirrors(queue, [], index)
+  return queue.state === 'down' ? queue : withMirrors(withoutMove(queue), [], index)
 }
 
 /**
@@ -126,8 +174,9 @@ function handOver(
 }
 
 function mirrorsOf(state: MetadataState, queue: QueueRecord, places: MirrorPlaces): readonly NodeId[] {
-  if (places.mode === 'exactly') return exactly(state, queue, places.count - 1)
-  if (places.mode === 'group') return group(state, queue, places.target)
+  const moving = queue.move === undefined ? 0 : 1
+  if (places.mode === 'exactly') return exactly(state, queue, places.count - 1 + moving)
+  if (places.mode === 'group') return grownGroup(state, queue, places.target)
   const kept = queue.mirrors.filter((node) => isWanted(state, node, places))
   for (const id of state.members.keys()) {
     if (id === queue.leader || kept.includes(id)) continue
@@ -136,46 +185,58 @@ function mirrorsOf(state: MetadataState, queue: QueueRecord, places: MirrorPlace
   return kept
 }
 
-/** P2, P3 */
+/** P2, P3, P9 */
 function exactly(state: MetadataState, queue: QueueRecord, count: number): readonly NodeId[] {
   const up = queue.mirrors.filter((node) => state.isRunning(node))
   const inSync = up.filter((node) => queue.syncSet.includes(node))
   const lagging = up.filter((node) => !queue.syncSet.includes(node))
-  const kept = [...inSync, ...lagging].slice(0, count)
-  const added = kept.length < count ? leastLoaded(state, queue, count - kept.length) : []
-  const open = count - kept.length - added.length
-  const others = queue.mirrors.filter((node) => !up.includes(node) && state.members.has(node)).slice(0, open)
-  return [...queue.mirrors.filter((node) => kept.includes(node) || others.includes(node)), ...added]
+  const kept = up.length <= count ? up : fill(state, queue, fill(state, queue, [], inSync, count), lagging, count)
+  const running = kept.length < count ? fill(state, queue, kept, freeNodes(state, queue), count) : kept
+  const down = queue.mirrors.filter((node) => !up.includes(node) && state.members.has(node))
+  const chosen = fill(state, queue, running, down, count)
+  return [...queue.mirrors.filter((node) => chosen.includes(node)), ...running.slice(kept.length)]
 }
 
 /** P8 */
 function newGroup(state: MetadataState, queue: QueueRecord, { size, target }: QueueGroup): readonly NodeId[] {
-  const open = leastLoaded(state, queue, Math.max(size, target) - 1)
-  const others = [...state.members.keys()].filter((id) => id !== queue.leader && !open.includes(id))
-  return [...open, ...others].slice(0, Math.max(size, target) - 1)
+  const count = Math.max(size, target) - 1
+  return fillWithAnyMember(state, queue, fill(state, queue, [], freeNodes(state, queue), count), count)
 }
 
-function group(state: MetadataState, queue: QueueRecord, target: number): readonly NodeId[] {
+/** Returns the mirrors of a group that has grown to `target` replicas, as far as nodes are free. */
+export function grownGroup(state: MetadataState, queue: QueueRecord, target: number): readonly NodeId[] {
   const kept = queue.mirrors.filter((node) => state.members.has(node))
-  return kept.length + 1 >= target ? kept : [...kept, ...leastLoaded(state, queue, target - kept.length - 1)]
+  return kept.length + 1 >= target ? kept : fill(state, queue, kept, freeNodes(state, queue), target - 1)
 }
 
-/** Returns running members without a replica of `queue`, ordered by their number of replicas and then by name. */
-function leastLoaded(state: MetadataState, queue: QueueRecord, count: number): readonly NodeId[] {
-  const free = [...state.members.values()].filter(
-    ({ id }) => state.takesReplicas(id) && id !== queue.leader && !queue.mirrors.includes(id),
-  )
-  free.sort((left, right) => {
-    const difference = state.replicaCount(left.id) - state.replicaCount(right.id)
-    return difference === 0 ? (left.name < right.name ? -1 : 1) : difference
-  })
-  return free.slice(0, count).map(({ id }) => id)
+/** Extends `mirrors` to `count` with the best spread candidates (P9). A replica that is moving away does not count. */
+function fill(
+  state: MetadataState,
+  { leader, move }: QueueRecord,
+  mirrors: readonly NodeId[],
+  candidates: readonly NodeId[],
+  count: number,
+): readonly NodeId[] {
+  if (candidates.length === 0 || mirrors.length >= count) return mirrors
+  const placed = [leader, ...mirrors].filter((node) => node !== move?.from)
+  return [...mirrors, ...pickSpread(state, placed, candidates, count - mirrors.length)]
+}
+
+/** Completes a new group with members that are down or drained. */
+function fillWithAnyMember(
+  state: MetadataState,
+  queue: QueueRecord,
+  mirrors: readonly NodeId[],
+  count: number,
+): readonly NodeId[] {
+  const others = [...state.members.keys()].filter((id) => id !== queue.leader && !mirrors.includes(id))
+  return fill(state, queue, mirrors, others, count)
 }
 
 /** P7 */
 function openLeader(state: MetadataState, queue: QueueRecord): NodeId {
   if (state.members.get(queue.leader)?.isDraining !== true) return queue.leader
-  return leastLoaded(state, queue, 1)[0] ?? queue.leader
+  return freeNodes(state, queue)[0] ?? queue.leader
 }
 
 /**

@@ -78,6 +78,7 @@ const LIMITS: Limits = {
   nodeUp: null,
   nodeDown: null,
   setDraining: null,
+  setFailureDomain: null, // The configuration limits the labels.
   connectionClosed: null,
   startLineage: null,
   growSyncSet: null,
@@ -85,6 +86,9 @@ const LIMITS: Limits = {
   transferLeader: null,
   addReplica: null,
   removeReplica: null,
+  spreadReplicas: null,
+  rebuildReplica: null,
+  growReplicas: null,
   enableFeatureFlag: null,
   settleDefinitions: null,
 }

@@ -250,6 +250,10 @@ async function startMetadata(
     random: NODE_RANDOM,
     settings: { heartbeatMs: (config.netTicktimeSeconds * 1000) / 4 },
     partitionHandling: config.partitionHandling,
+    rebuild: {
+      afterMs: config.rebuildAfterSeconds === undefined ? undefined : config.rebuildAfterSeconds * 1000,
+      targetGroupSize: config.isReconciling ? config.targetGroupSize : undefined,
+    },
     ...(lineage === undefined ? {} : { lineage }),
     ...(forced === undefined ? {} : { forced }),
     proposalFilters: [

@@ -121,5 +121,7 @@ export function localMember(
     clusterPort: interNode.port,
     amqpPort: config.amqpListeners[0]?.port ?? 0,
     version: VERSION,
+    zone: config.zone,
+    machine: config.machine,
   }
 }

@@ -68,7 +68,7 @@ export function fillSlice(
   return false
 }
 
-/** Whether new mirrors are synchronised without an operator's command. */
-export function isSyncedAutomatically({ settings }: QueueRecord): boolean {
-  return settings.mirroring?.syncMode === 'automatic'
+/** Whether new mirrors are synchronised without an operator's command. A move would otherwise never end. */
+export function isSyncedAutomatically({ settings, move }: QueueRecord): boolean {
+  return settings.mirroring?.syncMode === 'automatic' || move !== undefined
 }

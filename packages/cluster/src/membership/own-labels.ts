@@ -1,0 +1,35 @@
+/**
+ * Keeps this node's zone and machine in the metadata equal to its configuration. They are a command of their own
+ * instead of a part of `nodeUp`, so that they take effect without a restart when their feature flag is enabled.
+ */
+import { FAILURE_DOMAINS } from '@warren/model'
+import type { ClusterHost } from '../host/cluster-host.ts'
+
+export class OwnLabels {
+  readonly #host: ClusterHost
+  #isProposing = false
+  #hasWarned = false
+
+  constructor(host: ClusterHost) {
+    this.#host = host
+  }
+
+  /** Proposes the labels if the metadata has others. A failed proposal is repeated by the next call. */
+  publish(): void {
+    const { metadata, self, log } = this.#host
+    const { id: node, zone, machine } = self
+    const member = metadata.member(node)
+    if (member === undefined || (member.zone === zone && member.machine === machine)) return
+    if (!metadata.featureFlags.has(FAILURE_DOMAINS.name)) {
+      if (!this.#hasWarned)
+        log.warn('zone and machine ignored until a feature flag is enabled', { flag: FAILURE_DOMAINS.name })
+      this.#hasWarned = true
+      return
+    }
+    if (this.#isProposing) return
+    this.#isProposing = true
+    this.#host.propose({ kind: 'setFailureDomain', node, zone, machine }, () => {
+      this.#isProposing = false
+    })
+  }
+}

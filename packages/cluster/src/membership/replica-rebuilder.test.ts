@@ -1,0 +1,67 @@
+import { FEATURE_FLAG_NAMES } from '@warren/model'
+import { expect, test } from 'vitest'
+import { TestCluster } from '../../test-support/test-cluster.ts'
+
+const SLOW_TICKS = { tickMs: 200, heartbeatMs: 1000 }
+
+function withQueue(rebuild, size = 3) {
+  const cluster = new TestCluster({ settings: SLOW_TICKS })
+  cluster.rebuild = rebuild
+  const nodes = cluster.running('a', 'b', 'c', 'd')
+  const table = [
+    { name: 'x-queue-type', value: { type: 'longstr', value: 'quorum' } },
+    { name: 'x-quorum-initial-group-size', value: { type: 'long', value: size } },
+  ]
+  const flags = { durable: true, autoDelete: false, exclusive: false, serverNamed: false }
+  const [first] = nodes
+  first.commit({
+    kind: 'declareQueue',
+    vhost: '/',
+    name: 'q',
+    ...flags,
+    arguments: table,
+    leader: first.id,
+    mirrors: [],
+  })
+  return { cluster, nodes, queue: () => first.service.metadata.queue('/', 'q') }
+}
+
+test('a replica is rebuilt only after its node has been down for the whole time', () => {
+  const { cluster, nodes, queue } = withQueue({ afterMs: 8000 })
+  const [, , c, d] = nodes
+  c.stop()
+  cluster.run(5000)
+  c.start()
+  c.stop()
+  cluster.run(5000)
+  expect(queue().move).toBeUndefined()
+  cluster.run(5000)
+  expect(queue().move).toEqual({ from: c.id, to: d.id })
+})
+
+test('a quorum queue grows to the configured target group size', () => {
+  const { cluster, queue } = withQueue({ targetGroupSize: 3 }, 1)
+  cluster.run(3000)
+  expect(queue().mirrors).toHaveLength(2)
+})
+
+test('labels wait for their feature flag, and a restart changes or removes them', () => {
+  const featureFlags = FEATURE_FLAG_NAMES.filter((name) => name !== 'failure_domains')
+  const cluster = new TestCluster({ featureFlags, settings: SLOW_TICKS })
+  const [node] = cluster.running('a')
+  const restartWith = (labels) => {
+    node.stop()
+    node.labels = labels
+    node.start()
+  }
+  const member = () => node.service.metadata.member(node.id)
+  featureFlags.push('failure_domains')
+  restartWith({ zone: 'x', machine: 'm' })
+  cluster.run(1000)
+  expect(member().zone).toBeUndefined()
+  node.commit({ kind: 'enableFeatureFlag', name: 'failure_domains' })
+  cluster.run(1000)
+  expect(member()).toMatchObject({ zone: 'x', machine: 'm' })
+  restartWith({ zone: 'y' })
+  expect(member()).toMatchObject({ zone: 'y', machine: undefined })
+})

@@ -1,0 +1,89 @@
+/**
+ * Rebuilds the replicas of quorum queues and streams whose node has been down for too long, and grows quorum queues to a
+ * configured size. Both are off by default.
+ *
+ * Every node measures how long each member has been down, so that a new Raft leader need not start again. Only the
+ * leader proposes. The state machine checks each proposal again when it applies it (apply/mirroring.ts in the
+ * model), and a side of a partition that continues without a majority refuses them.
+ */
+import type { Log, NodeId } from '@warren/kernel'
+import { type Command, FAILURE_DOMAINS, type Metadata, needsMajority, type QueueRecord } from '@warren/model'
+import type { MetadataAccess } from '../interfaces/metadata-access.ts'
+
+const SCAN_MS = 1000
+/** Limits the queues that copy messages at the same time, so that rebuilding leaves bandwidth for clients. */
+const SYNCING_MAX = 64
+
+export interface RebuildSettings {
+  /** The time for which a node must have been down. Undefined: never rebuild. */
+  readonly afterMs: number | undefined
+  /** The number of replicas to which quorum queues grow. Undefined: only their own target counts. */
+  readonly targetGroupSize: number | undefined
+}
+
+type Access = Pick<MetadataAccess, 'metadata' | 'propose'>
+
+export class ReplicaRebuilder {
+  readonly #access: Access
+  readonly #settings: RebuildSettings
+  readonly #log: Log
+  #down = new Map<NodeId, { readonly incarnation: number; readonly sinceMs: number }>()
+  #scannedMs = Number.NEGATIVE_INFINITY
+  #pending = 0
+
+  constructor(access: Access, settings: RebuildSettings, log: Log) {
+    this.#access = access
+    this.#settings = settings
+    this.#log = log
+  }
+
+  tick(nowMs: number, isLeader: boolean): void {
+    if (nowMs - this.#scannedMs < SCAN_MS) return
+    this.#scannedMs = nowMs
+    const { metadata } = this.#access
+    const gone = this.#goneNodes(metadata, nowMs)
+    if (!isLeader || this.#pending > 0 || !metadata.featureFlags.has(FAILURE_DOMAINS.name)) return
+    if (gone.length === 0 && this.#settings.targetGroupSize === undefined) return
+    const groups = metadata.queuesNotAlone().filter(needsMajority)
+    const syncing = groups.filter((queue) => isSyncing(metadata, queue)).length
+    for (const queue of groups) {
+      if (syncing + this.#pending >= SYNCING_MAX) return
+      const command = this.#repairOf(queue, gone)
+      if (command !== undefined && metadata.evaluate(command) === undefined) this.#propose(command, queue)
+    }
+  }
+
+  #goneNodes(metadata: Metadata, nowMs: number): readonly NodeId[] {
+    const { afterMs = Number.POSITIVE_INFINITY } = this.#settings
+    const before = this.#down
+    this.#down = new Map()
+    for (const { id, running, incarnation } of metadata.members()) {
+      const known = before.get(id)
+      if (!running) this.#down.set(id, known?.incarnation === incarnation ? known : { incarnation, sinceMs: nowMs })
+    }
+    return [...this.#down].filter(([, { sinceMs }]) => nowMs - sinceMs >= afterMs).map(([id]) => id)
+  }
+
+  #repairOf({ uid, mirrors, settings }: QueueRecord, gone: readonly NodeId[]): Command | undefined {
+    const node = mirrors.find((mirror) => gone.includes(mirror))
+    if (node !== undefined) return { kind: 'rebuildReplica', uid, node }
+    const { targetGroupSize: size = 0 } = this.#settings
+    return settings.type === 'quorum' && mirrors.length + 1 < size ? { kind: 'growReplicas', uid, size } : undefined
+  }
+
+  #propose(command: Command, { vhost, name: queue }: QueueRecord): void {
+    this.#pending += 1
+    this.#access.propose(command, (outcome) => {
+      this.#pending -= 1
+      if (!outcome.ok || !outcome.value.changed) return
+      if (command.kind === 'rebuildReplica') {
+        const node = this.#access.metadata.member(command.node)?.name
+        this.#log.info('node has been down too long: rebuilding its replica elsewhere', { vhost, queue, node })
+      } else this.#log.info('quorum queue is below the target group size: adding replicas', { vhost, queue })
+    })
+  }
+}
+
+function isSyncing(metadata: Metadata, { state, mirrors, syncSet }: QueueRecord): boolean {
+  return state === 'running' && mirrors.some((node) => !syncSet.includes(node) && metadata.member(node)?.running)
+}

@@ -1,0 +1,101 @@
+/**
+ * Spreads replicas over failure domains: over zones first, then over machines.
+ *
+ * A node without a machine is a machine of its own, and a machine without a zone is a zone of its own. So no two nodes
+ * of a cluster without labels share a domain, and every choice below falls back to the order of its candidates. Machine
+ * names are local to their zone.
+ */
+import type { NodeId } from '@warren/kernel'
+import type { MemberRecord, QueueRecord, ReplicaMove } from '../schema/record.ts'
+import type { MetadataState } from './state.ts'
+
+/** More than a queue has replicas, so that one replica in the same zone outweighs any number on the same machine. */
+const ZONE_WEIGHT = 65_536
+
+/**
+ * Picks up to `count` candidates, each time the one that shares the least with the replicas so far, and among equals
+ * the first. No other choice of candidates is spread better.
+ */
+export function pickSpread(
+  state: MetadataState,
+  placed: readonly NodeId[],
+  candidates: readonly NodeId[],
+  count: number,
+): readonly NodeId[] {
+  if (count <= 0) return []
+  if (!hasLabels(state)) return candidates.slice(0, count)
+  const replicas = [...placed]
+  const left = [...candidates]
+  while (left.length > 0 && replicas.length < placed.length + count) {
+    const costs = left.map((node) => crowding(state, node, replicas))
+    replicas.push(...left.splice(costs.indexOf(Math.min(...costs)), 1))
+  }
+  return replicas.slice(placed.length)
+}
+
+/** Returns the members that may get a replica of `queue`, ordered by their number of replicas and then by name. */
+export function freeNodes(state: MetadataState, queue: QueueRecord): readonly NodeId[] {
+  const free = [...state.members.values()].filter(
+    ({ id }) => state.takesReplicas(id) && id !== queue.leader && !queue.mirrors.includes(id),
+  )
+  free.sort((left, right) => {
+    const difference = state.replicaCount(left.id) - state.replicaCount(right.id)
+    return difference === 0 ? (left.name < right.name ? -1 : 1) : difference
+  })
+  return free.map(({ id }) => id)
+}
+
+/** Returns the move of the replica on `from` to the best free node, if there is one. */
+export function moveFrom(state: MetadataState, queue: QueueRecord, from: NodeId): ReplicaMove | undefined {
+  const staying = [queue.leader, ...queue.mirrors].filter((node) => node !== from)
+  // A former replica would count towards a group's majority before it is in sync again (Q1).
+  const isGroup = queue.settings.mirroring?.mode === 'group'
+  const free = freeNodes(state, queue).filter((node) => !isGroup || !queue.parted.includes(node))
+  const [to] = pickSpread(state, staying, free, 1)
+  return to === undefined ? undefined : { from, to }
+}
+
+/**
+ * Returns the move that improves the spread most, or undefined if none does. Among equals it gives up a mirror that is
+ * not in sync, and then the newest. The leader need not move: a crowded domain also contains a mirror.
+ */
+export function bestMove(state: MetadataState, queue: QueueRecord): ReplicaMove | undefined {
+  if (!hasLabels(state)) return undefined
+  const newestFirst = queue.mirrors.toReversed()
+  const lagging = newestFirst.filter((node) => !queue.syncSet.includes(node))
+  let best: ReplicaMove | undefined
+  for (const from of new Set([...lagging, ...newestFirst])) {
+    const move = moveFrom(state, queue, from)
+    if (move !== undefined && gain(state, queue, move) > (best === undefined ? 0 : gain(state, queue, best)))
+      best = move
+  }
+  return best
+}
+
+/** Positive if the replicas are spread better after the move. */
+export function gain(state: MetadataState, queue: QueueRecord, { from, to }: ReplicaMove): number {
+  const staying = [queue.leader, ...queue.mirrors].filter((node) => node !== from && node !== to)
+  return crowding(state, from, staying) - crowding(state, to, staying)
+}
+
+/** Counts the replicas that would fail together with `node`. */
+function crowding({ members }: MetadataState, node: NodeId, replicas: readonly NodeId[]): number {
+  const member = members.get(node)
+  let cost = 0
+  for (const replica of replicas) {
+    const other = members.get(replica)
+    if (member === undefined || other === undefined) continue
+    if (isSameMachine(member, other)) cost += ZONE_WEIGHT + 1
+    else if (member.zone !== undefined && member.zone === other.zone) cost += ZONE_WEIGHT
+  }
+  return cost
+}
+
+function isSameMachine(one: MemberRecord, other: MemberRecord): boolean {
+  return one.machine !== undefined && one.machine === other.machine && one.zone === other.zone
+}
+
+function hasLabels({ members }: MetadataState): boolean {
+  for (const { zone, machine } of members.values()) if (zone !== undefined || machine !== undefined) return true
+  return false
+}
