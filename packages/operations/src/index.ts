@@ -1,5 +1,6 @@
 export { SHOVEL } from '@warren/shovel'
 export * from './actions.ts'
+export * from './cluster/failure-domains.ts'
 export * from './cluster/health.ts'
 export { commandsFor } from './definitions/commands-for.ts'
 export * from './definitions/definition-document.ts'

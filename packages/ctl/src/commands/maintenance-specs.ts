@@ -46,6 +46,13 @@ export const MAINTENANCE_SPECS = inSection('Maintenance', [
     summary: 'Exits with a non-zero code if quorum queues would lose their majority without the target node',
     risk: 'quorum of any quorum queues',
   }),
+  check({
+    name: 'check_if_any_zone_is_critical',
+    summary:
+      'Exits with a non-zero code if the loss of a zone would cost the metadata quorum or stop a replicated queue',
+    subject: 'any zone',
+    risk: 'the metadata quorum or any replicated queues',
+  }),
 ])
 
 type Words = Pick<CommandSpec, 'name' | 'summary'>
@@ -61,13 +68,19 @@ function waiting({ name, summary, awaited }: Words & { readonly awaited: string 
   }
 }
 
-function check({ name, summary, risk }: Words & { readonly risk: string }): SectionEntry {
+/** The subject is the target node by default. */
+function check({
+  name,
+  summary,
+  subject,
+  risk,
+}: Words & { readonly subject?: string; readonly risk: string }): SectionEntry {
   return {
     name,
     summary,
     usage: '[--timeout <timeout>]',
     timeoutSeconds: CHECK_TIMEOUT_SECONDS,
-    banner: ({ node }) => `Checking if node ${node} is critical for ${risk} ...`,
+    banner: ({ node }) => `Checking if ${subject ?? `node ${node}`} is critical for ${risk} ...`,
     hasJsonErrors: true,
     result: { kind: 'done', text: (value) => (isFacts(value) ? factText(value, 'message') : '') },
   }

@@ -2,6 +2,7 @@
 
 import { atom, binary, list, showTerm, type Term, tuple } from './erlang-term.ts'
 import { type Facts, factList, factNumber, factsBelow, factText, isFacts } from './facts.ts'
+import { failureDomainSection } from './failure-domain-text.ts'
 import { sections, type TextStyle } from './heading.ts'
 
 export const UNITS = { bytes: 1, mb: 1e6, mib: 2 ** 20, gb: 1e9, gib: 2 ** 30, tb: 1e12, tib: 2 ** 40 } as const
@@ -117,6 +118,7 @@ export function clusterStatusText(facts: Facts, style: TextStyle): string {
         orNone(partitions(facts).map(([node, others]) => `Node ${node} cannot communicate with ${others.join(', ')}`)),
       ],
       ...keptAside(facts),
+      ...failureDomainSection(facts),
       ['Listeners', listenerLines(facts)],
       ['Feature flags', featureFlagLines(facts)],
     ],

@@ -26,6 +26,7 @@ import {
   type Subjects,
   tableLines,
 } from './exposition.ts'
+import { failureDomainLines } from './failure-domain-metrics.ts'
 import {
   CHURN,
   channelSum,
@@ -144,9 +145,11 @@ async function subjectOf(node: NodeControl, app: AppControl): Promise<NodeSubjec
 async function aggregated(node: NodeControl, app: AppControl): Promise<Iterable<string>> {
   const subject = await subjectOf(node, app)
   const streams = await streamLines({ node, app }, { prefix: PREFIX, isPerObject: false })
+  const domains = await failureDomainLines(PREFIX, app.metadata)
   return (function* () {
     yield* identityLines(PREFIX, node, { app, endpoint: 'aggregated' })
     yield* nodeLines(subject)
+    yield* domains
     yield* streams
     yield* streamErrorLines(PREFIX, app.streams.counters.streamErrors)
     yield* tableLines(PREFIX, [...OBJECT_COUNTS, ...QUEUE_AGGREGATES], unlabelled(subject))
@@ -194,9 +197,11 @@ async function perObject(node: NodeControl, app: AppControl): Promise<Iterable<s
   const queues = await queueSubjects(node, app, { contents: true })
   const [channels, connections] = [await rowsOf(node, app, 'channels'), await rowsOf(node, app, 'connections')]
   const streams = await streamLines({ node, app }, { prefix: PREFIX, isPerObject: true })
+  const domains = await failureDomainLines(PREFIX, app.metadata)
   return (function* () {
     yield* identityLines(PREFIX, node, { app, endpoint: 'per-object' })
     yield* nodeLines(subject)
+    yield* domains
     yield* streams
     yield* streamErrorLines(PREFIX, app.streams.counters.streamErrors)
     yield* tableLines(PREFIX, OBJECT_COUNTS, unlabelled(subject))

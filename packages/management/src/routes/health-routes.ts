@@ -4,7 +4,10 @@ import { isBelowMinimum, type Json, type QueueRecord } from '@warren/model'
 import {
   alarmsOf,
   clusterAlarms,
+  criticalDomains,
+  criticalReasons,
   expiringListeners,
+  failureDomains,
   isPeriodUnit,
   isQueueDown,
   memberNamed,
@@ -43,6 +46,7 @@ export const HEALTH_ROUTES: Resources = {
   '/health/checks/certificate-expiration/:within/:unit': check('Check for expiring certificates', checkCertificates),
   '/health/checks/node-is-mirror-sync-critical': check('Check if this node is mirror critical', checkMirrors),
   '/health/checks/node-is-quorum-critical': check('Check if this node is quorum critical', checkQuorum),
+  '/health/checks/zone-is-critical': check('Check that the cluster would survive the loss of each zone', checkZones),
   // The application does not start without its metadata.
   '/health/checks/metadata-store/initialized': check('Check that the metadata store is initialised', () => OK),
   '/health/checks/metadata-store/initialized/with-data': check('Check that the metadata store has data', checkMetadata),
@@ -146,6 +150,17 @@ function checkQuorum({ app, node }: Call): Reply {
     reason: 'There are quorum queues that would lose their quorum if the target node is shut down',
     queues,
   })
+}
+
+/** Names no queues, because the user may not have access to their vhosts. */
+async function checkZones({ app }: Call): Promise<Reply> {
+  const barrier = await app.barrier()
+  // Without a quorum, nodes that have failed still count as running.
+  if (!barrier.ok) throw failed({ reason: barrier.error.text, domains: [] })
+  const critical = criticalDomains(await failureDomains(app.metadata))
+  if (critical.length === 0) return OK
+  const domains = critical.map(({ examples: _, ...domain }) => domain)
+  throw failed({ reason: critical.flatMap(criticalReasons).join('; '), domains })
 }
 
 /** Covers only the vhosts that the user has access to. */

@@ -9,6 +9,7 @@ import { defineAction } from '../registry/action.ts'
 import { NO_INPUT } from '../registry/fields.ts'
 import { runOnAllNodes } from '../registry/run-action.ts'
 import { snapshotsOf } from './cluster-nodes.ts'
+import { type FailureDomains, failureDomains } from './failure-domains.ts'
 
 export type ClusterMember = {
   readonly name: string
@@ -32,6 +33,8 @@ export type ClusterFacts = {
   readonly metadata_leader: string | null
   readonly disc_nodes: { readonly total: number; readonly running: number; readonly majority: number }
   readonly members: readonly ClusterMember[]
+  /** Absent if no node has a zone or a machine. */
+  readonly failure_domains?: FailureDomains
   readonly warnings: readonly string[]
 }
 
@@ -49,10 +52,11 @@ export async function clusterFacts(place: Place): Promise<ClusterFacts> {
   const { metadata } = place.app
   const members = [...metadata.members()]
   const warnings: string[] = []
-  const [snapshots, { answers }, counts] = await Promise.all([
+  const [snapshots, { answers }, counts, report] = await Promise.all([
     snapshotsOf(place, warnings),
     runOnAllNodes(place, nodeView, {}),
     countQueues(place.app, members),
+    failureDomains(metadata),
   ])
   const views = new Map(answers.map(({ member, value }) => [member.id, value]))
   const byName = new Map(snapshots.map((snapshot) => [snapshot.name, snapshot]))
@@ -82,6 +86,7 @@ export async function clusterFacts(place: Place): Promise<ClusterFacts> {
         state: stateOf(byName.get(member.name)),
       }
     }),
+    ...(report.domains.length === 0 ? {} : { failure_domains: report }),
     warnings,
   }
 }

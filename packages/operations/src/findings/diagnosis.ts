@@ -6,6 +6,7 @@ import { grouped, ok, type QueueName, type VhostName } from '@warren/kernel'
 import { isBelowMinimum, isStream, type Metadata, type QueueRecord } from '@warren/model'
 import { z } from 'zod'
 import { snapshotsOf } from '../cluster/cluster-nodes.ts'
+import { criticalDomains, failureDomains } from '../cluster/failure-domains.ts'
 import { alarmsOf } from '../cluster/health.ts'
 import { gatherRows } from '../lists/clients.ts'
 import type { AppControl, Place } from '../node/node-control.ts'
@@ -31,7 +32,16 @@ const MUTES_MAX = 1_000
 const MUTABLE_CODES = [
   ...(['not_served', 'lacks_replicas', 'damaged', 'dead_letters_blocked', 'no_consumers', 'stuck'] as const),
   ...(['in_circles', 'too_slow', 'old_transaction', 'commits_blocked', 'node_down', 'partition'] as const),
+  ...(['under_replicated', 'zone_critical', 'no_zone'] as const),
 ]
+
+/** The other mutable findings are about queues. */
+const MUTE_SUBJECTS: Partial<Record<FindingCode, 'node' | 'zone'>> = {
+  node_down: 'node',
+  partition: 'node',
+  no_zone: 'node',
+  zone_critical: 'zone',
+}
 
 export type ListedFinding = Finding & { readonly muted?: true }
 
@@ -88,7 +98,7 @@ export async function clusterAttention(
     .flatMap(({ value }) => value)
     .filter(({ object }) => object.kind === 'queue' && sees(object.vhost as VhostName)) // Comes from the metadata.
   const ofQueues = [...(await replicasEverywhere(place.app, sees)), ...fromLeaders]
-  const ofNodes = isWhole ? await ofCluster(place) : []
+  const ofNodes = isWhole ? [...(await ofCluster(place)), ...(await ofFailureDomains(place.app.metadata))] : []
   const found = worstFirst([...ofNodes, ...ofQueues.map((one) => withoutHiddenConsumer(one, seesUser))])
   const byMuted = grouped(found, mutedTest(place.app.metadata))
   const muted = includesMuted ? (byMuted.get(true) ?? []).map(asMuted) : []
@@ -174,7 +184,7 @@ export const muteFinding = defineAction({
   summary: 'Mute or unmute a finding',
   input: z.object({
     code: z.enum(MUTABLE_CODES),
-    name: z.string().describe('The queue, or the node for node_down and partition'),
+    name: z.string().describe('The queue; the node for node_down, partition and no_zone; the zone for zone_critical'),
     vhost: VHOST.default('/' as VhostName).describe("The queue's virtual host"),
     muted: z.boolean(),
   }),
@@ -182,14 +192,16 @@ export const muteFinding = defineAction({
   runsOn: 'thisNode',
   async run(context, { code, name, vhost, muted }) {
     const { app, user } = context
-    const isNode = code === 'node_down' || code === 'partition'
-    const isVisible = user === undefined || (isNode ? user.isMonitor : user.seesVhost(vhost))
-    const object = isNode ? memberNamed(context, name) : app.metadata.queue(vhost, name as QueueName) // Only looked up.
+    const subject = MUTE_SUBJECTS[code]
+    const isQueue = subject === undefined
+    const isVisible = user === undefined || (isQueue ? user.seesVhost(vhost) : user.isMonitor)
+    // The name is only looked up.
+    const object = isQueue ? app.metadata.queue(vhost, name as QueueName) : nodeOrZone(context, subject, name)
     // The mute of a deleted object can still be removed.
     if (!isVisible || (muted && object === undefined))
-      return refusal('missing', isNode ? `no node '${name}'` : `no queue '${name}' in vhost '${vhost}'`)
+      return refusal('missing', isQueue ? `no queue '${name}' in vhost '${vhost}'` : `no ${subject} '${name}'`)
     const parameterOf = (name: string) =>
-      ({ component: '', vhost: '', name: muteName(code, isNode ? { name } : { vhost, name }) }) as const
+      ({ component: '', vhost: '', name: muteName(code, isQueue ? { vhost, name } : { name }) }) as const
     // `name` may be a former name of the queue. Findings have its current name, and an earlier mute may have either.
     const parameter = parameterOf(object?.name ?? name)
     if (!muted) {
@@ -205,6 +217,13 @@ export const muteFinding = defineAction({
     return proposeAll(context, [{ kind: 'setParameter', ...parameter, value: JSON.stringify(code) }])
   },
 })
+
+function nodeOrZone(place: Place, subject: 'node' | 'zone', name: string): { readonly name: string } | undefined {
+  if (subject === 'node') return memberNamed(place, name)
+  return [...place.app.metadata.members()].some(({ zone, machine }) => (zone ?? machine) === name)
+    ? { name }
+    : undefined
+}
 
 /**
  * A mute is a global parameter, which nodes of every version replicate and export. Its name is a hash, because every
@@ -315,6 +334,21 @@ async function ofCluster(place: Place): Promise<readonly Finding[]> {
     if (!running) add('node_down', name, firstMissed([name]), { maintenance: isDraining })
   }
   return found
+}
+
+/** A zone or machine that contains the whole cluster is not reported, because no placement could survive its loss. */
+async function ofFailureDomains(metadata: Metadata): Promise<readonly Finding[]> {
+  const report = await failureDomains(metadata)
+  const memberCount = [...metadata.members()].length
+  const warning = (code: FindingCode, object: Finding['object'], facts: Finding['facts']): Finding => {
+    return { code, severity: 'warning', object, since: null, facts }
+  }
+  const critical = criticalDomains(report).filter(({ nodes }) => nodes.length < memberCount)
+  return [
+    // A monitor's findings name only the queues of its own vhosts, so the examples are omitted.
+    ...critical.map(({ name, examples: _, ...facts }) => warning('zone_critical', { kind: 'cluster', name }, facts)),
+    ...report.nodes_without_zone.map((name) => warning('no_zone', { kind: 'node', name }, {})),
+  ]
 }
 
 async function blockedConnections(place: Place): Promise<number> {

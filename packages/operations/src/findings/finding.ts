@@ -20,7 +20,15 @@ export type Finding = {
 export type QueueFindingCode =
   | ('not_served' | 'no_consumers' | 'stuck' | 'in_circles' | 'one_works' | 'burst' | 'too_slow' | 'steady')
   | ('lacks_replicas' | 'damaged' | 'dead_letters_blocked' | 'old_transaction' | 'commits_blocked')
-export type FindingCode = QueueFindingCode | 'alarm' | 'partition' | 'node_down' | 'no_majority'
+  | 'under_replicated'
+export type FindingCode =
+  | QueueFindingCode
+  | 'alarm'
+  | 'partition'
+  | 'node_down'
+  | 'no_majority'
+  | 'zone_critical'
+  | 'no_zone'
 
 /** A mute is stored as a global parameter whose name has this prefix. */
 export const MUTE_PREFIX = 'muted_finding.'

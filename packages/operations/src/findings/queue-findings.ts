@@ -12,8 +12,10 @@ const WATCHED_MS = 30_000
 const SLOW_GROWTH = 0.1
 /** The log names every range. */
 const DAMAGED_RANGES_MAX = 20
+/** A stream without a size starts on all nodes. It need not follow a growing cluster, but should survive a failure. */
+const STREAM_REPLICAS_MIN = 3
 
-/** Reports from the metadata that a queue is unavailable or lacks in-sync mirrors. */
+/** Reports from the metadata that a queue is unavailable, or lacks replicas or in-sync mirrors. */
 export function replicaFindings(record: QueueRecord, members: Members): readonly Finding[] {
   const name = (node: QueueRecord['leader']): string => members.get(node)?.name ?? node
   const replicas = [record.leader, ...record.mirrors]
@@ -28,8 +30,21 @@ export function replicaFindings(record: QueueRecord, members: Members): readonly
   }
   const inSync = synchronisedMirrors(record).length
   const wanted = wantedMirrors(record, members)
-  if (inSync >= wanted) return []
-  return [finding(record, 'lacks_replicas', 'warning', { mirrors_in_step: inSync, mirrors_wanted: wanted, missing })]
+  const facts = { mirrors_in_step: inSync, mirrors_wanted: wanted, missing }
+  const lagging = inSync >= wanted ? [] : [finding(record, 'lacks_replicas', 'warning', facts)]
+  return [...lagging, ...groupSizeFindings(record, members)]
+}
+
+/** Reports a quorum queue or stream with fewer replicas than it was declared with, although nodes are available. */
+function groupSizeFindings(record: QueueRecord, members: Members): readonly Finding[] {
+  const { mirroring } = record.settings
+  if (mirroring?.mode !== 'group') return []
+  const declared = mirroring.size === Number.MAX_SAFE_INTEGER ? STREAM_REPLICAS_MIN : mirroring.size
+  const wanted = Math.min(Math.max(declared, mirroring.target), members.size)
+  const replicas = 1 + wantedMirrors(record, members)
+  return replicas < wanted
+    ? [finding(record, 'under_replicated', 'warning', { replicas, replicas_wanted: wanted })]
+    : []
 }
 
 /** `offsets` has the first and last offset of each range. `reason` is set if the whole log cannot be opened. */
@@ -40,11 +55,11 @@ export function streamDamageFinding({ record, ranges, failure }: StreamDamageFac
   return finding(record, 'damaged', 'error', { messages, nodes: [node], offsets, reason: failure ?? null })
 }
 
-function wantedMirrors({ mirrors, settings }: QueueRecord, members: Members): number {
+function wantedMirrors({ mirrors, move, settings }: QueueRecord, members: Members): number {
   const { mirroring } = settings
   if (mirroring === undefined) return 0
   if (mirroring.mode === 'exactly') return Math.min(mirroring.count, members.size) - 1
-  return mirrors.length
+  return mirrors.length - (move === undefined ? 0 : 1) // A replica that is moving counts once.
 }
 
 /** Ordered by how much each finding explains. `steady` is returned only if no other check matches. */

@@ -1,4 +1,4 @@
-/** Lists and changes the replicas of queues, and spreads their leaders evenly, one transfer at a time. */
+/** Lists and changes the replicas of queues, and rebalances replicas and leaders. */
 
 import type { Unavailable } from '@warren/cluster'
 import { EPOCH_INDEXES, fail, type NodeId, ok, type QueueUid, type Result } from '@warren/kernel'
@@ -19,6 +19,7 @@ import { type ActionContext, defineAction, defineQueueAction, type Outcome, refu
 import { NO_INPUT } from '../registry/fields.ts'
 import { memberNamed, membersOf, runningNodeNamed, runOnNode } from '../registry/run-action.ts'
 import { queueStatistics, quorumMembers } from './queue-view.ts'
+import { spreadReplicas } from './spread-replicas.ts'
 
 type LeaderCount = {
   readonly node: string
@@ -44,7 +45,7 @@ function queueMatcher(
 /** Only replicated queues are counted and moved, as in RabbitMQ. The result is the number of leaders on each node. */
 export const rebalanceQueues = defineAction({
   name: 'rebalanceQueues',
-  summary: 'Rebalance queue leaders',
+  summary: 'Spread replicas over zones and machines, and rebalance queue leaders',
   input: z.object({ type: z.string(), ...QUEUE_PATTERNS }),
   permission: { tag: 'administrator' },
   runsOn: 'thisNode',
@@ -59,13 +60,16 @@ export const rebalanceQueues = defineAction({
 })
 
 async function rebalance(
-  { app, log }: ActionContext,
+  context: ActionContext,
   isWanted: (queue: QueueRecord) => boolean,
 ): Promise<Outcome<readonly LeaderCount[]>> {
+  const { app, log } = context
   await app.barrier() // Best effort.
   const isSelected = (queue: QueueRecord): boolean =>
     queue.state === 'running' && queue.settings.mirroring !== undefined && isWanted(queue)
   const queuesNow = () => [...app.metadata.queues()].filter(isSelected)
+  const spread = await spreadReplicas(context, queuesNow())
+  if (!spread.ok) return spread
   const members = [...app.metadata.members()]
   for (const { uid, epoch, to } of balancingMoves(queuesNow(), members)) {
     if (app.metadata.queueByUid(uid)?.epoch !== epoch) continue // The leader has changed meanwhile.

@@ -114,6 +114,7 @@ const BY_TAG: readonly Row[] = [
     GET /health/checks/certificate-expiration/:within/:unit
     GET /health/checks/node-is-mirror-sync-critical
     GET /health/checks/node-is-quorum-critical
+    GET /health/checks/zone-is-critical
     GET /health/checks/metadata-store/initialized
     GET /health/checks/metadata-store/initialized/with-data
     GET /health/checks/quorum-queues-without-elected-leaders/all-vhosts

@@ -6,6 +6,7 @@ import {
   actionErrorText,
   type CookieStep,
   enableFeatureFlag,
+  failureDomains,
   memberNamed,
   type NodeSnapshot,
   runOnNode,
@@ -73,10 +74,12 @@ async function clusterStatus(context: AppContext): Promise<ControlReply> {
   const warnings: string[] = barrier.ok ? [] : [`this may be out of date: ${barrier.error.text}`]
   warnings.push(...quorumLossWarnings(app.quorumAdvice))
   const snapshots = await snapshotsOf(context, warnings)
+  const report = await failureDomains(app.metadata)
   return done({
     alarms: snapshots.flatMap((node) => node.alarms.map((alarm) => alarmFact(alarm, node.name))),
     cluster_name: app.metadata.clusterName,
     disk_nodes: namesOf(members.filter((member) => member.role === 'disc')),
+    ...(report.domains.length === 0 ? {} : { failure_domains: report }), // RabbitMQ does not have this field.
     feature_flags: [...featureFlagRows(app.metadata)],
     listeners: byNode(snapshots, (node) => node.listeners.map((listener) => listenerFact(listener, node.name))),
     maintenance_status: Object.fromEntries(running.map((member) => [member.name, maintenanceText(member)])),

@@ -1,5 +1,11 @@
 /** The commands for maintenance mode, and the checks before a node is stopped. */
-import { mirrorCriticalQueues, quorumCriticalQueues } from '@warren/operations'
+import {
+  criticalDomains,
+  criticalReasons,
+  failureDomains,
+  mirrorCriticalQueues,
+  quorumCriticalQueues,
+} from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
 import { type AppContext, type ControlCommandTable, DONE, done, waitUntil } from '../../adapter/command.ts'
 import { changeRefused, EXIT_UNAVAILABLE, type Failure, failure, refused } from '../../adapter/failures.ts'
@@ -11,6 +17,7 @@ export const MAINTENANCE_COMMANDS: ControlCommandTable = {
   await_online_synchronized_mirror: { needs: 'running', arguments: 0, run: awaitMirrors },
   check_if_node_is_quorum_critical: { needs: 'running', arguments: 0, run: checkQuorum },
   await_online_quorum_plus_one: { needs: 'running', arguments: 0, run: awaitQuorum },
+  check_if_any_zone_is_critical: { needs: 'running', arguments: 0, run: checkZones },
 }
 
 const AWAIT_SECONDS = 120
@@ -98,6 +105,17 @@ async function awaitQuorum(context: AppContext): Promise<ControlReply> {
     () => quorumCriticalQueues(app.metadata.queues(), node.id).length === 0,
     refused('time is up, no quorum + 1 online replicas came online for at least some quorum queues'),
   )
+}
+
+async function checkZones({ app }: AppContext): Promise<ControlReply> {
+  const barrier = await app.barrier()
+  if (!barrier.ok) return refused(barrier.error.text) // Without a quorum, nodes that have failed still count as running.
+  const report = await failureDomains(app.metadata)
+  const reasons = criticalDomains(report).flatMap(criticalReasons)
+  if (reasons.length > 0) return failure(EXIT_UNAVAILABLE, reasons.join('\n'))
+  if (report.domains.length === 0)
+    return done({ message: 'No node has a zone or a machine, so the check does not apply' })
+  return done({ message: 'The metadata quorum and all replicated queues would survive the loss of any one zone' })
 }
 
 function alone(name: string): string {

@@ -77,7 +77,8 @@ export const QUEUE_SPECS = inSection('Queues', [
   },
   {
     name: 'rebalance',
-    summary: 'Re-balances leaders of replicated queues across up-and-running cluster nodes',
+    summary:
+      'Re-balances leaders of replicated queues across up-and-running cluster nodes, and spreads their replicas over zones',
     usage: '< all | classic | quorum | stream > [--vhost-pattern <pattern>] [--queue-pattern <pattern>]',
     arguments: [{ name: 'type', text: 'queue type, must be one of: all, classic, quorum, stream' }],
     options: [

@@ -25,6 +25,7 @@ import {
   separations,
   unsafeToStopReason,
 } from './cluster-text.ts'
+import { FailureDomainTable } from './failure-domains.tsx'
 import { NodeTable } from './nodes.tsx'
 
 function NameForm(): JSX.Element {
@@ -53,8 +54,9 @@ function RebalanceForm(): JSX.Element {
     <Panel title="Rebalance queue leaders">
       <Form action="Rebalance" request={{ method: 'POST', path: 'api/rebalance/queues' }} ctl={['rebalance', 'all']}>
         <p class="quiet">
-          Moves the leaders of replicated queues until each node has about the same number. Rebalancing runs in the
-          background; the “Leaders” column shows the progress.
+          Moves the leaders of replicated queues until each node has about the same number. If nodes have zones or
+          machines, replicas are spread over them first. Rebalancing runs in the background; the “Leaders” column shows
+          the progress.
         </p>
       </Form>
     </Panel>
@@ -149,6 +151,7 @@ function Members({ facts }: { readonly facts: ClusterFacts }): JSX.Element {
       <Section title="Members">
         <Table label="Members" columns={memberColumns(facts)} rows={facts.members} keyOf={({ name }) => name} />
       </Section>
+      {facts.failure_domains === undefined ? null : <FailureDomainTable report={facts.failure_domains} />}
       <SavedMessages members={facts.members} />
     </>
   )

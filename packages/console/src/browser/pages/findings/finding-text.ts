@@ -96,6 +96,28 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
         ? `Missing nodes: ${names(missing)}.`
         : 'Use “Synchronise” on the queue’s page to synchronise the mirrors now.',
   }),
+  under_replicated: ({ replicas, replicas_wanted: wanted }) => ({
+    title: `has only ${countText(replicas)} of ${counted(number(wanted), 'replica')}`,
+    advice: 'Add a replica on another node with “ctl add_member”, or for all queues with “ctl grow”.',
+  }),
+  zone_critical: ({ kind, disc_nodes_left: left, disc_nodes_needed: needed, ...queues }) => {
+    const stopped = number(queues['queues_unavailable']) + number(queues['queues_not_confirming'])
+    const losesQuorum = number(left) < number(needed)
+    const costs = [
+      ...(losesQuorum ? ['cost the metadata quorum'] : []),
+      ...(stopped > 0 ? [`stop ${counted(stopped, 'replicated queue')}`] : []),
+    ]
+    return {
+      title: `the loss of this ${String(kind)} would ${costs.join(' and ')}`,
+      advice: losesQuorum
+        ? `A majority of the disc nodes must run outside each ${String(kind)}. Start the nodes that are down, or add disc nodes elsewhere.`
+        : 'Start the nodes that are down, and use “Rebalance” on the cluster page to spread the replicas.',
+    }
+  },
+  no_zone: () => ({
+    title: 'has no zone, although other nodes have one',
+    advice: 'Set node.zone and restart the node. Until then, replicas are placed as if it were in a zone of its own.',
+  }),
   damaged: ({ messages, nodes, offsets, reason }) => ({
     title:
       typeof reason === 'string'
@@ -144,6 +166,7 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
 const LABELS = new Map<string, string>([
   ['in_circles', 'redelivery loop'],
   ['lacks_replicas', 'replica missing'],
+  ['under_replicated', 'too few replicas'],
   ['too_slow', 'slow consumers'],
   ['dead_letters_blocked', 'DLX blocked'],
 ])
