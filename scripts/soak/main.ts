@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { runAwkwardInputs } from '@warren/testkit/awkward'
 import { chaos } from '@warren/testkit/chaos'
 import { moveQueues, pagedKills } from '@warren/testkit/workloads'
+import { cutZones } from '@warren/testkit/zones'
 import { stop, wholeNumber } from '../command-line.ts'
 import { runPlantedFaults } from '../planted-faults/run-planted-faults.ts'
 import { root, runOnNode24 } from '../with-node-24.js'
@@ -48,6 +49,17 @@ const RUNS: Readonly<Record<string, Run>> = {
   },
   sim: program('packages/sim/src/main.ts', 'the simulator over many seeds'),
   partitions: program('scripts/partitions/main.ts', 'network partitions of real processes (Linux, root)'),
+  zones: {
+    syntax: '',
+    purpose: 'each of three zones is cut off in turn, under load (Linux, root)',
+    async start() {
+      exitOnSignals()
+      const { violations, ...totals } = await cutZones(log)
+      log(JSON.stringify(totals))
+      for (const violation of violations) console.error(violation)
+      if (violations.length > 0) process.exitCode = 1
+    },
+  },
   jepsen: program('scripts/jepsen/main.ts', 'the Jepsen queue workload (Linux, root)'),
   seen: program('scripts/seen/main.ts', 'a change on one node is visible on the others at once'),
   'ten-nodes': program('scripts/cluster/ten-nodes.ts', 'the classic cluster walk-through on ten nodes'),

@@ -27,6 +27,7 @@ KIND is one of these, or all (the default):
   once       both queue types with deduplication
   damaged    both queue types on disks that corrupt data
   changed    both queue types while they are changed in place
+  zones      queues and streams whose replicas move between zones and are rebuilt
   carried    delayed messages, and messages that operators move
   combined   AMQP clients on queues with random combinations of features
   stream     streams with publishers, readers and a consumer group
@@ -62,6 +63,13 @@ const RUNS: Readonly<Record<string, (seed: number, traceEvents: number) => Run>>
     mode: 'changed',
     run: () => new MirrorRun(seed, { traceEvents, isChanging: true }).run(),
   }),
+  zones: (seed, traceEvents) => {
+    const run =
+      seed % 3 === 0
+        ? new StreamRun(seed, traceEvents, { isZoned: true })
+        : new MirrorRun(seed, { traceEvents, isQuorum: seed % 3 === 1, isZoned: true })
+    return { mode: 'zones', run: () => run.run() }
+  },
   carried: (seed, traceEvents) => ({ mode: 'carried', run: () => new CarriedRun(seed, traceEvents).run() }),
   combined: (seed, traceEvents) => {
     const run = new CombinedRun(seed, traceEvents)

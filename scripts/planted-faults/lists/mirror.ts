@@ -1,5 +1,10 @@
-/** Faults in the replication of mirrored and quorum queues. */
+/** Faults in the replication of mirrored and quorum queues, and in the placement of replicas. */
 import type { PlantedFault } from '../planted-fault.ts'
+
+const PLACEMENT = 'packages/model/src/state/placement.ts'
+const REPAIR = 'packages/model/src/apply/mirroring.ts'
+const SPREAD_TEST = 'packages/model/src/state/spread.test.ts'
+const ZONES_TEST = 'test/sim/zones.test.ts'
 
 export const MIRROR_FAULTS: readonly PlantedFault[] = [
   {
@@ -162,5 +167,54 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
     original: 'else handle.cancel(answer, ',
     faulty: 'else this.#consumers.delete(consumerId) && handle.cancel(answer, ',
     test: 'packages/broker/src/queues/peers/server/peer-server.test.ts',
+  },
+  {
+    name: 'zones/removes-the-old-replica-before-the-new-one-is-in-sync',
+    file: PLACEMENT,
+    original: 'if (syncSet.includes(to)) {',
+    faulty: 'if (state.isRunning(to)) {',
+    test: ZONES_TEST,
+  },
+  {
+    name: 'zones/counts-an-empty-replica-as-in-sync',
+    file: PLACEMENT,
+    original: 'withMirrors({ ...queue, move }, ',
+    faulty: 'withMirrors({ ...queue, move, syncSet: [...queue.syncSet, move.to] }, ',
+    test: ZONES_TEST,
+  },
+  {
+    name: 'zones/keeps-the-replica-of-a-cancelled-move',
+    file: PLACEMENT,
+    original: 'return withMirrors(ended, without(queue.mirrors, to), index)',
+    faulty: 'return ended',
+    test: ZONES_TEST,
+  },
+  {
+    name: 'zones/rebuilds-from-a-minority',
+    file: REPAIR,
+    original: 'return isBelowMinimum(queue) ? undefined : queue',
+    faulty: 'return queue',
+    test: SPREAD_TEST,
+  },
+  {
+    name: 'zones/rebuilds-on-the-smaller-side-of-a-partition',
+    file: 'packages/model/src/state/partition-rules.ts',
+    original: "rebuildReplica: 'refused',",
+    faulty: "rebuildReplica: 'transient',",
+    test: SPREAD_TEST,
+  },
+  {
+    name: 'zones/rebuilds-the-replica-of-a-node-that-is-back',
+    file: REPAIR,
+    original: 'state.isRunning(node) ? keep() : ',
+    faulty: '',
+    test: SPREAD_TEST,
+  },
+  {
+    name: 'zones/ignores-zones',
+    file: 'packages/model/src/state/spread.ts',
+    original: 'member.zone === other.zone) cost += ZONE_WEIGHT',
+    faulty: 'member.zone === other.zone) cost += 0',
+    test: SPREAD_TEST,
   },
 ]

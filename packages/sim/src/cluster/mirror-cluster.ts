@@ -41,11 +41,11 @@ export class MirrorCluster {
     this.consensus = new ModelledConsensus(world)
   }
 
-  /** Forms a cluster of two to five nodes. */
-  found(hooks: MemberHooks): void {
+  /** Forms a cluster of two to five nodes, or of `size`. */
+  found(hooks: MemberHooks, size?: number): void {
     const { featureFlags } = hooks
     this.consensus.decide({ kind: 'bootstrap', clusterName: 'sim', guestPasswordHash: 'none', featureFlags })
-    const count = this.#world.pick([2, 3, 3, 3, 4, 5]) ?? 3
+    const count = size ?? this.#world.pick([2, 3, 3, 3, 4, 5]) ?? 3
     for (let i = 0; i < count; i += 1) this.join(hooks)
   }
 

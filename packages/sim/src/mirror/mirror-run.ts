@@ -10,6 +10,7 @@ import { type MemberHooks, MirrorCluster } from '../cluster/mirror-cluster.ts'
 import { MirrorFaults } from '../cluster/mirror-faults.ts'
 import type { MirrorNode } from '../cluster/mirror-node.ts'
 import type { ModelledConsensus } from '../cluster/modelled-consensus.ts'
+import { ZONED_NODES, ZoneOperator } from '../cluster/zone-operator.ts'
 import { World } from '../world/world.ts'
 import { Drain } from './checks/drain.ts'
 import { Endings } from './checks/endings.ts'
@@ -51,6 +52,8 @@ export interface MirrorRunOptions {
   readonly isRotting?: boolean
   /** Queues change in place. */
   readonly isChanging?: boolean
+  /** Replicas move between zones, and are rebuilt when their node is down. */
+  readonly isZoned?: boolean
 }
 
 export class MirrorRun {
@@ -72,9 +75,17 @@ export class MirrorRun {
   readonly #flags: readonly string[]
   #epochs = 0
   readonly #isRepeating: boolean
+  readonly #isZoned: boolean
 
   constructor(seed: number, options: MirrorRunOptions = {}) {
-    const { traceEvents, isQuorum = false, isRepeating = false, isRotting, isChanging = false } = options
+    const {
+      traceEvents,
+      isQuorum = false,
+      isRepeating = false,
+      isRotting,
+      isChanging = false,
+      isZoned = false,
+    } = options
     const world = new World(seed, traceEvents)
     this.#world = world
     this.#cluster = new MirrorCluster(world)
@@ -114,18 +125,20 @@ export class MirrorRun {
     this.#endings = new Endings({ ...checks, checker: this.#checker, truth: () => truth })
     this.#drain = new Drain({ ...checks, nodes: this.#nodes, isRotting: isRotting === true })
     this.#detectMs = world.between(200, 1_500)
-    this.#flags = world.chance(0.8) || isQuorum || isChanging ? FEATURE_FLAG_NAMES : OLD_FLAGS
+    this.#flags = world.chance(0.8) || isQuorum || isChanging || isZoned ? FEATURE_FLAG_NAMES : OLD_FLAGS
     this.#workload.isQuorum = isQuorum
     this.#workload.isChanging = isChanging
     rules.hasNewest = this.#flags === FEATURE_FLAG_NAMES
     this.#isRepeating = isRepeating
+    this.#isZoned = isZoned
   }
 
   async run(): Promise<MirrorRunReport> {
     const world = this.#world
     this.#consensus.onCommitted = (command, events) => this.#committed(command, events)
     this.#cluster.check = () => this.#check()
-    this.#cluster.found(this.#hooks())
+    const zones = this.#isZoned ? new ZoneOperator(world, this.#cluster) : undefined
+    this.#cluster.found(this.#hooks(), zones && ZONED_NODES)
     await this.#cluster.until('the nodes serve', RECOVERY_MS_MAX, () => this.#cluster.areServing())
     for (const queue of this.#queues) {
       const options = { durable: world.chance(0.85) || this.#isRepeating, isAlone: world.chance(0.3) }
@@ -136,6 +149,7 @@ export class MirrorRun {
     this.#workload.begin()
     this.#faults.begin()
     this.#rot?.begin()
+    zones?.begin(FAULT_MS)
     this.#cluster.detect(this.#detectMs)
     if (world.chance(0.3)) world.schedule(world.between(500, FAULT_MS), () => this.#joinInFaults())
     if (world.chance(0.2)) world.schedule(world.between(500, FAULT_MS), () => this.#breakOne())
@@ -156,6 +170,7 @@ export class MirrorRun {
     const counts = {
       ...clients,
       ...this.#endings.counts,
+      ...zones?.counts,
       queuesExpired: this.#endings.queuesExpired,
       rested: this.#rests.count,
       rotten: this.#rot?.count ?? 0,

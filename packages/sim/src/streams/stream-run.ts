@@ -6,8 +6,9 @@
 import type { NodeId, QueueUid } from '@warren/kernel'
 import { FEATURE_FLAG_NAMES } from '@warren/model'
 import type { StreamStore } from '@warren/storage'
-import { MirrorCluster } from '../cluster/mirror-cluster.ts'
+import { type MemberHooks, MirrorCluster } from '../cluster/mirror-cluster.ts'
 import { MirrorFaults } from '../cluster/mirror-faults.ts'
+import { ZONED_NODES, ZoneOperator } from '../cluster/zone-operator.ts'
 import type { FaultMode } from '../combined/disturbances.ts'
 import { World } from '../world/world.ts'
 import { GroupChecker } from './group-checker.ts'
@@ -30,9 +31,11 @@ export class StreamRun {
   readonly #context: StreamContext
   readonly #clients = new Map<NodeId, StreamClients>()
   readonly #named: NamedPublisher
+  readonly #zones: ZoneOperator | undefined
   #hasBegun = false
 
-  constructor(seed: number, traceEvents?: number) {
+  /** With `isZoned`, replicas move between zones, and are rebuilt when their node is down. */
+  constructor(seed: number, traceEvents?: number, { isZoned = false } = {}) {
     const world = new World(seed, traceEvents)
     this.#world = world
     this.#cluster = new MirrorCluster(world)
@@ -42,7 +45,11 @@ export class StreamRun {
     this.faultMode = world.pick<FaultMode>(['none', 'crashes', 'crashes', 'all-faults', 'all-faults']) ?? 'none'
     const latestWallMs = () =>
       Math.max(...[...nodes.values()].map(({ process }) => process.wallMs())) + this.#faults.jumpedMs
-    const ledger = new StreamLedger(world, drawStreamPlan(world), latestWallMs)
+    const drawn = drawStreamPlan(world)
+    // A move could give up the only intact copy of a corrupt segment, and a stream on all nodes cannot move.
+    const isMoving = isZoned && drawn.hazard !== 'corruption'
+    const ledger = new StreamLedger(world, isMoving ? { ...drawn, replicas: 3 } : drawn, latestWallMs)
+    this.#zones = isMoving ? new ZoneOperator(world, this.#cluster) : undefined
     this.#context = { world, ledger, group: new GroupChecker(world, ledger), isDraining: false }
     this.#named = new NamedPublisher('named', partitionName(0), this.#context)
   }
@@ -62,6 +69,7 @@ export class StreamRun {
     for (const clients of this.#clients.values()) clients.begin(this.#named)
     operator.begin(world.pick([300, 1_000]) ?? 0)
     this.#beginFaults()
+    this.#zones?.begin(FAULT_MS)
     await cluster.pass(FAULT_MS)
     const healedMs = world.nowMs
     this.#context.isDraining = true
@@ -75,11 +83,11 @@ export class StreamRun {
     const { crashes, stops, cuts } = this.#faults
     const leaderChanges = [...cluster.consensus.truth.queues()].reduce((sum, { epoch }) => sum + epoch - 1, 0)
     const counts = { ...ledger.counts, ...group.counts, ...operator.counts, leaderChanges, crashes, stops, cuts }
-    return { seed: world.seed, events: world.ran, ...counts, recoveryMs }
+    return { seed: world.seed, events: world.ran, ...counts, ...this.#zones?.counts, recoveryMs }
   }
 
   #found(): void {
-    this.#cluster.found({
+    const hooks: MemberHooks = {
       featureFlags: FEATURE_FLAG_NAMES,
       onStreamStore: (store) => this.#observe(store),
       open: (node, parts) => {
@@ -92,7 +100,8 @@ export class StreamRun {
         this.#clients.get(id)?.end()
         this.#clients.delete(id)
       },
-    })
+    }
+    this.#cluster.found(hooks, this.#zones && ZONED_NODES)
   }
 
   #observe(store: StreamStore): void {

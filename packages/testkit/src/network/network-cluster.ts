@@ -18,6 +18,8 @@ export interface NetworkClusterOptions {
   /** Lines of the nodes' configuration files. */
   readonly settings?: readonly string[]
   readonly flags?: readonly string[]
+  /** Further flags for one node. */
+  readonly flagsOf?: (number: number) => readonly string[]
 }
 
 export class NetworkCluster {
@@ -28,8 +30,10 @@ export class NetworkCluster {
   }
 
   /** Nodes `rabbit@warren1` .. `rabbit@warrenN`, all disc nodes of one cluster, running. */
-  static async start({ count, settings = [], flags = [] }: NetworkClusterOptions): Promise<NetworkCluster> {
-    const networked = await NetworkedNodes.make(count, (number, place) => localNode(number, place, flags))
+  static async start({ count, settings = [], flags = [], flagsOf }: NetworkClusterOptions): Promise<NetworkCluster> {
+    const networked = await NetworkedNodes.make(count, (number, place) =>
+      localNode(number, place, [...flags, ...(flagsOf?.(number) ?? [])]),
+    )
     const { folder, nodes } = networked
     const cluster = new NetworkCluster(networked)
     await networked.started(async () => {

@@ -1,0 +1,95 @@
+/**
+ * Labels nodes with zones and machines, changes the labels, spreads queues, and runs the real `ReplicaRebuilder`, whose
+ * proposals are committed late. The workload's own checks show that no confirmed message is lost. In addition:
+ *
+ * Z1 When a move removes the old replica, the new one is in sync.
+ * Z2 Only an operator's command changes the number of replicas of a group. A replica that is moving counts once.
+ */
+import { type ProposeDone, ReplicaRebuilder } from '@warren/cluster'
+import { ok, SILENT_LOG } from '@warren/kernel'
+import { type Command, type MetadataEvent, needsMajority, type QueueRecord } from '@warren/model'
+import type { World } from '../world/world.ts'
+import type { MirrorCluster } from './mirror-cluster.ts'
+
+/** Enough for groups of three to have a choice of nodes. */
+export const ZONED_NODES = 5
+const GAP_MS_MAX = 300
+const COMMIT_MS_MAX = 300
+const REBUILD_MS_MAX = 1_000
+const RESIZING: ReadonlySet<Command['kind']> = new Set(['addReplica', 'removeReplica', 'removeMember', 'changeQueue'])
+
+export class ZoneOperator {
+  readonly counts = { movesStarted: 0, movesFinished: 0, rebuilds: 0 }
+  readonly #world: World
+  readonly #cluster: MirrorCluster
+  readonly #rebuilder: ReplicaRebuilder
+
+  /** Must be created after the workload has set `onCommitted`. */
+  constructor(world: World, cluster: MirrorCluster) {
+    this.#world = world
+    this.#cluster = cluster
+    const { consensus } = cluster
+    const propose = (command: Command, done: ProposeDone): void => {
+      world.schedule(world.between(0, COMMIT_MS_MAX), () => {
+        consensus.decide(command)
+        done(ok({ kind: 'done', changed: false }))
+      })
+    }
+    const settings = { afterMs: world.between(0, REBUILD_MS_MAX), targetGroupSize: undefined }
+    this.#rebuilder = new ReplicaRebuilder({ metadata: consensus.truth, propose }, settings, SILENT_LOG)
+    const { onCommitted } = consensus
+    consensus.onCommitted = (command, events) => {
+      onCommitted(command, events)
+      for (const event of events) this.#check(command, event)
+    }
+  }
+
+  /** Acts for `ms`. The moves that are in progress then must finish by themselves. */
+  begin(ms: number): void {
+    for (const node of this.#cluster.nodes.keys()) this.#label(node)
+    this.#actLater(this.#world.nowMs + ms)
+  }
+
+  #actLater(untilMs: number): void {
+    const world = this.#world
+    world.schedule(world.between(0, GAP_MS_MAX), () => {
+      if (world.nowMs >= untilMs) return
+      const { consensus, nodes } = this.#cluster
+      const [node, queue] = [world.pick([...nodes.keys()]), world.pick([...consensus.truth.queues()])]
+      if (node !== undefined && world.chance(0.3)) this.#label(node)
+      if (queue !== undefined && world.chance(0.5)) consensus.decide({ kind: 'spreadReplicas', uid: queue.uid })
+      // Faults are mostly shorter than the rebuilder's interval, so rebuilds are also requested directly, at any time.
+      const lagging = queue?.mirrors.find((mirror) => !queue.syncSet.includes(mirror))
+      if (queue !== undefined && lagging !== undefined) consensus.decide({ kind: 'rebuildReplica', uid: queue.uid, node: lagging })
+      this.#rebuilder.tick(world.nowMs, true)
+      this.#actLater(untilMs)
+    })
+  }
+
+  #label(node: QueueRecord['leader']): void {
+    const zone = this.#world.pick(['x', 'x', 'x', 'y', 'y', 'z', undefined])
+    const machine = this.#world.pick(['m', undefined])
+    this.#cluster.consensus.decide({ kind: 'setFailureDomain', node, zone, machine })
+  }
+
+  #check({ kind }: Command, event: MetadataEvent): void {
+    if (event.kind !== 'queueChanged') return
+    const { before, queue } = event
+    if (before.move === undefined && queue.move !== undefined) this.counts.movesStarted += 1
+    if (kind === 'rebuildReplica') this.counts.rebuilds += 1
+    const isGroup = needsMajority(before) && needsMajority(queue)
+    if (RESIZING.has(kind)) return
+    // The move of a queue that is down may outlive a removed member.
+    if (isGroup && before.state === 'running' && sizeOf(before) !== sizeOf(queue)) {
+      this.#world.fail(`Z2: ${kind} changed queue ${queue.name} from ${sizeOf(before)} to ${sizeOf(queue)} replicas`)
+    }
+    if (before.move === undefined || [queue.leader, ...queue.mirrors].includes(before.move.from)) return
+    if (queue.syncSet.includes(before.move.to)) this.counts.movesFinished += 1
+    else if (isGroup)
+      this.#world.fail(`Z1: queue ${queue.name} lost ${before.move.from} before ${before.move.to} was in sync`)
+  }
+}
+
+function sizeOf({ mirrors, move }: QueueRecord): number {
+  return mirrors.length + (move === undefined ? 1 : 0)
+}
