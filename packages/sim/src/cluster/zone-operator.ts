@@ -60,7 +60,8 @@ export class ZoneOperator {
       if (queue !== undefined && world.chance(0.5)) consensus.decide({ kind: 'spreadReplicas', uid: queue.uid })
       // Faults are mostly shorter than the rebuilder's interval, so rebuilds are also requested directly, at any time.
       const lagging = queue?.mirrors.find((mirror) => !queue.syncSet.includes(mirror))
-      if (queue !== undefined && lagging !== undefined) consensus.decide({ kind: 'rebuildReplica', uid: queue.uid, node: lagging })
+      if (queue !== undefined && lagging !== undefined)
+        consensus.decide({ kind: 'rebuildReplica', uid: queue.uid, node: lagging })
       this.#rebuilder.tick(world.nowMs, true)
       this.#actLater(untilMs)
     })
