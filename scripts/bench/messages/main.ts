@@ -92,7 +92,7 @@ async function runScenario(scenario: Scenario, systems: readonly System[], allSe
     if (values.together) await Promise.all(runs.map(work))
     else for (const run of runs) await work(run)
   }
-  const warmUp = WARM_UP_SECONDS[scenario.figure]
+  const warmUp = scenario.warmUpSeconds ?? WARM_UP_SECONDS[scenario.figure]
   if (warmUp > 0) await forEachRun(({ system }) => takeSample(scenario, system, warmUp))
   for (let pair = 0; pair < pairs; pair += 1) {
     await forEachRun(async ({ system, series }) => series.samples.push(await takeSample(scenario, system, seconds)))

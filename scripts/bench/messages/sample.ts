@@ -1,11 +1,10 @@
 // Takes one sample: runs a scenario's load on one system for a given time.
 import { processorMs, runPerf } from '@warren/testkit/nodes'
 import { connect } from 'amqplib'
+import { amqplibVisit, bareVisit, openConnections } from './connections.ts'
 import { measureFailover } from './failover.ts'
 import type { Scenario } from './scenarios.ts'
 import { queueOf, type System, watch } from './systems.ts'
-
-const CONNECTING_CLIENTS = 20
 
 /** A figure that the load does not measure is 0. */
 export interface Sample {
@@ -50,7 +49,7 @@ async function resetQueue(system: System, queue: string, scenario?: Scenario): P
 async function runLoad(scenario: Scenario, system: System, queue: string, seconds: number): Promise<Result> {
   const { load, queueCount } = scenario
   const [a = '', b = '', c = ''] = system.uris
-  if (load === 'connections') return openConnections(a, seconds)
+  if (load === 'connections') return openConnections((scenario.isBareClient ? bareVisit : amqplibVisit)(a), seconds)
   if ('kills' in load) return { count: 0, longestGapMs: await measureFailover(system, load.kills, queue, seconds) }
   const targets =
     queueCount === undefined
@@ -70,17 +69,4 @@ async function runLoad(scenario: Scenario, system: System, queue: string, second
     confirmP99Ms: confirmLatencyMs?.p99 ?? 0,
     toolCoreShare: coreShare,
   }
-}
-
-async function openConnections(uri: string, seconds: number): Promise<Result> {
-  const startMs = performance.now()
-  let count = 0
-  const client = async (): Promise<void> => {
-    while (performance.now() - startMs < seconds * 1000) {
-      await (await connect(uri, { noDelay: true })).close()
-      count += 1
-    }
-  }
-  await Promise.all(Array.from({ length: CONNECTING_CLIENTS }, client))
-  return { count, rate: (count * 1000) / (performance.now() - startMs) }
 }

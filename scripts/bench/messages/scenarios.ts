@@ -16,8 +16,12 @@ export interface Scenario {
   readonly load: readonly string[] | 'connections' | { readonly kills: Victim }
   /** Publishes on the node of the queue's leader instead of on another node. */
   readonly isPublishedToLeader?: true
+  /** Connects with frames that were encoded in advance, instead of with amqplib. */
+  readonly isBareClient?: true
   /** warren-perf declares this many quorum queues, and its clients use all nodes. */
   readonly queueCount?: number
+  /** Replaces the default for a row whose rate is too low to warm a broker up in that time. */
+  readonly warmUpSeconds?: number
   /** The figure that is compared. A higher rate or a shorter time is better. */
   readonly figure: 'rate' | 'confirmP50Ms' | 'confirmP99Ms' | 'longestGapMs'
 }
@@ -92,6 +96,18 @@ export const SCENARIOS: readonly Scenario[] = [
     replicas: 1,
     figure: 'rate',
     load: 'connections',
+    warmUpSeconds: 10,
+  },
+  {
+    name: 'connections-bare',
+    text: 'as connections, but with a minimal client instead of amqplib',
+    nodes: 1,
+    durable: false,
+    replicas: 1,
+    figure: 'rate',
+    load: 'connections',
+    isBareClient: true,
+    warmUpSeconds: 10,
   },
   {
     name: 'forwarded',
@@ -138,6 +154,7 @@ export const SCENARIOS: readonly Scenario[] = [
     figure: 'rate',
     load: ['--persistent', '--confirm', '1', '--prefetch', '1', '--publishers', '200', '--consumers', '200'],
     queueCount: 200,
+    warmUpSeconds: 10,
   },
   {
     name: 'mirrored',
