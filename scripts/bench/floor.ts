@@ -1,6 +1,7 @@
 // Measures the best replicated confirm latency that this machine allows. Three bare Node processes forward and sync the
 // same messages as the `mirrored-latency` row, without AMQP, queues or a cluster. `--at-leader` corresponds to
-// `mirrored-latency-at-leader`, and `--rate 2000` to `mirrored-steady`.
+// `mirrored-latency-at-leader`, and `--rate 2000` to `mirrored-steady`. `--queues 200` measures the best rate for
+// `small-clients` instead: every node leads a third of the queues, serves their clients, and mirrors the other two.
 import { type ChildProcess, fork } from 'node:child_process'
 import { constants, fsyncSync, mkdtempSync, openSync, rmSync, writeFileSync, writev } from 'node:fs'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
@@ -8,14 +9,15 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { readFlags, wholeNumber } from '../command-line.ts'
 
-const USAGE = `Usage: node scripts/bench/floor.ts [--seconds N] [--at-leader] [--rate N]
---seconds 1 to 1000, default 6; --rate 1 to 100000 messages a second, default one after the other`
+const USAGE = `Usage: node scripts/bench/floor.ts [--seconds N] [--at-leader] [--rate N] [--queues N]
+--seconds 1 to 1000, default 6; --rate 1 to 100000 messages a second, default one after the other;
+--queues 1 to 1000, each with one publisher and one consumer`
 const NODE_FLAG = '--node'
 const LOOPBACK = '127.0.0.1'
 const DISK_BYTES = 16 * 1024 * 1024
 
 /** A frame is its length (u16), its index in `KINDS` (u8), and zeros. */
-const KINDS = ['publish', 'replicate', 'deliver', 'stored', 'confirm', 'ack', 'settle', 'join'] as const
+const KINDS = ['publish', 'replicate', 'deliver', 'stored', 'confirm', 'ack', 'settle', 'join', 'consume'] as const
 type Kind = (typeof KINDS)[number]
 const FRAMES = Object.fromEntries(KINDS.map((kind) => [kind, frameOf(kind)])) as Readonly<Record<Kind, Buffer>>
 
@@ -84,32 +86,43 @@ async function runNode(folder: string, leaderPort: number): Promise<void> {
     if (waiting.length === 1) process.nextTick(write)
   }
   const accept = leaderPort === 0 ? lead(store) : mirror(await open(leaderPort), store)
+  // With `--queues`, a leader also mirrors the nodes whose ports it receives.
+  process.on('message', async (port) => {
+    mirror(await open(Number(port)), store)
+    process.send?.(port)
+  })
   // The publisher disconnects with confirms in flight. A node that exits during a measurement ends the run.
   const server = createServer((socket) => accept(socket.on('error', () => process.exit(1)))).listen(0, LOOPBACK, () =>
     process.send?.((server.address() as AddressInfo).port),
   )
 }
 
-/** Accepts the mirrors, and the publisher with `--at-leader`. The consumer connects to the second mirror. */
+/** Accepts mirrors and clients. A publisher without a consumer on this node has one on the second mirror. */
 function lead(store: (done: () => void) => void): (socket: Socket) => void {
   const mirrors: Socket[] = []
-  let publisher: Socket | undefined
+  /** The consumers that have no publisher yet. */
+  const consumers: Socket[] = []
+  /** The publisher of each unconfirmed message. */
+  const publishers: Socket[] = []
   /** The number of messages that the leader and each mirror have stored. */
   const counts = [0, 0, 0]
   let confirmed = 0
   const stored = (place: number): void => {
     counts[place] = (counts[place] ?? 0) + 1
-    for (; confirmed < Math.min(...counts); confirmed += 1) send(publisher, FRAMES.confirm)
+    for (; confirmed < Math.min(...counts); confirmed += 1) send(publishers.shift(), FRAMES.confirm)
   }
   return (socket) => {
+    let consumer: Socket | undefined
     onFrames(socket, (kind) => {
       if (kind === 'join') mirrors.push(socket)
+      else if (kind === 'consume') consumers.push(socket)
       else if (kind === 'stored') stored(1 + mirrors.indexOf(socket))
       else if (kind === 'ack') for (const each of mirrors) send(each, FRAMES.settle)
       else if (kind === 'publish') {
-        publisher = socket
+        publishers.push(socket)
+        consumer ??= consumers.pop()
         for (const each of mirrors) send(each, FRAMES.replicate)
-        send(mirrors[1], FRAMES.deliver)
+        send(consumer ?? mirrors[1], FRAMES.deliver)
         store(() => stored(0))
       }
     })
@@ -140,9 +153,11 @@ async function measure(): Promise<void> {
     seconds: { type: 'string', default: '6' },
     'at-leader': { type: 'boolean' },
     rate: { type: 'string' },
+    queues: { type: 'string' },
   })
   const milliseconds = wholeNumber(flags.seconds, { min: 1, max: 1000, usage: USAGE }) * 1000
   const rate = flags.rate === undefined ? undefined : wholeNumber(flags.rate, { min: 1, max: 100_000, usage: USAGE })
+  const queues = flags.queues === undefined ? 0 : wholeNumber(flags.queues, { min: 1, max: 1000, usage: USAGE })
   const folder = mkdtempSync(join(tmpdir(), 'warren-floor-'))
   const nodes: ChildProcess[] = []
   const ended = Promise.withResolvers<never>()
@@ -154,6 +169,11 @@ async function measure(): Promise<void> {
     return Promise.race([started, ended.promise])
   }
   try {
+    if (queues > 0) {
+      const ports = [await start(0), await start(0), await start(0)]
+      await Promise.race([measureQueues(nodes, ports, queues, milliseconds), ended.promise])
+      return
+    }
     const leaderPort = await start(0)
     const mirrorPorts = [await start(leaderPort), await start(leaderPort)] as const
     const publisher = await open(flags['at-leader'] === true ? leaderPort : mirrorPorts[0])
@@ -170,6 +190,30 @@ async function measure(): Promise<void> {
     for (const node of nodes) node.kill()
     rmSync(folder, { recursive: true, force: true })
   }
+}
+
+async function measureQueues(
+  nodes: readonly ChildProcess[],
+  ports: readonly number[],
+  queues: number,
+  milliseconds: number,
+): Promise<void> {
+  for (const [place, node] of nodes.entries()) {
+    for (const port of ports.toSpliced(place, 1)) await new Promise((joined) => node.once('message', joined).send(port))
+  }
+  const openClients = (): Promise<Socket[]> =>
+    Promise.all(Array.from({ length: queues }, (_, queue) => open(ports[queue % ports.length] ?? 0)))
+  const consumers = await openClients()
+  for (const consumer of consumers) {
+    onFrames(consumer, () => consumer.write(FRAMES.ack))
+    consumer.write(FRAMES.consume)
+  }
+  const publishers = await openClients()
+  const latenciesMs = await Promise.all(publishers.map((publisher) => publishInTurn(publisher, milliseconds)))
+  const count = latenciesMs.reduce((sum, each) => sum + each.length, 0)
+  console.log(`${Math.round((count * 1000) / milliseconds)} messages per second`)
+  // The nodes are about to end, which resets these connections.
+  for (const socket of [...publishers, ...consumers]) socket.on('error', () => socket.destroy())
 }
 
 /** Publishes each message when the previous one is confirmed. */
