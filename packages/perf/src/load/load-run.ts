@@ -78,7 +78,7 @@ export class LoadRun {
     this.#secondMs = this.#startMs
     this.#activeMs = this.#startMs
     try {
-      for (const consumer of this.#consumers) await Promise.race([consumer.start(), failed])
+      await Promise.race([Promise.all(this.#consumers.map((consumer) => consumer.start())), failed])
       for (const publisher of this.#publishers) publisher.start()
       this.#startTimers()
       await Promise.race([stopped, failed])

@@ -126,7 +126,7 @@ export class Publisher implements ConnectionListener {
   /** A write may complete within the same turn. Publishing again from its callback would starve socket reads. */
   #written(count: number): void {
     this.#ring.release(count)
-    if (this.#isScheduled) return
+    if (this.#isScheduled || this.#window?.capacity === 0) return // The next confirm resumes a full window.
     this.#isScheduled = true
     setImmediate(() => {
       this.#isScheduled = false
