@@ -24,6 +24,19 @@ test('a value with spaces, quotes or line breaks stays one value on one line', (
   expect(lines[0]?.replace(TIME, '')).toBe(' warn  - odd name="a b" quoted="x=\\"1\\"" broken="one\\ntwo" empty=""\n')
 })
 
+test('a line of text omits undefined fields, lets a field replace a base field, and survives any value', () => {
+  const lines: string[] = []
+  const log = openLog({ format: 'text', base: { node: 'a' }, sink: { write: (line) => lines.push(line) } })
+  const cycle = { big: 1n }
+  cycle.self = cycle
+  log.info('first', { absent: undefined, count: 1, node: 'b' })
+  log.info('second', { cycle })
+  expect(lines.map((line) => line.replace(TIME, ''))).toEqual([
+    ' info  - first node=b count=1\n',
+    ' info  - second node=a cycle="<ref *1> { big: 1n, self: [Circular *1] }"\n',
+  ])
+})
+
 test('an error is shown with its causes', () => {
   const { log, lines } = capture('text')
   log.error('disk failed', { error: new Error('write', { cause: new Error('ENOSPC') }) })

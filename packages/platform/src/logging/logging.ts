@@ -1,6 +1,7 @@
-/** kernel's `Log` over pino: one line per event, as text (`time level scope text key=value`) or as JSON. */
+/** kernel's `Log`: one line per event, as text (`time level scope text key=value`) or, with pino, as JSON. */
+import { inspect } from 'node:util'
 import { type Log, type LogFields, redact } from '@warren/kernel'
-import { type Logger, pino, stdTimeFunctions } from 'pino'
+import { pino, stdTimeFunctions } from 'pino'
 import { LogOutput } from './log-output.ts'
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error' | 'silent'
@@ -69,63 +70,82 @@ const NAMES_MAX = 1000
 /** Fields that hold the line itself: an event's own fields of these names get a trailing underscore. */
 const RESERVED = new Set(['time', 'level', 'scope', 'text'])
 
+type EventLevel = Exclude<LogLevel, 'silent'>
+/** Formats and writes the events of one scope. */
+type WriteEvent = (level: EventLevel, text: string, fields: LogFields) => void
+
 export function openLog(options: LogOptions): Log {
   const sink =
     options.sink ??
-    new LogOutput((lines) => logger.warn({ lines }, 'log lines were dropped because the log output was blocked'))
-  const { format, control = new LogControl(options.level ?? 'info') } = options
+    new LogOutput((lines) => writerOf('')('warn', 'log lines were dropped because the log output was blocked', { lines }))
+  const { format, base = {}, control = new LogControl(options.level ?? 'info') } = options
   const target: LogSink = {
     write(line) {
-      const shown = format === 'json' ? line : textLine(line)
-      control.recent.add(shown)
-      sink.write(shown)
+      control.recent.add(line)
+      sink.write(line)
     },
   }
-  const logger: Logger = pino(
+  const writerOf = format === 'json' ? jsonWriters(base, target) : textWriters(base, target)
+  return new ScopedLog({ scopeLevels: {}, names: new NodeNames(), ...options, control, writerOf, scope: '' })
+}
+
+function jsonWriters(base: LogFields, target: LogSink): (scope: string) => WriteEvent {
+  const root = pino(
     {
-      level: LEAST, // PinoLog filters, because the level can change.
-      base: options.base === undefined ? {} : { ...options.base },
+      level: 'debug', // ScopedLog filters, because the level can change.
+      base: { ...base },
       timestamp: stdTimeFunctions.isoTime,
       messageKey: 'text',
       formatters: { level: (label) => ({ level: label }) },
     },
     target,
   )
-  return new PinoLog(logger, logger, { scopeLevels: {}, names: new NodeNames(), ...options, control, scope: '' })
+  return (scope) => {
+    const logger = scope === '' ? root : root.child({ scope })
+    return (level, text, fields) => logger[level](fields, text)
+  }
 }
 
-const LEAST = 'debug'
+/** The scope is `-` where none was given. */
+function textWriters(base: LogFields, target: LogSink): (scope: string) => WriteEvent {
+  return (scope) => (level, text, fields) => {
+    let line = `${new Date().toISOString()} ${level.padEnd(5)} ${scope || '-'} ${showText(text)}`
+    const all = Object.assign({}, base, fields)
+    for (const name in all) if (all[name] !== undefined) line += ` ${name}=${showValue(all[name])}`
+    target.write(`${line}\n`)
+  }
+}
+
 const WEIGHTS: { readonly [level in LogLevel]: number } = { debug: 0, info: 1, warn: 2, error: 3, silent: 4 }
 
-interface PinoLogOptions extends Required<Pick<LogOptions, 'scopeLevels' | 'names' | 'control'>> {
+interface ScopedLogOptions extends Required<Pick<LogOptions, 'scopeLevels' | 'names' | 'control'>> {
   readonly scope: string
+  readonly writerOf: (scope: string) => WriteEvent
 }
 
-class PinoLog implements Log {
-  readonly #root: Logger
-  readonly #logger: Logger
-  readonly #options: PinoLogOptions
+class ScopedLog implements Log {
+  readonly #write: WriteEvent
+  readonly #options: ScopedLogOptions
 
-  constructor(root: Logger, logger: Logger, options: PinoLogOptions) {
-    this.#root = root
-    this.#logger = logger
+  constructor(options: ScopedLogOptions) {
+    this.#write = options.writerOf(options.scope)
     this.#options = options
   }
 
   debug(text: string, fields?: LogFields): void {
-    if (this.#isEnabled('debug')) this.#logger.debug(this.#plain(fields), text)
+    if (this.#isEnabled('debug')) this.#write('debug', text, this.#plain(fields))
   }
   info(text: string, fields?: LogFields): void {
-    if (this.#isEnabled('info')) this.#logger.info(this.#plain(fields), text)
+    if (this.#isEnabled('info')) this.#write('info', text, this.#plain(fields))
   }
   warn(text: string, fields?: LogFields): void {
-    if (this.#isEnabled('warn')) this.#logger.warn(this.#plain(fields), text)
+    if (this.#isEnabled('warn')) this.#write('warn', text, this.#plain(fields))
   }
   error(text: string, fields?: LogFields): void {
-    if (this.#isEnabled('error')) this.#logger.error(this.#plain(fields), text)
+    if (this.#isEnabled('error')) this.#write('error', text, this.#plain(fields))
   }
   scope(name: string): Log {
-    return new PinoLog(this.#root, this.#root.child({ scope: name }), { ...this.#options, scope: name })
+    return new ScopedLog({ ...this.#options, scope: name })
   }
 
   #isEnabled(level: LogLevel): boolean {
@@ -135,8 +155,8 @@ class PinoLog implements Log {
 
   #plain(fields: LogFields = {}): Record<string, unknown> {
     const plain: Record<string, unknown> = {}
-    for (const [name, value] of Object.entries(fields)) {
-      plain[RESERVED.has(name) ? `${name}_` : name] = plainValue(this.#options.names.shown(name, value, fields))
+    for (const name of Object.keys(fields)) {
+      plain[RESERVED.has(name) ? `${name}_` : name] = plainValue(this.#options.names.shown(name, fields[name], fields))
     }
     return plain
   }
@@ -152,17 +172,15 @@ function plainValue(value: unknown): unknown {
   return `${redact(value.message)}${cause}`
 }
 
-/** pino's JSON line as text. The scope is `-` where none was given. */
-function textLine(line: string): string {
-  const { time, level, scope, text, ...fields } = JSON.parse(line) as Record<string, unknown> // pino wrote an object.
-  const pairs = Object.entries(fields).map(([name, value]) => ` ${name}=${showValue(value)}`)
-  return `${String(time)} ${String(level).padEnd(5)} ${String(scope ?? '-')} ${showText(String(text))}${pairs.join('')}\n`
-}
-
 /** Bare when it is one word, else as JSON: a value can neither break the line nor be taken for another field. */
 function showValue(value: unknown): string {
   const isWord = typeof value === 'string' && /^[^\s"=\u0000-\u001f\u007f]+$/.test(value)
-  return isWord ? value : JSON.stringify(value)
+  if (isWord) return value
+  try {
+    return JSON.stringify(value)
+  } catch {
+    return JSON.stringify(inspect(value, { breakLength: Number.POSITIVE_INFINITY })) // It has a cycle or a bigint.
+  }
 }
 
 function showText(text: string): string {
