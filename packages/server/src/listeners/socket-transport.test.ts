@@ -1,4 +1,6 @@
-import { expect, test } from 'vitest'
+import { once } from 'node:events'
+import { connect, createServer } from 'node:net'
+import { expect, onTestFinished, test } from 'vitest'
 import { SocketTransport } from './socket-transport.ts'
 
 const MIB = 1024 * 1024
@@ -25,4 +27,39 @@ test('a socket gets a large message a few MiB at a time, and later output and th
   expect(events.join()).toBe('4a,4b,5a,5b,small,end')
   for (const sent of unsent.splice(0)) sent()
   expect(done).toEqual([0, 1, 2, 3, 4, 5, 6])
+})
+
+async function openPair() {
+  const server = createServer().listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const client = connect(server.address().port, '127.0.0.1')
+  const [socket] = await once(server, 'connection')
+  onTestFinished(() => {
+    for (const each of [client, socket]) each.destroy()
+    server.close()
+  })
+  const fence = { isShut: false }
+  const transport = new SocketTransport(socket, fence, {}, () => {})
+  transport.descriptor = socket._handle.fd
+  return { client, fence, transport }
+}
+
+test('a direct write reports the bytes that a full socket accepted, and the client receives exactly those', async () => {
+  const { client, transport } = await openPair()
+  const block = Buffer.alloc(MIB)
+  let accepted = 0
+  for (let written = -1; written !== 0; accepted += written) written = transport.writeNow(block, MIB)
+  transport.end()
+  let received = 0
+  for await (const chunk of client) received += chunk.length
+  expect(accepted).toBeGreaterThan(0)
+  expect(received).toBe(accepted)
+})
+
+test.each(['fence', 'end', 'destroy'])('nothing is written directly after: %s', async (cause) => {
+  const { fence, transport } = await openPair()
+  expect(transport.writeNow(Buffer.from('ab'), 1)).toBe(1)
+  if (cause === 'fence') fence.isShut = true
+  else transport[cause]()
+  expect(transport.writeNow(Buffer.from('ab'), 1)).toBe(0)
 })

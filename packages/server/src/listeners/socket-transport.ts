@@ -1,4 +1,5 @@
 /** The broker's Transport over one accepted socket or WebSocket. */
+import { writeSync } from 'node:fs'
 import type { Credentials, TransportFacts } from '@warren/broker'
 import type { Fence } from '@warren/platform'
 import type { Transport } from '@warren/session'
@@ -8,6 +9,8 @@ import type { Transport } from '@warren/session'
  * delivered, so a socket is paused until the next turn once it has read this much.
  */
 const READ_BYTES_PER_TURN = 524_288
+/** A smaller count is carried into the next turn, because resetting it would take a callback for every small read. */
+const CARRIED_BYTES_MAX = 32_768
 
 /** TLS encrypts all that a socket has buffered in one step, so a socket gets only this much of a large message at a time. */
 const GATHERED_BYTES_MAX = 4_194_304
@@ -29,6 +32,8 @@ export class SocketTransport implements Transport {
   readonly loggedIn: () => void
   httpCredentials: Credentials | undefined = undefined
   isRelayed = false
+  /** The file descriptor of a plain TCP socket, for `writeNow`. Negative for other sockets, and after `end`. */
+  descriptor = -1
   readonly #socket: ClientSocket
   readonly #fence: Fence
   /** Paused by the broker. The per-turn limit and the fence pause the socket independently. */
@@ -81,6 +86,16 @@ export class SocketTransport implements Transport {
     for (const call of deferred) call()
   }
 
+  writeNow(buffer: Buffer, bytes: number): number {
+    // A destroyed socket has closed its descriptor, whose number may belong to another file by now.
+    if (this.descriptor < 0 || this.#socket.destroyed || this.#fence.isShut) return 0
+    try {
+      return writeSync(this.descriptor, buffer, 0, bytes)
+    } catch {
+      return 0 // The socket is full or broken. The caller's `write` waits, or reports the error.
+    }
+  }
+
   pauseReading(): void {
     this.#isPaused = true
     this.#socket.pause()
@@ -104,8 +119,9 @@ export class SocketTransport implements Transport {
 
   /** Called after each read. Pauses the socket when it has reached its limit for this turn. */
   countRead(bytes: number): void {
-    if (this.#readBytes === 0) setImmediate(() => this.#nextTurn())
+    const before = this.#readBytes
     this.#readBytes += bytes
+    if (before <= CARRIED_BYTES_MAX && this.#readBytes > CARRIED_BYTES_MAX) setImmediate(() => this.#nextTurn())
     if (this.#readBytes < READ_BYTES_PER_TURN || this.#isThrottled) return
     this.#isThrottled = true
     this.#socket.pause()
@@ -123,6 +139,7 @@ export class SocketTransport implements Transport {
   }
 
   end(): void {
+    this.descriptor = -1
     const end = (): void => void this.#socket.end()
     if (this.#deferred !== undefined) this.#deferred.push(() => this.end())
     else if (this.#fence.isShut) this.#fence.wait(end, end)

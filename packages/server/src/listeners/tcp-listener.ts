@@ -206,6 +206,7 @@ export class TcpListener {
     const socket = this.#withSharedBuffer(accepted, client)
     if (socket !== accepted) replaceSocket(accepted, socket)
     this.#connect(socket, client, acceptedClient, undefined)
+    if (client.transport !== undefined) client.transport.descriptor = descriptorOf(socket)
     if (rest.length > 0 && !socket.destroyed) this.#received(client, rest, rest.length)
     if (socket === accepted) this.#listenTo(socket, client)
     socket.resume()
@@ -335,6 +336,12 @@ export class TcpListener {
 function replaceSocket(old: Socket, socket: Socket): void {
   for (const listener of old.listeners('close')) socket.on('close', listener as () => void)
   old.removeAllListeners('close').destroy()
+}
+
+/** Negative on Windows, and in runtimes that hide the handle. */
+function descriptorOf(socket: Socket): number {
+  const handle: { readonly fd?: unknown } | null | undefined = Reflect.get(socket, '_handle')
+  return typeof handle?.fd === 'number' ? handle.fd : -1
 }
 
 /** Undefined if the client has already disconnected. */

@@ -118,7 +118,12 @@ export class Outbox implements Backpressure, TurnMember {
       this.#pool.giveBack(buffer)
       return
     }
-    this.#send(bytes === buffer.length ? buffer : buffer.subarray(0, bytes), buffer)
+    // For small output, a stream's request object, callback and tick cost as much as the system call.
+    const isDirect = bytes <= OUTPUT_BYTES_SMALL && this.inFlightBytes === 0
+    const written = isDirect ? (this.#transport.writeNow?.(buffer, bytes) ?? 0) : 0
+    if (written > 0) this.#countWrite(written)
+    if (written === bytes) this.#pool.giveBack(buffer)
+    else this.#send(buffer.subarray(written, bytes), buffer)
   }
 
   /** Stops sending. Deliveries get no credit any more; responses can still be written, and are discarded. */

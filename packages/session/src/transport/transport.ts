@@ -28,6 +28,11 @@ export interface Transport extends ClientTransport {
   write(buffer: Buffer, done: () => void): void
   /** Like `write` for each of `parts`, with fewer system calls. `bytes` is their total size. */
   writeAll?(parts: readonly Buffer[], bytes: number, done: () => void): void
+  /**
+   * Passes the first `bytes` of `buffer` straight to the operating system, and returns how many it accepted. The caller
+   * must `write` the rest. Call it only while no earlier write is pending.
+   */
+  writeNow?(buffer: Buffer, bytes: number): number
   /** Sends the queued output, then closes. */
   end(): void
 }
