@@ -80,6 +80,23 @@ test('what nobody waits for goes with what somebody does, or after a while', () 
   expect(done).toEqual(['log', 'link', 'log', 'link'])
 })
 
+test('with many inputs per turn their work is done together, until the inputs are few again', () => {
+  const { time, turn, done, member } = open()
+  const link = member('link')
+  const flushesInTurn = (inputs: number) => {
+    done.length = 0
+    for (let i = 0; i < inputs; i += 1) {
+      turn.linkDirty(link)
+      turn.handled(100)
+    }
+    time.step()
+    return done.length
+  }
+  expect([50, 50, 50].map(flushesInTurn)).toEqual([2, 1, 1])
+  for (let i = 0; i < 30; i += 1) flushesInTurn(1)
+  expect(flushesInTurn(2)).toBe(2)
+})
+
 test('while little comes at a time its work is done at once, once in a round of the loop', () => {
   const { time, turn, done, member } = open()
   const queue = member('queue')

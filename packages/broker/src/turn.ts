@@ -16,6 +16,8 @@ const LATER_MS = 5
 
 /** While the average input is smaller than this, its work is done at once instead of being batched with other input. */
 const CALM_BYTES = 4096
+/** With more inputs in the average turn, a run after the first of them would only split the turn's sync and batches. */
+const CALM_INPUTS = 3
 
 /** An object with work to do at the end of a turn. */
 export interface TurnMember {
@@ -40,6 +42,9 @@ export class Turn {
   #isRequested = false
   #isRunning = false
   #averageBytes = 0
+  /** The inputs since the last scheduled run, and their moving average. */
+  #inputs = 0
+  #averageInputs = 0
   /** Whether `hurry` has run since the last scheduled run. */
   #hasHurried = false
   #round = 0
@@ -110,6 +115,8 @@ export class Turn {
     this.#timers.soon(() => {
       this.#isRequested = false
       this.#hasHurried = false
+      this.#averageInputs += (this.#inputs - this.#averageInputs) / 8
+      this.#inputs = 0
       this.run()
     })
   }
@@ -120,13 +127,15 @@ export class Turn {
    */
   handled(bytes: number): void {
     this.#round += 1
+    if (this.#isRequested) this.#inputs += 1
     this.#averageBytes += (bytes - this.#averageBytes) / 8
     this.hurry()
   }
 
   /** At low load, does the marked work now, because a client waits for it. */
   hurry(): void {
-    if (!this.#isRequested || this.#hasHurried || this.#averageBytes > CALM_BYTES) return
+    if (!this.#isRequested || this.#hasHurried) return
+    if (this.#averageBytes > CALM_BYTES || this.#averageInputs > CALM_INPUTS) return
     this.#hasHurried = true
     this.run()
   }

@@ -37,6 +37,7 @@ import {
   readMirrorNote,
   readMirrorOpen,
   readMirrorRuns,
+  readMirrorSettle,
   writeMirrorNumbers,
   writeMirrorRuns,
 } from './wire/mirror-codec.ts'
@@ -303,7 +304,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
       }
       replica.message(index, (flags & MIRROR_FILL) !== 0, buffer, record, end)
     } else if (kind === KIND_MIRROR_SETTLE) {
-      replica.settle(readMirrorRuns(buffer, body))
+      readMirrorSettle(buffer, body, replica)
     } else if (kind === KIND_MIRROR_FILLED) {
       replica.filled(buffer[body] === 1)
     } else if (kind === KIND_MIRROR_NOTE) {

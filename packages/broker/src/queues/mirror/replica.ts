@@ -271,12 +271,13 @@ export class Replica implements TurnMember {
 
   /** Drops the messages in `runs`. Indexes that are not here are ignored. */
   settle(runs: IndexRuns): void {
-    for (let i = 0; i < runs.size; i += 1) {
-      const first = runs.firsts[i] as number // i < size.
-      const count = runs.counts[i] as number
-      if (count > this.size + ABSENT_INDEXES_MAX) this.#dropHeld(first, count)
-      else for (let index = first; index < first + count; index += 1) this.#drop(index)
-    }
+    for (let i = 0; i < runs.size; i += 1) this.settleRun(runs.firsts[i] as number, runs.counts[i] as number) // i < size.
+  }
+
+  /** Hot. As `settle`, for the `count` indexes from `first`. */
+  settleRun(first: number, count: number): void {
+    if (count > this.size + ABSENT_INDEXES_MAX) this.#dropHeld(first, count)
+    else for (let index = first; index < first + count; index += 1) this.#drop(index)
   }
 
   /** The leader has sent a slice of the missing messages, or (`isAll`) the last of them. */

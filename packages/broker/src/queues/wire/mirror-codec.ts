@@ -121,6 +121,16 @@ export function readMirrorRuns(buffer: Buffer, start: number): IndexRuns {
   return new IndexRuns(firsts, counts)
 }
 
+/** Hot. Passes each run of a settle record to `target`, without allocating. */
+export function readMirrorSettle(
+  buffer: Buffer,
+  start: number,
+  target: { settleRun(first: number, count: number): void },
+): void {
+  const end = start + 4 + readU32(buffer, start) * RUN_BYTES
+  for (let at = start + 4; at < end; at += RUN_BYTES) target.settleRun(readU64(buffer, at), readU32(buffer, at + 8))
+}
+
 /** Starts a replication session with the leader's messages, producers and notes. */
 export function writeMirrorOpen(
   writer: BatchWriter,
