@@ -73,7 +73,9 @@ export function bareVisit(uri: string): Visit {
       }
       const socket = connectTcp({ host, port: Number(port), noDelay: true, onread: { buffer, callback } })
       socket.on('error', reject)
-      socket.on('close', () => (step === RESPONSE_IDS.length ? resolve() : reject(new Error('the broker disconnected'))))
+      socket.on('close', () =>
+        step === RESPONSE_IDS.length ? resolve() : reject(new Error('the broker disconnected')),
+      )
       socket.write(PROTOCOL_HEADER)
     })
 }

@@ -77,7 +77,9 @@ type WriteEvent = (level: EventLevel, text: string, fields: LogFields) => void
 export function openLog(options: LogOptions): Log {
   const sink =
     options.sink ??
-    new LogOutput((lines) => writerOf('')('warn', 'log lines were dropped because the log output was blocked', { lines }))
+    new LogOutput((lines) =>
+      writerOf('')('warn', 'log lines were dropped because the log output was blocked', { lines }),
+    )
   const { format, base = {}, control = new LogControl(options.level ?? 'info') } = options
   const target: LogSink = {
     write(line) {

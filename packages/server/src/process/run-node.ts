@@ -22,12 +22,12 @@ import {
   IdleCollection,
   inlineMore,
   keepYoungGenerationSmall,
-  optimiseOnlyHotCode,
   LogControl,
   LoopMonitor,
   NodeDisk,
   NodeNames,
   openLog,
+  optimiseOnlyHotCode,
   withPath,
 } from '@warren/platform'
 import { readTlsFiles, type TlsFiles, type TlsIdentity } from '@warren/rpc'
