@@ -7,6 +7,7 @@ import { enlargeThreadPool } from '@warren/platform'
 import { memoryBytes } from './application/resource-monitor.ts'
 import { DETACHED_FLAGS, startDetached } from './process/detach.ts'
 import { runNode } from './process/run-node.ts'
+import { usesStreams } from './process/uses-streams.ts'
 
 const EXIT_SOFTWARE = 70
 
@@ -43,6 +44,6 @@ if (!loaded.ok) {
 } else if (isDetached) {
   process.exitCode = await startDetached(argv, loaded.value.config.dataDirectory)
 } else {
-  enlargeThreadPool()
+  if (usesStreams(loaded.value.config)) enlargeThreadPool()
   await runNode(loaded.value.config)
 }
