@@ -4,9 +4,10 @@
  * that carries it out.
  */
 
-import { open, rename, rm, stat } from 'node:fs/promises'
+import { rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { textOf } from './file-claim.ts'
+import { replaceFile, syncDirectory } from './replace-file.ts'
 
 export interface BootIntent {
   /** Whether to start without the other members, whatever they have committed meanwhile (force_boot). */
@@ -49,26 +50,13 @@ export async function writeBootIntent(directory: string, intent: BootIntent): Pr
   const file = join(directory, FILE)
   if (!intent.isForced && intent.forget.length === 0 && intent.rename.length === 0) {
     await rm(file, { force: true })
-  } else {
-    const temporary = `${file}.new`
-    const handle = await open(temporary, 'w', 0o600)
-    try {
-      // The node must be able to read and remove the file, even if root ran the command.
-      const { uid, gid } = await stat(directory)
-      if (uid !== process.getuid?.()) await handle.chown(uid, gid)
-      await handle.writeFile(`${JSON.stringify({ formatVersion: FORMAT_VERSION, ...intent }, undefined, 2)}\n`)
-      await handle.sync()
-    } finally {
-      await handle.close()
-    }
-    await rename(temporary, file)
+    syncDirectory(directory)
+    return
   }
-  const folder = await open(directory, 'r')
-  try {
-    await folder.sync()
-  } finally {
-    await folder.close()
-  }
+  // The node must be able to read and remove the file, even if root ran the command.
+  const { uid, gid } = await stat(directory)
+  const text = `${JSON.stringify({ formatVersion: FORMAT_VERSION, ...intent }, undefined, 2)}\n`
+  replaceFile(file, text, { mode: 0o600, uid, gid })
 }
 
 function parse(text: string): BootIntent | undefined {

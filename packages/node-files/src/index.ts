@@ -10,4 +10,5 @@ export {
 } from './node-registry.ts'
 export { startOf } from './process-life.ts'
 export { type Registration, registerNode } from './registration.ts'
+export { replaceFile } from './replace-file.ts'
 export { readStoppedNode, type StoppedNode, type StoppedNodeError } from './stopped-node.ts'

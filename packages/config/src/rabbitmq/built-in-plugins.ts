@@ -1,6 +1,7 @@
 // This file is the entry point `@warren/config/plugins`. It imports little, because ctl loads it at every start.
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { accessSync, constants, existsSync, readFileSync, realpathSync, statSync, writeFileSync } from 'node:fs'
 import { errorMessage, fail, ok, type Result } from '@warren/kernel'
+import { replaceFile } from '@warren/node-files'
 
 /** The RabbitMQ plugins whose features are built into every node. They are always enabled. */
 export interface BuiltInPlugin {
@@ -106,9 +107,27 @@ export function changePluginsFile(
   const removed = disable.filter((name) => names.value.includes(name))
   if (added.length + removed.length === 0) return ok([])
   try {
-    writeFileSync(file, `[${[...names.value, ...added].filter((name) => !removed.includes(name)).join(',')}].\n`)
+    writePluginsFile(file, `[${[...names.value, ...added].filter((name) => !removed.includes(name)).join(',')}].\n`)
     return ok([...added, ...removed])
   } catch (error) {
     return fail(`${file} cannot be written: ${errorMessage(error)}`)
+  }
+}
+
+/** The errors of a writable file that cannot be replaced: it is a mount point, or its directory is read-only. */
+const NOT_REPLACEABLE: readonly unknown[] = ['EBUSY', 'EACCES', 'EPERM', 'EROFS']
+
+/** Keeps the file's owner and mode, and a symbolic link to it. */
+function writePluginsFile(file: string, text: string): void {
+  if (!existsSync(file)) {
+    replaceFile(file, text)
+    return
+  }
+  accessSync(file, constants.W_OK)
+  try {
+    replaceFile(realpathSync(file), text, statSync(file))
+  } catch (error) {
+    if (!(error instanceof Error && 'code' in error && NOT_REPLACEABLE.includes(error.code))) throw error
+    writeFileSync(file, text, { flush: true })
   }
 }

@@ -1,5 +1,6 @@
 /** Holds the cookie of a running node, and performs this node's steps of a cluster-wide cookie rotation. */
-import { accessSync, constants, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { accessSync, constants } from 'node:fs'
+import { replaceFile } from '@warren/node-files'
 import { dirname } from 'node:path'
 import { newCookie } from '@warren/config'
 import { errorMessage } from '@warren/kernel'
@@ -58,9 +59,6 @@ export class NodeCookie implements CookieControl {
 
   /** Replaces the file atomically, because ctl may read it at any time. */
   #write(secret: Uint8Array): void {
-    const next = `${this.#file}.${process.pid}`
-    rmSync(next, { force: true })
-    writeFileSync(next, secret, { mode: OWNER_ONLY, flag: 'wx', flush: true })
-    renameSync(next, this.#file)
+    replaceFile(this.#file, secret, { mode: OWNER_ONLY })
   }
 }
