@@ -32,7 +32,7 @@ export const MAINTENANCE_SPECS = inSection('Maintenance', [
   }),
   waiting({
     name: 'await_online_quorum_plus_one',
-    summary: 'Waits until no quorum queue would lose its majority if the target node stopped',
+    summary: 'Waits until quorum queues, streams and the metadata would keep their majority without the target node',
     awaited: 'a quorum + 1 of nodes to be online for all quorum queues',
   }),
   check({

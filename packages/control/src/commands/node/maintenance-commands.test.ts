@@ -1,4 +1,5 @@
 import type { QueueName, VhostName } from '@warren/kernel'
+import { FEATURE_FLAG_NAMES } from '@warren/model'
 import { beforeEach, expect, test } from 'vitest'
 import { IDS, NAMES } from '../../../test-support/fake-app.ts'
 import { declareQueue, foundCluster, mirrorAll, startMember, synchronise } from '../../../test-support/fake-cluster.ts'
@@ -118,4 +119,21 @@ test('a node is critical for a quorum queue that could confirm nothing without i
     text: "queue 'q' in vhost '/' would lose quorum if node rabbit@a is stopped",
   })
   expect(await wait()).toMatchObject({ exitCode: 69 })
+})
+
+test('await_online_quorum_plus_one does not wait on a single node', async () => {
+  declareQueue(node, 'q', { type: 'quorum' })
+  const { reply } = await run(node, 'await_online_quorum_plus_one', [], { options: { timeout: 0 } })
+  expect(reply).toEqual({ kind: 'ok' })
+})
+
+test('await_online_quorum_plus_one waits while the metadata quorum depends on this node', async () => {
+  const wait = async () => (await run(node, 'await_online_quorum_plus_one', [], { options: { timeout: 0 } })).reply
+  startMember(node, 'b')
+  node.running.do({ kind: 'addMember', id: IDS.c, name: NAMES.c, role: 'disc', host: 'c', clusterPort: 25672 })
+  expect(await wait()).toMatchObject({ exitCode: 69, text: expect.stringContaining('would lose its metadata quorum') })
+  const address = { host: 'c', clusterPort: 25672, amqpPort: 5672 }
+  const facts = { version: '0.1.0', hears: [], featureFlags: FEATURE_FLAG_NAMES, incarnation: 1 }
+  node.running.do({ kind: 'nodeUp', node: IDS.c, ...address, ...facts })
+  expect(await wait()).toEqual({ kind: 'ok' })
 })

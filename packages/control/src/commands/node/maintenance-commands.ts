@@ -21,6 +21,7 @@ export const MAINTENANCE_COMMANDS: ControlCommandTable = {
 }
 
 const AWAIT_SECONDS = 120
+const NO_QUORUM = refused('time is up, no quorum + 1 online replicas came online for at least some quorum queues')
 
 /**
  * The node is marked in the metadata first, so queue leaders move to in-sync mirrors before the clients are
@@ -99,12 +100,19 @@ async function checkQuorum({ app, node }: AppContext): Promise<ControlReply> {
 async function awaitQuorum(context: AppContext): Promise<ControlReply> {
   const { app, node } = context
   await app.barrier() // Best effort.
-  return waitUntil(
-    context,
-    AWAIT_SECONDS,
-    () => quorumCriticalQueues(app.metadata.queues(), node.id).length === 0,
-    refused('time is up, no quorum + 1 online replicas came online for at least some quorum queues'),
-  )
+  // No wait can give a single node's queues another replica.
+  if ([...app.metadata.members()].length === 1) return DONE
+  const hasQueueQuorum = (): boolean => quorumCriticalQueues(app.metadata.queues(), node.id).length === 0
+  const reply = await waitUntil(context, AWAIT_SECONDS, () => hasQueueQuorum() && !isMetadataCritical(context), NO_QUORUM)
+  if (reply !== NO_QUORUM || !hasQueueQuorum()) return reply
+  return refused(`time is up, the cluster would lose its metadata quorum if node ${node.name} is stopped`)
+}
+
+/** Fewer than three disc nodes never keep a majority without one of them, so a wait would not end. */
+function isMetadataCritical({ app, node }: AppContext): boolean {
+  const disc = [...app.metadata.members()].filter(({ role }) => role === 'disc')
+  if (disc.length < 3 || !disc.some(({ id }) => id === node.id)) return false
+  return disc.filter(({ id, running }) => running && id !== node.id).length <= disc.length / 2
 }
 
 async function checkZones({ app }: AppContext): Promise<ControlReply> {
