@@ -39,7 +39,15 @@ export async function applyConfiguredTopology(node: NodeControl, config: Config,
     log.info('definitions unchanged: import skipped', { path })
     return
   }
-  await importFiles({ node, app }, path, files, log)
+  // As in RabbitMQ: a quorum queue or a stream that is declared before the other nodes have joined gets too few replicas.
+  const running = [...app.metadata.members()].filter((member) => member.running).length
+  const skipsQueues = running < config.targetClusterSize
+  await importFiles({ node, app }, { path, files, skipsQueues }, log)
+  if (skipsQueues) {
+    const sizes = { running, target: config.targetClusterSize }
+    log.warn('queues and bindings not imported: the node that completes the target cluster size imports them', sizes)
+    return
+  }
   // If this fails, the next start only imports once more.
   if (skipsUnchangedDefinitions || imported !== undefined)
     await app.propose({ kind: 'setParameter', ...IMPORTED, value })
@@ -52,8 +60,7 @@ interface DefinitionsFile {
 
 async function importFiles(
   place: { readonly node: NodeControl; readonly app: AppControl },
-  path: string,
-  files: readonly DefinitionsFile[],
+  { path, files, skipsQueues }: { path: string; files: readonly DefinitionsFile[]; skipsQueues: boolean },
   log: Log,
 ): Promise<void> {
   for (const { file, bytes } of files) {
@@ -63,7 +70,7 @@ async function importFiles(
       continue
     }
     if (!document.ok) throw new Error(`${file}: ${document.error}`)
-    const outcome = await importDefinitions(place, document.value)
+    const outcome = await importDefinitions(place, skipsQueues ? { ...document.value, queues: [], bindings: [] } : document.value)
     if (!outcome.ok) throw new Error(`${file}: ${outcome.error.text}`)
     for (const warning of outcome.value.warnings) log.warn('definitions imported with a warning', { file, warning })
     log.info('definitions imported', { file })
