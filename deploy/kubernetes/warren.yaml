@@ -1,131 +1,166 @@
-# A three-node cluster with a volume for each node. See packages/docs/containers.md.
+# A three-node cluster with a volume for each node. See packages/docs/kubernetes.md.
+# Generated from deploy/helm/warren by: npm run containers -- --write-manifest
+# Limits voluntary disruptions, such as draining a machine.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: "warren"
+  labels:
+    app.kubernetes.io/name: "warren"
+    app.kubernetes.io/instance: "warren"
+    app.kubernetes.io/version: "0.2.0"
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: "warren"
+---
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: warren
-  labels: { app.kubernetes.io/name: warren }
+  name: "warren"
+  labels:
+    app.kubernetes.io/name: "warren"
+    app.kubernetes.io/instance: "warren"
+    app.kubernetes.io/version: "0.2.0"
 data:
-  rabbitmq.conf: |
-    # Pod 0 forms the cluster, and the others join it. If pod 0 has lost its volume, it looks for the existing cluster
-    # for a minute before it forms a new one.
-    cluster_formation.peer_discovery_backend = k8s
-    cluster_formation.discovery_retry_limit = 120
-    cluster_partition_handling = pause_minority
-  # Add rabbitmq_mqtt, rabbitmq_stomp, rabbitmq_stream, rabbitmq_web_amqp, rabbitmq_web_mqtt or rabbitmq_web_stomp to
-  # open their ports.
   enabled_plugins: |
     [rabbitmq_management,rabbitmq_prometheus].
+  rabbitmq.conf: |
+    cluster_formation.peer_discovery_backend = k8s
+    listeners.tcp.default = 5672
+    management.tcp.port = 15672
+    prometheus.tcp.port = 15692
+    cluster_formation.discovery_retry_limit = 120
+    cluster_partition_handling = "pause_minority"
 ---
-# Gives each pod a DNS name such as warren-0.warren-nodes. Nodes must resolve each other before they are ready.
+# Gives each pod a DNS name. Nodes must resolve each other before they are ready.
 apiVersion: v1
 kind: Service
 metadata:
   name: warren-nodes
-  labels: { app.kubernetes.io/name: warren }
+  labels:
+    app.kubernetes.io/name: "warren"
+    app.kubernetes.io/instance: "warren"
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/component: nodes
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
-  selector: { app.kubernetes.io/name: warren }
+  selector:
+    app.kubernetes.io/name: "warren"
   ports:
     - { name: nodes, port: 25672 }
+    - { name: metrics, port: 15692, targetPort: metrics }
 ---
-# For clients: amqp://warren.
+# The address for clients.
 apiVersion: v1
 kind: Service
 metadata:
-  name: warren
-  labels: { app.kubernetes.io/name: warren }
+  name: "warren"
+  labels:
+    app.kubernetes.io/name: "warren"
+    app.kubernetes.io/instance: "warren"
+    app.kubernetes.io/version: "0.2.0"
 spec:
-  selector: { app.kubernetes.io/name: warren }
+  type: ClusterIP
+  selector:
+    app.kubernetes.io/name: "warren"
   ports:
     - { name: amqp, port: 5672, targetPort: amqp }
     - { name: http, port: 15672, targetPort: http }
     - { name: metrics, port: 15692, targetPort: metrics }
-    - { name: mqtt, port: 1883, targetPort: mqtt }
-    - { name: stomp, port: 61613, targetPort: stomp }
-    - { name: stream, port: 5552, targetPort: stream }
-    - { name: web-amqp, port: 15678, targetPort: web-amqp }
-    - { name: web-mqtt, port: 15675, targetPort: web-mqtt }
-    - { name: web-stomp, port: 15674, targetPort: web-stomp }
----
-# Voluntary disruptions, such as draining a machine, evict one pod at a time.
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: warren
-  labels: { app.kubernetes.io/name: warren }
-spec:
-  maxUnavailable: 1
-  selector:
-    matchLabels: { app.kubernetes.io/name: warren }
 ---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: warren
-  labels: { app.kubernetes.io/name: warren }
+  name: "warren"
+  labels:
+    app.kubernetes.io/name: "warren"
+    app.kubernetes.io/instance: "warren"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   replicas: 3
   serviceName: warren-nodes
   # After an outage, no pod is ready until a majority is running, so the pods must start in parallel.
   podManagementPolicy: Parallel
   selector:
-    matchLabels: { app.kubernetes.io/name: warren }
+    matchLabels:
+      app.kubernetes.io/name: "warren"
   template:
     metadata:
-      labels: { app.kubernetes.io/name: warren }
-      annotations: { prometheus.io/scrape: 'true', prometheus.io/port: '15692' }
+      labels:
+        app.kubernetes.io/name: warren
+      annotations:
+        checksum/configuration: 30a5845e26ac2f747e44508c832fe2cc14bca30fff8df528676c116196b29a40
+        prometheus.io/port: "15692"
+        prometheus.io/scheme: http
+        prometheus.io/scrape: "true"
     spec:
-      # Covers the two waits of preStop, in which replicas on the other nodes catch up.
-      terminationGracePeriodSeconds: 1080
+      # Covers the two waits of preStop, and two minutes for the shutdown.
+      terminationGracePeriodSeconds: 3720
       securityContext:
         runAsNonRoot: true
-        runAsUser: 999
-        runAsGroup: 999
         fsGroup: 999
+        runAsGroup: 999
+        runAsUser: 999
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: { type: RuntimeDefault }
-      topologySpreadConstraints:
-        - maxSkew: 1
-          topologyKey: kubernetes.io/hostname
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels: { app.kubernetes.io/name: warren }
+      # A node does not use the Kubernetes API.
+      automountServiceAccountToken: false
       # Service links would set variables such as WARREN_PORT, named after the Service.
       enableServiceLinks: false
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: "warren"
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - podAffinityTerm:
+                labelSelector:
+                  matchLabels:
+                    app.kubernetes.io/name: warren
+                topologyKey: kubernetes.io/hostname
+              weight: 100
       containers:
         - name: warren
-          image: warren
+          image: "warren:0.2.0"
+          imagePullPolicy: IfNotPresent
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: RABBITMQ_NODENAME
               value: rabbit@$(POD_NAME).warren-nodes
-            - name: RABBITMQ_ERLANG_COOKIE
-              valueFrom: { secretKeyRef: { name: warren, key: cookie } }
-            - name: RABBITMQ_DEFAULT_USER
-              valueFrom: { secretKeyRef: { name: warren, key: username } }
             - name: RABBITMQ_DEFAULT_PASS
-              valueFrom: { secretKeyRef: { name: warren, key: password } }
+              valueFrom: { secretKeyRef: { name: "warren", key: password } }
+            - name: RABBITMQ_DEFAULT_USER
+              valueFrom: { secretKeyRef: { name: "warren", key: username } }
+            - name: RABBITMQ_ERLANG_COOKIE
+              valueFrom: { secretKeyRef: { name: "warren", key: cookie } }
+            - name: WARREN_MACHINE
+              valueFrom: { fieldRef: { fieldPath: spec.nodeName } }
+            # Without this label on the pod, the variable is empty and the node has no zone.
+            - name: WARREN_ZONE
+              valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } }
           ports:
             - { name: amqp, containerPort: 5672 }
             - { name: http, containerPort: 15672 }
             - { name: metrics, containerPort: 15692 }
             - { name: nodes, containerPort: 25672 }
-            - { name: mqtt, containerPort: 1883 }
-            - { name: stomp, containerPort: 61613 }
-            - { name: stream, containerPort: 5552 }
-            - { name: web-amqp, containerPort: 15678 }
-            - { name: web-mqtt, containerPort: 15675 }
-            - { name: web-stomp, containerPort: 15674 }
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: { drop: [ALL] }
           resources:
-            requests: { cpu: 500m, memory: 1Gi }
-            # The memory alarm blocks publishers at 0.4 of this limit.
-            limits: { memory: 2Gi }
+            limits:
+              memory: 2Gi
+            requests:
+              cpu: 500m
+              memory: 1Gi
           # The port is closed while the node waits for its peers, is in maintenance mode, or is paused by a partition.
           readinessProbe:
             tcpSocket: { port: amqp }
@@ -138,23 +173,24 @@ spec:
             timeoutSeconds: 20
             failureThreshold: 3
           lifecycle:
+            # Kubernetes stops the pod even if this hook fails, so the leaders are transferred after a timeout too.
             preStop:
               exec:
                 command:
                   - sh
                   - -c
-                  - >-
-                    ctl --silent --timeout 480 await_online_quorum_plus_one;
-                    ctl --silent --timeout 480 await_online_synchronized_mirror;
+                  - |
+                    ctl --silent --timeout 1800 await_online_quorum_plus_one
+                    ctl --silent --timeout 1800 await_online_synchronized_mirror
                     ctl --silent drain
           volumeMounts:
             - { name: data, mountPath: /var/lib/rabbitmq }
-            - { name: configuration, mountPath: /etc/rabbitmq/rabbitmq.conf, subPath: rabbitmq.conf }
+            - { name: configuration, mountPath: /etc/rabbitmq/conf.d/30-kubernetes.conf, subPath: rabbitmq.conf }
             - { name: configuration, mountPath: /etc/rabbitmq/enabled_plugins, subPath: enabled_plugins }
             - { name: temporary, mountPath: /tmp }
       volumes:
         - name: configuration
-          configMap: { name: warren }
+          configMap: { name: "warren" }
         - name: temporary
           emptyDir: {}
   volumeClaimTemplates:
@@ -162,4 +198,4 @@ spec:
         name: data
       spec:
         accessModes: [ReadWriteOnce]
-        resources: { requests: { storage: 10Gi } }
+        resources: { requests: { storage: "10Gi" } }

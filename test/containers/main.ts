@@ -1,10 +1,13 @@
-// `npm run containers`: the files in deploy/ for Docker, Compose and Kubernetes against their schemas, and what the image would hold, assembled
-// and run without an engine.
+// `npm run containers`: checks the files in deploy/ for Docker, Compose, Kubernetes and systemd, and runs the content of
+// the image without a container engine. `--write-manifest` only regenerates the plain manifest from the chart.
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, dirname, join, resolve } from 'node:path'
 import { ended, installOwnPackages, startedNode } from '@warren/testkit/install'
+import { namespacesRefusal } from '@warren/testkit/network'
+import { checkChart, writeManifest } from './chart.ts'
+import { installPrograms } from './programs.ts'
 
 interface Image {
   readonly environment: Readonly<Record<string, string>>
@@ -18,14 +21,33 @@ const FILES = ['deploy/container/Dockerfile', 'deploy/compose/compose.yaml', 'de
 const HOME = '/var/lib/rabbitmq'
 const WITHOUT_VERSION = ['rabbitmq-server', 'warren-perf']
 
-if (!installOwnPackages(import.meta.dirname)) throw new Error('npm install failed in test/containers')
 const folder = mkdtempSync(join(tmpdir(), 'warren-containers-'))
 try {
+  if (!process.argv.includes('--write-manifest')) await checkAll()
+  else if (installPrograms()) await writeManifest(folder)
+  else throw new Error('Helm cannot be installed: micromamba is missing or has failed')
+} finally {
+  rmSync(folder, { recursive: true, force: true })
+}
+
+async function checkAll(): Promise<void> {
+  if (!installOwnPackages(import.meta.dirname)) throw new Error('npm install failed in test/containers')
   const image = readFiles()
   execFileSync('sh', [join(root, 'deploy/container/assemble.sh'), join(folder, 'warren')], { stdio: 'inherit' })
   await runImage(image)
-} finally {
-  rmSync(folder, { recursive: true, force: true })
+  if (!installPrograms()) return skip('micromamba is missing, or cannot install Helm and Kubernetes')
+  await checkChart(folder)
+  const refusal = namespacesRefusal()
+  if (refusal !== undefined) return skip(refusal)
+  // The namespace of process ids ends every process of these checks with them.
+  const namespaces = ['--net', '--pid', '--mount-proc', '--kill-child']
+  const isolated = [process.execPath, join(import.meta.dirname, 'isolated.ts'), folder, JSON.stringify(image)]
+  execFileSync('unshare', [...namespaces, ...isolated], { stdio: 'inherit' })
+}
+
+function skip(reason: string): void {
+  if (process.env['WARREN_NO_SKIPS']) throw new Error(reason)
+  console.log(`The remaining checks are skipped: ${reason}`)
 }
 
 function readFiles(): Image {

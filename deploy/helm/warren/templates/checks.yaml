@@ -1,0 +1,56 @@
+{{- /* Refuses combinations of values that would run with less security or safety than they suggest. */ -}}
+{{- range $name := list "tls" "interNodeTls" }}
+{{- $tls := get $.Values $name }}
+{{- if ne $tls.enabled (not (empty $tls.existingSecret)) }}
+{{- fail (printf "%s.enabled and %s.existingSecret must be set together" $name $name) }}
+{{- end }}
+{{- end }}
+
+{{- if and .Values.tls.verifyClients (or (not .Values.tls.enabled) .Values.tls.plainListeners) }}
+{{- fail "tls.verifyClients needs tls.enabled, and tls.plainListeners must be false: clients could connect without a certificate" }}
+{{- end }}
+
+{{- with .Values.networkPolicy }}
+{{- if and (not .enabled) (or .clients .management .metrics .egress) }}
+{{- fail "networkPolicy lists peers, but restricts nothing: set networkPolicy.enabled" }}
+{{- end }}
+{{- end }}
+
+{{- if and .Values.service.loadBalancerSourceRanges (ne .Values.service.type "LoadBalancer") }}
+{{- fail "service.loadBalancerSourceRanges restricts nothing unless service.type is LoadBalancer" }}
+{{- end }}
+
+{{- if and .Values.definitions.inline .Values.definitions.existingSecret }}
+{{- fail "set only one of definitions.inline and definitions.existingSecret" }}
+{{- end }}
+
+{{- if and .Values.prometheusRule.enabled (not .Values.serviceMonitor.enabled) }}
+{{- fail "prometheusRule.enabled needs serviceMonitor.enabled, because the rules select the job of the ServiceMonitor" }}
+{{- end }}
+
+{{- $replicas := int .Values.replicas }}
+{{- if and .Values.zone.byOrdinal (lt (len .Values.zone.byOrdinal) $replicas) }}
+{{- fail (printf "zone.byOrdinal must have a zone for each of the %d pods" $replicas) }}
+{{- end }}
+
+{{- $managed := list
+  `(^|\.)listeners?(\.|$)`
+  `^(management|prometheus|web_\w+)\.((tcp|ssl)\.)?port$`
+  `^(ssl_options|cluster\.ssl_options|(management|prometheus|web_\w+)\.ssl)\.(certfile|keyfile)$`
+  `^(cluster_formation\.peer_discovery_backend|node\.zone|node\.machine|default_user|default_pass)$`
+  `^((management\.)?load_definitions|definitions\.local\.path)$`
+}}
+{{- if .Values.tls.verifyClients }}
+{{- $managed = append $managed `^(ssl_options|web_\w+\.ssl)\.(cacertfile|verify|fail_if_no_peer_cert)$` }}
+{{- end }}
+{{- range $key, $_ := .Values.configuration }}
+{{- if regexMatch (join "|" $managed) $key }}
+{{- fail (printf "configuration: the chart sets %s itself; use the values tls, interNodeTls, protocols, auth, zone and definitions" $key) }}
+{{- end }}
+{{- end }}
+
+{{- /* Kubernetes stops all surplus pods at once, which can leave the cluster or a queue without a majority. */ -}}
+{{- $current := dig "spec" "replicas" 0 (lookup "apps/v1" "StatefulSet" .Release.Namespace (include "warren.name" .)) | int }}
+{{- if and (gt $replicas 0) (lt $replicas (sub $current 1)) }}
+{{- fail (printf "replicas cannot go from %d to %d: remove one node at a time, as \"Scaling down\" in the manual describes" $current $replicas) }}
+{{- end }}

@@ -1,0 +1,190 @@
+{{- $name := include "warren.name" . -}}
+{{- $ports := include "warren.ports" . | fromYamlArray -}}
+{{- $definitions := include "warren.definitionsSecret" . -}}
+{{- $waitSeconds := int .Values.safeStop.timeoutSeconds -}}
+{{- /* The checksum restarts the pods when their files change. */ -}}
+{{- $annotations := dict "checksum/configuration" (print (include "warren.files" .) (toJson .Values.definitions.inline) | sha256sum) -}}
+{{- if not .Values.serviceMonitor.enabled -}}
+{{- $_ := set $annotations "prometheus.io/scrape" "true" -}}
+{{- $_ := set $annotations "prometheus.io/port" (.Values.tls.enabled | ternary "15691" "15692") -}}
+{{- $_ := set $annotations "prometheus.io/scheme" (.Values.tls.enabled | ternary "https" "http") -}}
+{{- end -}}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  {{- include "warren.metadata" . | nindent 2 }}
+spec:
+  replicas: {{ int .Values.replicas }}
+  serviceName: {{ $name }}-nodes
+  # After an outage, no pod is ready until a majority is running, so the pods must start in parallel.
+  podManagementPolicy: Parallel
+  selector:
+    matchLabels:
+      {{- include "warren.selector" . | nindent 6 }}
+  template:
+    metadata:
+      labels:
+        {{- merge (include "warren.selector" . | fromYaml) .Values.podLabels | toYaml | nindent 8 }}
+      annotations:
+        {{- mergeOverwrite $annotations .Values.podAnnotations | toYaml | nindent 8 }}
+    spec:
+      # Covers the two waits of preStop, and two minutes for the shutdown.
+      terminationGracePeriodSeconds: {{ add (mul 2 $waitSeconds) 120 }}
+      securityContext:
+        runAsNonRoot: true
+        {{- range $key, $id := .Values.podSecurityContext }}
+        {{- if $id }}
+        {{ $key }}: {{ int64 $id }}
+        {{- end }}
+        {{- end }}
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: { type: RuntimeDefault }
+      # A node does not use the Kubernetes API.
+      automountServiceAccountToken: false
+      # Service links would set variables such as WARREN_PORT, named after the Service.
+      enableServiceLinks: false
+      {{- range $key, $value := pick .Values "nodeSelector" "tolerations" "priorityClassName" "serviceAccountName" }}
+      {{- if $value }}
+      {{ $key }}: {{ toJson $value }}
+      {{- end }}
+      {{- end }}
+      {{- with .Values.image.pullSecrets }}
+      imagePullSecrets:
+        {{- range . }}
+        - name: {{ quote . }}
+        {{- end }}
+      {{- end }}
+      {{- if ne .Values.spread.zones "none" }}
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: {{ eq .Values.spread.zones "required" | ternary "DoNotSchedule" "ScheduleAnyway" }}
+          labelSelector:
+            matchLabels:
+              {{- include "warren.selector" . | nindent 14 }}
+      {{- end }}
+      {{- if or .Values.nodeAffinity (ne .Values.spread.machines "none") }}
+      affinity:
+        {{- with .Values.nodeAffinity }}
+        nodeAffinity: {{ toJson . }}
+        {{- end }}
+        {{- /* The scheduler would ignore a second spread constraint on machines that have no zone label. */}}
+        {{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (include "warren.selector" . | fromYaml)) }}
+        {{- if eq .Values.spread.machines "required" }}
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            {{- list $term | toYaml | nindent 12 }}
+        {{- else if eq .Values.spread.machines "preferred" }}
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            {{- list (dict "weight" 100 "podAffinityTerm" $term) | toYaml | nindent 12 }}
+        {{- end }}
+      {{- end }}
+      containers:
+        - name: warren
+          {{- with .Values.image }}
+          image: {{ print .repository ":" (.tag | default $.Chart.AppVersion) (empty .digest | ternary "" "@") .digest | quote }}
+          imagePullPolicy: {{ .pullPolicy }}
+          {{- end }}
+          env:
+            - name: POD_NAME
+              valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            - name: RABBITMQ_NODENAME
+              value: rabbit@$(POD_NAME).{{ $name }}-nodes
+            {{- range $variable, $key := dict "ERLANG_COOKIE" "cookie" "DEFAULT_USER" "username" "DEFAULT_PASS" "password" }}
+            - name: RABBITMQ_{{ $variable }}
+              valueFrom: { secretKeyRef: { name: {{ include "warren.authSecret" $ | quote }}, key: {{ $key }} } }
+            {{- end }}
+            - name: WARREN_MACHINE
+              valueFrom: { fieldRef: { fieldPath: spec.nodeName } }
+            {{- if not .Values.zone.byOrdinal }}
+            # Without this label on the pod, the variable is empty and the node has no zone.
+            - name: WARREN_ZONE
+              valueFrom: { fieldRef: { fieldPath: {{ printf "metadata.labels['%s']" .Values.zone.podLabel | quote }} } }
+            {{- end }}
+            {{- if .Values.interNodeTls.enabled }}
+            # Both the node and ctl read these variables.
+            - { name: WARREN_CLUSTER_TLS_CACERTFILE, value: /etc/warren/inter-node-tls/ca.crt }
+            - { name: WARREN_CLUSTER_TLS_CERTFILE, value: /etc/warren/inter-node-tls/tls.crt }
+            - { name: WARREN_CLUSTER_TLS_KEYFILE, value: /etc/warren/inter-node-tls/tls.key }
+            {{- end }}
+            {{- range .Values.extraEnv }}
+            - {{ toJson . }}
+            {{- end }}
+          ports:
+            {{- range $ports }}
+            - { name: {{ .name }}, containerPort: {{ .port }} }
+            {{- end }}
+            - { name: nodes, containerPort: 25672 }
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          resources:
+            {{- toYaml .Values.resources | nindent 12 }}
+          # The port is closed while the node waits for its peers, is in maintenance mode, or is paused by a partition.
+          readinessProbe:
+            tcpSocket: { port: {{ (first $ports).name }} }
+            periodSeconds: 5
+          # A node that is waiting for its peers responds too, because a restart would not help it.
+          livenessProbe:
+            exec: { command: [ctl, --silent, ping] }
+            initialDelaySeconds: 60
+            periodSeconds: 60
+            timeoutSeconds: 20
+            failureThreshold: 3
+          lifecycle:
+            # Kubernetes stops the pod even if this hook fails, so the leaders are transferred after a timeout too.
+            preStop:
+              exec:
+                command:
+                  - sh
+                  - -c
+                  - |
+                    ctl --silent --timeout {{ $waitSeconds }} await_online_quorum_plus_one
+                    ctl --silent --timeout {{ $waitSeconds }} await_online_synchronized_mirror
+                    ctl --silent drain
+          {{- /* The image's conf.d overrides rabbitmq.conf, so the chart's files go into conf.d, after the image's. */}}
+          {{- $secrets := dict "tls" .Values.tls.existingSecret "inter-node-tls" .Values.interNodeTls.existingSecret "definitions" $definitions }}
+          volumeMounts:
+            - { name: data, mountPath: /var/lib/rabbitmq }
+            - { name: configuration, mountPath: /etc/rabbitmq/conf.d/30-kubernetes.conf, subPath: rabbitmq.conf }
+            - { name: configuration, mountPath: /etc/rabbitmq/enabled_plugins, subPath: enabled_plugins }
+            - { name: temporary, mountPath: /tmp }
+            {{- if .Values.zone.byOrdinal }}
+            - { name: configuration, mountPath: /etc/rabbitmq/conf.d/40-zone.conf, subPathExpr: $(POD_NAME).conf }
+            {{- end }}
+            {{- if .Values.existingConfigurationSecret }}
+            - { name: secret-configuration, mountPath: /etc/rabbitmq/conf.d/20-secret.conf, subPath: rabbitmq.conf }
+            {{- end }}
+            {{- range $volume, $secret := $secrets }}
+            {{- if $secret }}
+            - { name: {{ $volume }}, mountPath: /etc/warren/{{ $volume }}, readOnly: true }
+            {{- end }}
+            {{- end }}
+            {{- range .Values.extraVolumeMounts }}
+            - {{ toJson . }}
+            {{- end }}
+      volumes:
+        - name: configuration
+          configMap: { name: {{ $name | quote }} }
+        - name: temporary
+          emptyDir: {}
+        {{- range $volume, $secret := set $secrets "secret-configuration" .Values.existingConfigurationSecret }}
+        {{- if $secret }}
+        - name: {{ $volume }}
+          secret: { secretName: {{ quote $secret }} }
+        {{- end }}
+        {{- end }}
+        {{- range .Values.extraVolumes }}
+        - {{ toJson . }}
+        {{- end }}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.storage.className }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources: { requests: { storage: {{ .Values.storage.size | quote }} } }

@@ -1,0 +1,88 @@
+// The checks of the Helm chart that need no API server, and the generator of the plain manifest.
+import assert from 'node:assert/strict'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { environmentIn, passed, ROOT, run } from './programs.ts'
+
+export const CHART = join(ROOT, 'deploy/helm/warren')
+export const MANIFEST = join(ROOT, 'deploy/kubernetes/warren.yaml')
+const HEADER = `# A three-node cluster with a volume for each node. See packages/docs/kubernetes.md.
+# Generated from deploy/helm/warren by: npm run containers -- --write-manifest
+`
+
+/** Text that would end a quoted value, start a comment or be read as a template, in YAML or in rabbitmq.conf. */
+export const AWKWARD_LINE = `a" # '''b\\" {{ .c }}: [d] é \\`
+export const AWKWARD_LINES = `${AWKWARD_LINE}\n---\nkind: Secret\n  hostNetwork: true`
+
+/** Values that switch on every feature. */
+export const ALL_FEATURES = {
+  replicas: 4,
+  tls: { enabled: true, existingSecret: 'certificate', verifyClients: true },
+  interNodeTls: { enabled: true, existingSecret: 'certificate' },
+  protocols: { mqtt: true, stomp: true, stream: true, webAmqp: true, webMqtt: true, webStomp: true },
+  extraPlugins: ['rabbitmq_event_exchange'],
+  configuration: { cluster_name: AWKWARD_LINE, max_message_size: 20_000_000 },
+  existingConfigurationSecret: 'settings',
+  definitions: {
+    inline: {
+      vhosts: [{ name: '/' }],
+      queues: [{ vhost: '/', name: 'defined', arguments: { 'x-queue-type': 'quorum' } }],
+      policies: [{ vhost: '/', name: 'ha', pattern: '^mirrored', definition: { 'ha-mode': 'all', 'ha-sync-mode': 'automatic' } }],
+    },
+  },
+  spread: { zones: 'required', machines: 'required' },
+  networkPolicy: { enabled: true, clients: [{ podSelector: { matchLabels: { app: 'shop' } } }] },
+  serviceMonitor: { enabled: true },
+  prometheusRule: { enabled: true },
+  service: { annotations: { note: AWKWARD_LINES } },
+  podAnnotations: { note: AWKWARD_LINES },
+  podLabels: { 'app.kubernetes.io/name': 'other' },
+}
+
+const TLS = { enabled: true, existingSecret: 'certificate' }
+const REFUSED: readonly (readonly [values: object, error: RegExp])[] = [
+  [{ replica: 5 }, /replica/],
+  [{ tls: { enable: true } }, /enable/],
+  [{ tls: { enabled: true } }, /must be set together/],
+  [{ interNodeTls: { existingSecret: 'certificate' } }, /must be set together/],
+  [{ tls: { ...TLS, verifyClients: true, plainListeners: true } }, /without a certificate/],
+  [{ tls: TLS, configuration: { 'listeners.tcp.1': 5672 } }, /sets listeners.tcp.1 itself/],
+  [{ tls: { ...TLS, verifyClients: true }, configuration: { 'ssl_options.verify': 'verify_none' } }, /itself/],
+  [{ configuration: { cluster_name: 'a\nloopback_users = none' } }, /cluster_name/],
+  [{ configuration: { cluster_name: '$(RABBITMQ_ERLANG_COOKIE)' } }, /cluster_name/],
+  [{ configuration: { 'heartbeat = 1\ncluster_name': 'a' } }, /heartbeat = 1/],
+  [{ extraPlugins: ['a].\n[rabbitmq_mqtt'] }, /extraPlugins/],
+  [{ image: { tag: '1\n          command: [sh]' } }, /tag/],
+  [{ networkPolicy: { clients: [{ podSelector: {} }] } }, /set networkPolicy.enabled/],
+  [{ networkPolicy: { enabled: true, clients: [{ podSelector: { matchLabel: { a: 'b' } } }] } }, /matchLabel/],
+  [{ networkPolicy: { enabled: true, egress: [{ to: [] }] } }, /egress/],
+  [{ zone: { byOrdinal: ['a', 'b'] } }, /each of the 3 pods/],
+]
+
+export function render(folder: string, values: object): Promise<string> {
+  return run(['helm', 'template', 'warren', CHART, '--values', '-'], environmentIn(folder), JSON.stringify(values))
+}
+
+/** The manifest of version 0.1.0 took its credentials from the Secret `warren`. */
+async function plainManifest(folder: string): Promise<string> {
+  const rendered = await render(folder, { auth: { existingSecret: 'warren' } })
+  return HEADER + rendered.replace(/^# Source: .*\n/gm, '').replace(/^---\n/, '').replace(/\n\n+/g, '\n')
+}
+
+export async function writeManifest(folder: string): Promise<void> {
+  writeFileSync(MANIFEST, await plainManifest(folder))
+}
+
+export async function checkChart(folder: string): Promise<void> {
+  const file = join(folder, 'values.json')
+  for (const values of [{}, ALL_FEATURES]) {
+    writeFileSync(file, JSON.stringify(values))
+    await run(['helm', 'lint', '--strict', CHART, '--values', file], environmentIn(folder))
+  }
+  passed('helm lint --strict: with the defaults, and with every feature')
+  const isCurrent = readFileSync(MANIFEST, 'utf8') === (await plainManifest(folder))
+  assert(isCurrent, `${MANIFEST} is out of date: run npm run containers -- --write-manifest`)
+  passed('the plain manifest is current')
+  for (const [values, error] of REFUSED) await assert.rejects(render(folder, values), error, JSON.stringify(values))
+  passed(`${REFUSED.length} misspelt, unsafe or injecting values are refused`)
+}

@@ -1,0 +1,38 @@
+// Finds and runs Helm and the programs of Kubernetes.
+import { execFile, spawnSync } from 'node:child_process'
+import { existsSync } from 'node:fs'
+import { delimiter, join, resolve } from 'node:path'
+
+export const ROOT = resolve(import.meta.dirname, '../..')
+const PREFIX = process.env['WARREN_KUBERNETES'] ?? join(ROOT, '.warren/kubernetes')
+const PACKAGES = ['kubernetes-server', 'kubernetes-client', 'etcd', 'kubernetes-helm']
+export const WAIT_MS = 180_000
+
+/** Installs the programs from conda-forge on first use. Returns false if they are not available. */
+export function installPrograms(): boolean {
+  if (existsSync(join(PREFIX, 'bin/helm'))) return true
+  const args = ['create', '-qy', '-p', PREFIX, '-c', 'conda-forge', ...PACKAGES]
+  return spawnSync('micromamba', args, { stdio: ['ignore', 'ignore', 'inherit'] }).status === 0
+}
+
+/** The user's own clusters, credentials and Helm settings are out of reach in this environment. */
+export function environmentIn(folder: string): NodeJS.ProcessEnv {
+  const path = [join(PREFIX, 'bin'), process.env['PATH']].join(delimiter)
+  return { PATH: path, HOME: folder, KUBECONFIG: join(folder, 'kubeconfig') }
+}
+
+/** Resolves with standard output. Rejects with both outputs if the program fails. */
+export function run([program, ...args]: readonly string[], env: NodeJS.ProcessEnv, input = ''): Promise<string> {
+  return new Promise((settle, reject) => {
+    const child = execFile(program, args, { env, timeout: WAIT_MS }, (error, stdout) => {
+      if (error === null) settle(stdout)
+      else reject(new Error(`${error.message}${stdout}`))
+    })
+    // A program that exits without reading its input is judged by its exit code.
+    child.stdin?.on('error', () => undefined).end(input)
+  })
+}
+
+export function passed(text: string): void {
+  console.log(`${(performance.now() / 1000).toFixed(0).padStart(3)} s  ${text}`)
+}
