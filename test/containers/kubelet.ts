@@ -136,6 +136,8 @@ export class Kubelet {
         else for (const [file, text] of Object.entries(files)) sandbox.write(join(mount.mountPath, file), text)
       }
     }
+    // All pods share the compiled code, which shortens every start.
+    sandbox.mountWritable(environment['NODE_COMPILE_CACHE'], join(folder, 'compiled'))
     const start = () => sandbox.start(this.#image.command, environment, join(folder, `${this.#namespace}-${name}.log`))
     return new Container(pod, sandbox, environment, start)
   }
