@@ -11,6 +11,7 @@ const BENCHMARKS: Readonly<Record<string, readonly [file: string, summary: strin
   protocols: ['./protocols/main.ts', 'STOMP, MQTT and AMQP 1.0, in pairs with RabbitMQ and Mosquitto'],
   streams: ['./streams/main.ts', 'publishing to and replaying a stream, beside RabbitMQ and NATS JetStream'],
   'stream-scale': ['./streams/scale.ts', 'a large stream, many busy streams and many idle partitions on one node'],
+  sizing: ['./sizing.ts', 'CPU time per message on each node, with local and forwarded clients, replicas and TLS'],
   backlog: ['./backlog.ts', 'memory, disk and start time with a large backlog'],
   pressure: ['./pressure.ts', 'event loop delay with a backlog and misbehaving clients or peers'],
   'live-sync': ['./live-sync.ts', 'confirm latency while a new mirror is synchronised'],
