@@ -8,7 +8,10 @@ import { connect } from 'amqplib'
 import { readFlags, wholeNumber } from '../command-line.ts'
 
 const usage = 'Usage: npm run bench -- sizing [--messages N] [--rounds N]'
-const flags = readFlags(usage, { messages: { type: 'string', default: '150000' }, rounds: { type: 'string', default: '3' } })
+const flags = readFlags(usage, {
+  messages: { type: 'string', default: '150000' },
+  rounds: { type: 'string', default: '3' },
+})
 const messages = wholeNumber(flags.messages, { min: 3000, max: 100_000_000, usage })
 const rounds = wholeNumber(flags.rounds, { min: 1, max: 100, usage })
 const MESSAGES_PER_CONNECTION = 300
@@ -40,13 +43,17 @@ const ROWS: Readonly<Record<string, Load>> = {
   'one queue on A, clients on A': () => transfer(a.uri, a.uri),
   'one queue on A, clients on B': () => transfer(a.uri, b.uri),
   'one queue on each node, local clients': async () => {
-    const counts = await Promise.all(nodes.map(({ uri, name }) => transfer(uri, uri, [`--queue=${name}`], messages / 3)))
+    const counts = await Promise.all(
+      nodes.map(({ uri, name }) => transfer(uri, uri, [`--queue=${name}`], messages / 3)),
+    )
     return total(counts)
   },
   'quorum queue led by A, clients on A': () => transfer(a.uri, a.uri, ['--queue-args=x-queue-type=quorum']),
   'one queue on A, TLS clients on A': () => transfer(a.uri, tlsUri),
-  'one queue on A, 200 publishers on A': () => transfer(a.uri, a.uri, ['--publishers=200', '--confirm=1'], messages / 5),
-  'one queue on A, 200 publishers on B': () => transfer(a.uri, b.uri, ['--publishers=200', '--confirm=1'], messages / 5),
+  'one queue on A, 200 publishers on A': () =>
+    transfer(a.uri, a.uri, ['--publishers=200', '--confirm=1'], messages / 5),
+  'one queue on A, 200 publishers on B': () =>
+    transfer(a.uri, b.uri, ['--publishers=200', '--confirm=1'], messages / 5),
   'a connection to A, opened and closed': () => openConnections(a.uri),
   'a TLS connection to A, opened and closed': () => openConnections(tlsUri),
 }
@@ -81,7 +88,12 @@ async function microsPerItem(load: Load): Promise<number[]> {
 }
 
 /** Publishes and consumes through `clientUri`. The node of `leaderUri` leads the queue. */
-async function transfer(leaderUri: string, clientUri: string, options: string[] = [], count = messages): Promise<number> {
+async function transfer(
+  leaderUri: string,
+  clientUri: string,
+  options: string[] = [],
+  count = messages,
+): Promise<number> {
   const uris = ['--uri', leaderUri, '--publish-uri', clientUri, '--consume-uri', clientUri]
   const load = [...uris, '--durable', `--messages=${Math.round(count)}`, ...CONFIRMED, ...options]
   return (await runPerf(load, authority.file('ca')).done).totals.delivered

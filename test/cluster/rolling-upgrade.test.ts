@@ -246,7 +246,9 @@ test('a rolling upgrade from the released version nacks and loses nothing', { ti
   })
 })
 
-test('a node can return to the released version until the feature flags are enabled', { timeout: TEST_MS }, async (context) => {
+test('a node can return to the released version until the feature flags are enabled', {
+  timeout: TEST_MS,
+}, async (context) => {
   context.skip(!hasReleasedCommit(), `this clone lacks the released commit ${RELEASED_COMMIT}`)
   const folder = mkdtempSync(join(tmpdir(), 'warren-downgrade-'))
   writeFileSync(join(folder, 'cookie'), 'TESTCOOKIE', { mode: 0o600 })

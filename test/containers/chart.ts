@@ -27,7 +27,9 @@ export const ALL_FEATURES = {
     inline: {
       vhosts: [{ name: '/' }],
       queues: [{ vhost: '/', name: 'defined', arguments: { 'x-queue-type': 'quorum' } }],
-      policies: [{ vhost: '/', name: 'ha', pattern: '^mirrored', definition: { 'ha-mode': 'all', 'ha-sync-mode': 'automatic' } }],
+      policies: [
+        { vhost: '/', name: 'ha', pattern: '^mirrored', definition: { 'ha-mode': 'all', 'ha-sync-mode': 'automatic' } },
+      ],
     },
   },
   spread: { zones: 'required', machines: 'required' },
@@ -66,7 +68,13 @@ export function render(folder: string, values: object): Promise<string> {
 /** The manifest of version 0.1.0 took its credentials from the Secret `warren`. */
 async function plainManifest(folder: string): Promise<string> {
   const rendered = await render(folder, { auth: { existingSecret: 'warren' } })
-  return HEADER + rendered.replace(/^# Source: .*\n/gm, '').replace(/^---\n/, '').replace(/\n\n+/g, '\n')
+  return (
+    HEADER +
+    rendered
+      .replace(/^# Source: .*\n/gm, '')
+      .replace(/^---\n/, '')
+      .replace(/\n\n+/g, '\n')
+  )
 }
 
 export async function writeManifest(folder: string): Promise<void> {

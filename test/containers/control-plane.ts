@@ -10,7 +10,12 @@ import { environmentIn, run, WAIT_MS } from './programs.ts'
 
 const TOKEN = 'token-of-this-test'
 /** The zone of each machine. */
-export const MACHINES = { 'machine-1': 'a', 'machine-2': 'a', 'machine-3': 'b', 'machine-4': 'c' }
+export const MACHINES: Record<string, string> = {
+  'machine-1': 'a',
+  'machine-2': 'a',
+  'machine-3': 'b',
+  'machine-4': 'c',
+}
 const VOLUMES = 8
 
 export class ControlPlane {
@@ -58,7 +63,7 @@ export class ControlPlane {
       'disable-admission-plugins': 'TaintNodesByCondition',
     })
     const isReady = async () => (await this.kubectl(['get', '--raw', '/readyz'])) === 'ok'
-    await until('the API server listens', async () => (await this.call('GET', '/version')).major === '1', WAIT_MS)
+    await until('the API server listens', async () => Boolean(await this.call('GET', '/version')), WAIT_MS)
     await until('the API server is ready', isReady, WAIT_MS)
     const client = { kubeconfig: join(this.folder, 'kubeconfig'), 'secure-port': 0, 'leader-elect': false }
     this.#spawn('kube-controller-manager', {
@@ -84,14 +89,17 @@ export class ControlPlane {
   }
 
   /** Rejects with the API server's message unless the request succeeds. */
-  call(method: string, path: string, body?: object) {
+  call<Answer = unknown>(method: string, path: string, body?: object): Promise<Answer> {
     const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json'
     const headers = { authorization: `Bearer ${TOKEN}`, 'content-type': type }
     return new Promise((settle, reject) => {
       const options = { method, headers, ca: readFileSync(this.#authority.file('ca')) }
       const sent = request(this.#url + path, options, (response) => {
         const isOk = (response.statusCode ?? 500) < 300
-        json(response).then((value) => (isOk ? settle(value) : reject(new Error(value.message))), reject)
+        json(response).then(
+          (value) => (isOk ? settle(value as Answer) : reject(new Error(JSON.stringify(value)))),
+          reject,
+        )
       })
       sent.on('error', reject).end(body === undefined ? undefined : JSON.stringify(body))
     })

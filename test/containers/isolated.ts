@@ -7,7 +7,7 @@ import { checkKubernetes } from './kubernetes.ts'
 import { checkSystemd } from './systemd.ts'
 
 const LOG_LINES = 15
-const [folder, description] = process.argv.slice(2)
+const [folder = '', description = ''] = process.argv.slice(2)
 const image = { ...JSON.parse(description), folder: join(folder, 'warren') }
 
 execFileSync('ip', ['link', 'set', 'lo', 'up'])

@@ -8,7 +8,8 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ended } from '@warren/testkit/install'
 import type { ControlPlane } from './control-plane.ts'
-import { ROOT } from './programs.ts'
+import type { ContainerSpec, Pod, Texts, ValueSource, Volume } from './objects.ts'
+import { present, ROOT } from './programs.ts'
 import { Sandbox } from './sandbox.ts'
 
 const POLL_MS = 200
@@ -25,22 +26,34 @@ export function podAddress(ordinal: number): string {
   return `127.0.1.${ordinal + 1}`
 }
 
-class Container {
+export class Container {
+  readonly pod: Pod
+  readonly spec: ContainerSpec
   process: ChildProcess
   isReady = false
   isStopping = false
   hasStopped = false
   /** `ok` or the error, once the preStop hook has ended. */
   hook: string | undefined
+  readonly #sandbox: Sandbox
+  readonly #environment: Texts
+  readonly #start: () => ChildProcess
 
-  constructor(pod, sandbox: Sandbox, environment: Record<string, string>, start: () => ChildProcess) {
+  constructor(pod: Pod, sandbox: Sandbox, environment: Texts, start: () => ChildProcess) {
     this.pod = pod
     this.spec = pod.spec.containers[0]
-    this.exec = (...command: string[]) => sandbox.run(command, environment)
-    this.start = () => {
-      this.process = start()
-    }
-    this.start()
+    this.#sandbox = sandbox
+    this.#environment = environment
+    this.#start = start
+    this.process = start()
+  }
+
+  exec(...command: readonly string[]): Promise<string> {
+    return this.#sandbox.run(command, this.#environment)
+  }
+
+  restart(): void {
+    this.process = this.#start()
   }
 }
 
@@ -61,7 +74,7 @@ export class Kubelet {
   /** Runs until `stop`. Rejects if a node exits with an error. */
   async run(): Promise<void> {
     for (; this.#isRunning; await sleep(POLL_MS)) {
-      const { items } = await this.#call('GET', 'pods')
+      const { items } = await this.#call<{ items: Pod[] }>('GET', 'pods')
       for (const pod of items) if (pod.spec.nodeName !== undefined) await this.#sync(pod)
     }
   }
@@ -71,11 +84,11 @@ export class Kubelet {
     for (const { process } of this.containers.values()) process.kill('SIGKILL')
   }
 
-  async #sync(pod): Promise<void> {
+  async #sync(pod: Pod): Promise<void> {
     const { name, deletionTimestamp } = pod.metadata
     const ordinal = Number(name.split('-').at(-1))
-    if (!this.containers.has(ordinal)) this.containers.set(ordinal, await this.#create(pod, ordinal))
-    const container = this.containers.get(ordinal)
+    const container = this.containers.get(ordinal) ?? (await this.#create(pod, ordinal))
+    this.containers.set(ordinal, container)
     if (container.process.exitCode) throw new Error(`${name} exited with ${container.process.exitCode}`)
     if (container.hasStopped) {
       await this.#call('DELETE', `pods/${name}?gracePeriodSeconds=0`)
@@ -96,7 +109,10 @@ export class Kubelet {
 
   async #probe(container: Container, ordinal: number): Promise<void> {
     const { ports, readinessProbe } = container.spec
-    const { containerPort } = ports.find(({ name }) => name === readinessProbe.tcpSocket.port)
+    const { containerPort } = present(
+      ports.find(({ name }) => name === readinessProbe.tcpSocket.port),
+      'the port',
+    )
     const isReady = await new Promise<boolean>((settle) => {
       const socket = connect(containerPort, podAddress(ordinal), () => settle(Boolean(socket.destroy())))
       socket.on('error', () => settle(false))
@@ -107,24 +123,30 @@ export class Kubelet {
     await this.#call('PATCH', `pods/${container.pod.metadata.name}/status`, { status })
   }
 
-  async #create(pod, ordinal: number): Promise<Container> {
+  async #create(pod: Pod, ordinal: number): Promise<Container> {
     const { folder } = this.#plane
     const { name, uid } = pod.metadata
     const address = podAddress(ordinal)
     const sandbox = new Sandbox(join(folder, uid))
     sandbox.mount(this.#image.folder, '/opt/warren')
     cpSync(join(ROOT, 'deploy/container/rabbitmq'), join(sandbox.root, 'etc/rabbitmq'), { recursive: true })
-    const hosts = ORDINALS.map((each) => `${podAddress(each)} ${name.replace(/\d+$/, each)}.${pod.spec.subdomain}\n`)
+    const hosts = ORDINALS.map(
+      (each) => `${podAddress(each)} ${name.replace(/\d+$/, String(each))}.${pod.spec.subdomain}\n`,
+    )
     sandbox.write('/etc/hosts', hosts.join(''))
     const listeners = ['management.tcp', 'management.ssl', 'prometheus.tcp', 'prometheus.ssl']
     sandbox.write('/etc/rabbitmq/conf.d/90-address.conf', listeners.map((key) => `${key}.ip = ${address}\n`).join(''))
-    const environment = { ...this.#image.environment, WARREN_AMQP_HOST: address, WARREN_CLUSTER_HOST: address }
-    environment['PATH'] = environment['PATH'].replace('$PATH', '/usr/bin')
-    const expand = (text: string) => text.replace(/\$\((\w+)\)/g, (_, variable) => environment[variable])
-    for (const { name: variable, value, valueFrom } of pod.spec.containers[0].env)
+    const environment: Texts = { ...this.#image.environment, WARREN_AMQP_HOST: address, WARREN_CLUSTER_HOST: address }
+    environment['PATH'] = present(environment['PATH'], 'PATH').replace('$PATH', '/usr/bin')
+    const expand = (text: string) =>
+      text.replace(/\$\((\w+)\)/g, (_, variable) => present(environment[variable], variable))
+    for (const { name: variable, value = '', valueFrom } of pod.spec.containers[0].env)
       environment[variable] = valueFrom === undefined ? expand(value) : await this.#valueOf(valueFrom, pod)
     for (const mount of pod.spec.containers[0].volumeMounts) {
-      const volume = pod.spec.volumes.find((each) => each.name === mount.name)
+      const volume = present(
+        pod.spec.volumes.find((each) => each.name === mount.name),
+        mount.name,
+      )
       const claim = volume.persistentVolumeClaim?.claimName
       if (claim !== undefined) sandbox.mountWritable(mount.mountPath, join(folder, this.#namespace, claim))
       else if (volume.emptyDir !== undefined) sandbox.mountWritable(mount.mountPath)
@@ -132,32 +154,40 @@ export class Kubelet {
       else if (volume.projected === undefined) {
         const files = await this.#filesOf(volume)
         const key = mount.subPath ?? expand(mount.subPathExpr ?? '')
-        if (key !== '') sandbox.write(mount.mountPath, files[key].replace(/^listeners\.ssl\.default = /m, `$&${address}:`))
+        if (key !== '')
+          sandbox.write(
+            mount.mountPath,
+            present(files[key], key).replace(/^listeners\.ssl\.default = /m, `$&${address}:`),
+          )
         else for (const [file, text] of Object.entries(files)) sandbox.write(join(mount.mountPath, file), text)
       }
     }
     // All pods share the compiled code, which shortens every start.
-    sandbox.mountWritable(environment['NODE_COMPILE_CACHE'], join(folder, 'compiled'))
+    sandbox.mountWritable(present(environment['NODE_COMPILE_CACHE'], 'the cache'), join(folder, 'compiled'))
     const start = () => sandbox.start(this.#image.command, environment, join(folder, `${this.#namespace}-${name}.log`))
     return new Container(pod, sandbox, environment, start)
   }
 
-  async #valueOf({ secretKeyRef, fieldRef }, pod): Promise<string> {
-    if (secretKeyRef !== undefined) return (await this.secret(secretKeyRef.name))[secretKeyRef.key]
-    const [, part, field, label] = /^(\w+)\.(\w+)(?:\['(.*)'\])?$/.exec(fieldRef.fieldPath)
-    return label === undefined ? pod[part][field] : (pod[part][field][label] ?? '')
+  async #valueOf({ secretKeyRef, fieldRef }: ValueSource, { metadata, spec }: Pod): Promise<string> {
+    if (secretKeyRef !== undefined)
+      return present((await this.secret(secretKeyRef.name))[secretKeyRef.key], secretKeyRef.key)
+    const path = present(fieldRef, 'fieldRef').fieldPath
+    const label = /^metadata\.labels\['(.*)'\]$/.exec(path)?.[1]
+    if (label !== undefined) return metadata.labels[label] ?? ''
+    return present({ 'metadata.name': metadata.name, 'spec.nodeName': spec.nodeName }[path], path)
   }
 
-  async #filesOf({ configMap, secret }): Promise<Record<string, string>> {
-    return secret ? this.secret(secret.secretName) : (await this.#call('GET', `configmaps/${configMap.name}`)).data
+  async #filesOf({ configMap, secret }: Volume): Promise<Texts> {
+    if (secret !== undefined) return this.secret(secret.secretName)
+    return (await this.#call<{ data: Texts }>('GET', `configmaps/${configMap?.name}`)).data
   }
 
   async secret(name: string): Promise<Record<string, string>> {
-    const entries = Object.entries((await this.#call('GET', `secrets/${name}`)).data)
+    const entries = Object.entries((await this.#call<{ data: Texts }>('GET', `secrets/${name}`)).data)
     return Object.fromEntries(entries.map(([key, value]) => [key, Buffer.from(value, 'base64').toString()]))
   }
 
-  #call(method: string, path: string, body?: object) {
+  #call<Answer>(method: string, path: string, body?: object): Promise<Answer> {
     return this.#plane.call(method, `/api/v1/namespaces/${this.#namespace}/${path}`, body)
   }
 }

@@ -10,8 +10,15 @@ import { RELEASED_COMMIT } from '@warren/testkit/stored-data'
 import { connect } from 'amqplib'
 import { ALL_FEATURES, AWKWARD_LINE, AWKWARD_LINES, CHART, MANIFEST, render } from './chart.ts'
 import { ControlPlane, MACHINES } from './control-plane.ts'
-import { type Image, Kubelet, podAddress } from './kubelet.ts'
-import { passed, ROOT, run, WAIT_MS } from './programs.ts'
+import { type Container, type Image, Kubelet, podAddress } from './kubelet.ts'
+import type { NetworkPolicy, Service, ServiceMonitor, StatefulSet } from './objects.ts'
+import { passed, present, ROOT, run, WAIT_MS } from './programs.ts'
+
+interface ClusterStatus {
+  readonly cluster_name: string
+  readonly disk_nodes: readonly string[]
+  readonly failure_domains: { readonly domains: readonly { name: string; nodes: string[] }[] }
+}
 
 const MESSAGES = 100
 const QUEUES = { quorum: { 'x-queue-type': 'quorum' }, mirrored: {} }
@@ -21,7 +28,7 @@ export async function checkKubernetes(folder: string, image: Image): Promise<voi
   const plane = new ControlPlane(folder, authority)
   try {
     await plane.start()
-    passed(`Kubernetes ${(await plane.call('GET', '/version')).gitVersion} is running`)
+    passed(`Kubernetes ${(await plane.call<{ gitVersion: string }>('GET', '/version')).gitVersion} is running`)
     for (const [name, check] of Object.entries({ manifest: checkManifest, chart: checkRelease })) {
       const labels = { 'pod-security.kubernetes.io/enforce': 'restricted' }
       await plane.call('POST', '/api/v1/namespaces', { metadata: { name, labels } })
@@ -36,6 +43,10 @@ export async function checkKubernetes(folder: string, image: Image): Promise<voi
 }
 
 class Namespace {
+  readonly name: string
+  readonly plane: ControlPlane
+  readonly kubelet: Kubelet
+
   constructor(name: string, plane: ControlPlane, kubelet: Kubelet) {
     this.name = name
     this.plane = plane
@@ -47,10 +58,13 @@ class Namespace {
   }
 
   helm(command: string, values: object): Promise<string> {
-    return this.plane.helm([command, 'warren', CHART, '--namespace', this.name, '--values', '-'], JSON.stringify(values))
+    return this.plane.helm(
+      [command, 'warren', CHART, '--namespace', this.name, '--values', '-'],
+      JSON.stringify(values),
+    )
   }
 
-  get(group: string, path: string) {
+  get<Answer>(group: string, path: string): Promise<Answer> {
     return this.plane.call('GET', `${group}/namespaces/${this.name}/${path}`)
   }
 
@@ -58,18 +72,23 @@ class Namespace {
     return this.plane.call('POST', `/api/v1/namespaces/${this.name}/${kind}`, object)
   }
 
-  pod(ordinal: number) {
-    return this.kubelet.containers.get(ordinal)
+  pod(ordinal: number): Container {
+    return present(this.kubelet.containers.get(ordinal), `pod ${ordinal}`)
   }
 
-  async ctl(...args: readonly string[]) {
+  async ctl<Answer>(...args: readonly string[]): Promise<Answer> {
     return JSON.parse(await this.pod(0).exec('ctl', '--formatter', 'json', ...args))
   }
 
   rolledOut(): Promise<void> {
     const isDone = async (): Promise<boolean> => {
-      const { metadata, spec, status } = await this.get('/apis/apps/v1', 'statefulsets/warren')
-      const counts = [status.replicas, status.updatedReplicas ?? 0, status.readyReplicas ?? 0, this.kubelet.containers.size]
+      const { metadata, spec, status } = await this.get<StatefulSet>('/apis/apps/v1', 'statefulsets/warren')
+      const counts = [
+        status.replicas,
+        status.updatedReplicas ?? 0,
+        status.readyReplicas ?? 0,
+        this.kubelet.containers.size,
+      ]
       return status.observedGeneration === metadata.generation && counts.every((count) => count === spec.replicas)
     }
     return until('the rollout is complete', isDone, WAIT_MS)
@@ -106,7 +125,10 @@ async function checkManifest(space: Namespace): Promise<void> {
 
   const { spec } = structuredClone(space.pod(0).pod)
   spec.containers[0].securityContext.allowPrivilegeEscalation = true
-  await assert.rejects(space.create('pods', { metadata: { name: 'control' }, spec }), /violates PodSecurity "restricted/)
+  await assert.rejects(
+    space.create('pods', { metadata: { name: 'control' }, spec }),
+    /violates PodSecurity "restricted/,
+  )
   passed('Pod Security admits these pods, and refuses the same pod with privilege escalation')
 
   await space.kubectl(['scale', 'statefulset/warren', '--replicas=0'])
@@ -120,7 +142,7 @@ async function checkRelease(space: Namespace, authority: Authority): Promise<voi
   await space.helm('install', ALL_FEATURES)
   await space.rolledOut()
   const credentials = await space.kubelet.secret('warren-auth')
-  const url = (ordinal: number) => `amqps://admin:${credentials.password}@${podAddress(ordinal)}`
+  const url = (ordinal: number) => `amqps://admin:${credentials['password']}@${podAddress(ordinal)}`
   await publish(url(3), MESSAGES, tls)
   await assert.rejects(publish(url(3), 0, { ...tls, cert: undefined, key: undefined }))
   passed('helm install: four nodes form a cluster over TLS, and refuse a client without a certificate')
@@ -130,7 +152,9 @@ async function checkRelease(space: Namespace, authority: Authority): Promise<voi
   // With pod 0 down, the cluster needs pod 3, which the controller replaces first.
   space.pod(0).process.kill('SIGKILL')
   await once(space.pod(0).process, 'exit')
-  const isNoticed = async () => /"running_nodes":\[[^\]]*warren-0/.exec(await space.pod(3).exec('ctl', 'cluster_status', '--formatter', 'json')) === null
+  const isNoticed = async () =>
+    /"running_nodes":\[[^\]]*warren-0/.exec(await space.pod(3).exec('ctl', 'cluster_status', '--formatter', 'json')) ===
+    null
   await until('pod 0 is reported as down', isNoticed, WAIT_MS)
   const values = { ...ALL_FEATURES, zone: { byOrdinal: ['w', 'x', 'y', 'z'] } }
   const last = space.pod(3)
@@ -139,7 +163,7 @@ async function checkRelease(space: Namespace, authority: Authority): Promise<voi
   await assert.rejects(last.exec('ctl', '--timeout', '2', 'await_online_quorum_plus_one'), /time is up/)
   await publish(url(3), MESSAGES, tls)
   assert.equal(last.hook, undefined)
-  space.pod(0).start()
+  space.pod(0).restart()
   await space.rolledOut()
   assert.equal(last.hook, 'ok')
   assert.deepEqual(await space.kubelet.secret('warren-auth'), credentials)
@@ -178,41 +202,54 @@ async function createMonitoringKinds({ plane }: Namespace): Promise<void> {
     const plural = `${kind.toLowerCase()}s`
     await plane.call('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', {
       metadata: { name: `${plural}.${group}` },
-      spec: { group, scope: 'Namespaced', names: { kind, plural }, versions: [{ name: 'v1', served: true, storage: true, schema }] },
+      spec: {
+        group,
+        scope: 'Namespaced',
+        names: { kind, plural },
+        versions: [{ name: 'v1', served: true, storage: true, schema }],
+      },
     })
-    await until(`${kind} is served`, () => plane.call('GET', `/apis/${group}/v1/${plural}`), WAIT_MS)
+    await until(
+      `${kind} is served`,
+      async () => Boolean(await plane.call('GET', `/apis/${group}/v1/${plural}`)),
+      WAIT_MS,
+    )
   }
 }
 
 async function checkNodes(space: Namespace): Promise<void> {
-  const { spec, exec } = space.pod(0)
+  const pod = space.pod(0)
+  const { spec } = pod
   const sockets = await run(['ss', '-Hltn', 'src', podAddress(0)], process.env)
   const open = [...sockets.matchAll(/\d:(\d+) /g)].map(([, port]) => Number(port)).sort()
   assert.deepEqual(open, [15671, 15673, 15676, 15677, 15691, 25672, 5551, 5671, 61614, 8883])
   assert.deepEqual(open, spec.ports.map(({ containerPort }) => containerPort).sort())
-  await exec(...spec.livenessProbe.exec.command)
-  assert.match(await exec('ctl', 'environment'), /heartbeat\W+47\b/)
-  assert.equal((await space.ctl('cluster_status')).cluster_name, AWKWARD_LINE)
+  await pod.exec(...spec.livenessProbe.exec.command)
+  assert.match(await pod.exec('ctl', 'environment'), /heartbeat\W+47\b/)
+  assert.equal((await space.ctl<ClusterStatus>('cluster_status')).cluster_name, AWKWARD_LINE)
   await awaitThreeReplicas(space)
   passed('only the declared TLS ports are open; settings and definitions are in effect; awkward text stays text')
   const machines = [0, 1, 2, 3].map((ordinal) => space.pod(ordinal).pod.spec.nodeName)
   assert.deepEqual(machines.toSorted(), Object.keys(MACHINES))
-  await checkDomains(space, (ordinal) => MACHINES[machines[ordinal]])
+  await checkDomains(space, (ordinal) => MACHINES[machines[ordinal] ?? ''])
   passed('the scheduler spreads the pods, and each node knows its zone and machine')
 }
 
-async function checkDomains(space: Namespace, zoneOf: (ordinal: number) => string): Promise<void> {
-  const { domains } = (await space.ctl('cluster_status')).failure_domains
+async function checkDomains(space: Namespace, zoneOf: (ordinal: number) => string | undefined): Promise<void> {
+  const { domains } = (await space.ctl<ClusterStatus>('cluster_status')).failure_domains
   for (const ordinal of [0, 1, 2, 3]) {
     const own = domains.filter(({ nodes }) => nodes.includes(`rabbit@warren-${ordinal}.warren-nodes`))
-    assert.deepEqual(own.map(({ name }) => name), [zoneOf(ordinal), space.pod(ordinal).pod.spec.nodeName])
+    assert.deepEqual(
+      own.map(({ name }) => name),
+      [zoneOf(ordinal), space.pod(ordinal).pod.spec.nodeName],
+    )
   }
 }
 
 async function checkObjects(space: Namespace): Promise<void> {
-  assert.equal(space.pod(0).pod.metadata.annotations.note, AWKWARD_LINES)
-  assert.equal((await space.get('/api/v1', 'services/warren')).metadata.annotations.note, AWKWARD_LINES)
-  const { spec: policy } = await space.get('/apis/networking.k8s.io/v1', 'networkpolicies/warren')
+  assert.equal(space.pod(0).pod.metadata.annotations['note'], AWKWARD_LINES)
+  assert.equal((await space.get<Service>('/api/v1', 'services/warren')).metadata.annotations['note'], AWKWARD_LINES)
+  const { spec: policy } = await space.get<NetworkPolicy>('/apis/networking.k8s.io/v1', 'networkpolicies/warren')
   assert.deepEqual(
     policy.ingress.map(({ from, ports }) => [from, ports.map(({ port }) => port)]),
     [
@@ -220,31 +257,42 @@ async function checkObjects(space: Namespace): Promise<void> {
       [ALL_FEATURES.networkPolicy.clients, [5671, 8883, 61614, 5551, 15677, 15676, 15673]],
     ],
   )
-  const budget = () => space.get('/apis/policy/v1', 'poddisruptionbudgets/warren')
+  const budget = () =>
+    space.get<{ status: { disruptionsAllowed: number } }>('/apis/policy/v1', 'poddisruptionbudgets/warren')
   await until('the budget allows one disruption', async () => (await budget()).status.disruptionsAllowed === 1, WAIT_MS)
   const monitoring = '/apis/monitoring.coreos.com/v1'
-  const { spec: monitor } = await space.get(monitoring, 'servicemonitors/warren')
+  const { spec: monitor } = await space.get<ServiceMonitor>(monitoring, 'servicemonitors/warren')
   const selector = new URLSearchParams(monitor.selector.matchLabels).toString().replaceAll('&', ',')
-  const { items } = await space.get('/api/v1', `services?labelSelector=${selector}`)
-  assert.deepEqual(items.map(({ spec }) => spec.ports.find(({ name }) => name === monitor.endpoints[0].port)?.port), [15691])
+  const { items } = await space.get<{ items: Service[] }>('/api/v1', `services?labelSelector=${selector}`)
+  assert.deepEqual(
+    items.map(({ spec }) => spec.ports.find(({ name }) => name === monitor.endpoints[0].port)?.port),
+    [15691],
+  )
   const rules = join(space.plane.folder, 'rules.json')
-  writeFileSync(rules, JSON.stringify((await space.get(monitoring, 'prometheusrules/warren')).spec))
+  writeFileSync(rules, JSON.stringify((await space.get<{ spec: object }>(monitoring, 'prometheusrules/warren')).spec))
   await run(['promtool', 'check', 'rules', rules], process.env)
   passed('the network policy, the disruption budget, the ServiceMonitor and the alert rules select the right objects')
 }
 
 /** Runs the manual's commands that follow `helm upgrade`. */
 async function scaleDown(space: Namespace): Promise<void> {
-  const manual = readFileSync(join(ROOT, 'packages/docs/kubernetes.md'), 'utf8').split('## Scaling down')[1].split('\n## ')[0]
-  for (const [, command] of manual.matchAll(/^kubectl exec warren-0 -- (.*)$/gm)) await space.pod(0).exec('sh', '-ec', command)
-  assert.equal((await space.ctl('cluster')).members.length, 3)
+  const manual = readFileSync(join(ROOT, 'packages/docs/kubernetes.md'), 'utf8')
+  const section = present(/^## Scaling down$(.*?)^## /ms.exec(manual)?.[1], 'the section')
+  for (const [, command = ''] of section.matchAll(/^kubectl exec warren-0 -- (.*)$/gm))
+    await space.pod(0).exec('sh', '-ec', command)
+  assert.equal((await space.ctl<ClusterStatus>('cluster_status')).disk_nodes.length, 3)
   await awaitThreeReplicas(space)
 }
 
 async function awaitThreeReplicas(space: Namespace): Promise<void> {
   const isComplete = async (): Promise<boolean> => {
-    const queues = (await space.ctl('list_queues', 'name', 'type', 'online')).filter(({ type }) => type === 'quorum')
-    assert.deepEqual(queues.map(({ name, online }) => [name, online.length >= 3]).sort(), [['defined', true], ['quorum', true]])
+    const queues = (
+      await space.ctl<{ name: string; type: string; online: string[] }[]>('list_queues', 'name', 'type', 'online')
+    ).filter(({ type }) => type === 'quorum')
+    assert.deepEqual(queues.map(({ name, online }) => [name, online.length >= 3]).sort(), [
+      ['defined', true],
+      ['quorum', true],
+    ])
     return true
   }
   await until('the quorum queues have three replicas', isComplete, WAIT_MS)

@@ -1,4 +1,5 @@
 // Finds and runs Helm and the programs of Kubernetes.
+import assert from 'node:assert/strict'
 import { execFile, spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { delimiter, join, resolve } from 'node:path'
@@ -22,7 +23,7 @@ export function environmentIn(folder: string): NodeJS.ProcessEnv {
 }
 
 /** Resolves with standard output. Rejects with both outputs if the program fails. */
-export function run([program, ...args]: readonly string[], env: NodeJS.ProcessEnv, input = ''): Promise<string> {
+export function run([program = '', ...args]: readonly string[], env: NodeJS.ProcessEnv, input = ''): Promise<string> {
   return new Promise((settle, reject) => {
     const child = execFile(program, args, { env, timeout: WAIT_MS }, (error, stdout) => {
       if (error === null) settle(stdout)
@@ -31,6 +32,11 @@ export function run([program, ...args]: readonly string[], env: NodeJS.ProcessEn
     // A program that exits without reading its input is judged by its exit code.
     child.stdin?.on('error', () => undefined).end(input)
   })
+}
+
+export function present<Value>(value: Value | undefined, what: string): Value {
+  assert(value !== undefined, `${what} is missing`)
+  return value
 }
 
 export function passed(text: string): void {

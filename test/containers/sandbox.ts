@@ -50,7 +50,7 @@ export class Sandbox {
   }
 
   start(command: readonly string[], environment: Record<string, string>, logFile: string): ChildProcess {
-    const [program, ...args] = this.#commandLine(command, environment)
+    const [program = '', ...args] = this.#commandLine(command, environment)
     const log = openSync(logFile, 'a')
     return spawn(program, args, { stdio: ['ignore', log, log] })
   }

@@ -13,7 +13,7 @@ const UNIT = readFileSync(join(ROOT, 'deploy/warren@.service'), 'utf8')
 /** The values of a key, with the specifiers replaced. */
 function valuesOf(key: string, instance: string): string[] {
   const text = UNIT.replaceAll('%i', instance).replaceAll('%l', 'localhost').replaceAll('%H', 'machine.example.org')
-  return [...text.matchAll(new RegExp(`^${key}=-?(.*)$`, 'gm'))].map(([, value]) => value)
+  return [...text.matchAll(new RegExp(`^${key}=-?(.*)$`, 'gm'))].map(([, value = '']) => value)
 }
 
 function unitOf(sandbox: Sandbox, instance: string) {
@@ -44,16 +44,19 @@ export async function checkSystemd(folder: string, programs: string): Promise<vo
   await assert.rejects(unitOf(sandbox, '1').run('ExecCondition'), /must have two digits, as in warren@01\n$/)
   passed('systemd-analyze verify has no complaint about the units')
 
-  const [first, second] = ['01', '02'].map((instance) => unitOf(sandbox, instance))
+  const [first, second] = [unitOf(sandbox, '01'), unitOf(sandbox, '02')]
   await first.run('ExecCondition')
-  const nodes = [first, second].map((unit, at) => unit.start(join(folder, `systemd-${at}.log`)))
+  const nodes = [first.start(join(folder, 'unit-01.log')), second.start(join(folder, 'unit-02.log'))] as const
   try {
     for (const port of [5701, 5702, 15701, 15702, 15801, 15802, 25701, 25702])
       await until(`port ${port} is open`, () => portTaken(port), WAIT_MS)
     await second.ctl('join_cluster', 'rabbit01@localhost')
     await first.ctl('set_policy', 'ha', '^', '{"ha-mode":"all","ha-sync-mode":"automatic"}')
     const [machine] = JSON.parse(await first.ctl('cluster_status', '--formatter', 'json')).failure_domains.domains
-    assert.deepEqual([machine.name, machine.nodes], ['machine.example.org', ['rabbit01@localhost', 'rabbit02@localhost']])
+    assert.deepEqual(
+      [machine.name, machine.nodes],
+      ['machine.example.org', ['rabbit01@localhost', 'rabbit02@localhost']],
+    )
     assert.equal(JSON.parse(await second.ctl('status', '--formatter', 'json')).vm_memory_high_watermark_limit, 2 ** 30)
     const connection = await connect('amqp://127.0.0.1:5702')
     const channel = await connection.createConfirmChannel()

@@ -1,9 +1,9 @@
 /** Holds the cookie of a running node, and performs this node's steps of a cluster-wide cookie rotation. */
 import { accessSync, constants } from 'node:fs'
-import { replaceFile } from '@warren/node-files'
 import { dirname } from 'node:path'
 import { newCookie } from '@warren/config'
 import { errorMessage } from '@warren/kernel'
+import { replaceFile } from '@warren/node-files'
 import type { CookieControl, CookieStep } from '@warren/operations'
 import type { Cookie } from '@warren/rpc'
 

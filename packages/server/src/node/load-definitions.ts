@@ -70,7 +70,10 @@ async function importFiles(
       continue
     }
     if (!document.ok) throw new Error(`${file}: ${document.error}`)
-    const outcome = await importDefinitions(place, skipsQueues ? { ...document.value, queues: [], bindings: [] } : document.value)
+    const outcome = await importDefinitions(
+      place,
+      skipsQueues ? { ...document.value, queues: [], bindings: [] } : document.value,
+    )
     if (!outcome.ok) throw new Error(`${file}: ${outcome.error.text}`)
     for (const warning of outcome.value.warnings) log.warn('definitions imported with a warning', { file, warning })
     log.info('definitions imported', { file })

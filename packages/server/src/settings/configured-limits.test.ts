@@ -227,7 +227,9 @@ test('queues are imported once the target cluster size is reached, even from unc
   const file = join(directory, 'definitions.json')
   const users = [{ name: 'admin', password: 'admin', tags: ['administrator'] }]
   const queues = [{ vhost: '/', name: 'orders' }]
-  const bindings = [{ vhost: '/', source: 'amq.direct', destination: 'orders', destination_type: 'queue', routing_key: 'k' }]
+  const bindings = [
+    { vhost: '/', source: 'amq.direct', destination: 'orders', destination_type: 'queue', routing_key: 'k' },
+  ]
   writeFileSync(file, JSON.stringify({ users, vhosts: [{ name: '/' }], queues, bindings }))
   const queuesWithTarget = async (size: number): Promise<unknown> => {
     const hint = { 'cluster_formation.target_cluster_size_hint': size }

@@ -103,7 +103,12 @@ async function awaitQuorum(context: AppContext): Promise<ControlReply> {
   // No wait can give a single node's queues another replica.
   if ([...app.metadata.members()].length === 1) return DONE
   const hasQueueQuorum = (): boolean => quorumCriticalQueues(app.metadata.queues(), node.id).length === 0
-  const reply = await waitUntil(context, AWAIT_SECONDS, () => hasQueueQuorum() && !isMetadataCritical(context), NO_QUORUM)
+  const reply = await waitUntil(
+    context,
+    AWAIT_SECONDS,
+    () => hasQueueQuorum() && !isMetadataCritical(context),
+    NO_QUORUM,
+  )
   if (reply !== NO_QUORUM || !hasQueueQuorum()) return reply
   return refused(`time is up, the cluster would lose its metadata quorum if node ${node.name} is stopped`)
 }
