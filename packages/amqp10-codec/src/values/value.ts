@@ -2,7 +2,8 @@
 
 export type Value =
   | { readonly type: 'null' }
-  | { readonly type: 'boolean'; readonly value: boolean }
+  /** `isWide` selects the encoding of two bytes. */
+  | { readonly type: 'boolean'; readonly value: boolean; readonly isWide?: true }
   | { readonly type: 'ubyte' | 'ushort' | 'uint' | 'byte' | 'short' | 'int'; readonly value: number }
   /** A char is its code point. */
   | { readonly type: 'float' | 'double' | 'char'; readonly value: number }

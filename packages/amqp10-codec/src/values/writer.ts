@@ -112,7 +112,8 @@ export function endMap(writer: ByteWriter, at: number, count: number): void {
 export function writeValue(writer: ByteWriter, value: Value): void {
   switch (value.type) {
     case 'boolean':
-      writeBoolean(writer, value.value)
+      if (value.isWide) writer.u16((Code.BOOLEAN << 8) | Number(value.value))
+      else writeBoolean(writer, value.value)
       break
     case 'uint':
       writeUint(writer, value.value)

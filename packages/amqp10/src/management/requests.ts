@@ -11,7 +11,7 @@ import {
 import { ByteWriter, decodeTableBody, encodeEntry, type FieldTable } from '@warren/codec'
 import type { BindingSpec, DeclaredQueue } from '@warren/session'
 import { LinkError } from '../frames/errors.ts'
-import { boolean, uint } from '../frames/performatives.ts'
+import { uint } from '../frames/performatives.ts'
 import type { LinkHost } from '../links/link-host.ts'
 import { checkName, percentDecoded } from '../nodes/addresses.ts'
 
@@ -72,15 +72,20 @@ function queueValue({ channel, connection }: LinkHost, { queue, messageCount, co
   return mapValue({
     name: stringValue(queue),
     vhost: stringValue(connection.session.vhost),
-    durable: boolean(record?.durable ?? false),
-    auto_delete: boolean(record?.autoDelete ?? true),
-    exclusive: boolean(record === undefined || record.exclusiveOwner !== undefined),
+    durable: flagValue(record?.durable ?? false),
+    auto_delete: flagValue(record?.autoDelete ?? true),
+    exclusive: flagValue(record === undefined || record.exclusiveOwner !== undefined),
     type: stringValue(record?.settings.type ?? 'rabbit_volatile_queue'),
     arguments: fromFieldTable(record?.arguments ?? []),
     ...(replicas[0] && { leader: replicas[0], replicas: { type: 'array', value: replicas } }),
     message_count: { type: 'ulong', value: messageCount },
     consumer_count: uint(consumerCount),
   })
+}
+
+/** RabbitMQ's encoding. rhea decodes it as 0 or 1, and RabbitMQ's JavaScript client compares the result with 1. */
+function flagValue(value: boolean): Value {
+  return { type: 'boolean', value, isWide: true }
 }
 
 function deleteQueue({ host, respond }: Request, part: string): void {
