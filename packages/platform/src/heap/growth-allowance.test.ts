@@ -12,7 +12,7 @@ test('one that has hardly begun may grow to five times its size', () => {
   expect(growthPercent(4 * MIB)).toBe(400)
 })
 
-test('a large heap is left to V8', () => {
-  expect(growthPercent(129 * MIB)).toBe(0)
-  expect(growthPercent(1024 * MIB)).toBe(0)
+test('a large heap may grow by 30 %', () => {
+  expect(growthPercent(256 * MIB)).toBe(30)
+  expect(growthPercent(1024 * MIB)).toBe(30)
 })
