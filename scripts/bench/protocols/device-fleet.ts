@@ -5,8 +5,11 @@ import { until } from '@warren/testkit/nodes'
 import { connectMqtt, packet, text } from './mqtt-socket.ts'
 
 export interface FleetOrder {
-  /** `connect` drops all connections first. `publish` sends a message to each client, and waits for it. */
-  readonly action: 'connect' | 'publish'
+  /**
+   * `connect` drops all connections first. `publish` sends a message to each client, and waits for it. With `report`,
+   * each client publishes one.
+   */
+  readonly action: 'connect' | 'publish' | 'report'
   readonly port: number
   readonly number: number
   readonly count: number
@@ -24,6 +27,7 @@ const STARTED_AT_ONCE = 100
 /** MQTT.js and Paho wait as long before their first retry. */
 const RETRY_MS = 1_000
 const DEADLINE_MS = 300_000
+const ACTIONS = { connect: connectAll, publish: publishToAll, report: reportFromAll }
 
 let sockets: Socket[] = []
 let received = 0
@@ -31,7 +35,8 @@ let retries = 0
 
 process.on('message', (order: FleetOrder) => {
   retries = 0
-  ;(order.action === 'connect' ? connectAll(order) : publishToAll(order)).then(
+  received = 0
+  ACTIONS[order.action](order).then(
     () => process.send?.({ retries } satisfies FleetReport),
     (error: unknown) => process.send?.({ retries, failure: String(error) } satisfies FleetReport),
   )
@@ -77,4 +82,10 @@ async function publishToAll({ port, number, count }: FleetOrder): Promise<void> 
   const publisher = await connectMqtt({ port, clientId: `publisher-${number}` })
   for (let i = 0; i < count; i += 1) publisher.write(packet(0x30, text(`devices/${number}/${i}/command`)))
   await until('every client has received its message', () => received === count, DEADLINE_MS)
+}
+
+async function reportFromAll({ number, count }: FleetOrder): Promise<void> {
+  for (const [i, socket] of sockets.entries())
+    socket.write(packet(0x32, text(`reports/${number}/${i}`), Buffer.of(0, 1)))
+  await until('every client has received its PUBACK', () => received === count, DEADLINE_MS)
 }

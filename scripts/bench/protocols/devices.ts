@@ -39,6 +39,8 @@ try {
   }
   await orderAll('publish', 2)
   console.log('  every client received a message that was published on another node')
+  await orderAll('report', 1)
+  console.log(`  every client has published at QoS 1: per client ${memory()}`)
   await sleep(IDLE_SECONDS * 1000)
   console.log(`  after ${IDLE_SECONDS} s without traffic: per client ${memory()}`)
 } finally {

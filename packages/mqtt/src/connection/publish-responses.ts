@@ -13,7 +13,7 @@ export class PublishResponses {
   /** For each unanswered publish, the first byte of its response above its packet identifier. */
   readonly #unanswered = new NumberRing()
   /** The reason codes that wait for an older publish. A client that retries may use an identifier more than once. */
-  readonly #early = new Map<number, Reason[]>()
+  #early: Map<number, Reason[]> | undefined = undefined
 
   constructor(output: Output) {
     this.#output = output
@@ -28,6 +28,7 @@ export class PublishResponses {
   /** Hot path. Called once for each `expect`. */
   answer(packetId: number, reason: Reason): void {
     if (packetId !== this.#oldestId()) {
+      this.#early ??= new Map()
       const reasons = this.#early.get(packetId)
       if (reasons === undefined) this.#early.set(packetId, [reason])
       else reasons.push(reason)
@@ -45,7 +46,7 @@ export class PublishResponses {
   }
 
   #takeEarly(): Reason | undefined {
-    if (this.#early.size === 0) return undefined
+    if (this.#early === undefined || this.#early.size === 0) return undefined
     const packetId = this.#oldestId()
     const reasons = this.#early.get(packetId)
     if (reasons?.length === 1) this.#early.delete(packetId)

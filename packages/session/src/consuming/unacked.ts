@@ -12,11 +12,14 @@ const SLOTS_INITIAL = 16
 const COMPACT_SIZE_MIN = 64
 /** The source slot of a settled entry. */
 const HOLE = -1
+/** Shared until the first delivery, which saves a channel that only publishes about 1 KiB. */
+const NO_NUMBERS = new Float64Array(0)
+const NO_SOURCES = new Int32Array(0)
 
 export class Unacked {
-  #tags = new Float64Array(SLOTS_INITIAL)
-  #indexes = new Float64Array(SLOTS_INITIAL)
-  #sources = new Int32Array(SLOTS_INITIAL)
+  #tags = NO_NUMBERS
+  #indexes = NO_NUMBERS
+  #sources = NO_SOURCES
   #head = 0
   #span = 0
   #count = 0
@@ -131,7 +134,7 @@ export class Unacked {
 
   #makeRoom(): void {
     const isSparse = this.#span >= COMPACT_SIZE_MIN && this.#count * 2 < this.#span
-    this.#resize(isSparse ? this.#tags.length : this.#tags.length * 2)
+    this.#resize(isSparse ? this.#tags.length : Math.max(SLOTS_INITIAL, this.#tags.length * 2))
   }
 
   /** Copies the outstanding entries, without holes, to arrays of `length`. */

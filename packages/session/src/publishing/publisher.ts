@@ -42,8 +42,7 @@ import { Transaction } from './transaction.ts'
 
 /** Properties that take a message off the fast path. */
 const SPECIAL_FLAGS = FLAG_HEADERS | FLAG_REPLY_TO | FLAG_EXPIRATION | FLAG_USER_ID
-/** The exchange and the routing key, each with its length byte. */
-const ADDRESS_BYTES_MAX = 512
+const NO_ADDRESS = Buffer.alloc(0)
 /** Longer than a read barrier takes, and shorter than a client needs to declare on one node and publish on another. */
 const FRESH_MS = 2
 
@@ -81,7 +80,7 @@ export class ChannelPublisher implements Publisher {
   readonly #properties = new PropertyScan()
   readonly #message = new MessageRef()
   /** The address of the last publish, and its route. */
-  readonly #lastAddress = Buffer.allocUnsafe(ADDRESS_BYTES_MAX)
+  #lastAddress = NO_ADDRESS
   #lastAddressBytes = 0
   #lastRoute: Route | undefined = undefined
   #confirms: ConfirmTracker | undefined = undefined
@@ -293,6 +292,7 @@ export class ChannelPublisher implements Publisher {
     this.countRoute()
     const found = routes.find(source, start, bits)
     const route = this.#extend === undefined ? found : this.#extend(found)
+    if (bytes > this.#lastAddress.length) this.#lastAddress = Buffer.allocUnsafe(bytes)
     source.copy(this.#lastAddress, 0, start, bits)
     this.#lastAddressBytes = bytes
     this.#lastRoute = route
