@@ -7,7 +7,7 @@
  *    refused message is back in its place; the target refuses those that were already under way (`RefusedSources`).
  * W3 A message that reaches no queue goes to the retention queue, if `retain-dropped` is set. Otherwise it is dropped.
  */
-import { ByteWriter, contentBodyBytes, contentExchange } from '@warren/codec'
+import { ByteWriter, contentBodyBytes, contentExchange, type FieldValue, tableLookup } from '@warren/codec'
 import {
   type ExchangeName,
   headHiddenKeys,
@@ -227,13 +227,14 @@ export class DeadLetterWriter {
     { name, settings }: QueueRecord,
   ): boolean {
     const source = this.#source.record.name
+    const header = (key: string): FieldValue | undefined => tableLookup(deadLetter.headers, key)
     // Only a scheduled message still has the address for which its publisher's permissions were checked.
     const origin = source === SCHEDULE_QUEUE ? transactionOrigin(name, route.exchange) : 'indirect'
     if (isDelayQueue(source) ? source === SCHEDULE_QUEUE && name === source : isCycle(deadLetter, name)) {
       this.#warnOnce('dead-letter cycle detected: messages are not sent to this target', name)
     } else if (neverTakes(settings, bodyBytes)) {
       this.#warnOnce('dead-lettered messages exceed the length limit of the target queue and are not sent to it', name)
-    } else if (isTransactionQueue(name) && !readTransactionHeaders(deadLetter.headers, bodyBytes, origin).ok) {
+    } else if (isTransactionQueue(name) && !readTransactionHeaders(header, bodyBytes, origin).ok) {
       this.#warnOnce(
         'dead-lettered messages are decisions or lack valid transaction headers, and are not sent to this target',
         name,

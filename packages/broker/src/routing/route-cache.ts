@@ -6,7 +6,14 @@
 
 import { contentExchange, contentRoutingKey } from '@warren/codec'
 import type { ExchangeName, VhostName } from '@warren/kernel'
-import { type HeadersSource, isHistoryQueue, type Metadata, type QueueRecord, type RouteOutcome } from '@warren/model'
+import {
+  type HeadersSource,
+  isHistoryQueue,
+  isTransactionQueue,
+  type Metadata,
+  type QueueRecord,
+  type RouteOutcome,
+} from '@warren/model'
 import { LRUCache } from 'lru-cache'
 import { publishRefusal } from '../auth/authorize.ts'
 import type { Principal } from '../auth/principal.ts'
@@ -35,7 +42,9 @@ export interface Route {
   readonly dependsOnHeaders: boolean
   /** Some of the targets are traced. */
   readonly isTraced: boolean
-  /** `dependsOnHeaders` or `isTraced`, so that the hot path tests one flag. */
+  /** A target belongs to a transactional exchange, so the headers of each publish must be validated. */
+  readonly isTransactional: boolean
+  /** One of the three flags above is set, so that the hot path tests one flag. */
   readonly isSpecial: boolean
   readonly metadata: Metadata
   readonly metadataGeneration: number
@@ -112,6 +121,7 @@ export class RouteCache {
     }
     const targets = outcome === 'routed' && !dependsOnHeaders ? this.#handles() : NO_HANDLES
     const isTraced = isAnyTraced(targets)
+    const isTransactional = targets.some(({ record }) => isTransactionQueue(record.name))
     return {
       exchange,
       routingKey,
@@ -120,7 +130,8 @@ export class RouteCache {
       isReply: exchangeText === '' && outcome === 'unroutable' && isReplyName(routingKey),
       dependsOnHeaders,
       isTraced,
-      isSpecial: dependsOnHeaders || isTraced,
+      isTransactional,
+      isSpecial: dependsOnHeaders || isTraced || isTransactional,
       metadata,
       // A refusal is not cached, because it may change as soon as a backend has answered.
       metadataGeneration: isRefusal(outcome) ? NEVER : metadata.generation,

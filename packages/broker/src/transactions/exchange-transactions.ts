@@ -2,14 +2,7 @@
  * The transactions of one exchange, on the leader of its internal queue (decision 0039). Each publish to that queue is
  * judged here before it is written, so the queue's own confirms answer it on every node and in every protocol.
  */
-import {
-  ByteWriter,
-  contentBodyBytes,
-  contentExchange,
-  encodeContent,
-  longstr,
-  readContentHeaders,
-} from '@warren/codec'
+import { ByteWriter, contentBodyBytes, contentExchange, encodeContent, longstr } from '@warren/codec'
 import { type LogIndex, MessageRef } from '@warren/kernel'
 import {
   readTransactionHeaders,
@@ -25,7 +18,7 @@ import type { Admittance, TransactionJudge } from '../queues/local/admission.ts'
 import type { PeekedMessage } from '../queues/local/message-peek.ts'
 import { takeContent } from '../take-content.ts'
 import { Checker } from './checker.ts'
-import { type HeldMessages, headersOf } from './held-messages.ts'
+import { type HeldMessages, headerLookup } from './held-messages.ts'
 import { Releaser, type TransactionCounts } from './releaser.ts'
 import { TransactionTable } from './transaction-table.ts'
 
@@ -77,8 +70,7 @@ export class ExchangeTransactions implements TransactionJudge {
 
   judge(message: MessageRef): Admittance {
     if (!this.isLoaded) return 'unsafe'
-    const headers = readContentHeaders(message.source, message.contentStart)
-    const read = readTransactionHeaders(headers.ok ? headers.value : [], message.bodyBytes, this.#originOf(message))
+    const read = readTransactionHeaders(headerLookup(message), message.bodyBytes, this.#originOf(message))
     this.#admitted = read.ok ? read.value : undefined
     if (!read.ok) return 'refused'
     const admittance = this.table.judge(read.value)
@@ -149,7 +141,7 @@ export class ExchangeTransactions implements TransactionJudge {
     const loadOne = (index: LogIndex, message: PeekedMessage | undefined): boolean => {
       if (message === undefined) return true
       const bodyBytes = contentBodyBytes(message.source, message.contentStart)
-      const read = readTransactionHeaders(headersOf(message), bodyBytes, 'stored')
+      const read = readTransactionHeaders(headerLookup(message), bodyBytes, 'stored')
       if (read.ok && !this.table.apply(read.value, index, message.arrivedMs)) held.later(() => held.queue.remove(index))
       return true
     }

@@ -1,5 +1,12 @@
 /** Reads and routes the messages in the internal queue of a transactional exchange. */
-import { contentRoutingKey, type FieldTable, readAcceptedHeaders, readContentHeaders } from '@warren/codec'
+import {
+  contentRoutingKey,
+  type FieldTable,
+  type FieldValue,
+  readAcceptedHeaders,
+  readContentHeader,
+  readContentHeaders,
+} from '@warren/codec'
 import { type ExchangeName, headHiddenKeys, type LogIndex } from '@warren/kernel'
 import {
   type HeadersSource,
@@ -18,6 +25,8 @@ import { routingPart } from '../take-content.ts'
 export interface TransactionDependencies extends PublishingDependencies {
   readonly directory: QueueDirectory
 }
+
+type StoredContent = Pick<PeekedMessage, 'source' | 'contentStart'>
 
 export class HeldMessages {
   readonly queue: LocalQueue
@@ -96,10 +105,12 @@ export class HeldMessages {
     const exchange = outcome === 'commit' ? this.exchange : deadLetterExchange
     const records: QueueRecord[] = []
     if (exchange === undefined) return records
-    const headers = headersOf(message)
+    const hasCopies = readContentHeader(source, contentStart, 'CC') !== undefined
     const newKey = outcome === 'commit' ? undefined : deadLetterRoutingKey
-    const extraKeys = newKey === undefined ? [...keysOf(headers, 'CC'), ...hiddenKeysOf(message)] : []
-    const partOf: HeadersSource = (part) => (part === undefined ? headers : routingPart(source, contentStart, part))
+    const extraKeys =
+      newKey === undefined ? [...(hasCopies ? keysOf(headersOf(message), 'CC') : []), ...hiddenKeysOf(message)] : []
+    const partOf: HeadersSource = (part) =>
+      part === undefined ? headersOf(message) : routingPart(source, contentStart, part)
     const key = newKey ?? contentRoutingKey(source, contentStart)
     const { router } = this.dependencies.metadata.metadata
     const { vhost } = this.queue.record
@@ -113,9 +124,13 @@ export class HeldMessages {
   }
 }
 
-export function headersOf({ source, contentStart }: PeekedMessage): FieldTable {
+export function headersOf({ source, contentStart }: StoredContent): FieldTable {
   const headers = readContentHeaders(source, contentStart, readAcceptedHeaders)
   return headers.ok ? headers.value : []
+}
+
+export function headerLookup(message: StoredContent): (name: string) => FieldValue | undefined {
+  return (name) => readContentHeader(message.source, message.contentStart, name)
 }
 
 export function hiddenKeysOf({ source, recordStart }: PeekedMessage): readonly string[] {

@@ -5,7 +5,7 @@
  * F1 One batch is in flight, and it begins with the oldest unconfirmed message, whose sequence is the floor.
  * F2 A batch ends at its first failure. A stream remembers only its highest sequence, so it must see no gap.
  */
-import { ByteWriter, type FieldTable, rewriteContent } from '@warren/codec'
+import { ByteWriter, type FieldEntry, type FieldTable, readContentHeader, rewriteContent } from '@warren/codec'
 import { MessageRef, type QueueUid } from '@warren/kernel'
 import { isDelayQueue, type QueueRecord } from '@warren/model'
 import { SinglePublish } from '../confirm-parts.ts'
@@ -36,7 +36,8 @@ export class ReleaseWriter {
 
   send(target: QueueHandle, planned: PlannedMessage, read: PeekedMessage, floor: number, tracker: SinglePublish): void {
     const { queue, dependencies } = this.#held
-    const { source, start, end, headers, hiddenKeys } = this.#contentOf(planned, read)
+    const content = this.#contentOf(planned, read)
+    const { source, start, end, hiddenKeys } = content
     const message = this.#message
     const sender = `${queue.uid}.${planned.plan.lineage}` // Releaser, R4
     if (target.kind === 'stream') {
@@ -44,26 +45,39 @@ export class ReleaseWriter {
       tracker.expect(0, 1)
       target.publishAs(TRANSACTION_PUBLISHER + sender, planned.sequence, message, tracker)
     } else {
-      const numbered = headers.filter(({ name }) => name !== SEQUENCE_HEADER)
-      numbered.push(sequenceHeader(sender, planned.sequence, floor))
-      this.#content.reset()
-      rewriteContent(source, start, end, { headers: numbered }, this.#content)
+      this.#writeNumbered(source, start, end, sequenceHeader(sender, planned.sequence, floor))
       takeContent(message, this.#content.buffer, 0, this.#content.length)
       message.markAsCommitted()
       if (hiddenKeys.length > 0) message.hideKeys(hiddenKeys)
-      if (isDelayQueue(target.record.name)) message.limitTo(dependencies.delayFor(headers))
+      if (isDelayQueue(target.record.name)) message.limitTo(dependencies.delayFor(content.headers ?? headersOf(read)))
       dependencies.directory.dispatcher.publish([target], 1, message, tracker, 0)
     }
     message.dropSource()
   }
 
+  /** A held message has at least the header with its id. One that a consumer has published again has a sequence too. */
+  #writeNumbered(source: Buffer, start: number, end: number, addedHeader: FieldEntry): void {
+    const others = (): FieldTable =>
+      headersOf({ source, contentStart: start }).filter(({ name }) => name !== SEQUENCE_HEADER)
+    const isNumbered = readContentHeader(source, start, SEQUENCE_HEADER) !== undefined
+    this.#content.reset()
+    rewriteContent(
+      source,
+      start,
+      end,
+      isNumbered ? { headers: [...others(), addedHeader] } : { addedHeader },
+      this.#content,
+    )
+  }
+
+  /** `headers` is given if the message is routed by others than those of `read`. */
   #contentOf(
     { decision }: PlannedMessage,
     read: PeekedMessage,
-  ): { source: Buffer; start: number; end: number; headers: FieldTable; hiddenKeys: readonly string[] } {
+  ): { source: Buffer; start: number; end: number; headers?: FieldTable; hiddenKeys: readonly string[] } {
     const { source, contentStart: start, contentEnd: end } = read
     const hiddenKeys = hiddenKeysOf(read)
-    if (decision.outcome === 'commit') return { source, start, end, headers: headersOf(read), hiddenKeys }
+    if (decision.outcome === 'commit') return { source, start, end, hiddenKeys }
     const { queue, settings } = this.#held
     const facts = {
       queue: queue.record.name,

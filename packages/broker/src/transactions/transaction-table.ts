@@ -35,6 +35,9 @@ export class TransactionTable {
   /** The messages that have yet to be released, in the order of their decisions. */
   decided: DecidedMessage[] = []
   readonly #settings: TransactionSettings
+  /** The ids of the decisions in order. Iterating over the map would first skip all its deleted entries, each time. */
+  readonly #order: string[] = []
+  #oldest = 0
 
   constructor(settings: TransactionSettings) {
     this.#settings = settings
@@ -67,18 +70,25 @@ export class TransactionTable {
   /** Forgets the decisions that are too old or too many, and passes their indexes to `remove`. */
   forget(wallMs: number, remove: (index: LogIndex) => void): void {
     const { decisionTtlMs, decisionsMax } = this.#settings
-    let left = Math.min(FORGOTTEN_AT_ONCE, this.decisions.size)
-    for (const [id, decision] of this.decisions) {
-      if (left === 0 || (this.decisions.size <= decisionsMax && decision.atMs + decisionTtlMs > wallMs)) return
-      left -= 1
-      this.decisions.delete(id)
-      if (decision.open > 0) this.decisions.set(id, decision)
-      else remove(decision.index) // X3
+    for (let left = Math.min(FORGOTTEN_AT_ONCE, this.decisions.size); left > 0; left -= 1) {
+      const id = this.#order[this.#oldest] as string // From `#oldest` on, `#order` has each key of `decisions` once.
+      const decision = this.decisions.get(id) as Decision // Likewise.
+      if (this.decisions.size <= decisionsMax && decision.atMs + decisionTtlMs > wallMs) break
+      this.#oldest += 1
+      if (decision.open > 0) this.#order.push(id)
+      else {
+        this.decisions.delete(id)
+        remove(decision.index) // X3
+      }
     }
+    if (this.#oldest * 4 <= this.#order.length) return
+    this.#order.splice(0, this.#oldest)
+    this.#oldest = 0
   }
 
   #decide(id: string, decision: Decision): void {
     this.decisions.set(id, decision)
+    this.#order.push(id)
     const transaction = this.pending.take(id)
     if (transaction === undefined) return
     this.#release(transaction.first, decision)

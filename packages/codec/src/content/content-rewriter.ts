@@ -2,8 +2,8 @@
 import type { ByteWriter } from '../bytes/byte-writer.ts'
 import { readU32 } from '../bytes/integers.ts'
 import { FRAME_HEAD_BYTES } from '../frames/frame.ts'
-import type { FieldTable } from '../tables/field-table.ts'
-import { encodeTable } from '../tables/field-table-codec.ts'
+import type { FieldEntry, FieldTable } from '../tables/field-table.ts'
+import { encodeEntry, encodeTable } from '../tables/field-table-codec.ts'
 import { contentBitsOffset, contentBodyOffset, contentRoutingKeyOffset, headersOffset } from './content.ts'
 import { FLAG_EXPIRATION, FLAG_HEADERS } from './property-flags.ts'
 import { PropertyScan } from './property-scan.ts'
@@ -13,6 +13,8 @@ interface ContentChanges {
   readonly routingKey?: string | undefined
   /** Replaces the headers, or adds them if there are none. */
   readonly headers?: FieldTable | undefined
+  /** Appended to the headers without decoding them. Applied only if the message has headers, and `headers` is not given. */
+  readonly addedHeader?: FieldEntry
   /** Applied only if the message already has a reply-to property. */
   readonly replyTo?: string | undefined
   readonly isWithoutExpiration?: boolean
@@ -49,7 +51,7 @@ function writeHeaderPayload(
   changes: ContentChanges,
   writer: ByteWriter,
 ): void {
-  const { headers, replyTo, isWithoutExpiration = false } = changes
+  const { headers, addedHeader, replyTo, isWithoutExpiration = false } = changes
   const scan = new PropertyScan()
   const flagsAt = payload + 12 // The flags follow the class, weight and body size.
   writer.range(source, payload, flagsAt)
@@ -67,6 +69,13 @@ function writeHeaderPayload(
     writer.range(source, copied, at)
     encodeTable(headers, writer)
     copied = scan.headersStart < 0 ? at : at + 4 + readU32(source, at)
+  } else if (addedHeader !== undefined && scan.headersStart >= 0) {
+    const lengthAt = writer.length + scan.headersStart - copied
+    const headersEnd = scan.headersStart + 4 + readU32(source, scan.headersStart)
+    writer.range(source, copied, headersEnd)
+    encodeEntry(addedHeader, writer)
+    writer.patchU32(lengthAt, writer.length - lengthAt - 4)
+    copied = headersEnd
   }
   if (replyTo !== undefined && scan.replyToStart >= 0) {
     writer.range(source, copied, scan.replyToStart)

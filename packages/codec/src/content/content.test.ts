@@ -30,6 +30,7 @@ import {
   writeDelivery,
   writeGetOk,
 } from './delivery-writer.ts'
+import { readContentHeader } from './header-lookup.ts'
 import { PropertyScan } from './property-scan.ts'
 
 const TEXT = fc.option(fc.string({ maxLength: 60 }), { nil: undefined })
@@ -219,6 +220,23 @@ describe('deliveries', () => {
     const small = content(SMALL)
     expect(contentHasFullFrames(small.buffer, small.start, small.end, 4096)).toBe(true)
   })
+})
+
+test('a header is found in place, also one that was appended', () => {
+  const addedHeader = { name: 'x-added', value: { type: 'longstr', value: 'größe' } }
+  fc.assert(
+    fc.property(PARTS, (parts) => {
+      const { buffer, start, end } = content(parts)
+      const writer = new ByteWriter()
+      rewriteContent(buffer, start, end, { addedHeader }, writer)
+      const { headers } = parts.properties
+      const expected = content({ ...parts, properties: { ...parts.properties, headers: headers?.concat(addedHeader) } })
+      expect(writer.toBuffer()).toEqual(expected.buffer.subarray(start))
+      const decoded = readContentHeaders(writer.buffer, 0).value
+      for (const name of ['x-absent', ...decoded.map((entry) => entry.name).filter((each) => /^[ -~]*$/.test(each))])
+        expect(readContentHeader(writer.buffer, 0, name)).toEqual(decoded.find((entry) => entry.name === name)?.value)
+    }),
+  )
 })
 
 describe('a rewritten content', () => {

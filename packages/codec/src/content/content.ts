@@ -175,7 +175,7 @@ export function encodeBodyFrames(body: Uint8Array, channel: number, payloadBytes
   }
 }
 
-function flagsOffset(buffer: Buffer, start: number): number {
+export function flagsOffset(buffer: Buffer, start: number): number {
   return contentHeaderOffset(buffer, start) + FRAME_HEAD_BYTES + 12
 }
 

@@ -123,7 +123,7 @@ function readArray(reader: ByteReader, depth: number): readonly FieldValue[] {
   return values
 }
 
-function readValue(reader: ByteReader, depth: number): FieldValue {
+export function readValue(reader: ByteReader, depth: number): FieldValue {
   const tag = reader.u8()
   const type = TYPES.get(tag)
   switch (type) {

@@ -93,15 +93,15 @@ export function transactionOrigin(queue: QueueName, exchange: string): Transacti
 
 /** Fails with a text that names the header. */
 export function readTransactionHeaders(
-  headers: FieldTable,
+  header: (name: string) => FieldValue | undefined,
   bodyBytes: number,
   origin: TransactionOrigin,
 ): Result<TransactionHeaders, string> {
-  const given = tableLookup(headers, TRANSACTION_ID)
+  const given = header(TRANSACTION_ID)
   if (given === undefined) return fail(`missing header ${TRANSACTION_ID}, which a transactional exchange requires`)
   const id = nameOf(given) ?? ''
   if (id === '') return fail(`invalid header ${TRANSACTION_ID}: expected a string of 1 to ${NAME_BYTES_MAX} bytes`)
-  const decision = tableLookup(headers, TRANSACTION_OUTCOME)
+  const decision = header(TRANSACTION_OUTCOME)
   if (decision === undefined) return ok({ id, outcome: undefined })
   const outcome = nameOf(decision)
   if (outcome !== 'commit' && outcome !== 'rollback' && !(origin === 'stored' && outcome === 'dead-letter'))

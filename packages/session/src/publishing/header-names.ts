@@ -1,5 +1,5 @@
 /** Scans for the headers CC and BCC in place, so that the headers of most messages need not be decoded. */
-import { readU16, readU32 } from '@warren/codec'
+import { readU16, readU32, tableEntryEnd } from '@warren/codec'
 
 export const SENDER_SELECTED_NONE = 0
 export const SENDER_SELECTED_SOME = 1
@@ -8,27 +8,6 @@ export const HEADERS_MALFORMED = -1
 
 const LETTER_B = 0x42
 const LETTER_C = 0x43
-/** The size of a value by its type byte: -1 if the value has a length prefix, -2 for an unknown type. */
-const VALUE_BYTES = new Int8Array(256).fill(-2)
-for (const [tag, bytes] of Object.entries({
-  t: 1,
-  b: 1,
-  B: 1,
-  s: 2,
-  u: 2,
-  I: 4,
-  i: 4,
-  f: 4,
-  l: 8,
-  L: 8,
-  d: 8,
-  T: 8,
-  D: 5,
-  V: 0,
-})) {
-  VALUE_BYTES[tag.charCodeAt(0)] = bytes
-}
-for (const tag of ['S', 'x', 'A', 'F']) VALUE_BYTES[tag.charCodeAt(0)] = -1
 
 /** Whether the table whose length prefix is at `start` has a field CC or BCC. The table must be within the buffer. */
 export function findSenderSelected(buffer: Buffer, start: number): number {
@@ -38,11 +17,7 @@ export function findSenderSelected(buffer: Buffer, start: number): number {
   while (at < end) {
     const nameBytes = buffer[at] as number // at < end, which is within the buffer.
     if (isSenderSelected(buffer, at + 1, nameBytes)) found = SENDER_SELECTED_SOME
-    at += 1 + nameBytes
-    if (at >= end) return HEADERS_MALFORMED
-    const bytes = VALUE_BYTES[buffer[at] as number] as number // Any byte is a valid index.
-    if (bytes === -2 || (bytes === -1 && at + 5 > end)) return HEADERS_MALFORMED
-    at += 1 + (bytes === -1 ? 4 + readU32(buffer, at + 1) : bytes)
+    at = tableEntryEnd(buffer, at, end)
   }
   return at === end ? found : HEADERS_MALFORMED
 }

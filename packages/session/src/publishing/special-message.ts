@@ -15,7 +15,14 @@ import {
   type TracedPublish,
   tracePublish,
 } from '@warren/broker'
-import { ByteWriter, type FieldTable, type PropertyScan, readContentHeaders, rewriteContent } from '@warren/codec'
+import {
+  ByteWriter,
+  type FieldTable,
+  type PropertyScan,
+  readContentHeader,
+  readContentHeaders,
+  rewriteContent,
+} from '@warren/codec'
 import { NO_TTL } from '@warren/kernel'
 import {
   deliverAtProblem,
@@ -103,7 +110,7 @@ export function examineMessage(
       part === undefined ? headersOf(source, start) : routingPart(source, start, part)
     targets = host.routes.routeMessage(route, partsOf, undefined)
   }
-  if (targets !== route.targets) checkTransaction(route, targets, scan, source, start)
+  if (targets !== route.targets || route.isTransactional) checkTransaction(route, targets, scan, source, start)
   const delayMs =
     targets !== route.targets && isAnyDelaying(targets) ? checkedDelay(scope, headersOf(source, start)) : NO_TTL
   const { tracer } = broker
@@ -119,11 +126,11 @@ export function examineMessage(
       })
     : undefined
   shownHeaders = trace?.ownHeaders ?? shownHeaders
-  const routed = { targets, replyNames, hiddenKeys, delayMs, trace }
-  if (replyTo === undefined && shownHeaders === undefined) return { source, start, end, ...routed }
+  const message = { source, start, end, targets, replyNames, hiddenKeys, delayMs, trace }
+  if (replyTo === undefined && shownHeaders === undefined) return message
   const stored = new ByteWriter(end - start)
   rewriteContent(source, start, end, { headers: shownHeaders, replyTo }, stored)
-  return { source: stored.buffer, start: 0, end: stored.length, ...routed }
+  return { ...message, source: stored.buffer, start: 0, end: stored.length }
 }
 
 /** Replaces the targets of a routable message with the queue that holds it until the time in `x-deliver-at`. */
@@ -157,7 +164,7 @@ function checkTransaction(
   for (const { record } of targets) {
     if (!isTransactionQueue(record.name)) continue
     const origin = transactionOrigin(record.name, route.exchange)
-    const read = readTransactionHeaders(headersOf(source, start), scan.bodyBytes, origin)
+    const read = readTransactionHeaders((name) => readContentHeader(source, start, name), scan.bodyBytes, origin)
     if (!read.ok) throw new Refusal({ kind: 'invalidTransactionHeader', problem: read.error })
   }
 }

@@ -142,6 +142,17 @@ test('a full queue gets its messages later and once, and delays no other queue',
   expect([await again.bodies('q'), await again.bodies('small')]).toEqual([[], ['b']])
 })
 
+test('a queue keeps the sequences of only its last batches', async () => {
+  const { cluster, prepare, decide, bodies } = await open()
+  for (const batch of ['aaaa', 'b', 'c']) {
+    for (const id of batch) await prepare(id, id)
+    await decide(batch[0], 'commit')
+  }
+  const { broker, metadata } = cluster.node()
+  expect(await bodies('q')).toEqual([...'aaaabc'])
+  expect(broker.directory.get(metadata.metadata.queue('/', 'q')).notes.startingWith('id ')).toHaveLength(1)
+})
+
 test('a sequence header of the publisher is replaced', async () => {
   const { send, decide, drain } = await open()
   for (const body of ['one', 'two']) await send({ 'x-transaction-sequence': '1.0 1 9', 'x-transaction-id': 'a' }, body)

@@ -4,7 +4,7 @@
  * sequences above it as deduplication ids, which are as durable as their messages. So its memory is one batch for each
  * exchange, however long a repetition is delayed.
  */
-import { type FieldEntry, longstr, readContentHeaders, tableLookup } from '@warren/codec'
+import { type FieldEntry, longstr, readContentHeader } from '@warren/codec'
 import type { LogIndex, MessageRef, QueueUid } from '@warren/kernel'
 import {
   FOR_EVER,
@@ -66,8 +66,7 @@ export class CommittedSequences {
 
   /** If this returns false and the message is written, `note` must be called first. */
   isDuplicate(message: MessageRef): boolean {
-    const headers = readContentHeaders(message.source, message.contentStart)
-    const value = headers.ok ? tableLookup(headers.value, SEQUENCE_HEADER) : undefined
+    const value = readContentHeader(message.source, message.contentStart, SEQUENCE_HEADER)
     this.#source = undefined
     if (value?.type !== 'longstr') return false
     const [name = '', sequence = '', floor = ''] = value.value.split(' ')
@@ -75,7 +74,7 @@ export class CommittedSequences {
     if (Number(floor) > source.floor) {
       source.floor = Number(floor)
       this.#queue.note(FLOOR_NOTE + name, floor)
-      if (source.highest < source.floor) source.ids.clear()
+      if (source.highest < source.floor) source.ids.recycle()
     }
     this.#source = source
     this.#sequence = sequence

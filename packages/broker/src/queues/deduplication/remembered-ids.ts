@@ -8,8 +8,8 @@
  * whatever their index, because their messages may have been consumed long ago. The mirror stores the sure id of a
  * queued message only after that message (`WithheldIds`).
  * S2 An id is as durable as its message: a restart voids the ids of transient messages.
- * S3 There are never more notes than ids. A new id reuses the slot of an expired one, or of the oldest one at the
- * limit.
+ * S3 There are never more notes than ids, except after `recycle`. A new id reuses the slot of an expired one, or of the
+ * oldest one at the limit.
  * S4 After a purge, an older id counts only while its message is still in the queue. One note records the purged index.
  */
 import { type Log, type LogIndex, NumberRing } from '@warren/kernel'
@@ -61,6 +61,8 @@ export class RememberedIds {
   /** Slots, the oldest id first. */
   readonly #order = new NumberRing()
   readonly #free: number[] = []
+  /** The slots of recycled ids, whose notes still exist. */
+  readonly #recycled: number[] = []
   readonly #keys: string[] = []
   #slotCount = 0
   /** The index of the last purge (S4), and the number of stored ids up to it. */
@@ -123,7 +125,18 @@ export class RememberedIds {
     this.#queue.note(VOID, String(index))
   }
 
+  /**
+   * Forgets the ids, but leaves their notes for the next ids to overwrite, which halves the writes. A note that remains
+   * is deleted by the next call. It must do no harm if a later leader recalls it.
+   */
+  recycle(): void {
+    this.#deleteRecycled()
+    while (this.#order.size > 0) this.#recycled.push(this.#order.shift())
+    this.#slots.clear()
+  }
+
   clear(): void {
+    this.#deleteRecycled()
     if (this.#voidTo > 0) this.#queue.note(VOID, '')
     this.#voidTo = 0
     this.#voidCount = 0
@@ -131,6 +144,13 @@ export class RememberedIds {
     this.#slots.clear()
     this.#free.length = 0
     this.#slotCount = 0
+  }
+
+  #deleteRecycled(): void {
+    for (const slot of this.#recycled.splice(0)) {
+      this.#queue.note(this.#key(slot), '')
+      this.#free.push(slot)
+    }
   }
 
   /** Returns the slot for a new id (S3). */
@@ -154,7 +174,7 @@ export class RememberedIds {
         this.#free.push(slot)
       }
     }
-    vacant ??= this.#free.pop()
+    vacant ??= this.#recycled.pop() ?? this.#free.pop()
     if (vacant !== undefined) return vacant
     this.#slotCount += 1
     return this.#slotCount - 1

@@ -3,7 +3,7 @@
  * clients without AMQP: they publish batches with confirms, and fetch messages to settle later.
  */
 
-import type { ContentParts } from '@warren/codec'
+import { type ContentParts, tableLookup } from '@warren/codec'
 import type { ExchangeName, QueueName } from '@warren/kernel'
 import {
   deliverAtProblem,
@@ -267,7 +267,8 @@ function delayProblem({ app, vhost }: Call, exchange: ExchangeName, message: Con
 
 function transactionProblem({ app, vhost }: Call, exchange: ExchangeName, message: ContentParts): string | undefined {
   if (app.metadata.exchange(vhost, exchange)?.type !== 'x-transactional') return undefined
-  const read = readTransactionHeaders(message.properties.headers ?? [], message.body.length, 'direct')
+  const { headers = [] } = message.properties
+  const read = readTransactionHeaders((name) => tableLookup(headers, name), message.body.length, 'direct')
   return read.ok ? undefined : read.error
 }
 

@@ -15,9 +15,7 @@ export function holdUntilDue(visitor: RouteVisitor, hasQueue: boolean): boolean 
 }
 
 export function holdUntilCommitted(visitor: RouteVisitor): boolean {
-  if (visitor.isCommitted === true) return false
-  visitor.markUncacheable() // The headers of each publish must be validated.
-  return true
+  return visitor.isCommitted !== true
 }
 
 export class HoldingMatcher implements Matcher {
