@@ -17,13 +17,14 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   model: ['kernel', 'codec'],
   cluster: ['kernel', 'raft', 'model', 'storage'],
   broker: ['kernel', 'codec', 'amqp10-codec', 'model', 'queue', 'storage', 'cluster'],
+  backup: ['kernel', 'codec', 'model', 'cluster', 'broker'],
   stomp: ['kernel', 'codec', 'session'],
   shovel: ['kernel', 'codec', 'model'],
   session: ['kernel', 'codec', 'amqp10-codec', 'model', 'storage', 'cluster', 'broker'],
   amqp: ['kernel', 'codec', 'model', 'session'],
   mqtt: ['kernel', 'codec', 'session'],
   amqp10: ['kernel', 'codec', 'amqp10-codec', 'model', 'session'],
-  operations: ['kernel', 'codec', 'amqp10-codec', 'model', 'cluster', 'broker', 'session', 'shovel'],
+  operations: ['kernel', 'codec', 'amqp10-codec', 'model', 'cluster', 'broker', 'session', 'shovel', 'backup'],
   'stream-protocol': ['kernel', 'codec', 'session'],
   // Types only: the console runs in a browser.
   console: ['operations/types', 'migration'],
@@ -34,6 +35,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   perf: ['kernel', 'codec'],
   config: ['node-files', 'kernel', 'codec', 'model', 'cluster', 'broker', 'shovel', 'rpc'],
   control: [
+    'backup',
     'node-files',
     'kernel',
     'codec',
@@ -50,6 +52,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   tracing: ['kernel', 'broker', 'config', 'platform'],
   'auth-backends': ['kernel', 'model', 'broker', 'management', 'config', 'platform'],
   server: [
+    'backup',
     'node-files',
     'auth-backends',
     'migration',
@@ -77,6 +80,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'rpc',
   ],
   sim: [
+    'backup',
     'kernel',
     'codec',
     'raft',

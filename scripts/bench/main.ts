@@ -19,6 +19,7 @@ const BENCHMARKS: Readonly<Record<string, readonly [file: string, summary: strin
   shovels: ['./shovels.ts', "shovel throughput, beside RabbitMQ's"],
   delayed: ['./features/delayed.ts', 'publish rate and punctuality of delayed messages'],
   transactional: ['./features/transactional.ts', 'transactions per second, and the memory of pending ones'],
+  backup: ['./features/backup.ts', 'time, confirm latency and memory of a backup under load, and its restore'],
   redrive: ['./features/redrive.ts', 'time to move dead-lettered messages back'],
   deduplication: ['./features/deduplication.ts', 'throughput with and without deduplication'],
   crowds: ['../crowds/main.ts', 'confirm latency while thousands of clients connect'],

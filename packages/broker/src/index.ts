@@ -16,6 +16,13 @@ export {
   type Principal,
   type ResourceKind,
 } from './auth/principal.ts'
+export { readEntries } from './backup/message-entry.ts'
+export { NodeSnapshot } from './backup/node-snapshot.ts'
+export { QueueRestore, type RestoreTarget } from './backup/queue-restore.ts'
+export type { SealedQueue } from './backup/queue-snapshot.ts'
+export type { ReceivedByTargets, ReceivedSequences } from './backup/released-messages.ts'
+export { readStream, type SealedStream, type StreamState, sealStream } from './backup/stream-backup.ts'
+export { readChunks, StreamRestore, type StreamWrite } from './backup/stream-restore.ts'
 export type * from './client-facts.ts'
 export { type ConfirmParts, SinglePublish } from './confirm-parts.ts'
 export type { FlowGate } from './flow-gate.ts'

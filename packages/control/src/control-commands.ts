@@ -3,7 +3,7 @@
 import type { Log } from '@warren/kernel'
 import { carriedByNode, findBodies } from '@warren/migration'
 import { type AppState, answerPeer, type NodeControl } from '@warren/operations'
-import type { ControlHandler, ControlReply, ControlRequest, Json } from '@warren/rpc'
+import type { ControlHandler, ControlReply, ControlRequest, DataChannel, Json } from '@warren/rpc'
 import {
   type CommandContext,
   CommandRefusal,
@@ -14,6 +14,7 @@ import {
 import { internalError, processRuns, unknownCommand, wrongState } from './adapter/failures.ts'
 import { USER_COMMANDS } from './commands/access/user-commands.ts'
 import { VHOST_COMMANDS } from './commands/access/vhost-commands.ts'
+import { BACKUP_COMMANDS } from './commands/cluster/backup-commands.ts'
 import { CLUSTER_COMMANDS } from './commands/cluster/cluster-commands.ts'
 import { DEFINITION_COMMANDS } from './commands/cluster/definition-commands.ts'
 import { LIFECYCLE_COMMANDS } from './commands/cluster/lifecycle-commands.ts'
@@ -52,6 +53,7 @@ const COMMANDS: ControlCommandTable = {
   ...LIFECYCLE_COMMANDS,
   ...CLUSTER_COMMANDS,
   ...DEFINITION_COMMANDS,
+  ...BACKUP_COMMANDS,
   ...USER_COMMANDS,
   ...VHOST_COMMANDS,
   ...POLICY_COMMANDS,
@@ -87,17 +89,22 @@ export class ControlCommands implements ControlHandler {
     this.#log = options.log.scope('ctl')
   }
 
-  async execute(request: ControlRequest, emitRow: (row: Json) => void, client = ''): Promise<ControlReply> {
-    const reply = await this.#execute(request, emitRow)
+  async execute(
+    request: ControlRequest,
+    emitRow: (row: Json) => void,
+    client = '',
+    channel?: DataChannel,
+  ): Promise<ControlReply> {
+    const reply = await this.#execute(request, emitRow, channel)
     this.#audited?.({ request, client, problem: reply.kind === 'ok' ? undefined : reply.text })
     return reply
   }
 
-  async #execute(request: ControlRequest, emitRow: (row: Json) => void): Promise<ControlReply> {
+  async #execute(request: ControlRequest, emitRow: (row: Json) => void, channel?: DataChannel): Promise<ControlReply> {
     const command = Object.hasOwn(COMMANDS, request.command) ? COMMANDS[request.command] : undefined
     if (command === undefined) return unknownCommand(request.command)
     try {
-      return await this.#run(command, { node: this.#node, request, emitRow, log: this.#log })
+      return await this.#run(command, { node: this.#node, request, emitRow, channel, log: this.#log })
     } catch (error) {
       if (error instanceof CommandRefusal) return error.failure
       this.#log.error('control command failed', { command: request.command, error })

@@ -53,6 +53,9 @@ export const IDLE: QueueStatistics = {
 export class FakeApp implements AppControl {
   readonly incarnation = 1 as Incarnation
   metadata = new Metadata()
+  get backup(): never {
+    throw new Error('backups are tested on whole brokers')
+  }
   #index = 0
   connections: ConnectionFacts[] = []
   channels: ChannelFacts[] = []

@@ -4,6 +4,7 @@
  */
 import { assertNever } from '@warren/kernel'
 import type { ControlFailure, ExecuteOptions, Json } from '@warren/rpc/client'
+import { textOutput, withBackupFile } from './backup/backup-transfer.ts'
 import { parseCommandLine } from './command-line/command-line.ts'
 import { completions } from './command-line/completions.ts'
 import { commandHelp, generalHelp } from './command-line/help-text.ts'
@@ -95,7 +96,7 @@ async function runCommand(invocation: Invocation, run: CtlRun): Promise<number> 
     return found.error.exitCode
   }
   const contact = found.value
-  const writer = new ResultWriter(invocation, output)
+  const writer = new ResultWriter(invocation, textOutput(invocation, output))
   const password = await askPassword(invocation, writer, run)
   if (typeof password === 'number') return password
   const watched = watchedProcess(invocation, run)
@@ -105,10 +106,8 @@ async function runCommand(invocation: Invocation, run: CtlRun): Promise<number> 
   }
   if (invocation.spec.needs === 'node') writer.banner()
   let isAccepted = false
-  const outcome = await withDefinitions(
-    invocation,
-    run,
-  )({
+  const execute = withBackupFile(invocation, run) ?? withDefinitions(invocation, run)
+  const outcome = await execute({
     ...contact,
     request: toRequest(invocation, password, run),
     timeoutMs: limitSeconds(invocation) * 1000 + (invocation.spec.keepsOwnTimeout === true ? GRACE_MS : 0),

@@ -1,5 +1,7 @@
 export { SHOVEL } from '@warren/shovel'
 export * from './actions.ts'
+export { definitionParts, definitionsTarget } from './backup/backup-definitions.ts'
+export { selectionOf } from './backup/backup-selection.ts'
 export * from './cluster/failure-domains.ts'
 export * from './cluster/health.ts'
 export { commandsFor } from './definitions/commands-for.ts'

@@ -1,3 +1,4 @@
+export { BackupRun } from './backup/backup-run.ts'
 export { CarriedRun } from './carried/carried-run.ts'
 export { MirrorCluster } from './cluster/mirror-cluster.ts'
 export { MirrorFaults } from './cluster/mirror-faults.ts'

@@ -4,6 +4,7 @@
  */
 
 import { parseArgs } from 'node:util'
+import { BackupRun } from './backup/backup-run.ts'
 import { CarriedRun } from './carried/carried-run.ts'
 import { CombinedRun } from './combined/combined-run.ts'
 import { MembersRun } from './members/members-run.ts'
@@ -33,10 +34,11 @@ KIND is one of these, or all (the default):
   stream     streams with publishers, readers and a consumer group
   mqtt       MQTT devices with persistent sessions, QoS 2 and retained messages
   transactional  a transactional exchange whose producers crash
+  backup     a backup under traffic, and its restore
   salvage    both sides of a partition continue, and one wins
   members    nodes join and leave under operator commands
 --seeds: default 100, starting at 1. --mode: only the seeds with that partition handling (metadata, stored) or those
-faults (mqtt, combined, stream, transactional: none, crashes, all-faults). --trace: the last N events of a failure,
+faults (mqtt, combined, stream, transactional, backup: none, crashes, all-faults). --trace: the last N events of a failure,
 default ${TRACE_EVENTS}. --failures: goes on until N seeds failed, default 3.`
 
 type Report = { readonly [name: string]: number | string }
@@ -81,6 +83,10 @@ const RUNS: Readonly<Record<string, (seed: number, traceEvents: number) => Run>>
   },
   mqtt: (seed, traceEvents) => {
     const run = new MqttRun(seed, traceEvents)
+    return { mode: run.faultMode, run: () => run.run() }
+  },
+  backup: (seed, traceEvents) => {
+    const run = new BackupRun(seed, traceEvents)
     return { mode: run.faultMode, run: () => run.run() }
   },
   transactional: (seed, traceEvents) => {

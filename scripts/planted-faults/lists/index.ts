@@ -6,6 +6,7 @@ import { DEAD_LETTER_FAULTS } from './dead-letter.ts'
 import { DEDUPLICATION_FAULTS } from './deduplication.ts'
 import { MIRROR_FAULTS } from './mirror.ts'
 import { MQTT_FAULTS } from './mqtt.ts'
+import { BACKUP_FAULTS } from './operations/backup.ts'
 import { RAFT_FAULTS } from './raft.ts'
 import { STORAGE_FAULTS } from './storage.ts'
 import { STREAM_GROUP_FAULTS } from './stream-groups.ts'
@@ -22,6 +23,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   ...DEDUPLICATION_FAULTS,
   ...DEAD_LETTER_FAULTS,
   ...AMQP10_FAULTS,
+  ...BACKUP_FAULTS,
   ...COMBINED_FAULTS,
   ...MQTT_FAULTS,
   ...TRANSACTIONAL_FAULTS,

@@ -8,7 +8,7 @@
  */
 
 import type { DataLanes, MetadataAccess } from '@warren/cluster'
-import type { Clock, Log, LogIndex, NodeId, QueueUid, Random, Timer, Timers } from '@warren/kernel'
+import type { Clock, Log, LogIndex, MessageRef, NodeId, QueueUid, Random, Timer, Timers } from '@warren/kernel'
 import { isStream, type MetadataEvent, type QueueRecord } from '@warren/model'
 import type { MessageLog, RecoveredQueues } from '@warren/storage'
 import { SinglePublish } from '../confirm-parts.ts'
@@ -242,6 +242,16 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     queue.pump.flush()
     queue.note(key, text, queue.mirrors === undefined ? undefined : queue.machine.skipIndex())
     this.whenSafe(queue, done)
+  }
+
+  /** Enqueues a message of a backup without asking for its admission. `flags` are those of message-meta.ts. */
+  enqueueRestored(queue: LocalQueue, message: MessageRef, flags: number): void {
+    this.#publisher.publish([queue], 1, message, undefined, 0, flags)
+  }
+
+  /** Each is called for every message that leaves a queue of this node. */
+  get departureListeners(): WatchEndings[] {
+    return this.#local.departureListeners
   }
 
   /** The open queues that this node leads. */

@@ -52,6 +52,11 @@ export class HostedStream {
     this.replica = new LocalReplica(node, uid)
   }
 
+  /** Defined while this node leads the stream and its log is open. */
+  get service(): LeaderService | undefined {
+    return this.#term?.service
+  }
+
   /** `record` is undefined if the metadata does not have the stream. */
   update(record: QueueRecord | undefined): void {
     const { leadership, nodeId } = this.#node

@@ -77,6 +77,11 @@ export class StreamDirectory implements StreamPlugin {
     return handle
   }
 
+  /** Undefined unless this node leads the stream and has opened its log. */
+  leaderService(uid: QueueUid): HostedStream['service'] {
+    return this.#hosted.get(uid)?.service
+  }
+
   onDeleted(listener: (stream: Stream) => void): () => void {
     this.#deletionListeners.add(listener)
     return () => void this.#deletionListeners.delete(listener)

@@ -93,6 +93,15 @@ export class ExchangeTransactions implements TransactionJudge {
     if (this.table.decided.length > 0) this.#releaser.wake()
   }
 
+  /** Applies an entry of a backup that is about to be written. Returns false if it has no effect, and must not be. */
+  restore(message: MessageRef, index: LogIndex): boolean {
+    const read = readTransactionHeaders(headerLookup(message), message.bodyBytes, 'stored')
+    const atMs = message.arrivalAt(this.held.dependencies.clock.wallMs())
+    if (!read.ok || !this.table.apply(read.value, index, atMs)) return false
+    if (this.table.decided.length > 0) this.#releaser.wake()
+    return true
+  }
+
   /** Publishes a decision as a client would. `done` receives whether it was confirmed. */
   decide(id: string, outcome: TransactionOutcome, done: (isConfirmed: boolean) => void): void {
     const { queue, exchange, dependencies } = this.held

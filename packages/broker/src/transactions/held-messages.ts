@@ -7,7 +7,7 @@ import {
   readContentHeader,
   readContentHeaders,
 } from '@warren/codec'
-import { type ExchangeName, headHiddenKeys, type LogIndex } from '@warren/kernel'
+import { type ExchangeName, headHiddenKeys, type LogIndex, type QueueName } from '@warren/kernel'
 import {
   type HeadersSource,
   isTransactionQueue,
@@ -21,6 +21,7 @@ import type { LocalQueue } from '../queues/local/local-queue.ts'
 import type { PeekedMessage } from '../queues/local/message-peek.ts'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
 import { routingPart } from '../take-content.ts'
+import { RESTORED_TARGETS_NOTE } from './release-plan.ts'
 
 export interface TransactionDependencies extends PublishingDependencies {
   readonly directory: QueueDirectory
@@ -105,6 +106,8 @@ export class HeldMessages {
     const exchange = outcome === 'commit' ? this.exchange : deadLetterExchange
     const records: QueueRecord[] = []
     if (exchange === undefined) return records
+    const restored = this.#restoredTargets(message.index)
+    if (restored !== undefined) return restored
     const hasCopies = readContentHeader(source, contentStart, 'CC') !== undefined
     const newKey = outcome === 'commit' ? undefined : deadLetterRoutingKey
     const extraKeys =
@@ -117,6 +120,20 @@ export class HeldMessages {
     if (outcome === 'commit') router.routeCommitted(vhost, exchange, key, partOf, records, extraKeys)
     else router.routeInternally(vhost, exchange, key, partOf, records, extraKeys)
     return records.filter(({ name }) => !isTransactionQueue(name))
+  }
+
+  /** Removes a message whose targets all have it. */
+  remove(index: LogIndex): void {
+    this.queue.remove(index)
+    if (this.#restoredTargets(index) !== undefined) this.queue.note(RESTORED_TARGETS_NOTE + index, '')
+  }
+
+  /** For a restored message that some of its targets had received when it was backed up: the other targets. */
+  #restoredTargets(index: LogIndex): readonly QueueRecord[] | undefined {
+    const text = this.queue.notes.get(RESTORED_TARGETS_NOTE + index)
+    if (text === undefined) return undefined
+    const names = JSON.parse(text) as QueueName[] // The restore has written the note.
+    return names.flatMap((name) => this.dependencies.metadata.metadata.queue(this.queue.record.vhost, name) ?? [])
   }
 
   warn(text: string, fields: Readonly<Record<string, string | number>> = {}): void {

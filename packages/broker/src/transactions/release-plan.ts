@@ -6,6 +6,9 @@ import type { DecidedMessage } from './transaction-table.ts'
 /** The plan's first sequence and its lineage follow in the key. */
 export const PLAN_NOTE = 'transaction plan '
 
+/** A message's index follows in the key. The text lists the queues that lacked the message when it was backed up. */
+export const RESTORED_TARGETS_NOTE = 'transaction targets '
+
 export interface PlannedMessage extends DecidedMessage {
   readonly plan: ReleasePlan
   readonly sequence: number
@@ -52,19 +55,28 @@ export class ReleasePlan {
   }
 }
 
+export function readPlan([key, text]: Note): {
+  readonly first: number
+  readonly lineage: number
+  readonly entries: readonly (readonly [LogIndex, ...QueueUid[]])[]
+} {
+  const [first = 0, lineage = 0] = key.slice(PLAN_NOTE.length).split(' ').map(Number)
+  return { first, lineage, entries: JSON.parse(text) as [LogIndex, ...QueueUid[]][] } // As `ReleasePlan.text` wrote it.
+}
+
 /**
  * Restores a plan, and takes its messages out of `decided`. A message that is held but undecided is left out of the
  * returned text: this leader has the plan without the decision, so the plan was never safe and nothing was sent.
  */
 export function restorePlan(
-  [key, text]: Note,
+  note: Note,
   decided: Map<LogIndex, DecidedMessage>,
   holds: (index: LogIndex) => boolean,
 ): { readonly plan: ReleasePlan; readonly text: string } {
-  const [first = 0, lineage = 0] = key.slice(PLAN_NOTE.length).split(' ').map(Number)
+  const { first, lineage, entries } = readPlan(note)
   const plan = new ReleasePlan(first, lineage)
-  const stored = (JSON.parse(text) as StoredPlan).map((entry, place) => {
-    const [index, ...targets] = entry as [LogIndex, ...QueueUid[]] // As `ReleasePlan.text` wrote it.
+  const stored = entries.map((entry, place) => {
+    const [index, ...targets] = entry
     const message = decided.get(index)
     if (message === undefined) return holds(index) ? [0] : entry
     decided.delete(index)

@@ -181,7 +181,7 @@ export class Releaser {
   }
 
   #remove({ index, decision, plan }: PlannedMessage): void {
-    this.#held.queue.remove(index)
+    this.#held.remove(index)
     this.#removed.push(decision)
     this.#planned -= 1
     plan.left -= 1

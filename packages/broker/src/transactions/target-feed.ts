@@ -21,7 +21,7 @@ import type { PlannedMessage } from './release-plan.ts'
 const BATCH_MAX = 4_096
 const BATCH_BYTES_MAX = 2 * 1024 ** 2
 /** A stream stores the sequence under this name and that of the sender. No client may use such a name. */
-const TRANSACTION_PUBLISHER = 'amq.transactions.'
+export const TRANSACTION_PUBLISHER = 'amq.transactions.'
 
 /** Prepares messages for their targets. The feeds of an exchange share one, because it keeps its buffers. */
 export class ReleaseWriter {

@@ -3,13 +3,14 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Log } from '@warren/kernel'
 import { NAME_BYTES_MAX } from '@warren/model'
 import type { AppControl, NodeControl } from '@warren/operations'
-import type { ControlReply, ControlRequest, Json } from '@warren/rpc'
+import type { ControlReply, ControlRequest, DataChannel, Json } from '@warren/rpc'
 import { badArgument, type Failure, usage, wrongState } from './failures.ts'
 
 export interface CommandContext {
   readonly node: NodeControl
   readonly request: ControlRequest
   readonly log: Log
+  readonly channel?: DataChannel | undefined
   emitRow(row: Json): void
 }
 

@@ -198,6 +198,7 @@ function toInvocation(
     givenNode: given,
     hasLongNames: globals.longnames === true,
     vhost: globals.vhost ?? DEFAULT_VHOST,
+    hasVhost: globals.vhost !== undefined,
     formatter: globals.formatter,
     isQuiet: globals.quiet === true || globals.silent === true,
     hasHeader: globals.tableHeaders && globals.silent !== true,

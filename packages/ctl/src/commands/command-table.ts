@@ -11,6 +11,7 @@ import { LIST_SPECS } from './list-specs.ts'
 import { MAINTENANCE_SPECS } from './maintenance-specs.ts'
 import { NODE_SPECS } from './node-specs.ts'
 import { POLICY_SPECS } from './policy-specs.ts'
+import { BACKUP_SPECS } from './queues/backup-specs.ts'
 import { MESSAGE_SPECS } from './queues/message-specs.ts'
 import { MQTT_SPECS } from './queues/mqtt-specs.ts'
 import { CONNECTION_SPECS, QUEUE_SPECS } from './queues/queue-specs.ts'
@@ -73,6 +74,7 @@ export const COMMANDS: ReadonlyMap<string, CommandSpec> = specsByName([
   ...INSIGHT_SPECS,
   ...CONNECTION_SPECS,
   ...MAINTENANCE_SPECS,
+  ...BACKUP_SPECS,
 ])
 
 /** rabbitmq-plugins has its own table, because names such as `list` and `set` would be ambiguous in ctl. */

@@ -156,6 +156,8 @@ export interface Invocation {
   readonly givenNode: string | undefined
   readonly hasLongNames: boolean
   readonly vhost: string
+  /** `--vhost` was given, so `vhost` is not just the default. */
+  readonly hasVhost?: boolean
   readonly formatter: Formatter | undefined
   readonly isQuiet: boolean
   readonly hasHeader: boolean

@@ -173,6 +173,9 @@ export const FAILURE_DOMAINS = stableFlag(
   ['setFailureDomain', 'spreadReplicas', 'rebuildReplica', 'growReplicas'],
 )
 
+/** Older members do not answer a backup's requests, and would ignore the progress of a restore. */
+export const ONLINE_BACKUP = stableFlag('online_backup', 'Backing up and restoring messages while the cluster runs')
+
 /** All flags that this version supports. A flag is never removed or renamed, because clusters have it enabled. */
 export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   stableFlag('cluster_member_rename', 'Renaming nodes with rename_cluster_node', ['renameMember']),
@@ -212,6 +215,7 @@ export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   MQTT_SESSIONS,
   STREAMS,
   TRANSACTIONAL_EXCHANGE,
+  ONLINE_BACKUP,
   FAILURE_DOMAINS,
   stableFlag('parameters', 'Runtime parameters and limits of vhosts and users', ['setParameter', 'clearParameter']),
 ]

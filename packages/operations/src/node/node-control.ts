@@ -3,6 +3,7 @@
  * broker and peers are reached through `app()`, which is undefined while the application is not running.
  */
 
+import type { BackupService } from '@warren/backup'
 import type {
   Credentials,
   LocalQueue,
@@ -200,6 +201,7 @@ export interface AppControl {
   /** Compares memory and disk space with the current limits now, and blocks or unblocks publishers accordingly. */
   checkResources(): Promise<void>
   readonly jobs: Jobs
+  readonly backup: BackupService
   /** For work on behalf of clients. These timers do not keep the process alive. */
   readonly timers: Timers
   /** The unsettled messages that were taken over HTTP on this node. */

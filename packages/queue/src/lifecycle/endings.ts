@@ -25,6 +25,10 @@ export interface EndingHost {
 
 const DEAD_ENDINGS: readonly Ending[] = ['rejected', 'expired', 'overflow', 'deliveryLimit'] satisfies DeadEnding[]
 
+export function isDeadEnding(ending: Ending): ending is DeadEnding {
+  return DEAD_ENDINGS.includes(ending)
+}
+
 interface Retry {
   readonly index: LogIndex
   readonly ending: DeadEnding
@@ -71,6 +75,14 @@ export class Endings {
     this.table.set(index, position, meta)
     this.#waiting.push(index)
     this.#waitingEndings.push(place)
+  }
+
+  /** Visits the messages that wait for dead-lettering. Those that have been published are left out. */
+  forEachWaiting(take: (index: number, ending: DeadEnding) => void): void {
+    for (const { index, ending } of this.#retries) take(index, ending)
+    for (let at = 0; at < this.#waiting.size; at += 1) {
+      take(this.#waiting.at(at), DEAD_ENDINGS[this.#waitingEndings.at(at)] as DeadEnding) // As `end` stored it.
+    }
   }
 
   /** Returns the index of the message at this position in the dead-lettering order, or undefined past the end. */

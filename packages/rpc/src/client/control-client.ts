@@ -4,6 +4,7 @@ import { fail, type NodeId, type NodeName, ok, type Result } from '@warren/kerne
 import { Cookie } from '../auth/cookie.ts'
 import { type DialError, dial } from '../connect/dial.ts'
 import type { ControlRequest, Json } from '../control/control-handler.ts'
+import { DataChannel } from '../control/data-channel.ts'
 import { decodeFrame, encodeFrame } from '../control/execute-wire.ts'
 import { type ByteStream, EXECUTE_PATH } from '../streams/byte-stream.ts'
 import type { TlsIdentity } from '../tls/tls-identity.ts'
@@ -45,6 +46,10 @@ export interface ExecuteOptions {
   readonly request: ControlRequest
   readonly timeoutMs: number
   readonly onRow: (row: Json) => void
+  /** Receives the command's data channel, before any row. */
+  readonly onChannel?: (channel: DataChannel) => void
+  /** Ends the command as a lost connection. */
+  readonly signal?: AbortSignal
 }
 
 const CONNECT_MS = 10_000
@@ -56,9 +61,13 @@ export function executeControl(options: ExecuteOptions): Promise<Result<Json | u
   const { host, port } = options.address
   return new Promise((resolve) => {
     let stream: ByteStream | undefined
+    const channel = new DataChannel((frame) => stream?.send(encodeFrame(frame)))
+    options.onChannel?.(channel)
+    options.signal?.addEventListener('abort', () => finish(fail({ kind: 'connectionLost', text: 'cancelled' })))
     const finish = (result: Result<Json | undefined, ControlFailure>) => {
       clearTimeout(timer)
       dialing.cancel()
+      channel.close()
       stream?.abort(status.CANCELLED, 'done')
       resolve(result)
     }
@@ -83,7 +92,7 @@ export function executeControl(options: ExecuteOptions): Promise<Result<Json | u
             return finish(fail({ kind: 'unreachable', host, port, reason: 'otherNode', text }))
           }
           opened.listener = {
-            onMessage: (message) => receive(message, options.onRow, finish),
+            onMessage: (message) => receive(message, options.onRow, channel, finish),
             onEnd: (end) => finish(fail({ kind: 'connectionLost', text: end.text })),
           }
           opened.send(encodeFrame({ kind: 'request', request: options.request }))
@@ -101,12 +110,17 @@ function isMeant(answering: string, meant: string | undefined): boolean {
 function receive(
   message: Buffer,
   onRow: (row: Json) => void,
+  channel: DataChannel,
   finish: (result: Result<Json | undefined, ControlFailure>) => void,
 ): void {
   const frame = decodeFrame(message)
   switch (frame?.kind) {
     case 'rows':
       for (const value of frame.values) onRow(value)
+      return
+    case 'data':
+    case 'taken':
+      if (!channel.take(frame)) finish(fail({ kind: 'connectionLost', text: 'the node sent too much data' }))
       return
     case 'reply':
       if (frame.reply.kind === 'ok') finish(ok(frame.reply.value))

@@ -1,12 +1,19 @@
 /** The commands of ctl and their replies, and the interface that the server implements to run them. */
 
+import type { DataChannel } from './data-channel.ts'
+
 export type ControlReply =
   | { readonly kind: 'ok'; readonly value?: Json }
   | { readonly kind: 'error'; readonly exitCode: number; readonly text: string }
 
 export interface ControlHandler {
   /** Rows are sent as they are emitted, and the reply ends the command. A rejection becomes an internal error. */
-  execute(request: ControlRequest, emitRow: (row: Json) => void, clientName: string): Promise<ControlReply>
+  execute(
+    request: ControlRequest,
+    emitRow: (row: Json) => void,
+    clientName: string,
+    channel?: DataChannel,
+  ): Promise<ControlReply>
 }
 
 export type Json = null | boolean | number | string | readonly Json[] | { readonly [name: string]: Json }

@@ -3,6 +3,7 @@ import { status } from '@grpc/grpc-js'
 import { errorMessage, type Log } from '@warren/kernel'
 import type { ByteStream } from '../streams/byte-stream.ts'
 import type { ControlHandler, ControlReply, ControlRequest, Json } from './control-handler.ts'
+import { DataChannel } from './data-channel.ts'
 import { decodeFrame, type ExecuteFrame, encodeFrame } from './execute-wire.ts'
 
 const REQUEST_MS = 5000
@@ -28,6 +29,7 @@ export class ControlService {
     this.#commands += 1
     let isGone = false
     let isBusy = false
+    const channel = new DataChannel((frame) => this.#send(stream, frame))
     const timer = setTimeout(
       () => stream.abort(status.DEADLINE_EXCEEDED, 'timed out waiting for the request'),
       REQUEST_MS,
@@ -35,12 +37,14 @@ export class ControlService {
     stream.listener = {
       onEnd: () => {
         isGone = true
+        channel.close()
         clearTimeout(timer)
         this.#commands -= 1
       },
       onMessage: (message) => {
         clearTimeout(timer)
         const frame = decodeFrame(message)
+        if (isBusy && (frame?.kind === 'data' || frame?.kind === 'taken') && channel.take(frame)) return
         if (frame?.kind !== 'request' || isBusy) {
           stream.abort(status.INVALID_ARGUMENT, 'not a request')
           return
@@ -50,7 +54,7 @@ export class ControlService {
           if (!isGone) this.#send(stream, { kind: 'rows', values })
         })
         const emitRow = (value: Json) => rows.add(value)
-        void this.#execute(frame.request, emitRow, clientName).then((reply) => {
+        void this.#execute(frame.request, emitRow, clientName, channel).then((reply) => {
           rows.send()
           this.#send(stream, { kind: 'reply', reply })
           stream.end()
@@ -70,9 +74,14 @@ export class ControlService {
   }
 
   /** Never rejects. */
-  async #execute(request: ControlRequest, emitRow: (row: Json) => void, clientName: string): Promise<ControlReply> {
+  async #execute(
+    request: ControlRequest,
+    emitRow: (row: Json) => void,
+    clientName: string,
+    channel: DataChannel,
+  ): Promise<ControlReply> {
     try {
-      return await this.#handler.execute(request, emitRow, clientName)
+      return await this.#handler.execute(request, emitRow, clientName, channel)
     } catch (error) {
       const reason = error instanceof Error ? (error.stack ?? error.message) : String(error)
       this.#log.error('control command failed', { command: request.command, client: clientName, reason })

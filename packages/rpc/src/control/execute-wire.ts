@@ -3,12 +3,14 @@
 import { assertNever } from '@warren/kernel'
 import { warren } from '../generated/control.js'
 import type { ControlReply, ControlRequest, Json } from './control-handler.ts'
+import type { DataFrame } from './data-channel.ts'
 
 export type ExecuteFrame =
   | { readonly kind: 'request'; readonly request: ControlRequest }
   /** `values` is never empty. */
   | { readonly kind: 'rows'; readonly values: readonly Json[] }
   | { readonly kind: 'reply'; readonly reply: ControlReply }
+  | DataFrame
 
 const Frame = warren.control.ControlFrame
 
@@ -50,6 +52,10 @@ function toWire(frame: ExecuteFrame): warren.control.ControlFrame.$Properties {
       if (reply.kind === 'error') return { reply: { error: { exitCode: reply.exitCode, text: reply.text } } }
       return { reply: { ok: reply.value === undefined ? '' : JSON.stringify(reply.value) } }
     }
+    case 'data':
+      return { data: frame.bytes }
+    case 'taken':
+      return { taken: true }
     default:
       return assertNever(frame)
   }
@@ -78,6 +84,10 @@ function fromWire(frame: warren.control.ControlFrame.$Shape): ExecuteFrame | und
         return { kind: 'reply', reply: { kind: 'error', exitCode: error.exitCode ?? 1, text: error.text ?? '' } }
       return { kind: 'reply', reply: ok ? { kind: 'ok', value: JSON.parse(ok) as Json } : { kind: 'ok' } }
     }
+    case 'data':
+      return { kind: 'data', bytes: Buffer.from(frame.data) }
+    case 'taken':
+      return { kind: 'taken' }
     default:
       return undefined
   }

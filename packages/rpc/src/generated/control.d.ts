@@ -39,11 +39,17 @@ export namespace warren {
             /** ControlFrame reply. */
             reply?: (warren.control.ControlReply.$Properties|null);
 
+            /** ControlFrame data. */
+            data?: (Uint8Array|null);
+
+            /** ControlFrame taken. */
+            taken?: (boolean|null);
+
             /** ControlFrame moreRows. */
             moreRows: string[];
 
             /** ControlFrame content. */
-            content?: ("handshake"|"request"|"row"|"reply");
+            content?: ("handshake"|"request"|"row"|"reply"|"data"|"taken");
 
             /**
              * Creates a new ControlFrame instance using the specified properties.
@@ -89,11 +95,17 @@ export namespace warren {
                 /** ControlFrame reply */
                 reply?: (warren.control.ControlReply.$Properties|null);
 
+                /** ControlFrame data */
+                data?: (Uint8Array|null);
+
+                /** ControlFrame taken */
+                taken?: (boolean|null);
+
                 /** ControlFrame moreRows */
                 moreRows?: (string[]|null);
 
                 /** ControlFrame content */
-                content?: ("handshake"|"request"|"row"|"reply");
+                content?: ("handshake"|"request"|"row"|"reply"|"data"|"taken");
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -105,10 +117,12 @@ export namespace warren {
               request?: warren.control.ControlRequest.$Shape|null;
               row?: string|null;
               reply?: warren.control.ControlReply.$Shape|null;
+              data?: Uint8Array|null;
+              taken?: boolean|null;
               moreRows?: string[]|null;
               $unknowns?: Uint8Array[];
             } & (
-              ({ content?: undefined; handshake?: null; request?: null; row?: null; reply?: null }|{ content?: "handshake"; handshake: Uint8Array; request?: null; row?: null; reply?: null }|{ content?: "request"; handshake?: null; request: warren.control.ControlRequest.$Shape; row?: null; reply?: null }|{ content?: "row"; handshake?: null; request?: null; row: string; reply?: null }|{ content?: "reply"; handshake?: null; request?: null; row?: null; reply: warren.control.ControlReply.$Shape })
+              ({ content?: undefined; handshake?: null; request?: null; row?: null; reply?: null; data?: null; taken?: null }|{ content?: "handshake"; handshake: Uint8Array; request?: null; row?: null; reply?: null; data?: null; taken?: null }|{ content?: "request"; handshake?: null; request: warren.control.ControlRequest.$Shape; row?: null; reply?: null; data?: null; taken?: null }|{ content?: "row"; handshake?: null; request?: null; row: string; reply?: null; data?: null; taken?: null }|{ content?: "reply"; handshake?: null; request?: null; row?: null; reply: warren.control.ControlReply.$Shape; data?: null; taken?: null }|{ content?: "data"; handshake?: null; request?: null; row?: null; reply?: null; data: Uint8Array; taken?: null }|{ content?: "taken"; handshake?: null; request?: null; row?: null; reply?: null; data?: null; taken: boolean })
             );
         }
 

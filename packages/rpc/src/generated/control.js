@@ -36,8 +36,10 @@ export const warren = $root.warren = (() => {
              * @property {warren.control.ControlRequest.$Properties|null} [request] ControlFrame request
              * @property {string|null} [row] ControlFrame row
              * @property {warren.control.ControlReply.$Properties|null} [reply] ControlFrame reply
+             * @property {Uint8Array|null} [data] ControlFrame data
+             * @property {boolean|null} [taken] ControlFrame taken
              * @property {Array.<string>|null} [moreRows] ControlFrame moreRows
-             * @property {"handshake"|"request"|"row"|"reply"} [content] ControlFrame content
+             * @property {"handshake"|"request"|"row"|"reply"|"data"|"taken"} [content] ControlFrame content
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -56,10 +58,12 @@ export const warren = $root.warren = (() => {
              *   request?: warren.control.ControlRequest.$Shape|null;
              *   row?: string|null;
              *   reply?: warren.control.ControlReply.$Shape|null;
+             *   data?: Uint8Array|null;
+             *   taken?: boolean|null;
              *   moreRows?: Array.<string>|null;
              *   $unknowns?: Array.<Uint8Array>;
              * } & (
-             *   ({ content?: undefined; handshake?: null; request?: null; row?: null; reply?: null }|{ content?: "handshake"; handshake: Uint8Array; request?: null; row?: null; reply?: null }|{ content?: "request"; handshake?: null; request: warren.control.ControlRequest.$Shape; row?: null; reply?: null }|{ content?: "row"; handshake?: null; request?: null; row: string; reply?: null }|{ content?: "reply"; handshake?: null; request?: null; row?: null; reply: warren.control.ControlReply.$Shape })
+             *   ({ content?: undefined; handshake?: null; request?: null; row?: null; reply?: null; data?: null; taken?: null }|{ content?: "handshake"; handshake: Uint8Array; request?: null; row?: null; reply?: null; data?: null; taken?: null }|{ content?: "request"; handshake?: null; request: warren.control.ControlRequest.$Shape; row?: null; reply?: null; data?: null; taken?: null }|{ content?: "row"; handshake?: null; request?: null; row: string; reply?: null; data?: null; taken?: null }|{ content?: "reply"; handshake?: null; request?: null; row?: null; reply: warren.control.ControlReply.$Shape; data?: null; taken?: null }|{ content?: "data"; handshake?: null; request?: null; row?: null; reply?: null; data: Uint8Array; taken?: null }|{ content?: "taken"; handshake?: null; request?: null; row?: null; reply?: null; data?: null; taken: boolean })
              * )} warren.control.ControlFrame.$Shape
              */
 
@@ -112,6 +116,22 @@ export const warren = $root.warren = (() => {
             ControlFrame.prototype.reply = null;
 
             /**
+             * ControlFrame data.
+             * @member {Uint8Array|null|undefined} data
+             * @memberof warren.control.ControlFrame
+             * @instance
+             */
+            ControlFrame.prototype.data = null;
+
+            /**
+             * ControlFrame taken.
+             * @member {boolean|null|undefined} taken
+             * @memberof warren.control.ControlFrame
+             * @instance
+             */
+            ControlFrame.prototype.taken = null;
+
+            /**
              * ControlFrame moreRows.
              * @member {Array.<string>} moreRows
              * @memberof warren.control.ControlFrame
@@ -124,12 +144,12 @@ export const warren = $root.warren = (() => {
 
             /**
              * ControlFrame content.
-             * @member {"handshake"|"request"|"row"|"reply"|undefined} content
+             * @member {"handshake"|"request"|"row"|"reply"|"data"|"taken"|undefined} content
              * @memberof warren.control.ControlFrame
              * @instance
              */
             $Object.defineProperty(ControlFrame.prototype, "content", {
-                get: $util.oneOfGetter($oneOfFields = ["handshake", "request", "row", "reply"]),
+                get: $util.oneOfGetter($oneOfFields = ["handshake", "request", "row", "reply", "data", "taken"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -176,6 +196,10 @@ export const warren = $root.warren = (() => {
                 if (message.moreRows != null && message.moreRows.length)
                     for (let i = 0; i < message.moreRows.length; ++i)
                         writer.uint32(/* id 5, wireType 2 =*/42).string(message.moreRows[i]);
+                if (message.data != null && $Object.hasOwnProperty.call(message, "data"))
+                    writer.uint32(/* id 6, wireType 2 =*/50).bytes(message.data);
+                if (message.taken != null && $Object.hasOwnProperty.call(message, "taken"))
+                    writer.uint32(/* id 7, wireType 0 =*/56).bool(message.taken);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -246,6 +270,20 @@ export const warren = $root.warren = (() => {
                                 break;
                             message.reply = $root.warren.control.ControlReply.decode(reader, reader.size(), $undefined, _depth + 1, message.reply);
                             message.content = "reply";
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType !== 2)
+                                break;
+                            message.data = reader.bytes();
+                            message.content = "data";
+                            continue;
+                        }
+                    case 7: {
+                            if (wireType !== 0)
+                                break;
+                            message.taken = reader.bool();
+                            message.content = "taken";
                             continue;
                         }
                     case 5: {

@@ -144,8 +144,8 @@ async function openEndpoint(
   commands: () => ControlCommands | undefined,
 ): Promise<PeerEndpoint> {
   const controlHandler: ControlHandler = {
-    execute: async (request, emitRow, client) =>
-      commands()?.execute(request, emitRow, client) ?? {
+    execute: async (request, emitRow, client, channel) =>
+      commands()?.execute(request, emitRow, client, channel) ?? {
         kind: 'error',
         exitCode: EXIT_UNAVAILABLE,
         text: 'the node is starting',

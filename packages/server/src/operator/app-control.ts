@@ -1,5 +1,6 @@
 /** Implements operators' requests to the running application on the metadata service and the broker, as promises. */
 
+import { BackupService } from '@warren/backup'
 import {
   type Credentials,
   IDLE_STATISTICS,
@@ -50,6 +51,7 @@ interface RunningAppOptions {
 
 export class RunningApp implements AppControl {
   readonly incarnation: Incarnation
+  readonly backup: BackupService
   readonly jobs = new Jobs()
   readonly timers = BACKGROUND_TIMERS
   readonly taken = new TakenMessages(this.timers)
@@ -63,6 +65,9 @@ export class RunningApp implements AppControl {
     this.incarnation = incarnation
     this.#application = application
     this.#self = self
+    const { metadata, broker } = application
+    const { clock } = broker.services
+    this.backup = new BackupService({ nodeId: self, incarnation, metadata, broker, clock, timers: this.timers })
     application.metadata.onReachable((node, isReachable) => {
       if (isReachable) this.#unreachableSinceMs.delete(node)
       else if (!this.#unreachableSinceMs.has(node)) this.#unreachableSinceMs.set(node, Date.now())

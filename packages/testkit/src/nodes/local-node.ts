@@ -1,5 +1,5 @@
 // One broker process on this machine, for the demonstration cluster, the benchmarks and the tests that need real processes.
-import { type ChildProcess, spawn } from 'node:child_process'
+import { type ChildProcess, type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync } from 'node:fs'
 import { connect, createServer } from 'node:net'
 import { dirname, join, resolve } from 'node:path'
@@ -156,12 +156,17 @@ export class LocalNode {
     return this.#execute({ command, arguments: [], options: {}, columns, vhost }, timeoutMs)
   }
 
-  /** Runs the ctl program, as an operator does. */
-  ctl(...args: readonly string[]): Promise<CtlOutcome> {
+  /** Starts the ctl program with pipes for its input and output. */
+  spawnCtl(...args: readonly string[]): ChildProcessWithoutNullStreams {
     const { cookieFile, clusterPort, name } = this.options
     const node = ['-n', `${name}:${clusterPort}`, '--cookie-file', cookieFile, ...this.#tlsFlags('--tls')]
     const [program, rest] = this.#commandLine([this.options.programs?.ctl ?? CTL, ...node, ...args])
-    const child = spawn(program, rest, { env: this.#environment })
+    return spawn(program, rest, { env: this.#environment })
+  }
+
+  /** Runs the ctl program, as an operator does. */
+  ctl(...args: readonly string[]): Promise<CtlOutcome> {
+    const child = this.spawnCtl(...args)
     let stdout = ''
     let stderr = ''
     child.stdout.on('data', (chunk: Buffer) => {

@@ -19,7 +19,7 @@ import {
 export const SEQUENCE_HEADER = 'x-transaction-sequence'
 /** The source follows in the scope of the ids, and in the key of the floor. */
 export const SEQUENCE_SCOPE = 'transactions-'
-const FLOOR_NOTE = 'floor '
+export const FLOOR_NOTE = 'floor '
 
 /** `source` is the uid of the exchange's internal queue, a dot, and a lineage. */
 export function sequenceHeader(source: string, sequence: number, floor: number): FieldEntry {

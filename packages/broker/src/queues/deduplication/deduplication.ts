@@ -16,6 +16,7 @@ import {
   type IdBudget,
   idNotes,
   type OpenedState,
+  type RememberedId,
   RememberedIds,
   type RememberingQueue,
 } from './remembered-ids.ts'
@@ -32,6 +33,9 @@ export interface DeduplicationDependencies {
   /** Has the publisher call `Admission.noteId` before it writes the next message. */
   awaitId(): void
 }
+
+/** `exchange` is the deduplicating exchange, or empty for an id of the queue itself. */
+export type ScopedId = RememberedId & { readonly exchange: string }
 
 interface NewId {
   readonly ids: RememberedIds
@@ -125,6 +129,29 @@ export class Deduplication {
       ids.take(seen, isSpent ? Math.min(ids.size, settings.idsMax ?? ids.size) : settings.idsMax, wallMs)
     }
     this.refused()
+  }
+
+  *standingIds(): Iterable<ScopedId> {
+    const names = new Map(Array.from(this.#exchanges().values(), ({ declaredAt, name }) => [String(declaredAt), name]))
+    for (const [scope, ids] of this.#scopes) {
+      const exchange = scope === OWN ? OWN : names.get(scope)
+      if (exchange !== undefined)
+        for (const id of ids.standing(this.#dependencies.time.wallMs)) yield { ...id, exchange }
+    }
+  }
+
+  /** Records an id of a backup, unless its scope no longer applies to the queue. It must precede its message. */
+  restore(exchangeName: string, id: RememberedId): void {
+    const exchange = exchangeName === OWN ? undefined : this.#exchanges().get(exchangeName)
+    const settings = exchangeName === OWN ? this.#queue.record.settings.deduplication : exchange?.deduplication
+    if (settings === undefined) return
+    const ids = this.#idsOf(exchange === undefined ? OWN : String(exchange.declaredAt))
+    const isSpent = this.#dependencies.idBudget.isSpent()
+    ids.take(
+      id,
+      isSpent ? Math.min(ids.size, settings.idsMax ?? ids.size) : settings.idsMax,
+      this.#dependencies.time.wallMs,
+    )
   }
 
   /** A purge forgets the queue's own ids, as in RabbitMQ's plugin, but not those of exchanges. */

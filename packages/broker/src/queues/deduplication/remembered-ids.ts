@@ -30,13 +30,15 @@ const KEPT_KEYS_MAX = 4_096
 const TRANSIENT = '~'
 const SURE = '+'
 
-interface RememberedId {
+export interface RememberedId {
   readonly id: string
   /** The index of the id's message. */
   readonly index: LogIndex
   /** The expiry time: milliseconds since 1970, 0 or `FOR_EVER`. */
   readonly untilMs: number
   readonly isTransient: boolean
+  /** The id is valid without a message (S1). */
+  readonly isSure?: boolean
 }
 
 /** The state of the queue when it was opened here. */
@@ -106,14 +108,18 @@ export class RememberedIds {
     return slot !== undefined && this.#isStanding(slot, nowMs)
   }
 
+  *standing(nowMs: number): Iterable<RememberedId> {
+    for (const slot of this.#slots.values()) if (this.#isStanding(slot, nowMs)) yield parseIdNote(this.#textOf(slot))
+  }
+
   /** Records the id of the message that is enqueued next. If `idsMax` is undefined, only `IDS_MAX` applies. */
-  take({ id, index, untilMs, isTransient }: RememberedId, idsMax: number | undefined, nowMs: number): void {
+  take({ id, index, untilMs, isTransient, isSure }: RememberedId, idsMax: number | undefined, nowMs: number): void {
     const slot = this.#vacate(idsMax, nowMs)
     this.#order.push(slot)
     this.#slots.set(id, slot)
     this.#queue.note(
       this.#key(slot),
-      `${isTransient ? TRANSIENT : ''}${index} ${untilMs === FOR_EVER ? '-' : untilMs} ${id}`,
+      `${isSure === true ? SURE : ''}${isTransient ? TRANSIENT : ''}${index} ${untilMs === FOR_EVER ? '-' : untilMs} ${id}`,
     )
   }
 

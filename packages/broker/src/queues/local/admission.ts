@@ -8,8 +8,9 @@ import {
   type DeduplicatingQueue,
   Deduplication,
   type DeduplicationDependencies,
+  type ScopedId,
 } from '../deduplication/deduplication.ts'
-import type { OpenedState } from '../deduplication/remembered-ids.ts'
+import type { OpenedState, RememberedId } from '../deduplication/remembered-ids.ts'
 
 /**
  * `refusedAndDeadLettered`: the message is still written, to be dead-lettered. `unsafe`: too few replicas are in sync, so
@@ -96,6 +97,17 @@ export class Admission {
   /** The number of deduplication ids that the queue remembers. */
   get idCount(): number {
     return this.#deduplication?.idCount ?? 0
+  }
+
+  /** The deduplication ids that count now, for a backup. */
+  standingIds(): Iterable<ScopedId> {
+    return this.#deduplication?.standingIds() ?? []
+  }
+
+  /** See `Deduplication.restore`. */
+  restoreId(exchange: string, id: RememberedId): void {
+    this.#deduplication ??= new Deduplication(this.#queue, this.#dependencies)
+    this.#deduplication.restore(exchange, id)
   }
 
   /** Empty if the queue does not deduplicate. */

@@ -13,6 +13,7 @@ import type { TurnTime } from '../../turn.ts'
 import { recoveredBatches } from '../mirror/recover-messages.ts'
 import type { Replica } from '../mirror/replica.ts'
 import { DELIVERED_NOTE, type QueueNotes } from '../notes/queue-notes.ts'
+import { recallRestores } from '../notes/restore-notes.ts'
 import { deliveredIndexes, recallReturns } from '../notes/return-notes.ts'
 import { TTL_NOTE, TtlEras } from '../notes/ttl-eras.ts'
 import { ofThisOrder } from './pump/delivery-notes.ts'
@@ -27,14 +28,14 @@ interface InheritingQueue {
 
 export class Inheritance {
   readonly #queue: InheritingQueue
-  readonly #eras: TtlEras
+  readonly eras: TtlEras
 
   constructor(queue: InheritingQueue) {
     this.#queue = queue
     const { arguments: declared, former } = queue.record
     const declaredMs =
       queueSettings(former?.original ?? declared, undefined, false).messageTtlMs ?? Number.POSITIVE_INFINITY
-    this.#eras = new TtlEras(declaredMs, queue.notes.get(TTL_NOTE))
+    this.eras = new TtlEras(declaredMs, queue.notes.get(TTL_NOTE))
   }
 
   /**
@@ -55,10 +56,11 @@ export class Inheritance {
     if (watermark !== undefined) machine.reach.read(watermark)
     const delivered = watermark === undefined ? undefined : deliveredIndexes(notes)
     const expires = !isTransactionQueue(record.name)
-    const take = adoptWith({ machine, eras: this.#eras, hasPriorities, expires, messageLog, time, delivered })
+    const take = adoptWith({ machine, eras: this.eras, hasPriorities, expires, messageLog, time, delivered })
     if (recovered !== undefined) for (const batch of recoveredBatches(recovered)) take(batch)
     const last = recovered?.lastIndex ?? replica?.handOver(take)
     if (last !== undefined) machine.skipTo(last)
+    recallRestores(machine, notes, record.mirrors.length > 0)
     recallReturns(machine, notes, time)
     if (watermark === undefined) machine.reach.coverAll(machine.lastIndex)
     return watermark
@@ -67,7 +69,7 @@ export class Inheritance {
   /** Records the queue's current TTL for the messages that follow, if it has changed. */
   beginEra(): void {
     const { record, nextIndex } = this.#queue
-    const news = this.#eras.begin(nextIndex, record.settings.messageTtlMs ?? Number.POSITIVE_INFINITY)
+    const news = this.eras.begin(nextIndex, record.settings.messageTtlMs ?? Number.POSITIVE_INFINITY)
     if (news !== undefined) this.#queue.note(TTL_NOTE, news)
   }
 }

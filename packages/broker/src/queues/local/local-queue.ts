@@ -51,6 +51,7 @@ import type { Replica } from '../mirror/replica.ts'
 import { AnnotationNotes } from '../notes/annotation-notes.ts'
 import { noteOf, QueueNotes } from '../notes/queue-notes.ts'
 import { returnsNote } from '../notes/return-notes.ts'
+import type { TtlEras } from '../notes/ttl-eras.ts'
 import { Admission, type AdmissionDependencies, type Admittance } from './admission.ts'
 import { type ConsumerDependencies, ConsumerRegistry, type GetDone } from './consumer-registry.ts'
 import { hasLedSince, Inheritance } from './inheritance.ts'
@@ -169,6 +170,9 @@ export class LocalQueue implements QueueOperations {
   }
   get waits(): MessageWaits {
     return this.#host.waits
+  }
+  get ttlEras(): TtlEras {
+    return this.#inheritance.eras
   }
   get blockedDeadLetterCount(): number {
     return this.pump.blockedDeadLetterCount
@@ -335,6 +339,11 @@ export class LocalQueue implements QueueOperations {
     if (this.#deletion.delays(() => this.declared(done), done)) return
     this.#dependencies.renew(this.#record)
     this.statistics(done)
+  }
+
+  /** Starts the `x-expires` period again. */
+  renewLease(): void {
+    this.#dependencies.renew(this.#record)
   }
 
   /** The queue has been unused for its `x-expires` period. It is deleted once it has no pending dead letters. */

@@ -67,6 +67,7 @@ export class LocalQueues implements LocalQueueDependencies, TimedQueues {
   readonly history: BindingHistory
   readonly #options: LocalQueuesOptions
   readonly #queues = new Map<QueueUid, LocalQueue>()
+  readonly departureListeners: WatchEndings[] = []
   readonly counts = new NodeCounts()
   #isStopped = false
 

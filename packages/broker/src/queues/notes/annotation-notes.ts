@@ -7,7 +7,7 @@ import type { LogIndex } from '@warren/kernel'
 import type { QueueNotes } from './queue-notes.ts'
 
 /** The key continues with the message's index. The text is the encoded map in base64. */
-const ANNOTATIONS_NOTE = 'annotations '
+export const ANNOTATIONS_NOTE = 'annotations '
 /** Notes are never paged out. */
 const QUEUE_BYTES_MAX = 33_554_432
 

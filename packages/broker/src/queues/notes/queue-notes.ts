@@ -14,9 +14,12 @@ import type { Turn, TurnMember } from '../../turn.ts'
  */
 export const DELIVERED_NOTE = 'delivered'
 
+/** The id of a restore follows in the key (restore-notes.ts). */
+export const RESTORE_NOTE = 'restore '
+
 /** Whether a mirror syncs the note, and everything before it, before it acknowledges the note's index. */
 export function isSyncedNote([key]: Note): boolean {
-  return key.startsWith('mqtt ') || key.startsWith('transaction ')
+  return key.startsWith('mqtt ') || key.startsWith('transaction ') || key.startsWith(RESTORE_NOTE)
 }
 
 /** An empty text deletes the key. */

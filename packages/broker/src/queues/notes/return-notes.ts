@@ -5,7 +5,7 @@ import type { LocalRequest } from '../../queue-operations.ts'
 import type { TurnTime } from '../../turn.ts'
 import type { Note, QueueNotes } from './queue-notes.ts'
 
-const RETURNS_NOTE = 'returns '
+export const RETURNS_NOTE = 'returns '
 
 /** The key of the note that counts the requeues of a message. */
 export function returnsNote(index: LogIndex): string {

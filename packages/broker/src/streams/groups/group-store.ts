@@ -25,7 +25,7 @@ export interface GroupState {
   readonly deliveredEnd: number
 }
 
-const STATE_PREFIX = 'group:'
+export const GROUP_STATE_PREFIX = 'group:'
 const NEW_GROUP: GroupState = { generation: 0, missed: 0, deliveredEnd: 0 }
 
 export class GroupStore {
@@ -40,12 +40,12 @@ export class GroupStore {
   /** The groups that have a state. */
   *coordinated(): Iterable<string> {
     for (const name of this.#host.tracking.states.keys()) {
-      if (name.startsWith(STATE_PREFIX)) yield name.slice(STATE_PREFIX.length)
+      if (name.startsWith(GROUP_STATE_PREFIX)) yield name.slice(GROUP_STATE_PREFIX.length)
     }
   }
 
   state(group: string): GroupState {
-    const text = this.#host.tracking.states.get(STATE_PREFIX + group)
+    const text = this.#host.tracking.states.get(GROUP_STATE_PREFIX + group)
     return text === undefined ? NEW_GROUP : (JSON.parse(text) as GroupState) // Only `write` stores these names.
   }
 
@@ -63,7 +63,7 @@ export class GroupStore {
       entries.push({ kind: 'offset', name: group, value: position === 0 ? undefined : BigInt(position - 1) })
       state = { ...state, isAtStart: position === 0 || undefined }
     }
-    const name = STATE_PREFIX + group
+    const name = GROUP_STATE_PREFIX + group
     const value = JSON.stringify(state)
     if (value !== this.#host.tracking.states.get(name)) entries.push({ kind: 'state', name, value })
     return entries.length === 0 || this.#track(entries)
@@ -72,7 +72,7 @@ export class GroupStore {
   delete(group: string): void {
     this.#track([
       { kind: 'offset', name: group, value: undefined },
-      { kind: 'state', name: STATE_PREFIX + group, value: undefined },
+      { kind: 'state', name: GROUP_STATE_PREFIX + group, value: undefined },
     ])
   }
 

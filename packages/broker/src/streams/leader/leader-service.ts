@@ -19,7 +19,7 @@ const UNCOMMITTED_ANSWERS: ReadonlySet<LeaderQuestion['kind']> = new Set(['stati
 export class LeaderService {
   readonly leader: StreamLeader
   readonly #node: StreamNode
-  readonly #intake: ChunkIntake
+  readonly intake: ChunkIntake
   readonly #fetches: Fetches
   readonly #coordinator: CoordinatorSlot
   readonly #usage = new Map<NodeId, Usage>()
@@ -31,15 +31,15 @@ export class LeaderService {
   constructor(node: StreamNode, leader: StreamLeader, createCoordinator: CreateCoordinator | undefined) {
     this.#node = node
     this.leader = leader
-    this.#intake = new ChunkIntake(leader, node.network)
+    this.intake = new ChunkIntake(leader, node.network)
     this.#fetches = new Fetches(leader.replica, node.network)
-    this.#coordinator = new CoordinatorSlot(leader, this.#intake, node.network, createCoordinator)
+    this.#coordinator = new CoordinatorSlot(leader, this.intake, node.network, createCoordinator)
   }
 
   receive(from: NodeId, message: ToLeader, bytes: Buffer): void {
     switch (message.kind) {
       case 'batch':
-        this.#intake.take(from, message, bytes)
+        this.intake.take(from, message, bytes)
         break
       case 'usage':
         this.#usage.set(from, message)
@@ -70,7 +70,7 @@ export class LeaderService {
   }
 
   close(): void {
-    this.#intake.close()
+    this.intake.close()
     this.#fetches.close()
     this.leader.close()
     this.#coordinator.close()
@@ -83,7 +83,7 @@ export class LeaderService {
     }
     const answered = (value: unknown): void => {
       if (UNCOMMITTED_ANSWERS.has(question.kind)) reply(ok(value))
-      else this.#intake.whenCommitted(() => reply(ok(value)))
+      else this.intake.whenCommitted(() => reply(ok(value)))
     }
     this.#evaluate(question).then(answered, (error) => reply(fail({ kind: 'unavailable', text: errorMessage(error) })))
   }
@@ -91,7 +91,7 @@ export class LeaderService {
   /** Sees all batches that came before the question, and starts synchronously, so that it sees no later one. */
   async #evaluate(question: LeaderQuestion): Promise<unknown> {
     const { log } = this.leader
-    const { sequences, offsets, states } = this.#intake.tracking
+    const { sequences, offsets, states } = this.intake.tracking
     switch (question.kind) {
       case 'statistics':
         return this.#statistics()
@@ -136,7 +136,7 @@ export class LeaderService {
     const head = Math.min(offset, log.endOffset)
     if (!(head > first)) return 0
     this.#head = head
-    this.#intake.track([{ kind: 'head', name: '', value: BigInt(head) }])
+    this.intake.track([{ kind: 'head', name: '', value: BigInt(head) }])
     return head - first
   }
 
@@ -148,7 +148,7 @@ export class LeaderService {
       messageBytesReady: log.diskBytes,
       messageBytesUnacknowledged: 0,
       consumers: [...this.#usage.values()].reduce((sum, { consumers }) => sum + consumers, 0),
-      published: this.#intake.published,
+      published: this.intake.published,
       delivered: this.#delivered,
       acknowledged: this.#acknowledged,
       redelivered: 0,

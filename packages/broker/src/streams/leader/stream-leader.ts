@@ -105,6 +105,18 @@ export class StreamLeader {
     this.#markEnd()
   }
 
+  /** As `append`, for a restore: the chunk starts at `offset` and has the time `timeMs`, unless the log is beyond them. */
+  appendRestored(builder: ChunkBuilder, offset: number, timeMs: number): void {
+    const { endIndex, endOffset, lastTimeMs } = this.log
+    const place = {
+      firstIndex: endIndex,
+      firstOffset: Math.max(offset, endOffset),
+      timeMs: Math.max(timeMs, lastTimeMs),
+    }
+    this.log.appendChunks(builder.seal({ epoch: this.#epochId, ...place }, this.#node.crc32))
+    this.#markEnd()
+  }
+
   flush(): void {
     this.log.flush()
     for (const feed of this.#feeds.values()) feed.pump()

@@ -20,12 +20,14 @@ import { SettleJournal } from './settle-journal.ts'
 export interface HostDependencies extends WaitDependencies {
   readonly turn: Turn
   readonly clock: Clock
+  /** The running backups. They also learn of the messages that leave with a closed queue. */
+  readonly departureListeners: readonly WatchEndings[]
   readonly watchEndings?: WatchEndings | undefined
   /** Undefined if spans are not exported. */
   readonly tracer?: Tracer | undefined
 }
 
-/** For the simulator's checks: a message has left its queue for good. `position` is valid during the call. */
+/** For backups and the simulator's checks: a message has left its queue for good. `position` is valid during the call. */
 export type WatchEndings = (queue: PumpedQueue, index: LogIndex, position: Position, ending: Ending) => void
 
 /**
@@ -103,7 +105,8 @@ export class MachineHost implements QueueHost<LocalRequest> {
 
   /** Hot. */
   gone(index: LogIndex, position: Position, logged: boolean, ending: Ending): void {
-    const { counts, messageLog, watchEndings } = this.#dependencies
+    const { counts, messageLog, watchEndings, departureListeners } = this.#dependencies
+    for (let i = 0; i < departureListeners.length; i += 1) departureListeners[i]?.(this.#queue, index, position, ending)
     if (ending !== 'acknowledged') counts.ended(this.record.settings.type, ending, this.machine.endings.isDeadLettering)
     if (this.end === undefined || this.end === 'deleted') {
       this.traces?.ended(index, position, ending)

@@ -4,6 +4,7 @@ import type { QueueMachine } from '@warren/queue'
 import type { LocalRequest } from '../../../queue-operations.ts'
 import type { MirrorLeader } from '../../mirror/mirror-leader.ts'
 import type { AnnotationNotes } from '../../notes/annotation-notes.ts'
+import type { QueueNotes } from '../../notes/queue-notes.ts'
 
 /** All that the parts in this folder know about the `LocalQueue` they belong to. */
 export interface PumpedQueue {
@@ -14,6 +15,7 @@ export interface PumpedQueue {
   readonly isDurable: boolean
   readonly machine: QueueMachine<LocalRequest>
   readonly mirrors: MirrorLeader | undefined
+  readonly notes: QueueNotes
   readonly annotations: AnnotationNotes
   /** Stores a note in the log and on the mirrors; an empty text deletes it. `index`: see `MirrorLeader.noted`. */
   note(key: string, text: string, index?: LogIndex): void

@@ -1,0 +1,239 @@
+import { chunkBytes, chunkFirstOffset, chunkRecords, chunkTimeMs, plainToTable, tableToPlain } from '@warren/codec'
+import { expect, test } from 'vitest'
+import { BrokerCluster } from '../../amqp/test-support/broker-cluster.ts'
+import { bindOf, consumeOf, exchangeDeclare } from '../../amqp/test-support/test-client.ts'
+import { decodeRecord, encodeRecord } from './format/records.ts'
+import { BackupService, restoreBackup, takeBackup } from './index.ts'
+
+const QUORUM = { 'x-queue-type': 'quorum' }
+const STREAM = { 'x-queue-type': 'stream' }
+const DAY_MS = 86_400_000
+
+/** A cluster with a client on its first node, which also runs the commands. */
+async function site(queues: Record<string, object>, names = ['a']) {
+  const cluster = await BrokerCluster.open(names)
+  const [service] = names.map((name) => {
+    const { id: nodeId, broker, metadata } = cluster.node(name)
+    return new BackupService({
+      nodeId,
+      incarnation: 1,
+      metadata,
+      broker,
+      clock: broker.services.clock,
+      timers: cluster.time,
+    })
+  })
+  const client = await cluster.open()
+  await client.channel()
+  for (const [name, table] of Object.entries(queues))
+    await client.declareQueue(1, name, { durable: true, arguments: plainToTable(table) })
+  const { broker, metadata } = cluster.node()
+  const record = (name: string) => metadata.metadata.queue('/', name)
+  async function finish(running) {
+    let outcome: { ok: boolean; value?; error? } | undefined
+    void running.then((value) => {
+      outcome = value
+    })
+    await cluster.quiet()
+    while (outcome === undefined) await cluster.pass(500)
+    return outcome
+  }
+  const startRestore = (records: readonly Buffer[], options = {}) => {
+    const unread = records.map((each) => Buffer.from(each))
+    return restoreBackup(service, {
+      read: async () => unread.shift(),
+      messageBytesMax: 1_000,
+      progress() {},
+      ...options,
+    })
+  }
+  return {
+    ...{ cluster, client, record, finish, startRestore },
+    handle: (name: string) => broker.queue(record(name)),
+    restore: (records: readonly Buffer[], options = {}) => finish(startRestore(records, options)),
+    async publish(queue: string, bodies: readonly string[], properties = {}, exchange = '') {
+      for (const body of bodies)
+        client.publish(1, queue, body, { exchange, properties: { deliveryMode: 2, ...properties } })
+      await cluster.quiet()
+    },
+    /** `meanwhile` runs after the snapshot, before the first message is read. */
+    async backUp(meanwhile = () => {}) {
+      const records: Buffer[] = []
+      const write = async (bytes: Buffer) => {
+        if (records.push(bytes) === 1) await meanwhile()
+        return true
+      }
+      const outcome = await finish(
+        takeBackup(service, { id: 'id', isSelected: () => true, definitions: () => [], write, progress() {} }),
+      )
+      expect(outcome.ok).toBe(true)
+      return records
+    },
+    async consume(queue: string) {
+      client.send(1, consumeOf(queue, queue, { noAck: true }))
+      await cluster.quiet()
+      client.send(1, { kind: 'basic.cancel', consumerTag: queue, noWait: true })
+      return (await client.all()).filter(({ method }) => method.kind === 'basic.deliver')
+    },
+    async bodies(queue: string) {
+      return (await this.consume(queue)).map(({ body }) => String(body))
+    },
+  }
+}
+
+test('a snapshot keeps the messages of a queue that is purged meanwhile, and releases them afterwards', async () => {
+  const source = await site({ q: {} })
+  await source.publish('q', ['1', '2'])
+  const records = await source.backUp(() => source.handle('q').purge(() => {}))
+  expect(source.cluster.node().messageLog.liveMessages).toBe(0)
+  const target = await site({})
+  await target.restore(records)
+  expect(await target.bodies('q')).toEqual(['1', '2'])
+})
+
+test('a TTL and a retry delay continue with the time that they had left, even under a shorter queue TTL', async () => {
+  const retry = { ...QUORUM, 'x-delayed-retry-type': 'all', 'x-delayed-retry-min': 5_000 }
+  const source = await site({ ttl: { 'x-message-ttl': 5_000 }, retry })
+  await source.publish('ttl', ['expires'])
+  await source.publish('retry', ['returns'])
+  await source.client.call(1, { kind: 'basic.get', queue: 'retry', noAck: false })
+  source.client.send(1, { kind: 'basic.reject', deliveryTag: 1, requeue: true })
+  await source.cluster.pass(3_000)
+  const target = await site({ ttl: { 'x-message-ttl': 2_500 } })
+  target.cluster.clocksAheadMs.set('a', DAY_MS)
+  await target.restore(await source.backUp())
+  const ready = () => ['ttl', 'retry'].map((name) => target.handle(name).readyCount)
+  await target.cluster.pass(1_500)
+  expect(ready()).toEqual([1, 0])
+  await target.cluster.pass(1_000)
+  expect(ready()).toEqual([0, 1])
+})
+
+test('a dead letter that waits for a full queue is dead-lettered after the restore, with its reason', async () => {
+  const dead = { 'x-max-length': 1, 'x-overflow': 'reject-publish' }
+  const source = await site({
+    dead,
+    q: { 'x-max-length': 1, 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'dead' },
+  })
+  await source.publish('q', ['1', '2', '3'])
+  const target = await site({ dead: {} })
+  await target.restore(await source.backUp())
+  const reasons = (await target.consume('dead')).map(
+    ({ body, properties }) => `${body} ${tableToPlain(properties.headers)['x-first-death-reason']}`,
+  )
+  expect(reasons).toEqual(['1 maxlen', '2 maxlen'])
+  expect(await target.bodies('q')).toEqual(['3'])
+})
+
+test('a commit that only one of its queues has accepted is restored to the other one only', async () => {
+  async function withExchange(full: object) {
+    const each = await site({ open: {}, full })
+    const table = plainToTable({ 'x-transactional-type': 'fanout', 'x-check-queue': 'checks' })
+    await each.client.call(1, exchangeDeclare('tx', 'x-transactional', { durable: true, arguments: table }))
+    for (const queue of ['open', 'full']) await each.client.call(1, bindOf(queue, 'tx', ''))
+    return each
+  }
+  const source = await withExchange({ 'x-max-length': 0, 'x-overflow': 'reject-publish' })
+  await source.publish('', ['order'], { headers: plainToTable({ 'x-transaction-id': 't' }) }, 'tx')
+  await source.publish(
+    '',
+    [''],
+    { headers: plainToTable({ 'x-transaction-id': 't', 'x-transaction-outcome': 'commit' }) },
+    'tx',
+  )
+  const target = await withExchange({})
+  await target.restore(await source.backUp())
+  expect([await target.bodies('open'), await target.bodies('full')]).toEqual([['order'], ['order']])
+})
+
+test('a length limit that would drop messages refuses the restore, and one that rejects does not apply', async () => {
+  const source = await site({ q: {} })
+  await source.publish('q', ['1', '2'])
+  const records = await source.backUp()
+  const dropping = await site({ q: { 'x-max-length': 1 } })
+  expect((await dropping.restore(records)).error).toContain('would have 2 messages, and its max-length is 1')
+  await dropping.restore(records, { mayOverflow: true })
+  expect(await dropping.bodies('q')).toEqual(['2'])
+  const rejecting = await site({ q: { 'x-max-length': 1, 'x-overflow': 'reject-publish' } })
+  await rejecting.publish('q', ['own'])
+  expect((await rejecting.restore(records)).error).toContain('is not empty')
+  await rejecting.restore(records, { mayAppend: true })
+  expect(await rejecting.bodies('q')).toEqual(['own', '1', '2'])
+})
+
+test.each(['the mirrors have', 'the mirrors lack'])(
+  'a leader change during a batch that %s restores it once',
+  async (which) => {
+    const source = await site({ q: QUORUM })
+    await source.publish('q', ['1', '2'])
+    const records = await source.backUp()
+    const target = await site({ q: QUORUM }, ['a', 'b', 'c'])
+    const { cluster } = target
+    const restoring = target.startRestore(records)
+    while (target.handle('q').readyCount === 0) await cluster.step()
+    const lanes = which.endsWith('have') ? ['b a', 'c a'] : ['a b', 'a c']
+    for (const [from, to] of lanes.map((lane) => lane.split(' '))) cluster.network.port(from).hold(to)
+    await cluster.quiet()
+    await cluster.commit({ kind: 'transferLeader', uid: target.record('q').uid, to: 'b' })
+    for (const [from, to] of lanes.map((lane) => lane.split(' '))) cluster.network.port(from).release(to)
+    expect((await target.finish(restoring)).ok).toBe(true)
+    expect(await target.bodies('q')).toEqual(['1', '2'])
+  },
+)
+
+test('a compacted stream is restored with its offsets, times and tracking entries, and survives a restart', async () => {
+  const source = await site({ s: { ...STREAM, 'x-stream-compaction-key': 'key' } })
+  for (const key of ['a', 'b', 'b', 'b', 'c']) {
+    await source.publish('s', [key], { headers: plainToTable({ key }) })
+    await source.cluster.pass(500)
+  }
+  source.handle('s').track([
+    { kind: 'offset', name: 'reader', value: 3n },
+    { kind: 'sequence', name: 'writer', value: 2n ** 63n },
+  ])
+  await source.finish(new Promise((resolve) => source.handle('s').compact(resolve)))
+  async function contents(each) {
+    const stream = each.cluster.node().broker.queue(each.cluster.node().metadata.metadata.queue('/', 's'))
+    const { value } = await each.finish(new Promise((resolve) => stream.tracking(resolve)))
+    const reader = stream.openReader(0, { readable() {} })
+    const chunks = []
+    for (let tries = 0; tries < 10; tries += 1, await each.cluster.quiet()) {
+      const bytes = reader.read()?.bytes ?? []
+      for (let at = 0; at < bytes.length; at += chunkBytes(bytes, at)) {
+        if (chunkRecords(bytes, at) > 0) chunks.push([chunkFirstOffset(bytes, at), chunkTimeMs(bytes, at)])
+      }
+    }
+    return { chunks, offsets: value.offsets, sequences: value.sequences }
+  }
+  const before = await contents(source)
+  expect(before.chunks.map(([offset]) => offset)).toEqual([0, 3, 4])
+  const target = await site({})
+  await target.restore(await source.backUp())
+  target.client.vanish()
+  await target.cluster.restart()
+  expect(await contents(target)).toEqual(before)
+})
+
+test('malformed records are refused, whichever byte of a message or chunk is wrong', async () => {
+  const source = await site({ q: {}, s: STREAM })
+  for (const queue of ['q', 's'])
+    await source.publish(queue, ['body'], { expiration: '1000', headers: plainToTable({ a: 1 }) })
+  const records = await source.backUp()
+  const target = await site({})
+  const check = async (changed: readonly Buffer[]) => {
+    const running = target.startRestore(changed, { isDryRun: true })
+    target.cluster.shared.step()
+    return (await running).error
+  }
+  expect(await check(records.slice(0, -1))).toContain('the backup ends in record')
+  expect(await check(records.slice(1))).toContain('the header is missing')
+  expect(await check([Buffer.alloc(8, 0xff)])).toContain('its head has 4294967295 bytes')
+  for (const [place, { head, data }] of records.map(decodeRecord).entries()) {
+    if (head.kind !== 'messages') continue
+    for (let at = 0; at < data.length; at += 1) {
+      expect(await check(records.with(place, encodeRecord(head, data.subarray(0, at))))).toContain('is invalid')
+      const error = await check(records.with(place, encodeRecord(head, Buffer.from(data.with(at, data[at] ^ 0xff)))))
+      expect(error ?? 'is invalid').toContain('is invalid')
+    }
+  }
+})

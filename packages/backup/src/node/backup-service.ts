@@ -1,0 +1,188 @@
+/** A node's part in backups and restores: it answers the questions of `questions.ts`, and asks them of other nodes. */
+import {
+  NodeSnapshot,
+  type NodeTransactions,
+  type QueueDirectory,
+  QueueRestore,
+  readChunks,
+  readEntries,
+  readStream,
+  StreamDirectory,
+  StreamRestore,
+  sealStream,
+} from '@warren/broker'
+import type { MetadataAccess } from '@warren/cluster'
+import type { Clock, NodeId, QueueUid, Timer, Timers } from '@warren/kernel'
+import { decodeRecord, encodeRecord, NO_DATA } from '../format/records.ts'
+import { LargeRequests } from './large-requests.ts'
+import type { Answer, Question, QuestionKind } from './questions.ts'
+
+/** A snapshot retains messages, so it is released when the node that runs its backup has not renewed it for this long. */
+export const SNAPSHOT_LEASE_MS = 60_000
+/** Each snapshot adds work to every acknowledgement. */
+const SNAPSHOTS_MAX = 8
+
+const DONE = { kind: 'answered', value: true } as const
+const NO_LEADER = { kind: 'unavailable', text: 'it has no leader, or too few replicas are in sync' } as const
+const NO_SNAPSHOT = {
+  kind: 'refused',
+  text: 'its node has restarted or was unreachable, and has lost the snapshot',
+} as const
+const MALFORMED = { kind: 'refused', text: 'the backup has a malformed message' } as const
+
+export interface BackupDependencies {
+  readonly nodeId: NodeId
+  readonly incarnation: number
+  readonly metadata: MetadataAccess
+  readonly broker: {
+    readonly directory: QueueDirectory
+    readonly transactions: NodeTransactions
+    readonly isBlocked: boolean
+    readonly isStopped: boolean
+  }
+  readonly clock: Clock
+  readonly timers: Timers
+}
+
+type Handlers = {
+  readonly [Kind in QuestionKind]: (question: Question<Kind>, data: Buffer) => Answer<Kind> | Promise<Answer<Kind>>
+}
+
+export class BackupService {
+  readonly dependencies: BackupDependencies
+  readonly #requests: LargeRequests
+  readonly #snapshots = new Map<string, { readonly snapshot: NodeSnapshot; lease: Timer }>()
+
+  constructor(dependencies: BackupDependencies) {
+    this.dependencies = dependencies
+    this.#requests = new LargeRequests(dependencies, (question) => this.#answer(question))
+  }
+
+  async ask<Kind extends QuestionKind>(
+    node: NodeId,
+    kind: Kind,
+    question: Question<Kind>,
+    data: Buffer = NO_DATA,
+  ): Promise<Answer<Kind>> {
+    const response = await this.#requests.ask(node, encodeRecord({ kind, ...question }, data))
+    if (!response.ok) return { kind: 'unavailable', text: response.error }
+    const answer = decodeRecord(response.value)
+    return { ...(answer.head as Answer<Kind>), data: answer.data } as Answer<Kind> // As `#answer` has written it.
+  }
+
+  async #answer(bytes: Buffer): Promise<Buffer> {
+    if (this.dependencies.broker.isStopped) throw new Error('the node is stopping')
+    const { head, data } = decodeRecord(bytes)
+    const question = head as { readonly kind: QuestionKind } // Only authenticated members of the cluster ask.
+    const answer = await this.#handlers[question.kind](question as never, data)
+    return encodeRecord({ ...answer, data: undefined }, 'data' in answer ? answer.data : undefined)
+  }
+
+  readonly #handlers: Handlers = {
+    open: ({ backup }) => this.#open(backup),
+    seal: ({ backup, queues }) => {
+      const snapshot = this.#renewed(backup)
+      if (snapshot === undefined) return NO_SNAPSHOT
+      const value = queues.map(([uid, epoch]) => {
+        const record = this.dependencies.metadata.metadata.queueByUid(uid)
+        return (record && snapshot.seal(record, epoch)) ?? null
+      })
+      return { kind: 'answered', value }
+    },
+    keep: ({ backup }) => {
+      this.#renewed(backup)?.endSealing()
+      return DONE
+    },
+    close: ({ backup }) => {
+      this.#close(backup)
+      return DONE
+    },
+    read: async ({ backup, uid, after, received }) => {
+      const page = await this.#renewed(backup)?.queue(uid)?.read(after, received, this.dependencies.metadata.metadata)
+      if (page === undefined) return NO_SNAPSHOT
+      if (!page.ok) return { kind: 'refused', text: page.error }
+      const { bytes, ...value } = page.value
+      return { kind: 'answered', value, data: bytes }
+    },
+    sealStream: async ({ uid }) => {
+      const service = this.#streamLeader(uid)
+      return service === undefined ? NO_LEADER : { kind: 'answered', value: await sealStream(service) }
+    },
+    readStream: async (question) => {
+      const service = this.#streamLeader(question.uid)
+      const page = service && (await readStream(service, question, this.dependencies.broker.directory.streams.crc32))
+      if (page === undefined) return { kind: 'unavailable', text: 'it has no leader, or is damaged on disk' }
+      const { bytes, ...value } = page
+      return { kind: 'answered', value, data: bytes }
+    },
+    inspect: (question) => {
+      const restore = this.#streamRestore(question) ?? this.#queueRestore(question)
+      return restore === undefined ? NO_LEADER : { kind: 'answered', value: restore.target }
+    },
+    claim: async (question) => ((await this.#queueRestore(question)?.claim()) === true ? DONE : NO_LEADER),
+    write: async (question, data) => {
+      const entries = readEntries(data)
+      if (entries === undefined) return MALFORMED
+      const known = await this.#queueRestore(question)?.write(question.first, entries)
+      if (known === undefined) return NO_LEADER
+      return { kind: 'answered', value: { skipped: entries.slice(0, known).filter(({ record }) => record).length } }
+    },
+    writeStream: async (question, data) => {
+      const restore = this.#streamRestore(question)
+      if (restore === undefined) return NO_LEADER
+      const chunks = readChunks(data, this.dependencies.broker.directory.streams.crc32)
+      if (chunks === undefined) return MALFORMED
+      const value = await restore.write(chunks, question.mayAppend)
+      const text =
+        'it has received other messages, so the offsets cannot be kept. Use --append to continue with new offsets.'
+      return value === undefined ? { kind: 'refused', text } : { kind: 'answered', value }
+    },
+    finishStream: async (question) => {
+      const value = await this.#streamRestore(question)?.finish(question.state)
+      return value === undefined ? NO_LEADER : { kind: 'answered', value }
+    },
+  }
+
+  #open(backup: string): Answer<'open'> {
+    const { broker, clock } = this.dependencies
+    if (this.#snapshots.has(backup)) return DONE
+    if (this.#snapshots.size >= SNAPSHOTS_MAX) return { kind: 'unavailable', text: 'too many backups are running' }
+    this.#snapshots.set(backup, { snapshot: new NodeSnapshot(broker.directory, clock), lease: this.#lease(backup) })
+    return DONE
+  }
+
+  #renewed(backup: string): NodeSnapshot | undefined {
+    const held = this.#snapshots.get(backup)
+    held?.lease.cancel()
+    if (held !== undefined) held.lease = this.#lease(backup)
+    return held?.snapshot
+  }
+
+  #lease(backup: string): Timer {
+    return this.dependencies.timers.after(SNAPSHOT_LEASE_MS, () => this.#close(backup))
+  }
+
+  #close(backup: string): void {
+    const held = this.#snapshots.get(backup)
+    this.#snapshots.delete(backup)
+    held?.lease.cancel()
+    if (!this.dependencies.broker.isStopped) held?.snapshot.close() // A stopped node has closed its message log.
+  }
+
+  #streamLeader(uid: QueueUid): ReturnType<StreamDirectory['leaderService']> {
+    const { streams } = this.dependencies.broker.directory
+    return streams instanceof StreamDirectory ? streams.leaderService(uid) : undefined
+  }
+
+  #streamRestore({ uid, restore }: Question<'claim'>): StreamRestore | undefined {
+    const service = this.#streamLeader(uid)
+    return service && new StreamRestore(service, restore)
+  }
+
+  #queueRestore({ uid, restore }: Question<'claim'>): QueueRestore | undefined {
+    const { broker, clock } = this.dependencies
+    const { directory } = broker
+    const queue = directory.localQueue(uid)
+    return queue && new QueueRestore(queue, restore, { directory, clock, transactions: broker.transactions.of(uid) })
+  }
+}

@@ -1,0 +1,50 @@
+/** What the node that runs a backup or a restore asks of the nodes that lead the queues. */
+import type {
+  ReceivedByTargets,
+  RestoreTarget,
+  SealedQueue,
+  SealedStream,
+  StreamState,
+  StreamWrite,
+} from '@warren/broker'
+import type { QueueUid } from '@warren/kernel'
+
+type OfBackup = { readonly backup: string }
+type OfQueue = { readonly uid: QueueUid }
+type OfRestore = OfQueue & { readonly restore: string }
+
+/** Each question with its answer. Every one may be repeated. Messages travel as the data of the question or answer. */
+export interface Questions {
+  open: [OfBackup, true]
+  /** The answer is null for a queue that the node does not lead in that epoch. */
+  seal: [
+    OfBackup & { readonly queues: readonly (readonly [QueueUid, epoch: number])[] },
+    readonly (SealedQueue | null)[],
+  ]
+  /** Ends the sealing, and keeps the snapshot for another lease. */
+  keep: [OfBackup, true]
+  close: [OfBackup, true]
+  read: [
+    OfBackup & OfQueue & { readonly after: number; readonly received: ReceivedByTargets },
+    { readonly messages: number; readonly last: number | undefined },
+  ]
+  sealStream: [OfQueue, SealedStream]
+  readStream: [
+    OfQueue & { readonly offset: number; readonly endIndex: number },
+    { readonly messages: number; readonly nextOffset: number },
+  ]
+  inspect: [OfRestore, RestoreTarget]
+  claim: [OfRestore, true]
+  write: [OfRestore & { readonly first: number }, { readonly skipped: number }]
+  writeStream: [OfRestore & { readonly mayAppend: boolean }, StreamWrite]
+  finishStream: [OfRestore & { readonly state: StreamState }, StreamWrite]
+}
+
+export type QuestionKind = keyof Questions
+export type Question<Kind extends QuestionKind> = Questions[Kind][0]
+
+export type Answer<Kind extends QuestionKind> =
+  | { readonly kind: 'answered'; readonly value: Questions[Kind][1]; readonly data?: Buffer }
+  /** A repetition may succeed, perhaps on another node. */
+  | { readonly kind: 'unavailable'; readonly text: string }
+  | { readonly kind: 'refused'; readonly text: string }

@@ -1,0 +1,113 @@
+/** The queues that a restore writes to: it checks all of them before its first change, and declares the missing ones. */
+import type { RestoreTarget } from '@warren/broker'
+import type { FieldTable } from '@warren/codec'
+import { isHistoryQueue, isHoldingQueue, isReservedName, isStream, type QueueRecord, retainedFrom } from '@warren/model'
+import { BackupError, queueLabel } from '../backup-error.ts'
+import type { QueueHead } from '../format/records.ts'
+import { type ClusterAccess, inGroups } from './cluster-access.ts'
+import { dropLimitsOf } from './take-backup.ts'
+
+const PROBLEMS_SHOWN = 20
+const EMPTY: RestoreTarget = { messages: 0, bytes: 0, isClaimed: false }
+
+export interface BackedUpQueue extends QueueHead {
+  readonly arguments: FieldTable
+}
+
+export interface TargetRules {
+  readonly restoreId: string
+  readonly mayAppend: boolean
+  readonly mayOverflow: boolean
+}
+
+export class RestoreTargets {
+  readonly #cluster: ClusterAccess
+  readonly #rules: TargetRules
+
+  constructor(cluster: ClusterAccess, rules: TargetRules) {
+    this.#cluster = cluster
+    this.#rules = rules
+  }
+
+  /** Throws unless every queue can take its messages. Resolves to the number of queues in which the restore has begun. */
+  async check(queues: readonly BackedUpQueue[]): Promise<number> {
+    let claimed = 0
+    const found = await inGroups(queues, async (queue) => {
+      const record = this.#cluster.metadata.queue(queue.vhost, queue.name)
+      const question = record && { uid: record.uid, restore: this.#rules.restoreId }
+      const target =
+        (record && question && (await this.#cluster.askLeader(record, 'inspect', question))?.value) ?? EMPTY
+      if (target.isClaimed) claimed += 1
+      const problem = target.isClaimed ? undefined : this.#problemOf(queue, record, target)
+      return problem === undefined ? [] : [`${queueLabel(queue)} ${problem}`]
+    })
+    const problems = found.flat()
+    if (problems.length === 0) return claimed
+    const omitted = problems.length > PROBLEMS_SHOWN ? [`and ${problems.length - PROBLEMS_SHOWN} more queues`] : []
+    throw new BackupError(['no message was restored:', ...problems.slice(0, PROBLEMS_SHOWN), ...omitted].join('\n  '))
+  }
+
+  /**
+   * A restored queue may dead-letter into one whose turn has not come. All are reserved first, so that a repeated restore
+   * does not refuse that one as not empty. Streams are restored before any queue, and need no reservation.
+   */
+  async reserve(queues: readonly BackedUpQueue[]): Promise<void> {
+    const isDropped = ({ name }: BackedUpQueue): boolean => retainedFrom(name) !== undefined
+    await inGroups(
+      queues.filter((queue) => !isDropped(queue)),
+      (queue) => this.declare(queue),
+    )
+    await this.check(queues) // The policies of the backup apply now.
+    await inGroups(
+      queues.filter((queue) => !queue.isStream),
+      async (queue) => {
+        const record = await this.declare(queue)
+        await this.#cluster.askLeader(record, 'claim', { uid: record.uid, restore: this.#rules.restoreId })
+      },
+    )
+  }
+
+  /** The definitions lack the internal queues, and a queue that was deleted or renamed while the backup began. */
+  async declare(queue: BackedUpQueue): Promise<QueueRecord> {
+    const cluster = this.#cluster
+    const { vhost, name, durable, autoDelete } = queue
+    const known = cluster.metadata.queue(vhost, name)
+    if (known !== undefined) return known
+    if (isHoldingQueue(name) || isHistoryQueue(name)) {
+      throw new BackupError(`${queueLabel(queue)} cannot be restored: its exchange is missing or has another type`)
+    }
+    const source = retainedFrom(name)
+    await cluster.propose(`${queueLabel(queue)} cannot be declared`, () => ({
+      kind: 'declareQueue',
+      ...{ vhost, name, durable, autoDelete, arguments: queue.arguments },
+      exclusive: false,
+      serverNamed: isReservedName(name),
+      leader: (source && cluster.metadata.queue(vhost, source)?.leader) || cluster.service.dependencies.nodeId,
+      mirrors: [],
+    }))
+    const declared = cluster.metadata.queue(vhost, name)
+    if (declared === undefined) throw new BackupError(`${queueLabel(queue)} was deleted during the restore`)
+    return declared
+  }
+
+  #problemOf(queue: BackedUpQueue, record: QueueRecord | undefined, target: RestoreTarget): string | undefined {
+    if (record?.exclusiveOwner !== undefined) return 'is exclusive to a connection'
+    if (record !== undefined && isStream(record) !== queue.isStream) {
+      return `is ${queue.isStream ? 'not ' : ''}a stream, unlike in the backup. Delete it first.`
+    }
+    if (target.messages > 0 && !this.#rules.mayAppend) {
+      const remedy = queue.isStream ? 'Delete the stream' : 'Purge it'
+      return `is not empty. ${remedy}, or use --append to add the messages to its own.`
+    }
+    const { messagesMax, bytesMax } = record === undefined ? queue : dropLimitsOf(record)
+    const [messages, bytes] = [target.messages + queue.ready, target.bytes + queue.readyBytes]
+    const excess =
+      messages > (messagesMax ?? messages)
+        ? `${messages} messages, and its max-length is ${messagesMax}`
+        : bytes > (bytesMax ?? bytes)
+          ? `${bytes} bytes, and its max-length-bytes is ${bytesMax}`
+          : undefined
+    if (excess === undefined || this.#rules.mayOverflow) return undefined
+    return `would have ${excess}. Use --allow-overflow to drop the oldest messages.`
+  }
+}

@@ -1,0 +1,218 @@
+/** Writes the records of a backup, in the order in which a restore applies them. */
+import type { SealedStream } from '@warren/broker'
+import { ByteWriter, encodeTable } from '@warren/codec'
+import type { Result } from '@warren/kernel'
+import {
+  isDelayQueue,
+  isInternalQueue,
+  isMqttQueue,
+  isRetaining,
+  isStream,
+  isTransactionQueue,
+  MQTT_RETAINED_QUEUE,
+  type QueueRecord,
+} from '@warren/model'
+import { asResult, BackupError, queueLabel } from '../backup-error.ts'
+import { encodeRecord, type QueueHead, type RecordHead } from '../format/records.ts'
+import type { BackupService } from '../node/backup-service.ts'
+import { ClusterAccess, Setback } from './cluster-access.ts'
+import { ClusterSnapshot } from './cluster-snapshot.ts'
+
+/** Compaction runs at most once a minute, so a second or third pass over the newest messages finds no gap. */
+const COMPACTED_PASSES_MAX = 16
+
+export interface DefinitionsPart {
+  /** A definitions document. */
+  readonly text: string
+  /** Shovels and federation links start after the messages are restored. */
+  readonly followsMessages: boolean
+}
+
+export interface BackupOptions {
+  /** Unique. It is the default id of the backup's restores. */
+  readonly id: string
+  isSelected(queue: QueueRecord): boolean
+  /** Called once, right after the snapshot. */
+  definitions(): Iterable<DefinitionsPart>
+  /** Resolves to false if the receiver is gone. */
+  write(bytes: Buffer): Promise<boolean>
+  progress(messages: number, total: number): void
+}
+
+export interface BackupSummary {
+  readonly id: string
+  readonly queues: number
+  readonly messages: number
+  readonly warnings: readonly string[]
+}
+
+export function takeBackup(service: BackupService, options: BackupOptions): Promise<Result<BackupSummary, string>> {
+  return asResult(new BackupWriter(new ClusterAccess(service), options).run())
+}
+
+class BackupWriter {
+  readonly #cluster: ClusterAccess
+  readonly #options: BackupOptions
+  readonly #warnings: string[] = []
+  #messages = 0
+  #total = 0
+
+  constructor(cluster: ClusterAccess, options: BackupOptions) {
+    this.#cluster = cluster
+    this.#options = options
+  }
+
+  async run(): Promise<BackupSummary> {
+    const cluster = this.#cluster
+    await cluster.requireFeatureFlags()
+    let attempt = 0
+    let snapshot: ClusterSnapshot | undefined
+    try {
+      const taken = await cluster.persist(async () => {
+        snapshot?.close()
+        attempt += 1
+        snapshot = new ClusterSnapshot(cluster, `${this.#options.id} ${attempt}`)
+        return (await snapshot.take((queue) => isBackedUp(queue) && this.#options.isSelected(queue))) ?? snapshot
+      })
+      return await this.#writeAll(taken)
+    } finally {
+      snapshot?.close()
+    }
+  }
+
+  async #writeAll(snapshot: ClusterSnapshot): Promise<BackupSummary> {
+    const { id } = this.#options
+    const definitions = this.#options.definitions()
+    const all = [...snapshot.streams.values(), ...snapshot.queues.values()]
+    all.sort(({ record: one }, { record: other }) => rankOf(one) - rankOf(other) || one.uid - other.uid)
+    await this.#write({ kind: 'header', id, createdMs: Math.floor(this.#cluster.service.dependencies.clock.wallMs()) })
+    for (const { record, sealed } of all) {
+      const head = queueHead(record, 'state' in sealed ? streamSize(sealed) : sealed)
+      const table = new ByteWriter()
+      encodeTable(record.arguments, table)
+      this.#total += head.messages
+      await this.#write(head, table.view())
+    }
+    const late: string[] = []
+    for (const { text, followsMessages } of definitions) {
+      if (followsMessages) late.push(text)
+      else await this.#write({ kind: 'definitions' }, Buffer.from(text))
+    }
+    for (const [number, { record, sealed }] of all.entries()) {
+      if ('state' in sealed) await this.#writeStream(snapshot, record, number, sealed)
+      else await this.#writeQueue(snapshot, record, number)
+    }
+    for (const text of late) await this.#write({ kind: 'definitions' }, Buffer.from(text))
+    await this.#write({ kind: 'end', messages: this.#messages })
+    return { id, queues: all.length, messages: this.#messages, warnings: this.#warnings }
+  }
+
+  async #writeQueue(snapshot: ClusterSnapshot, queue: QueueRecord, number: number): Promise<void> {
+    const cluster = this.#cluster
+    const { uid, leader, name } = queue
+    const received = isTransactionQueue(name) ? snapshot.received : {}
+    for (let after: number | undefined = 0; after !== undefined; ) {
+      const question = { backup: snapshot.id, uid, after, received }
+      const { value, data } = await cluster.persist(async () => {
+        const outcome = cluster.outcomeOf(queue, leader, await cluster.service.ask(leader, 'read', question))
+        if (outcome instanceof Setback && cluster.metadata.member(leader)?.running !== true) {
+          throw new BackupError(`node ${cluster.nodeName(leader)} went down before ${queueLabel(queue)} was read`)
+        }
+        return outcome
+      })
+      await this.#writeMessages(number, data, value.messages)
+      after = value.last as number | undefined
+    }
+  }
+
+  /** Compaction may replace a message by one beyond the sealed end, so the end of a stream with new gaps moves on. */
+  async #writeStream(
+    snapshot: ClusterSnapshot,
+    stream: QueueRecord,
+    number: number,
+    first: SealedStream,
+  ): Promise<void> {
+    let [sealed, offset] = [first, first.state.firstOffset]
+    for (let pass = 1; ; pass += 1) {
+      const [from, before] = [offset, this.#messages]
+      offset = await this.#writeChunks(stream, number, offset, sealed)
+      const hasGaps = this.#messages - before < offset - from
+      const isCompacted = this.#cluster.metadata.queueByUid(stream.uid)?.settings.stream?.compactionKey !== undefined
+      if (hasGaps && isCompacted && pass === COMPACTED_PASSES_MAX) {
+        throw new BackupError(`${queueLabel(stream)} is compacted faster than it is read`)
+      }
+      const next = hasGaps && isCompacted ? await snapshot.sealStream(stream) : undefined
+      if (next === undefined) break
+      sealed = next
+    }
+    await this.#write({ kind: 'streamEnd', queue: number, state: sealed.state })
+  }
+
+  /** Resolves to the offset at which a further pass would start. */
+  async #writeChunks(
+    stream: QueueRecord,
+    number: number,
+    from: number,
+    { state, endIndex }: SealedStream,
+  ): Promise<number> {
+    for (let offset = from; offset < state.endOffset; ) {
+      const page = await this.#cluster.askLeader(stream, 'readStream', { uid: stream.uid, offset, endIndex })
+      if (page === undefined) this.#warnings.push(`${queueLabel(stream)} was deleted during the backup`)
+      if (page === undefined || page.data.length === 0) break
+      await this.#writeMessages(number, page.data, page.value.messages)
+      offset = page.value.nextOffset
+    }
+    return state.endOffset
+  }
+
+  async #writeMessages(queue: number, data: Buffer, count: number): Promise<void> {
+    if (data.length > 0) await this.#write({ kind: 'messages', queue }, data)
+    this.#messages += count
+    this.#options.progress(this.#messages, Math.max(this.#messages, this.#total))
+  }
+
+  async #write(head: RecordHead, data?: Buffer): Promise<void> {
+    if (!(await this.#options.write(encodeRecord(head, data)))) throw new BackupError('ctl has disconnected')
+  }
+}
+
+/** An exclusive queue ends with its connection, and the other MQTT queues serve the connected clients of one node. */
+function isBackedUp({ exclusiveOwner, name }: QueueRecord): boolean {
+  return exclusiveOwner === undefined && (!isMqttQueue(name) || name === MQTT_RETAINED_QUEUE)
+}
+
+/** A queue that passes messages on is restored after its possible targets, so that their own messages stay first. */
+function rankOf(queue: QueueRecord): number {
+  if (isStream(queue)) return 0
+  if (isTransactionQueue(queue.name)) return 4
+  if (isDelayQueue(queue.name)) return 3
+  return queue.settings.deadLetterExchange !== undefined || isRetaining(queue) ? 2 : 1
+}
+
+type QueueSize = Pick<QueueHead, 'messages' | 'ready' | 'readyBytes'>
+
+function streamSize({ state }: SealedStream): QueueSize {
+  return { messages: state.endOffset - state.firstOffset, ready: 0, readyBytes: 0 }
+}
+
+function queueHead(record: QueueRecord, { messages, ready, readyBytes }: QueueSize): QueueHead {
+  const { vhost, name, durable, autoDelete } = record
+  const size = { messages, ready, readyBytes }
+  return {
+    kind: 'queue',
+    vhost,
+    name,
+    durable,
+    autoDelete,
+    isStream: isStream(record),
+    ...size,
+    ...dropLimitsOf(record),
+  }
+}
+
+/** The limits above which a queue drops messages. Those of an internal queue are its purpose. */
+export function dropLimitsOf({ name, settings }: QueueRecord): Pick<QueueHead, 'messagesMax' | 'bytesMax'> {
+  if (settings.overflow !== 'drop-head' || isInternalQueue(name)) return {}
+  const finite = (limit: number | undefined): number | undefined => (Number.isSafeInteger(limit) ? limit : undefined)
+  return { messagesMax: finite(settings.messagesMax), bytesMax: finite(settings.messageBytesMax) }
+}

@@ -1,0 +1,72 @@
+/**
+ * One node's part of a backup (decision 0040). It is opened on all nodes, and then sealed queue by queue.
+ *
+ * B1 From the opening on, a message that may have moved to another queue is retained. No queue is sealed before all nodes
+ * are open. So a message that is in any queue at that moment is in that queue's snapshot, wherever it moves afterwards.
+ * B2 From its seal on, a queue's snapshot retains every message that leaves before it is read. So it survives consumers,
+ * a purge, the deletion of the queue and a leader change. It does not survive this node.
+ */
+import type { Clock, QueueUid } from '@warren/kernel'
+import type { QueueRecord } from '@warren/model'
+import type { WatchEndings } from '../queues/local/pump/machine-host.ts'
+import type { QueueDirectory } from '../queues/queue-directory.ts'
+import { QueueSnapshot, type SealedQueue } from './queue-snapshot.ts'
+
+const EMPTY: SealedQueue = { messages: 0, ready: 0, readyBytes: 0, isEmpty: true, received: {} }
+
+export class NodeSnapshot {
+  readonly #directory: QueueDirectory
+  readonly #clock: Clock
+  readonly #queues = new Map<QueueUid, QueueSnapshot>()
+  readonly #wanted = new Set<QueueUid>()
+  #isSealed = false
+
+  constructor(directory: QueueDirectory, clock: Clock) {
+    this.#directory = directory
+    this.#clock = clock
+    directory.departureListeners.push(this.#left)
+  }
+
+  /** Undefined unless this node leads the queue in the epoch of `record`. */
+  seal(record: QueueRecord, epoch: number): SealedQueue | undefined {
+    if (record.epoch !== epoch || record.state !== 'running') return undefined
+    if (this.#directory.isIdle(record)) return EMPTY
+    const queue = this.#directory.localQueue(record.uid)
+    if (queue?.epoch !== epoch || queue.isClosed) return undefined
+    const sealed = this.#of(record.uid).seal(queue, this.#clock.wallMs())
+    if (!sealed.isEmpty) this.#wanted.add(record.uid)
+    return sealed
+  }
+
+  /** All queues of the backup are sealed. Releases the messages of the others. */
+  endSealing(): void {
+    this.#isSealed = true
+    for (const [uid, snapshot] of this.#queues) {
+      if (this.#wanted.has(uid)) continue
+      snapshot.releaseUpTo(Number.POSITIVE_INFINITY)
+      this.#queues.delete(uid)
+    }
+  }
+
+  queue(uid: QueueUid): QueueSnapshot | undefined {
+    return this.#queues.get(uid)
+  }
+
+  close(): void {
+    const listeners = this.#directory.departureListeners
+    if (listeners.includes(this.#left)) listeners.splice(listeners.indexOf(this.#left), 1)
+    this.#wanted.clear()
+    this.endSealing()
+  }
+
+  readonly #left: WatchEndings = (queue, index, position, ending) => {
+    const snapshot = this.#isSealed ? this.#queues.get(queue.uid) : this.#of(queue.uid)
+    snapshot?.left(queue, index, position, ending)
+  }
+
+  #of(uid: QueueUid): QueueSnapshot {
+    const snapshot = this.#queues.get(uid) ?? new QueueSnapshot(this.#directory.messageLog)
+    this.#queues.set(uid, snapshot)
+    return snapshot
+  }
+}

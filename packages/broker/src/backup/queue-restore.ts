@@ -1,0 +1,168 @@
+/**
+ * Writes the entries of a backup to a queue that this node leads. They bypass admission, because the queue has accepted
+ * them once: deduplication or a length limit would lose them. `restore-notes.ts` has the invariants.
+ */
+import {
+  type Clock,
+  HEAD_ARRIVED,
+  headArrival,
+  headFlags,
+  headTtlMs,
+  type LogIndex,
+  MessageRef,
+  NO_TTL,
+  writeArrival,
+} from '@warren/kernel'
+import { isBelowMinimum, isInternalQueue, QUEUE_TYPES } from '@warren/model'
+import { type DeadEnding, MESSAGE_REDELIVERED } from '@warren/queue'
+import type { LocalQueue } from '../queues/local/local-queue.ts'
+import { RESTORE_NOTE } from '../queues/notes/queue-notes.ts'
+import { parseProgress, progressText } from '../queues/notes/restore-notes.ts'
+import { returnsNote, returnsText } from '../queues/notes/return-notes.ts'
+import type { QueueDirectory } from '../queues/queue-directory.ts'
+import type { ExchangeTransactions } from '../transactions/exchange-transactions.ts'
+import { RESTORED_TARGETS_NOTE } from '../transactions/release-plan.ts'
+import type { EntryDetails, MessageEntry } from './message-entry.ts'
+
+export interface RestoreTarget {
+  readonly messages: number
+  readonly bytes: number
+  /** This restore has begun to write to the queue, or has reserved it. */
+  readonly isClaimed: boolean
+}
+
+interface RestoreDependencies {
+  readonly directory: QueueDirectory
+  readonly clock: Clock
+  /** Defined for the queue of a transactional exchange. */
+  readonly transactions: ExchangeTransactions | undefined
+}
+
+export class QueueRestore {
+  readonly #queue: LocalQueue
+  readonly #key: string
+  readonly #dependencies: RestoreDependencies
+  readonly #message = new MessageRef()
+
+  constructor(queue: LocalQueue, restoreId: string, dependencies: RestoreDependencies) {
+    this.#queue = queue
+    this.#key = RESTORE_NOTE + restoreId
+    this.#dependencies = dependencies
+  }
+
+  get target(): RestoreTarget {
+    const { machine, heldBytes, notes } = this.#queue
+    const messages = machine.readyCount + machine.unackedCount + machine.delayed.size + machine.endings.table.size
+    return { messages, bytes: heldBytes, isClaimed: notes.get(this.#key) !== undefined }
+  }
+
+  /** Reserves the queue, so that a repeated restore continues in it. False if the outcome is unknown. */
+  claim(): Promise<boolean> {
+    return this.#noteSafely(this.#text ?? progressText(parseProgress()))
+  }
+
+  /**
+   * `first` is the number of the queue's entries before these. Resolves to the number of entries that the queue had
+   * already, once all are safe, or to undefined if the outcome is unknown.
+   */
+  async write(first: number, entries: readonly MessageEntry[]): Promise<number | undefined> {
+    const queue = this.#queue
+    while (parseProgress(this.#text).count > 0) if (!(await this.#finishBatch())) return undefined // P2
+    if (queue.isClosed || isBelowMinimum(queue.record) || this.#dependencies.transactions?.isLoaded === false) {
+      return undefined
+    }
+    // The entries before `first` were reported as safe, although this leader may not have received the note that says so.
+    const done = Math.max(parseProgress(this.#text).done, first)
+    const missing = entries.slice(done - first)
+    queue.renewLease()
+    if (missing.length === 0) return entries.length
+    queue.note(this.#key, progressText({ done, first: queue.nextIndex, count: missing.length })) // P1
+    for (const entry of missing) this.#add(entry)
+    return (await this.#finishBatch()) ? entries.length - missing.length : undefined
+  }
+
+  get #text(): string | undefined {
+    return this.#queue.notes.get(this.#key)
+  }
+
+  async #finishBatch(): Promise<boolean> {
+    const text = this.#text ?? ''
+    if (!(await this.#noteSafely(text)) || this.#queue.isClosed) return false
+    const { done, count } = parseProgress(text)
+    if (this.#text === text) this.#queue.note(this.#key, progressText({ done: done + count, first: 0, count: 0 }))
+    return true
+  }
+
+  #noteSafely(text: string): Promise<boolean> {
+    if (this.#queue.isClosed) return Promise.resolve(false)
+    return new Promise((resolve) => this.#dependencies.directory.noteSafely(this.#queue, [this.#key, text], resolve))
+  }
+
+  /** Takes exactly one index. */
+  #add({ record, isRedelivered, queueTtlMs, details }: MessageEntry): void {
+    const queue = this.#queue
+    const { directory, clock, transactions } = this.#dependencies
+    const index = queue.nextIndex
+    const message = record && this.#read(record, queueTtlMs)
+    const wallMs = clock.wallMs()
+    for (const { exchange, id, leftMs } of details.ids ?? []) {
+      const untilMs = leftMs === null ? Number.POSITIVE_INFINITY : leftMs && wallMs + leftMs
+      const isTransient = message?.isPersistent === false
+      queue.admission.restoreId(exchange, { id, index, untilMs, isTransient, isSure: message === undefined })
+    }
+    if (message === undefined || transactions?.restore(message, index) === false) {
+      queue.machine.skipIndex()
+      return
+    }
+    if (transactions !== undefined && details.targets !== undefined) {
+      queue.note(RESTORED_TARGETS_NOTE + index, JSON.stringify(details.targets))
+    }
+    const isMarked = isRedelivered && !isInternalQueue(queue.record.name)
+    if (isMarked) queue.markNextRedelivered()
+    directory.enqueueRestored(queue, message, isMarked ? MESSAGE_REDELIVERED : 0)
+    this.#restoreState(index, details)
+  }
+
+  /** Gives the message the TTL that it had left, as far as the queue's present TTL allows. */
+  #read(record: Buffer, queueTtlMs: number): MessageRef {
+    const { settings } = this.#queue.record
+    const message = this.#message
+    const flags = headFlags(record, 0)
+    const ownTtlMs = headTtlMs(record, 0) === NO_TTL ? Number.POSITIVE_INFINITY : headTtlMs(record, 0)
+    const formerTtlMs = Math.min(ownTtlMs, queueTtlMs)
+    const presentTtlMs = Math.min(ownTtlMs, settings.messageTtlMs ?? Number.POSITIVE_INFINITY)
+    if ((flags & HEAD_ARRIVED) === 0 && presentTtlMs < formerTtlMs) {
+      writeArrival(record, 0, flags, Math.max(0, headArrival(record, 0) - (formerTtlMs - presentTtlMs)))
+    }
+    message.read(record, 0, record.length)
+    if (formerTtlMs < presentTtlMs) message.limitTo(formerTtlMs)
+    if (QUEUE_TYPES[settings.type].isAlwaysDurable) message.persist()
+    return message
+  }
+
+  #restoreState(index: LogIndex, { returns = 0, delay, ending, annotations }: EntryDetails): void {
+    const queue = this.#queue
+    const { machine } = queue
+    const { clock } = this.#dependencies
+    if (annotations !== undefined) queue.annotate(index, Buffer.from(annotations, 'base64'))
+    const delayMs = Math.min(delay?.ms ?? 0, machine.returns.longestMs)
+    if (returns > 0) {
+      machine.returns.recall(index, returns)
+      queue.note(returnsNote(index), returnsText(returns, delayMs && clock.wallMs() + delayMs, delay?.group ?? 0))
+    }
+    // Without a dead-letter target the message would be dropped, so it stays ready.
+    if (ending !== undefined && machine.endings.isDeadLettering) {
+      const reason = ending === 'unknown' ? this.#likelyEnding(index, returns) : ending
+      if (machine.held.takeOut(index))
+        machine.endings.end(index, machine.held.foundPosition, machine.held.foundMeta, reason)
+      queue.pump.mark()
+    } else if (delayMs > 0) machine.restoreDelay(index, clock.nowMs() + delayMs, delay?.group ?? 0)
+  }
+
+  #likelyEnding(index: LogIndex, returns: number): DeadEnding {
+    const { machine } = this.#queue
+    if (returns > (machine.returns.max ?? returns)) return 'deliveryLimit'
+    const deadlineMs = machine.held.peek(index)?.deadlineMs ?? Number.POSITIVE_INFINITY
+    return deadlineMs <= this.#dependencies.clock.nowMs() ? 'expired' : 'rejected'
+  }
+}

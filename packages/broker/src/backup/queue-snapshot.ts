@@ -1,0 +1,210 @@
+/**
+ * The messages that one queue had when its snapshot was sealed. Nothing is copied: a message is read from the queue, or,
+ * if it has left meanwhile, through a reference that keeps it in the message log until it has been read.
+ */
+import { ByteWriter } from '@warren/codec'
+import {
+  fail,
+  headBodyBytes,
+  type LogIndex,
+  MessageRef,
+  ok,
+  type Position,
+  PositionTable,
+  type Result,
+} from '@warren/kernel'
+import { isDelayQueue, isTransactionQueue, type Metadata } from '@warren/model'
+import { type DeadEnding, type Ending, isDeadEnding, MESSAGE_REDELIVERED } from '@warren/queue'
+import type { MessageLog } from '@warren/storage'
+import type { LocalQueue } from '../queues/local/local-queue.ts'
+import type { TtlEras } from '../queues/notes/ttl-eras.ts'
+import { RESTORED_TARGETS_NOTE } from '../transactions/release-plan.ts'
+import { type EntryDetails, writeEntry } from './message-entry.ts'
+import {
+  type ReceivedByTargets,
+  type ReceivedSequences,
+  ReleasedMessages,
+  receivedSequences,
+} from './released-messages.ts'
+import { SnapshotNotes } from './snapshot-notes.ts'
+
+/** A page takes about a millisecond to fill. It ends with the entry that exceeds the size. */
+export const PAGE_BYTES = 262_144
+const PAGE_ENTRIES_MAX = 1_024
+/** The first lookup of a page, before the size of its messages is known. */
+const FIRST_ENTRIES = 256
+
+export interface SealedQueue {
+  readonly messages: number
+  /** The messages that count towards a length limit once restored, and their body bytes. */
+  readonly ready: number
+  readonly readyBytes: number
+  readonly isEmpty: boolean
+  readonly received: ReceivedSequences
+}
+
+export interface QueuePage {
+  readonly bytes: Buffer
+  readonly messages: number
+  /** The index after which the next page starts. Undefined at the end. */
+  readonly last: number | undefined
+}
+
+interface Sealed {
+  readonly queue: LocalQueue
+  readonly wallMs: number
+  readonly notes: SnapshotNotes
+  readonly eras: TtlEras
+  /** The targets of transactional messages that an earlier restore has fixed. */
+  readonly targets: ReadonlyMap<string, string>
+}
+
+export class QueueSnapshot {
+  readonly #messageLog: MessageLog
+  /** The messages that have left the queue and have not been read. */
+  readonly #retained = new PositionTable()
+  /** The reasons of the messages that were dead-lettered before the seal. */
+  readonly #endings = new Map<number, DeadEnding>()
+  readonly #released = new ReleasedMessages()
+  readonly #message = new MessageRef()
+  #sealed: Sealed | undefined = undefined
+  /** The snapshot consists of the indexes above `#after`, up to `#last`. */
+  #after = 0
+  #last = Number.POSITIVE_INFINITY
+  #entriesPerPage = FIRST_ENTRIES
+
+  constructor(messageLog: MessageLog) {
+    this.#messageLog = messageLog
+  }
+
+  /** A message has left the queue, and is about to be released. */
+  left(
+    queue: Pick<LocalQueue, 'uid' | 'record' | 'notes' | 'machine'>,
+    index: LogIndex,
+    at: Position,
+    ending: Ending,
+  ): void {
+    if (index <= this.#after || index > this.#last || ending === 'damaged' || this.#retained.has(index)) return
+    if (this.#sealed === undefined) {
+      // Before the seal, only a message that may have moved to another queue matters.
+      if (isDeadEnding(ending) && queue.machine.endings.isDeadLettering) this.#endings.set(index, ending)
+      else if (ending !== 'acknowledged') return
+    }
+    if (isTransactionQueue(queue.record.name) && !this.#released.has(index)) this.#released.readPlans(queue, this.#last)
+    this.#messageLog.retain(at, 1)
+    this.#retained.set(index, at, 0)
+  }
+
+  seal(queue: LocalQueue, wallMs: number): SealedQueue {
+    const { machine } = queue
+    const notes = new SnapshotNotes(queue, wallMs)
+    const targets = new Map(queue.notes.startingWith(RESTORED_TARGETS_NOTE))
+    this.#sealed = { queue, wallMs, notes, eras: queue.ttlEras, targets }
+    this.#last = queue.lastIndex
+    let ready = machine.readyCount + machine.unackedCount + machine.delayed.size
+    let readyBytes = queue.heldBytes
+    const messages = ready + machine.endings.table.size + this.#retained.size
+    this.#retained.forEach((index, position) => {
+      const ending = this.#endings.get(index)
+      if (ending !== undefined) {
+        notes.setEnding(index, ending)
+        return
+      }
+      ready += 1
+      readyBytes += this.#bodyBytesAt(position as Position) // `left` has stored it.
+    })
+    return { messages, ready, readyBytes, isEmpty: messages === 0 && !notes.hasIds, received: receivedSequences(queue) }
+  }
+
+  /** The entries above index `after`. Those up to it are released, so a page can be read again until the next one is. */
+  async read(after: number, received: ReceivedByTargets, metadata: Metadata): Promise<Result<QueuePage, string>> {
+    const sealed = this.#sealed
+    if (sealed === undefined || after < this.#after) return fail('its snapshot no longer has these messages')
+    this.releaseUpTo(after)
+    const { queue, notes } = sealed
+    if (isTransactionQueue(queue.record.name)) this.#released.readPlans(queue, this.#last)
+    const indexes = this.#indexesAfter(sealed, after)
+    const writer = new ByteWriter(indexes.length === 0 ? 0 : PAGE_BYTES + PAGE_BYTES / 8)
+    let [messages, entries] = [0, 0]
+    for (const index of indexes) {
+      if (writer.length >= PAGE_BYTES) break
+      let position = this.#positionOf(queue, index)
+      while (position !== undefined && !this.#messageLog.isInMemory(position)) {
+        if (this.#messageLog.damage.has(position)) return fail('a message is damaged on disk')
+        const awaited = position
+        await new Promise<void>((resolve) => this.#messageLog.fetch(awaited, resolve))
+        if (this.#after !== after) return fail('its snapshot was released')
+        position = this.#positionOf(queue, index)
+      }
+      entries += 1
+      const details = this.#detailsOf(sealed, index, received, metadata)
+      if (position !== undefined && details?.targets?.length !== 0) {
+        this.#write(writer, sealed, index, position, details)
+        messages += 1
+      } else if (details?.ids !== undefined) {
+        writeEntry(writer, undefined, false, Number.POSITIVE_INFINITY, { ids: notes.detailsOf(index)?.ids })
+      }
+    }
+    this.#entriesPerPage = Math.min(PAGE_ENTRIES_MAX, Math.ceil(entries * 1.25) + 16)
+    return ok({ bytes: writer.view(), messages, last: indexes[entries - 1] })
+  }
+
+  releaseUpTo(last: number): void {
+    this.#after = last
+    while (this.#retained.size > 0) {
+      const indexes = this.#retained.near(0, false, PAGE_ENTRIES_MAX)
+      for (const index of indexes) {
+        if (index > last) return
+        this.#retained.take(index)
+        this.#messageLog.release(this.#retained.takenPosition as Position) // `left` has stored it.
+      }
+    }
+  }
+
+  /** A message that was acknowledged a moment ago is almost always in memory. */
+  #bodyBytesAt(position: Position): number {
+    if (!this.#messageLog.isInMemory(position)) return 0
+    this.#messageLog.locate(position)
+    return headBodyBytes(this.#messageLog.located.buffer, this.#messageLog.located.recordStart)
+  }
+
+  #indexesAfter({ queue, notes }: Sealed, after: number): readonly LogIndex[] {
+    const max = this.#entriesPerPage
+    const held = queue.machine.held.near(after + 1, false, max)
+    const others = [...this.#retained.near(after + 1, false, max), ...notes.idIndexes(after + 1, max)]
+    const all = others.length === 0 ? held : [...new Set([...held, ...others])].sort((a, b) => a - b).slice(0, max)
+    return all.filter((index) => index <= this.#last) as LogIndex[] // The queue has assigned them.
+  }
+
+  #positionOf(queue: LocalQueue, index: LogIndex): Position | undefined {
+    return this.#retained.find(index) ? (this.#retained.takenPosition as Position) : queue.positionOf(index)
+  }
+
+  #detailsOf(
+    sealed: Sealed,
+    index: LogIndex,
+    received: ReceivedByTargets,
+    metadata: Metadata,
+  ): EntryDetails | undefined {
+    const details = sealed.notes.detailsOf(index)
+    const fixed = sealed.targets.size === 0 ? undefined : sealed.targets.get(RESTORED_TARGETS_NOTE + index)
+    // The restore has written the note.
+    const targets =
+      this.#released.missingTargets(index, received, metadata) ?? (fixed && (JSON.parse(fixed) as string[]))
+    return targets === undefined || targets === '' ? details : { ...details, targets }
+  }
+
+  #write(writer: ByteWriter, sealed: Sealed, index: LogIndex, at: Position, details: EntryDetails | undefined): void {
+    const { queue, wallMs, notes, eras } = sealed
+    const { held } = queue.machine
+    const isRedelivered = !held.find(index) || (held.foundMeta & MESSAGE_REDELIVERED) !== 0 || notes.wasDelivered(index)
+    this.#messageLog.locate(at)
+    const { buffer, recordStart, contentEnd } = this.#messageLog.located
+    const message = this.#message
+    message.read(buffer, recordStart, contentEnd)
+    // A delayed message keeps its due time. Any other keeps its age, so that no TTL passes while it is in the backup.
+    if (!isDelayQueue(queue.record.name)) message.depart(wallMs)
+    writeEntry(writer, message, isRedelivered, eras.ttlOf(index), details)
+    message.dropSource()
+  }
+}

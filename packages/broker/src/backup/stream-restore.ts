@@ -1,0 +1,147 @@
+/**
+ * Writes the chunks of a backup to a stream that this node leads, with their offsets and times. Each chunk carries the
+ * progress of the restore as a tracking entry, so every later leader has both or neither.
+ */
+import {
+  CHUNK_HEADER_BYTES,
+  ChunkBuilder,
+  type ChunkCrc32,
+  checkChunk,
+  chunkBytes,
+  chunkDeliveredBytes,
+  chunkEndOffset,
+  chunkEntries,
+  chunkFilterBytes,
+  chunkFirstOffset,
+  chunkRecords,
+  chunkTimeMs,
+  EntryCursor,
+  FILTER_VALUE_BYTES_MAX,
+  TRAILER_FIXED_BYTES,
+} from '@warren/codec'
+import { parseJson } from '@warren/model'
+import { z } from 'zod'
+import { GROUP_STATE_PREFIX } from '../streams/groups/group-store.ts'
+import type { LeaderService } from '../streams/leader/leader-service.ts'
+import type { RestoreTarget } from './queue-restore.ts'
+import type { StreamState } from './stream-backup.ts'
+
+/** The state's value is the source offset up to which the stream is restored, `same` or `moved`, and `end` at the end. */
+const PROGRESS_STATE = 'amq.restore.'
+
+/** The member that held a group belongs to the cluster of the backup, so it is dropped. */
+const GROUP_STATE = z.object({
+  generation: z.number(),
+  isAtStart: z.boolean().optional(),
+  missed: z.number(),
+  deliveredEnd: z.number(),
+})
+
+export interface StreamWrite {
+  /** The messages that the stream had already. */
+  readonly skipped: number
+  /** The stream has other messages, so the restored ones get new offsets. */
+  readonly isMoved: boolean
+}
+
+/** Splits the bytes of a backup into chunks of messages. Returns undefined if a chunk is malformed. */
+export function readChunks(bytes: Buffer, crc32: ChunkCrc32): readonly Buffer[] | undefined {
+  const chunks: Buffer[] = []
+  for (let at = 0; at < bytes.length; at += chunkBytes(bytes, at)) {
+    if (checkChunk(bytes, at, bytes.length, crc32) !== 'valid') return undefined
+    const chunk = bytes.subarray(at, at + chunkBytes(bytes, at))
+    if (!hasValidEntries(chunk) || !Number.isSafeInteger(chunkEndOffset(chunk) + chunkTimeMs(chunk))) return undefined
+    chunks.push(chunk)
+  }
+  return chunks
+}
+
+function hasValidEntries(chunk: Buffer): boolean {
+  const entriesEnd = chunkDeliveredBytes(chunk)
+  const filtersEnd = entriesEnd + TRAILER_FIXED_BYTES + chunkFilterBytes(chunk)
+  let [entries, records, end] = [0, 0, CHUNK_HEADER_BYTES]
+  for (const entry = new EntryCursor().open(chunk); entry.next(); end = entry.end) {
+    const isFilterValid = entry.filterEnd <= filtersEnd && entry.filterEnd - entry.filterStart <= FILTER_VALUE_BYTES_MAX
+    if (!isFilterValid || entry.records === 0) return false
+    entries += 1
+    records += entry.records
+  }
+  const isCounted = entries > 0 && entries === chunkEntries(chunk) && records === chunkRecords(chunk)
+  return isCounted && end === entriesEnd && filtersEnd <= chunk.length
+}
+
+export class StreamRestore {
+  readonly #service: LeaderService
+  readonly #name: string
+  readonly #builder = new ChunkBuilder()
+
+  constructor(service: LeaderService, restoreId: string) {
+    this.#service = service
+    this.#name = PROGRESS_STATE + restoreId
+  }
+
+  /** A stream whose messages were removed is not empty, because their offsets cannot be used again. */
+  get target(): RestoreTarget {
+    const isClaimed = this.#service.intake.tracking.states.has(this.#name)
+    return { messages: this.#service.leader.log.endOffset, bytes: 0, isClaimed }
+  }
+
+  /** Resolves once the chunks are committed. Undefined if the stream has other messages and `mayAppend` is false. */
+  async write(chunks: readonly Buffer[], mayAppend: boolean): Promise<StreamWrite | undefined> {
+    const { leader } = this.#service
+    const progress = this.#progress()
+    const { isMoved } = progress
+    const missing = chunks.filter((chunk) => chunkFirstOffset(chunk) >= progress.offset)
+    if (isMoved && !mayAppend && missing.length > 0) return undefined
+    let skipped = chunks.reduce((sum, chunk) => sum + chunkRecords(chunk), 0)
+    for (const chunk of missing) {
+      skipped -= chunkRecords(chunk)
+      for (const entry = new EntryCursor().open(chunk); entry.next(); ) this.#builder.copyEntry(entry)
+      this.#track(`${chunkEndOffset(chunk)} ${isMoved ? 'moved' : 'same'}`)
+      leader.appendRestored(this.#builder, isMoved ? 0 : chunkFirstOffset(chunk), chunkTimeMs(chunk))
+    }
+    await this.#committed()
+    return { skipped, isMoved }
+  }
+
+  /** Restores the state that follows the last chunk. Stored offsets would be wrong for messages that have moved. */
+  async finish({ firstOffset, endOffset, sequences, offsets, states }: StreamState): Promise<StreamWrite> {
+    const { isMoved, isFinished } = this.#progress()
+    const builder = this.#builder
+    if (!isFinished && !isMoved) {
+      for (const [name, value] of sequences) builder.track({ kind: 'sequence', name, value: BigInt(value) })
+      for (const [name, value] of offsets) builder.track({ kind: 'offset', name, value: BigInt(value) })
+      for (const [name, text] of states) {
+        const isGroup = name.startsWith(GROUP_STATE_PREFIX)
+        builder.track({
+          kind: 'state',
+          name,
+          value: isGroup ? JSON.stringify(GROUP_STATE.safeParse(parseJson(text)).data) : text,
+        })
+      }
+      if (firstOffset > 0) builder.track({ kind: 'head', name: '', value: BigInt(firstOffset) })
+    }
+    if (!isFinished) {
+      this.#track(`${endOffset} ${isMoved ? 'moved' : 'same'} end`)
+      this.#service.leader.appendRestored(builder, isMoved ? 0 : endOffset, 0)
+    }
+    await this.#committed()
+    return { skipped: 0, isMoved }
+  }
+
+  #progress(): { readonly offset: number; readonly isMoved: boolean; readonly isFinished: boolean } {
+    const text = this.#service.intake.tracking.states.get(this.#name) ?? '0 same'
+    const [offset, mode, end] = text.split(' ')
+    const isFinished = end !== undefined
+    const hasOthers = !isFinished && this.#service.leader.log.endOffset !== Number(offset)
+    return { offset: Number(offset), isMoved: mode === 'moved' || hasOthers, isFinished }
+  }
+
+  #track(value: string): void {
+    this.#builder.track({ kind: 'state', name: this.#name, value })
+  }
+
+  #committed(): Promise<void> {
+    return new Promise((resolve) => this.#service.intake.whenCommitted(resolve))
+  }
+}

@@ -1,0 +1,48 @@
+/**
+ * The notes that record how many entries of a backup a queue has received, so that a repeated restore skips them.
+ *
+ * P1 The note of a batch precedes its messages, in the log and on the mirrors. It names their indexes, so a leader can
+ * tell how much of the batch it has.
+ * P2 A batch counts as restored only once it is safe, and no further batch begins before that.
+ * P3 The messages of an unsafe batch are not forwarded to the next leader, because the restore sends them again.
+ */
+import type { LogIndex } from '@warren/kernel'
+import type { QueueMachine } from '@warren/queue'
+import type { LocalRequest } from '../../queue-operations.ts'
+import { type QueueNotes, RESTORE_NOTE } from './queue-notes.ts'
+
+export interface RestoreProgress {
+  /** The number of entries that are safe. */
+  readonly done: number
+  /** The indexes of the batch that follows those entries. `count` is 0 if there is none. */
+  readonly first: number
+  readonly count: number
+}
+
+export function progressText({ done, first, count }: RestoreProgress): string {
+  return `${done} ${first} ${count}`
+}
+
+export function parseProgress(text = ''): RestoreProgress {
+  const [done = 0, first = 0, count = 0] = text.split(' ').map(Number)
+  return { done, first, count }
+}
+
+/** Cuts each unsafe batch to the part that this leader has (P1). Call it before the queue assigns an index. */
+export function recallRestores(machine: QueueMachine<LocalRequest>, notes: QueueNotes, hasMirrors: boolean): void {
+  for (const [key, text] of notes.startingWith(RESTORE_NOTE)) {
+    const { done, first, count } = parseProgress(text)
+    if (count === 0) continue
+    const last = first + count - 1
+    // A mirror that reconnects gets new messages before the missing ones, so an index beyond the batch proves nothing.
+    const isProof = machine.lastIndex <= last || !hasMirrors
+    const reached = isProof ? Math.min(machine.lastIndex, last) : (machine.held.near(last, true, 1)[0] ?? 0)
+    notes.set(key, progressText({ done, first, count: Math.max(0, reached - first + 1) }))
+  }
+}
+
+/** Returns a test for the messages of unsafe batches (P3). */
+export function unsafelyRestored(notes: QueueNotes): (index: LogIndex) => boolean {
+  const batches = notes.startingWith(RESTORE_NOTE).map(([, text]) => parseProgress(text))
+  return (index) => batches.some(({ first, count }) => index >= first && index < first + count)
+}

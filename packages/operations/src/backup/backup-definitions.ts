@@ -1,0 +1,101 @@
+/** The definitions in a backup: the part that a selection needs, and its import into a cluster with other nodes. */
+import type { DefinitionsPart, DefinitionsTarget } from '@warren/backup'
+import { fail, ok, type QueueName, stringifyJson, type VhostName } from '@warren/kernel'
+import { type Json, type Metadata, type QueueRecord, VHOST_LIMITS } from '@warren/model'
+import { OPERATOR_POLICY, PRODUCT_NAME, parseDefinitions, sectionOf } from '../definitions/definition-document.ts'
+import { definitionSections } from '../definitions/export-definitions.ts'
+import { checkDefinitions, importDefinitions } from '../definitions/import-definitions.ts'
+import { definitionOf } from '../definitions/rabbitmq-policy.ts'
+import type { Place } from '../node/node-control.ts'
+import type { JsonObject } from '../registry/fields.ts'
+
+/** In characters. A part is parsed and written in one turn. */
+const PART_LENGTH = 262_144
+const CLUSTER_SECTIONS = ['users', 'permissions', 'topic_permissions', 'global_parameters']
+
+export interface BackupSelection {
+  /** Undefined selects the whole cluster. */
+  readonly vhosts: ReadonlySet<string> | undefined
+  /** Undefined selects all queues of the vhosts. */
+  readonly isSelected: ((queue: QueueRecord) => boolean) | undefined
+}
+
+/** The objects are those of this call; they are turned into text as the result is read. */
+export function definitionParts(metadata: Metadata, selection: BackupSelection): Iterable<DefinitionsPart> {
+  const sections = definitionSections(metadata)
+  return (function* () {
+    for (const { name, items } of sections) {
+      const parts = { early: [] as string[], late: [] as string[] }
+      let length = 0
+      for (const item of items) {
+        if (!isWanted(metadata, selection, name, item)) continue
+        const text = stringifyJson(item)
+        parts[name === 'parameters' && isLink(item) ? 'late' : 'early'].push(text)
+        length += text.length
+        if (length < PART_LENGTH) continue
+        yield* partsOf(name, parts.early.splice(0), parts.late.splice(0))
+        length = 0
+      }
+      yield* partsOf(name, parts.early, parts.late)
+    }
+  })()
+}
+
+function* partsOf(section: string, early: readonly string[], late: readonly string[]): Iterable<DefinitionsPart> {
+  const documentOf = (texts: readonly string[]): string =>
+    `{"product_name":"${PRODUCT_NAME}","${section}":[${texts.join()}]}`
+  if (early.length > 0) yield { text: documentOf(early), followsMessages: false }
+  if (late.length > 0) yield { text: documentOf(late), followsMessages: true }
+}
+
+function isLink({ component }: JsonObject): boolean {
+  return component !== OPERATOR_POLICY && component !== VHOST_LIMITS
+}
+
+function isWanted(
+  metadata: Metadata,
+  { vhosts, isSelected }: BackupSelection,
+  section: string,
+  item: JsonObject,
+): boolean {
+  if (vhosts === undefined) return true
+  const vhost = String(item[section === 'vhosts' ? 'name' : 'vhost']) as VhostName // Only looked up, like the queue.
+  if (CLUSTER_SECTIONS.includes(section) || !vhosts.has(vhost)) return false
+  if (isSelected === undefined) return true
+  if (section === 'parameters') return !isLink(item)
+  if (section !== 'queues' && item['destination_type'] !== 'queue') return true
+  const queue = metadata.queue(vhost, String(item[section === 'queues' ? 'name' : 'destination']) as QueueName)
+  return queue !== undefined && isSelected(queue)
+}
+
+export function definitionsTarget(place: Place, isDryRun: boolean): DefinitionsTarget {
+  return {
+    async load(bytes) {
+      const parsed = parseDefinitions(bytes)
+      if (!parsed.ok) return fail({ text: parsed.error, mayPass: false })
+      const warnings: string[] = []
+      const policies = sectionOf(parsed.value, 'policies').map((policy) => forMembers(place, policy, warnings))
+      const document = { ...parsed.value, policies }
+      if (isDryRun) {
+        const problem = await checkDefinitions(place, document, {})
+        return problem === undefined ? ok(warnings) : fail({ text: problem.text, mayPass: false })
+      }
+      const imported = await importDefinitions(place, document)
+      if (imported.ok) return ok([...warnings, ...imported.value.warnings])
+      const { text, cause } = imported.error
+      return fail({ text, mayPass: cause?.kind === 'unavailable' || cause?.kind === 'outcomeUnknown' })
+    },
+  }
+}
+
+/** A policy that names absent nodes would leave its queues with fewer mirrors than they had. */
+function forMembers({ app }: Place, policy: JsonObject, warnings: string[]): JsonObject {
+  const definition = definitionOf(policy)
+  const nodes = definition['ha-params']
+  const isMember = (node: Json): boolean => [...app.metadata.members()].some(({ name }) => name === node)
+  if (definition['ha-mode'] !== 'nodes' || !Array.isArray(nodes) || nodes.every(isMember)) return policy
+  warnings.push(
+    `policy '${policy['name']}' in vhost '${policy['vhost']}' names nodes that are not members: its ha-mode becomes exactly ${nodes.length}`,
+  )
+  return { ...policy, definition: { ...definition, 'ha-mode': 'exactly', 'ha-params': nodes.length } }
+}

@@ -1,0 +1,43 @@
+/** Declares and deletes the queues of the backup workload. New ones have other uids and leaders, as in another cluster. */
+import { EMPTY_TABLE, plainToTable } from '@warren/codec'
+import type { ExchangeName, NodeId, PolicyName, QueueName, RoutingKey } from '@warren/kernel'
+import type { MirrorCluster } from '../cluster/mirror-cluster.ts'
+import { VHOST } from '../combined/queue-plan.ts'
+import type { World } from '../world/world.ts'
+import { COMMIT_QUEUES, DEAD_QUEUE, DIRECT_QUEUES, EXCHANGE, WAITING_QUEUE } from './backup-ledger.ts'
+
+const COMMON = { vhost: VHOST, durable: true, autoDelete: false }
+const SOURCE = EXCHANGE as ExchangeName
+
+export function declareTopology({ consensus, nodes }: MirrorCluster, world: World): void {
+  const settings = { 'x-transactional-type': 'fanout', 'x-check-queue': 'checks', 'x-check-after': 3_600_000 }
+  const exchange = { name: SOURCE, type: 'x-transactional', internal: false, arguments: plainToTable(settings) }
+  consensus.decide({ kind: 'declareExchange', ...COMMON, ...exchange })
+  const definition = JSON.stringify({ 'ha-mode': 'exactly', 'ha-params': 2, 'ha-sync-mode': 'automatic' })
+  const policy = { name: 'mirrored' as PolicyName, pattern: '^mirrored$', applyTo: 'queues', priority: 0 } as const
+  consensus.decide({ kind: 'setPolicy', vhost: VHOST, ...policy, definition })
+  for (const text of [...DIRECT_QUEUES, WAITING_QUEUE, DEAD_QUEUE, ...COMMIT_QUEUES]) {
+    const type = text.endsWith('stream') ? 'stream' : text === 'classic' || text === 'mirrored' ? 'classic' : 'quorum'
+    const deadLettering =
+      text === WAITING_QUEUE ? { 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': DEAD_QUEUE } : {}
+    const leader = world.pick([...nodes.keys()]) as NodeId // There are at least two nodes.
+    const queue = { name: text as QueueName, exclusive: false, serverNamed: false, leader, mirrors: [] }
+    consensus.decide({
+      kind: 'declareQueue',
+      ...COMMON,
+      ...queue,
+      arguments: plainToTable({ 'x-queue-type': type, ...deadLettering }),
+    })
+  }
+  for (const name of COMMIT_QUEUES) {
+    const binding = { vhost: VHOST, source: SOURCE, routingKey: '' as RoutingKey, arguments: EMPTY_TABLE }
+    consensus.decide({ kind: 'bind', ...binding, destination: { kind: 'queue', name: name as QueueName } })
+  }
+}
+
+export function deleteTopology({ consensus }: MirrorCluster): void {
+  consensus.decide({ kind: 'deleteExchange', vhost: VHOST, name: SOURCE, ifUnused: false })
+  for (const { name, uid } of [...consensus.truth.queues()]) {
+    consensus.decide({ kind: 'deleteQueue', vhost: VHOST, name, uid, force: false })
+  }
+}

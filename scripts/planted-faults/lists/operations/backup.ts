@@ -1,0 +1,50 @@
+/** Faults in online backup and restore. */
+import type { PlantedFault } from '../../planted-fault.ts'
+
+const SIMULATION = 'test/sim/backup.test.ts'
+const FOLDER = 'packages/broker/src/backup'
+
+export const BACKUP_FAULTS: readonly PlantedFault[] = [
+  {
+    name: 'backup/misses-a-message-that-leaves',
+    file: `${FOLDER}/node-snapshot.ts`,
+    original: 'snapshot?.left(queue, index, position, ending)',
+    faulty: '',
+    test: SIMULATION,
+  },
+  {
+    name: 'backup/repeats-a-released-commit',
+    file: `${FOLDER}/released-messages.ts`,
+    original: 'if (release === undefined) return undefined',
+    faulty: 'if (release === undefined || index > 0) return undefined',
+    test: SIMULATION,
+  },
+  {
+    name: 'backup/rerun-repeats-messages',
+    file: `${FOLDER}/queue-restore.ts`,
+    original: 'Math.max(parseProgress(this.#text).done, first)',
+    faulty: 'first',
+    test: SIMULATION,
+  },
+  {
+    name: 'backup/rerun-repeats-chunks',
+    file: `${FOLDER}/stream-restore.ts`,
+    original: 'chunkFirstOffset(chunk) >= progress.offset',
+    faulty: 'chunkFirstOffset(chunk) >= 0',
+    test: SIMULATION,
+  },
+  {
+    name: 'backup/new-leader-trusts-an-unsafe-batch',
+    file: 'packages/broker/src/queues/notes/restore-notes.ts',
+    original: 'count: Math.max(0, reached - first + 1)',
+    faulty: 'count',
+    test: 'packages/backup/src/backup.test.ts',
+  },
+  {
+    name: 'backup/forwards-an-unsafe-batch',
+    file: 'packages/broker/src/queues/resend/hand-on.ts',
+    original: ' || isRestored(index)',
+    faulty: '',
+    test: 'packages/backup/src/backup.test.ts',
+  },
+]
