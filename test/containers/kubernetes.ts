@@ -127,7 +127,7 @@ async function checkManifest(space: Namespace): Promise<void> {
   spec.containers[0].securityContext.allowPrivilegeEscalation = true
   await assert.rejects(
     space.create('pods', { metadata: { name: 'control' }, spec }),
-    /violates PodSecurity "restricted/,
+    /violates PodSecurity .*restricted.*allowPrivilegeEscalation/,
   )
   passed('Pod Security admits these pods, and refuses the same pod with privilege escalation')
 
