@@ -2,6 +2,7 @@
 // same messages as the `mirrored-latency` row, without AMQP, queues or a cluster. `--at-leader` corresponds to
 // `mirrored-latency-at-leader`, and `--rate 2000` to `mirrored-steady`. `--queues 200` measures the best rate for
 // `small-clients` instead: every node leads a third of the queues, serves their clients, and mirrors the other two.
+// `--large` measures the best rate for `quorum-64k`.
 import { type ChildProcess, fork } from 'node:child_process'
 import { constants, fsyncSync, mkdtempSync, openSync, rmSync, writeFileSync, writev } from 'node:fs'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
@@ -9,14 +10,16 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { readFlags, wholeNumber } from '../command-line.ts'
 
-const USAGE = `Usage: node scripts/bench/floor.ts [--seconds N] [--at-leader] [--rate N] [--queues N]
+const USAGE = `Usage: node scripts/bench/floor.ts [--seconds N] [--at-leader] [--rate N] [--queues N] [--large]
 --seconds 1 to 1000, default 6; --rate 1 to 100000 messages a second, default one after the other;
---queues 1 to 1000, each with one publisher and one consumer`
+--queues 1 to 1000, each with one publisher and one consumer; --large: 64 KiB, 200 in flight`
 const NODE_FLAG = '--node'
+const LARGE_FLAGS = process.argv.includes('--large') ? ['--large'] : []
+const LARGE_IN_FLIGHT = 200
 const LOOPBACK = '127.0.0.1'
 const DISK_BYTES = 16 * 1024 * 1024
 
-/** A frame is its length (u16), its index in `KINDS` (u8), and zeros. */
+/** A frame is its index in `KINDS` (u8) and zeros. Its kind determines its length. */
 const KINDS = ['publish', 'replicate', 'deliver', 'stored', 'confirm', 'ack', 'settle', 'join', 'consume'] as const
 type Kind = (typeof KINDS)[number]
 const FRAMES = Object.fromEntries(KINDS.map((kind) => [kind, frameOf(kind)])) as Readonly<Record<Kind, Buffer>>
@@ -25,22 +28,26 @@ if (process.argv[2] === NODE_FLAG) await runNode(process.argv[3] ?? '', Number(p
 else await measure()
 
 function frameOf(kind: Kind): Buffer {
-  // 1 KiB and a broker's overhead.
-  const frame = Buffer.alloc(KINDS.indexOf(kind) <= KINDS.indexOf('deliver') ? 1100 : 30)
-  frame.writeUInt16BE(frame.length)
-  frame[2] = KINDS.indexOf(kind)
+  const messageBytes = (LARGE_FLAGS.length > 0 ? 65_536 : 1024) + 76 // The body and a broker's overhead.
+  const frame = Buffer.alloc(KINDS.indexOf(kind) <= KINDS.indexOf('deliver') ? messageBytes : 30)
+  frame[0] = KINDS.indexOf(kind)
   return frame
 }
 
 function onFrames(socket: Socket, listener: (kind: Kind) => void): void {
-  let bytes: Buffer = Buffer.alloc(0)
+  let kind: Kind = 'join'
+  let missingBytes = 0
   socket.setNoDelay(true)
   socket.on('data', (chunk: Buffer) => {
-    bytes = bytes.length === 0 ? chunk : Buffer.concat([bytes, chunk])
-    while (bytes.length >= 3 && bytes.length >= bytes.readUInt16BE()) {
-      const kind = KINDS[bytes.readUInt8(2)]
-      bytes = bytes.subarray(bytes.readUInt16BE())
-      if (kind !== undefined) listener(kind)
+    for (let at = 0; at < chunk.length; ) {
+      if (missingBytes === 0) {
+        kind = KINDS[chunk.readUInt8(at)] ?? kind
+        missingBytes = FRAMES[kind].length
+      }
+      const bytes = Math.min(missingBytes, chunk.length - at)
+      at += bytes
+      missingBytes -= bytes
+      if (missingBytes === 0) listener(kind)
     }
   })
 }
@@ -154,6 +161,7 @@ async function measure(): Promise<void> {
     'at-leader': { type: 'boolean' },
     rate: { type: 'string' },
     queues: { type: 'string' },
+    large: { type: 'boolean' },
   })
   const milliseconds = wholeNumber(flags.seconds, { min: 1, max: 1000, usage: USAGE }) * 1000
   const rate = flags.rate === undefined ? undefined : wholeNumber(flags.rate, { min: 1, max: 100_000, usage: USAGE })
@@ -162,7 +170,7 @@ async function measure(): Promise<void> {
   const nodes: ChildProcess[] = []
   const ended = Promise.withResolvers<never>()
   const start = (leaderPort: number): Promise<number> => {
-    const node = fork(import.meta.filename, [NODE_FLAG, folder, String(leaderPort)])
+    const node = fork(import.meta.filename, [NODE_FLAG, folder, String(leaderPort), ...LARGE_FLAGS])
     nodes.push(node)
     node.once('exit', () => ended.reject(new Error('a node has ended')))
     const started = new Promise<number>((resolve) => node.once('message', (port) => resolve(Number(port))))
@@ -179,6 +187,10 @@ async function measure(): Promise<void> {
     const publisher = await open(flags['at-leader'] === true ? leaderPort : mirrorPorts[0])
     const consumer = await open(mirrorPorts[1])
     onFrames(consumer, () => send(consumer, FRAMES.ack))
+    if (flags.large === true) {
+      await Promise.race([measureLarge(publisher, consumer, milliseconds), ended.promise])
+      return
+    }
     const published =
       rate === undefined ? publishInTurn(publisher, milliseconds) : publishAt(rate, publisher, milliseconds)
     const latenciesMs = await Promise.race([published, ended.promise])
@@ -214,6 +226,14 @@ async function measureQueues(
   console.log(`${Math.round((count * 1000) / milliseconds)} messages per second`)
   // The nodes are about to end, which resets these connections.
   for (const socket of [...publishers, ...consumers]) socket.on('error', () => socket.destroy())
+}
+
+/** Each confirm starts the next publish, so the publishes that are sent first stay in flight. */
+async function measureLarge(publisher: Socket, consumer: Socket, milliseconds: number): Promise<void> {
+  for (let sent = 1; sent < LARGE_IN_FLIGHT; sent += 1) publisher.write(FRAMES.publish)
+  const { length } = await publishInTurn(publisher, milliseconds)
+  console.log(`${Math.round((length * 1000) / milliseconds)} messages per second`)
+  for (const socket of [publisher, consumer]) socket.on('error', () => socket.destroy())
 }
 
 /** Publishes each message when the previous one is confirmed. */

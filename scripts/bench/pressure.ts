@@ -17,6 +17,8 @@ const STOPPED_MS = 8_000
 const LET_GO_MS = 3_000
 const PHASE_MS_MAX = 300_000
 const LARGE_BYTES = 100 * 1024 * 1024
+/** A message is paged out after three idle seconds. Listing its queue reads it, which restarts that time. */
+const IDLE_MS = 4_000
 const PARTS = ['consumers', 'replicas', 'large']
 const BESIDE = ['--queue', 'beside', '--durable', '--persistent', '--confirm', '200', '--rate', '2000']
 
@@ -71,7 +73,8 @@ async function largeMessages(): Promise<void> {
     await phase(`100 MiB, ${queue}: published and delivered`, home, () => Promise.all([receive(), publish()]))
     await phase(`100 MiB, ${queue}: published, paged out, and delivered`, home, async () => {
       await publish()
-      await until('it is paged out', async () => (await count(queue, 'messages_ram')) === 0, PHASE_MS_MAX)
+      const isPagedOut = async (): Promise<boolean> => (await sleep(IDLE_MS).then(() => count(queue, 'messages_ram'))) === 0
+      await until('it is paged out', isPagedOut, PHASE_MS_MAX)
       await receive()
     })
     await channel.deleteQueue(queue)
