@@ -73,7 +73,8 @@ async function largeMessages(): Promise<void> {
     await phase(`100 MiB, ${queue}: published and delivered`, home, () => Promise.all([receive(), publish()]))
     await phase(`100 MiB, ${queue}: published, paged out, and delivered`, home, async () => {
       await publish()
-      const isPagedOut = async (): Promise<boolean> => (await sleep(IDLE_MS).then(() => count(queue, 'messages_ram'))) === 0
+      const isPagedOut = async (): Promise<boolean> =>
+        (await sleep(IDLE_MS).then(() => count(queue, 'messages_ram'))) === 0
       await until('it is paged out', isPagedOut, PHASE_MS_MAX)
       await receive()
     })
