@@ -20,9 +20,9 @@ export const MQTT_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'mqtt/queues-do-not-deduplicate',
-    file: 'packages/session/src/mqtt/rules/names.ts',
-    original: "'x-message-deduplication': true",
-    faulty: "'x-message-deduplication': false",
+    file: 'packages/broker/src/queues/deduplication/deduplication.ts',
+    original: 'if (!isExempt && this.#takers.some(',
+    faulty: 'if (isExempt && this.#takers.some(',
     test: SIMULATION,
   },
   {
