@@ -190,8 +190,8 @@ test('a rolling upgrade from the released version nacks and loses nothing', { ti
   const folder = mkdtempSync(join(tmpdir(), 'warren-upgrade-'))
   writeFileSync(join(folder, 'cookie'), 'TESTCOOKIE', { mode: 0o600 })
   const programs = extractRelease(folder)
-  const upgraded = await localNodes(3, folder, [], ['mqtt', 'stomp', 'stream'])
-  const nodes = upgraded.map(({ options }) => new LocalNode({ ...options, ports: {}, programs }))
+  const upgraded = await localNodes(3, folder, ['--zone', 'a'], ['mqtt', 'stomp', 'stream'])
+  const nodes = upgraded.map(({ options }) => new LocalNode({ ...options, ports: {}, flags: [], programs }))
   const node = (number: number): LocalNode => nodeNumber(nodes, ((number - 1) % 3) + 1)
   onTestFinished(async () => {
     await Promise.all(nodes.map((each) => each.kill()))
@@ -235,6 +235,9 @@ test('a rolling upgrade from the released version nacks and loses nothing', { ti
   })
 
   expect(await node(2).mustCtl('list_feature_flags')).not.toContain('disabled')
+  // The zones waited for their feature flag, and need no further restart.
+  const zone = `Zone: a, status: critical, nodes: ${nodes.map(({ name }) => name).join(', ')}`
+  await until('all nodes have their zone', async () => (await node(2).mustCtl('cluster_status')).includes(zone), WAIT_MS)
   await withChannel({ url: node(3).uri }, async (channel) => {
     for (const queue of BACKLOGS) {
       const { messageCount } = await channel.checkQueue(queue)

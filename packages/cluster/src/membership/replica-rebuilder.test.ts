@@ -65,3 +65,13 @@ test('labels wait for their feature flag, and a restart changes or removes them'
   restartWith({ zone: 'y' })
   expect(member()).toMatchObject({ zone: 'y', machine: undefined })
 })
+
+test('the voters are all disc nodes and no ram node, as the reports on zones assume', () => {
+  const cluster = new TestCluster({ settings: SLOW_TICKS })
+  const disc = cluster.running('a', 'b', 'c', 'd', 'e', 'f')
+  const ram = cluster.add('g')
+  ram.join(disc[0], 'ram')
+  ram.start()
+  cluster.run(2000)
+  expect(cluster.leader().voters().toSorted()).toEqual(disc.map(({ id }) => id))
+})

@@ -22,7 +22,14 @@ const COLUMNS: readonly Column<FailureDomain>[] = [
       </span>
     ),
   },
-  { id: 'nodes', title: 'Nodes', cell: ({ nodes }) => <Name text={nodes.join(', ')} /> },
+  { id: 'nodes', title: 'Nodes', cell: ({ nodes }) => (
+      <span class="tags">
+        {nodes.map((node) => (
+          <ObjectLink key={node} to={hashOf(['nodes', node])} name={node} />
+        ))}
+      </span>
+    ),
+  },
   {
     id: 'critical',
     title: 'Safe to lose',
@@ -33,11 +40,7 @@ const COLUMNS: readonly Column<FailureDomain>[] = [
     id: 'quorum',
     title: 'Metadata quorum',
     cell: ({ disc_nodes_left: left, disc_nodes_needed: needed }) =>
-      left < needed ? (
-        <Tag text={`lost: ${left} left, ${needed} needed`} tone="fair" />
-      ) : (
-        `kept: ${left} left, ${needed} needed`
-      ),
+      <Tag text={`${left < needed ? 'lost' : 'kept'}: ${left} left, ${needed} needed`} tone={left < needed ? 'fair' : 'quiet'} />,
   },
   numberColumn('unavailable', 'Unavailable', ({ queues_unavailable: count }) => <Count of={count} />),
   numberColumn('stalled', 'Not confirming', ({ queues_not_confirming: count }) => <Count of={count} />),
