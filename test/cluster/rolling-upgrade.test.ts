@@ -237,7 +237,11 @@ test('a rolling upgrade from the released version nacks and loses nothing', { ti
   expect(await node(2).mustCtl('list_feature_flags')).not.toContain('disabled')
   // The zones waited for their feature flag, and need no further restart.
   const zone = `Zone: a, status: critical, nodes: ${nodes.map(({ name }) => name).join(', ')}`
-  await until('all nodes have their zone', async () => (await node(2).mustCtl('cluster_status')).includes(zone), WAIT_MS)
+  await until(
+    'all nodes have their zone',
+    async () => (await node(2).mustCtl('cluster_status')).includes(zone),
+    WAIT_MS,
+  )
   await withChannel({ url: node(3).uri }, async (channel) => {
     for (const queue of BACKLOGS) {
       const { messageCount } = await channel.checkQueue(queue)

@@ -22,7 +22,10 @@ const COLUMNS: readonly Column<FailureDomain>[] = [
       </span>
     ),
   },
-  { id: 'nodes', title: 'Nodes', cell: ({ nodes }) => (
+  {
+    id: 'nodes',
+    title: 'Nodes',
+    cell: ({ nodes }) => (
       <span class="tags">
         {nodes.map((node) => (
           <ObjectLink key={node} to={hashOf(['nodes', node])} name={node} />
@@ -39,8 +42,12 @@ const COLUMNS: readonly Column<FailureDomain>[] = [
   {
     id: 'quorum',
     title: 'Metadata quorum',
-    cell: ({ disc_nodes_left: left, disc_nodes_needed: needed }) =>
-      <Tag text={`${left < needed ? 'lost' : 'kept'}: ${left} left, ${needed} needed`} tone={left < needed ? 'fair' : 'quiet'} />,
+    cell: ({ disc_nodes_left: left, disc_nodes_needed: needed }) => (
+      <Tag
+        text={`${left < needed ? 'lost' : 'kept'}: ${left} left, ${needed} needed`}
+        tone={left < needed ? 'fair' : 'quiet'}
+      />
+    ),
   },
   numberColumn('unavailable', 'Unavailable', ({ queues_unavailable: count }) => <Count of={count} />),
   numberColumn('stalled', 'Not confirming', ({ queues_not_confirming: count }) => <Count of={count} />),
