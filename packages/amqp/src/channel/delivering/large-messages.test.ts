@@ -39,8 +39,8 @@ test('a large message that a congested lane has yet to send is not overwritten b
   expect(cluster.network.port('a').bytesTo('b')).toBeLessThan(300_000)
   // Deleting the queue releases the message in the log.
   await publisher.call(1, { kind: 'queue.delete', queue: 'far', ifUnused: false, ifEmpty: false, noWait: false })
-  publisher.publish(1, 'near', bodyOf(1, 700_000))
-  expect((await near.next()).body.equals(bodyOf(1, 700_000))).toBe(true)
+  publisher.publish(1, 'near', bodyOf(1, 690_000))
+  expect((await near.next()).body.equals(bodyOf(1, 690_000))).toBe(true)
   cluster.network.port('a').release('b')
   expect((await far.next()).body.equals(bodyOf(0, 700_000))).toBe(true)
 })
