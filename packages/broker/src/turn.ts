@@ -28,6 +28,8 @@ export interface TurnMember {
 }
 
 export class Turn {
+  /** The most messages that one slice of bulk work handles. The simulator lowers it. */
+  sliceMessages = DROPPED_MAX
   readonly #timers: Timers
   readonly #queues = new MarkedList()
   readonly #trackers = new MarkedList()

@@ -16,10 +16,11 @@
  * mirrors.
  * M10 A paged-out message (`MessageContents`) is not delivered and blocks the messages after it. It can still end.
  * M11 A single active consumer that takes over from a live one receives nothing until all unacked messages are settled.
+ * M12 While inherited messages are unloaded (`UnloadedMessages`), the host calls neither `pump`, `get` nor `purge`.
  *
  * No object, closure or promise is allocated per message.
  */
-import { assert, type LogIndex, NO_TTL, type Position, type Result } from '@warren/kernel'
+import { assert, type LogIndex, NO_TTL, type Position, type PositionBatch, type Result } from '@warren/kernel'
 import type { ConsumerRequest, CreditSource, QueueConsumer } from './consumers/consumer-groups.ts'
 import { ConsumerRoster } from './consumers/consumer-roster.ts'
 import { DeliveryReach } from './delivery-reach.ts'
@@ -30,12 +31,16 @@ import { HeldMessages } from './lifecycle/held-messages.ts'
 import type { QueueRules } from './lifecycle/queue-rules.ts'
 import { ReturnableMessages } from './lifecycle/returnable-messages.ts'
 import { Returns, TOO_OFTEN } from './lifecycle/returns.ts'
+import { UnloadedMessages } from './lifecycle/unloaded-messages.ts'
+import { MessageFeed } from './messages/message-feed.ts'
 import { MESSAGE_LOGGED, MESSAGE_REDELIVERED, messageMeta } from './messages/message-meta.ts'
 import { ALL_HERE, type MessageContents } from './messages/message-table.ts'
+import { ArrivalOrder } from './order/arrival-order.ts'
 import { NO_GROUP } from './order/group-lines.ts'
 import type { GroupOrder } from './order/group-order.ts'
 import { NO_DEADLINE } from './order/message-ring.ts'
 import { chooseOrder, moveMessages, type OrderOptions, type PriorityOf } from './order/order-choice.ts'
+import { OrderSource } from './order/order-source.ts'
 import type { ReadyOrder } from './order/ready-order.ts'
 import type { MachineOutcome, QueueCounts, QueueHost, QueueMachineOptions } from './queue-host.ts'
 
@@ -75,6 +80,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   #ttlMs = NO_DEADLINE
   #lastIndex = 0
   #lastLoggedIndex = 0
+  #adoptedIndex = 0
   /**
    * M6: every message up to `#offered` has been offered to all consumers. Those up to `#offeredNext` count as offered after
    *     the next `pump`.
@@ -118,10 +124,10 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   }
 
   get readyCount(): number {
-    return this.#ready.size
+    return this.#ready.size + (this.held.unloaded?.size ?? 0)
   }
   get readyBytes(): number {
-    return this.#ready.bytes
+    return this.#ready.bytes + (this.held.unloaded?.bytes ?? 0)
   }
   get unackedCount(): number {
     return this.#unacked.table.size
@@ -195,32 +201,39 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   /** Switches to another delivery order. Consumers keep their unacked messages. See `moveMessages` for the cost. */
   reorder(options: OrderOptions, priorityOf: PriorityOf): void {
     const { groups, levels, ready } = chooseOrder(options, this.#contents)
+    this.held.load()
     moveMessages(this.#ready, ready, priorityOf)
     this.#isSettling = options.singleActiveConsumer || (this.groups !== undefined && groups === undefined)
-    this.#ready = ready
-    this.groups = groups
+    this.#setOrder(ready, groups)
     this.#unacked.reorder(priorityOf, groups)
-    this.endings.groups = groups
-    this.held.ready = ready
-    this.delayed.reorder(ready, groups, priorityOf)
-    this.#drops.ready = ready
+    this.delayed.reorder(groups, priorityOf)
     this.reach.reshape(levels)
     this.#roster.setSingleActive(options.singleActiveConsumer, options.isQuorum === true)
   }
 
   /** True if a publish of this size must be rejected. Call `pump` first if it can deliver anything (M7). */
   isFullFor(bodyBytes: number): boolean {
-    return this.#drops.isFullFor(bodyBytes)
+    return this.#drops.isFullFor(bodyBytes, this.readyCount, this.readyBytes)
   }
 
   /**
-   * Adds a message from the log or a replica. Call in index order, before any `enqueue`. `meta` carries the redelivered
-   * flag.
+   * Takes over the messages of the log or a replica, unloaded (M12). `held.load` passes them to `adoptAll`, which must
+   * call `adopt` for each. Call before any `enqueue`.
    */
+  inherit(messages: MessageFeed, lastIndex: LogIndex, adoptAll: (batch: PositionBatch) => void): void {
+    if (messages.size > 0) this.held.unloaded = new UnloadedMessages(messages, adoptAll)
+    this.skipTo(lastIndex)
+  }
+
+  /** Adds an inherited message. Call in index order. `meta` carries the redelivered flag. */
   adopt(index: LogIndex, position: Position, meta: number, priority = 0, deadlineMs = NO_DEADLINE): void {
-    assert(index > this.#lastIndex, 'messages are adopted in ascending order, before new ones')
+    assert(
+      index > this.#adoptedIndex && (index > this.#lastIndex || this.held.unloaded !== undefined),
+      'messages are adopted in ascending order, before new ones',
+    )
+    this.#adoptedIndex = index
     this.skipTo(index)
-    if ((meta & MESSAGE_LOGGED) !== 0) this.#lastLoggedIndex = index
+    if ((meta & MESSAGE_LOGGED) !== 0 && index > this.#lastLoggedIndex) this.#lastLoggedIndex = index
     this.#ready.push(index, position, meta, priority, deadlineMs)
   }
 
@@ -253,7 +266,10 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
       this.#lastLoggedIndex = this.#lastIndex
     }
     const meta = messageMeta(bodyBytes, flags)
-    this.#ready.push(this.#lastIndex, position, meta, priority, this.#deadline(ttlMs, arrivedMs))
+    const deadlineMs = this.#deadline(ttlMs, arrivedMs)
+    const { unloaded } = this.held
+    if (unloaded === undefined) this.#ready.push(this.#lastIndex, position, meta, priority, deadlineMs)
+    else unloaded.push(this.#lastIndex, position, meta, priority, deadlineMs)
   }
 
   /** Adds a rejected publish at `nextIndex`, only so that it is dead-lettered. */
@@ -355,6 +371,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
    */
   pull(index: LogIndex): boolean {
     const ready = this.#ready
+    this.held.loadMessage(index)
     this.delayed.wakeOne(index)
     if (!ready.pull(index)) return false
     this.#unacked.add(index, ready.takenPosition, ready.takenMeta, ready.takenPriority, ready.takenDeadlineMs)
@@ -418,9 +435,29 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     return this.held.clear(isLeavingToo, readyMax, (index, at) => this.#host.gone(index, at, false, 'deleted'))
   }
 
+  /**
+   * Takes the ready messages out of a closed queue, in O(1) unless some are unloaded. The machine no longer knows them,
+   * so a late settlement or request cannot change them.
+   */
+  takeReady(): MessageFeed {
+    this.held.load()
+    const taken = new MessageFeed(new OrderSource(this.#ready))
+    this.#setOrder(new ArrivalOrder(), undefined)
+    return taken
+  }
+
   /** True if undelivered messages may outlive this leader: any message if `isMirrored`, otherwise a logged one. */
   mayLeaveUndelivered(isMirrored: boolean): boolean {
     return this.#ready.freshCount > 0 && (isMirrored || this.#lastLoggedIndex > this.reach.lowest)
+  }
+
+  #setOrder(ready: ReadyOrder, groups: GroupOrder | undefined): void {
+    this.#ready = ready
+    this.groups = groups
+    this.endings.groups = groups
+    this.held.ready = ready
+    this.delayed.setOrder(ready, groups)
+    this.#drops.ready = ready
   }
 
   /** Returns `NO_DEADLINE` (Infinity) if neither the message nor the queue has a TTL. */

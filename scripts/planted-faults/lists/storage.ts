@@ -94,4 +94,11 @@ export const STORAGE_FAULTS: readonly PlantedFault[] = [
     faulty: '    lease.pins += 1',
     test: 'packages/storage/src/messages/segments/buffer-pool.test.ts',
   },
+  {
+    name: 'storage/compacts-settled-messages-that-await-release',
+    file: 'packages/storage/src/messages/upkeep/compaction.ts',
+    original: ' || this.#pauses > 0',
+    faulty: '',
+    test: 'packages/storage/src/messages/upkeep/compaction.test.ts',
+  },
 ]

@@ -18,6 +18,7 @@ import { isCountedOn, PartedReplicas } from './mirror/parted-replicas.ts'
 import { Replica, type ReplicaHost } from './mirror/replica.ts'
 import { proposeWith } from './mirror/sync-set-changes.ts'
 import type { MirrorRecords, PeerConnection } from './peers/peer-connection.ts'
+import { SummaryLog } from './summary-log.ts'
 import {
   KIND_MIRROR_ACK,
   KIND_MIRROR_FILL_ACK,
@@ -77,9 +78,11 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
   readonly #leaving = new Map<QueueUid, number>()
   /** The replicas that must send an acknowledgement after a log sync. They are usually few among thousands. */
   readonly #awaitingSync = new Set<Replica>()
+  readonly #sessionLog: SummaryLog
 
   constructor(options: MirrorRegistryOptions) {
     this.#options = options
+    this.#sessionLog = new SummaryLog(options.log, 'info', 'mirror replication session started', options.timers)
     this.messageLog = options.messageLog
     this.turn = options.turn
     this.nodeId = options.nodeId
@@ -281,7 +284,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     const opened = readMirrorOpen(buffer, body + 8, end)
     const { alive, session } = opened
     const have = replica.open(from, epoch, opened, this.#options.clock.wallMs())
-    this.#options.log.info('mirror replication session started', {
+    this.#sessionLog.add({
       vhost: record.vhost,
       queue: record.name,
       epoch,

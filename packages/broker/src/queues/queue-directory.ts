@@ -121,7 +121,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
       changed: () => this.changed(),
     }
     const isConnected = (node: NodeId) => shared.openLane(node) !== undefined
-    this.#unclaimed = new UnclaimedMessages(recovered, messageLog, metadata, isConnected)
+    this.#unclaimed = new UnclaimedMessages(recovered, messageLog, turn, metadata, isConnected)
     this.claims = new DeliveryClaims(shared)
     this.#local = new LocalQueues({
       ...shared,
@@ -205,6 +205,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
    */
   get(record: QueueRecord): QueueHandle {
     if (isStream(record)) return this.#streams.get(record)
+    this.#roles.openIfWaiting(record.uid)
     const local = this.#local.find(record.uid)
     if (local !== undefined) return local
     const known = this.#remote.find(record.uid)
@@ -224,6 +225,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
   localQueue(uid: QueueUid): LocalQueue | undefined {
     const known = this.#local.find(uid)
     if (known !== undefined || !this.#isOpen) return known
+    this.#roles.openIfWaiting(uid)
     const record = this.#metadata.metadata.queueByUid(uid)
     if (record === undefined || isStream(record)) return undefined
     return this.#leadership.covers(record) ? this.#roles.openLocal(record) : undefined
@@ -294,6 +296,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
   /** The application stops. Closes the peer sessions and stops listening. Queues stay as they are in the log. */
   close(): void {
     this.#isOpen = false
+    this.#roles.stop()
     this.claims.stop()
     this.#local.stop()
     this.#maintenance?.cancel()

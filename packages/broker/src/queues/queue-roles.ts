@@ -1,11 +1,16 @@
 /**
  * Keeps this node's role for each queue (leader, mirror or remote user) in line with the metadata. It opens, promotes,
  * demotes and closes queues, event by event, or all at once after a metadata restore.
+ *
+ * One command can make this node the leader of thousands of queues. Only a slice of them is opened per turn. For the
+ * others this node behaves as if it had not applied the command yet. A waiting queue is opened first by anything that
+ * needs it: a client, a peer, or its next event.
  */
 import type { MetadataAccess } from '@warren/cluster'
-import type { Log, NodeId, QueueUid } from '@warren/kernel'
+import type { Log, NodeId, QueueUid, Timers } from '@warren/kernel'
 import { isStream, livesAlone, type MetadataEvent, type QueueRecord } from '@warren/model'
 import type { MessageLog } from '@warren/storage'
+import type { Turn } from '../turn.ts'
 import type { LocalPublisher } from './local/local-publisher.ts'
 import type { LocalQueue } from './local/local-queue.ts'
 import type { LocalQueues } from './local/local-queues.ts'
@@ -15,7 +20,11 @@ import type { PeerConnections } from './peers/peer-connections.ts'
 import type { RemoteQueues } from './remote-queue.ts'
 import { handOn } from './resend/hand-on.ts'
 import type { ResendBuffers } from './resend/resend-buffers.ts'
+import { SummaryLog } from './summary-log.ts'
 import type { UnclaimedMessages } from './unclaimed-messages.ts'
+
+/** Opening an empty queue takes about as long as loading this many messages. */
+const OPENING_COST = 256
 
 /** The components that hold state of queues. */
 export interface QueueParts {
@@ -24,6 +33,8 @@ export interface QueueParts {
   readonly leadership: OwnLeadership
   readonly messageLog: MessageLog
   readonly log: Log
+  readonly turn: Turn
+  readonly timers: Timers
   readonly links: PeerConnections
   readonly mirrors: MirrorRegistry
   readonly publisher: LocalPublisher
@@ -37,9 +48,17 @@ export interface QueueParts {
 
 export class QueueRoles {
   readonly #parts: QueueParts
+  /** The queues that wait to be opened, each with the record that made this node its leader. */
+  readonly #waiting = new Map<QueueUid, QueueRecord>()
+  /** The cost, in messages, of the queues that were opened since the last slice began. */
+  #spent = 0
+  readonly #gainedLog: SummaryLog
+  readonly #lostLog: SummaryLog
 
   constructor(parts: QueueParts) {
     this.#parts = parts
+    this.#gainedLog = new SummaryLog(parts.log, 'info', 'replica promoted to queue leader', parts.timers)
+    this.#lostLog = new SummaryLog(parts.log, 'warn', 'queue leader changed', parts.timers)
   }
 
   /**
@@ -64,7 +83,7 @@ export class QueueRoles {
         if (!this.isIdle(event.queue)) this.openLocal(event.queue)
         break
       case 'queueChanged':
-        this.#update(event.queue)
+        this.#changed(event.queue)
         break
       case 'queueDeleted':
         this.#remove(event.queue.uid, event.reason === 'memberRemoved' || event.reason === 'nodeDown')
@@ -92,6 +111,46 @@ export class QueueRoles {
     }
   }
 
+  /** Opens the queue now if it waits for its slice. */
+  openIfWaiting(uid: QueueUid): void {
+    const record = this.#waiting.get(uid)
+    if (record === undefined) return
+    this.#waiting.delete(uid)
+    this.#update(record)
+  }
+
+  /** The application stops. */
+  stop(): void {
+    this.#waiting.clear()
+  }
+
+  #changed(record: QueueRecord): void {
+    const { leadership, local, turn } = this.#parts
+    this.openIfWaiting(record.uid)
+    const opens = leadership.covers(record) && !isStream(record) && !local.find(record.uid) && !this.isIdle(record)
+    if (opens && this.#spent >= turn.sliceMessages) {
+      this.#waiting.set(record.uid, record)
+      return
+    }
+    if (opens) this.#spend(record.uid)
+    this.#update(record)
+  }
+
+  #spend(uid: QueueUid): void {
+    const { mirrors, unclaimed, timers } = this.#parts
+    if (this.#spent === 0) timers.soon(() => this.#openSlice())
+    this.#spent += OPENING_COST + (mirrors.replica(uid)?.size ?? unclaimed.find(uid)?.indexes.length ?? 0)
+  }
+
+  #openSlice(): void {
+    this.#spent = 0
+    for (const uid of this.#waiting.keys()) {
+      if (this.#spent >= this.#parts.turn.sliceMessages) return
+      this.#spend(uid)
+      this.openIfWaiting(uid)
+    }
+  }
+
   /**
    * Updates the queues that `livesAlone` selects, which get no events when their node starts or stops. After a restore,
    * `node` is `any`.
@@ -111,7 +170,9 @@ export class QueueRoles {
     const known = local.find(record.uid)
     if (known !== undefined) return known
     const recovered = unclaimed.claim(record.uid)
-    const queue = local.open(record, recovered, mirrors.release(record.uid))
+    const replica = mirrors.release(record.uid)
+    const queue = local.open(record, recovered, replica)
+    if (replica !== undefined) this.#gainedLog.add({ vhost: record.vhost, queue: record.name, epoch: record.epoch })
     resendBuffers.update(record) // Buffered publishes are enqueued before any other (K4).
     changed()
     return queue
@@ -120,6 +181,7 @@ export class QueueRoles {
   /** `isRestored`: the record comes from a snapshot, and may belong to another lineage. */
   #update(record: QueueRecord, isRestored = false): void {
     const { metadata, leadership, mirrors, resendBuffers, local } = this.#parts
+    this.openIfWaiting(record.uid)
     if (leadership.covers(record)) local.renew(record)
     mirrors.parted.consider(record)
     if (isStream(record) || this.isIdle(record)) return
@@ -129,7 +191,7 @@ export class QueueRoles {
   }
 
   #updateQueue(record: QueueRecord, isRestored: boolean): void {
-    const { nodeId, leadership, messageLog, log, mirrors, publisher, resendBuffers, remote, unclaimed, changed } =
+    const { nodeId, leadership, messageLog, mirrors, publisher, resendBuffers, remote, unclaimed, changed } =
       this.#parts
     const isLedHere = record.leader === nodeId
     const local = this.#parts.local.find(record.uid)
@@ -140,7 +202,7 @@ export class QueueRoles {
     }
     if (isLedHere && !leadership.covers(record)) return
     if (local !== undefined) {
-      log.warn('queue leader changed', { vhost: record.vhost, queue: record.name, to: record.leader })
+      this.#lostLog.add({ vhost: record.vhost, queue: record.name, to: record.leader })
       this.#parts.local.release(local)
       if (!isRestored) handOn(local, record, resendBuffers, messageLog, publisher.time.wallMs)
       if (record.mirrors.includes(nodeId) || record.parted.includes(nodeId)) this.#demote(local, record)
@@ -160,6 +222,7 @@ export class QueueRoles {
   /** `isLost`: the queue went with its node, and was not deleted on request. */
   #remove(uid: QueueUid, isLost: boolean): void {
     const { mirrors, resendBuffers, remote, unclaimed, changed } = this.#parts
+    this.openIfWaiting(uid)
     const local = this.#parts.local.find(uid)
     if (local !== undefined) this.#closeLocal(local, 'queueDeleted')
     mirrors.deleted(uid)

@@ -11,9 +11,12 @@ import type { Epoch, LogIndex, NodeId, QueueUid } from '@warren/kernel'
 import type { Metadata, QueueRecord } from '@warren/model'
 import { IndexRuns, readProducerNote } from '@warren/queue'
 import type { MessageLog, RecoveredQueue, RecoveredQueues } from '@warren/storage'
+import type { Turn } from '../turn.ts'
+import { recoveredFeed, releaseInSlices } from './mirror/recover-messages.ts'
 
 export class UnclaimedMessages {
   readonly #messageLog: MessageLog
+  readonly #turn: Turn
   readonly #queues: RecoveredQueues
   readonly #metadata: Pick<MetadataAccess, 'metadata'>
   readonly #isConnected: (node: NodeId) => boolean
@@ -21,11 +24,13 @@ export class UnclaimedMessages {
   constructor(
     recovered: RecoveredQueues,
     messageLog: MessageLog,
+    turn: Turn,
     metadata: Pick<MetadataAccess, 'metadata'>,
     isConnected: (node: NodeId) => boolean,
   ) {
     this.#queues = recovered
     this.#messageLog = messageLog
+    this.#turn = turn
     this.#metadata = metadata
     this.#isConnected = isConnected
   }
@@ -78,7 +83,9 @@ export class UnclaimedMessages {
   /** Releases the messages of a queue that no longer needs them. */
   release(uid: QueueUid): void {
     const recovered = this.claim(uid)
-    if (recovered !== undefined) this.#messageLog.releaseQueue(uid, recovered)
+    if (recovered === undefined) return
+    this.#messageLog.releaseQueue(uid)
+    releaseInSlices(recoveredFeed(recovered), this.#messageLog, this.#turn)
   }
 
   #forget(uid: QueueUid, key: string): void {

@@ -82,9 +82,13 @@ export class DelayedMessages {
     return this.size
   }
 
-  /** See `ReturnableMessages.reorder`. */
-  reorder(ready: ReadyOrder, groups: GroupOrder | undefined, priorityOf: PriorityOf): void {
+  /** Sets the order to which messages return when their delay ends. */
+  setOrder(ready: ReadyOrder, groups: GroupOrder | undefined): void {
     this.#dependencies = { ...this.#dependencies, ready, groups }
+  }
+
+  /** See `ReturnableMessages.reorder`. */
+  reorder(groups: GroupOrder | undefined, priorityOf: PriorityOf): void {
     this.#tables?.messages.reorder(priorityOf, groups)
   }
 

@@ -29,10 +29,10 @@ export class Drops {
     return this.limits.areExceededBy(this.ready.size + this.#delayed.size, this.ready.bytes + this.#delayed.bytes)
   }
 
-  /** True if a publish of this size must be rejected. */
-  isFullFor(bodyBytes: number): boolean {
+  /** True if a publish of this size must be rejected, given the number and the bytes of all ready messages. */
+  isFullFor(bodyBytes: number, readyCount: number, readyBytes: number): boolean {
     const { size, bytes } = this.#delayed
-    return this.limits.refuse(this.ready.size + size, this.ready.bytes + bytes, bodyBytes)
+    return this.limits.refuse(readyCount + size, readyBytes + bytes, bodyBytes)
   }
 
   /** Ends the expired messages up to index `last`. Returns true if more may remain than one call handles. */

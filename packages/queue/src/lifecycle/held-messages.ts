@@ -2,6 +2,7 @@
 import type { LogIndex, Position } from '@warren/kernel'
 import { MESSAGE_REDELIVERED } from '../messages/message-meta.ts'
 import type { MessageContents, MessageTable } from '../messages/message-table.ts'
+import { IndexRuns } from '../mirror/index-runs.ts'
 import {
   type LoggedSums,
   type MessageCursor,
@@ -15,12 +16,15 @@ import type { ReadyOrder } from '../order/ready-order.ts'
 import type { DelayedMessages } from './delayed-messages.ts'
 import type { Endings } from './endings.ts'
 import type { ReturnableMessages } from './returnable-messages.ts'
+import type { UnloadedMessages } from './unloaded-messages.ts'
 
 /** `leaving`: ended and being dead-lettered. `delayed`: requeued and waiting for its retry delay. */
 type HeldState = 'ready' | 'unacked' | 'leaving' | 'delayed'
 const OTHER_STATES = ['unacked', 'leaving', 'delayed'] as const satisfies readonly HeldState[]
 
 const SCAN_BATCH_SIZE = 4096
+/** The messages that are loaded at a time in search of one. */
+const LOAD_AHEAD = 64
 
 export interface HeldMessage {
   readonly state: HeldState
@@ -35,6 +39,8 @@ export interface HeldMessage {
 
 export class HeldMessages {
   ready: ReadyOrder
+  /** Undefined once all ready messages are in `ready`. */
+  unloaded: UnloadedMessages | undefined = undefined
   /** The tables of the states in `OTHER_STATES`, in that order. The last is added when the first message is delayed. */
   readonly #others: MessageTable[]
   readonly #leaving: MessageTable
@@ -55,9 +61,23 @@ export class HeldMessages {
     this.#others.push(table)
   }
 
+  /** Loads at most `max` unloaded messages, and returns their number. */
+  load(max = Number.POSITIVE_INFINITY): number {
+    const count = this.unloaded?.load(max, this.ready) ?? 0
+    if (this.unloaded?.size === 0) this.unloaded = undefined
+    return count
+  }
+
+  /** Ensures that the message is not unloaded (U2). */
+  loadMessage(index: number): void {
+    if (this.unloaded?.find(index)) this.#loadUpTo(index)
+  }
+
   /** O(log n). */
   has(index: LogIndex): boolean {
-    return this.#others.some((table) => table.has(index)) || this.ready.has(index)
+    return (
+      this.#others.some((table) => table.has(index)) || this.ready.has(index) || this.unloaded?.find(index) === true
+    )
   }
 
   /**
@@ -66,8 +86,9 @@ export class HeldMessages {
    */
   find(index: LogIndex): boolean {
     const place = this.#others.find((table) => table.find(index))
-    if (place === undefined && !this.ready.find(index)) return false
-    const { takenPosition, takenMeta } = place ?? this.ready
+    const ready = this.unloaded?.find(index) ? this.unloaded : this.ready
+    if (place === undefined && !ready.find(index)) return false
+    const { takenPosition, takenMeta } = place ?? ready
     this.foundPosition = takenPosition as Position
     this.foundMeta = (takenMeta | (place === undefined ? 0 : MESSAGE_REDELIVERED)) >>> 0
     return true
@@ -75,6 +96,7 @@ export class HeldMessages {
 
   /** Removes a ready or leaving message and sets the `found` fields. Returns false for any other message. */
   takeOut(index: LogIndex): boolean {
+    this.loadMessage(index)
     const isReady = this.ready.pull(index)
     if (!isReady && !this.#leaving.take(index)) return false
     const { takenPosition, takenMeta } = isReady ? this.ready : this.#leaving
@@ -85,6 +107,7 @@ export class HeldMessages {
 
   /** Returns undefined for an unknown index. O(log n). */
   peek(index: LogIndex): HeldMessage | undefined {
+    this.loadMessage(index)
     const place = this.#others.findIndex((table) => table.find(index))
     const found = this.#others[place] ?? this.ready
     if (found === this.ready && !this.ready.find(index)) return undefined
@@ -102,6 +125,8 @@ export class HeldMessages {
    * paths.
    */
   near(from: number, isBackwards: boolean, max: number): readonly LogIndex[] {
+    this.#loadUpTo(from)
+    if (!isBackwards) this.load(max)
     const places = [this.ready, ...this.#others].map((place) => place.near(from, isBackwards, max))
     return nearest(places, isBackwards, max) as LogIndex[]
   }
@@ -153,6 +178,7 @@ export class HeldMessages {
    */
   clear(isLeavingToo: boolean, readyMax: number, take: (index: LogIndex, position: Position) => void): boolean {
     const ready = this.ready
+    this.load(readyMax)
     for (let left = Math.min(ready.size, readyMax); left > 0; left -= 1) {
       ready.take()
       take(ready.takenIndex as LogIndex, ready.takenPosition as Position)
@@ -164,7 +190,7 @@ export class HeldMessages {
         take(index as LogIndex, table.takenPosition as Position)
       }
     }
-    return ready.size > 0
+    return ready.size > 0 || this.unloaded !== undefined
   }
 
   /**
@@ -172,12 +198,14 @@ export class HeldMessages {
    * for m messages that are not ready.
    */
   forEachMessage(take: (index: LogIndex, position: Position, meta: number) => void): void {
+    this.load()
     mergeMessages(this.#cursors(), (index, position, meta) => take(index as LogIndex, position as Position, meta))
   }
 
-  /** Visits all indexes as runs (see `mergeRuns`). A backlog without gaps costs one step per ring. */
-  forEachRun(take: (first: number, count: number) => void): void {
-    mergeRuns(this.#cursors(), take)
+  /** Returns all indexes. A backlog without gaps costs one step per ring. */
+  runs(): IndexRuns {
+    const loaded = IndexRuns.gather((take) => mergeRuns(this.#cursors(), take))
+    return this.unloaded === undefined ? loaded : loaded.with(this.unloaded.runs())
   }
 
   /**
@@ -186,8 +214,13 @@ export class HeldMessages {
    */
   inLog(): Readonly<LoggedSums> {
     const sums = { messages: 0, bytes: 0 }
+    this.load()
     for (const cursor of this.#cursors()) cursor.countLogged(sums)
     return sums
+  }
+
+  #loadUpTo(index: number): void {
+    while (this.unloaded !== undefined && this.unloaded.loadedIndex < index) this.load(LOAD_AHEAD)
   }
 
   #cursors(): readonly MessageCursor[] {

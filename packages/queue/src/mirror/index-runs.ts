@@ -55,6 +55,19 @@ export class IndexRuns {
     return at >= 0 && index < (this.firsts[at] as number) + (this.counts[at] as number)
   }
 
+  /** Returns the union with a set that has no index in common with this one. O(runs of both). */
+  with(other: IndexRuns): IndexRuns {
+    return IndexRuns.gather((take) => {
+      for (let own = 0, others = 0; own < this.size || others < other.size; ) {
+        const isOwn =
+          (this.firsts[own] ?? Number.POSITIVE_INFINITY) < (other.firsts[others] ?? Number.POSITIVE_INFINITY)
+        const { firsts, counts } = isOwn ? this : other
+        const at = isOwn ? own++ : others++
+        take(firsts[at] as number, counts[at] as number) // at < size.
+      }
+    })
+  }
+
   /** Returns the set difference. O(runs of both). */
   without(other: IndexRuns): IndexRuns {
     const firsts: number[] = []

@@ -1,4 +1,5 @@
 /** Iterates over messages in index order. The messages must not change meanwhile. For slow paths. */
+import type { PositionBatch } from '@warren/kernel'
 import { MESSAGE_LOGGED, metaBytes } from '../messages/message-meta.ts'
 import type { MessageTable } from '../messages/message-table.ts'
 
@@ -80,9 +81,27 @@ export function mergeRuns(cursors: readonly MessageCursor[], take: (first: numbe
   })
 }
 
-/** `pass` must advance the lowest cursor to `end`, the index of the second lowest. */
-function merge(cursors: readonly MessageCursor[], pass: (cursor: MessageCursor, end: number) => void): void {
-  for (;;) {
+/** Fills the batch with the next messages of all cursors, in index order. */
+export function fillBatch(cursors: readonly MessageCursor[], { indexes, positions, metas }: PositionBatch): void {
+  let filled = 0
+  const pass = (cursor: MessageCursor, end: number): void => {
+    for (; cursor.index < end && filled < indexes.length; cursor.advance()) {
+      indexes[filled] = cursor.index
+      positions[filled] = cursor.position
+      metas[filled] = cursor.meta
+      filled += 1
+    }
+  }
+  merge(cursors, pass, () => filled === indexes.length)
+}
+
+/** `pass` must advance the lowest cursor to `end`, the index of the second lowest, unless `isDone` by then. */
+function merge(
+  cursors: readonly MessageCursor[],
+  pass: (cursor: MessageCursor, end: number) => void,
+  isDone = () => false,
+): void {
+  while (!isDone()) {
     let first: MessageCursor | undefined
     let end = Number.POSITIVE_INFINITY
     for (const cursor of cursors) {

@@ -10,7 +10,7 @@ import {
   Turn,
   type WatchEndings,
 } from '@warren/broker'
-import { DiskFullError, type Incarnation, type NodeId, SILENT_LOG } from '@warren/kernel'
+import { DiskFullError, type Incarnation, type NodeId, type Random, SILENT_LOG } from '@warren/kernel'
 import { Metadata, type Proposal } from '@warren/model'
 import { MessageLog, type RecoveredQueues, type StreamStore } from '@warren/storage'
 import { SimDisk } from '../disk/sim-disk.ts'
@@ -414,7 +414,13 @@ export class MirrorNode {
 
 function openQueues(parts: QueueParts): Pick<Application, 'turn' | 'directory'> {
   const turn = new Turn(parts.timers)
+  lowerSlices(turn, parts.random)
   const directory = new QueueDirectory({ ...parts, turn })
   directory.open()
   return { turn, directory }
+}
+
+/** Makes the short queues of a run take many turns to open, move or drop, as a backlog of millions does. */
+export function lowerSlices(turn: Turn, random: Random): void {
+  turn.sliceMessages = [1, 1, 7, turn.sliceMessages][random.below(4)] ?? 1
 }

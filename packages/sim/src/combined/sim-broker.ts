@@ -1,7 +1,7 @@
 import type { NodeId, NodeName, Timers } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
 import { Broker, DEFAULT_BROKER_CONFIG } from '@warren/session'
-import type { MirrorNode, QueueParts } from '../cluster/mirror-node.ts'
+import { lowerSlices, type MirrorNode, type QueueParts } from '../cluster/mirror-node.ts'
 import type { BrokerHost } from './client-context.ts'
 
 /** A whole broker on one simulated node, from the start of the application to its end. */
@@ -33,6 +33,7 @@ export class SimBroker implements BrokerHost {
       secrets: { fill: (bytes) => bytes.set(bytes.map(() => random.below(256))) },
       hash: { verify: (_hash, password) => password === 'guest' },
     })
+    lowerSlices(this.broker.turn, random)
   }
 
   metadata(): Metadata {

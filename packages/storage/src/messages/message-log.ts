@@ -350,6 +350,11 @@ export class MessageLog {
     for (const position of unclaimed.positions) this.release(position as Position)
   }
 
+  /** Call before messages are settled that will be released only in later turns. Returns the function to call then. */
+  pauseCompaction(): () => void {
+    return this.#upkeep.pauseCompaction()
+  }
+
   /** Starts writing the appended entries, after the current write if there is one. Does nothing once closing. */
   flush(): void {
     if (this.#commit.hasFailed || this.#isClosing) return

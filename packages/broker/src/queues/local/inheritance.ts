@@ -9,8 +9,8 @@ import type { QueueMachine } from '@warren/queue'
 import { MESSAGE_REDELIVERED, MESSAGE_TIMED } from '@warren/queue'
 import type { MessageLog, RecoveredQueue } from '@warren/storage'
 import type { LocalRequest } from '../../queue-operations.ts'
-import type { TurnTime } from '../../turn.ts'
-import { recoveredBatches } from '../mirror/recover-messages.ts'
+import type { Turn, TurnTime } from '../../turn.ts'
+import { recoveredFeed } from '../mirror/recover-messages.ts'
 import type { Replica } from '../mirror/replica.ts'
 import { DELIVERED_NOTE, type QueueNotes } from '../notes/queue-notes.ts'
 import { recallRestores } from '../notes/restore-notes.ts'
@@ -39,16 +39,16 @@ export class Inheritance {
   }
 
   /**
-   * Loads the recovered messages, or those of the replica. Returns the delivery watermark as `DeliveryReach` reads it,
-   * or undefined if it is unknown: then every message counts as delivered.
+   * Gives the machine the recovered messages, or those of the replica, and loads the first slice. Returns the delivery
+   * watermark as `DeliveryReach` reads it, or undefined if it is unknown: then every message counts as delivered.
    */
   adopt(
     machine: QueueMachine<LocalRequest>,
-    dependencies: { readonly messageLog: MessageLog; readonly time: TurnTime },
+    dependencies: { readonly messageLog: MessageLog; readonly time: TurnTime; readonly turn: Turn },
     recovered: RecoveredQueue | undefined,
     replica: Replica | undefined,
   ): string | undefined {
-    const { messageLog, time } = dependencies
+    const { messageLog, time, turn } = dependencies
     const { record, notes } = this.#queue
     const hasPriorities = record.settings.priorityMax !== undefined || notes.get(PRIORITIES_NOTE) !== undefined
     const inherited = recovered === undefined ? replica?.watermark : ownWatermark(notes.get(DELIVERED_NOTE), record)
@@ -57,9 +57,9 @@ export class Inheritance {
     const delivered = watermark === undefined ? undefined : deliveredIndexes(notes)
     const expires = !isTransactionQueue(record.name)
     const take = adoptWith({ machine, eras: this.eras, hasPriorities, expires, messageLog, time, delivered })
-    if (recovered !== undefined) for (const batch of recoveredBatches(recovered)) take(batch)
-    const last = recovered?.lastIndex ?? replica?.handOver(take)
-    if (last !== undefined) machine.skipTo(last)
+    const from = recovered === undefined ? replica?.handOver() : fromLog(recovered)
+    if (from !== undefined) machine.inherit(from.messages, from.lastIndex, take)
+    machine.held.load(turn.sliceMessages)
     recallRestores(machine, notes, record.mirrors.length > 0)
     recallReturns(machine, notes, time)
     if (watermark === undefined) machine.reach.coverAll(machine.lastIndex)
@@ -72,6 +72,11 @@ export class Inheritance {
     const news = this.eras.begin(nextIndex, record.settings.messageTtlMs ?? Number.POSITIVE_INFINITY)
     if (news !== undefined) this.#queue.note(TTL_NOTE, news)
   }
+}
+
+function fromLog(recovered: RecoveredQueue): ReturnType<Replica['handOver']> {
+  const lastIndex = Math.max(recovered.lastIndex, recovered.indexes.at(-1) ?? 0) as LogIndex
+  return { messages: recoveredFeed(recovered), lastIndex }
 }
 
 /** The watermark in this node's log. It is useless if another node has led the queue since, or may have. */

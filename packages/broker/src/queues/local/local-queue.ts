@@ -24,7 +24,7 @@ import {
 } from '@warren/kernel'
 import { areOrderedAlike, QUEUE_TYPES, type QueueRecord } from '@warren/model'
 import {
-  IndexRuns,
+  type IndexRuns,
   type MachineOutcome,
   MESSAGE_TIMED,
   NORMAL_PRIORITY_MAX,
@@ -130,6 +130,7 @@ export class LocalQueue implements QueueOperations {
     if (recovered !== undefined) this.notes.recover(recovered.notes)
     this.#inheritance = new Inheritance(this)
     this.pump.notes.begin(this.#inheritance.adopt(this.machine, dependencies, recovered, replica))
+    this.pump.loadInSlices()
     this.annotations.recall()
     this.admission.recall({ lastIndex: this.lastIndex, isRestart: recovered !== undefined })
     this.#beginEpoch()
@@ -199,14 +200,19 @@ export class LocalQueue implements QueueOperations {
 
   /** The indexes of all messages in the queue. */
   heldRuns(): IndexRuns {
-    return IndexRuns.gather((take) => this.machine.held.forEachRun(take))
+    return this.machine.held.runs()
   }
 
-  /** Visits the messages above index `after` in ascending order. `meta` is as in message-meta.ts. */
+  /** Visits the messages above index `after` in ascending order. `meta` is as in message-meta.ts. O(log n) for each. */
   forEachHeld(after: number, take: (index: LogIndex, position: Position, meta: number) => void): void {
-    this.machine.held.forEachMessage((index, position, meta) => {
-      if (index > after) take(index, position, meta)
-    })
+    const { held } = this.machine
+    const { firsts, counts } = held.runs()
+    for (const [run, first] of firsts.entries()) {
+      const end = first + (counts[run] as number) // Both arrays have the same length.
+      for (let index = Math.max(first, after + 1); index < end; index += 1) {
+        if (held.find(index as LogIndex)) take(index as LogIndex, held.foundPosition, held.foundMeta)
+      }
+    }
   }
 
   positionOf(index: LogIndex): Position | undefined {
@@ -216,8 +222,8 @@ export class LocalQueue implements QueueOperations {
 
   /** Another node leads the queue now. Its messages pass to `replica`, and its consumers are cancelled. */
   demote(replica: Replica): void {
-    replica.inherit(this.notes, this.lastIndex)
-    this.forEachHeld(0, (index, position, meta) => replica.hold(index, position, meta))
+    replica.inherit(this.notes, this.lastIndex, this.machine.takeReady())
+    this.machine.held.forEachMessage((index, position, meta) => replica.hold(index, position, meta))
     this.close('leaderDown', true)
   }
 

@@ -1,17 +1,34 @@
-import { HEAD_HAS_TTL, headBodyBytes, headFlags, type PositionBatch } from '@warren/kernel'
-import { MESSAGE_LOGGED, MESSAGE_TIMED, messageMeta } from '@warren/queue'
-import type { RecoveredQueue } from '@warren/storage'
+/** Turns the messages that the log recovered into a feed, and releases a feed that no queue or replica needs. */
+import { HEAD_HAS_TTL, headBodyBytes, headFlags, type Position, type PositionBatch } from '@warren/kernel'
+import {
+  IndexRuns,
+  MESSAGE_LOGGED,
+  MESSAGE_TIMED,
+  MessageFeed,
+  type MessageSource,
+  messageMeta,
+  metaBytes,
+  placeOf,
+} from '@warren/queue'
+import type { MessageLog, RecoveredQueue } from '@warren/storage'
+import type { Turn } from '../../turn.ts'
 
 const BATCH_MESSAGES = 4096
 
-/** The messages that the log recovered for a queue, in index order. O(messages). */
-export function* recoveredBatches({ positions, indexes, bodies }: RecoveredQueue): Generator<PositionBatch, void> {
-  const room = new Uint32Array(Math.min(BATCH_MESSAGES, bodies.length))
-  for (let from = 0; from < bodies.length; from += BATCH_MESSAGES) {
-    const to = from + BATCH_MESSAGES
-    const metas = metasOf(bodies.subarray(from, to), room)
-    yield { indexes: indexes.subarray(from, to), positions: positions.subarray(from, to), metas }
-  }
+export function recoveredFeed(recovered: RecoveredQueue): MessageFeed {
+  return new MessageFeed(new RecoveredSource(recovered))
+}
+
+/** Releases one slice of the messages now, and one in each later turn. The caller has settled them in the log. */
+export function releaseInSlices(messages: MessageFeed, messageLog: MessageLog, turn: Turn): void {
+  const resumeCompaction = messageLog.pauseCompaction()
+  turn.inSlices(() => {
+    messages.pass(turn.sliceMessages, ({ positions }) => {
+      for (const position of positions) messageLog.release(position as Position)
+    })
+    if (messages.size === 0) resumeCompaction()
+    return messages.size > 0
+  })
 }
 
 /** The in-memory summary (message-meta.ts) of the message whose record starts at `at`. */
@@ -20,10 +37,52 @@ export function metaOf(buffer: Buffer, at: number, flags: number): number {
   return messageMeta(headBodyBytes(buffer, at), flags | timed)
 }
 
-function metasOf(bodies: Int32Array, room: Uint32Array): Uint32Array {
-  for (let i = 0; i < bodies.length; i += 1) {
-    const body = bodies[i] as number // i < length.
-    room[i] = body < 0 ? messageMeta(-1 - body, MESSAGE_LOGGED | MESSAGE_TIMED) : messageMeta(body, MESSAGE_LOGGED)
+class RecoveredSource implements MessageSource {
+  readonly size: number
+  readonly bytes: number
+  readonly #recovered: RecoveredQueue
+  takenPosition = 0
+  takenMeta = 0
+
+  constructor(recovered: RecoveredQueue) {
+    const { bodies } = recovered
+    let bytes = 0
+    for (let i = 0; i < bodies.length; i += 1) bytes += metaBytes(metaOfBody(bodies[i] as number)) // i < length.
+    this.size = bodies.length
+    this.bytes = bytes
+    this.#recovered = recovered
   }
-  return room.subarray(0, bodies.length)
+
+  find(index: number): boolean {
+    const { indexes, positions, bodies } = this.#recovered
+    const place = placeOf(indexes, index)
+    if (place < 0) return false
+    this.takenPosition = positions[place] as number // The arrays have the same length.
+    this.takenMeta = metaOfBody(bodies[place] as number)
+    return true
+  }
+
+  forEachRun(take: (first: number, count: number) => void): void {
+    const { firsts, counts } = IndexRuns.of(this.#recovered.indexes)
+    for (const [run, first] of firsts.entries()) take(first, counts[run] as number) // Both have the same length.
+  }
+
+  *takeAll(): Generator<PositionBatch, void> {
+    const { indexes, positions, bodies } = this.#recovered
+    const metas = new Uint32Array(Math.min(BATCH_MESSAGES, bodies.length))
+    for (let from = 0; from < bodies.length; from += BATCH_MESSAGES) {
+      const to = Math.min(from + BATCH_MESSAGES, bodies.length)
+      for (let i = from; i < to; i += 1) metas[i - from] = metaOfBody(bodies[i] as number) // i < length.
+      yield {
+        indexes: indexes.subarray(from, to),
+        positions: positions.subarray(from, to),
+        metas: metas.subarray(0, to - from),
+      }
+    }
+  }
+}
+
+/** `body` is an element of `RecoveredQueue.bodies`. */
+function metaOfBody(body: number): number {
+  return body < 0 ? messageMeta(-1 - body, MESSAGE_LOGGED | MESSAGE_TIMED) : messageMeta(body, MESSAGE_LOGGED)
 }

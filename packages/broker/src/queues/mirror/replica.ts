@@ -11,6 +11,7 @@
  * R4 The delivery watermark reaches an in-sync replica before the first deliveries that it covers. The next leader may
  * use it only if its replica stayed in sync to the end, so a mirror does not write it to its log.
  * R5 `notes` has a deduplication id only if its message is here, was settled, or is the next record of the session.
+ * R6 The messages from the log or from a demoted queue enter the table in slices. Until then they are here all the same.
  *
  * After a crash the replica is recovered from the log, without its transient messages and the watermark. The next
  * replication session drops the messages that the leader no longer has, and sends the missing ones.
@@ -23,21 +24,27 @@ import {
   type LogIndex,
   type NodeId,
   type Position,
-  type PositionBatch,
   type QueueUid,
   writeArrival,
 } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
-import { DurableMarks, IndexRuns, MESSAGE_LOGGED, MessageTable, ProducerTable, SettleRanges } from '@warren/queue'
+import {
+  DurableMarks,
+  IndexRuns,
+  MESSAGE_LOGGED,
+  MessageFeed,
+  MessageTable,
+  ProducerTable,
+  SettleRanges,
+} from '@warren/queue'
 import type { MessageLog, RecoveredQueue } from '@warren/storage'
 import type { Turn, TurnMember } from '../../turn.ts'
-import { DROPPED_MAX } from '../../turn.ts'
 import { transientIdKeys } from '../deduplication/remembered-ids.ts'
 import { WithheldIds } from '../deduplication/withheld-ids.ts'
 import { DELIVERED_NOTE, isSyncedNote, type Note, QueueNotes, takeProducer } from '../notes/queue-notes.ts'
 import { inMirrorTime } from '../notes/return-notes.ts'
 import type { MirrorOpen } from '../wire/mirror-codec.ts'
-import { metaOf, recoveredBatches } from './recover-messages.ts'
+import { metaOf, recoveredFeed, releaseInSlices } from './recover-messages.ts'
 
 export interface ReplicaHost {
   readonly nodeId: NodeId
@@ -64,7 +71,9 @@ export class Replica implements TurnMember {
   session = 0
   readonly #isDurable: boolean
   readonly #host: ReplicaHost
-  readonly #messages = new MessageTable()
+  #messages = new MessageTable()
+  /** The messages that are not in `#messages` yet (R6). */
+  #incoming: MessageFeed | undefined = undefined
   readonly #marks = new DurableMarks()
   /** Settled persistent messages that have yet to be recorded in the log. */
   readonly #settled = new SettleRanges()
@@ -108,16 +117,17 @@ export class Replica implements TurnMember {
     return this.#leader
   }
   get size(): number {
-    return this.#messages.size
+    return this.#messages.size + (this.#incoming?.size ?? 0)
   }
 
   holds(index: LogIndex): boolean {
-    return this.#messages.has(index)
+    return this.#messages.has(index) || this.#incoming?.find(index) === true
   }
 
   /** The message's position in the log. Undefined if the replica does not have it. */
   positionOf(index: LogIndex): Position | undefined {
-    return this.#messages.find(index) ? (this.#messages.takenPosition as Position) : undefined
+    if (this.#messages.find(index)) return this.#messages.takenPosition as Position
+    return this.#incoming?.find(index) ? (this.#incoming.takenPosition as Position) : undefined
   }
 
   /** The delivery watermark, as `DeliveryReach` reads it. Undefined if it is unknown (R4). */
@@ -148,12 +158,13 @@ export class Replica implements TurnMember {
     this.notes.recover(recovered.notes)
     this.notes.set(DELIVERED_NOTE, '') // R4: a logged watermark dates from when this node led.
     for (const key of transientIdKeys(this.notes)) this.notes.set(key, '') // R5
-    for (const batch of recoveredBatches(recovered)) this.#messages.setAll(batch)
+    this.#receive(recoveredFeed(recovered))
     this.#lastIndex = Math.max(this.#lastIndex, recovered.lastIndex, recovered.indexes.at(-1) ?? 0)
   }
 
-  /** Takes over the notes of a queue that this node led until now. Its messages follow through `hold`. */
-  inherit(notes: QueueNotes, lastIndex: LogIndex): void {
+  /** Takes over the notes and ready messages of a queue that this node led until now. The others follow through `hold`. */
+  inherit(notes: QueueNotes, lastIndex: LogIndex, ready: MessageFeed): void {
+    this.#receive(ready)
     this.notes = notes
     this.#lastIndex = Math.max(this.#lastIndex, lastIndex)
     notes.set(DELIVERED_NOTE, '')
@@ -249,6 +260,7 @@ export class Replica implements TurnMember {
       this.notes.mark()
     }
     const { messageLog, turn } = this.#host
+    if (this.#incoming !== undefined) this.#loadMessage(this.#incoming, index)
     if (this.#messages.find(index)) {
       const position = this.#messages.takenPosition as Position
       if (!messageLog.damage.has(position)) return
@@ -318,13 +330,13 @@ export class Replica implements TurnMember {
     }
   }
 
-  /** For a promotion: passes all messages to `take` in index order, closes the replica, and returns the last index. */
-  handOver(take: (batch: PositionBatch) => void): LogIndex {
-    for (const batch of this.#messages.takeAll()) take(batch)
+  /** For a promotion: closes the replica, and returns its messages and the last index. */
+  handOver(): { readonly messages: MessageFeed; readonly lastIndex: LogIndex } {
+    this.#load(Number.POSITIVE_INFINITY)
     const isWhole = this.#producersEpoch === this.#epoch && this.#leaderProducers === undefined
     this.notes.producers.inherited = isWhole ? { epoch: this.#epoch, lastIndex: this.#lastIndex } : undefined
     this.#close()
-    return this.#lastIndex as LogIndex
+    return { messages: this.#takeTable(), lastIndex: this.#lastIndex as LogIndex }
   }
 
   /**
@@ -333,10 +345,15 @@ export class Replica implements TurnMember {
    */
   discard(isDeleted: boolean): void {
     this.notes.close(isDeleted)
-    if (isDeleted) this.#releaseInSlices()
-    else this.settle(this.#runs())
+    const { messageLog, turn } = this.#host
+    this.#logSettled()
+    const { firsts, counts } = this.#runs()
+    if (this.#isDurable) for (const [run, first] of firsts.entries()) this.#settled.addRun(first, counts[run] as number)
     this.#close()
-    this.#host.messageLog.releaseQueue(this.uid)
+    if (this.#incoming !== undefined) releaseInSlices(this.#incoming, messageLog, turn)
+    this.#incoming = undefined
+    releaseInSlices(this.#takeTable(), messageLog, turn)
+    messageLog.releaseQueue(this.uid)
   }
 
   /** Converts the arrival time to this node's clock, so that the TTL is still right after a promotion. */
@@ -345,33 +362,40 @@ export class Replica implements TurnMember {
     writeArrival(buffer, at, headFlags(buffer, at), arrivalMs)
   }
 
-  /**
-   * Only for a deleted queue. Compaction may move a message behind the settle record before its slice releases it, and
-   * recovery would then find the message again.
-   */
-  #releaseInSlices(): void {
-    const { messageLog, turn } = this.#host
-    this.#logSettled()
-    if (this.#isDurable) this.#messages.forEachRun((first, count) => this.#settled.addRun(first, count))
-    const batches = this.#messages.takeAll()
-    turn.inSlices(() => {
-      for (let released = 0; released < DROPPED_MAX; ) {
-        const positions = batches.next().value?.positions
-        if (positions === undefined) return false
-        for (const position of positions) messageLog.release(position as Position)
-        released += positions.length
-      }
-      return true
-    })
+  /** R6 */
+  #receive(messages: MessageFeed): void {
+    const { turn } = this.#host
+    this.#load(Number.POSITIVE_INFINITY)
+    this.#incoming = messages
+    turn.inSlices(() => this.#load(turn.sliceMessages))
+  }
+
+  /** Moves at most `max` incoming messages into the table. Returns true if some remain. */
+  #load(max: number): boolean {
+    this.#incoming?.pass(max, (batch) => this.#messages.setAll(batch))
+    if (this.#incoming?.size === 0) this.#incoming = undefined
+    return this.#incoming !== undefined
+  }
+
+  #loadMessage(incoming: MessageFeed, index: number): void {
+    if (incoming.remove(index)) this.#messages.set(index, incoming.takenPosition, incoming.takenMeta)
+  }
+
+  #takeTable(): MessageFeed {
+    const messages = new MessageFeed(this.#messages)
+    this.#messages = new MessageTable()
+    return messages
   }
 
   #runs(): IndexRuns {
-    return IndexRuns.gather((take) => this.#messages.forEachRun(take))
+    const loaded = IndexRuns.gather((take) => this.#messages.forEachRun(take))
+    return this.#incoming === undefined ? loaded : loaded.with(this.#incoming.runs())
   }
 
   #wholeRuns(): IndexRuns {
     const { damage } = this.#host.messageLog
     if (!damage.hasAny) return this.#runs()
+    this.#load(Number.POSITIVE_INFINITY)
     return IndexRuns.gather((take) => {
       this.#messages.forEach((index, position) => {
         if (!damage.has(position as Position)) take(index, 1)
@@ -407,6 +431,7 @@ export class Replica implements TurnMember {
   }
 
   #drop(index: number): void {
+    if (this.#incoming !== undefined) this.#loadMessage(this.#incoming, index)
     if (!this.#messages.take(index)) {
       this.#withheldIds.release(index, this.notes)
       return

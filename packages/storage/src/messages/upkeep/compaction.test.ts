@@ -124,3 +124,26 @@ test('in whatever order messages go, the disk takes at most twice what is left a
     })
   }
 }, 60_000)
+
+test('a message that is settled now and released later is not copied behind its settlement', async () => {
+  const disk = new MemoryDisk()
+  const onFailure = (error: Error) => Promise.reject(error)
+  const open = () =>
+    MessageLog.open({ disk, crc32, log: SILENT_LOG, onFailure, segmentBytes: SEGMENT_BYTES, pageBytes: 2048 })
+  const { log } = await open()
+  const uid = 7 as QueueUid
+  const positions = Array.from({ length: 200 }, (_, i) => writeMessage(log, Buffer.alloc(200), [[uid, i + 1]]).position)
+  const resume = log.pauseCompaction()
+  log.appendSettle(uid, 1 as Epoch, 0 as LogIndex, Float64Array.of(1), Float64Array.of(200), 1)
+  for (const position of positions.slice(1)) log.release(position)
+  for (let seconds = 0; seconds < 5; seconds += 1) {
+    log.maintain()
+    await turns(60)
+  }
+  log.release(positions[0] as Position)
+  resume()
+  await log.close()
+  const again = await open()
+  expect(again.log.liveMessages).toBe(0)
+  await again.log.close()
+})

@@ -15,6 +15,8 @@
  * C5. When the log is idle, the segments before the newest take at most twice the live bytes, whatever the order of
  *     consumption. Recently filled segments may take more, because most of their messages are consumed within seconds
  *     and then need no copy.
+ * C6. Nothing is copied on disk while settled messages are still live (`pause`), because the copy would follow their
+ *     settle entry and recovery would find them again.
  *
  * The work is done in small steps, after each sync and in `maintain`. Disk compaction copies as many bytes as clients
  * append, plus a fixed rate, so it keeps up with them without delaying them noticeably.
@@ -81,10 +83,19 @@ export class Compaction {
   #agedId = 0
   /** The number of bytes that may still be copied on disk. */
   #allowance = 0
+  #pauses = 0
 
   constructor(options: CompactionOptions) {
     this.#options = options
     this.#memory = options.memory
+  }
+
+  /** C6. Returns the function that ends the pause. */
+  pause(): () => void {
+    this.#pauses += 1
+    return () => {
+      this.#pauses -= 1
+    }
   }
 
   /** Call about once a second. */
@@ -100,7 +111,7 @@ export class Compaction {
     this.#compactMemory()
     // Up to half of the appended bytes are copies. Copying as much again keeps up with the other half.
     this.#allowance = Math.min(DISK_BYTES_PER_CALL, this.#allowance + appendedBytes / 2)
-    if (this.#allowance <= 0) return false
+    if (this.#allowance <= 0 || this.#pauses > 0) return false
     const moved = this.#compactDisk(Math.max(DISK_BYTES_PER_STEP, appendedBytes / 2))
     this.#allowance -= moved
     return moved > 0

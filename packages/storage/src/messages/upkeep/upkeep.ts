@@ -79,6 +79,10 @@ export class Upkeep {
     return this.#compaction.step(0)
   }
 
+  pauseCompaction(): () => void {
+    return this.#compaction.pause()
+  }
+
   /** See `MessageLog.maintain`. */
   maintain(): void {
     const { opened, commit, paging, damage } = this.#options

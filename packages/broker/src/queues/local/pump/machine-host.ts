@@ -129,7 +129,7 @@ export class MachineHost implements QueueHost<LocalRequest> {
 
   close(end: QueueEnd): void {
     // The queue may return to this node, and must not recover its present messages from the log then.
-    if (end === 'moved') this.machine.held.forEachMessage((index) => this.settled.add(index))
+    if (end === 'moved') this.settled.writeAll(this.machine.held.runs())
     if (end !== 'deleted') this.settled.write()
     this.end = end
     this.traces?.close(end)

@@ -13,7 +13,8 @@ import type { Content } from '../../../dead-letters/dead-letter.ts'
 import { DeadLetterWriter } from '../../../dead-letters/dead-letter-writer.ts'
 import type { PublishingDependencies } from '../../../publishing/internal-publisher.ts'
 import type { LocalRequest } from '../../../queue-operations.ts'
-import { DROPPED_MAX, type TurnMember } from '../../../turn.ts'
+import type { TurnMember } from '../../../turn.ts'
+import { releaseInSlices } from '../../mirror/recover-messages.ts'
 import { ContentFetcher } from './content-fetcher.ts'
 import { DeliveryNotes, type NotedDependencies } from './delivery-notes.ts'
 import type { MachineHost, QueueEnd } from './machine-host.ts'
@@ -39,6 +40,7 @@ export class QueuePump implements TurnMember {
   #deadLetters: DeadLetterWriter | undefined = undefined
   /** The time at which `deadlineCame` will be called. */
   #wakesAtMs = Number.POSITIVE_INFINITY
+  #isStopped = false
 
   constructor(queue: PumpedQueue, host: MachineHost, dependencies: PumpDependencies) {
     this.#queue = queue
@@ -76,6 +78,23 @@ export class QueuePump implements TurnMember {
   /** Consumers have credit for messages that wait for the delivery watermark. */
   get #isBehind(): boolean {
     return this.#host.end === undefined && this.#machine.withheldCount > 0 && this.notes.isExtending
+  }
+
+  /** Loads the inherited messages that are still unloaded, a slice per turn. Deliveries and requests wait for that. */
+  loadInSlices(): void {
+    const { held } = this.#machine
+    const { turn } = this.#dependencies
+    if (held.unloaded === undefined) return
+    this.sliced.block()
+    const slice = (): boolean => {
+      if (this.#host.end !== undefined || this.#isStopped) return false
+      held.load(turn.sliceMessages)
+      if (held.unloaded !== undefined) return true
+      this.sliced.unblock()
+      this.mark()
+      return false
+    }
+    turn.queueDirty({ marked: false, flush: () => turn.inSlices(slice) })
   }
 
   /** Puts the messages in the order that the queue's settings now ask for. */
@@ -151,6 +170,7 @@ export class QueuePump implements TurnMember {
 
   /** The application stops. Messages that are still in the queue are left to its next leader. */
   stop(): void {
+    this.#isStopped = true
     this.#host.traces?.close('node stopped')
     this.notes.rest()
     this.#deadLetters?.close()
@@ -163,7 +183,8 @@ export class QueuePump implements TurnMember {
     this.notes.close()
     this.contents.close()
     this.sliced.close()
-    if (end === 'deleted') turn.inSlices(() => this.#machine.clear(false, DROPPED_MAX))
+    if (end === 'moved') releaseInSlices(this.#machine.takeReady(), messageLog, turn)
+    if (end === 'deleted') turn.inSlices(() => this.#machine.clear(false, turn.sliceMessages))
     else this.#machine.clear(true)
     if (end !== 'deleted') this.#deadLetters?.close()
     if (end !== 'demoted') messageLog.releaseQueue(this.#queue.uid)

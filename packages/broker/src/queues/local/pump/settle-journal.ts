@@ -4,7 +4,7 @@
  */
 
 import type { LogIndex } from '@warren/kernel'
-import { SettleRanges } from '@warren/queue'
+import { type IndexRuns, SettleRanges } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
 import type { Turn } from '../../../turn.ts'
 import type { PumpedQueue } from './pumped-queue.ts'
@@ -32,6 +32,16 @@ export class SettleJournal {
   add(index: LogIndex): void {
     this.#ranges.add(index)
     if (this.#ranges.size === RANGES_MAX) this.write()
+  }
+
+  /** Writes the collected settlements, and then these. */
+  writeAll({ firsts, counts }: IndexRuns): void {
+    this.write()
+    for (const [run, first] of firsts.entries()) {
+      this.#ranges.addRun(first, counts[run] as number) // Both arrays have the same length.
+      if (this.#ranges.size === RANGES_MAX) this.write()
+    }
+    this.write()
   }
 
   write(): void {

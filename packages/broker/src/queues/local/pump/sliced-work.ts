@@ -2,7 +2,7 @@
  * Bulk work that may involve millions of messages: requeueing those of a lost consumer, purging, and dropping expired
  * or excess messages. One slice is done per turn, so that the event loop is never blocked for long. Until the work is
  * complete, the queue neither delivers nor reports its length, so the work appears atomic. The same applies while a new
- * leader collects claims (`DeliveryClaims`).
+ * leader loads its messages or collects claims (`DeliveryClaims`).
  */
 
 import type { Clock, LogIndex } from '@warren/kernel'
@@ -32,7 +32,7 @@ export class SlicedWork {
   readonly #machine: SlicedMachine
   readonly #clock: Clock
   #jobs: Job[] = []
-  #isBlocked = false
+  #blocks = 0
   #waiting: (() => void)[] = []
 
   constructor(machine: SlicedMachine, clock: Clock) {
@@ -41,7 +41,7 @@ export class SlicedWork {
   }
 
   get isUnderWay(): boolean {
-    return this.#isBlocked || this.hasMore
+    return this.#blocks > 0 || this.hasMore
   }
 
   /** Whether `step` has work to do. */
@@ -49,13 +49,13 @@ export class SlicedWork {
     return this.#jobs.length > 0
   }
 
-  /** Blocks the queue until `unblock`, while the other nodes report the messages that their clients hold. */
+  /** Blocks the queue until `unblock` has been called once for each `block`. */
   block(): void {
-    this.#isBlocked = true
+    this.#blocks += 1
   }
 
   unblock(): void {
-    this.#isBlocked = false
+    this.#blocks -= 1
     this.#callWaiters()
   }
 
@@ -114,7 +114,7 @@ export class SlicedWork {
   /** Abandons the jobs. The caller releases the queue's messages. */
   close(): void {
     this.#jobs = []
-    this.#isBlocked = false
+    this.#blocks = 0
     this.#callWaiters()
   }
 
@@ -122,7 +122,7 @@ export class SlicedWork {
   #dropMore(max: number): number {
     const nowMs = this.#clock.nowMs()
     const hasDrops = this.#machine.isOverfull || this.#machine.nextDeadlineMs <= nowMs
-    return hasDrops && !this.#isBlocked ? this.#pump(max, nowMs) : 0
+    return hasDrops && this.#blocks === 0 ? this.#pump(max, nowMs) : 0
   }
 
   /** As `Job.work`, but it may exceed `max` slightly. */

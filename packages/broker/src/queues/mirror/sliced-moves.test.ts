@@ -1,0 +1,112 @@
+/** Leader changes of queues that take many slices, with other events between the slices. */
+import { type Incarnation, type NodeId, present, type QueueName, type QueueUid } from '@warren/kernel'
+import type { Command } from '@warren/model'
+import { expect, test } from 'vitest'
+import { answer, get, QueueCluster, TestTracker, VHOST } from '../../../test-support/queue-cluster.ts'
+
+const TEXTS = Array.from({ length: 12 }, (_, i) => `m${i}`)
+const QUORUM = { 'x-queue-type': 'quorum' }
+
+/** A quorum queue with `TEXTS`, led by `a`. A slice has two messages. */
+async function filled(more = {}) {
+  const cluster = await QueueCluster.open('a', 'b', 'c')
+  const uid = await cluster.declare('q', 'a', { arguments: { ...QUORUM, ...more } })
+  for (const text of TEXTS) cluster.publish('a', [cluster.handle('a', uid)], text)
+  await cluster.quiet()
+  for (const { turn } of cluster.nodes) turn.sliceMessages = 2
+  /** All nodes apply the command, and no later turn runs. */
+  const apply = (command: Command): void => {
+    cluster.shared.commit(command)
+    for (const { metadata } of cluster.nodes) metadata.catchUp()
+  }
+  const move = (to: string): void => apply({ kind: 'transferLeader', uid, to: to as NodeId })
+  const drain = async (node: string, count: number) =>
+    (await cluster.texts(cluster.handle(node, uid), count + 1, true)).map((text) => text?.replace('*', ''))
+  const live = () => cluster.nodes.map(({ messageLog }) => messageLog.liveMessages)
+  return { cluster, uid, apply, move, drain, live }
+}
+
+function isLoading(cluster: QueueCluster, node: string, uid: QueueUid): boolean {
+  return present(cluster.node(node).directory.localQueue(uid)).machine.held.unloaded !== undefined
+}
+
+test('a publish between two slices follows the backlog, and a get waits for both', async () => {
+  const { cluster, uid, move, drain } = await filled()
+  move('b')
+  const tracker = new TestTracker()
+  cluster.publish('b', [cluster.handle('b', uid)], 'new', { tracker })
+  const got = get(cluster.handle('b', uid), true)
+  expect([isLoading(cluster, 'b', uid), got.text]).toEqual([true, undefined])
+  await cluster.quiet()
+  expect([tracker.state, got.text, got.remaining]).toEqual(['a', 'm0', 12])
+  expect(await drain('b', 12)).toEqual([...TEXTS.slice(1), 'new', ''])
+})
+
+test('unloaded messages count towards the length limit', async () => {
+  const { cluster, uid, move } = await filled({ 'x-max-length': 12, 'x-overflow': 'reject-publish' })
+  move('b')
+  const tracker = new TestTracker()
+  cluster.publish('b', [cluster.handle('b', uid)], 'new', { tracker })
+  await cluster.quiet()
+  expect([tracker.state, cluster.node('b').directory.localQueue(uid)?.readyCount]).toEqual(['n', 12])
+})
+
+test.each(['a', 'c'])('a second move, to %s, before the first is complete loses nothing', async (to) => {
+  const { cluster, move, drain, live } = await filled()
+  move('b')
+  move(to)
+  await cluster.quiet()
+  expect(await drain(to, 12)).toEqual([...TEXTS, ''])
+  cluster.time.advance(100)
+  await cluster.quiet()
+  expect(live()).toEqual([0, 0, 0])
+})
+
+test('the mirrors keep the messages that the new leader has not loaded yet', async () => {
+  const { cluster, uid, move, live } = await filled()
+  move('b')
+  expect(cluster.node('a').directory.replica(uid)?.size).toBe(12)
+  await cluster.quiet()
+  expect(live()).toEqual([12, 12, 12])
+})
+
+test('a deletion between two slices releases every message and answers a waiting purge', async () => {
+  const { cluster, uid, apply, move, live } = await filled()
+  move('b')
+  const [purged, done] = answer<number>()
+  cluster.handle('b', uid).purge(done)
+  apply({ kind: 'deleteQueue', vhost: VHOST, name: 'q' as QueueName, uid, force: false })
+  await cluster.quiet()
+  expect([live(), purged.error]).toEqual([[0, 0, 0], 'notFound'])
+})
+
+test('a removed leader releases its messages in slices, and recovers none of them', async () => {
+  const { cluster, uid, apply, drain, live } = await filled()
+  apply({ kind: 'removeReplica', uid, node: 'a' as NodeId })
+  const a = cluster.node('a')
+  a.directory.replica(uid)?.discard(false)
+  expect(live()[0]).toBe(8) // A slice of the loaded messages, and one of the others.
+  await cluster.quiet()
+  expect(live()).toEqual([0, 12, 12])
+  expect(await drain('b', 12)).toEqual([...TEXTS, ''])
+  a.directory.close()
+  await a.messageLog.close()
+  expect((await cluster.boot(a.id, a.disk, 2)).messageLog.liveMessages).toBe(0)
+})
+
+test('a node opens the queues of a failed leader one slice at a time, and at once for a client', async () => {
+  const { cluster, uid, apply, drain } = await filled()
+  const others = [
+    await cluster.declare('r', 'a', { arguments: QUORUM }),
+    await cluster.declare('s', 'a', { arguments: QUORUM }),
+  ]
+  for (const other of ['b', 'c']) cluster.network.break('a' as NodeId, other as NodeId)
+  apply({ kind: 'nodeDown', node: 'a' as NodeId, incarnation: 1 as Incarnation })
+  const { directory } = cluster.node('b')
+  const open = () => Array.from(directory.localQueues(), (queue) => queue.uid)
+  expect(open()).toEqual([uid])
+  expect(cluster.handle('b', present(others[1])).kind).toBe('local')
+  await cluster.quiet()
+  expect(open()).toEqual([uid, others[1], others[0]])
+  expect(await drain('b', 12)).toEqual([...TEXTS, ''])
+})

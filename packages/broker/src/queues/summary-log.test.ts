@@ -1,0 +1,21 @@
+import { SILENT_LOG } from '@warren/kernel'
+import { ManualTime } from '@warren/testkit/fakes'
+import { expect, test, vi } from 'vitest'
+import { SummaryLog } from './summary-log.ts'
+
+test('a burst of events is one line, and a later single event has its own', () => {
+  const time = new ManualTime()
+  const info = vi.fn()
+  const log = new SummaryLog({ ...SILENT_LOG, info }, 'info', 'moved', time)
+  for (let i = 0; i < 20; i += 1) {
+    log.add({ queue: `q${i}` })
+    time.advance(100)
+  }
+  time.advance(1000)
+  log.add({ queue: 'single' })
+  time.advance(1000)
+  expect(info.mock.calls).toEqual([
+    ['moved', { queue: 'q0', andOthers: 19 }],
+    ['moved', { queue: 'single' }],
+  ])
+})

@@ -1,0 +1,137 @@
+/**
+ * Passes a large set of messages from one holder to the next, a batch at a time: from the log or a replica to a queue,
+ * or from a queue to a replica. The receiver owns all of them from the start, and looks up here those that it has not
+ * taken yet.
+ *
+ * F1 Each message leaves the feed once: in a batch, or through `remove`. Until then `find` and `runs` report it.
+ * F2 Batches ascend by index.
+ */
+import { type PositionBatch, PositionTable, present } from '@warren/kernel'
+import { IndexRuns } from '../mirror/index-runs.ts'
+import { metaBytes } from './message-meta.ts'
+
+/** Messages that nothing but the feed changes. `find` and `forEachRun` may omit those that `takeAll` has yielded. */
+export interface MessageSource {
+  readonly size: number
+  /** The total body bytes. */
+  readonly bytes: number
+  readonly takenPosition: number
+  readonly takenMeta: number
+  find(index: number): boolean
+  forEachRun(take: (first: number, count: number) => void): void
+  /** Yields non-empty batches in ascending order. A batch may overwrite the previous one. */
+  takeAll(): Iterator<PositionBatch, void>
+}
+
+const NO_BATCH: PositionBatch = {
+  indexes: new Float64Array(0),
+  positions: new Float64Array(0),
+  metas: new Uint32Array(0),
+}
+
+export class MessageFeed {
+  readonly #source: MessageSource
+  readonly #batches: Iterator<PositionBatch, void>
+  /** The remainder of the source's latest batch. */
+  #batch = NO_BATCH
+  /** The last index of that batch. The source is asked only about higher ones. */
+  #batchEnd = 0
+  /** The indexes that `remove` has taken. */
+  readonly #removed = new PositionTable()
+  size: number
+  bytes: number
+  /** The message that `find` or `remove` found. */
+  takenPosition = 0
+  takenMeta = 0
+
+  constructor(source: MessageSource) {
+    this.size = source.size
+    this.bytes = source.bytes
+    this.#source = source
+    this.#batches = source.takeAll()
+  }
+
+  /** O(log n). */
+  find(index: number): boolean {
+    if (this.#removed.has(index)) return false
+    const { indexes, positions, metas } = this.#batch
+    const place = placeOf(indexes, index)
+    if (place < 0 && !(index > this.#batchEnd && this.#source.find(index))) return false
+    this.takenPosition = positions[place] ?? this.#source.takenPosition
+    this.takenMeta = metas[place] ?? this.#source.takenMeta
+    return true
+  }
+
+  /** Takes one message ahead of its batch. */
+  remove(index: number): boolean {
+    if (!this.find(index)) return false
+    this.#removed.set(index, 0, 0)
+    this.size -= 1
+    this.bytes -= metaBytes(this.takenMeta)
+    return true
+  }
+
+  runs(): IndexRuns {
+    const start = this.#batchEnd + 1
+    const later = IndexRuns.gather((take) => {
+      this.#source.forEachRun((first, count) => {
+        if (first + count > start) take(Math.max(first, start), first + count - Math.max(first, start))
+      })
+    })
+    const removed = IndexRuns.gather((take) => this.#removed.forEachRun(take))
+    return IndexRuns.of(this.#batch.indexes).with(later).without(removed)
+  }
+
+  /** Passes the lowest messages to `take`, at most `max` of them, and returns their number. */
+  pass(max: number, take: (batch: PositionBatch) => void): number {
+    let count = 0
+    while (count < max && this.size > 0) {
+      const batch = this.#withoutRemoved(this.#next(max - count))
+      const { metas } = batch
+      let bytes = 0
+      for (let i = 0; i < metas.length; i += 1) bytes += metaBytes(metas[i] as number) // i < length.
+      this.bytes -= bytes
+      this.size -= metas.length
+      count += metas.length
+      take(batch)
+    }
+    return count
+  }
+
+  #next(max: number): PositionBatch {
+    if (this.#batch.indexes.length === 0) {
+      this.#batch = present(this.#batches.next().value ?? undefined, 'the source has as many messages as it reported')
+      this.#batchEnd = this.#batch.indexes.at(-1) as number // A batch is not empty.
+    }
+    const whole = this.#batch
+    this.#batch = part(whole, max, whole.indexes.length)
+    return part(whole, 0, max)
+  }
+
+  #withoutRemoved(batch: PositionBatch): PositionBatch {
+    if (this.#removed.size === 0) return batch
+    const { indexes, positions, metas } = batch
+    const isLeft = (_value: number, place: number): boolean => !this.#removed.has(indexes[place] as number)
+    return { indexes: indexes.filter(isLeft), positions: positions.filter(isLeft), metas: metas.filter(isLeft) }
+  }
+}
+
+/** Returns the place of `index` in the ascending `indexes`, or -1. */
+export function placeOf(indexes: Float64Array, index: number): number {
+  let low = 0
+  let high = indexes.length
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if ((indexes[middle] as number) < index) low = middle + 1
+    else high = middle
+  }
+  return indexes[low] === index ? low : -1
+}
+
+function part({ indexes, positions, metas }: PositionBatch, from: number, to: number): PositionBatch {
+  return {
+    indexes: indexes.subarray(from, to),
+    positions: positions.subarray(from, to),
+    metas: metas.subarray(from, to),
+  }
+}
