@@ -29,6 +29,7 @@ export interface BrokerNode {
   readonly metadata: NodeMetadata
   readonly disk: MemoryDisk
   readonly messageLog: MessageLog
+  readonly streams: Awaited<ReturnType<typeof openStreamStorage>>
   /** `level text field=value ...` */
   readonly logLines: string[]
 }
@@ -198,7 +199,7 @@ export class BrokerCluster {
       nodeName: `rabbit@${name}` as NodeName,
       incarnation: this.#incarnations.get(name) ?? 1,
     })
-    this.#nodes.set(name, { id, broker, metadata, disk, messageLog: opened.log, logLines })
+    this.#nodes.set(name, { id, broker, metadata, disk, messageLog: opened.log, streams, logLines })
   }
 }
 

@@ -54,8 +54,11 @@ export interface Stream extends QueueOperations {
    * unknown. Call it in the turn of the append. Answers come in order. `expect` is not called.
    */
   confirm(tracker: ConfirmParts, seqNo: number): void
-  /** Stores or deletes offsets and states atomically. `done` is called once they are committed. */
-  track(entries: readonly TrackingEntry[], done?: StreamDone<void>): void
+  /**
+   * Stores or deletes offsets and states atomically. `done` is called once they are committed. New offset names count
+   * against the stream's limit, and beyond it against the allowance of `user`.
+   */
+  track(entries: readonly TrackingEntry[], done?: StreamDone<void>, user?: string): void
   /** The committed value of a publisher's sequence or a consumer's offset. */
   tracked(kind: 'sequence' | 'offset', name: string, done: StreamDone<bigint | undefined>): void
   /** All committed sequences, offsets and states. */
@@ -112,6 +115,11 @@ export interface ChunkListener {
   readable(): void
   /** The stream was deleted, and the reader is closed. */
   deleted(): void
+  /**
+   * The user has stalled, or the node's readers hold too much memory. The user releases the batch that it keeps, and
+   * returns the offset at which the next `read` continues. Never called during `read` or `readable`.
+   */
+  releaseBatch?(): number
 }
 
 /** The leader's view of a stream. */
@@ -171,10 +179,12 @@ export interface CoordinatorHost {
   readonly firstOffset: number
   readonly committed: CommitPoint
   /**
-   * Appends the entries in this epoch, and returns false if they exceed the limit of names. `committed` is never called
-   * if the epoch ends first. A call shows that no later leader had committed anything when the entries were appended.
+   * Appends the entries in this epoch. `committed` is never called if the epoch ends first. A call shows that no later
+   * leader had committed anything when the entries were appended.
    */
-  track(entries: readonly TrackingEntry[], committed?: () => void): boolean
+  track(entries: readonly TrackingEntry[], committed?: () => void): void
+  /** Whether the limit of names lets the user add one. A positive answer counts against the user's allowance. */
+  admitName(user: string | undefined): boolean
   send(to: NodeId, message: unknown): void
 }
 
@@ -190,6 +200,8 @@ export interface CoordinatorLink {
   readonly isConnected: boolean
   /** The message is dropped while the link is not connected. */
   send(message: unknown): void
+  /** Sends the message through another node, also while the link is not connected. It may be lost or arrive late. */
+  relay(message: unknown): void
   close(): void
 }
 

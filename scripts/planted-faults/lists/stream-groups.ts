@@ -60,7 +60,7 @@ export const STREAM_GROUP_FAULTS: readonly PlantedFault[] = [
   {
     name: 'groups/start-of-a-new-group-is-not-stored',
     file: `${STREAMS}/consuming/stream-consumers.ts`,
-    original: 'group, start: start.value }',
+    original: 'group, start: start.value, user }',
     faulty: 'group }',
     test,
   },

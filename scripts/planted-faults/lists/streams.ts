@@ -199,6 +199,20 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
     test: SIMULATION,
   },
   {
+    name: 'stream/detached-member-loses-the-stream-while-it-holds-it',
+    file: `${BROKER}/groups/group-coordinator.ts`,
+    original: ' && !report.isHolding) this.#free(report.group',
+    faulty: ') this.#free(report.group',
+    test: 'packages/amqp/src/channel/delivering/stream-groups.test.ts',
+  },
+  {
+    name: 'stream/outdated-relayed-report-counts',
+    file: `${BROKER}/groups/group-coordinator.ts`,
+    original: 'greeting.sequence > sequence',
+    faulty: 'false',
+    test: 'packages/amqp/src/channel/delivering/stream-groups.test.ts',
+  },
+  {
     name: 'stream/member-delivers-without-a-lease',
     file: `${BROKER}/groups/stream-groups.ts`,
     original: 'if (metadata.isCurrent(clock.nowMs())) return true',

@@ -150,6 +150,10 @@ describe('rabbitmq-stream-js-client', () => {
     onTestFinished(() => void balancer.close())
     await roundTrip(await open(balancer.address().port, { addressResolver: { enabled: true } }), 'balanced')
     expect(connections).toBeGreaterThanOrEqual(3)
+    // Without the address resolver, only the first connection uses the balancer, and the others go to that node.
+    const before = connections
+    await roundTrip(await open(balancer.address().port), 'direct')
+    expect(connections).toBe(before + 1)
   })
 
   test('deduplicates, filters and unpacks sub-batches', async () => {

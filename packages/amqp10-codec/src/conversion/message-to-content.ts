@@ -36,6 +36,7 @@ export interface ContentOptions {
   readonly defaultTtlMs?: number | undefined
   /** Headers are omitted if the header frame would be larger. Absent or 0: no limit. */
   readonly frameBytesMax?: number | undefined
+  readonly onHeadersOmitted?: ((notice: string, streamOffset: number) => void) | undefined
 }
 
 const NO_OFFSET = -1
@@ -124,7 +125,10 @@ export class MessageToContent {
       if (property === Basic.headers) headersAt = before
     }
     const excessBytes = writer.length - sizeAt - 4 + FRAME_OVERHEAD_BYTES - (options.frameBytesMax || NO_LIMIT)
-    if (excessBytes > 0 && headersAt >= 0) omitHeaders(writer, headersAt, excessBytes)
+    if (excessBytes > 0 && headersAt >= 0) {
+      const notice = omitHeaders(writer, headersAt, excessBytes)
+      options.onHeadersOmitted?.(notice, offset)
+    }
     writeU16(writer.buffer, flagsAt, flags)
     writer.patchU32(sizeAt, writer.length - sizeAt - 4)
     writer.u8(FRAME_END)

@@ -46,6 +46,11 @@ export class LikePattern {
     }
   }
 
+  /** The number of words that each character of the subject updates. */
+  get passes(): number {
+    return this.#active.length
+  }
+
   matches(subject: string): boolean {
     const active = this.#active.fill(0)
     active[0] = 1

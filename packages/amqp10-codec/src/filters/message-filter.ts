@@ -9,6 +9,8 @@ import { integerAt, Reader } from '../values/reader.ts'
 import type { Value } from '../values/value.ts'
 
 export interface MessageFilter {
+  /** About how often `matches` may read all headers, as a measure of its cost. */
+  readonly passes: number
   /** `nowMs` is the wall-clock time, for the SQL function `UTC()`. */
   matches(sections: Sections, nowMs: number): boolean
 }

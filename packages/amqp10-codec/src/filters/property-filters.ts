@@ -49,7 +49,7 @@ function parseFields(filter: Value, fieldOf: (name: string) => Field | undefined
     if (accepts === undefined) return fail(`invalid value for the field '${name}'`)
     tests.push((sections) => accepts(field(sections)))
   }
-  return ok({ matches: (sections) => tests.every((test) => test(sections)) })
+  return ok({ passes: tests.length, matches: (sections) => tests.every((test) => test(sections)) })
 }
 
 /** Null matches any value. A string may start with `&p:` for a prefix, `&s:` for a suffix, or `&&` for `&`. */

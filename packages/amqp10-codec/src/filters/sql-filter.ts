@@ -30,12 +30,13 @@ export function parseSqlFilter(text: string): Result<MessageFilter, string> {
   const parser = new SqlParser(tokens.value)
   const expression = parser.whole()
   if (parser.error !== undefined) return fail(parser.error)
-  return ok({ matches: (sections, nowMs) => expression(sections, nowMs) === true })
+  return ok({ passes: parser.passes, matches: (sections, nowMs) => expression(sections, nowMs) === true })
 }
 
 class SqlParser {
   /** After the first error no token is accepted, so that every rule returns. */
   error: string | undefined = undefined
+  passes = 0
   readonly #tokens: readonly Token[]
   #position = 0
 
@@ -80,6 +81,7 @@ class SqlParser {
       return this.#fail('ESCAPE takes one character')
     const pattern = LikePattern.parse(text, escapeCharacter)
     if (pattern === undefined) return this.#fail('the pattern ends with its escape character')
+    this.passes += pattern.passes
     return (sections, nowMs) => {
       const bytes = subject(sections, nowMs)
       return typeof bytes === 'string' ? pattern.matches(Buffer.from(bytes, 'latin1').toString()) : undefined
@@ -122,7 +124,10 @@ class SqlParser {
     }
     if (this.#accept('UTC()')) return (_sections, nowMs) => nowMs
     const identifier = this.#take('identifier')
-    if (identifier !== undefined) return fieldOf(identifier) ?? this.#fail(`unsupported field '${identifier}'`)
+    if (identifier !== undefined) {
+      this.passes += 1
+      return fieldOf(identifier) ?? this.#fail(`unsupported field '${identifier}'`)
+    }
     const value = this.#literal()
     return value === undefined ? this.#expected('a value') : () => value
   }

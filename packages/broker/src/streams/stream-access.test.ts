@@ -115,6 +115,18 @@ test('an offset with a name that is too long, or beyond the limit of names, is r
   expect(await track([offset('n')])).toBeUndefined()
 })
 
+test('at the limit of names each user can still add some, also under a new leader', async () => {
+  const cluster = await StreamCluster.open('ab')
+  const store = (user, prefix, length) => {
+    const entries = Array.from({ length }, (_, i) => ({ kind: 'offset', name: prefix + i, value: 1n }))
+    return cluster.ask((done) => cluster.stream('a').track(entries, done, user))
+  }
+  expect([await store('greedy', 'a', 65_535), await store('greedy', 'b', 1_024)]).toEqual([undefined, undefined])
+  await cluster.commit({ kind: 'transferLeader', uid: cluster.uid, to: 'b' })
+  expect([await store('greedy', 'c', 1), await store('greedy', 'a', 1)]).toEqual(['unavailable', undefined])
+  expect(await store('other', 'c', 1)).toBeUndefined()
+})
+
 test('the status describes every replica, and counts the consumers and readers of all nodes', async () => {
   const cluster = await open()
   await cluster.publish('a', 'x', 'y')

@@ -10,6 +10,7 @@ import type { StreamPlugin, StreamPluginHost } from '../queues/stream-plugin.ts'
 import { writeConsumerFacts } from '../queues/wire/peer-codec.ts'
 import type { Stream, StreamDamageFacts } from '../stream-operations.ts'
 import { ProducerPool } from './access/producer-pool.ts'
+import { ReaderMemory } from './access/reader-memory.ts'
 import { HostedStream, type HostingOptions } from './hosted-stream.ts'
 import type { CreateCoordinator } from './leader/coordinator-slot.ts'
 import { CatchUpTurns } from './leader/replica-feed.ts'
@@ -54,7 +55,12 @@ export class StreamDirectory implements StreamPlugin {
     this.crc32 = crc32
     this.#node = { ...host, store, diverged, crc32, network }
     this.#hosting = { turns: new CatchUpTurns(), coordinator }
-    this.#handleOptions = { pool: new ProducerPool(), settle, replicaOf: (uid) => this.#hosted.get(uid)?.replica }
+    this.#handleOptions = {
+      pool: new ProducerPool(),
+      readerMemory: new ReaderMemory(host.timers),
+      settle,
+      replicaOf: (uid) => this.#hosted.get(uid)?.replica,
+    }
     for (const uid of storedUids(store)) this.#host(uid)
     const find = ({ uid, vhost, name }: Pick<QueueRecord, 'uid' | 'vhost' | 'name'>): Stream | undefined => {
       const record = this.#recordOf(uid) ?? host.metadata.metadata.queue(vhost, name)
@@ -142,6 +148,7 @@ export class StreamDirectory implements StreamPlugin {
     store.maintain()
     network.tick(nowMs)
     this.#handleOptions.pool.tick()
+    this.#handleOptions.readerMemory.tick()
     for (const hosted of this.#hosted.values()) {
       hosted.tick(nowMs)
       this.#releaseIfUnneeded(hosted)
@@ -253,6 +260,9 @@ export class StreamDirectory implements StreamPlugin {
         break
       case 'askNode':
         this.#answer({ uid, epoch }, body.question, network.replyTo(from, uid, body.id))
+        break
+      case 'relay':
+        network.send(body.leader, { uid, epoch }, { kind: 'relayed', origin: from, message: body.message })
         break
       case 'committed':
       case 'refused':

@@ -31,6 +31,7 @@ import type {
 } from '../stream-operations.ts'
 import { LeaderLink } from './access/leader-link.ts'
 import type { ProducerPool } from './access/producer-pool.ts'
+import type { ReaderMemory } from './access/reader-memory.ts'
 import { StreamProducer } from './access/stream-producer.ts'
 import { type ReaderSource, StreamChunkReader } from './access/stream-reader.ts'
 import type { TrackingLists } from './leader/leader-service.ts'
@@ -44,6 +45,7 @@ const COMPACT_TIMEOUT_MS = 3_600_000
 
 export interface HandleOptions {
   readonly pool: ProducerPool
+  readonly readerMemory: ReaderMemory
   replicaOf(uid: QueueUid): LocalReplica | undefined
   /** Receives the settlements of the deliveries that `StreamConsumers` has made. */
   readonly settle?: ((stream: Stream, index: number, outcome: SettleOutcome) => void) | undefined
@@ -126,9 +128,9 @@ export class StreamHandle implements Stream, ReaderSource {
     this.#producer.confirm(tracker, seqNo)
   }
 
-  track(entries: readonly TrackingEntry[], done?: StreamDone<void>): void {
+  track(entries: readonly TrackingEntry[], done?: StreamDone<void>, user?: string): void {
     if (this.#isDeleted) this.#node.network.later(() => done?.(fail({ kind: 'notFound' })))
-    else this.#producer.track(entries, done)
+    else this.#producer.track(entries, done, user)
   }
 
   tracked(of: 'sequence' | 'offset', name: string, done: StreamDone<bigint | undefined>): void {
@@ -215,7 +217,7 @@ export class StreamHandle implements Stream, ReaderSource {
   }
 
   openReader(offset: number, listener: ChunkListener): ChunkReader {
-    const reader = new StreamChunkReader(this, offset, listener)
+    const reader = new StreamChunkReader(this, offset, listener, this.#options.readerMemory)
     this.#readers.add(reader)
     this.#reportUsage()
     if (this.#isDeleted) this.#node.network.later(() => this.#endReaders())
@@ -250,6 +252,7 @@ export class StreamHandle implements Stream, ReaderSource {
         this.#producer.seal() // A consumer's last stored offset must not be overtaken by its leaving.
         if (links.has(listener)) link.send({ kind: 'toCoordinator', message })
       },
+      relay: (message) => link.relay(message),
       close: () => void links.delete(listener),
     }
   }

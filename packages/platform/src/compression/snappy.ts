@@ -1,6 +1,6 @@
 /**
- * Decodes Snappy. The JavaScript library for it loops for ever on a literal whose length has its top bit set. Checksums
- * are skipped, because the stream's chunks have their own.
+ * Decodes Snappy. The library `snappyjs` is not used for this, because it enters an infinite loop on a literal whose
+ * length has its top bit set. Checksums are skipped, because the stream's chunks have their own.
  */
 
 const STREAM_IDENTIFIER = Buffer.from('\xff\x06\x00\x00sNaPpY', 'latin1')

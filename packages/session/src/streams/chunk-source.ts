@@ -93,6 +93,14 @@ export class ChunkSource {
     }
   }
 
+  /** As in `ChunkListener`. */
+  releaseBatch(): number {
+    const { nextOffset } = this
+    this.#pieces = []
+    this.#replace(undefined)
+    return nextOffset
+  }
+
   close(): void {
     this.#replace(undefined)
     this.#reader.close()

@@ -169,10 +169,12 @@ export class OpenStreams {
     this.scope.request(() => {
       checkReference('the name of an offset', name)
       const stream = this.#open(streamName, 'read')
-      stream.track([{ kind: 'offset', name, value: offset }], (stored) => {
-        if (!stored.ok)
-          broker.channelLog.warn('stream offset not stored', { stream: streamName, name, reason: stored.error.kind })
-      })
+      const stored: StreamDone<void> = (result) => {
+        if (result.ok) return
+        const reason = result.error.kind === 'unavailable' ? result.error.text : result.error.kind
+        broker.channelLog.warn('stream offset not stored', { stream: streamName, name, user: host.user, reason })
+      }
+      stream.track([{ kind: 'offset', name, value: offset }], stored, host.user)
       if (stream.shutGate !== undefined) host.waitAtGate(stream.shutGate)
     })
   }

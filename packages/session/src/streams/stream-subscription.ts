@@ -80,7 +80,7 @@ export class OpenSubscription implements ChunkListener {
   joinGroup(group: string, partitionIndex: number | undefined): void {
     const { broker, host } = this.#scope
     const label = `${host.name} (${this.spec.id})`
-    const membership = broker.streamGroups.join(this.stream, { group, partitionIndex, label }, this)
+    const membership = broker.streamGroups.join(this.stream, { group, partitionIndex, label, user: host.user }, this)
     this.#membership = membership
     this.#cleanups.push(() => membership.leave())
   }
@@ -127,6 +127,10 @@ export class OpenSubscription implements ChunkListener {
       const committedOffset = Math.max(this.stream.committed.chunkOffset, this.#lastChunkOffset)
       this.sink.deliver(buffer, at, committedOffset, source.memory)
     }
+  }
+
+  releaseBatch(): number {
+    return this.#source?.releaseBatch() ?? 0 // Without a source there is no reader that could ask.
   }
 
   deleted(): void {

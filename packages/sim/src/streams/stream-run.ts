@@ -20,6 +20,8 @@ import { partitionName, StreamOperator } from './stream-operator.ts'
 import { drawStreamPlan } from './stream-plan.ts'
 
 const FAULT_MS = 4_000
+/** Long enough for a node's group members to give up the partitions whose leader it cannot reach. */
+const LINK_CUT_MS = 9_000
 const RECOVERY_MS_MAX = 60_000
 const DRAIN_STEP_MS = 250
 
@@ -71,6 +73,7 @@ export class StreamRun {
     this.#beginFaults()
     this.#zones?.begin(FAULT_MS)
     await cluster.pass(FAULT_MS)
+    if (this.faultMode === 'crashes' && world.chance(0.2)) await this.#cutOneLink()
     const healedMs = world.nowMs
     this.#context.isDraining = true
     cluster.isHealed = true
@@ -121,6 +124,18 @@ export class StreamRun {
       this.#cluster.isHealed = true // No false failure detection.
     else this.#faults.crashOnReconnect()
     this.#cluster.detect(this.#world.between(200, 1_500))
+  }
+
+  /** The healing that follows restores the link. */
+  async #cutOneLink(): Promise<void> {
+    const { nodes, network, fabric } = this.#cluster
+    const [one, other] = nodes.keys()
+    if (nodes.size < 3 || one === undefined || other === undefined) return
+    this.#world.note('cut for long', one, other)
+    network.cut(one, other)
+    network.cut(other, one)
+    fabric.break(one, other)
+    await this.#cluster.pass(LINK_CUT_MS)
   }
 
   #isSettled(): boolean {

@@ -47,6 +47,28 @@ test('a filter delivers exactly the matching messages of a chunk, with their off
   expect(await client.messages(0, 1)).toEqual(['4:eu'])
 })
 
+test('stalled subscriptions hold a bounded amount of memory, and continue where they stopped', async () => {
+  const { cluster, client } = await withStream()
+  const padding = sized('x'.repeat(900_000))
+  await client.publish(0, [
+    [0, sized('a'), 'eu'],
+    [1, padding, 'us'],
+    [2, sized('b'), 'eu'],
+  ])
+  const heldMb = () => cluster.node().streams.store.memoryBytes / 1e6
+  const before = heldMb()
+  for (let id = 0; id < 60; id += 1) await client.subscribe(id, 's', 'first', 1, { 'filter.0': 'eu' })
+  for (const id of [0, 59]) expect(await client.messages(id, 1)).toEqual(['0:a'])
+  expect(heldMb() - before).toBeLessThan(36)
+  await cluster.pass(10_000)
+  expect(heldMb() - before).toBeLessThan(1)
+  await client.publish(0, [[3, sized('c'), 'eu']])
+  for (const id of [0, 59]) {
+    client.send('credit', u8(id), u16(2))
+    expect(await client.messages(id, 2)).toEqual(['2:b', '3:c'])
+  }
+})
+
 test('each sub-batch has a chunk of its own, which the JavaScript client needs', async () => {
   const { client } = await withStream()
   await client.publish(0, [...[sized('a'), subBatch(['b', 'c']), subBatch(['d'], 'gzip'), sized('e')].entries()])

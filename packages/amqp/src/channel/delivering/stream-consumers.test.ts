@@ -141,6 +141,7 @@ describe('on one node', () => {
     await publishAll(publisher, 's', 'a', { large: 'x'.repeat(131_015), small: 1 })
     const [{ headers }] = await consumer.take()
     expect(Object.keys(headers)).toEqual(['x-stream-offset', 'small', 'x-stream-error'])
+    expect(headers['x-stream-error']).toBe('1 header(s) omitted because they exceed frame_max: large')
   })
 
   test('deleting the stream cancels its consumers', async () => {
@@ -151,14 +152,31 @@ describe('on one node', () => {
   })
 })
 
-test('a message whose headers are too large to filter is delivered', async () => {
+test('large headers are filtered, and a message that is too expensive to filter says so', async () => {
   cluster = await BrokerCluster.open(['a'], { frameMax: 1_000_000 })
   publisher = await openClient(cluster, 'a', { frameMax: 1_000_000 })
   await declareStream(publisher, 's')
-  const consumer = await consume({ 'x-stream-filter-sql': "text LIKE '%y'" })
+  const simple = await consume({ 'x-stream-filter-sql': "text LIKE '%y'" })
+  const expensive = await consume({ 'x-stream-filter-sql': `text LIKE '${'_'.repeat(2_000)}y'` })
   await publishAll(publisher, 's', 'a', { text: 'x'.repeat(200_000) })
   await publishAll(publisher, 's', 'b', { text: 'x'.repeat(300_000) })
-  expect(await consumer.bodies()).toBe('b')
+  await publishAll(publisher, 's', 'c', { text: 'y' })
+  expect(await simple.bodies()).toBe('c')
+  expect((await expensive.take()).map(({ headers }) => headers)).toMatchObject([
+    { 'x-stream-offset': 1, 'x-stream-error': expect.stringContaining('too large for the filter') },
+  ])
+})
+
+test('a consumer that waits for acknowledgements gives up its chunk, and continues in the middle of it', async () => {
+  cluster = await BrokerCluster.open()
+  publisher = await openClient(cluster)
+  await declareStream(publisher, 's')
+  await publishAll(publisher, 's', 'a b c')
+  const consumer = await consume(FIRST, { prefetch: 2 })
+  expect(await consumer.bodies()).toBe('a b')
+  await cluster.pass(10_000)
+  consumer.ackAll()
+  expect(await consumer.bodies()).toBe('c')
 })
 
 test('consumers with and without a replica continue after a leader change', async () => {

@@ -53,6 +53,16 @@ describe('a group on a stream', () => {
     expect(await second.bodies()).toBe('c! d! e')
   })
 
+  test('a group can start and commit although another user has stored the most offsets', async () => {
+    const offsets = Array.from({ length: 65_535 }, (_, n) => ({ kind: 'offset', name: `n${n}`, value: 1n }))
+    await answerOf((done) => streamOf(cluster, 's').track(offsets, done, 'other'))
+    const member = await join()
+    await publishAll(publisher, 's', 'a')
+    expect(await member.bodies()).toBe('a')
+    member.ackAll()
+    expect(await storedOffset()).toBe(0n)
+  })
+
   test('a group that started at next keeps its place while it has no member', async () => {
     await publishAll(publisher, 's', 'old')
     ;(await join()).client.vanish()
@@ -211,6 +221,38 @@ describe('a group on three nodes', () => {
     expect(await waiting.bodies()).toBe('a')
   })
 
+  test('a member whose node cannot reach only the leader hands over after it has settled its messages', async () => {
+    const holder = await join({}, { node: 'b' })
+    const waiting = await join({}, { node: 'c' })
+    await publishAll(publisher, 's', 'a')
+    expect(await holder.bodies()).toBe('a')
+    cluster.network.break('a', 'b')
+    await publishAll(publisher, 's', 'b')
+    await cluster.pass(10_000)
+    expect(await waiting.bodies()).toBe('')
+    holder.ackAll()
+    await cluster.pass(2_000)
+    expect(await waiting.bodies()).toBe('b')
+    cluster.network.connect('a', 'b')
+    await publishAll(publisher, 's', 'c')
+    await cluster.pass(2_000)
+    expect([await holder.bodies(), await waiting.bodies()]).toEqual(['', 'c'])
+  })
+
+  test('a relayed report that arrives after its node has reconnected takes the stream from nobody', async () => {
+    const holder = await join({}, { node: 'b' })
+    cluster.network.break('a', 'b')
+    cluster.network.port('b').hold('c')
+    await cluster.pass(10_000)
+    cluster.network.connect('a', 'b')
+    await cluster.pass(2_000)
+    const waiting = await join({}, { node: 'c' })
+    await publishAll(publisher, 's', 'a')
+    cluster.network.port('b').release('c')
+    await cluster.pass(2_000)
+    expect([await holder.bodies(), await waiting.bodies()]).toEqual(['a', ''])
+  })
+
   test('a grant is sent only when a majority has it', async () => {
     const holder = await join()
     const waiting = await join()
@@ -296,6 +338,21 @@ describe('a group on a super stream', () => {
     expect(await shares(members, 6)).toEqual(['01', '34', '25'])
     members.shift().client.vanish()
     expect(await shares(members, 6)).toEqual(['134', '025'])
+  })
+
+  test('a partition goes to another member while its leader is unreachable for the assigned one', async () => {
+    cluster = await BrokerCluster.open(['a', 'b', 'c'])
+    publisher = await openClient(cluster)
+    await declarePartitions(publisher, 's', 0, 2)
+    const members = [await join(), await join({}, { node: 'b' })]
+    await cluster.commit({ kind: 'transferLeader', uid: streamOf(cluster, 's-1').record.uid, to: 'c' })
+    expect(await shares(members, 2)).toEqual(['0', '1'])
+    cluster.network.break('b', 'c')
+    await cluster.pass(12_000)
+    expect(await shares(members.slice(0, 1), 2)).toEqual(['01'])
+    cluster.network.connect('b', 'c')
+    await cluster.pass(3_000)
+    expect((await shares(members, 2)).toSorted()).toEqual(['0', '1'])
   })
 
   test('an added partition is read only after its parent, so that each key stays in order', async () => {

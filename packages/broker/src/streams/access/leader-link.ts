@@ -37,6 +37,7 @@ export class LeaderLink {
   readonly #questions = new Set<OpenQuestion>()
   #connection: Connection | undefined = undefined
   #closedWith: QueueError | undefined = undefined
+  #relayed = 0
 
   /** Call `update` to connect. */
   constructor(node: StreamNode, record: QueueRecord, listener: LinkListener) {
@@ -78,6 +79,16 @@ export class LeaderLink {
   send(message: ToLeader, bytes?: Buffer): void {
     const connection = this.#connection
     if (connection !== undefined) this.#node.network.send(connection.leader, connection, message, bytes)
+  }
+
+  /** Sends a message for the coordinator through one other node. Repeated calls try the nodes in turn. */
+  relay(message: unknown): void {
+    const { metadata, network, nodeId } = this.#node
+    const { uid, epoch, leader } = this.record
+    const relays = [...metadata.metadata.members()].filter(({ id }) => id !== nodeId && network.isOpen(id))
+    this.#relayed += 1
+    const relay = relays[this.#relayed % relays.length]
+    if (relay !== undefined) network.send(relay.id, { uid, epoch }, { kind: 'relay', leader, message })
   }
 
   ask<Value>(question: LeaderQuestion, done: Reply<Value>, timeoutMs = LEADERLESS_MS_MAX): void {

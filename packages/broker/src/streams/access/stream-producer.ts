@@ -152,7 +152,7 @@ export class StreamProducer {
     else answered.partDone(seqNo)
   }
 
-  track(entries: readonly TrackingEntry[], done: StreamDone<void> | undefined): void {
+  track(entries: readonly TrackingEntry[], done: StreamDone<void> | undefined, user: string | undefined): void {
     const isTooLong = entries.some(({ name }) => Buffer.byteLength(name) > TRACKING_NAME_BYTES_MAX)
     if (isTooLong || !this.takesWrites) {
       const text = `the name of an offset has at most ${TRACKING_NAME_BYTES_MAX} bytes`
@@ -161,7 +161,7 @@ export class StreamProducer {
     }
     this.seal()
     for (const entry of entries) this.#builder.track(entry)
-    this.#send(done)
+    this.#send(done, user)
   }
 
   /** Sends the open batch. */
@@ -259,14 +259,14 @@ export class StreamProducer {
     return difference > 0 || (difference === 0 && readU32(source, idAt + 4) > readU32(buffer, length - 4))
   }
 
-  #send(done: StreamDone<void> | undefined): void {
+  #send(done: StreamDone<void> | undefined, user?: string): void {
     const ids = this.#ids.buffer.toString('base64', 0, this.#ids.length)
     this.#ids.reset()
     this.#sequence += 1
     const { incarnation } = this.#node
     const publisher = ids === '' ? '' : this.#publisher
     const oldest = this.#unanswered[0]?.message.sequence ?? this.#sequence
-    const message: Batch = { kind: 'batch', incarnation, sequence: this.#sequence, oldest, publisher, ids }
+    const message: Batch = { kind: 'batch', incarnation, sequence: this.#sequence, oldest, publisher, ids, user }
     const chunk = this.#builder.seal(NO_PLACE, NO_CHECKSUM)
     const batch = { message, chunk, pooled: this.#pooled, done }
     this.#pooled = undefined

@@ -3,12 +3,13 @@
  * The reader's only lasting state is an offset, and a committed offset names the same message on every replica, so it can
  * change its source at any time.
  */
-import { type ChunkCrc32, chunkBytes, chunkFirstOffset, cutChunk } from '@warren/codec'
+import { type ChunkCrc32, chunkBytes, chunkFirstOffset, cutChunk, type EntryCursor } from '@warren/codec'
 import type { ChunkBatch } from '@warren/storage'
 import type { ChunkListener, ChunkReader, CommitPoint } from '../../stream-operations.ts'
 import type { LocalReplica } from '../replica/local-replica.ts'
 import { endOfMessages, LogCursor } from '../replica/log-cursor.ts'
 import type { LeaderLink } from './leader-link.ts'
+import type { HoldingReader, ReaderMemory } from './reader-memory.ts'
 
 export interface ReaderSource {
   readonly link: LeaderLink
@@ -19,9 +20,10 @@ export interface ReaderSource {
   readerClosed(reader: StreamChunkReader): void
 }
 
-export class StreamChunkReader implements ChunkReader {
+export class StreamChunkReader implements ChunkReader, HoldingReader {
   readonly #source: ReaderSource
   readonly #listener: ChunkListener
+  readonly #memory: ReaderMemory
   #nextOffset: number
   #cursor: LogCursor | undefined = undefined
   /** The chunks from `nextOffset` on, fetched ahead. */
@@ -31,7 +33,8 @@ export class StreamChunkReader implements ChunkReader {
   #isWaiting = false
   #isClosed = false
 
-  constructor(source: ReaderSource, offset: number, listener: ChunkListener) {
+  constructor(source: ReaderSource, offset: number, listener: ChunkListener, memory: ReaderMemory) {
+    this.#memory = memory
     this.#source = source
     this.#nextOffset = offset
     this.#listener = listener
@@ -47,7 +50,12 @@ export class StreamChunkReader implements ChunkReader {
     const replica = this.#source.readableReplica()
     const batch = replica === undefined ? this.#readFetched() : this.#readLocal(replica, bytesMax)
     this.#isWaiting = batch === undefined
-    if (batch === undefined) return undefined
+    if (batch === undefined) {
+      this.#memory.forget(this)
+      return undefined
+    }
+    // A fetched batch is followed by another of about its size.
+    this.#memory.record(this, this.#cursor?.heldBytes ?? 2 * batch.bytes.length)
     const isRepeated = this.#hasRead && chunkFirstOffset(batch.bytes) < offset
     this.#hasRead = true
     return isRepeated ? this.#from(offset, batch) : batch
@@ -57,7 +65,16 @@ export class StreamChunkReader implements ChunkReader {
   readonly wake = (): void => {
     if (!this.#isWaiting || this.#isClosed) return
     this.#isWaiting = false
+    const loadedBytes = this.#cursor?.heldBytes ?? this.#fetched?.length ?? 0
+    if (loadedBytes > 0) this.#memory.record(this, loadedBytes)
     this.#listener.readable()
+  }
+
+  releaseChunks(): void {
+    this.#memory.forget(this)
+    this.#nextOffset = this.#listener.releaseBatch?.() ?? this.#nextOffset
+    this.#fetched = undefined
+    this.#closeCursor()
   }
 
   deleted(): void {
@@ -68,13 +85,15 @@ export class StreamChunkReader implements ChunkReader {
   close(): void {
     if (this.#isClosed) return
     this.#isClosed = true
+    this.#memory.forget(this)
     this.#closeCursor()
     this.#source.readerClosed(this)
   }
 
-  /** The previous source had compacted the first chunk into pieces, and the reader has returned some of them. */
+  /** The user has had the start of the first chunk: before `releaseChunks`, or as pieces that compaction had made. */
   #from(offset: number, batch: ChunkBatch): ChunkBatch {
-    const pieces = cutChunk(batch.bytes, 0, { keeps: (entry) => entry.offset >= offset }, this.#source.crc32)
+    const keeps = (entry: EntryCursor): boolean => entry.offset + entry.records > offset
+    const pieces = cutChunk(batch.bytes, 0, { keeps }, this.#source.crc32)
     const bytes = Buffer.concat([...pieces, batch.bytes.subarray(chunkBytes(batch.bytes))])
     batch.release()
     return { bytes, release() {} }

@@ -4,6 +4,7 @@
  */
 import { type ContentOptions, MessageToContent } from '@warren/amqp10-codec'
 import { ByteWriter, longstr } from '@warren/codec'
+import type { Log } from '@warren/kernel'
 import type { Stream } from '../../stream-operations.ts'
 import type { StreamMessage } from './consume-options.ts'
 
@@ -26,12 +27,14 @@ export class ContentCache {
   readonly #converter = new MessageToContent()
   readonly #formats = new WeakMap<Stream, readonly [plain: ContentFormat, ofGroups: ContentFormat]>()
   readonly #frameBytesMax: number
+  readonly #log: Log
   #lastFormatId = 0
   #page = new ByteWriter(0)
   /** Four numbers per slot: format id, offset, start and end. */
   readonly #slots = new Float64Array(SLOTS * 4)
 
-  constructor(frameBytesMax: number) {
+  constructor(frameBytesMax: number, log: Log) {
+    this.#log = log
     this.#frameBytesMax = frameBytesMax
   }
 
@@ -66,6 +69,12 @@ export class ContentCache {
     this.#lastFormatId += 1
     const headers = isForGroup ? [{ name: 'x-stream-partition', value: longstr(record.name) }] : undefined
     const address = { exchange: '', routingKey: record.name, usesAnnotatedAddress: true }
-    return { id: this.#lastFormatId, ...address, headers, frameBytesMax: this.#frameBytesMax }
+    let isLogged = false // Every replay would repeat the warning.
+    const onHeadersOmitted = (reason: string, offset: number): void => {
+      const fields = { vhost: record.vhost, stream: record.name, offset, reason }
+      if (!isLogged) this.#log.warn('stream message delivered without some headers: raise frame_max', fields)
+      isLogged = true
+    }
+    return { id: this.#lastFormatId, ...address, headers, frameBytesMax: this.#frameBytesMax, onHeadersOmitted }
   }
 }

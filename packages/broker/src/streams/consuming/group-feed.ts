@@ -119,6 +119,10 @@ export class GroupFeed implements Feed, ChunkListener {
     this.#endIfSettled()
   }
 
+  releaseBatch(): number {
+    return this.cursor.releaseBatch()
+  }
+
   readable(): void {
     if (this.#stopped === undefined) this.#subscription.wake(this)
   }

@@ -51,13 +51,13 @@ export class GroupMember implements FeedSource, LinkedMember {
     dependencies: GroupDependencies,
     stopped: () => void,
   ) {
-    const { channelName, consumerTag } = subscription.options
+    const { channelName, consumerTag, user } = subscription.options
     this.#first = first
     this.#group = group
     this.#subscription = subscription
     this.#dependencies = dependencies
     this.#stopped = stopped
-    this.#identity = dependencies.groups.identify({ group: group.name, label: `${channelName} ${consumerTag}` })
+    this.#identity = dependencies.groups.identify({ group: group.name, label: `${channelName} ${consumerTag}`, user })
     this.#assigned = group.superStream === undefined ? [first.record.name] : []
   }
 
@@ -93,7 +93,9 @@ export class GroupMember implements FeedSource, LinkedMember {
 
   report(): MemberReport {
     const partitions = this.#partitions.map(({ stream }): QueueName => stream.record.name)
-    const share = { superStream: this.#group.superStream ?? '', partitions, assigned: this.#assigned }
+    const { groups } = this.#dependencies
+    const unreachable = this.#partitions.flatMap(({ stream }) => (groups.isDetached(stream) ? stream.record.name : []))
+    const share = { superStream: this.#group.superStream ?? '', partitions, assigned: this.#assigned, unreachable }
     return { ...this.#identity, isLeaving: this.#isStopped, generation: 0, isHolding: false, share }
   }
 

@@ -19,8 +19,10 @@ export type CursorStep = 'message' | 'skipped' | 'idle'
 
 /** A waiting consumer holds one batch, so it is small. */
 const BATCH_BYTES = 256 * 1024
-/** The most expensive filter takes about 1 ms per KiB of headers. A message with more than this passes unfiltered. */
-const FILTERED_HEADER_BYTES_MAX = 256 * 1024
+/** Any filter reads this many bytes of headers. The most expensive one takes about 1 ms per KiB. */
+const FILTERED_HEADER_BYTES_MIN = 256 * 1024
+/** Larger headers are filtered if all passes over them together read no more than this. */
+const FILTER_WORK_BYTES_MAX = 8 * 1024 * 1024
 /** Filtering a byte of headers counts as this many bytes of work. */
 const FILTER_WEIGHT = 4
 const NO_BYTES: Buffer = Buffer.alloc(0)
@@ -46,6 +48,7 @@ export class MessageCursor implements StreamMessage {
   /** Read as Latin-1. */
   readonly #filterValues: ReadonlySet<string>
   readonly #sections: Amqp10.Sections | undefined
+  readonly #filteredHeaderBytesMax: number
   #batch: ChunkBatch | undefined = undefined
   #nextChunk = 0
   #isInChunk = false
@@ -66,6 +69,8 @@ export class MessageCursor implements StreamMessage {
     this.#dependencies = dependencies
     this.#filterValues = new Set(options.filterValues.map((value) => Buffer.from(value).toString('latin1')))
     this.#sections = options.filters.length === 0 ? undefined : new Amqp10.Sections()
+    const passes = options.filters.reduce((sum, filter) => sum + filter.passes, 0)
+    this.#filteredHeaderBytesMax = Math.max(FILTERED_HEADER_BYTES_MIN, Math.floor(FILTER_WORK_BYTES_MAX / passes))
     this.#reader = stream.openReader(position, listener)
   }
 
@@ -88,6 +93,12 @@ export class MessageCursor implements StreamMessage {
       return 'skipped'
     }
     return entry.isSubBatch ? this.#unpack() : this.#select(entry.offset, entry.buffer, entry.start, entry.end)
+  }
+
+  /** As in `ChunkListener`. */
+  releaseBatch(): number {
+    this.#dropBatch()
+    return this.position
   }
 
   close(): void {
@@ -145,7 +156,10 @@ export class MessageCursor implements StreamMessage {
     if (sections === undefined) return 'message'
     if (!sections.scan(source, start, end)) sections.scan(EMPTY_MESSAGE, 0, EMPTY_MESSAGE.length)
     const headerBytes = (sections.body < 0 ? sections.end : sections.body) - sections.start
-    if (headerBytes > FILTERED_HEADER_BYTES_MAX) return 'message'
+    if (headerBytes > this.#filteredHeaderBytesMax) {
+      const reason = `the headers are too large for the filter: ${headerBytes} bytes, at most ${this.#filteredHeaderBytesMax}`
+      return this.#replaceWithError(reason, 1, source.subarray(start, end))
+    }
     this.workBytes += headerBytes * FILTER_WEIGHT
     const nowMs = this.#dependencies.clock.wallMs()
     for (const filter of this.#options.filters) if (!filter.matches(sections, nowMs)) return 'skipped'
@@ -163,18 +177,20 @@ export class MessageCursor implements StreamMessage {
       this.workBytes = unpacked.value.length
       return 'skipped'
     }
-    const { name, vhost } = this.stream.record
-    const fields = { stream: name, vhost, offset, messages: records, reason: unpacked.error }
-    this.#dependencies.log.warn(
-      'stream sub-batch cannot be unpacked: delivered as one message with x-stream-error',
-      fields,
-    )
-    this.source = unreadableMessage(unpacked.error, records, buffer.subarray(start, end))
-    this.start = 0
-    this.end = this.source.length
     this.offset = Math.max(offset, this.position)
     this.position = offset + records
     this.workBytes = SUB_BATCH_PLAIN_BYTES_MAX
+    return this.#replaceWithError(unpacked.error, records, buffer.subarray(start, end))
+  }
+
+  /** The consumer gets a message that names the problem, with the stored bytes as its body. */
+  #replaceWithError(reason: string, records: number, data: Buffer): CursorStep {
+    const { name, vhost } = this.stream.record
+    const fields = { stream: name, vhost, offset: this.offset, messages: records, reason }
+    this.#dependencies.log.warn('stream entry cannot be unpacked or filtered: delivered with x-stream-error', fields)
+    this.source = unreadableMessage(reason, records, data)
+    this.start = 0
+    this.end = this.source.length
     return 'message'
   }
 }

@@ -36,6 +36,10 @@ export class PlainFeed implements Feed, FeedSource, ChunkListener {
     return step === 'idle' ? -1 : cursor.workBytes
   }
 
+  releaseBatch(): number {
+    return this.cursor.releaseBatch()
+  }
+
   readable(): void {
     this.#subscription.wake(this)
   }

@@ -30,7 +30,7 @@ export class StreamConsumers {
   #isRefreshDue = false
 
   constructor(dependencies: ConsumerDependencies) {
-    const contents = new ContentCache(dependencies.frameBytesMax)
+    const contents = new ContentCache(dependencies.frameBytesMax, dependencies.log)
     this.#dependencies = {
       ...dependencies,
       contents,
@@ -69,7 +69,7 @@ export class StreamConsumers {
       })
       return
     }
-    this.#createGroup(stream, group, start, (error) => {
+    this.#createGroup(stream, group, { start, user: options.user }, (error) => {
       if (error !== undefined) return done(fail(error))
       const member: GroupMember = new GroupMember(stream, group, subscription, dependencies, () =>
         this.#members.delete(member),
@@ -102,13 +102,18 @@ export class StreamConsumers {
    * whichever member gets a partition. The first partition comes last: its position shows that the group is complete, and
    * that a partition without one was added later and is read from its start.
    */
-  #createGroup(first: Stream, options: GroupOptions, spec: OffsetSpec, done: (error?: QueueError) => void): void {
+  #createGroup(
+    first: Stream,
+    options: GroupOptions,
+    { start: spec, user }: { readonly start: OffsetSpec; readonly user: string },
+    done: (error?: QueueError) => void,
+  ): void {
     const { groups } = this.#dependencies
     const group = options.name
     const store = (stream: Stream, stored: (error?: QueueError) => void): void =>
       resolveStart(stream, spec, (start) => {
         if (!start.ok) return stored(start.error)
-        groups.request(stream, { kind: 'position', group, start: start.value }, (reply) => {
+        groups.request(stream, { kind: 'position', group, start: start.value, user }, (reply) => {
           stored(reply.ok ? reply.value.refusal && TOO_MANY_GROUPS : reply.error)
         })
       })

@@ -12,3 +12,15 @@ export function assignPartitions(partitions: readonly string[], held: readonly (
   for (const [rank, share] of bySize.entries()) share.push(...unassigned.splice(0, quotaOf(rank) - share.length))
   return shares
 }
+
+/** Moves each partition that its member cannot reach to the member with the fewest that can, if there is one. */
+export function avoidUnreachable(shares: string[][], unreachable: readonly (readonly string[])[]): void {
+  const avoided = unreachable.map((names) => new Set(names))
+  for (const [index, share] of shares.entries()) {
+    for (const name of share.filter((partition) => avoided[index]?.has(partition))) {
+      const able = shares.filter((_, other) => avoided[other]?.has(name) !== true)
+      const [target] = able.sort((one, other) => one.length - other.length)
+      target?.push(...share.splice(share.indexOf(name), 1))
+    }
+  }
+}

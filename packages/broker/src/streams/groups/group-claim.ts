@@ -11,7 +11,7 @@ export interface ClaimSink {
   resume?(): void
 }
 
-export type ClaimIdentity = Pick<MemberReport, 'id' | 'group' | 'label' | 'joinedAtMs' | 'partitionIndex'>
+export type ClaimIdentity = Pick<MemberReport, 'id' | 'group' | 'label' | 'user' | 'joinedAtMs' | 'partitionIndex'>
 
 export interface ClaimHost {
   update(claim: GroupClaim): void

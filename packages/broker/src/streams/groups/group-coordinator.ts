@@ -12,10 +12,12 @@
  * G4 Progress counts only from the holder of the current generation, and not after a rewind.
  * G5 A node keeps reporting a member that has left until the coordinator answers `forgotten`, which it does after its
  *    writes are committed. No coordinator waits for a holder that its node has forgotten.
+ * G6 A node that cannot reach the leader for a while lets its members give up the stream, and reports that through
+ *    another node. Such a report counts only if the node has not connected again since it was sent.
  */
 import type { NodeId, Timer, Timers } from '@warren/kernel'
 import type { CoordinatorHost, StreamCoordinator } from '../../stream-operations.ts'
-import { assignPartitions } from './assign-partitions.ts'
+import { assignPartitions, avoidUnreachable } from './assign-partitions.ts'
 import type {
   CoordinatorMessage,
   CoordinatorNotice,
@@ -24,6 +26,7 @@ import type {
   GroupRequest,
   MemberMessage,
   MemberReport,
+  NodeReport,
   ShareReport,
 } from './group-messages.ts'
 import { type GroupState, GroupStore, type MemberId } from './group-store.ts'
@@ -54,6 +57,8 @@ export class GroupCoordinator implements StreamCoordinator {
   readonly #store: GroupStore
   /** The incarnation of each connected node. */
   readonly #nodes = new Map<NodeId, number>()
+  /** The last `hello` of each node. */
+  readonly #greetings = new Map<NodeId, Omit<NodeReport, 'members'>>()
   /** By group, oldest member first. */
   readonly #members = new Map<string, Member[]>()
   #settling: Timer | undefined
@@ -70,7 +75,12 @@ export class GroupCoordinator implements StreamCoordinator {
 
   received(from: NodeId, received: unknown): void {
     const message = received as MemberMessage // Only `GroupLink` sends these.
+    if (message.kind === 'detached') {
+      this.#detach(from, message)
+      return
+    }
     if (message.kind === 'hello') {
+      this.#greetings.set(from, { incarnation: message.incarnation, sequence: message.sequence })
       this.#removeMembers((member) => member.node === from)
       this.#nodes.set(from, message.incarnation)
       for (const report of message.members)
@@ -104,6 +114,21 @@ export class GroupCoordinator implements StreamCoordinator {
   reconcileAll(): void {
     this.#removeMembers(({ node, incarnation }) => this.#dependencies.isDown(node, incarnation))
     for (const group of new Set([...this.#store.coordinated(), ...this.#members.keys()])) this.#reconcile(group)
+  }
+
+  /** G6 */
+  #detach(node: NodeId, { incarnation, sequence, members }: NodeReport): void {
+    const greeting = this.#greetings.get(node) ?? { incarnation, sequence }
+    if (greeting.incarnation > incarnation || (greeting.incarnation === incarnation && greeting.sequence > sequence))
+      return
+    for (const report of members) {
+      const id = { node, incarnation, id: report.id }
+      this.#recordProgress(id, report)
+      const state = this.#store.state(report.group)
+      // The member has never received its grant.
+      if (isSame(state.holder, id) && !report.isHolding) this.#free(report.group, state, 0)
+    }
+    this.disconnected(node)
   }
 
   #removeMembers(isRemoved: (member: Member) => boolean): void {
@@ -167,7 +192,8 @@ export class GroupCoordinator implements StreamCoordinator {
     const candidates = members.filter(({ report }) => report.share === undefined && !report.isLeaving)
     const index = candidates[0]?.report.partitionIndex
     const chosen = candidates[(index ?? 0) % candidates.length]
-    if (this.#store.state(group).holder === undefined && chosen !== undefined) {
+    const isFree = this.#store.state(group).holder === undefined
+    if (isFree && chosen !== undefined && this.#store.admit(group, chosen.report.user)) {
       const holder = { node: chosen.node, incarnation: chosen.incarnation, id: chosen.id }
       this.#store.write(group, { holder, generation: Math.max(state.generation, chosen.report.generation) + 1 })
     }
@@ -216,6 +242,10 @@ export class GroupCoordinator implements StreamCoordinator {
         partitions,
         peers.map(({ assigned }) => assigned),
       )
+      avoidUnreachable(
+        shares,
+        peers.map(({ report }) => report.share?.unreachable ?? []),
+      )
       for (const [index, member] of peers.entries()) {
         const share = shares[index] ?? []
         if (share.join('\0') === member.assigned.join('\0')) continue
@@ -242,15 +272,15 @@ export class GroupCoordinator implements StreamCoordinator {
       store.delete(group)
       return {}
     }
-    let isWritten = true
     if (request.kind === 'rewind') {
-      isWritten = store.write(group, { isRewound: isHeld || undefined }, request.position)
+      if (!store.admit(group, undefined)) return { refusal: 'tooManyGroups' }
+      store.write(group, { isRewound: isHeld || undefined }, request.position)
       this.#reconcile(group)
     } else if (request.start !== undefined && store.position(group) === undefined) {
-      isWritten = store.write(group, {}, request.start)
+      if (!store.admit(group, request.user)) return { refusal: 'tooManyGroups' }
+      store.write(group, {}, request.start)
     }
     const position = store.position(group)
-    if (!isWritten) return { refusal: 'tooManyGroups' }
     const isKnown = position !== undefined || store.state(group).generation > 0
     return { position, firstOffset: this.#host.firstOffset, isKnown }
   }

@@ -8,10 +8,15 @@ import type {
   GroupRequest,
   MemberMessage,
   MemberReport,
+  NodeReport,
 } from './group-messages.ts'
 
 /** As long as a stream's other requests wait for a leader. */
 const REQUEST_TIMEOUT_MS = 15_000
+/** A failed leader is replaced within this time, so a longer disconnection is a broken link between two nodes (G6). */
+const DETACH_AFTER_MS = 7_000
+/** A relayed report gets no answer, so it is repeated. */
+const RELAY_INTERVAL_MS = 1_000
 
 export interface LinkedMember {
   report(): MemberReport
@@ -27,11 +32,16 @@ interface PendingRequest {
 export interface GroupLinkOptions {
   readonly incarnation: number
   readonly timers: Timers
+  nextSequence(): number
+  /** `isDetached` has changed. */
+  detachedChanged(): void
   /** The link has no members or requests left, and has closed. */
   closed(): void
 }
 
 export class GroupLink implements CoordinatorListener {
+  /** Whether the leader has been unreachable for so long that the members give up the stream. */
+  isDetached = false
   readonly #stream: Stream
   readonly #options: GroupLinkOptions
   readonly #link: CoordinatorLink
@@ -39,12 +49,14 @@ export class GroupLink implements CoordinatorListener {
   readonly #requests = new Map<number, PendingRequest>()
   /** The coordinator ignores everything before `hello`. */
   #hasGreeted = false
+  #detachTimer: Timer | undefined = undefined
 
   constructor(stream: Stream, options: GroupLinkOptions) {
     this.#stream = stream
     this.#options = options
     this.#link = stream.linkCoordinator(this)
     if (this.#link.isConnected) this.connected()
+    else this.#detachAfter(DETACH_AFTER_MS)
   }
 
   /** Adds the member, or sends its changed report. */
@@ -53,6 +65,11 @@ export class GroupLink implements CoordinatorListener {
     this.#members.set(report.id, member)
     this.#send({ kind: 'report', member: report })
     if (this.#stream.isDeleted) this.disconnected()
+  }
+
+  /** Sends the reports of the members that ask for a share of a super stream. */
+  reportShares(): void {
+    for (const member of this.#members.values()) if (member.report().share !== undefined) this.update(member)
   }
 
   request(id: number, request: GroupRequest, done: StreamDone<GroupReply>): void {
@@ -64,8 +81,9 @@ export class GroupLink implements CoordinatorListener {
 
   connected(): void {
     this.#hasGreeted = true
-    const members = Array.from(this.#members.values(), (member) => member.report())
-    this.#send({ kind: 'hello', incarnation: this.#options.incarnation, members })
+    this.#detachTimer?.cancel()
+    this.#setDetached(false)
+    this.#send({ kind: 'hello', ...this.#nodeReport() })
     for (const [id, { request }] of this.#requests) this.#send({ kind: 'request', id, request })
   }
 
@@ -81,6 +99,7 @@ export class GroupLink implements CoordinatorListener {
 
   disconnected(): void {
     this.#hasGreeted = false
+    this.#detachAfter(DETACH_AFTER_MS)
     if (!this.#stream.isDeleted) return
     this.#members.clear()
     for (const id of [...this.#requests.keys()]) this.#finish(id, undefined)
@@ -90,8 +109,37 @@ export class GroupLink implements CoordinatorListener {
   /** Abandons the requests, because the node is stopping. */
   close(): void {
     for (const { timer } of this.#requests.values()) timer.cancel()
+    this.#detachTimer?.cancel()
     this.#link.close()
     this.#options.closed()
+  }
+
+  #nodeReport(): NodeReport {
+    const members = Array.from(this.#members.values(), (member) => member.report())
+    return { incarnation: this.#options.incarnation, sequence: this.#options.nextSequence(), members }
+  }
+
+  #detachAfter(delayMs: number): void {
+    this.#detachTimer?.cancel()
+    this.#detachTimer = this.#options.timers.after(delayMs, () => {
+      this.#detachAfter(RELAY_INTERVAL_MS)
+      if (this.#stream.isDeleted) this.disconnected()
+      else if (!this.#stream.isDown) this.#detach()
+    })
+  }
+
+  #detach(): void {
+    this.#setDetached(true)
+    for (const member of [...this.#members.values()]) {
+      member.notified({ kind: 'revoke', generation: member.report().generation })
+    }
+    this.#link.relay({ kind: 'detached', ...this.#nodeReport() } satisfies MemberMessage)
+  }
+
+  #setDetached(isDetached: boolean): void {
+    if (this.isDetached === isDetached) return
+    this.isDetached = isDetached
+    this.#options.detachedChanged()
   }
 
   #send(message: MemberMessage): void {

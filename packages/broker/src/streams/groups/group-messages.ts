@@ -7,6 +7,8 @@ export interface MemberReport {
   readonly group: string
   /** Names the member for operators. */
   readonly label: string
+  /** A new group counts against this user's allowance of names. */
+  readonly user: string
   /** Orders the members. Only fairness depends on the clocks of the nodes. */
   readonly joinedAtMs: number
   /** The member is leaving. It has left once it no longer holds the stream. */
@@ -34,12 +36,14 @@ export interface ShareReport {
   readonly superStream: string
   readonly partitions: readonly string[]
   readonly assigned: readonly string[]
+  /** The partitions whose leaders the member's node has been unable to reach for a while. */
+  readonly unreachable: readonly string[]
 }
 
 /** Every request can be repeated without harm. */
 export type GroupRequest =
   /** Returns the committed position, after storing `start` if the group has none. */
-  | { readonly kind: 'position'; readonly group: string; readonly start?: number | undefined }
+  | { readonly kind: 'position'; readonly group: string; readonly start?: number | undefined; readonly user?: string }
   | { readonly kind: 'rewind'; readonly group: string; readonly position: number }
   /** Takes the stream from its holder, after which the coordinator chooses the active member again. */
   | { readonly kind: 'activate'; readonly group: string }
@@ -67,9 +71,19 @@ export interface GroupFacts {
   readonly members: readonly { readonly label: string; readonly node: string; readonly isActive: boolean }[]
 }
 
+/** All members of the sending node. */
+export interface NodeReport {
+  readonly incarnation: number
+  /** Increases with each such report of the incarnation. */
+  readonly sequence: number
+  readonly members: readonly MemberReport[]
+}
+
 export type MemberMessage =
-  /** Replaces all members of the sending node. */
-  | { readonly kind: 'hello'; readonly incarnation: number; readonly members: readonly MemberReport[] }
+  /** Starts a connection, and replaces the node's members. */
+  | ({ readonly kind: 'hello' } & NodeReport)
+  /** Relayed by another node. The sender has no connection, and takes no grant before its next `hello`. */
+  | ({ readonly kind: 'detached' } & NodeReport)
   | { readonly kind: 'report'; readonly member: MemberReport }
   | { readonly kind: 'request'; readonly id: number; readonly request: GroupRequest }
 

@@ -55,8 +55,14 @@ export class GroupStore {
     return this.state(group).isAtStart === true ? 0 : undefined
   }
 
-  /** Writes whatever differs from the stored values. Returns false if the stream has too many names. */
-  write(group: string, changes: Partial<GroupState>, position?: number): boolean {
+  /** Whether the group exists, or the limit of names lets the user create it. Call it before a group's first write. */
+  admit(group: string, user: string | undefined): boolean {
+    const { offsets, states } = this.#host.tracking
+    return offsets.has(group) || states.has(STATE_PREFIX + group) || this.#host.admitName(user)
+  }
+
+  /** Writes whatever differs from the stored values. */
+  write(group: string, changes: Partial<GroupState>, position?: number): void {
     const entries: TrackingEntry[] = []
     let state = { ...this.state(group), ...changes }
     if (position !== undefined && position !== this.position(group)) {
@@ -66,7 +72,7 @@ export class GroupStore {
     const name = GROUP_STATE_PREFIX + group
     const value = JSON.stringify(state)
     if (value !== this.#host.tracking.states.get(name)) entries.push({ kind: 'state', name, value })
-    return entries.length === 0 || this.#track(entries)
+    if (entries.length > 0) this.#track(entries)
   }
 
   delete(group: string): void {
@@ -82,13 +88,12 @@ export class GroupStore {
     else this.#waiting.push(done)
   }
 
-  #track(entries: readonly TrackingEntry[]): boolean {
+  #track(entries: readonly TrackingEntry[]): void {
     const waiting: (() => void)[] = []
-    const isAccepted = this.#host.track(entries, () => {
+    this.#waiting = waiting
+    this.#host.track(entries, () => {
       if (this.#waiting === waiting) this.#waiting = undefined
       for (const done of waiting) done()
     })
-    if (isAccepted) this.#waiting = waiting
-    return isAccepted
   }
 }

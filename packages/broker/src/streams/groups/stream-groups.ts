@@ -2,10 +2,10 @@
 import type { MetadataAccess } from '@warren/cluster'
 import { type Clock, type NodeId, ok, type Timer, type Timers } from '@warren/kernel'
 import type { CoordinatorHost, Stream, StreamCoordinator, StreamDone } from '../../stream-operations.ts'
-import { type ClaimSink, GroupClaim } from './group-claim.ts'
+import { type ClaimIdentity, type ClaimSink, GroupClaim } from './group-claim.ts'
 import { GroupCoordinator } from './group-coordinator.ts'
 import { GroupLink, type LinkedMember } from './group-link.ts'
-import type { GroupFacts, GroupReply, GroupRequest, MemberReport } from './group-messages.ts'
+import type { GroupFacts, GroupReply, GroupRequest } from './group-messages.ts'
 
 interface StreamGroupsDependencies {
   readonly metadata: MetadataAccess
@@ -18,6 +18,7 @@ export interface JoinOptions {
   readonly group: string
   /** Names the member for operators. */
   readonly label: string
+  readonly user: string
   /** With it, the active member is number `partitionIndex` modulo the members. Otherwise it is the oldest. */
   readonly partitionIndex?: number | undefined
 }
@@ -35,6 +36,7 @@ export class StreamGroups {
   #leaseTimer: Timer | undefined = undefined
   #allLeft: (() => void) | undefined = undefined
   #lastId = 0
+  #areSharesDue = false
   #isClosed = false
 
   constructor(dependencies: StreamGroupsDependencies) {
@@ -73,9 +75,8 @@ export class StreamGroups {
   }
 
   /** The identity of a new member. */
-  identify({ group, label }: JoinOptions): Pick<MemberReport, 'id' | 'group' | 'label' | 'joinedAtMs'> {
-    this.#lastId += 1
-    return { id: this.#lastId, group, label, joinedAtMs: this.#dependencies.clock.wallMs() }
+  identify({ group, label, user }: JoinOptions): Omit<ClaimIdentity, 'partitionIndex'> {
+    return { id: this.#nextId(), group, label, user, joinedAtMs: this.#dependencies.clock.wallMs() }
   }
 
   update(stream: Stream, member: LinkedMember): void {
@@ -83,8 +84,12 @@ export class StreamGroups {
   }
 
   request(stream: Stream, request: GroupRequest, done: StreamDone<GroupReply>): void {
-    this.#lastId += 1
-    this.#linkTo(stream)?.request(this.#lastId, request, done)
+    this.#linkTo(stream)?.request(this.#nextId(), request, done)
+  }
+
+  /** Whether this node's members have given up the stream, because they cannot reach its leader. */
+  isDetached(stream: Stream): boolean {
+    return this.#links.get(stream)?.isDetached === true
   }
 
   /** Every group and stored offset of the stream. */
@@ -122,9 +127,29 @@ export class StreamGroups {
       if (this.#links.get(stream) === link) this.#links.delete(stream)
       if (this.#links.size === 0) this.#allLeft?.()
     }
-    const link = new GroupLink(stream, { incarnation, timers, closed })
+    const link = new GroupLink(stream, {
+      incarnation,
+      timers,
+      closed,
+      nextSequence: () => this.#nextId(),
+      detachedChanged: () => this.#reportSharesSoon(),
+    })
     this.#links.set(stream, link)
     return link
+  }
+
+  #nextId(): number {
+    this.#lastId += 1
+    return this.#lastId
+  }
+
+  #reportSharesSoon(): void {
+    if (this.#areSharesDue) return
+    this.#areSharesDue = true
+    this.#dependencies.timers.soon(() => {
+      this.#areSharesDue = false
+      for (const link of this.#links.values()) link.reportShares()
+    })
   }
 
   /** An incarnation that the local metadata does not know yet is not down. */

@@ -28,8 +28,15 @@ import type { StreamLeader } from './stream-leader.ts'
 const CHUNK_BYTES = 1_040_000
 /** Each segment starts with a snapshot of all names. Beyond this number the oldest publishers are forgotten. */
 const PUBLISHERS_MAX = 10_000
-/** A new name for an offset or a state is refused beyond this number. */
+/** Beyond this number of offsets and states, each user can add only `USER_NAMES_MAX` offsets or groups. */
 const NAMES_MAX = 65_536
+const USER_NAMES_MAX = 1_024
+/** Bounds the allowances of all users together. A group takes two names. */
+const ALL_NAMES_MAX = 262_144
+/** The states with this prefix hold the used part of a user's allowance. */
+const ALLOWANCE_PREFIX = 'amq.names.'
+/** The name of a user from a token can be longer than that of a state. */
+const USER_LENGTH_MAX = 255
 /** The states with this prefix hold `incarnation sequence` of each node's last batch. */
 const PRODUCER_PREFIX = 'amq.producer.'
 
@@ -68,8 +75,9 @@ export class ChunkIntake {
     const leader = this.#leader
     const tracked = chunkTracking(chunk)
     // The limit is checked first, because a batch that an earlier leader refused would pass for a duplicate.
-    if (!this.#fits(tracked)) {
-      const reason = `a stream stores at most ${NAMES_MAX} consumer offsets`
+    const newOffsets = tracked.filter((entry) => entry.kind === 'offset' && this.#isNewName(entry))
+    if (!this.admitNames(newOffsets.length, batch.user)) {
+      const reason = `a stream stores at most ${NAMES_MAX} consumer offsets, and ${USER_NAMES_MAX} more for each user`
       this.#network.send(from, leader, { kind: 'refused', incarnation, sequence, reason })
       return
     }
@@ -88,12 +96,29 @@ export class ChunkIntake {
     if (isAlone) this.seal()
   }
 
-  /** Returns false, and appends nothing, if the entries exceed the limit of names. */
-  track(entries: readonly TrackingEntry[]): boolean {
-    if (!this.#fits(entries)) return false
+  /** The limit of names does not apply. */
+  track(entries: readonly TrackingEntry[]): void {
     this.#addTracking(entries)
     this.#flushLater()
-    return true
+  }
+
+  /**
+   * Whether `count` offsets or groups may be added. Any user who may read the stream can store offsets, so each has an
+   * allowance beyond the common limit, and none can lock the others out. The used part is stored in the stream.
+   */
+  admitNames(count: number, user: string | undefined): boolean {
+    if (count === 0) return true
+    const { offsets, states } = this.#leader.log.tracking
+    const total = offsets.size + states.size + this.#newNames.size + count
+    if (user === undefined || total > ALL_NAMES_MAX) return total <= NAMES_MAX
+    const name = ALLOWANCE_PREFIX + user.slice(0, USER_LENGTH_MAX)
+    if (total <= NAMES_MAX) {
+      if (states.has(name)) this.track([{ kind: 'state', name, value: undefined }])
+      return true
+    }
+    const used = Number(this.tracking.states.get(name) ?? 0) + count
+    if (used <= USER_NAMES_MAX) this.track([{ kind: 'state', name, value: String(used) }])
+    return used <= USER_NAMES_MAX
   }
 
   /** Calls `committed` when everything taken so far is committed, but not before the end of the turn. */
@@ -195,12 +220,6 @@ export class ChunkIntake {
       if (excess === 0) break
     }
     this.#ids.clear()
-  }
-
-  #fits(entries: readonly TrackingEntry[]): boolean {
-    const added = entries.filter((entry) => this.#isNewName(entry)).length
-    const { offsets, states } = this.#leader.log.tracking
-    return added === 0 || offsets.size + states.size + this.#newNames.size + added <= NAMES_MAX
   }
 
   #isNewName({ kind, name, value }: TrackingEntry): boolean {

@@ -68,10 +68,10 @@ function hostOf(leader: StreamLeader, intake: ChunkIntake, network: StreamNetwor
       return leader.replica.committed
     },
     track(entries, committed) {
-      if (!intake.track(entries)) return false
+      intake.track(entries)
       if (committed !== undefined) intake.whenCommitted(committed)
-      return true
     },
+    admitName: (user) => intake.admitNames(1, user),
     send: (to, message) => network.send(to, leader, { kind: 'fromCoordinator', message }),
   }
 }

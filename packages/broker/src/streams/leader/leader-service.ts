@@ -52,6 +52,9 @@ export class LeaderService {
       case 'toCoordinator':
         this.#coordinator.received(from, message.message)
         break
+      case 'relayed':
+        this.#coordinator.received(message.origin, message.message)
+        break
       default:
         this.leader.receive(from, message)
     }

@@ -7,7 +7,7 @@
  * kinds. A message with an epoch waits until the receiver's metadata has that epoch, and is dropped once it has ended.
  */
 import { readU32, writeU32 } from '@warren/codec'
-import { type Epoch, fail, ok, type QueueUid, type Result } from '@warren/kernel'
+import { type Epoch, fail, type NodeId, ok, type QueueUid, type Result } from '@warren/kernel'
 import type { EpochStart } from '@warren/storage'
 import type { QueueError } from '../../queue-operations.ts'
 import type { BatchWriter } from '../../queues/wire/batch-writer.ts'
@@ -28,6 +28,8 @@ export interface Batch {
   readonly publisher: string
   /** The publisher's ascending u64 ids, one for each entry, in base64. */
   readonly ids: string
+  /** The user who stores the offsets in this batch, if any. */
+  readonly user?: string | undefined
 }
 
 /** The current consumers and readers of a node, and its deliveries since its last report. */
@@ -65,6 +67,8 @@ export type ToLeader =
   | Usage
   | { readonly kind: 'askLeader'; readonly id: number; readonly question: LeaderQuestion }
   | { readonly kind: 'toCoordinator'; readonly message: unknown }
+  /** A message for the coordinator, from a node that cannot reach the leader. */
+  | { readonly kind: 'relayed'; readonly origin: NodeId; readonly message: unknown }
   | Have
   | { readonly kind: 'ack'; readonly session: number; readonly syncedIndex: number }
   /** The replica has ended the session, and needs a new one. */
@@ -115,6 +119,8 @@ export type ToClient =
   | { readonly kind: 'reconnect' }
 
 export type ToNode =
+  /** The receiver passes the message on to the leader, as `relayed`. */
+  | { readonly kind: 'relay'; readonly leader: NodeId; readonly message: unknown }
   | { readonly kind: 'askNode'; readonly id: number; readonly question: NodeQuestion }
   | { readonly kind: 'reply'; readonly id: number; readonly result: Result<unknown, QueueError> }
 

@@ -21,6 +21,10 @@ export class LogCursor {
     return this.#nextOffset
   }
 
+  get heldBytes(): number {
+    return this.#reader?.heldBytes ?? 0
+  }
+
   /** A batch has at least one message. */
   read(bytesMax?: number): ChunkBatch | undefined {
     const { replica } = this

@@ -88,6 +88,8 @@ export interface StreamReader {
   read(limitIndex: number, bytesMax?: number): ChunkBatch | undefined
   /** Whether a `read` waits for the disk, so that the callback will follow. */
   readonly isLoading: boolean
+  /** The memory of the chunks that the reader has read from disk. */
+  readonly heldBytes: number
   skipDamage(): void
   close(): void
 }
