@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { type LocalNode, residentMib, runPerf, startCluster } from '@warren/testkit/nodes'
 import { dataMessage, type PublishedEntry, publishFrame, StreamClient, sized, u8 } from '@warren/testkit/streams'
 import { readFlags, stop, wholeNumber } from '../../command-line.ts'
+import { measureDiskFloor } from './disk-floor.ts'
 import { STREAM } from './load.ts'
 import { frameHeads, loadsOn, logIn } from './stream-brokers.ts'
 
@@ -15,7 +16,7 @@ const BUSY = { messages: 10, intervalMs: 20, unconfirmedMax: 50_000 }
 const REST_MS = 15_000
 const START_MS_MAX = 120_000
 
-const PARTS: Readonly<Record<string, (node: LocalNode) => Promise<void>>> = { large, busy, idle }
+const PARTS: Readonly<Record<string, (node: LocalNode) => Promise<void>>> = { large, busy, floor, idle }
 const USAGE = `Usage: npm run bench -- stream-scale [OPTIONS]
   --megabytes N     the size of the large stream (default 20,000)
   --busy N          the number of busy streams, at most 256 (default 100)
@@ -101,6 +102,15 @@ async function busy(node: LocalNode): Promise<void> {
     return `${Math.round((confirmed * 1000) / (performance.now() - startMs))} messages of 1 KiB confirmed per second`
   })
   client.destroy()
+}
+
+async function floor(): Promise<void> {
+  console.log(`A bare program with the disk writes of a queue and ${busyCount} busy streams`)
+  const load = { streams: busyCount, bytesPerMsEach: (BUSY.messages * MESSAGE_BYTES) / BUSY.intervalMs, seconds }
+  print('synced writes alone, p50 and p99', await measureDiskFloor({ ...load, streams: 0, intervalMs: 0 }))
+  for (const intervalMs of [BUSY.intervalMs / busyCount, 1, 2]) {
+    print(`beside an append every ${intervalMs.toFixed(1)} ms`, await measureDiskFloor({ ...load, intervalMs }))
+  }
 }
 
 async function idle(node: LocalNode): Promise<void> {

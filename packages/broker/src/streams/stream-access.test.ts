@@ -115,6 +115,19 @@ test('an offset with a name that is too long, or beyond the limit of names, is r
   expect(await track([offset('n')])).toBeUndefined()
 })
 
+test('batches of a few KiB are intact when their buffers are reused', async () => {
+  const cluster = await StreamCluster.open('ab')
+  const reader = cluster.tail('a')
+  const texts = [...'klmnopqrst'].map((letter, n) => letter.repeat(5_000 + 1_500 * (n % 4)))
+  for (const [n, text] of texts.entries()) {
+    if (n === 4) cluster.hold('a', 'b')
+    await cluster.publish('a', text)
+  }
+  await cluster.release('a', 'b')
+  const expected = texts.map((text, offset) => `${offset}:${text}`).join(' ')
+  expect([reader.text === expected, (await cluster.read('b')) === expected]).toEqual([true, true])
+})
+
 test('at the limit of names each user can still add some, also under a new leader', async () => {
   const cluster = await StreamCluster.open('ab')
   const store = (user, prefix, length) => {

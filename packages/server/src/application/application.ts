@@ -142,8 +142,10 @@ async function startSteps(
   if (!started.ok) return started
   const metadata = started.value
   await restoreLostDefinitions(disk, metadata, log.scope('cluster'))
-  const streams = await openStreams(options, undo)
+  let queueWrites = (): number => 0
+  const streams = await openStreams(options, undo, () => queueWrites())
   const { messageLog, recovered } = await openMessageLog(options, metadata, undo)
+  queueWrites = () => messageLog.durableSequence
   const routes = { forget: (): void => undefined }
   const backends = openBackends(config, {
     clock: NODE_CLOCK,
@@ -183,13 +185,18 @@ async function startSteps(
   return ok({ metadata, broker, messageLog, clientListeners, resources, salvager, shovels, spans, stop })
 }
 
-async function openStreams({ config, disk, log, onFailure }: ApplicationOptions, undo: Undo[]): Promise<StreamOptions> {
+async function openStreams(
+  { config, disk, log, onFailure }: ApplicationOptions,
+  undo: Undo[],
+  queueWrites: () => number,
+): Promise<StreamOptions> {
   const storage = await openStreamStorage({
     disk,
     crc32,
     clock: NODE_CLOCK,
     log: log.scope('storage'),
     threads: poolThreads(),
+    sharing: { timers: NODE_TIMERS, queueWrites },
     onFailure,
   })
   undo.push({ name: 'stream logs', run: () => storage.store.close() })

@@ -53,7 +53,7 @@ export class StreamLedger {
     const [append, commit] = [log.append.bind(log), log.commit.bind(log)]
     log.append = (builder, epoch) => {
       const chunk = append(builder, epoch)
-      history.appended(chunk)
+      history.appended(Buffer.from(chunk)) // The log reuses the buffers of large chunks.
       return chunk
     }
     log.commit = (index) => {

@@ -33,7 +33,7 @@ import type { ProducerPool } from './producer-pool.ts'
 
 /** Four batches fit a chunk. */
 const BATCH_BYTES = 250_000
-/** After a turn whose batches had this size on average, batches are built in pooled buffers. */
+/** After a turn whose batches had this size on average, each batch gets a buffer that fits a full one. */
 const BUSY_BATCH_BYTES = 65_536
 /** Publishers wait while one stream, or all together, have more unanswered bytes. It covers a slow sync at full speed. */
 const STREAM_WINDOW_BYTES = 16_777_216
@@ -69,7 +69,8 @@ export class StreamProducer {
   #publisher = ''
   #pooled: Buffer | undefined = undefined
   #turnBytes = 0
-  #isBusy = false
+  /** The size of the pooled buffer for the next batch. Small batches get none. */
+  #expectedBytes = 0
   #unanswered: SentBatch[] = []
   #unansweredBytes = 0
   /** The number of the last sealed batch. */
@@ -180,7 +181,7 @@ export class StreamProducer {
     const firstLater = this.#unanswered.findIndex(({ message }) => message.sequence > sequence)
     const answered = this.#unanswered.splice(0, firstLater < 0 ? this.#unanswered.length : firstLater)
     // The buffer of a failed batch is not reused, because a leader on this node may still read it.
-    for (const { pooled } of answered) if (pooled !== undefined) this.#pool.give(pooled)
+    for (const { pooled } of answered) if (pooled !== undefined) this.#pool.buffers.release(pooled)
     this.#answered = Math.max(this.#answered, sequence)
     this.#confirms.settle(sequence)
     this.#release(answered, undefined)
@@ -231,9 +232,9 @@ export class StreamProducer {
     const { vhost, declaredBy } = this.#link.record
     if (this.#hasGivenUp || (lengthLimits.isOn && !lengthLimits.takes(vhost, declaredBy, bytes))) return false
     if (publisher !== this.#publisher || builder.isFull || builder.bytes + bytes > BATCH_BYTES) this.seal()
-    if (builder.entries === 0 && this.#isBusy) {
-      this.#pooled = this.#pool.take()
-      builder.useBuffer(this.#pooled)
+    if (builder.entries === 0) {
+      this.#pooled = this.#pool.buffers.take(this.#expectedBytes)
+      if (this.#pooled !== undefined) builder.useBuffer(this.#pooled)
     }
     this.#publisher = publisher
     if (!this.#isSealDue) this.#sealLater()
@@ -246,7 +247,8 @@ export class StreamProducer {
     this.#node.network.later(() => {
       this.#isSealDue = false
       this.seal()
-      this.#isBusy = this.#turnBytes / Math.max(1, this.#sequence - firstSequence) >= BUSY_BATCH_BYTES
+      const averageBytes = this.#turnBytes / Math.max(1, this.#sequence - firstSequence)
+      this.#expectedBytes = averageBytes >= BUSY_BATCH_BYTES ? BATCH_BYTES : averageBytes
       this.#turnBytes = 0
     })
   }
@@ -272,7 +274,7 @@ export class StreamProducer {
     this.#pooled = undefined
     this.#turnBytes += chunk.length
     // One frame can make tens of thousands of small batches, which must not take a pooled buffer each.
-    if (chunk.length < BUSY_BATCH_BYTES) this.#isBusy = false
+    if (chunk.length * 4 < this.#expectedBytes) this.#expectedBytes = 0
     this.#unanswered.push(batch)
     this.#count(memoryOf(batch))
     this.#link.send(message, chunk)

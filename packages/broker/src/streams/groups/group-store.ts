@@ -58,7 +58,7 @@ export class GroupStore {
   /** Whether the group exists, or the limit of names lets the user create it. Call it before a group's first write. */
   admit(group: string, user: string | undefined): boolean {
     const { offsets, states } = this.#host.tracking
-    return offsets.has(group) || states.has(STATE_PREFIX + group) || this.#host.admitName(user)
+    return offsets.has(group) || states.has(GROUP_STATE_PREFIX + group) || this.#host.admitName(user)
   }
 
   /** Writes whatever differs from the stored values. */

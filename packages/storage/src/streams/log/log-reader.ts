@@ -207,6 +207,7 @@ export class LogReader implements StreamReader {
     const { directory } = this.#log
     const { buffers } = directory.shared
     const resets = this.#resets
+    await directory.shared.paceRead(Math.max(this.#readBytes, this.#nextChunkBytes))
     const cursor = await this.#nextPlace()
     if (cursor === undefined) return
     const { segment, mark } = cursor

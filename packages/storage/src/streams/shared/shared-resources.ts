@@ -1,6 +1,7 @@
 import type { Clock, Disk, Log } from '@warren/kernel'
 import type { Crc32 } from '../../block.ts'
 import { ChunkBuffers } from './chunk-buffers.ts'
+import { DiskPacer } from './disk-pacer.ts'
 import { Limiter } from './limiter.ts'
 import { OpenFiles } from './open-files.ts'
 import { ReadBuffers } from './read-buffers.ts'
@@ -10,6 +11,8 @@ import { TailCache } from './tail-cache.ts'
 const MIB = 1024 * 1024
 /** The size of libuv's pool unless UV_THREADPOOL_SIZE is set. */
 const THREADS = 4
+/** While queues are active, streams read at most this fast. */
+const READ_BYTES_PER_MS = 250_000
 
 /** Everything that the streams of one node share, and that is therefore bounded however many there are. */
 export class SharedResources {
@@ -32,6 +35,7 @@ export class SharedResources {
   /** The number of jobs that wait for disk space. */
   waitingForSpace = 0
   hasFailed = false
+  readonly #readPacer: DiskPacer
   readonly #onFailure: (error: Error) => void
 
   constructor(options: StreamStoreOptions) {
@@ -46,7 +50,12 @@ export class SharedResources {
     this.reads = new Limiter(Math.max(1, Math.floor(threads / 4)))
     this.buffers = new ReadBuffers(options.readBytes ?? MIB)
     this.cache = new TailCache(options.cacheBytes ?? 16 * MIB)
+    this.#readPacer = new DiskPacer(options.clock, options.sharing)
     this.#onFailure = options.onFailure
+  }
+
+  paceRead(bytes: number): Promise<void> | undefined {
+    return this.#readPacer.book(bytes / READ_BYTES_PER_MS)
   }
 
   fail(error: unknown): void {

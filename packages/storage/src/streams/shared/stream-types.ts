@@ -1,6 +1,6 @@
 /** The public interface of the stream log. The codec's `chunk.ts` defines chunks, offsets and indexes. */
 import type { ChunkBuilder, EntryCursor } from '@warren/codec'
-import type { Clock, Disk, Log } from '@warren/kernel'
+import type { Clock, Disk, Log, Timers } from '@warren/kernel'
 import type { Crc32 } from '../../block.ts'
 
 export interface StreamStoreOptions {
@@ -11,6 +11,8 @@ export interface StreamStoreOptions {
   readonly log: Log
   /** The size of the thread pool that performs disk I/O. Streams leave a quarter of it free. The default is 4. */
   readonly threads?: number
+  /** Without it, streams use the disk as fast as they can. */
+  readonly sharing?: DiskSharing
   /** The size of the cache of recent chunks, for all streams together. The default is 16 MiB. */
   readonly cacheBytes?: number
   /** The distance between index entries. The default is 64 KiB. */
@@ -21,6 +23,13 @@ export interface StreamStoreOptions {
   readonly compactionKeyBytes?: number
   /** Called at most once, after a failed write or sync. Nothing becomes durable afterwards, so the node must stop. */
   onFailure(error: Error): void
+}
+
+/** Lets the streams leave disk and CPU time to the queues. */
+export interface DiskSharing {
+  readonly timers: Timers
+  /** A number that changes whenever queues have synced messages. */
+  queueWrites(): number
 }
 
 export interface StreamSettings {

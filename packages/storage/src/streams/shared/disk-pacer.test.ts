@@ -1,0 +1,16 @@
+import { ManualTime } from '@warren/testkit/fakes'
+import { expect, test } from 'vitest'
+import { DiskPacer } from './disk-pacer.ts'
+
+test('operations are spaced out only while queues write', async () => {
+  const time = new ManualTime()
+  let queueWrites = 0
+  const pacer = new DiskPacer(time, { timers: time, queueWrites: () => queueWrites })
+  expect([pacer.book(5), pacer.book(5)]).toEqual([undefined, undefined])
+  queueWrites += 1
+  const startMs = time.nowMs()
+  await time.until(Promise.all([pacer.book(5), pacer.book(5), pacer.book(5)]))
+  expect(time.nowMs() - startMs).toBe(10)
+  time.advance(250)
+  expect([pacer.book(5), pacer.book(5)]).toEqual([undefined, undefined])
+})
