@@ -137,3 +137,15 @@ test('await_online_quorum_plus_one waits while the metadata quorum depends on th
   node.running.do({ kind: 'nodeUp', node: IDS.c, ...address, ...facts })
   expect(await wait()).toEqual({ kind: 'ok' })
 })
+
+test('await_online_synchronized_mirror does not wait on a single node', async () => {
+  mirrorLate('q')
+  const { reply } = await run(node, 'await_online_synchronized_mirror', [], { options: { timeout: 0 } })
+  expect(reply).toEqual({ kind: 'ok' })
+})
+
+test('await_online_quorum_plus_one does not wait for the metadata quorum of two nodes', async () => {
+  startMember(node, 'b')
+  const { reply } = await run(node, 'await_online_quorum_plus_one', [], { options: { timeout: 0 } })
+  expect(reply).toEqual({ kind: 'ok' })
+})

@@ -76,6 +76,8 @@ async function checkCritical(context: AppContext): Promise<ControlReply> {
 
 async function awaitMirrors(context: AppContext): Promise<ControlReply> {
   await context.app.barrier() // Best effort.
+  // No wait can give a single node's queues a mirror.
+  if ([...context.app.metadata.members()].length === 1) return DONE
   return waitUntil(
     context,
     AWAIT_SECONDS,
