@@ -56,7 +56,7 @@ export async function writeBootIntent(directory: string, intent: BootIntent): Pr
   // The node must be able to read and remove the file, even if root ran the command.
   const { uid, gid } = await stat(directory)
   const text = `${JSON.stringify({ formatVersion: FORMAT_VERSION, ...intent }, undefined, 2)}\n`
-  replaceFile(file, text, { mode: 0o600, uid, gid })
+  replaceFile(file, text, uid === process.getuid?.() ? { mode: 0o600 } : { mode: 0o600, uid, gid })
 }
 
 function parse(text: string): BootIntent | undefined {

@@ -1,11 +1,11 @@
 /** Atomic replacement of small files that a node and ctl share. The node's own data goes through the `Disk` port. */
-import { chmodSync, chownSync, closeSync, fsyncSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { closeSync, fchmodSync, fchownSync, fsyncSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 
 export interface FileAccess {
   /** The default follows from the umask. */
   readonly mode?: number
-  /** The owner. It is set only if this process runs as root, so that the node's user can still use the file. */
+  /** The owner. If this process may not set it, the replacement fails with EPERM. */
   readonly uid?: number
   readonly gid?: number
 }
@@ -16,14 +16,19 @@ const PERMISSION_BITS = 0o777
 export function replaceFile(file: string, content: string | Uint8Array, { mode, uid, gid }: FileAccess = {}): void {
   const temporary = `${file}.${process.pid}`
   rmSync(temporary, { force: true })
+  // Root may run this in the node's directory, where the node's user could replace the path with a symbolic link.
+  const descriptor = openSync(temporary, 'wx', mode)
   try {
-    writeFileSync(temporary, content, { mode, flag: 'wx', flush: true })
-    if (mode !== undefined) chmodSync(temporary, mode & PERMISSION_BITS) // The umask may have removed bits.
-    if (uid !== undefined && gid !== undefined && process.getuid?.() === 0) chownSync(temporary, uid, gid)
+    if (mode !== undefined) fchmodSync(descriptor, mode & PERMISSION_BITS) // The umask may have removed bits.
+    if (uid !== undefined && gid !== undefined) fchownSync(descriptor, uid, gid)
+    writeFileSync(descriptor, content)
+    fsyncSync(descriptor)
     renameSync(temporary, file)
   } catch (error) {
     rmSync(temporary, { force: true })
     throw error
+  } finally {
+    closeSync(descriptor)
   }
   syncDirectory(dirname(file))
 }

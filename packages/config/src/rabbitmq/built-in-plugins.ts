@@ -114,7 +114,7 @@ export function changePluginsFile(
   }
 }
 
-/** The errors of a writable file that cannot be replaced: it is a mount point, or its directory is read-only. */
+/** The errors of a writable file that cannot be replaced: a mount point, a read-only directory or another owner. */
 const NOT_REPLACEABLE: readonly unknown[] = ['EBUSY', 'EACCES', 'EPERM', 'EROFS']
 
 /** Keeps the file's owner and mode, and a symbolic link to it. */
