@@ -1,6 +1,6 @@
 /** The Erlang cookie: the shared secret of a cluster, stored in the same file as RabbitMQ's. */
-import { randomInt } from 'node:crypto'
-import { closeSync, fstatSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs'
+import { randomInt, randomUUID } from 'node:crypto'
+import { closeSync, fstatSync, linkSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { errorMessage, fail, ok, type Result } from '@warren/kernel'
 
@@ -43,12 +43,27 @@ export function useCookie(given: GivenCookie, warn: (text: string) => void): Res
 function writeCookie(file: string, cookie: string): Result<undefined, string> {
   try {
     mkdirSync(dirname(file), { recursive: true })
-    writeFileSync(file, cookie, { mode: 0o400, flag: 'wx', flush: true })
+    createComplete(file, cookie)
   } catch (error) {
     // If another node on this machine has just created the file, its cookie is used.
     if (errorCode(error) !== 'EEXIST') return fail(`Cookie file ${file} cannot be written: ${errorMessage(error)}`)
   }
   return ok(undefined)
+}
+
+/** A node that starts at the same time must not find the file empty. Throws EEXIST if the file exists. */
+function createComplete(file: string, cookie: string): void {
+  const options = { mode: 0o400, flag: 'wx', flush: true }
+  const temporary = `${file}.${randomUUID()}`
+  try {
+    writeFileSync(temporary, cookie, options)
+    linkSync(temporary, file)
+  } catch {
+    // Some file systems have no hard links. Any other error occurs again, with the name of the cookie file.
+    writeFileSync(file, cookie, options)
+  } finally {
+    rmSync(temporary, { force: true })
+  }
 }
 
 /** Returns undefined if the file does not exist. */
