@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { environmentIn, passed, ROOT, run } from './programs.ts'
+import { environmentIn, passed, present, ROOT, run } from './programs.ts'
 
 export const CHART = join(ROOT, 'deploy/helm/warren')
 export const MANIFEST = join(ROOT, 'deploy/kubernetes/warren.yaml')
@@ -81,6 +81,10 @@ export async function writeManifest(folder: string): Promise<void> {
   writeFileSync(MANIFEST, await plainManifest(folder))
 }
 
+function podTemplateOf(rendered = ''): string {
+  return present(/^ {2}template:$.*?^ {2}volumeClaimTemplates:$/ms.exec(rendered)?.[0], 'the pod template')
+}
+
 export async function checkChart(folder: string): Promise<void> {
   const file = join(folder, 'values.json')
   for (const values of [{}, ALL_FEATURES]) {
@@ -91,6 +95,9 @@ export async function checkChart(folder: string): Promise<void> {
   const isCurrent = readFileSync(MANIFEST, 'utf8') === (await plainManifest(folder))
   assert(isCurrent, `${MANIFEST} is out of date: run npm run containers -- --write-manifest`)
   passed('the plain manifest is current')
+  const [three, two] = await Promise.all([3, 2].map((replicas) => render(folder, { ...ALL_FEATURES, replicas })))
+  assert.equal(podTemplateOf(two), podTemplateOf(three))
+  passed('changing the number of replicas restarts no pod')
   for (const [values, error] of REFUSED) await assert.rejects(render(folder, values), error, JSON.stringify(values))
   passed(`${REFUSED.length} misspelt, unsafe or injecting values are refused`)
 }

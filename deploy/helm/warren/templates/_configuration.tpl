@@ -4,8 +4,8 @@
 cluster_formation.peer_discovery_backend = k8s
 {{- if include "warren.definitionsSecret" . }}
 load_definitions = /etc/warren/definitions/definitions.json
-# Queues are imported once this many nodes run, so that quorum queues and streams get all their replicas.
-cluster_formation.target_cluster_size_hint = {{ min .Values.replicas 3 | max 1 }}
+# Queues are imported once all nodes run, so that their replicas are spread over all nodes and zones.
+cluster_formation.target_cluster_size_hint = {{ max .Values.replicas 1 }}
 {{- end }}
 {{- if $tls.enabled }}
 {{- include "warren.tlsOptions" (dict "keys" "ssl_options" "verify" $tls.verifyClients) }}

@@ -2,8 +2,12 @@
 {{- $ports := include "warren.ports" . | fromYamlArray -}}
 {{- $definitions := include "warren.definitionsSecret" . -}}
 {{- $waitSeconds := int .Values.safeStop.timeoutSeconds -}}
-{{- /* The checksum restarts the pods when their files change. */ -}}
-{{- $annotations := dict "checksum/configuration" (print (include "warren.files" .) (toJson .Values.definitions.inline) | sha256sum) -}}
+{{- /*
+The checksum restarts the pods when their files change. It omits the number of replicas, because Kubernetes would
+restart one pod while it removes another.
+*/ -}}
+{{- $files := regexReplaceAll `target_cluster_size_hint = \d+` (include "warren.files" .) "" -}}
+{{- $annotations := dict "checksum/configuration" (print $files (toJson .Values.definitions.inline) | sha256sum) -}}
 {{- if not .Values.serviceMonitor.enabled -}}
 {{- $_ := set $annotations "prometheus.io/scrape" "true" -}}
 {{- $_ := set $annotations "prometheus.io/port" (.Values.tls.enabled | ternary "15691" "15692") -}}
