@@ -131,9 +131,13 @@ async function checkManifest(space: Namespace): Promise<void> {
   )
   passed('Pod Security admits these pods, and refuses the same pod with privilege escalation')
 
+  // Once one pod has gone, the other two are each needed for the majority.
+  await space.kubectl(['scale', 'statefulset/warren', '--replicas=2'])
+  await space.rolledOut()
+  for (const ordinal of [0, 1]) await space.pod(ordinal).exec('ctl', 'stop_app')
   await space.kubectl(['scale', 'statefulset/warren', '--replicas=0'])
   await space.rolledOut()
-  passed('all pods stop at once without waiting for each other')
+  passed('after stop_app, pods stop without waiting for each other')
 }
 
 async function checkRelease(space: Namespace, authority: Authority): Promise<void> {
@@ -235,7 +239,12 @@ async function checkNodes(space: Namespace): Promise<void> {
   passed('the scheduler spreads the pods, and each node knows its zone and machine')
 }
 
-async function checkDomains(space: Namespace, zoneOf: (ordinal: number) => string | undefined): Promise<void> {
+/** A node can be ready before its zone is committed. */
+function checkDomains(space: Namespace, zoneOf: (ordinal: number) => string | undefined): Promise<void> {
+  return until('every node has its zone and machine', () => assertDomains(space, zoneOf).then(() => true), WAIT_MS)
+}
+
+async function assertDomains(space: Namespace, zoneOf: (ordinal: number) => string | undefined): Promise<void> {
   const { domains } = (await space.ctl<ClusterStatus>('cluster_status')).failure_domains
   for (const ordinal of [0, 1, 2, 3]) {
     const own = domains.filter(({ nodes }) => nodes.includes(`rabbit@warren-${ordinal}.warren-nodes`))

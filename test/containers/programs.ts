@@ -6,13 +6,14 @@ import { delimiter, join, resolve } from 'node:path'
 
 export const ROOT = resolve(import.meta.dirname, '../..')
 const PREFIX = process.env['WARREN_KUBERNETES'] ?? join(ROOT, '.warren/kubernetes')
-const PACKAGES = ['kubernetes-server', 'kubernetes-client', 'etcd', 'kubernetes-helm']
+/** The checks depend on the feature gates and the rollout order of this Kubernetes version, and on Helm's output. */
+const PACKAGES = ['kubernetes-server=1.34', 'kubernetes-client=1.34', 'etcd=3', 'kubernetes-helm=4']
 export const WAIT_MS = 180_000
 
 /** Installs the programs from conda-forge on first use. Returns false if they are not available. */
 export function installPrograms(): boolean {
   if (existsSync(join(PREFIX, 'bin/helm'))) return true
-  const args = ['create', '-qy', '-p', PREFIX, '-c', 'conda-forge', ...PACKAGES]
+  const args = ['create', '-qy', '-p', PREFIX, '--override-channels', '-c', 'conda-forge', ...PACKAGES]
   return spawnSync('micromamba', args, { stdio: ['ignore', 'ignore', 'inherit'] }).status === 0
 }
 

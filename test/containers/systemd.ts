@@ -52,11 +52,13 @@ export async function checkSystemd(folder: string, programs: string): Promise<vo
       await until(`port ${port} is open`, () => portTaken(port), WAIT_MS)
     await second.ctl('join_cluster', 'rabbit01@localhost')
     await first.ctl('set_policy', 'ha', '^', '{"ha-mode":"all","ha-sync-mode":"automatic"}')
-    const [machine] = JSON.parse(await first.ctl('cluster_status', '--formatter', 'json')).failure_domains.domains
-    assert.deepEqual(
-      [machine.name, machine.nodes],
-      ['machine.example.org', ['rabbit01@localhost', 'rabbit02@localhost']],
-    )
+    const sharesMachine = async (): Promise<boolean> => {
+      const [{ name, nodes: names }] = JSON.parse(await first.ctl('cluster_status', '--formatter', 'json'))
+        .failure_domains.domains
+      assert.deepEqual([name, names], ['machine.example.org', ['rabbit01@localhost', 'rabbit02@localhost']])
+      return true
+    }
+    await until('both nodes report their machine', sharesMachine, WAIT_MS)
     assert.equal(JSON.parse(await second.ctl('status', '--formatter', 'json')).vm_memory_high_watermark_limit, 2 ** 30)
     const connection = await connect('amqp://127.0.0.1:5702')
     const channel = await connection.createConfirmChannel()
