@@ -222,7 +222,7 @@ export class LocalQueue implements QueueOperations {
 
   /** Another node leads the queue now. Its messages pass to `replica`, and its consumers are cancelled. */
   demote(replica: Replica): void {
-    replica.inherit(this.notes, this.lastIndex, this.machine.takeReady())
+    replica.inherit(this.notes, this.lastIndex, this.#host.takeReady())
     this.machine.held.forEachMessage((index, position, meta) => replica.hold(index, position, meta))
     this.close('leaderDown', true)
   }

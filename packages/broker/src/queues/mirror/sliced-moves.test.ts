@@ -51,12 +51,18 @@ test('unloaded messages count towards the length limit', async () => {
   expect([tracker.state, cluster.node('b').directory.localQueue(uid)?.readyCount]).toEqual(['n', 12])
 })
 
-test.each(['a', 'c'])('a second move, to %s, before the first is complete loses nothing', async (to) => {
+test('a replica that is promoted while it loads hands over all its messages', async () => {
+  const { cluster, uid, move } = await filled()
+  move('b')
+  expect(cluster.node('a').directory.replica(uid)?.handOver().messages.size).toBe(12)
+})
+
+test('a second move before the first is complete loses nothing', async () => {
   const { cluster, move, drain, live } = await filled()
   move('b')
-  move(to)
+  move('c')
   await cluster.quiet()
-  expect(await drain(to, 12)).toEqual([...TEXTS, ''])
+  expect(await drain('c', 12)).toEqual([...TEXTS, ''])
   cluster.time.advance(100)
   await cluster.quiet()
   expect(live()).toEqual([0, 0, 0])

@@ -5,7 +5,7 @@
 import { ByteWriter } from '@warren/codec'
 import type { Clock, LogIndex, Position } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
-import { type Ending, type QueueConsumer, type QueueHost, QueueMachine } from '@warren/queue'
+import { type Ending, type MessageFeed, type QueueConsumer, type QueueHost, QueueMachine } from '@warren/queue'
 import { type Content, writeWithDeliveryCount } from '../../../dead-letters/dead-letter.ts'
 import type { LocalRequest } from '../../../queue-operations.ts'
 import { QueueTraces } from '../../../tracing/queue-traces.ts'
@@ -125,6 +125,14 @@ export class MachineHost implements QueueHost<LocalRequest> {
     const untilMs = delayMs === 0 ? 0 : this.#dependencies.clock.wallMs() + delayMs
     const group = this.machine.groups?.keyOf(index) ?? 0
     this.#queue.note(returnsNote(index), returns === 0 ? '' : returnsText(returns, untilMs, group))
+  }
+
+  /** As `QueueMachine.takeReady`. A running backup must retain each message first, which takes O(n) in one turn. */
+  takeReady(): MessageFeed {
+    for (const listener of this.#dependencies.departureListeners) {
+      this.machine.held.forEachMessage((index, position) => listener(this.#queue, index, position, 'deleted'))
+    }
+    return this.machine.takeReady()
   }
 
   close(end: QueueEnd): void {

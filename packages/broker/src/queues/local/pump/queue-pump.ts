@@ -183,7 +183,7 @@ export class QueuePump implements TurnMember {
     this.notes.close()
     this.contents.close()
     this.sliced.close()
-    if (end === 'moved') releaseInSlices(this.#machine.takeReady(), messageLog, turn)
+    if (end === 'moved') releaseInSlices(this.#host.takeReady(), messageLog, turn)
     if (end === 'deleted') turn.inSlices(() => this.#machine.clear(false, turn.sliceMessages))
     else this.#machine.clear(true)
     if (end !== 'deleted') this.#deadLetters?.close()
