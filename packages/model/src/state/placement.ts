@@ -70,7 +70,9 @@ function advanceMove(state: MetadataState, queue: QueueRecord, index: number): Q
   if (syncSet.includes(to)) {
     // A failover during the move may have made the old replica the leader.
     const led = queue.leader === from ? promote(state, ended, { successor: to, index }) : ended
-    return withMirrors(led, without(led.mirrors, from), index)
+    // Below a majority, `quorum` is not renewed from the sync set, and must remain a majority of the group (Q3).
+    const quorum = led.quorum.includes(from) ? [...without(led.quorum, from), to] : led.quorum
+    return withMirrors({ ...led, quorum }, without(led.mirrors, from), index)
   }
   const isNeedless = syncSet.includes(from) && gain(state, queue, move) <= 0
   if (isNeedless || !state.isRunning(to)) return withMirrors(ended, without(queue.mirrors, to), index)

@@ -223,6 +223,22 @@ describe.each(['mirrored', 'quorum'])('a move of a %s queue from a2 to c1', (typ
   })
 })
 
+test('a move that ends while a quorum queue has no majority leaves any majority of the new group able to lead', () => {
+  const replica = mirroredCluster(...SIX)
+  const { uid } = declare(replica, { type: 'quorum', size: 3, leader: 'a1' })
+  labelled(replica).do({ kind: 'spreadReplicas', uid })
+  replica.do(nodeDown('b1', 1))
+  replica.do(nodeDown('a1', 1))
+  synchronise(replica, 'm', 'c1')
+  expect(replica.queue('m')).toMatchObject({ leader: 'c1', mirrors: ['b1', 'a1'], syncSet: ['c1'] })
+  replica.do(nodeDown('c1', 1))
+  replica.do(nodeUp('a1', 2))
+  replica.do(nodeDown('a1', 2))
+  replica.do(nodeUp('b1', 2))
+  replica.do(nodeUp('c1', 2))
+  expect(replica.queue('m')).toMatchObject({ leader: 'c1', state: 'running' })
+})
+
 describe('rebuilding the replica of c1', () => {
   function withoutC1() {
     const replica = labelled(mirroredCluster(...SIX))
