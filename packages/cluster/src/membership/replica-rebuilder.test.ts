@@ -1,6 +1,7 @@
-import { FEATURE_FLAG_NAMES } from '@warren/model'
-import { expect, test } from 'vitest'
+import { FEATURE_FLAG_NAMES, Metadata } from '@warren/model'
+import { expect, test, vi } from 'vitest'
 import { TestCluster } from '../../test-support/test-cluster.ts'
+import { ReplicaRebuilder } from './replica-rebuilder.ts'
 
 const SLOW_TICKS = { tickMs: 200, heartbeatMs: 1000 }
 
@@ -37,6 +38,23 @@ test('a replica is rebuilt only after its node has been down for the whole time'
   expect(queue().move).toBeUndefined()
   cluster.run(5000)
   expect(queue().move).toEqual({ from: c.id, to: d.id })
+})
+
+test('no repair is evaluated for a queue that has a replica on every running node', () => {
+  const { cluster, nodes } = withQueue({ afterMs: 1000, targetGroupSize: 5 }, 4)
+  nodes[3].stop()
+  const evaluate = vi.spyOn(cluster.leader().node.service.metadata, 'evaluate')
+  cluster.run(3000)
+  expect(evaluate.mock.calls.filter(([{ kind }]) => /Replica/.test(kind))).toEqual([])
+})
+
+test('a node warns once if the feature flag keeps it from rebuilding replicas', () => {
+  const log = { warn: vi.fn() }
+  for (const settings of [{}, { afterMs: 1000 }, { targetGroupSize: 3 }]) {
+    const rebuilder = new ReplicaRebuilder({ metadata: new Metadata() }, settings, log)
+    for (const nowMs of [0, 5000]) rebuilder.tick(nowMs, false)
+  }
+  expect(log.warn).toHaveBeenCalledTimes(2)
 })
 
 test('a quorum queue grows to the configured target group size', () => {

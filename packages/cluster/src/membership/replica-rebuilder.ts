@@ -30,6 +30,7 @@ export class ReplicaRebuilder {
   #down = new Map<NodeId, { readonly incarnation: number; readonly sinceMs: number }>()
   #scannedMs = Number.NEGATIVE_INFINITY
   #pending = 0
+  #hasWarned = false
 
   constructor(access: Access, settings: RebuildSettings, log: Log) {
     this.#access = access
@@ -42,15 +43,28 @@ export class ReplicaRebuilder {
     this.#scannedMs = nowMs
     const { metadata } = this.#access
     const gone = this.#goneNodes(metadata, nowMs)
-    if (!isLeader || this.#pending > 0 || !metadata.featureFlags.has(FAILURE_DOMAINS.name)) return
+    if (!this.#isEnabled(metadata) || !isLeader || this.#pending > 0) return
     if (gone.length === 0 && this.#settings.targetGroupSize === undefined) return
     const groups = metadata.queuesNotAlone().filter(needsMajority)
     const syncing = groups.filter((queue) => isSyncing(metadata, queue)).length
+    const open = [...metadata.members()].filter(({ running, isDraining }) => running && !isDraining)
     for (const queue of groups) {
       if (syncing + this.#pending >= SYNCING_MAX) return
+      // A queue may lack a free node for days, and evaluating its repair every second would stall the Raft leader.
+      if (open.every(({ id }) => id === queue.leader || queue.mirrors.includes(id))) continue
       const command = this.#repairOf(queue, gone)
       if (command !== undefined && metadata.evaluate(command) === undefined) this.#propose(command, queue)
     }
+  }
+
+  #isEnabled({ featureFlags }: Metadata): boolean {
+    const { afterMs, targetGroupSize } = this.#settings
+    if (afterMs === undefined && targetGroupSize === undefined) return false
+    const flag = FAILURE_DOMAINS.name
+    if (featureFlags.has(flag)) return true
+    if (!this.#hasWarned) this.#log.warn('replicas are not rebuilt or added until a feature flag is enabled', { flag })
+    this.#hasWarned = true
+    return false
   }
 
   #goneNodes(metadata: Metadata, nowMs: number): readonly NodeId[] {
