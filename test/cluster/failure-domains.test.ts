@@ -97,6 +97,15 @@ test('labels take effect at a restart, and every report names the critical zone'
   expect(await codes()).not.toContain('zone_critical a')
 }, 240_000)
 
+test('a monitor sees the names of affected queues only in its own vhosts', async () => {
+  const zoneA = async () =>
+    (await (await cluster.fetch(1, '/cluster', { user: 'monitor' })).json()).failure_domains.domains[0]
+  await cluster.ask(1, '/users/monitor', 'PUT', { password: 'monitor', tags: 'monitoring' })
+  expect(await zoneA()).toMatchObject({ critical: true, examples: [] })
+  await cluster.ask(1, '/permissions/%2F/monitor', 'PUT', { configure: '', write: '', read: '' })
+  expect((await zoneA()).examples).toContainEqual({ vhost: '/', name: 'quorum' })
+})
+
 test('rebalance spreads the replicas with their messages', async () => {
   await cluster.node(1).control('set_policy', ['ha', '^mirrored', JSON.stringify(POLICY)])
   await cluster.node(4).mustCtl('rebalance', 'all')

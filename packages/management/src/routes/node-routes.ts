@@ -20,7 +20,7 @@ import {
   setClusterName,
 } from '@warren/operations'
 import { z } from 'zod'
-import { hasTag } from '../access/caller.ts'
+import { hasTag, maySee } from '../access/caller.ts'
 import { accepted, actionEndpoint } from '../endpoint/action-endpoint.ts'
 import { PROPERTIES, readProperties, readTable, shortString } from '../endpoint/body-fields.ts'
 import { type Call, parameter } from '../endpoint/call.ts'
@@ -127,7 +127,7 @@ export const NODE_ROUTES: Resources = {
   },
   '/cluster': {
     GET: strictEndpoint('monitoring', 'Get the state of the cluster as each node sees it', async (call) =>
-      json(await clusterFacts(call)),
+      json(await clusterFacts(call, (vhost) => maySee(call.app, call.caller, vhost))),
     ),
   },
   '/exchanges/:vhost/:name/route': {

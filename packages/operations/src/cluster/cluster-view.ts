@@ -1,7 +1,7 @@
 /** The members of the cluster, which of them reach each other, and which may be stopped safely. */
 
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { type NodeId, ok } from '@warren/kernel'
+import { type NodeId, ok, type VhostName } from '@warren/kernel'
 import { isBelowMinimum, type Json, type MemberRecord, replicasMin } from '@warren/model'
 import type { AppControl, Place } from '../node/node-control.ts'
 import type { NodeSnapshot, NodeView } from '../node/node-reports.ts'
@@ -48,7 +48,8 @@ interface QueueCounts {
   stopping: number
 }
 
-export async function clusterFacts(place: Place): Promise<ClusterFacts> {
+/** `sees`: whether the caller may see the names of a vhost's queues. By default, it may. */
+export async function clusterFacts(place: Place, sees?: (vhost: VhostName) => boolean): Promise<ClusterFacts> {
   const { metadata } = place.app
   const members = [...metadata.members()]
   const warnings: string[] = []
@@ -56,7 +57,7 @@ export async function clusterFacts(place: Place): Promise<ClusterFacts> {
     snapshotsOf(place, warnings),
     runOnAllNodes(place, nodeView, {}),
     countQueues(place.app, members),
-    failureDomains(metadata),
+    failureDomains(metadata, sees),
   ])
   const views = new Map(answers.map(({ member, value }) => [member.id, value]))
   const byName = new Map(snapshots.map((snapshot) => [snapshot.name, snapshot]))

@@ -1,7 +1,7 @@
 /** Reports what the loss of each zone and of each machine would cost, given the nodes and replicas that run now. */
 
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { grouped, type NodeId } from '@warren/kernel'
+import { grouped, type NodeId, type VhostName } from '@warren/kernel'
 import {
   completeReplicas,
   isBelowMinimum,
@@ -44,8 +44,11 @@ export type FailureDomains = {
   readonly nodes_without_zone: readonly string[]
 }
 
-/** O(queues), and O(members) in a cluster without labels. */
-export async function failureDomains(metadata: Metadata): Promise<FailureDomains> {
+/** O(queues), and O(members) in a cluster without labels. `examples` names only queues in the vhosts that pass `sees`. */
+export async function failureDomains(
+  metadata: Metadata,
+  sees: (vhost: VhostName) => boolean = () => true,
+): Promise<FailureDomains> {
   const members = [...metadata.members()]
   const zones = tallies('zone', members)
   const all = [...zones, ...tallies('machine', members)]
@@ -54,7 +57,11 @@ export async function failureDomains(metadata: Metadata): Promise<FailureDomains
   for (const [at, queue] of queues.entries()) {
     if (at > 0 && at % QUEUES_AT_ONCE === 0) await nextTurn()
     if (queue.state === 'down' || queue.exclusiveOwner !== undefined) continue
-    for (const tally of new Set(queue.syncSet.flatMap((node) => byNode.get(node) ?? []))) count(tally, queue, metadata)
+    for (const tally of new Set(queue.syncSet.flatMap((node) => byNode.get(node) ?? []))) {
+      const { vhost, name } = queue
+      const isStopped = count(tally, queue, metadata)
+      if (isStopped && tally.examples.length < EXAMPLES_MAX && sees(vhost)) tally.examples.push({ vhost, name })
+    }
   }
   const withoutZone = zones.length === 0 ? [] : members.filter(({ zone }) => zone === undefined)
   return { domains: all.map((tally) => report(tally, members)), nodes_without_zone: namesOf(withoutZone) }
@@ -102,17 +109,18 @@ function tallies(kind: FailureDomain['kind'], members: readonly MemberRecord[]):
     }))
 }
 
-function count(tally: Tally, queue: QueueRecord, metadata: Metadata): void {
+/** Returns true if the queue is replicated and the loss of the domain would stop it. */
+function count(tally: Tally, queue: QueueRecord, metadata: Metadata): boolean {
   if (queue.mirrors.length === 0) {
     tally.unreplicated += 1
-    return
+    return false
   }
   const survives = (node: NodeId): boolean => !tally.nodes.has(node) && metadata.member(node)?.running === true
   if (!completeReplicas(queue).some(survives)) tally.unavailable += 1
   else if (!isBelowMinimum(queue) && queue.syncSet.filter(survives).length < replicasMin(queue))
     tally.notConfirming += 1
-  else return
-  if (tally.examples.length < EXAMPLES_MAX) tally.examples.push({ vhost: queue.vhost, name: queue.name })
+  else return false
+  return true
 }
 
 function report(tally: Tally, members: readonly MemberRecord[]): FailureDomain {
@@ -125,7 +133,7 @@ function report(tally: Tally, members: readonly MemberRecord[]): FailureDomain {
     name,
     zone,
     nodes: namesOf(members.filter(({ id }) => nodes.has(id))),
-    critical: left < needed || examples.length > 0,
+    critical: left < needed || tally.unavailable + tally.notConfirming > 0,
     disc_nodes_left: left,
     disc_nodes_needed: needed,
     queues_unavailable: tally.unavailable,
