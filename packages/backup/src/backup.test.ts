@@ -237,3 +237,38 @@ test('malformed records are refused, whichever byte of a message or chunk is wro
     }
   }
 })
+
+test('a new leader that has the note of a batch without its messages gets them again', async () => {
+  const source = await site({ q: QUORUM })
+  await source.publish('q', ['1', '2'])
+  const records = await source.backUp()
+  const target = await site({ q: QUORUM }, ['a', 'b', 'c'])
+  const { cluster } = target
+  const restoring = target.startRestore(records)
+  while (target.handle('q').readyCount === 0) await cluster.step()
+  for (const node of ['b', 'c']) cluster.network.port('a').hold(node)
+  await cluster.quiet()
+  // A new replication session starts with the notes. The messages follow the mirror's answer.
+  cluster.network.break('a', 'b')
+  cluster.network.connect('a', 'b')
+  const replica = cluster.node('b').broker.directory.replica(target.record('q').uid)
+  while (!replica.notes.get('restore id')?.endsWith(' 2')) await cluster.step()
+  cluster.network.port('a').hold('b')
+  expect(replica.size).toBe(0)
+  await cluster.commit({ kind: 'transferLeader', uid: target.record('q').uid, to: 'b' })
+  for (const node of ['b', 'c']) cluster.network.port('a').release(node)
+  expect((await target.finish(restoring)).ok).toBe(true)
+  expect(await target.bodies('q')).toEqual(['1', '2'])
+})
+
+test('a rerun skips the messages of queues and streams, even those that were consumed meanwhile', async () => {
+  const source = await site({ q: {}, s: STREAM })
+  for (const queue of ['q', 's']) await source.publish(queue, ['1', '2'])
+  const records = await source.backUp()
+  const target = await site({})
+  expect((await target.restore(records.slice(0, -1))).ok).toBe(false)
+  expect(await target.bodies('q')).toEqual(['1', '2'])
+  expect((await target.restore(records)).value).toMatchObject({ messages: 4, skipped: 4 })
+  expect(await target.bodies('q')).toEqual([])
+  expect(target.handle('s').committed.endOffset).toBe(2)
+})

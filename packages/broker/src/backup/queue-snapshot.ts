@@ -101,6 +101,8 @@ export class QueueSnapshot {
     const targets = new Map(queue.notes.startingWith(RESTORED_TARGETS_NOTE))
     this.#sealed = { queue, wallMs, notes, eras: queue.ttlEras, targets }
     this.#last = queue.lastIndex
+    // A queue that leaves this node deletes its notes before it releases its messages.
+    if (isTransactionQueue(queue.record.name)) this.#released.readPlans(queue, this.#last)
     let ready = machine.readyCount + machine.unackedCount + machine.delayed.size
     let readyBytes = queue.heldBytes
     const messages = ready + machine.endings.table.size + this.#retained.size

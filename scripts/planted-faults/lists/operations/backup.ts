@@ -2,6 +2,7 @@
 import type { PlantedFault } from '../../planted-fault.ts'
 
 const SIMULATION = 'test/sim/backup.test.ts'
+const SCRIPTED = 'packages/backup/src/backup.test.ts'
 const FOLDER = 'packages/broker/src/backup'
 
 export const BACKUP_FAULTS: readonly PlantedFault[] = [
@@ -24,27 +25,27 @@ export const BACKUP_FAULTS: readonly PlantedFault[] = [
     file: `${FOLDER}/queue-restore.ts`,
     original: 'Math.max(parseProgress(this.#text).done, first)',
     faulty: 'first',
-    test: SIMULATION,
+    test: SCRIPTED,
   },
   {
     name: 'backup/rerun-repeats-chunks',
     file: `${FOLDER}/stream-restore.ts`,
     original: 'chunkFirstOffset(chunk) >= progress.offset',
     faulty: 'chunkFirstOffset(chunk) >= 0',
-    test: SIMULATION,
+    test: SCRIPTED,
   },
   {
     name: 'backup/new-leader-trusts-an-unsafe-batch',
     file: 'packages/broker/src/queues/notes/restore-notes.ts',
     original: 'count: Math.max(0, reached - first + 1)',
     faulty: 'count',
-    test: 'packages/backup/src/backup.test.ts',
+    test: SCRIPTED,
   },
   {
     name: 'backup/forwards-an-unsafe-batch',
     file: 'packages/broker/src/queues/resend/hand-on.ts',
     original: ' || isRestored(index)',
     faulty: '',
-    test: 'packages/backup/src/backup.test.ts',
+    test: SCRIPTED,
   },
 ]

@@ -95,8 +95,11 @@ function channelOf({ channel }: AppContext): DataChannel {
 
 function progressOf({ emitRow }: AppContext, verb: string): (messages: number, total: number) => void {
   let shownAtMs = Number.NEGATIVE_INFINITY
+  let wasComplete = false
   return (messages, total) => {
-    if (performance.now() - shownAtMs < PROGRESS_MS) return
+    const isComplete = messages === total && !wasComplete
+    if (!isComplete && performance.now() - shownAtMs < PROGRESS_MS) return
+    wasComplete = messages === total
     shownAtMs = performance.now()
     emitRow({ progress: `${verb} ${messages} of ${total} messages` })
   }
