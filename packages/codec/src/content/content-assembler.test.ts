@@ -64,6 +64,15 @@ describe('an assembled message', () => {
   })
 })
 
+test.each([70_000, 250_000, 100_000_000])('a header that announces %i bytes allocates little', (bodyBytes) => {
+  const assembler = new ContentAssembler({ takeAdoptable: (bytes) => Buffer.allocUnsafeSlow(bytes), unpin: () => {} })
+  assembler.begin(ADDRESS, 0, ADDRESS.length - 1)
+  const header = headerPayload(bodyBytes)
+  assembler.header(header, 0, header.length)
+  assembler.body(Buffer.alloc(100), 0, 100)
+  expect(assembler.buffer.length).toBeLessThan(20_000)
+})
+
 describe('a message is refused', () => {
   test('when its header is of another class', () => {
     const assembler = new ContentAssembler()

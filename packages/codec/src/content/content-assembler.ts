@@ -93,8 +93,8 @@ export class ContentAssembler {
     const bodyBytes = this.properties.bodyBytes
     const frames = Math.ceil(bodyBytes / BODY_PAYLOAD_BYTES_MAX)
     const total = payloadBytes + bodyBytes + (frames + 1) * FRAME_OVERHEAD_BYTES
-    this.#totalBytes = at + total
     this.#ensure(Math.min(total, payloadBytes + FRAME_OVERHEAD_BYTES + FIRST_BYTES))
+    this.#totalBytes = at + total // Set after `#ensure`, so that only body bytes can obtain a buffer of the full size.
     this.#frameHead(at, FRAME_HEADER, payloadBytes)
     source.copy(this.buffer, at + FRAME_HEAD_BYTES, payloadStart, payloadEnd)
     this.buffer[at + FRAME_HEAD_BYTES + payloadBytes] = FRAME_END
