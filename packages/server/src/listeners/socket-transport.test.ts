@@ -5,7 +5,7 @@ import { SocketTransport } from './socket-transport.ts'
 
 const MIB = 1024 * 1024
 
-test('a socket gets a large message a few MiB at a time, and later output and the end follow it', async () => {
+function openRecorded(fence) {
   const events: string[] = []
   const unsent: (() => void)[] = []
   const socket = {
@@ -15,7 +15,11 @@ test('a socket gets a large message a few MiB at a time, and later output and th
     },
     end: () => events.push('end'),
   }
-  const transport = new SocketTransport(socket, { isShut: false }, {}, () => {})
+  return { events, unsent, transport: new SocketTransport(socket, fence, {}, () => {}) }
+}
+
+test('a socket gets a large message a few MiB at a time, and later output and the end follow it', async () => {
+  const { events, unsent, transport } = openRecorded({ isShut: false })
   const done: number[] = []
   for (let i = 0; i < 6; i += 1)
     transport.writeAll([Buffer.from(`${i}a`), Buffer.from(`${i}b`)], MIB, () => done.push(i))
@@ -27,6 +31,24 @@ test('a socket gets a large message a few MiB at a time, and later output and th
   expect(events.join()).toBe('4a,4b,5a,5b,small,end')
   for (const sent of unsent.splice(0)) sent()
   expect(done).toEqual([0, 1, 2, 3, 4, 5, 6])
+})
+
+test.each([
+  ['go', 'first,second,after the stall,close'],
+  ['drop', 'first,second,close'],
+])('the fence decides on output that waits behind a large message: %s', async (outcome, expected) => {
+  const fenced = []
+  const fence = { isShut: false, wait: (go, drop) => fenced.push({ go, drop }) }
+  const { events, unsent, transport } = openRecorded(fence)
+  for (const part of ['first', 'second']) transport.writeAll([Buffer.from(part)], 4 * MIB, () => {})
+  fence.isShut = true
+  transport.write(Buffer.from('after the stall'), () => {})
+  for (const waiting of fenced) waiting[outcome]()
+  fence.isShut = false
+  transport.write(Buffer.from('close'), () => {})
+  for (const sent of unsent.splice(0)) sent()
+  await new Promise((resolve) => setImmediate(resolve))
+  expect(events.join()).toBe(expected)
 })
 
 async function openPair() {

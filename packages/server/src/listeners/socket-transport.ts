@@ -43,7 +43,7 @@ export class SocketTransport implements Transport {
   #isHeld = false
   /** The bytes from `writeAll` that the socket has not sent yet. */
   #gatheredBytes = 0
-  /** The calls that wait, in order, until those bytes are sent. */
+  /** The calls that have passed the fence and wait, in order, until those bytes are sent. */
   #deferred: (() => void)[] | undefined = undefined
 
   /** `loggedIn` is called when the client has opened a session. */
@@ -55,15 +55,24 @@ export class SocketTransport implements Transport {
   }
 
   write(buffer: Buffer, done: () => void): void {
-    if (this.#deferred !== undefined) this.#deferred.push(() => this.write(buffer, done))
-    else if (this.#fence.isShut) this.#fence.wait(() => this.#socket.write(buffer, done), done)
-    else this.#socket.write(buffer, done)
+    if (this.#fence.isShut) this.#fence.wait(() => this.#write(buffer, done), done)
+    else this.#write(buffer, done)
   }
 
   writeAll(parts: readonly Buffer[], bytes: number, done: () => void): void {
+    if (this.#fence.isShut) this.#fence.wait(() => this.#writeAll(parts, bytes, done), done)
+    else this.#writeAll(parts, bytes, done)
+  }
+
+  #write(buffer: Buffer, done: () => void): void {
+    if (this.#deferred === undefined) this.#socket.write(buffer, done)
+    else this.#deferred.push(() => this.#write(buffer, done))
+  }
+
+  #writeAll(parts: readonly Buffer[], bytes: number, done: () => void): void {
     if (this.#gatheredBytes >= GATHERED_BYTES_MAX) this.#deferred ??= []
     if (this.#deferred !== undefined) {
-      this.#deferred.push(() => this.writeAll(parts, bytes, done))
+      this.#deferred.push(() => this.#writeAll(parts, bytes, done))
       return
     }
     this.#gatheredBytes += bytes
@@ -76,7 +85,7 @@ export class SocketTransport implements Transport {
       done()
     }
     this.#socket.cork?.()
-    for (const part of parts) this.write(part, written)
+    for (const part of parts) this.#socket.write(part, written)
     this.#socket.uncork?.()
   }
 
@@ -140,9 +149,11 @@ export class SocketTransport implements Transport {
 
   end(): void {
     this.descriptor = -1
-    const end = (): void => void this.#socket.end()
-    if (this.#deferred !== undefined) this.#deferred.push(() => this.end())
-    else if (this.#fence.isShut) this.#fence.wait(end, end)
+    const end = (): void => {
+      if (this.#deferred === undefined) this.#socket.end()
+      else this.#deferred.push(end)
+    }
+    if (this.#fence.isShut) this.#fence.wait(end, end)
     else end()
   }
 
