@@ -114,3 +114,35 @@ test("a consumer on a mirror's node gets more large messages than the byte windo
   const received = await consumer.all()
   expect(received.map(({ body }, number) => body.equals(bodies[number]))).toEqual(bodies.map(() => true))
 })
+
+test("stalled consumers on a mirror's node share one allowance above their byte windows, and return it", async () => {
+  const cluster = await BrokerCluster.open(['a', 'b'])
+  const facts = { durable: false, autoDelete: false, exclusive: false, serverNamed: false, arguments: plainToTable({}) }
+  const publisher = await cluster.open('a')
+  await publisher.channel(1)
+  for (const name of ['first', 'second']) {
+    await cluster.commit({ kind: 'declareQueue', vhost: '/', name, leader: 'a', mirrors: ['b'], ...facts })
+  }
+  const body = Buffer.alloc(2 ** 21)
+  const stall = async (queue: string, publishes: number) => {
+    const consumer = await cluster.open('b')
+    await consumer.channel(1)
+    consumer.transport.isStuck = true
+    consumer.send(1, consumeOf(queue, 't'))
+    for (let i = 0; i < publishes; i += 1) publisher.publish(1, queue, body)
+    await cluster.quiet()
+    return consumer
+  }
+  const readyIn = async (queue: string) => {
+    const flags = { passive: true, durable: false, exclusive: false, autoDelete: false, noWait: false, arguments: [] }
+    return (await publisher.call(1, { kind: 'queue.declare', queue, ...flags })).method.messageCount
+  }
+  // One message is in the socket's buffer, two fit the window, and fourteen the allowance.
+  const first = await stall('first', 18)
+  await stall('second', 5)
+  expect([await readyIn('first'), await readyIn('second')]).toEqual([1, 2])
+  first.vanish()
+  await cluster.quiet()
+  await stall('first', 0)
+  expect(await readyIn('first')).toBe(1)
+})

@@ -23,15 +23,22 @@ import type { HeldMessages } from './held-messages.ts'
 /** The peer stashes a message of this size from its replica without a copy. */
 const LARGE_BYTES_MIN = 65_536
 /**
- * Such deliveries may exceed the byte window by this much. They wait in the lane behind the replicated messages, so with
- * a smaller window than the publishers have in flight, the consumer would fall behind.
+ * Such deliveries may exceed the byte windows of one peer's consumers by this much in total. They wait in the lane behind
+ * the replicated messages, so with a smaller window than the publishers have in flight, a consumer would fall behind.
+ * The total is limited because the peer cannot page out a message that a slow consumer has stashed.
  */
 const REPLICA_EXTRA_BYTES = 7 * WINDOW_BYTES
+
+/** The bytes by which all consumers of one peer together exceed their byte windows. */
+export interface WindowExcess {
+  bytes: number
+}
 
 interface PeerConsumerOptions {
   readonly record: ConsumeRecord
   readonly lane: PeerLane
   readonly held: HeldMessages
+  readonly excess: WindowExcess
   readonly mark: () => void
   readonly onCancelled: (consumer: PeerConsumer, reason: CancelReason) => void
 }
@@ -43,6 +50,7 @@ export class PeerConsumer implements ConsumerSink {
   /** Set once the queue has accepted the consumer. */
   handle: LocalConsumer | undefined = undefined
   readonly #lane: PeerLane
+  readonly #excess: WindowExcess
   readonly #mark: () => void
   readonly #onCancelled: (consumer: PeerConsumer, reason: CancelReason) => void
   readonly #readsTtl: boolean
@@ -51,8 +59,8 @@ export class PeerConsumer implements ConsumerSink {
   /** A drain that waits for byte credit or for the lane. */
   #drained: (() => void) | undefined = undefined
   #bytes = WINDOW_BYTES
-  /** Negative if the last delivery referred to a large message in the peer's replica. That adds little to the lane. */
-  #bytesMin = 0
+  /** The last delivery referred to a large message in the peer's replica. That adds little to the lane. */
+  #isFromReplica = false
   /** A delivery was refused because the lane was congested, so `resume` must wake the queue. */
   isBlocked = false
 
@@ -64,15 +72,20 @@ export class PeerConsumer implements ConsumerSink {
     this.#messages = record.usesCredit ? 0 : record.prefetch || WINDOW_MESSAGES
     this.#readsTtl = record.readsTtl === true
     this.#lane = options.lane
+    this.#excess = options.excess
     this.#mark = options.mark
     this.#onCancelled = options.onCancelled
   }
 
   hasCredit(): boolean {
-    if (this.#messages <= 0 || this.#bytes <= this.#bytesMin) return false
-    if (!this.#lane.isCongested || this.#bytesMin < 0) return true
+    if (this.#messages <= 0 || (this.#bytes <= 0 && !this.#mayExceedWindow)) return false
+    if (!this.#lane.isCongested || this.#isFromReplica) return true
     this.isBlocked = true
     return false
+  }
+
+  get #mayExceedWindow(): boolean {
+    return this.#isFromReplica && this.#excess.bytes < REPLICA_EXTRA_BYTES
   }
 
   room(): number {
@@ -92,10 +105,11 @@ export class PeerConsumer implements ConsumerSink {
     const bytes = contentEnd - contentStart
     this.#messages -= 1
     this.#bytes -= bytes
+    if (this.#bytes < 0) this.#excess.bytes += Math.min(bytes, -this.#bytes)
     this.held.add(index, this.id)
     // If the peer mirrors the queue and has received the message on this lane, only the index is sent.
     const isThere = isAsStored && this.held.queue.mirrors?.isAt(this.#lane.peer, index) === true
-    this.#bytesMin = isThere && bytes >= LARGE_BYTES_MIN ? -REPLICA_EXTRA_BYTES : 0
+    this.#isFromReplica = isThere && bytes >= LARGE_BYTES_MIN
     const writer = this.#lane.writer
     const hasTtl = ttlLeftMs !== NO_TTL && this.#readsTtl
     const headerBytes = hasTtl ? DELIVER_HEADER_BYTES + DELIVER_TTL_BYTES : DELIVER_HEADER_BYTES
@@ -120,8 +134,15 @@ export class PeerConsumer implements ConsumerSink {
   /** Adds credit that the peer has returned. */
   credit(messages: number, bytes: number): void {
     this.#messages += messages
+    if (this.#bytes < 0) this.#excess.bytes -= Math.min(bytes, -this.#bytes)
     this.#bytes += bytes
     this.#wake()
+  }
+
+  /** The consumer has left its queue, so the peer returns no more credit. */
+  removed(): void {
+    if (this.#bytes < 0) this.#excess.bytes += this.#bytes
+    this.#bytes = 0
   }
 
   withdraw(messages: number): void {
@@ -132,7 +153,8 @@ export class PeerConsumer implements ConsumerSink {
   afterDeliveries(done: () => void): void {
     this.#drained = undefined
     this.handle?.afterDeliveries(() => {
-      if (this.#messages > 0 && (this.#bytes <= this.#bytesMin || this.isBlocked)) this.#drained = done
+      const awaitsBytes = this.#bytes <= 0 && !this.#mayExceedWindow
+      if (this.#messages > 0 && (awaitsBytes || this.isBlocked)) this.#drained = done
       else done()
     })
   }

@@ -10,7 +10,8 @@
  * (`DeliveryClaims`).
  * I4 A record for a queue whose declaration this node has not applied yet is parked, with all later records. A queue's
  * uid is the index of its declaration in the metadata log, which distinguishes "not yet" from "deleted".
- * I5 A consumer has at most its window in transit (`PeerConsumer`), and no credit while the lane is congested.
+ * I5 A consumer has at most its window in transit (`PeerConsumer`), and no credit while the lane is congested. Large
+ * messages that the peer has in its replica are an exception to both, up to a limit for all its consumers together.
  * I6 These publishes name no epoch. A mirrored queue that has had another leader refuses them, because a delayed one
  * would be enqueued after later ones. A node that knows of the mirrors names the epoch (`ResendBuffer`).
  *
@@ -63,7 +64,7 @@ import {
 } from '../../wire/peer-codec.ts'
 import type { PeerLane } from '../../wire/peer-lane.ts'
 import { HeldMessages, takeSettles } from './held-messages.ts'
-import { PeerConsumer } from './peer-consumer.ts'
+import { PeerConsumer, type WindowExcess } from './peer-consumer.ts'
 import { PeerReplies } from './peer-replies.ts'
 import { PublishParts } from './publish-parts.ts'
 
@@ -93,6 +94,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
   readonly #publisher: LocalPublisher
   readonly #mark: () => void
   readonly #consumers = new Map<number, PeerConsumer>()
+  readonly #excess: WindowExcess = { bytes: 0 }
   /** Cancelled consumers whose successor waits for the peer's second cancel. */
   readonly #handingOver = new Map<number, LocalConsumer>()
   readonly #held = new Map<QueueUid, HeldMessages>()
@@ -329,6 +331,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
       record,
       lane: this.#lane,
       held: this.#heldOf(queue),
+      excess: this.#excess,
       mark: this.#mark,
       onCancelled: (gone, reason) => this.#consumerCancelled(gone, reason),
     })
@@ -350,6 +353,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
       this.#handingOver.delete(consumerId)
     } else if (handle !== undefined) this.#handingOver.set(consumerId, handle)
     const answer = (): void => {
+      this.#consumers.get(consumerId)?.removed()
       this.#consumers.delete(consumerId)
       this.#answers.status(id, undefined)
     }
@@ -371,6 +375,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
   }
 
   #consumerCancelled(consumer: PeerConsumer, reason: CancelReason): void {
+    consumer.removed()
     if (!this.#consumers.delete(consumer.id) || this.#isClosed) return
     writeCancelled(this.#lane.writer, consumer.id, reason)
     this.#mark()
