@@ -83,8 +83,8 @@ export const STORAGE_FAULTS: readonly PlantedFault[] = [
   {
     name: 'storage/reuses-memory-that-a-lane-still-sends',
     file: 'packages/broker/src/queues/wire/batch-writer.ts',
-    original: '      buffers.unpin(content)\n      return false\n    }\n',
-    faulty: '      return false\n    }\n    buffers.unpin(content)\n',
+    original: '      buffers.unpin(content)\n    }\n',
+    faulty: '    }\n    buffers.unpin(content)\n',
     test: 'packages/amqp/src/channel/delivering/large-messages.test.ts',
   },
   {

@@ -444,6 +444,22 @@ test('a congested lane stops consumers and shuts the publishers gate, and both g
   expect(sink.seen).toEqual(Array.from({ length: 100 }, (_, i) => `${i}`))
 })
 
+test('only the unsent part of a large record counts towards the backlog at which publishes fail', async () => {
+  const { cluster } = await open()
+  const { lanes, directory } = cluster.node('a')
+  const { lane } = directory.links.get(B)
+  cluster.network.windowBytes = 500_000
+  lanes.hold(B)
+  const unknownKind = 255
+  lane.writer.begin(unknownKind, 900_000)
+  lane.writer.end()
+  expect(lane.waitingBytes).toBeGreaterThan(0)
+  expect(lane.waitingBytes).toBeLessThan(410_000)
+  lanes.release(B)
+  await cluster.quiet()
+  expect(lane.waitingBytes).toBe(0)
+})
+
 test('a peer whose log is behind stops the publishers of others', async () => {
   const { cluster, queue } = await open()
   cluster.node('b').disk.hold()

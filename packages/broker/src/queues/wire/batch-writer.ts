@@ -33,9 +33,10 @@ const FRAGMENT_BYTES = RECORD_BODY_BYTES_MAX - FRAGMENT_HEADER_BYTES
 
 /** A large record whose batches are written on demand. They take the place in the lane at which it was emitted. */
 export interface DeferredRecord {
-  readonly bytes: number
-  /** Passes the next batch, if there is a full one, to `send`. Returns false once the whole record has been sent. */
-  writeNext(): boolean
+  /** The bytes that are not in a batch yet. At 0, the whole record has been passed to `send`. */
+  bytesLeft(): number
+  /** Writes the next fragment, and passes the batch to `send` if it is full or the last one. */
+  writeNext(): void
 }
 
 interface Deferrals {
@@ -185,16 +186,15 @@ export class BatchWriter {
     const writer = new BatchWriter(buffers, send)
     writer.setSessions(this.#session, this.#peerSession)
     let from = 0
-    const writeNext = (): boolean => {
+    const writeNext = (): void => {
       writer.#writeFragment(front, content, from)
-      from += FRAGMENT_BYTES
-      if (from < bytes) return true
+      from = Math.min(from + FRAGMENT_BYTES, bytes)
+      if (from < bytes) return
       writer.seal()
       buffers.unpin(writer.#slab)
       buffers.unpin(content)
-      return false
     }
-    return { bytes, writeNext }
+    return { bytesLeft: () => bytes - from, writeNext }
   }
 
   /** Writes the fragment that starts at `from` in the record that consists of `front` and `content`. */

@@ -259,7 +259,7 @@ export class PeerLane {
   #defer(record: DeferredRecord): void {
     if (!this.#isUp) return
     this.#waiting.push(record)
-    this.#waitingBytes += record.bytes
+    this.#waitingBytes += record.bytesLeft()
     if (!this.#isCongested) this.#sendWaiting()
   }
 
@@ -268,9 +268,15 @@ export class PeerLane {
     let sent = 0
     while (sent < waiting.length && !this.#isCongested) {
       const next = waiting[sent] as Buffer | DeferredRecord // sent < length.
-      if (!('writeNext' in next)) this.#send(next)
-      else if (next.writeNext()) continue
-      this.#waitingBytes -= 'writeNext' in next ? next.bytes : next.length
+      if ('writeNext' in next) {
+        const bytesBefore = next.bytesLeft()
+        next.writeNext()
+        this.#waitingBytes -= bytesBefore - next.bytesLeft()
+        if (next.bytesLeft() > 0) continue
+      } else {
+        this.#waitingBytes -= next.length
+        this.#send(next)
+      }
       sent += 1
     }
     this.#waiting = waiting.slice(sent)
