@@ -129,6 +129,13 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
     test: RECOVERY_TEST,
   },
   {
+    name: 'stream/first-empty-answer-decides',
+    file: `${BROKER}/leader/lead-check.ts`,
+    original: ' && !complete.some(isAwaited)',
+    faulty: '',
+    test: RECOVERY_TEST,
+  },
+  {
     name: 'stream/partly-copied-log-is-trusted',
     file: `${BROKER}/replica/local-replica.ts`,
     original: ' || log.syncedIndex < this.#completeAtIndex',

@@ -109,6 +109,22 @@ test('an empty stream needs only a majority after a restart', async () => {
   expect(cluster.tracker.state).toBe('a')
 })
 
+test('a missing directory is not taken for an empty stream because an empty replica answers first', async () => {
+  const cluster = await StreamCluster.open('abc')
+  await cluster.crash('c')
+  for (const text of ['x-first', 'y-second', 'z-third']) await cluster.publish('a', text)
+  for (const node of 'ba') await cluster.crash(node)
+  await LOSSES['a missing directory'](cluster)
+  await cluster.restart('a')
+  const disk = await cluster.logDisk('b')
+  const list = disk.list.bind(disk)
+  const slowDisk = Promise.withResolvers<void>()
+  disk.list = () => slowDisk.promise.then(list)
+  for (const node of 'bc') await cluster.restart(node)
+  slowDisk.resolve()
+  await expectEverything(cluster, 'abc')
+})
+
 test('a replica that restarts while it copies its log again does not lead', async () => {
   const cluster = await StreamCluster.open('ab', { 'x-stream-max-segment-size-bytes': 512 })
   for (const text of 'klmnopqrstuv') await cluster.publish('a', text)

@@ -9,8 +9,9 @@
  * C2 An unverified log yields to a log that extends it.
  * C3 A log with a damaged state yields to an undamaged one. It stays if that one is unverified, ends earlier, and has a
  * good copy of the damaged chunks, because C2 would then hand the stream back.
- * C4 An empty log has no files, so it cannot be told from one whose directory was lost. It counts as unverified unless
- * all replicas that answer, and at least one, are empty too.
+ * C4 An empty log has no files, so it cannot be told from one whose directory was lost. On any node, it counts as
+ * unverified unless all replicas that answer, and at least one, are empty too. Every complete replica that is running
+ * must be among them.
  */
 import type { NodeId } from '@warren/kernel'
 import { completeReplicas, type QueueRecord } from '@warren/model'
@@ -97,19 +98,28 @@ export class LeadCheck {
   #bestLeader(record: QueueRecord): NodeId | undefined {
     const { nodeId } = this.#node
     const { own, isPossiblyLost } = this.#candidate
-    const isEmptyStream = this.#answers.size > 0 && [...this.#answers.values()].every(({ endIndex }) => endIndex === 0)
+    const others = completeReplicas(record).filter((node) => node !== nodeId)
+    const isEmptyStream = this.#areAllEmpty(others)
     const isUnverified = own.isUnverified || (isPossiblyLost && !isEmptyStream) // C4
     if (!isUnverified && !isDamaged(own)) return nodeId
-    const others = completeReplicas(record).filter((node) => node !== nodeId)
     const answers = others.flatMap((node) => this.#answers.get(node) ?? [])
     const isLonger = (other: Answer): boolean => isUnverified && isExtension(other, own, other.commonIndex) // C2
-    const trusted = answers.find((other) => !other.isUnverified && !isDamaged(other))
+    const isVerified = (other: Answer): boolean => !other.isUnverified && (other.endIndex > 0 || isEmptyStream) // C4
+    const trusted = answers.find((other) => isVerified(other) && !isDamaged(other))
     if (trusted !== undefined) return isDamaged(own) || isLonger(trusted) ? trusted.node : nodeId // C1
     if (answers.length < others.length) return undefined
     answers.sort((a, b) => b.endIndex - a.endIndex)
     const undamaged = answers.filter((other) => !isDamaged(other))
     const mustYield = isDamaged(own) && !undamaged.some((other) => isExtension(own, other, other.commonIndex)) // C3
     return ((mustYield ? undamaged[0] : undefined) ?? answers.find(isLonger))?.node ?? nodeId
+  }
+
+  /** C4. `complete` are the other complete replicas. */
+  #areAllEmpty(complete: readonly NodeId[]): boolean {
+    const { metadata } = this.#node.metadata
+    const isAwaited = (node: NodeId): boolean => !this.#answers.has(node) && metadata.member(node)?.running === true
+    const answers = [...this.#answers.values()]
+    return answers.length > 0 && answers.every(({ endIndex }) => endIndex === 0) && !complete.some(isAwaited)
   }
 }
 
