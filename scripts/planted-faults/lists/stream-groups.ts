@@ -10,9 +10,8 @@ export const STREAM_GROUP_FAULTS: readonly PlantedFault[] = [
   {
     name: 'groups/grant-is-sent-before-it-is-committed',
     file: COORDINATOR,
-    original:
-      "this.#store.afterCommit(() => this.#send(member, { kind: 'grant', generation, position, missed, deliveredEnd }))",
-    faulty: "this.#send(member, { kind: 'grant', generation, position, missed, deliveredEnd })",
+    original: 'this.#store.afterCommit(sendGrant)',
+    faulty: 'sendGrant()',
     test,
   },
   {

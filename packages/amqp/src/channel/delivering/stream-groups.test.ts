@@ -253,6 +253,24 @@ describe('a group on three nodes', () => {
     expect([await holder.bodies(), await waiting.bodies()]).toEqual(['a', ''])
   })
 
+  test('a grant that is committed after its member has handed over is not sent', async () => {
+    const first = await join()
+    const detached = await join({}, { node: 'b' })
+    const next = await join({}, { node: 'c' })
+    cluster.network.port('a').hold('b')
+    cluster.network.port('a').hold('c') // Nothing is committed from here on.
+    first.client.vanish()
+    await cluster.quiet()
+    cluster.network.break('a', 'b')
+    await cluster.pass(10_000)
+    cluster.network.connect('a', 'b')
+    for (const node of ['b', 'c']) cluster.network.port('a').release(node)
+    await cluster.pass(2_000)
+    await publishAll(publisher, 's', 'a')
+    await cluster.pass(2_000)
+    expect([await detached.bodies(), await next.bodies()]).toEqual(['', 'a'])
+  })
+
   test('a grant is sent only when a majority has it', async () => {
     const holder = await join()
     const waiting = await join()

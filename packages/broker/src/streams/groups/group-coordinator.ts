@@ -13,7 +13,8 @@
  * G5 A node keeps reporting a member that has left until the coordinator answers `forgotten`, which it does after its
  *    writes are committed. No coordinator waits for a holder that its node has forgotten.
  * G6 A node that cannot reach the leader for a while lets its members give up the stream, and reports that through
- *    another node. Such a report counts only if the node has not connected again since it was sent.
+ *    another node. Such a report counts only if the node has not connected again since it was sent. A grant is sent only on
+ *    the connection for which it was decided, because such a report may have voided it before it was committed.
  */
 import type { NodeId, Timer, Timers } from '@warren/kernel'
 import type { CoordinatorHost, StreamCoordinator } from '../../stream-operations.ts'
@@ -227,7 +228,11 @@ export class GroupCoordinator implements StreamCoordinator {
     const { generation, missed, deliveredEnd } = this.#store.state(group)
     const position = this.#store.position(group) ?? this.#host.firstOffset
     member.granted = generation
-    this.#store.afterCommit(() => this.#send(member, { kind: 'grant', generation, position, missed, deliveredEnd }))
+    const sendGrant = (): void => {
+      if (this.#members.get(group)?.includes(member) !== true) return // G6
+      this.#send(member, { kind: 'grant', generation, position, missed, deliveredEnd })
+    }
+    this.#store.afterCommit(sendGrant)
   }
 
   #assign(members: readonly Member[]): void {
