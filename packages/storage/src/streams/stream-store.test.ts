@@ -341,3 +341,13 @@ test('large chunks count towards the memory of readers, which stop reading ahead
   // The first 17 readers hold two chunks each.
   expect(Math.round((store.memoryBytes - before) / 1_000_000)).toBe(40 + 17)
 })
+
+test('a reader that has caught up holds no chunks, which would slow down the replays of others', async () => {
+  const { log } = await filled(1)
+  const reader = log.reader({ offset: 0 }, () => undefined)
+  reader.read(log.endIndex)
+  await settled()
+  reader.read(log.endIndex).release()
+  expect(reader.heldBytes).toBeGreaterThan(0)
+  expect([reader.read(log.endIndex), reader.heldBytes]).toEqual([undefined, 0])
+})

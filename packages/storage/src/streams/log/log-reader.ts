@@ -111,15 +111,14 @@ export class LogReader implements StreamReader {
 
   read(limitIndex: number, bytesMax = Number.POSITIVE_INFINITY): ChunkBatch | undefined {
     const log = this.#log
-    if (this.#isClosed || log.isPaused || this.nextIndex >= limitIndex) return undefined
+    if (this.#isClosed || log.isPaused) return undefined
+    this.#dropPassedRuns() // Also at the limit, where a reader may wait indefinitely.
+    if (this.nextIndex >= limitIndex) return undefined
     if (this.#isReplication && this.nextIndex < log.firstIndex) return undefined
     if (this.#truncations !== log.directory.truncations) this.#reset()
     if (!this.#isReplication && log.firstOffset > this.#offset) this.#jumpTo(log.firstOffset)
-    for (let loaded = this.#runs[0]; loaded !== undefined; loaded = this.#runs[0]) {
-      if (this.#isWanted(loaded.run.end)) return this.#take(loaded, limitIndex, bytesMax)
-      this.#runs.shift()?.drop()
-      this.damage = undefined
-    }
+    const [loaded] = this.#runs
+    if (loaded !== undefined) return this.#take(loaded, limitIndex, bytesMax)
     if (this.#isWanted(log.tail.start)) {
       this.#isWaiting = true
       this.#load()
@@ -155,6 +154,14 @@ export class LogReader implements StreamReader {
   #jumpTo(offset: number): void {
     this.#offset = offset
     if (this.#cursor !== undefined && this.#cursor.mark.offset < offset) this.#reset()
+    this.#dropPassedRuns()
+  }
+
+  #dropPassedRuns(): void {
+    while (this.#runs[0] !== undefined && !this.#isWanted(this.#runs[0].run.end)) {
+      this.#runs.shift()?.drop()
+      this.damage = undefined
+    }
   }
 
   #take(loaded: LoadedRun, limitIndex: number, bytesMax: number): ChunkBatch | undefined {
