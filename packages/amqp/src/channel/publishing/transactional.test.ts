@@ -3,7 +3,14 @@ import { ByteWriter, encodeContent, plainToTable, tableToPlain } from '@warren/c
 import { MessageRef } from '@warren/kernel'
 import { expect, test, vi } from 'vitest'
 import { BrokerCluster } from '../../../test-support/broker-cluster.ts'
-import { bindOf, closeText, consumeOf, exchangeDeclare, queueDeclare } from '../../../test-support/test-client.ts'
+import {
+  bindOf,
+  closeText,
+  consumeOf,
+  exchangeDeclare,
+  publishFrames,
+  queueDeclare,
+} from '../../../test-support/test-client.ts'
 
 const PENDING = 'amq.transactions.tx'
 
@@ -160,6 +167,27 @@ test('a sequence header of the publisher is replaced', async () => {
   const sequences = (await drain('q')).map(({ headers }) => headers['x-transaction-sequence'])
   expect(new Set(['1.0 1 9', ...sequences]).size).toBe(3)
 })
+
+test.each([{}, { 'x-transaction-sequence': '1.0 1 9' }])(
+  'a message with a malformed nested table and %o is checked, committed and dead-lettered',
+  async (more) => {
+    const checks = { 'x-check-after': 1, 'x-check-interval': 1, 'x-check-limit': 1 }
+    const { cluster, client, decide } = await open({ ...checks, 'x-dead-letter-exchange': 'amq.fanout' })
+    await client.call(1, bindOf('dead', 'amq.fanout', ''))
+    for (const id of ['a', 'b']) {
+      const headers = plainToTable({ nested: 'not a table', ...more, 'x-transaction-id': id })
+      const frames = publishFrames(1, 'orders.new', id, { exchange: 'tx', properties: { headers } })
+      frames.write('F', frames.indexOf('nested') + 'nested'.length)
+      client.bytes(frames)
+    }
+    await client.all()
+    expect(await decide('a', 'commit')).toBe('ack')
+    await cluster.pass(5_000)
+    for (const queue of ['q', 'checks', 'dead']) {
+      expect((await client.call(1, queueDeclare(queue, { durable: true }))).method.messageCount, queue).toBe(1)
+    }
+  },
+)
 
 test('a commit routes by the headers and by CC', async () => {
   const { client, send, decide, bodies } = await open()
