@@ -9,6 +9,12 @@ const QUORUM = { 'x-queue-type': 'quorum' }
 const STREAM = { 'x-queue-type': 'stream' }
 const DAY_MS = 86_400_000
 
+function recordsOf(bytes: Buffer): Buffer[] {
+  if (bytes.length === 0) return []
+  const end = 8 + bytes.readUInt32BE(0) + bytes.readUInt32BE(4)
+  return [bytes.subarray(0, end), ...recordsOf(bytes.subarray(end))]
+}
+
 /** A cluster with a client on its first node, which also runs the commands. */
 async function site(queues: Record<string, object>, names = ['a']) {
   const cluster = await BrokerCluster.open(names)
@@ -67,7 +73,7 @@ async function site(queues: Record<string, object>, names = ['a']) {
         takeBackup(service, { id: 'id', isSelected: () => true, definitions: () => [], write, progress() {} }),
       )
       expect(outcome.ok).toBe(true)
-      return records
+      return recordsOf(Buffer.concat(records))
     },
     async consume(queue: string) {
       client.send(1, consumeOf(queue, queue, { noAck: true }))

@@ -71,11 +71,16 @@ export const NO_DATA: Buffer = Buffer.alloc(0)
 
 /** Requests between nodes have this form too. */
 export function encodeRecord(head: unknown, data: Buffer = NO_DATA): Buffer {
+  return Buffer.concat([encodeHead(head, data.length), data])
+}
+
+/** The part of a record before its data. */
+export function encodeHead(head: unknown, dataBytes: number): Buffer {
   const text = Buffer.from(JSON.stringify(head))
   const prefix = Buffer.allocUnsafe(PREFIX_BYTES)
   prefix.writeUInt32BE(text.length, 0)
-  prefix.writeUInt32BE(data.length, 4)
-  return Buffer.concat([prefix, text, data])
+  prefix.writeUInt32BE(dataBytes, 4)
+  return Buffer.concat([prefix, text])
 }
 
 /** `bytes` must be one whole record. The head is undefined if it is not JSON. */

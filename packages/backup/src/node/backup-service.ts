@@ -64,6 +64,12 @@ export class BackupService {
     question: Question<Kind>,
     data: Buffer = NO_DATA,
   ): Promise<Answer<Kind>> {
+    const { nodeId, broker, timers } = this.dependencies
+    if (node === nodeId && kind === 'read') {
+      // A request would copy the page three times. Each page still gets a turn of its own.
+      await new Promise<void>((resolve) => timers.soon(resolve))
+      if (!broker.isStopped) return this.#handlers[kind](question, data)
+    }
     const response = await this.#requests.ask(node, encodeRecord({ kind, ...question }, data))
     if (!response.ok) return { kind: 'unavailable', text: response.error }
     const answer = decodeRecord(response.value)

@@ -13,7 +13,7 @@ import {
   type QueueRecord,
 } from '@warren/model'
 import { asResult, BackupError, queueLabel } from '../backup-error.ts'
-import { encodeRecord, type QueueHead, type RecordHead } from '../format/records.ts'
+import { encodeHead, NO_DATA, type QueueHead, type RecordHead } from '../format/records.ts'
 import type { BackupService } from '../node/backup-service.ts'
 import { ClusterAccess, Setback } from './cluster-access.ts'
 import { ClusterSnapshot } from './cluster-snapshot.ts'
@@ -171,8 +171,10 @@ class BackupWriter {
     this.#options.progress(this.#messages, Math.max(this.#messages, this.#total))
   }
 
-  async #write(head: RecordHead, data?: Buffer): Promise<void> {
-    if (!(await this.#options.write(encodeRecord(head, data)))) throw new BackupError('ctl has disconnected')
+  async #write(head: RecordHead, data = NO_DATA): Promise<void> {
+    const { write } = this.#options
+    const isWritten = (await write(encodeHead(head, data.length))) && (data.length === 0 || (await write(data)))
+    if (!isWritten) throw new BackupError('ctl has disconnected')
   }
 }
 

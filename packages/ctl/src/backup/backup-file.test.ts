@@ -6,7 +6,7 @@ import { BackupFileWriter, BLOCK_BYTES_MAX, decompressBlock, readBlocks } from '
 
 async function fileOf(...pieces: Buffer[]): Promise<Buffer> {
   const parts: Buffer[] = []
-  const writer = new BackupFileWriter(async (bytes) => void parts.push(bytes))
+  const writer = new BackupFileWriter(async (bytes) => void parts.push(Buffer.from(bytes)))
   for (const piece of pieces) await writer.add(piece)
   await writer.end()
   return Buffer.concat(parts)
@@ -30,7 +30,7 @@ const small = await fileOf(Buffer.from('line\n'.repeat(100)))
 const start = small.subarray(0, 12)
 
 test('a file is compressed, and is read back in pieces of any size', async () => {
-  const pieces = [randomBytes(BLOCK_BYTES_MAX), Buffer.alloc(BLOCK_BYTES_MAX), Buffer.from('end')]
+  const pieces = [Buffer.alloc(BLOCK_BYTES_MAX), randomBytes(BLOCK_BYTES_MAX), Buffer.from('end')]
   const file = await fileOf(...pieces)
   expect(file.length).toBeLessThan(BLOCK_BYTES_MAX + 1_000)
   expect((await read(file.subarray(0, 5), file.subarray(5, 20), file.subarray(20))).equals(Buffer.concat(pieces))).toBe(

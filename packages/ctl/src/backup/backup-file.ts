@@ -2,7 +2,8 @@
  * The blocks of a backup file. Their contents are the node's business. packages/docs/backup-format.md describes both.
  *
  *   file   signature | u8 version | block* | end block, whose two lengths are 0
- *   block  u32 storedBytes | u32 plainBytes | u32 CRC-32 of all stored bytes so far | u32 CRC-32 of these 12 bytes | zstd
+ *   block  u32 storedBytes | u32 plainBytes | u32 CRC-32 of all stored bytes so far | u32 CRC-32 of these 12 bytes | data
+ *   data   zstd, or uncompressed if the two lengths are equal
  */
 import { promisify } from 'node:util'
 import zlib from 'node:zlib'
@@ -15,6 +16,9 @@ const BLOCK_HEADER_BYTES = 16
 export const BLOCK_BYTES_MAX = 1_048_576
 /** Incompressible data grows a little. */
 const STORED_BYTES_MAX = BLOCK_BYTES_MAX + 16_384
+/** After a block that shrinks less, as encrypted or compressed messages do, the next ones are not compressed. */
+const USEFUL_RATIO_MAX = 0.9
+const SKIPPED_BLOCKS = 7
 
 /** The file is not a complete and intact backup. */
 export class BadBackupFile extends Error {
@@ -25,19 +29,22 @@ export class BackupFileWriter {
   /** The size of the file so far. */
   bytes = 0
   readonly #write: (bytes: Buffer) => Promise<void>
-  #pieces: Buffer[] = []
-  #pieceBytes = 0
+  /** Reused, because garbage collection would otherwise take most of the time. */
+  readonly #block = Buffer.allocUnsafe(BLOCK_BYTES_MAX)
+  #blockBytes = 0
+  /** The blocks that are still to be stored without an attempt to compress them. */
+  #skipped = 0
   #checksum = 0
 
+  /** `write` must not use its bytes after it has resolved. */
   constructor(write: (bytes: Buffer) => Promise<void>) {
     this.#write = write
   }
 
   /** `piece` has at most `BLOCK_BYTES_MAX` bytes. */
   async add(piece: Buffer): Promise<void> {
-    if (this.#pieceBytes + piece.length > BLOCK_BYTES_MAX) await this.#flush()
-    this.#pieces.push(piece)
-    this.#pieceBytes += piece.length
+    if (this.#blockBytes + piece.length > BLOCK_BYTES_MAX) await this.#flush()
+    this.#blockBytes += piece.copy(this.#block, this.#blockBytes)
   }
 
   /** Only this makes the file complete. */
@@ -47,11 +54,18 @@ export class BackupFileWriter {
   }
 
   async #flush(): Promise<void> {
-    const plain = Buffer.concat(this.#pieces.splice(0))
-    this.#pieceBytes = 0
-    if (plain.length === 0) return
+    const plain = this.#block.subarray(0, this.#blockBytes)
+    this.#blockBytes = 0
+    if (plain.length > 0) await this.#writeBlock(await this.#compressed(plain), plain.length)
+  }
+
+  async #compressed(plain: Buffer): Promise<Buffer> {
+    this.#skipped -= 1
+    if (this.#skipped >= 0) return plain
     const options = { chunkSize: STORED_BYTES_MAX, params: { [zlib.constants.ZSTD_c_compressionLevel]: 1 } }
-    await this.#writeBlock(await promisify(zlib.zstdCompress)(plain, options), plain.length)
+    const stored = await promisify(zlib.zstdCompress)(plain, options)
+    if (stored.length > plain.length * USEFUL_RATIO_MAX) this.#skipped = SKIPPED_BLOCKS
+    return stored.length < plain.length ? stored : plain
   }
 
   async #writeBlock(stored: Buffer, plainBytes: number): Promise<void> {
@@ -104,6 +118,7 @@ export async function* readBlocks(source: AsyncIterable<Buffer>): AsyncGenerator
 
 /** Allocates no more than the block's header has announced. Throws BadBackupFile. */
 export async function decompressBlock({ position, stored, plainBytes }: StoredBlock): Promise<Buffer> {
+  if (stored.length === plainBytes) return stored
   const params = { [zlib.constants.ZSTD_d_windowLogMax]: 23 }
   const options = { maxOutputLength: plainBytes, chunkSize: BLOCK_BYTES_MAX, params }
   const end = position + BLOCK_HEADER_BYTES + stored.length

@@ -85,7 +85,7 @@ function fromWire(frame: warren.control.ControlFrame.$Shape): ExecuteFrame | und
       return { kind: 'reply', reply: ok ? { kind: 'ok', value: JSON.parse(ok) as Json } : { kind: 'ok' } }
     }
     case 'data':
-      return { kind: 'data', bytes: Buffer.from(frame.data) }
+      return { kind: 'data', bytes: Buffer.from(frame.data.buffer, frame.data.byteOffset, frame.data.length) }
     case 'taken':
       return { kind: 'taken' }
     default:
