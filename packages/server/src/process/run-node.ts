@@ -27,7 +27,6 @@ import {
   NodeDisk,
   NodeNames,
   openLog,
-  optimiseOnlyHotCode,
   withPath,
 } from '@warren/platform'
 import { readTlsFiles, type TlsFiles, type TlsIdentity } from '@warren/rpc'
@@ -68,7 +67,6 @@ export async function runNode(config: Config): Promise<void> {
 async function start(config: Config, log: Log, names: NodeNames, logControl: LogControl): Promise<void> {
   keepYoungGenerationSmall()
   inlineMore()
-  optimiseOnlyHotCode()
   // Node compiles patterns in the first call and optimises them in the second, for 10 ms. Later that would delay
   // heartbeats.
   for (let i = 0; i < 2; i += 1) isIP(nodeHost(config.nodeName))
