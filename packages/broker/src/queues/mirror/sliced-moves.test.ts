@@ -3,6 +3,7 @@ import { type Incarnation, type NodeId, present, type QueueName, type QueueUid }
 import type { Command } from '@warren/model'
 import { expect, test } from 'vitest'
 import { answer, get, QueueCluster, TestTracker, VHOST } from '../../../test-support/queue-cluster.ts'
+import { NodeSnapshot } from '../../backup/node-snapshot.ts'
 
 const TEXTS = Array.from({ length: 12 }, (_, i) => `m${i}`)
 const QUORUM = { 'x-queue-type': 'quorum' }
@@ -98,6 +99,21 @@ test('a removed leader releases its messages in slices, and recovers none of the
   a.directory.close()
   await a.messageLog.close()
   expect((await cluster.boot(a.id, a.disk, 2)).messageLog.liveMessages).toBe(0)
+})
+
+test.each(['transferLeader', 'removeReplica'])('a sealed backup keeps the backlog after %s', async (kind) => {
+  const { cluster, uid, apply, move } = await filled()
+  const { directory, metadata } = cluster.node('a')
+  const record = cluster.record('a', uid)
+  const backup = new NodeSnapshot(directory, cluster.time)
+  backup.seal(record, record.epoch)
+  backup.endSealing()
+  if (kind === 'transferLeader') move('b')
+  else apply({ kind: 'removeReplica', uid, node: 'a' as NodeId })
+  await cluster.quiet()
+  expect(directory.localQueue(uid)).toBeUndefined()
+  const page = await present(backup.queue(uid)).read(0, {}, metadata.metadata)
+  expect(page).toMatchObject({ ok: true, value: { messages: 12 } })
 })
 
 test('a node opens the queues of a failed leader one slice at a time, and at once for a client', async () => {
