@@ -207,7 +207,9 @@ class Run {
     for (const uid of this.#released) {
       state.delete(uid)
       const unclaimed = recovered.get(uid as QueueUid)
-      if (unclaimed !== undefined) log.releaseQueue(uid as QueueUid, unclaimed)
+      if (unclaimed === undefined) continue
+      log.releaseQueue(uid as QueueUid)
+      for (const position of unclaimed.positions) log.release(position as Position)
     }
     for (const [uid, queue] of state) {
       const positions = recovered.get(uid as QueueUid)

@@ -436,7 +436,8 @@ test('a released queue is not carried forward', async () => {
   append(log, 'a', [SECOND, 1])
   await log.close()
   const again = await open(disk)
-  again.log.releaseQueue(SECOND, again.recovered.get(SECOND))
+  again.log.releaseQueue(SECOND)
+  for (const position of again.recovered.get(SECOND)?.positions ?? []) again.log.release(position as Position)
   expect(again.log.liveMessages).toBe(0)
   for (let at = 1; at <= 400; at += 1) {
     again.log.release(append(again.log, `message ${at}`, [FIRST, at]).position)

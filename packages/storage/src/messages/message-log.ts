@@ -38,7 +38,7 @@ import {
 } from './entries/entry.ts'
 import { Paging } from './paging/paging.ts'
 import { LOG_UID, type OpenedLog, openLog } from './recovery/log-recovery.ts'
-import type { RecoveredQueue, RecoveredQueues } from './recovery/recovered-queues.ts'
+import type { RecoveredQueues } from './recovery/recovered-queues.ts'
 import type { BufferPool } from './segments/buffer-pool.ts'
 import type { HeadFacts } from './segments/evicted-messages.ts'
 import { type LocatedMessage, MessageMemory } from './segments/message-memory.ts'
@@ -339,15 +339,10 @@ export class MessageLog {
     this.#memory.release(position)
   }
 
-  /**
-   * Forgets the last index and notes of a deleted queue. Also releases `unclaimed`, the queue's recovered messages if
-   * no queue has taken them over.
-   */
-  releaseQueue(uid: QueueUid, unclaimed?: RecoveredQueue): void {
+  /** Forgets the last index and notes of a deleted queue. The caller releases its messages. */
+  releaseQueue(uid: QueueUid): void {
     this.#queues.forget(uid)
     this.#notes.forget(uid)
-    if (unclaimed === undefined) return
-    for (const position of unclaimed.positions) this.release(position as Position)
   }
 
   /** Call before messages are settled that will be released only in later turns. Returns the function to call then. */
