@@ -62,7 +62,7 @@ async function site(queues: Record<string, object>, names = ['a']) {
         client.publish(1, queue, body, { exchange, properties: { deliveryMode: 2, ...properties } })
       await cluster.quiet()
     },
-    /** `meanwhile` runs after the snapshot, before the first message is read. */
+    /** `meanwhile` runs after the snapshot, before the first message is read. Resolves to the records or the error. */
     async backUp(meanwhile = () => {}) {
       const records: Buffer[] = []
       const write = async (bytes: Buffer) => {
@@ -72,8 +72,7 @@ async function site(queues: Record<string, object>, names = ['a']) {
       const outcome = await finish(
         takeBackup(service, { id: 'id', isSelected: () => true, definitions: () => [], write, progress() {} }),
       )
-      expect(outcome.ok).toBe(true)
-      return recordsOf(Buffer.concat(records))
+      return outcome.error ?? recordsOf(Buffer.concat(records))
     },
     async consume(queue: string) {
       client.send(1, consumeOf(queue, queue, { noAck: true }))
@@ -95,6 +94,27 @@ test('a snapshot keeps the messages of a queue that is purged meanwhile, and rel
   const target = await site({})
   await target.restore(records)
   expect(await target.bodies('q')).toEqual(['1', '2'])
+})
+
+test('a snapshot keeps the messages of a queue whose leader moves meanwhile', async () => {
+  const source = await site({ q: QUORUM }, ['a', 'b', 'c'])
+  await source.publish('q', ['1', '2'])
+  const records = await source.backUp(async () => {
+    const transfer = { kind: 'transferLeader', uid: source.record('q').uid, to: 'b' }
+    await new Promise((resolve) => source.cluster.node().metadata.propose(transfer, resolve))
+    expect(source.record('q').leader).toBe('b')
+  })
+  const target = await site({})
+  await target.restore(records)
+  expect(await target.bodies('q')).toEqual(['1', '2'])
+})
+
+test('a backup fails if a message of its snapshot is lost before it is read', async () => {
+  const source = await site({ q: {} })
+  await source.publish('q', ['1', '2'])
+  const queue = source.handle('q')
+  const error = await source.backUp(() => queue.lose(queue.lastIndex))
+  expect(error).toBe("1 messages of queue 'q' in vhost '/' could not be read")
 })
 
 test('a TTL and a retry delay continue with the time that they had left, even under a shorter queue TTL', async () => {

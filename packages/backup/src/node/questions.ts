@@ -26,7 +26,7 @@ export interface Questions {
   close: [OfBackup, true]
   read: [
     OfBackup & OfQueue & { readonly after: number; readonly received: ReceivedByTargets },
-    { readonly messages: number; readonly last: number | undefined },
+    { readonly messages: number; readonly omitted: number; readonly last: number | undefined },
   ]
   sealStream: [OfQueue, SealedStream]
   readStream: [

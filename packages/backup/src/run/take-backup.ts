@@ -100,17 +100,19 @@ class BackupWriter {
     }
     for (const [number, { record, sealed }] of all.entries()) {
       if ('state' in sealed) await this.#writeStream(snapshot, record, number, sealed)
-      else await this.#writeQueue(snapshot, record, number)
+      else await this.#writeQueue(snapshot, record, number, sealed.messages)
     }
     for (const text of late) await this.#write({ kind: 'definitions' }, Buffer.from(text))
     await this.#write({ kind: 'end', messages: this.#messages })
     return { id, queues: all.length, messages: this.#messages, warnings: this.#warnings }
   }
 
-  async #writeQueue(snapshot: ClusterSnapshot, queue: QueueRecord, number: number): Promise<void> {
+  /** `count` is the number of messages that the snapshot had when it was sealed. */
+  async #writeQueue(snapshot: ClusterSnapshot, queue: QueueRecord, number: number, count: number): Promise<void> {
     const cluster = this.#cluster
     const { uid, leader, name } = queue
     const received = isTransactionQueue(name) ? snapshot.received : {}
+    let missing = count
     for (let after: number | undefined = 0; after !== undefined; ) {
       const question = { backup: snapshot.id, uid, after, received }
       const { value, data } = await cluster.persist(async () => {
@@ -120,9 +122,12 @@ class BackupWriter {
         }
         return outcome
       })
+      missing -= value.messages + value.omitted
+      this.#total -= value.omitted
       await this.#writeMessages(number, data, value.messages)
       after = value.last as number | undefined
     }
+    if (missing > 0) throw new BackupError(`${missing} messages of ${queueLabel(queue)} could not be read`)
   }
 
   /** Compaction may replace a message by one beyond the sealed end, so the end of a stream with new gaps moves on. */

@@ -46,6 +46,8 @@ export interface SealedQueue {
 export interface QueuePage {
   readonly bytes: Buffer
   readonly messages: number
+  /** The committed transactional messages that are omitted, because all their targets have them. */
+  readonly omitted: number
   /** The index after which the next page starts. Undefined at the end. */
   readonly last: number | undefined
 }
@@ -127,7 +129,7 @@ export class QueueSnapshot {
     if (isTransactionQueue(queue.record.name)) this.#released.readPlans(queue, this.#last)
     const indexes = this.#indexesAfter(sealed, after)
     const writer = new ByteWriter(indexes.length === 0 ? 0 : PAGE_BYTES + PAGE_BYTES / 8)
-    let [messages, entries] = [0, 0]
+    let [found, messages, entries] = [0, 0, 0]
     for (const index of indexes) {
       if (writer.length >= PAGE_BYTES) break
       let position = this.#positionOf(queue, index)
@@ -139,6 +141,7 @@ export class QueueSnapshot {
         position = this.#positionOf(queue, index)
       }
       entries += 1
+      if (position !== undefined) found += 1
       const details = this.#detailsOf(sealed, index, received, metadata)
       if (position !== undefined && details?.targets?.length !== 0) {
         this.#write(writer, sealed, index, position, details)
@@ -148,7 +151,7 @@ export class QueueSnapshot {
       }
     }
     this.#entriesPerPage = Math.min(PAGE_ENTRIES_MAX, Math.ceil(entries * 1.25) + 16)
-    return ok({ bytes: writer.view(), messages, last: indexes[entries - 1] })
+    return ok({ bytes: writer.view(), messages, omitted: found - messages, last: indexes[entries - 1] })
   }
 
   releaseUpTo(last: number): void {

@@ -14,6 +14,13 @@ export const BACKUP_FAULTS: readonly PlantedFault[] = [
     test: SIMULATION,
   },
   {
+    name: 'backup/misses-the-messages-of-a-former-leader',
+    file: 'packages/broker/src/queues/local/local-queue.ts',
+    original: 'this.#host.takeReady()',
+    faulty: 'this.machine.takeReady()',
+    test: SCRIPTED,
+  },
+  {
     name: 'backup/repeats-a-released-commit',
     file: `${FOLDER}/released-messages.ts`,
     original: 'if (release === undefined) return undefined',
