@@ -135,6 +135,17 @@ test('a TTL and a retry delay continue with the time that they had left, even un
   expect(ready()).toEqual([0, 1])
 })
 
+test('restored messages keep their priority in a quorum queue after a leader change', async () => {
+  const source = await site({ q: QUORUM })
+  await source.publish('q', ['normal'])
+  await source.publish('q', ['high'], { priority: 9 })
+  const target = await site({ q: QUORUM }, ['a', 'b', 'c'])
+  await target.restore(await source.backUp())
+  await target.cluster.commit({ kind: 'transferLeader', uid: target.record('q').uid, to: 'b' })
+  await target.cluster.pass(5_000)
+  expect(await target.bodies('q')).toEqual(['high', 'normal'])
+})
+
 test('a dead letter that waits for a full queue is dead-lettered after the restore, with its reason', async () => {
   const dead = { 'x-max-length': 1, 'x-overflow': 'reject-publish' }
   const source = await site({

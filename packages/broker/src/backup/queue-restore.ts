@@ -14,7 +14,7 @@ import {
   writeArrival,
 } from '@warren/kernel'
 import { isBelowMinimum, isInternalQueue, QUEUE_TYPES } from '@warren/model'
-import { type DeadEnding, MESSAGE_REDELIVERED } from '@warren/queue'
+import { type DeadEnding, MESSAGE_REDELIVERED, NORMAL_PRIORITY_MAX } from '@warren/queue'
 import type { LocalQueue } from '../queues/local/local-queue.ts'
 import { RESTORE_NOTE } from '../queues/notes/queue-notes.ts'
 import { parseProgress, progressText } from '../queues/notes/restore-notes.ts'
@@ -117,6 +117,7 @@ export class QueueRestore {
     if (transactions !== undefined && details.targets !== undefined) {
       queue.note(RESTORED_TARGETS_NOTE + index, JSON.stringify(details.targets))
     }
+    if (message.priority > NORMAL_PRIORITY_MAX) queue.notePriorities()
     const isMarked = isRedelivered && !isInternalQueue(queue.record.name)
     if (isMarked) queue.markNextRedelivered()
     directory.enqueueRestored(queue, message, isMarked ? MESSAGE_REDELIVERED : 0)

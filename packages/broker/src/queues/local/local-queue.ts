@@ -243,7 +243,7 @@ export class LocalQueue implements QueueOperations {
 
   /** Hot. Whether the queue accepts the message. Called before anything is written. */
   admit(message: MessageRef, isConfirmed: boolean): Admittance {
-    if (message.priority > NORMAL_PRIORITY_MAX) this.#notePriorities()
+    if (message.priority > NORMAL_PRIORITY_MAX) this.notePriorities()
     const admittance = this.admission.ask(message, isConfirmed)
     this.#refusesNext = admittance === 'refusedAndDeadLettered'
     return this.#refusesNext && (message.isDeadLetter || message.isCommitted) ? 'taken' : admittance // This queue dead-letters it in turn, so its source must not retry.
@@ -443,7 +443,8 @@ export class LocalQueue implements QueueOperations {
     return this.#mover
   }
 
-  #notePriorities(): void {
+  /** Must precede a high-priority message, or the next leader of a quorum queue ignores its priority. */
+  notePriorities(): void {
     const isNews =
       QUEUE_TYPES[this.#record.settings.type].hasBuiltInPriorities && this.notes.get(PRIORITIES_NOTE) === undefined
     if (isNews) this.note(PRIORITIES_NOTE, '1')
