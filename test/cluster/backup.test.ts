@@ -113,6 +113,8 @@ test('a backup of three nodes is restored into one, for clients of every protoco
   await once(sender, 'sendable', soon())
   sender.send({ body: { list: [1, 'two'] }, message_annotations: { 'x-sum': 3 }, durable: true })
   await once(sender, 'accepted', soon())
+  sender.send({ body: 'scheduled', message_annotations: { 'x-opt-delivery-delay': HOUR_MS }, durable: true })
+  await once(sender, 'accepted', soon())
   const device = await mqtt.connectAsync(`mqtt://127.0.0.1:${source.node(1).port('mqtt')}`, { ...SESSION }, false)
   await device.subscribeAsync('commands/#', { qos: 1 })
   await device.endAsync()
@@ -126,15 +128,15 @@ test('a backup of three nodes is restored into one, for clients of every protoco
   await controller.endAsync()
 
   const backup = await source.node(1).ctl('backup', file)
-  expect(backup).toMatchObject({ exitCode: 0, stderr: expect.stringMatching(/^Backed up \d+ of 16 messages/) })
+  expect(backup).toMatchObject({ exitCode: 0, stderr: expect.stringMatching(/^Backed up \d+ of 17 messages/) })
   expect(statSync(file).mode & 0o777).toBe(0o600)
   expect(await countOf(source.node(1), 'quorum')).toBe(3)
   const node = target.node(1)
-  expect(await node.mustCtl('restore', file, '--dry-run')).toContain('intact and has 16 messages')
+  expect(await node.mustCtl('restore', file, '--dry-run')).toContain('intact and has 17 messages')
   expect(await countOf(node, 'quorum')).toBeUndefined()
   const restore = await node.ctl('restore', file)
   expect(restore).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('ha-mode becomes exactly 3') })
-  expect(await node.mustCtl('restore', file)).toContain('16 of the messages were skipped')
+  expect(await node.mustCtl('restore', file)).toContain('17 of the messages were skipped')
   const again = await node.ctl('restore', file, '--restore-id', 'again')
   expect(again).toMatchObject({
     exitCode: 69,
@@ -163,6 +165,7 @@ test('a backup of three nodes is restored into one, for clients of every protoco
     '3 three',
   ])
   expect(await countOf(node, 'amq.delayed.later')).toBe(1)
+  expect(await countOf(node, 'amq.delayed.warren.scheduled')).toBe(1)
   channel.publish('orders', '', Buffer.alloc(0), {
     headers: { 'x-transaction-id': 'open', 'x-transaction-outcome': 'commit' },
   })

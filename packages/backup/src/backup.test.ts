@@ -183,6 +183,18 @@ test('a commit that only one of its queues has accepted is restored to the other
   expect([await target.bodies('open'), await target.bodies('full')]).toEqual([['order'], ['order']])
 })
 
+test('a dry run reports an exchange that is missing or has another type', async () => {
+  const source = await site({})
+  const table = plainToTable({ 'x-delayed-type': 'fanout' })
+  await source.client.call(1, exchangeDeclare('later', 'x-delayed-message', { durable: true, arguments: table }))
+  await source.publish('', ['delayed'], { headers: plainToTable({ 'x-delay': DAY_MS }) }, 'later')
+  const records = await source.backUp()
+  const target = await site({})
+  expect((await target.restore(records, { isDryRun: true })).error).toContain("'later', which does not exist")
+  await target.client.call(1, exchangeDeclare('later', 'fanout'))
+  expect((await target.restore(records, { isDryRun: true })).error).toContain("'later', which has another type")
+})
+
 test('a length limit that would drop messages refuses the restore, and one that rejects does not apply', async () => {
   const source = await site({ q: {} })
   await source.publish('q', ['1', '2'])

@@ -16,6 +16,7 @@ export * from './patterns/pattern.ts'
 export { isForQueueType, policyDefinitionText } from './policies/policy-definition.ts'
 export type { PolicyPreview, PreviewedQueue } from './policy-preview.ts'
 export { delayOf, deliverAtProblem, headersAfterDelay, routedHeaders } from './routing/delay/delay-headers.ts'
+export { declareScheduleExchange } from './routing/delay/schedule-exchange.ts'
 export { routingProperties } from './routing/graph/node.ts'
 export {
   isSuperStream,

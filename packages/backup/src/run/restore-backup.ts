@@ -110,7 +110,7 @@ class RestoreWriter {
     this.#reader = reader
     this.#queues = queues
     this.#options = options
-    this.targets = new RestoreTargets(cluster, options)
+    this.targets = new RestoreTargets(cluster, { ...options, importsDefinitions: options.definitions !== undefined })
     this.#total = queues.reduce((sum, { messages }) => sum + messages, 0)
   }
 

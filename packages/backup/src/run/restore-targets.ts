@@ -1,7 +1,18 @@
 /** The queues that a restore writes to: it checks all of them before its first change, and declares the missing ones. */
 import type { RestoreTarget } from '@warren/broker'
 import type { FieldTable } from '@warren/codec'
-import { isHistoryQueue, isHoldingQueue, isReservedName, isStream, type QueueRecord, retainedFrom } from '@warren/model'
+import type { ExchangeName } from '@warren/kernel'
+import {
+  type Command,
+  declareDroppedQueue,
+  declareScheduleExchange,
+  isReservedName,
+  isStream,
+  type QueueRecord,
+  retainedFrom,
+  SCHEDULE_QUEUE,
+  servedResource,
+} from '@warren/model'
 import { BackupError, queueLabel } from '../backup-error.ts'
 import type { QueueHead } from '../format/records.ts'
 import { type ClusterAccess, inGroups } from './cluster-access.ts'
@@ -16,6 +27,7 @@ export interface BackedUpQueue extends QueueHead {
 
 export interface TargetRules {
   readonly restoreId: string
+  readonly importsDefinitions: boolean
   readonly mayAppend: boolean
   readonly mayOverflow: boolean
 }
@@ -70,27 +82,53 @@ export class RestoreTargets {
   /** The definitions lack the internal queues, and a queue that was deleted or renamed while the backup began. */
   async declare(queue: BackedUpQueue): Promise<QueueRecord> {
     const cluster = this.#cluster
-    const { vhost, name, durable, autoDelete } = queue
+    const { vhost, name } = queue
+    const failure = `${queueLabel(queue)} cannot be declared`
+    if ((retainedFrom(name) ?? name) === SCHEDULE_QUEUE && cluster.metadata.queue(vhost, name) === undefined) {
+      await cluster.propose(failure, () => declareScheduleExchange(vhost))
+    }
     const known = cluster.metadata.queue(vhost, name)
     if (known !== undefined) return known
-    if (isHoldingQueue(name) || isHistoryQueue(name)) {
-      throw new BackupError(`${queueLabel(queue)} cannot be restored: its exchange is missing or has another type`)
-    }
-    const source = retainedFrom(name)
-    await cluster.propose(`${queueLabel(queue)} cannot be declared`, () => ({
-      kind: 'declareQueue',
-      ...{ vhost, name, durable, autoDelete, arguments: queue.arguments },
-      exclusive: false,
-      serverNamed: isReservedName(name),
-      leader: (source && cluster.metadata.queue(vhost, source)?.leader) || cluster.service.dependencies.nodeId,
-      mirrors: [],
-    }))
+    await cluster.propose(failure, () => this.#declaration(queue))
     const declared = cluster.metadata.queue(vhost, name)
     if (declared === undefined) throw new BackupError(`${queueLabel(queue)} was deleted during the restore`)
     return declared
   }
 
+  #declaration(queue: BackedUpQueue): Command {
+    const { vhost, name, durable, autoDelete } = queue
+    const sourceName = retainedFrom(name)
+    const source = sourceName && this.#cluster.metadata.queue(vhost, sourceName)
+    if (source) return declareDroppedQueue(source)
+    const served = servedResource(name)
+    if (served !== undefined) throw new BackupError(`${queueLabel(queue)} ${lacksOwner(served)}`)
+    return {
+      kind: 'declareQueue',
+      ...{ vhost, name, durable, autoDelete, arguments: queue.arguments },
+      exclusive: false,
+      serverNamed: isReservedName(name),
+      leader: this.#cluster.service.dependencies.nodeId,
+      mirrors: [],
+    }
+  }
+
+  /** Why a missing queue cannot be declared, if that is known before the definitions are imported. */
+  #obstacleTo({ vhost, name }: BackedUpQueue): string | undefined {
+    const { metadata } = this.#cluster
+    const served = servedResource(name)
+    const exchange = served?.kind === 'exchange' ? (served.name as ExchangeName) : undefined // Only looked up.
+    if (exchange !== undefined && metadata.exchange(vhost, exchange) !== undefined) {
+      return `belongs to exchange '${exchange}', which has another type than in the backup. Delete the exchange first.`
+    }
+    if (this.#rules.importsDefinitions) return undefined
+    if (metadata.vhost(vhost) === undefined)
+      return 'cannot be declared, because the vhost does not exist. Add it first.'
+    return served?.kind === 'exchange' && name !== SCHEDULE_QUEUE ? lacksOwner(served) : undefined
+  }
+
   #problemOf(queue: BackedUpQueue, record: QueueRecord | undefined, target: RestoreTarget): string | undefined {
+    const obstacle = record === undefined ? this.#obstacleTo(queue) : undefined
+    if (obstacle !== undefined) return obstacle
     if (record?.exclusiveOwner !== undefined) return 'is exclusive to a connection'
     if (record !== undefined && isStream(record) !== queue.isStream) {
       return `is ${queue.isStream ? 'not ' : ''}a stream, unlike in the backup. Delete it first.`
@@ -110,4 +148,8 @@ export class RestoreTargets {
     if (excess === undefined || this.#rules.mayOverflow) return undefined
     return `would have ${excess}. Use --allow-overflow to drop the oldest messages.`
   }
+}
+
+function lacksOwner({ kind, name }: { readonly kind: string; readonly name: string }): string {
+  return `belongs to ${kind} '${name}', which does not exist. Declare the ${kind} first.`
 }

@@ -1,20 +1,13 @@
 /** Delays messages for any exchange or queue, in the queue of the vhost's `SCHEDULE_EXCHANGE`. */
 import type { QueueHandle } from '@warren/broker'
-import { longstr } from '@warren/codec'
-import { entityText, SCHEDULE_EXCHANGE, SCHEDULE_QUEUE } from '@warren/model'
+import { declareScheduleExchange, entityText, SCHEDULE_QUEUE } from '@warren/model'
 import { Refusal } from '../node/session-error.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
 
 /** Needs no permission: the exchange is internal, and a scheduled message is checked against its own address. */
 export function declareSchedule(scope: ChannelScope, done: () => void): void {
-  const exchange = { vhost: scope.host.vhost, name: SCHEDULE_EXCHANGE }
-  const flags = { durable: true, autoDelete: false, internal: true }
-  const table = [{ name: 'x-delayed-type', value: longstr('direct') }]
-  scope.change(
-    { kind: 'declareExchange', ...exchange, type: 'x-delayed-message', ...flags, arguments: table },
-    entityText({ entity: 'exchange', ...exchange }),
-    done,
-  )
+  const command = declareScheduleExchange(scope.host.vhost)
+  scope.change(command, entityText({ entity: 'exchange', vhost: command.vhost, name: command.name }), done)
 }
 
 export function scheduleQueue({ broker, host: { vhost } }: ChannelScope): QueueHandle {
