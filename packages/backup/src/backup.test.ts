@@ -2,7 +2,7 @@ import { chunkBytes, chunkFirstOffset, chunkRecords, chunkTimeMs, plainToTable, 
 import { expect, test } from 'vitest'
 import { BrokerCluster } from '../../amqp/test-support/broker-cluster.ts'
 import { bindOf, consumeOf, exchangeDeclare } from '../../amqp/test-support/test-client.ts'
-import { decodeRecord, encodeRecord } from './format/records.ts'
+import { decodeRecord, encodeRecord, RecordReader } from './format/records.ts'
 import { BackupService, restoreBackup, takeBackup } from './index.ts'
 
 const QUORUM = { 'x-queue-type': 'quorum' }
@@ -193,6 +193,19 @@ test('a dry run reports an exchange that is missing or has another type', async 
   expect((await target.restore(records, { isDryRun: true })).error).toContain("'later', which does not exist")
   await target.client.call(1, exchangeDeclare('later', 'fanout'))
   expect((await target.restore(records, { isDryRun: true })).error).toContain("'later', which has another type")
+})
+
+test('the reader accepts the longest names and the most stored offsets that a backup can have', async () => {
+  const offsets = Array.from({ length: 65_537 }, () => ['', '1'])
+  const state = { firstOffset: 0, endOffset: 0, sequences: [], offsets, states: [] }
+  const flags = { durable: true, autoDelete: false, isStream: false, messages: 1, ready: 1, readyBytes: 1 }
+  const name = `amq.dropped.${'q'.repeat(255)}`
+  for (const head of [
+    { kind: 'queue', vhost: '/', name, ...flags },
+    { kind: 'streamEnd', queue: 0, state },
+  ]) {
+    expect((await new RecordReader(async () => encodeRecord(head), 0).next()).head.kind).toBe(head.kind)
+  }
 })
 
 test('a length limit that would drop messages refuses the restore, and one that rejects does not apply', async () => {

@@ -15,7 +15,8 @@ const HEAD_BYTES_MAX = 64 * 1024 ** 2
 const DATA_SLACK_BYTES = 32 * 1024 ** 2
 
 const COUNT = z.int().nonnegative()
-const NAME = z.string().max(255)
+/** An internal queue adds prefixes to a name of 255 bytes. */
+const NAME = z.string().max(512)
 const TRACKED_NAME = z.string().refine((name) => Buffer.byteLength(name) <= 0xffff)
 const U64 = z
   .string()
@@ -23,7 +24,7 @@ const U64 = z
   .refine((digits) => BigInt(digits) < 2n ** 64n)
 
 function tracked(value: z.ZodString): z.ZodType<readonly (readonly [string, string])[]> {
-  return z.array(z.tuple([TRACKED_NAME, value])).max(65_536)
+  return z.array(z.tuple([TRACKED_NAME, value]))
 }
 
 const QUEUE = z.object({

@@ -45,7 +45,7 @@ const DETAILS = z.object({
     .max(2)
     .optional(),
   /** For a transactional message that some of its queues have received: the other queues. */
-  targets: z.array(NAME).optional(),
+  targets: z.array(z.string()).optional(),
 })
 
 export type EntryDetails = z.output<typeof DETAILS>
