@@ -1,4 +1,13 @@
-import { chunkBytes, chunkFirstOffset, chunkRecords, chunkTimeMs, plainToTable, tableToPlain } from '@warren/codec'
+import {
+  chunkBytes,
+  chunkFirstOffset,
+  chunkRecords,
+  chunkTimeMs,
+  EXTENSION_AMQP10,
+  EXTENSION_MQTT,
+  plainToTable,
+  tableToPlain,
+} from '@warren/codec'
 import { expect, test } from 'vitest'
 import { BrokerCluster } from '../../amqp/test-support/broker-cluster.ts'
 import { bindOf, consumeOf, exchangeDeclare } from '../../amqp/test-support/test-client.ts'
@@ -298,6 +307,18 @@ test('malformed records are refused, whichever byte of a message or chunk is wro
       expect(error ?? 'is invalid').toContain('is invalid')
     }
   }
+})
+
+test.each([EXTENSION_AMQP10, EXTENSION_MQTT])('a message with a malformed extension %i is refused', async (kind) => {
+  const source = await site({ q: {} })
+  await source.publish('q', ['body'])
+  const records = (await source.backUp()).map(decodeRecord).map(({ head, data }) => {
+    if (head.kind !== 'messages') return encodeRecord(head, data)
+    const entry = Buffer.concat([data, Buffer.alloc(20, 0xff), Buffer.of(0, 0, 0, 20, kind)])
+    entry.writeUInt32BE(entry.readUInt32BE(0) + 25)
+    return encodeRecord(head, entry)
+  })
+  expect((await source.restore(records, { mayAppend: true })).error).toContain('a message is malformed')
 })
 
 test('a new leader that has the note of a batch without its messages gets them again', async () => {

@@ -1,10 +1,10 @@
-import { ByteWriter, copyBody, longstr, rewriteContent } from '@warren/codec'
+import { ByteWriter, contentFramesEnd, copyBody, longstr, rewriteContent } from '@warren/codec'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { ContentToMessage, MessageToContent, Sections, stringValue, symbolValue, writeValue } from '../index.ts'
 import { Reader } from '../values/reader.ts'
 import { SIMPLE_VALUE, VALUE } from '../values/value.arbitrary.ts'
-import { appendOriginal } from './original-message.ts'
+import { appendOriginal, isValidOriginal } from './original-message.ts'
 
 const section = (code, value) => ({ type: 'described', descriptor: { type: 'ulong', value: code }, value })
 const mapOf = (key, value) =>
@@ -46,6 +46,7 @@ test('the bare message, the footer and the annotations survive a rewrite of the 
       appendOriginal(sent, content)
       const headers = [{ name: 'x-first-death-queue', value: longstr('q') }]
       rewriteContent(content.buffer, 0, content.length, { exchange: 'dead', headers }, rewritten)
+      expect(isValidOriginal(rewritten.buffer, 0, rewritten.length)).toBe(true)
       const received = scanned((writer) =>
         new ContentToMessage().convert(rewritten.buffer, 0, rewritten.length, writer),
       )
@@ -59,4 +60,24 @@ test('the bare message, the footer and the annotations survive a rewrite of the 
       if (sent.bodyKind === 'data') expect(copyBody(rewritten.buffer, 0, rewritten.length).length).toBe(sent.dataBytes)
     }),
   )
+})
+
+test('a changed extension is invalid, or converts to a message of about its size', () => {
+  const annotations = section(0x72, { type: 'map', value: [[symbolValue('x-a'), stringValue('b')]] })
+  const data = section(0x75, { type: 'binary', value: Buffer.from('body') })
+  const sent = scanned((writer) => {
+    for (const value of [annotations, data, data]) writeValue(writer, value)
+  })
+  const content = new ByteWriter()
+  new MessageToContent().convert(sent, { exchange: '', routingKey: 'q', usesAnnotatedAddress: false }, content)
+  appendOriginal(sent, content)
+  for (let at = contentFramesEnd(content.buffer, content.length); at < content.length - 5; at += 1) {
+    for (const byte of [0, 1, 0xb0, 0xff]) {
+      const changed = Buffer.from(content.view().with(at, byte))
+      const converted = new ByteWriter()
+      if (isValidOriginal(changed, 0, changed.length))
+        new ContentToMessage().convert(changed, 0, changed.length, converted)
+      expect(converted.length).toBeLessThan(2 * changed.length)
+    }
+  }
 })

@@ -19,7 +19,7 @@ import {
 } from '@warren/codec'
 import type { Sections } from '../message/sections.ts'
 import { bytesEnd, bytesStart, rangeEquals, valueEnd } from '../values/encoded.ts'
-import { isText, NULL } from '../values/format-codes.ts'
+import { isBinary, isText, NULL } from '../values/format-codes.ts'
 import { type MapEntry, textOf } from '../values/value.ts'
 import { copyRange, writeValue } from '../values/writer.ts'
 
@@ -81,6 +81,33 @@ export function replaceAnnotations(source: Buffer, end: number, added: readonly 
   writer.patchU32(payload + 4, writer.length - payload - FIXED_BYTES)
   copyRange(writer, source, annotationsEnd, end - EXTENSION_TRAILER_BYTES)
   endExtension(EXTENSION_AMQP10, payload, writer)
+}
+
+/** Whether an extension that comes from a file has the layout that the other functions here trust. */
+export function isValidOriginal(source: Buffer, start: number, end: number): boolean {
+  const payload = contentFramesEnd(source, end)
+  const payloadEnd = end - EXTENSION_TRAILER_BYTES
+  if (payload + FIXED_BYTES > payloadEnd) return false
+  const properties = payload + FIXED_BYTES + readU32(source, payload + 4)
+  let at = properties + readU32(source, payload + 8)
+  if (at > payloadEnd) return false
+  let values = 0
+  for (let value = payload + FIXED_BYTES; value !== properties; values += 1) {
+    value = valueEnd(source, value, properties)
+    if (value < 0) return false
+  }
+  if (values !== readU32(source, payload) || values % 2 !== 0) return false
+  const dataSections = readU32(source, payload + 12)
+  let dataBytes = 0
+  for (let left = dataSections; left > 0; left -= 1) {
+    const value = valueEnd(source, at + 1, payloadEnd)
+    const isNull = source[value] === NULL
+    if (value < 0 || !(isNull || isBinary(source[value]))) return false
+    at = isNull ? value + 1 : bytesStart(source, value)
+    if (at > payloadEnd) return false
+    if (!isNull) dataBytes += bytesEnd(source, value) - at
+  }
+  return dataSections === 0 || dataBytes === contentBodyBytes(source, start)
 }
 
 /** Reads the extension of one content at a time. */

@@ -3,7 +3,7 @@
  *
  *   u32 recordBytes | u32 detailsBytes | u8 redelivered | f64 queueTtlMs | record | details (JSON)
  */
-import { annotationsProblem } from '@warren/amqp10-codec'
+import { annotationsProblem, isValidOriginal } from '@warren/amqp10-codec'
 import {
   type ByteWriter,
   contentBodyOffset,
@@ -16,6 +16,7 @@ import {
   FRAME_HEAD_BYTES,
   FRAME_HEADER,
   FRAME_OVERHEAD_BYTES,
+  MqttContent,
   PropertyScan,
   readU32,
 } from '@warren/codec'
@@ -60,6 +61,7 @@ export interface MessageEntry {
 }
 
 const NO_DETAILS: EntryDetails = {}
+const MQTT_CONTENT = new MqttContent()
 
 export function writeEntry(
   writer: ByteWriter,
@@ -105,6 +107,7 @@ function isWellFormed(record: Buffer, scan: PropertyScan): boolean {
   if (!isRecord(record, 0, record.length)) return false
   const header = contentHeaderOffset(record, contentStartOf(record, 0))
   if (!(header + FRAME_OVERHEAD_BYTES <= record.length) || record[header] !== FRAME_HEADER) return false
+  if (record[header - 1] !== FRAME_END) return false
   let at = contentBodyOffset(record, header)
   if (record[at - 1] !== FRAME_END || !scan.scan(record, header + FRAME_HEAD_BYTES, at - 1)) return false
   let left = scan.bodyBytes
@@ -116,8 +119,16 @@ function isWellFormed(record: Buffer, scan: PropertyScan): boolean {
     if (record[at - 1] !== FRAME_END) return false
   }
   if (left !== 0) return false
-  if (at === record.length) return true
+  return at === record.length || isValidExtension(record, at)
+}
+
+/** The extension starts at `at`. */
+function isValidExtension(record: Buffer, at: number): boolean {
   const trailer = record.length - EXTENSION_TRAILER_BYTES
-  const kind = record.at(-1)
-  return (kind === EXTENSION_AMQP10 || kind === EXTENSION_MQTT) && trailer - readU32(record, trailer) === at
+  if (trailer - readU32(record, trailer) !== at) return false
+  const start = contentStartOf(record, 0)
+  if (record.at(-1) === EXTENSION_AMQP10) return isValidOriginal(record, start, record.length)
+  if (record.at(-1) !== EXTENSION_MQTT) return false
+  const { qos, propertiesStart, propertiesEnd } = MQTT_CONTENT.read(record, start, record.length)
+  return qos <= 2 && propertiesStart <= propertiesEnd
 }
