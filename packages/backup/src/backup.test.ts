@@ -344,6 +344,31 @@ test('a new leader that has the note of a batch without its messages gets them a
   expect(await target.bodies('q')).toEqual(['1', '2'])
 })
 
+test('a last replica that has a newer message than a batch, but not the batch, gets it again', async () => {
+  const source = await site({ q: QUORUM })
+  await source.publish('q', ['1', '2'])
+  const records = await source.backUp()
+  const target = await site({ q: QUORUM }, ['a', 'b'])
+  const { cluster } = target
+  const { uid } = target.record('q')
+  const restoring = target.startRestore(records)
+  while (target.handle('q').readyCount === 0) await cluster.step()
+  cluster.network.port('a').hold('b')
+  await cluster.quiet()
+  cluster.network.break('a', 'b')
+  cluster.network.connect('a', 'b')
+  const replica = cluster.node('b').broker.directory.replica(uid)
+  while (cluster.node().broker.directory.links.openLane('b') === undefined) cluster.network.step()
+  cluster.network.port('b').hold('a') // The leader sends the missing messages only after the mirror's answer.
+  await target.publish('q', ['own'])
+  expect(replica.size).toBe(1)
+  await cluster.commit({ kind: 'removeReplica', uid, node: 'a' })
+  expect(target.record('q').mirrors).toEqual([])
+  cluster.network.port('b').release('a')
+  expect((await target.finish(restoring)).ok).toBe(true)
+  expect(await target.bodies('q')).toEqual(['own', '1', '2'])
+})
+
 test('a rerun skips the messages of queues and streams, even those that were consumed meanwhile', async () => {
   const source = await site({ q: {}, s: STREAM })
   for (const queue of ['q', 's']) await source.publish(queue, ['1', '2'])

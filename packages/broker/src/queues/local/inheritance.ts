@@ -60,7 +60,7 @@ export class Inheritance {
     const from = recovered === undefined ? replica?.handOver() : fromLog(recovered)
     if (from !== undefined) machine.inherit(from.messages, from.lastIndex, take)
     machine.held.load(turn.sliceMessages)
-    recallRestores(machine, notes, record.mirrors.length > 0)
+    recallRestores(machine, notes, replica !== undefined || record.mirrors.length > 0)
     recallReturns(machine, notes, time)
     if (watermark === undefined) machine.reach.coverAll(machine.lastIndex)
     return watermark

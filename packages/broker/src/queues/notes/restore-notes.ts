@@ -29,13 +29,13 @@ export function parseProgress(text = ''): RestoreProgress {
 }
 
 /** Cuts each unsafe batch to the part that this leader has (P1). Call it before the queue assigns an index. */
-export function recallRestores(machine: QueueMachine<LocalRequest>, notes: QueueNotes, hasMirrors: boolean): void {
+export function recallRestores(machine: QueueMachine<LocalRequest>, notes: QueueNotes, isReplicated: boolean): void {
   for (const [key, text] of notes.startingWith(RESTORE_NOTE)) {
     const { done, first, count } = parseProgress(text)
     if (count === 0) continue
     const last = first + count - 1
     // A mirror that reconnects gets new messages before the missing ones, so an index beyond the batch proves nothing.
-    const isProof = machine.lastIndex <= last || !hasMirrors
+    const isProof = machine.lastIndex <= last || !isReplicated
     const reached = isProof ? Math.min(machine.lastIndex, last) : (machine.held.near(last, true, 1)[0] ?? 0)
     notes.set(key, progressText({ done, first, count: Math.max(0, reached - first + 1) }))
   }
