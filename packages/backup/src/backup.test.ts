@@ -252,6 +252,14 @@ test.each(['the mirrors have', 'the mirrors lack'])(
   },
 )
 
+test('a restore warns if the retention of a stream is too small for its messages', async () => {
+  const source = await site({ s: STREAM })
+  await source.publish('s', ['x'.repeat(500)])
+  const target = await site({ s: { ...STREAM, 'x-max-length-bytes': 400 } })
+  const { warnings } = (await target.restore(await source.backUp())).value
+  expect(warnings).toEqual([expect.stringContaining('exceeds its max-length-bytes')])
+})
+
 test('a compacted stream is restored with its offsets, times and tracking entries, and survives a restart', async () => {
   const source = await site({ s: { ...STREAM, 'x-stream-compaction-key': 'key' } })
   for (const key of ['a', 'b', 'b', 'b', 'c']) {

@@ -86,6 +86,7 @@ interface Section {
   readonly queue: BackedUpQueue
   readonly record: QueueRecord | undefined
   entries: number
+  bytes: number
 }
 
 class RestoreWriter {
@@ -152,7 +153,13 @@ class RestoreWriter {
     if (queue === undefined || number < (this.#section?.number ?? 0)) throw this.#reader.invalid('it is out of order')
     const { isDryRun } = this.#options
     if (this.#section === undefined && !isDryRun) await this.targets.reserve(this.#queues)
-    this.#section = { number, queue, record: isDryRun ? undefined : await this.targets.declare(queue), entries: 0 }
+    this.#section = {
+      number,
+      queue,
+      record: isDryRun ? undefined : await this.targets.declare(queue),
+      entries: 0,
+      bytes: 0,
+    }
     return this.#section
   }
 
@@ -169,11 +176,16 @@ class RestoreWriter {
     const { broker, clock } = this.#cluster.service.dependencies
     const chunks = readChunks(data, broker.directory.streams.crc32)
     if (chunks?.[0] === undefined) throw this.#reader.invalid('a chunk is malformed')
-    if (
-      clock.wallMs() - chunkTimeMs(chunks[0]) >
-      (section.record?.settings.stream?.ageMsMax ?? Number.POSITIVE_INFINITY)
-    ) {
+    const { ageMsMax = Number.POSITIVE_INFINITY, bytesMax = Number.POSITIVE_INFINITY } =
+      section.record?.settings.stream ?? {}
+    section.bytes += data.length
+    if (clock.wallMs() - chunkTimeMs(chunks[0]) > ageMsMax) {
       this.#warn(`${queueLabel(section.queue)} has messages older than its max-age, which retention will remove`)
+    }
+    if (section.bytes > bytesMax) {
+      this.#warn(
+        `${queueLabel(section.queue)} exceeds its max-length-bytes, so retention may remove its oldest messages`,
+      )
     }
     this.#streamWritten(
       section,
