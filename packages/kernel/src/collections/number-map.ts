@@ -5,10 +5,12 @@
 import { assert } from '../assert.ts'
 
 const SLOTS_INITIAL = 16
+/** One empty slot, shared by all maps until their first `set`. Every queue has several maps that stay empty. */
+const UNALLOCATED = new Float64Array(1)
 
 export class NumberMap {
-  #keys = new Float64Array(SLOTS_INITIAL)
-  #values = new Float64Array(SLOTS_INITIAL)
+  #keys = UNALLOCATED
+  #values = UNALLOCATED
   #size = 0
 
   get size(): number {
@@ -29,7 +31,7 @@ export class NumberMap {
     let slot = this.#slot(key)
     if (this.#keys[slot] !== key) {
       if ((this.#size + 1) * 2 > this.#keys.length) {
-        this.#resize(this.#keys.length * 2)
+        this.#resize(Math.max(SLOTS_INITIAL, this.#keys.length * 2))
         slot = this.#slot(key)
       }
       this.#keys[slot] = key
@@ -75,8 +77,8 @@ export class NumberMap {
   }
 
   clear(): void {
-    this.#keys = new Float64Array(SLOTS_INITIAL)
-    this.#values = new Float64Array(SLOTS_INITIAL)
+    this.#keys = UNALLOCATED
+    this.#values = UNALLOCATED
     this.#size = 0
   }
 

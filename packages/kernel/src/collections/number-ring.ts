@@ -2,9 +2,11 @@
 import { assert } from '../assert.ts'
 
 const SLOTS_INITIAL = 16
+/** Shared by all rings until their first `push`. Every queue has several rings that stay empty. */
+const UNALLOCATED = new Float64Array(0)
 
 export class NumberRing {
-  #slots = new Float64Array(SLOTS_INITIAL) // The length stays a power of two, so that a mask replaces the modulo.
+  #slots = UNALLOCATED // The length stays a power of two, so that a mask replaces the modulo.
   #head = 0
   #size = 0
 
@@ -13,7 +15,7 @@ export class NumberRing {
   }
 
   push(value: number): void {
-    if (this.#size === this.#slots.length) this.#resize(this.#slots.length * 2)
+    if (this.#size === this.#slots.length) this.#resize(Math.max(SLOTS_INITIAL, this.#size * 2))
     this.#slots[(this.#head + this.#size) & (this.#slots.length - 1)] = value
     this.#size += 1
   }
@@ -41,7 +43,7 @@ export class NumberRing {
   }
 
   clear(): void {
-    this.#slots = new Float64Array(SLOTS_INITIAL)
+    this.#slots = UNALLOCATED
     this.#head = 0
     this.#size = 0
   }

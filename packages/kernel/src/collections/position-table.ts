@@ -122,6 +122,7 @@ export class PositionTable {
 
   /** Visits the messages in ascending order, without copying. The callback must not modify the table. */
   forEach(take: (index: number, position: number, meta: number) => void): void {
+    if (this.#size === 0) return
     for (const number of this.#places.sortedKeys()) {
       const first = (number - 1) * PAGE_SLOTS
       const { positions, metas } = this.#page(first) as Page // The number comes from `#places`, so the page exists.
@@ -155,6 +156,7 @@ export class PositionTable {
 
   /** Visits runs of consecutive indexes in ascending order. Runs may be adjacent. O(pages) if the pages are full. */
   forEachRun(take: (first: number, count: number) => void): void {
+    if (this.#size === 0) return
     for (const number of this.#places.sortedKeys()) {
       const first = (number - 1) * PAGE_SLOTS
       const { positions, size } = this.#page(first) as Page // The number comes from `#places`, so the page exists.

@@ -224,6 +224,7 @@ export class HeldMessages {
   }
 
   #cursors(): readonly MessageCursor[] {
-    return [...this.ready.cursors(), ...this.#others.map((table) => new TableCursor(table, MESSAGE_REDELIVERED))]
+    const others = this.#others.filter((table) => table.size > 0)
+    return [...this.ready.cursors(), ...others.map((table) => new TableCursor(table, MESSAGE_REDELIVERED))]
   }
 }

@@ -28,6 +28,7 @@ export class IndexRuns {
   static gather(tell: (take: (first: number, count: number) => void) => void): IndexRuns {
     const runs = new SettleRanges()
     tell((first, count) => runs.addRun(first, count))
+    if (runs.size === 0) return NO_RUNS
     return new IndexRuns(runs.firsts.slice(0, runs.size), runs.counts.slice(0, runs.size))
   }
 
@@ -70,6 +71,7 @@ export class IndexRuns {
 
   /** Returns the set difference. O(runs of both). */
   without(other: IndexRuns): IndexRuns {
+    if (this.size === 0) return this
     const firsts: number[] = []
     const counts: number[] = []
     let at = 0
@@ -90,6 +92,8 @@ export class IndexRuns {
     return new IndexRuns(Float64Array.from(firsts), Float64Array.from(counts))
   }
 }
+
+const NO_RUNS = IndexRuns.of([])
 
 function endOf(runs: IndexRuns, at: number): number {
   return (runs.firsts[at] as number) + (runs.counts[at] as number)

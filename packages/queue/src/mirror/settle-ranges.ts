@@ -1,8 +1,12 @@
 /** Collects settled indexes into runs for one log or lane record, without an object per index. */
 
+const RUNS_INITIAL = 16
+/** Shared by all instances until their first run. */
+const UNALLOCATED = new Float64Array(0)
+
 export class SettleRanges {
-  #firsts = new Float64Array(16)
-  #counts = new Float64Array(16)
+  #firsts = UNALLOCATED
+  #counts = UNALLOCATED
   #size = 0
 
   /** The number of runs. Only this many elements of `firsts` and `counts` are valid. */
@@ -53,8 +57,9 @@ export class SettleRanges {
   #grow(): void {
     const firsts = this.#firsts
     const counts = this.#counts
-    this.#firsts = new Float64Array(firsts.length * 2)
-    this.#counts = new Float64Array(counts.length * 2)
+    const length = Math.max(RUNS_INITIAL, firsts.length * 2)
+    this.#firsts = new Float64Array(length)
+    this.#counts = new Float64Array(length)
     this.#firsts.set(firsts)
     this.#counts.set(counts)
   }

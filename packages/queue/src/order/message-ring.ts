@@ -5,7 +5,8 @@
 import type { PositionBatch } from '@warren/kernel'
 import { metaBytes } from '../messages/message-meta.ts'
 
-const SLOTS_INITIAL = 16
+/** V8 keeps typed arrays of up to 64 bytes in its heap, where they are much cheaper to create. */
+const SLOTS_INITIAL = 8
 /** A queue that was busy once keeps 80 KB. Copying this many slots to a larger ring takes less than 0.1 ms. */
 const SLOTS_MAX = 4096
 /** The deadline of a message that does not expire. */
