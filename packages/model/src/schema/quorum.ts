@@ -15,8 +15,9 @@ import type { QueueRecord } from './record.ts'
 /** Returns the size that the sync set must have for confirms, for a queue of any type. */
 export function replicasMin(queue: QueueRecord): number {
   if (!needsMajority(queue)) return queue.settings.mirroring?.minInSync ?? 0
-  const known = queue.mirrors.filter((node) => queue.syncSet.includes(node) || queue.parted.includes(node))
-  return Math.floor((1 + known.length) / 2) + 1 // Q1
+  let known = 0
+  for (const node of queue.mirrors) if (queue.syncSet.includes(node) || queue.parted.includes(node)) known += 1
+  return Math.floor((1 + known) / 2) + 1 // Q1
 }
 
 /** True if too few replicas are in sync to confirm a message. */

@@ -124,10 +124,12 @@ export function promote(state: MetadataState, queue: QueueRecord, succession: Su
   const { successor, index } = succession
   const isInSync = queue.syncSet.includes(successor)
   const others = isInSync ? queue.syncSet.filter((node) => node !== queue.leader && node !== successor) : []
+  const { epoch, epochs } = nextEpoch(state, queue, succession) // A second spread below would be much slower.
   return {
     ...queue,
     leader: successor,
-    ...nextEpoch(state, queue, succession),
+    epoch,
+    epochs,
     mirrors: [...without(queue.mirrors, successor), queue.leader],
     mirrorsChangedAt: index,
     syncSet: [successor, ...others.filter((node) => state.isRunning(node))], // P6
