@@ -9,7 +9,7 @@
 
 import type { DataLanes, MetadataAccess } from '@warren/cluster'
 import type { Clock, Log, LogIndex, MessageRef, NodeId, QueueUid, Random, Timer, Timers } from '@warren/kernel'
-import { isStream, type MetadataEvent, type QueueRecord } from '@warren/model'
+import { isStream, type QueueRecord } from '@warren/model'
 import type { MessageLog, RecoveredQueues } from '@warren/storage'
 import { SinglePublish } from '../confirm-parts.ts'
 import { LimitTable } from '../limits/limit-table.ts'
@@ -186,7 +186,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     this.#streams.reconcile()
     this.#unsubscribe.push(
       this.#metadata.onEvents((events) => {
-        for (let i = 0; i < events.length; i += 1) this.#roles.onEvent(events[i] as MetadataEvent) // Within bounds.
+        this.#roles.onEvents(events)
         this.#streams.onEvents(events)
         this.#links.metadataAdvanced()
       }),

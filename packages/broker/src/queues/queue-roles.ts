@@ -25,6 +25,8 @@ import type { UnclaimedMessages } from './unclaimed-messages.ts'
 
 /** Opening an empty queue takes about as long as loading this many messages. */
 const OPENING_COST = 256
+/** A command with this many events takes a slice's time to apply, so its turn opens no queue. */
+const LONG_COMMAND_EVENTS = 2048
 
 /** The components that hold state of queues. */
 export interface QueueParts {
@@ -73,8 +75,13 @@ export class QueueRoles {
     return mirrors.length === 0 && (known ?? resendBuffers.find(uid)) === undefined && !remote.has(uid)
   }
 
-  /** Applies one metadata event. Events must be passed in order. */
-  onEvent(event: MetadataEvent): void {
+  /** Applies the events of one command. Commands must be passed in order. */
+  onEvents(events: readonly MetadataEvent[]): void {
+    if (events.length >= LONG_COMMAND_EVENTS) this.#charge(this.#parts.turn.sliceMessages)
+    for (let i = 0; i < events.length; i += 1) this.#onEvent(events[i] as MetadataEvent) // Within bounds.
+  }
+
+  #onEvent(event: MetadataEvent): void {
     const { nodeId, metadata, leadership, links, mirrors, local } = this.#parts
     switch (event.kind) {
       case 'queueDeclared':
@@ -137,9 +144,13 @@ export class QueueRoles {
   }
 
   #spend(uid: QueueUid): void {
-    const { mirrors, unclaimed, timers } = this.#parts
-    if (this.#spent === 0) timers.soon(() => this.#openSlice())
-    this.#spent += OPENING_COST + (mirrors.replica(uid)?.size ?? unclaimed.find(uid)?.indexes.length ?? 0)
+    const { mirrors, unclaimed } = this.#parts
+    this.#charge(OPENING_COST + (mirrors.replica(uid)?.size ?? unclaimed.find(uid)?.indexes.length ?? 0))
+  }
+
+  #charge(cost: number): void {
+    if (this.#spent === 0) this.#parts.timers.soon(() => this.#openSlice())
+    this.#spent += cost
   }
 
   #openSlice(): void {

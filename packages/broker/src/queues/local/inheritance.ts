@@ -32,10 +32,11 @@ export class Inheritance {
 
   constructor(queue: InheritingQueue) {
     this.#queue = queue
-    const { arguments: declared, former } = queue.record
-    const declaredMs =
-      queueSettings(former?.original ?? declared, undefined, false).messageTtlMs ?? Number.POSITIVE_INFINITY
-    this.eras = new TtlEras(declaredMs, queue.notes.get(TTL_NOTE))
+    const { arguments: declared, former, settings } = queue.record
+    // No policy removes a declared TTL, so most queues need not parse their arguments again.
+    const hasNone = former === undefined && settings.messageTtlMs === undefined
+    const declaredMs = hasNone ? undefined : queueSettings(former?.original ?? declared, undefined, false).messageTtlMs
+    this.eras = new TtlEras(declaredMs ?? Number.POSITIVE_INFINITY, queue.notes.get(TTL_NOTE))
   }
 
   /**
