@@ -63,6 +63,7 @@ export class Ledger {
     if (queue.record.epoch !== record.epoch) this.#forgetEnded(queue)
     queue.update(record, this.#world.nowMs)
     this.queues.set(record.uid, queue)
+    if (!before.includes(record.leader) && record.leader !== joined) this.#promotedFromDisk(queue)
     for (const node of queue.intact.keys()) if (!record.syncSet.includes(node)) queue.intact.delete(node)
     for (const node of record.syncSet) if (!before.includes(node)) this.#join(queue, node)
     this.#consider(queue)
@@ -257,6 +258,17 @@ export class Ledger {
   #join(queue: QueueLedger, node: NodeId): void {
     const memory = this.#memoryOf(node)
     if (memory !== undefined && queue.record.syncSet.includes(node)) queue.intact.set(node, memory)
+  }
+
+  /**
+   * A restarted member of the last majority leads without having synchronised (quorum.ts, Q3). It lacks the transient
+   * messages from before a conversion to a quorum queue. They are excused only if every replica that had them is down.
+   */
+  #promotedFromDisk(queue: QueueLedger): void {
+    const holders = [...queue.intact.keys()]
+    if (holders.length === 0 || holders.some((node) => this.#memoryOf(node) !== undefined)) return
+    queue.intact.clear()
+    this.#consider(queue)
   }
 
   /** Excuses the transient messages if no in-sync replica has kept its memory. */
