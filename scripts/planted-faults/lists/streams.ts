@@ -33,8 +33,8 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
   {
     name: 'stream/truncation-keeps-tracking-entries',
     file: `${LOG}/log/log-writer.ts`,
-    original: 'this.durable = await this.#replay.atEnd(this.#last())',
-    faulty: 'this.durable.moveTo(this.#last().end)',
+    original: 'const state = await this.#replay.atEnd(this.#last())',
+    faulty: 'const state = this.durable.copy(); state.moveTo(this.#last().end)',
     test: STORE_TEST,
   },
   {

@@ -142,6 +142,17 @@ test('a replica finds where it diverges, and truncation takes back tracking entr
   }
 })
 
+test('a truncation keeps the epoch of a damaged chunk that remains', async () => {
+  const { log, directory, fileNames } = await filled(1)
+  append(log, ['lost'], [], 2)
+  log.flush()
+  await settled()
+  const segment = directory.files.get(fileNames('.segment')[0])
+  segment[segment.indexOf('b0')] ^= 1
+  await log.truncate(2)
+  expect([log.endIndex, log.isStateIncomplete, log.epochs]).toEqual([2, true, [{ epoch: 1, firstIndex: 0 }]])
+})
+
 test('a replica refuses an invalid chunk or base', async () => {
   const { store, chunks } = await filled(2)
   const replica = await store.openLog('replica', SETTINGS)

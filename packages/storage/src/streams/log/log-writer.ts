@@ -136,7 +136,13 @@ export class LogWriter {
     if (index < this.durable.index || (this.#hasDebris && directory.segments.length > 0)) {
       while (isPast(this.#last().start)) await this.#removeLast()
       await this.#cutLast(index, isPast)
-      this.durable = await this.#replay.atEnd(this.#last())
+      const state = await this.#replay.atEnd(this.#last())
+      // The replay skips damaged chunks, which may be the only ones of their epoch.
+      if (this.#replay.incomplete.size > 0) {
+        state.epochs.length = 0
+        for (const epoch of this.durable.rewoundTo(state).epochs) state.epochs.push(epoch)
+      }
+      this.durable = state
     }
     this.#restartTail(kept)
   }
