@@ -63,7 +63,11 @@ async function site(queues: Record<string, object>, names = ['a']) {
     })
   }
   return {
-    ...{ cluster, client, record, finish, startRestore },
+    cluster,
+    client,
+    record,
+    finish,
+    startRestore,
     handle: (name: string) => broker.queue(record(name)),
     restore: (records: readonly Buffer[], options = {}) => finish(startRestore(records, options)),
     async publish(queue: string, bodies: readonly string[], properties = {}, exchange = '') {

@@ -104,7 +104,11 @@ export class RestoreTargets {
     if (served !== undefined) throw new BackupError(`${queueLabel(queue)} ${lacksOwner(served)}`)
     return {
       kind: 'declareQueue',
-      ...{ vhost, name, durable, autoDelete, arguments: queue.arguments },
+      vhost,
+      name,
+      durable,
+      autoDelete,
+      arguments: queue.arguments,
       exclusive: false,
       serverNamed: isReservedName(name),
       leader: this.#cluster.service.dependencies.nodeId,

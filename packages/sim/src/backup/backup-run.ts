@@ -127,7 +127,9 @@ export class BackupRun {
       },
       definitions: undefined,
       restoreId: undefined,
-      ...{ isDryRun: false, mayAppend: false, mayOverflow: false },
+      isDryRun: false,
+      mayAppend: false,
+      mayOverflow: false,
       messageBytesMax: 2 ** 20,
       progress: () => {},
     })
