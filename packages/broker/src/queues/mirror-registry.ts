@@ -95,6 +95,11 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     })
   }
 
+  /** The application stops. */
+  stop(): void {
+    this.#sessionLog.flush()
+  }
+
   /** Starts replicating a queue that this node leads. */
   lead(queue: LocalQueue): MirrorLeader {
     return new MirrorLeader(queue, {

@@ -297,6 +297,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
   close(): void {
     this.#isOpen = false
     this.#roles.stop()
+    this.#mirrors.stop()
     this.claims.stop()
     this.#local.stop()
     this.#maintenance?.cancel()

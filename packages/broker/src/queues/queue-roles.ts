@@ -129,6 +129,8 @@ export class QueueRoles {
   /** The application stops. */
   stop(): void {
     this.#waiting.clear()
+    this.#gainedLog.flush()
+    this.#lostLog.flush()
   }
 
   #changed(record: QueueRecord): void {

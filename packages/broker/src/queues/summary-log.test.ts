@@ -19,3 +19,15 @@ test('a burst of events is one line, and a later single event has its own', () =
     ['moved', { queue: 'single' }],
   ])
 })
+
+test('a flush logs the unfinished burst at once, and only once', () => {
+  const time = new ManualTime()
+  const info = vi.fn()
+  const log = new SummaryLog({ ...SILENT_LOG, info }, 'info', 'moved', time)
+  log.flush()
+  for (const queue of ['a', 'b', 'c']) log.add({ queue })
+  log.flush()
+  expect(info.mock.calls).toEqual([['moved', { queue: 'a', andOthers: 2 }]])
+  time.advance(20_000)
+  expect(info).toHaveBeenCalledOnce()
+})
