@@ -26,13 +26,15 @@ export async function measureFailover(system: System, kills: Victim, queue: stri
     const state = await members.queueState(queue)
     return state.leader === leader && state.online === NODES
   })
-  const connection = await connect(uris[(victim + 1) % NODES] ?? '', { noDelay: true })
+  // Aborting destroys the socket, because a broker that sends no confirm may not reply to connection.close either.
+  const ended = new AbortController()
+  const socketOptions = { noDelay: true, signal: ended.signal }
+  const connection = await connect(uris[(victim + 1) % NODES] ?? '', socketOptions)
   const channel = await connection.createConfirmChannel()
   const body = Buffer.alloc(1024)
   const publish = (): Promise<boolean> =>
     new Promise((settle) => channel.sendToQueue(queue, body, { persistent: true }, (error) => settle(!error)))
-  const late = new AbortController()
-  const tooLong = sleep(seconds * 1000 + GAP_MS_MAX, undefined, { signal: late.signal }).then(() => {
+  const tooLong = sleep(seconds * 1000 + GAP_MS_MAX, undefined, { signal: ended.signal }).then(() => {
     throw new Error(`${system.name}: no confirm for ${GAP_MS_MAX} ms`)
   })
   const measure = async (): Promise<number> => {
@@ -40,10 +42,15 @@ export async function measureFailover(system: System, kills: Victim, queue: stri
     const [gapMs] = await Promise.all([longestGapMs(publish, seconds * 1000), members.kill(victim)])
     return gapMs
   }
-  const gapMs = await Promise.race([measure(), tooLong]).finally(() => late.abort())
-  await connection.close()
-  await members.restart(victim)
-  return gapMs
+  try {
+    const gapMs = await Promise.race([measure(), tooLong])
+    await connection.close()
+    await members.restart(victim)
+    return gapMs
+  } finally {
+    connection.on('error', () => undefined) // amqplib reports the destroyed socket.
+    ended.abort()
+  }
 }
 
 /** Both brokers put the leader on the node of the declaring client. */
