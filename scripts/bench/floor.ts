@@ -1,8 +1,6 @@
 // Measures the best replicated confirm latency that this machine allows. Three bare Node processes forward and sync the
 // same messages as the `mirrored-latency` row, without AMQP, queues or a cluster. `--at-leader` corresponds to
-// `mirrored-latency-at-leader`, and `--rate 2000` to `mirrored-steady`. `--queues 200` measures the best rate for
-// `small-clients` instead: every node leads a third of the queues, serves their clients, and mirrors the other two.
-// `--large` measures the best rate for `quorum-64k`.
+// `mirrored-latency-at-leader`, and `--rate 2000` to `mirrored-steady`.
 import { type ChildProcess, fork } from 'node:child_process'
 import { constants, fsyncSync, mkdtempSync, openSync, rmSync, writeFileSync, writev } from 'node:fs'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
@@ -10,17 +8,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { readFlags, wholeNumber } from '../command-line.ts'
 
-const USAGE = `Usage: node scripts/bench/floor.ts [--seconds N] [--at-leader] [--rate N] [--queues N] [--large]
---seconds 1 to 1000, default 6; --rate 1 to 100000 messages a second, default one after the other;
---queues 1 to 1000, each with one publisher and one consumer; --large: 64 KiB, 200 in flight`
+const USAGE = `Usage: node scripts/bench/floor.ts [--seconds N] [--at-leader] [--rate N]
+--seconds 1 to 1000, default 6; --rate 1 to 100000 messages a second, default one after the other`
 const NODE_FLAG = '--node'
-const LARGE_FLAGS = process.argv.includes('--large') ? ['--large'] : []
-const LARGE_IN_FLIGHT = 200
 const LOOPBACK = '127.0.0.1'
 const DISK_BYTES = 16 * 1024 * 1024
 
-/** A frame is its index in `KINDS` (u8) and zeros. Its kind determines its length. */
-const KINDS = ['publish', 'replicate', 'deliver', 'stored', 'confirm', 'ack', 'settle', 'join', 'consume'] as const
+/** A frame is its length (u16), its index in `KINDS` (u8), and zeros. */
+const KINDS = ['publish', 'replicate', 'deliver', 'stored', 'confirm', 'ack', 'settle', 'join'] as const
 type Kind = (typeof KINDS)[number]
 const FRAMES = Object.fromEntries(KINDS.map((kind) => [kind, frameOf(kind)])) as Readonly<Record<Kind, Buffer>>
 
@@ -28,26 +23,22 @@ if (process.argv[2] === NODE_FLAG) await runNode(process.argv[3] ?? '', Number(p
 else await measure()
 
 function frameOf(kind: Kind): Buffer {
-  const messageBytes = (LARGE_FLAGS.length > 0 ? 65_536 : 1024) + 76 // The body and a broker's overhead.
-  const frame = Buffer.alloc(KINDS.indexOf(kind) <= KINDS.indexOf('deliver') ? messageBytes : 30)
-  frame[0] = KINDS.indexOf(kind)
+  // 1 KiB and a broker's overhead.
+  const frame = Buffer.alloc(KINDS.indexOf(kind) <= KINDS.indexOf('deliver') ? 1100 : 30)
+  frame.writeUInt16BE(frame.length)
+  frame[2] = KINDS.indexOf(kind)
   return frame
 }
 
 function onFrames(socket: Socket, listener: (kind: Kind) => void): void {
-  let kind: Kind = 'join'
-  let missingBytes = 0
+  let bytes: Buffer = Buffer.alloc(0)
   socket.setNoDelay(true)
   socket.on('data', (chunk: Buffer) => {
-    for (let at = 0; at < chunk.length; ) {
-      if (missingBytes === 0) {
-        kind = KINDS[chunk.readUInt8(at)] ?? kind
-        missingBytes = FRAMES[kind].length
-      }
-      const bytes = Math.min(missingBytes, chunk.length - at)
-      at += bytes
-      missingBytes -= bytes
-      if (missingBytes === 0) listener(kind)
+    bytes = bytes.length === 0 ? chunk : Buffer.concat([bytes, chunk])
+    while (bytes.length >= 3 && bytes.length >= bytes.readUInt16BE()) {
+      const kind = KINDS[bytes.readUInt8(2)]
+      bytes = bytes.subarray(bytes.readUInt16BE())
+      if (kind !== undefined) listener(kind)
     }
   })
 }
@@ -93,43 +84,32 @@ async function runNode(folder: string, leaderPort: number): Promise<void> {
     if (waiting.length === 1) process.nextTick(write)
   }
   const accept = leaderPort === 0 ? lead(store) : mirror(await open(leaderPort), store)
-  // With `--queues`, a leader also mirrors the nodes whose ports it receives.
-  process.on('message', async (port) => {
-    mirror(await open(Number(port)), store)
-    process.send?.(port)
-  })
   // The publisher disconnects with confirms in flight. A node that exits during a measurement ends the run.
   const server = createServer((socket) => accept(socket.on('error', () => process.exit(1)))).listen(0, LOOPBACK, () =>
     process.send?.((server.address() as AddressInfo).port),
   )
 }
 
-/** Accepts mirrors and clients. A publisher without a consumer on this node has one on the second mirror. */
+/** Accepts the mirrors, and the publisher with `--at-leader`. The consumer connects to the second mirror. */
 function lead(store: (done: () => void) => void): (socket: Socket) => void {
   const mirrors: Socket[] = []
-  /** The consumers that have no publisher yet. */
-  const consumers: Socket[] = []
-  /** The publisher of each unconfirmed message. */
-  const publishers: Socket[] = []
+  let publisher: Socket | undefined
   /** The number of messages that the leader and each mirror have stored. */
   const counts = [0, 0, 0]
   let confirmed = 0
   const stored = (place: number): void => {
     counts[place] = (counts[place] ?? 0) + 1
-    for (; confirmed < Math.min(...counts); confirmed += 1) send(publishers.shift(), FRAMES.confirm)
+    for (; confirmed < Math.min(...counts); confirmed += 1) send(publisher, FRAMES.confirm)
   }
   return (socket) => {
-    let consumer: Socket | undefined
     onFrames(socket, (kind) => {
       if (kind === 'join') mirrors.push(socket)
-      else if (kind === 'consume') consumers.push(socket)
       else if (kind === 'stored') stored(1 + mirrors.indexOf(socket))
       else if (kind === 'ack') for (const each of mirrors) send(each, FRAMES.settle)
       else if (kind === 'publish') {
-        publishers.push(socket)
-        consumer ??= consumers.pop()
+        publisher = socket
         for (const each of mirrors) send(each, FRAMES.replicate)
-        send(consumer ?? mirrors[1], FRAMES.deliver)
+        send(mirrors[1], FRAMES.deliver)
         store(() => stored(0))
       }
     })
@@ -160,37 +140,25 @@ async function measure(): Promise<void> {
     seconds: { type: 'string', default: '6' },
     'at-leader': { type: 'boolean' },
     rate: { type: 'string' },
-    queues: { type: 'string' },
-    large: { type: 'boolean' },
   })
   const milliseconds = wholeNumber(flags.seconds, { min: 1, max: 1000, usage: USAGE }) * 1000
   const rate = flags.rate === undefined ? undefined : wholeNumber(flags.rate, { min: 1, max: 100_000, usage: USAGE })
-  const queues = flags.queues === undefined ? 0 : wholeNumber(flags.queues, { min: 1, max: 1000, usage: USAGE })
   const folder = mkdtempSync(join(tmpdir(), 'warren-floor-'))
   const nodes: ChildProcess[] = []
   const ended = Promise.withResolvers<never>()
   const start = (leaderPort: number): Promise<number> => {
-    const node = fork(import.meta.filename, [NODE_FLAG, folder, String(leaderPort), ...LARGE_FLAGS])
+    const node = fork(import.meta.filename, [NODE_FLAG, folder, String(leaderPort)])
     nodes.push(node)
     node.once('exit', () => ended.reject(new Error('a node has ended')))
     const started = new Promise<number>((resolve) => node.once('message', (port) => resolve(Number(port))))
     return Promise.race([started, ended.promise])
   }
   try {
-    if (queues > 0) {
-      const ports = [await start(0), await start(0), await start(0)]
-      await Promise.race([measureQueues(nodes, ports, queues, milliseconds), ended.promise])
-      return
-    }
     const leaderPort = await start(0)
     const mirrorPorts = [await start(leaderPort), await start(leaderPort)] as const
     const publisher = await open(flags['at-leader'] === true ? leaderPort : mirrorPorts[0])
     const consumer = await open(mirrorPorts[1])
     onFrames(consumer, () => send(consumer, FRAMES.ack))
-    if (flags.large === true) {
-      await Promise.race([measureLarge(publisher, consumer, milliseconds), ended.promise])
-      return
-    }
     const published =
       rate === undefined ? publishInTurn(publisher, milliseconds) : publishAt(rate, publisher, milliseconds)
     const latenciesMs = await Promise.race([published, ended.promise])
@@ -202,38 +170,6 @@ async function measure(): Promise<void> {
     for (const node of nodes) node.kill()
     rmSync(folder, { recursive: true, force: true })
   }
-}
-
-async function measureQueues(
-  nodes: readonly ChildProcess[],
-  ports: readonly number[],
-  queues: number,
-  milliseconds: number,
-): Promise<void> {
-  for (const [place, node] of nodes.entries()) {
-    for (const port of ports.toSpliced(place, 1)) await new Promise((joined) => node.once('message', joined).send(port))
-  }
-  const openClients = (): Promise<Socket[]> =>
-    Promise.all(Array.from({ length: queues }, (_, queue) => open(ports[queue % ports.length] ?? 0)))
-  const consumers = await openClients()
-  for (const consumer of consumers) {
-    onFrames(consumer, () => consumer.write(FRAMES.ack))
-    consumer.write(FRAMES.consume)
-  }
-  const publishers = await openClients()
-  const latenciesMs = await Promise.all(publishers.map((publisher) => publishInTurn(publisher, milliseconds)))
-  const count = latenciesMs.reduce((sum, each) => sum + each.length, 0)
-  console.log(`${Math.round((count * 1000) / milliseconds)} messages per second`)
-  // The nodes are about to end, which resets these connections.
-  for (const socket of [...publishers, ...consumers]) socket.on('error', () => socket.destroy())
-}
-
-/** Each confirm starts the next publish, so the publishes that are sent first stay in flight. */
-async function measureLarge(publisher: Socket, consumer: Socket, milliseconds: number): Promise<void> {
-  for (let sent = 1; sent < LARGE_IN_FLIGHT; sent += 1) publisher.write(FRAMES.publish)
-  const { length } = await publishInTurn(publisher, milliseconds)
-  console.log(`${Math.round((length * 1000) / milliseconds)} messages per second`)
-  for (const socket of [publisher, consumer]) socket.on('error', () => socket.destroy())
 }
 
 /** Publishes each message when the previous one is confirmed. */

@@ -4,6 +4,7 @@
 import { residentMib } from '@warren/testkit/nodes'
 import { rabbitmqInstalled } from '@warren/testkit/rabbitmq'
 import { readFlags, stop, wholeNumber } from '../../command-line.ts'
+import { FLOOR_ROWS, startFloor } from './floor-system.ts'
 import { ARGUMENTS, startOther, startWithArguments } from './own-systems.ts'
 import { report, type Series } from './report.ts'
 import { takeSample } from './sample.ts'
@@ -22,7 +23,10 @@ const USAGE = `Usage: npm run bench -- [OPTIONS]. npm run bench -- list shows th
   --only NAME,...   some of ${NAMES.join(', ')}
   --together        loads both brokers at the same time, so that other work on the machine affects both alike
   --json            prints one JSON object per row
+  --floor           adds a peer that does only the unavoidable socket and disk I/O, in the rows
+                    ${FLOOR_ROWS.join(', ')}
 The peer is RabbitMQ 4.2, or the release whose sbin folder COMPARED_RABBITMQ names, or one of these:
+  --alone           no other broker
   --against FOLDER  another checkout of Warren
   --tls             both brokers with and without TLS (one node)
   --watched         a node that is monitored every 5 s, and one that is not (one node)
@@ -35,6 +39,8 @@ const values = readFlags(USAGE, {
   only: { type: 'string', default: NAMES.join(',') },
   together: { type: 'boolean', default: false },
   json: { type: 'boolean', default: false },
+  floor: { type: 'boolean', default: false },
+  alone: { type: 'boolean', default: false },
   watched: { type: 'boolean', default: false },
   tls: { type: 'boolean', default: false },
   against: { type: 'string' },
@@ -48,8 +54,8 @@ const queueArguments = Object.keys(ARGUMENTS).find((name): name is keyof typeof 
 if (values.arguments !== undefined && queueArguments === undefined) stop(USAGE)
 const sharesNodes = values.tls || queueArguments !== undefined
 if (values.together && sharesNodes) stop('--together needs two separate brokers: omit --tls and --arguments.')
-const isAgainstItself = values.watched || values.against !== undefined || queueArguments !== undefined
-if (!isAgainstItself && !rabbitmqInstalled()) console.error('RabbitMQ is not installed: measuring Warren alone')
+const needsNoRabbitmq = values.alone || values.watched || values.against !== undefined || queueArguments !== undefined
+if (!needsNoRabbitmq && !rabbitmqInstalled()) console.error('RabbitMQ is not installed: measuring Warren alone')
 
 for (const nodes of values.watched || sharesNodes ? ([1] as const) : ([1, 3] as const)) {
   const rows = SCENARIOS.filter(
@@ -59,6 +65,7 @@ for (const nodes of values.watched || sharesNodes ? ([1] as const) : ([1, 3] as 
   for (let start = 1; start <= starts && rows.length > 0; start += 1) {
     const systems = await startSystems(nodes)
     try {
+      if (values.floor) systems.push(await startFloor(nodes))
       for (const { scenario, series } of rows) {
         await runScenario(scenario, systems, series)
         if (start === starts) report(scenario, series, { seconds, json: values.json })
@@ -72,17 +79,18 @@ for (const nodes of values.watched || sharesNodes ? ([1] as const) : ([1, 3] as 
 /** The first system is compared with the second. */
 async function startSystems(nodes: 1 | 3): Promise<System[]> {
   if (queueArguments !== undefined) return startWithArguments(queueArguments)
-  if (values.tls) return startTlsSystems(rabbitmqInstalled())
+  if (values.tls) return startTlsSystems(!values.alone && rabbitmqInstalled())
   const ours = await startWarren(nodes)
   if (values.watched) return [await startWatchedWarren(), ours]
   if (values.against !== undefined) return [ours, await startOther(values.against, nodes)]
-  return rabbitmqInstalled() ? [ours, await startRabbitmq(nodes)] : [ours]
+  return !values.alone && rabbitmqInstalled() ? [ours, await startRabbitmq(nodes)] : [ours]
 }
 
 /** Adds the samples of one start to `allSeries`. */
 async function runScenario(scenario: Scenario, systems: readonly System[], allSeries: Series[]): Promise<void> {
   const runs = systems
     .filter((system) => system.hasMirroredQueues || !isMirrored(scenario))
+    .filter((system) => system.rows?.includes(scenario.name) ?? true)
     .map((system, i) => {
       const series = allSeries[i] ?? { system: system.name, samples: [], residentMib: '' }
       allSeries[i] = series
