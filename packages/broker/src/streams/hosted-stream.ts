@@ -131,8 +131,7 @@ export class HostedStream {
       const log = await replica.open()
       const own = await replica.summary()
       if (this.#term !== term || replica.record === undefined) return
-      const isPossiblyLost = log.endIndex === 0 && !replica.wasComplete && replica.record.epoch > 1
-      term.check = new LeadCheck(node, replica, { log, own, isPossiblyLost }, () => this.#serve(term, log))
+      term.check = new LeadCheck(node, replica, { log, own }, () => this.#serve(term, log))
       term.check.run()
     }
     replica.run(open, () => this.#failedToStart(term))

@@ -125,6 +125,98 @@ test('a missing directory is not taken for an empty stream because an empty repl
   await expectEverything(cluster, 'abc')
 })
 
+test('a missing directory is not taken for an empty stream while the other complete replica is down', async () => {
+  const cluster = await StreamCluster.open('abc')
+  await cluster.crash('c')
+  for (const text of ['x-first', 'y-second', 'z-third']) await cluster.publish('a', text)
+  for (const node of 'ba') await cluster.crash(node)
+  await LOSSES['a missing directory'](cluster)
+  for (const node of 'ac') await cluster.restart(node)
+  await cluster.publish('c', 'refused')
+  await cluster.seconds(12)
+  expect(cluster.tracker.state).toBe('aaan')
+  await cluster.restart('b')
+  await expectEverything(cluster, 'abc')
+})
+
+test('an empty stream of an earlier version, which has no files, starts once its complete replicas run', async () => {
+  const cluster = await StreamCluster.open('ab')
+  for (const node of 'ba') await cluster.crash(node)
+  for (const node of 'ab') await (await cluster.streamsDisk(node)).removeDirectory(String(cluster.uid))
+  for (const node of 'ab') await cluster.restart(node)
+  await cluster.publish('a', 'x')
+  expect([cluster.tracker.state, await cluster.read('b')]).toEqual(['a', '0:x'])
+})
+
+/**
+ * Node `a` stores a named publisher's message while `b` is down, restarts, and then finds it damaged. Once `b` is back,
+ * the publisher sends it again. Returns what each node reads.
+ */
+async function resendAfterDamage(cluster: StreamCluster): Promise<string[]> {
+  cluster.append('a', 'p', [[1, 'unconfirmed']])
+  await cluster.queues.quiet()
+  await cluster.crash('a')
+  await cluster.restart('a')
+  const { files } = await cluster.logDisk('a')
+  if ([...files.values()].some((bytes) => bytes.includes('unconfirmed'))) await cluster.flipByte('a', 'unconfirmed')
+  await cluster.restart('b')
+  await cluster.seconds(4)
+  cluster.append('a', 'p', [[1, 'unconfirmed']])
+  await cluster.seconds(2)
+  expect(cluster.tracker.state.at(-1)).toBe('a')
+  return [await cluster.read('a'), await cluster.read('b')]
+}
+
+test('a damaged unconfirmed chunk is stored again although the other replica has restarted empty (7)', async () => {
+  const cluster = await StreamCluster.open('ab')
+  await cluster.crash('b')
+  expect(await resendAfterDamage(cluster)).toEqual(['0:unconfirmed', '0:unconfirmed'])
+})
+
+test('a damaged unconfirmed chunk is stored again although the other replica has a torn write (7)', async () => {
+  const cluster = await StreamCluster.open('ab')
+  await cluster.publish('a', 'x')
+  await cluster.crash('b')
+  await tearWrite(cluster, 'b')
+  expect(await resendAfterDamage(cluster)).toEqual(['0:x 1:unconfirmed', '0:x 1:unconfirmed'])
+})
+
+/** Declares a second stream, whose leader `a` does not reach `late`. */
+async function declaredWithout(names: string, late: string): Promise<StreamCluster> {
+  const cluster = await StreamCluster.open(names)
+  cluster.queues.network.break('a', late)
+  cluster.uid = await cluster.queues.declare('t', 'a', { arguments: { 'x-queue-type': 'stream' } })
+  return cluster
+}
+
+test('a damaged unconfirmed chunk is stored again although the other replica crashed before it had files (9)', async () => {
+  const cluster = await declaredWithout('ab', 'b')
+  await cluster.crash('b')
+  expect(await resendAfterDamage(cluster)).toEqual(['0:unconfirmed', '0:unconfirmed'])
+})
+
+test('the first publishes keep their order, and wait for an unreachable minority only until it leaves the sync set (9)', async () => {
+  const cluster = await declaredWithout('abc', 'c')
+  for (const text of 'xy') await cluster.publish('b', text)
+  expect(await cluster.ask((done) => cluster.stream('b').status(done))).toMatchObject({ endOffset: 0 })
+  await cluster.seconds(2)
+  expect([cluster.tracker.state, cluster.syncSet('a'), await cluster.read('b')]).toEqual(['aa', 'ab', '0:x 1:y'])
+})
+
+test.each(['ab', 'ba'])(
+  'a missing directory and damage on the other replica cost only the damaged chunk, starting %s (C4)',
+  async (order) => {
+    const cluster = await StreamCluster.open('ab')
+    for (const text of ['x-first', 'y-second', 'z-third']) await cluster.publish('a', text)
+    for (const node of 'ba') await cluster.crash(node)
+    await LOSSES['a missing directory'](cluster)
+    await cluster.flipByte('b', 'y-second')
+    for (const node of order) await cluster.restart(node)
+    await cluster.seconds(4)
+    for (const node of 'ab') expect(await cluster.read(node)).toBe('0:x-first 2:z-third')
+  },
+)
+
 test('a replica that restarts while it copies its log again does not lead', async () => {
   const cluster = await StreamCluster.open('ab', { 'x-stream-max-segment-size-bytes': 512 })
   for (const text of 'klmnopqrstuv') await cluster.publish('a', text)

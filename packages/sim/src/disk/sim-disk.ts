@@ -119,6 +119,11 @@ export class SimDisk implements Disk {
     this.#directory.get(name)?.rot(offset)
   }
 
+  /** Loses a subdirectory with all its files at once. No process may be using the disk. */
+  lose(name: string): void {
+    this.#subdirectories.delete(name)
+  }
+
   async list(): Promise<readonly string[]> {
     await this.#names('.')
     return this.#directory.list()

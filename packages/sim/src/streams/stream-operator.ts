@@ -18,12 +18,12 @@ type Crash = (nodes: readonly MirrorNode[]) => void
 
 /** Declares the super stream, then moves leaders and replicas, adds partitions, truncates, compacts and corrupts. */
 export class StreamOperator {
-  readonly counts = { grown: 0, corrupted: 0 }
+  readonly counts = { grown: 0, corrupted: 0, lostDirectories: 0 }
   readonly #cluster: MirrorCluster
   readonly #context: StreamContext
   readonly #streamOn: StreamOn
   readonly #crash: Crash
-  /** Only one node's disk corrupts data, so that the other replicas have intact copies. */
+  /** Only one node's disk corrupts or loses data, so that the other replicas have intact copies. */
   #rottingNode: NodeId | undefined = undefined
   #partitions = 0
 
@@ -63,6 +63,7 @@ export class StreamOperator {
     if (choice < 25) this.#decide({ kind: 'transferLeader', uid, to: node })
     else if (choice < 30) this.#growTo(this.#partitions * 2)
     else if (choice < 40) this.#decide({ kind: 'addReplica', uid, node })
+    else if (choice < 46 && plan.hazard === 'corruption') this.#loseDirectory(record)
     else if (choice < 65 && plan.hazard === 'corruption') this.#corrupt(record)
     else if (choice < 65) this.#decide({ kind: choice < 55 ? 'removeReplica' : 'addReplica', uid, node })
     else if (choice < 75 && plan.isTruncated)
@@ -141,9 +142,8 @@ export class StreamOperator {
    */
   #corrupt(record: QueueRecord): void {
     const { world } = this.#context
-    this.#rottingNode ??= record.leader
-    const node = this.#cluster.nodes.get(this.#rottingNode)
-    if (node?.isHealthy !== true || completeReplicas(record).length < 2) return
+    const node = this.#faultyNode(record)
+    if (node?.isHealthy !== true) return
     const directory = node.disk.find('streams')?.find(String(record.uid))
     const segments = (directory?.fileSizes() ?? []).filter(([file]) => file.endsWith('.segment'))
     const isAtEnd = world.chance(0.5)
@@ -154,6 +154,24 @@ export class StreamOperator {
     directory.rot(file, position)
     this.counts.corrupted += 1
     if (isAtEnd && world.chance(0.7)) this.#crash(world.chance(0.3) ? [node] : [...this.#cluster.nodes.values()])
+  }
+
+  /** Removes the stream's directory while its node is down. The other nodes often crash too, so that it may lead. */
+  #loseDirectory(record: QueueRecord): void {
+    const { world } = this.#context
+    const node = this.#faultyNode(record)
+    if (node === undefined) return
+    this.#crash(world.chance(0.3) ? [node] : [...this.#cluster.nodes.values()])
+    if (node.process.isAlive) return // This run has no crashes.
+    world.note('lose directory', node.id, record.name)
+    node.disk.find('streams')?.lose(String(record.uid))
+    this.counts.lostDirectories += 1
+  }
+
+  /** The node whose disk fails. Undefined if no other replica has all confirmed chunks. */
+  #faultyNode(record: QueueRecord): MirrorNode | undefined {
+    this.#rottingNode ??= record.leader
+    return completeReplicas(record).length < 2 ? undefined : this.#cluster.nodes.get(this.#rottingNode)
   }
 
   #pickNode(): NodeId {

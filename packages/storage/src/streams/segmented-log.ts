@@ -1,7 +1,7 @@
 /** The log of one stream on one node. `stream-types.ts` describes the interface, and `log-writer.ts` the invariants. */
 import type { ChunkBuilder } from '@warren/codec'
 import { assert } from '@warren/kernel'
-import { type StreamDirectory, UNVERIFIED_FILE } from './files/stream-directory.ts'
+import type { StreamDirectory } from './files/stream-directory.ts'
 import { StreamState } from './files/stream-state.ts'
 import { chunksInRange } from './log/chunks-in-range.ts'
 import { DamageList } from './log/damage-list.ts'
@@ -112,7 +112,12 @@ export class SegmentedLog implements StreamLog {
   }
 
   get isUnverified(): boolean {
-    return this.#core.directory.isUnverified
+    return this.#core.directory.unverifiedFiles.size > 0 || this.segmentCount === 0 // W6
+  }
+
+  get isOnlyCut(): boolean {
+    const { unverifiedFiles } = this.#core.directory
+    return unverifiedFiles.has('cut') && !unverifiedFiles.has('unverified') && this.segmentCount > 0
   }
 
   get mayMissDeletions(): boolean {
@@ -183,13 +188,15 @@ export class SegmentedLog implements StreamLog {
     if (!isDone) return new Promise(() => undefined) // As in `#cut`.
   }
 
-  markVerified(): void {
+  async markVerified(): Promise<void> {
+    if (!this.isUnverified) return
     const { directory } = this.#core
-    if (!directory.isUnverified) return
-    directory.isUnverified = false
-    void this.#writer.jobs.complete(async () => {
-      if (!directory.isUnverified) await directory.removeFiles([UNVERIFIED_FILE])
+    const { markings } = directory
+    const isDone = await this.#writer.jobs.complete(async () => {
+      // While this job waits for disk space, a later one may give up chunks.
+      if (directory.markings === markings) await this.#writer.markVerified()
     })
+    if (!isDone) return new Promise(() => undefined) // As in `#cut`.
   }
 
   commonIndex(epochs: readonly EpochStart[], endIndex: number): number {

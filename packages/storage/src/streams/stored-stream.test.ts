@@ -16,6 +16,7 @@ async function storedSite() {
 test('a stream of format 1 is read and continued', async () => {
   const { site } = await storedSite()
   const log = await (await site.open()).openLog('stream', { segmentBytes: 4000 })
+  expect(log.isUnverified).toBe(false)
   append(log, ['new'], [], 3)
   await commit(log)
   expect(await readAll(log)).toEqual(['1 a=1', '3 no key', '5 b=2', '6 c=', `7 ${'x'.repeat(600)}`, '8 new'])

@@ -338,6 +338,35 @@ test('an empty stream has no directory, a removed one loses it, and one that is 
   expect([again.endIndex, await site.disk.listDirectories()]).toEqual([0, []])
 })
 
+test('a log without a segment is unverified, and a verified empty log stays verified after a restart', async () => {
+  const { log, reopen } = await filled(0)
+  expect([log.isUnverified, log.isOnlyCut]).toEqual([true, false])
+  await log.markVerified()
+  const reopened = await reopen()
+  expect([reopened.isUnverified, reopened.endIndex, await readAll(reopened)]).toEqual([false, 0, []])
+})
+
+test('a verification that waits for disk space does not undo a later mark', async () => {
+  const { site, log, directory } = await filled(0)
+  directory.failNext = { kind: 'write', error: new DiskFullError('full') }
+  const verified = log.markVerified()
+  await log.markUnverified()
+  site.disk.bytesMax = Number.POSITIVE_INFINITY
+  await verified
+  expect(log.isUnverified).toBe(true)
+})
+
+test.each([
+  ['an empty index', true],
+  ['an index with marks', false],
+])('a missing last segment with %s counts as a torn write: %s', async (_, isOnlyCut) => {
+  const { site, store, directory, fileNames } = await filled(30)
+  await store.close()
+  directory.files.delete(fileNames('.segment').at(-1))
+  if (isOnlyCut) directory.files.set(fileNames('.index').at(-1), Buffer.alloc(0))
+  expect(await (await site.open()).openLog('s', SETTINGS)).toMatchObject({ isUnverified: true, isOnlyCut })
+})
+
 test('large chunks count towards the memory of readers, which stop reading ahead at its limit', async () => {
   const store = await new TestStore().open({ cacheBytes: 0 })
   const log = await store.openLog('s', { segmentBytes: 1e9 })

@@ -6,12 +6,12 @@
  * can therefore lack confirmed chunks that the other has only if it is a prefix of the other.
  *
  * C1 One answer from a replica that is verified and undamaged decides. Without one, all must have answered.
- * C2 An unverified log yields to a log that extends it.
+ * C2 An unverified log yields to a log that extends it. If it was only cut, and the other log has damage in the part
+ * that extends it, the cut counts as a torn write: that part was never confirmed, unless two disks have failed.
  * C3 A log with a damaged state yields to an undamaged one. It stays if that one is unverified, ends earlier, and has a
  * good copy of the damaged chunks, because C2 would then hand the stream back.
- * C4 An empty log has no files, so it cannot be told from one whose directory was lost. On any node, it counts as
- * unverified unless all replicas that answer, and at least one, are empty too. Every complete replica that is running
- * must be among them.
+ * C4 A log that was lost or is being copied again may lack any number of confirmed chunks, so a log that extends it is
+ * better even with damage. A log without files counts as lost, except at the first leader of a stream.
  */
 import type { NodeId } from '@warren/kernel'
 import { completeReplicas, type QueueRecord } from '@warren/model'
@@ -24,8 +24,6 @@ import type { StreamNode } from '../replica/stream-node.ts'
 interface Candidate {
   readonly log: StreamLog
   readonly own: LogSummary
-  /** The log is empty, and the stream may have had chunks before this node started (C4). */
-  readonly isPossiblyLost: boolean
 }
 
 interface Answer extends LogSummary {
@@ -97,29 +95,21 @@ export class LeadCheck {
   /** Undefined while answers are missing. */
   #bestLeader(record: QueueRecord): NodeId | undefined {
     const { nodeId } = this.#node
-    const { own, isPossiblyLost } = this.#candidate
-    const others = completeReplicas(record).filter((node) => node !== nodeId)
-    const isEmptyStream = this.#areAllEmpty(others)
-    const isUnverified = own.isUnverified || (isPossiblyLost && !isEmptyStream) // C4
+    const { own } = this.#candidate
+    const isNewStream = record.epoch === 1 && own.endIndex === 0 // C4. A restart of the leader begins a new epoch.
+    const isUnverified = own.isUnverified && !isNewStream
     if (!isUnverified && !isDamaged(own)) return nodeId
+    const others = completeReplicas(record).filter((node) => node !== nodeId)
     const answers = others.flatMap((node) => this.#answers.get(node) ?? [])
     const isLonger = (other: Answer): boolean => isUnverified && isExtension(other, own, other.commonIndex) // C2
-    const isVerified = (other: Answer): boolean => !other.isUnverified && (other.endIndex > 0 || isEmptyStream) // C4
-    const trusted = answers.find((other) => isVerified(other) && !isDamaged(other))
+    const trusted = answers.find((other) => !other.isUnverified && !isDamaged(other))
     if (trusted !== undefined) return isDamaged(own) || isLonger(trusted) ? trusted.node : nodeId // C1
     if (answers.length < others.length) return undefined
     answers.sort((a, b) => b.endIndex - a.endIndex)
-    const undamaged = answers.filter((other) => !isDamaged(other))
+    const isWorse = (other: Answer): boolean => isLost(other) && isExtension(own, other, other.commonIndex) // C4
+    const undamaged = answers.filter((other) => !isDamaged(other) && !isWorse(other))
     const mustYield = isDamaged(own) && !undamaged.some((other) => isExtension(own, other, other.commonIndex)) // C3
     return ((mustYield ? undamaged[0] : undefined) ?? answers.find(isLonger))?.node ?? nodeId
-  }
-
-  /** C4. `complete` are the other complete replicas. */
-  #areAllEmpty(complete: readonly NodeId[]): boolean {
-    const { metadata } = this.#node.metadata
-    const isAwaited = (node: NodeId): boolean => !this.#answers.has(node) && metadata.member(node)?.running === true
-    const answers = [...this.#answers.values()]
-    return answers.length > 0 && answers.every(({ endIndex }) => endIndex === 0) && !complete.some(isAwaited)
   }
 }
 
@@ -127,11 +117,16 @@ function isDamaged(log: LogSummary): boolean {
   return log.damageEndIndex !== undefined
 }
 
+function isLost(log: LogSummary): boolean {
+  return log.isUnverified && log.isOnlyCut !== true
+}
+
 /**
- * Whether `longer` has all of `shorter` and more. Damage in `longer` must end before the logs part: only then are its
- * epochs known to be right, and can it be repaired from `shorter`.
+ * Whether `longer` has all of `shorter` and more. Unless `shorter` was lost (C4), damage in `longer` must end before the
+ * logs part: only then are its epochs known to be right, and can it be repaired from `shorter`.
  */
 function isExtension(longer: LogSummary, shorter: LogSummary, commonIndex: number): boolean {
   const isPrefix = commonIndex >= shorter.endIndex && longer.endIndex > shorter.endIndex
-  return isPrefix && commonIndex > (longer.damageEndIndex ?? -1)
+  const isIntact = commonIndex > (longer.damageEndIndex ?? -1) && commonIndex >= (longer.gapEndIndex ?? 0)
+  return isPrefix && (isIntact || isLost(shorter))
 }

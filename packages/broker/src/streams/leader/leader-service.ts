@@ -23,6 +23,8 @@ export class LeaderService {
   readonly #fetches: Fetches
   readonly #coordinator: CoordinatorSlot
   readonly #usage = new Map<NodeId, Usage>()
+  /** The messages that wait until the first chunk may be appended (invariant 9 of `StreamLeader`). */
+  #deferred: { readonly from: NodeId; readonly message: ToLeader; readonly bytes: Buffer }[] = []
   #delivered = 0
   #acknowledged = 0
   /** The highest offset to which this leader has truncated the head. */
@@ -34,9 +36,14 @@ export class LeaderService {
     this.intake = new ChunkIntake(leader, node.network)
     this.#fetches = new Fetches(leader.replica, node.network)
     this.#coordinator = new CoordinatorSlot(leader, this.intake, node.network, createCoordinator)
+    leader.onReplicasChanged = () => this.#receiveDeferred()
   }
 
   receive(from: NodeId, message: ToLeader, bytes: Buffer): void {
+    if (this.#mustDefer(message)) {
+      this.#deferred.push({ from, message, bytes })
+      return
+    }
     switch (message.kind) {
       case 'batch':
         this.intake.take(from, message, bytes)
@@ -63,12 +70,13 @@ export class LeaderService {
   laneChanged(node: NodeId, isOpen: boolean): void {
     this.leader.laneChanged(node)
     if (isOpen) return
+    this.#deferred = this.#deferred.filter(({ from }) => from !== node) // The node resends them when it reconnects.
     this.#usage.delete(node)
     this.#coordinator.disconnected(node)
   }
 
   tick(nowMs: number): void {
-    this.leader.tick(nowMs)
+    this.leader.tick(nowMs, this.#deferred.length > 0)
     this.#fetches.tick(nowMs)
   }
 
@@ -77,6 +85,19 @@ export class LeaderService {
     this.#fetches.close()
     this.leader.close()
     this.#coordinator.close()
+  }
+
+  /** Neither a write nor a question that waits for a commit may overtake a deferred write. */
+  #mustDefer(message: ToLeader): boolean {
+    const hasDeferred = this.#deferred.length > 0
+    if (message.kind === 'askLeader') return hasDeferred && !UNCOMMITTED_ANSWERS.has(message.question.kind)
+    const isWrite = message.kind === 'batch' || message.kind === 'toCoordinator' || message.kind === 'relayed'
+    return isWrite && (hasDeferred || !this.leader.mayAppend)
+  }
+
+  #receiveDeferred(): void {
+    if (this.#deferred.length === 0 || !this.leader.mayAppend) return
+    for (const { from, message, bytes } of this.#deferred.splice(0)) this.receive(from, message, bytes)
   }
 
   #answer(from: NodeId, question: LeaderQuestion, reply: Reply): void {

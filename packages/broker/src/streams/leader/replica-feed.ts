@@ -63,6 +63,7 @@ export class ReplicaFeed {
   /** As in `Open`. A replica that may have lost chunks has all confirmed ones again at this index. */
   #confirmableIndex = 0
   #wasPartial = false
+  #wasOnlyCut = false
   #unacknowledged: { readonly endIndex: number; readonly bytes: number }[] = []
   #unacknowledgedBytes = 0
   /** When a tick first saw the replica behind, since its last progress. */
@@ -89,9 +90,9 @@ export class ReplicaFeed {
     return this.#wasPartial && this.acknowledged < this.#confirmableIndex
   }
 
-  /** Whether the replica is not known to have the chunks below `endIndex`, although it has lost none. */
+  /** Whether the replica is not known to have the chunks below `endIndex`, although it has lost at most a torn write. */
   lacks(endIndex: number): boolean {
-    return this.#sentIndex < endIndex && !this.isPartial
+    return this.#sentIndex < endIndex && (!this.isPartial || this.#wasOnlyCut)
   }
 
   open(session: number): void {
@@ -110,13 +111,14 @@ export class ReplicaFeed {
     this.#stopReading()
   }
 
-  have({ endIndex, syncedIndex, isPartial }: Have): void {
+  have({ endIndex, syncedIndex, isPartial, isOnlyCut }: Have): void {
     this.#stopReading()
     this.hasReported = true
     this.acknowledged = syncedIndex
     this.#behindSinceMs = undefined
     this.#sentIndex = endIndex
     this.#wasPartial = isPartial
+    this.#wasOnlyCut = isOnlyCut === true
     this.#reader = this.#source.log.reader({ index: endIndex }, this.pump)
     this.commit(this.#source.replica.committed)
     this.pump()
@@ -135,9 +137,13 @@ export class ReplicaFeed {
     if (this.#reader !== undefined) this.#send({ kind: 'commit', session: this.session, point })
   }
 
-  /** Whether the replica has been behind for `timeoutMs` without any progress. Call it periodically. */
-  isOverdue(nowMs: number, timeoutMs: number): boolean {
-    if (this.acknowledged >= this.#source.log.endIndex) this.#behindSinceMs = undefined
+  /**
+   * Whether the replica has been behind for `timeoutMs` without any progress. Call it periodically. With
+   * `isReportAwaited`, it is behind until its first `have`, even if the log is empty.
+   */
+  isOverdue(nowMs: number, timeoutMs: number, isReportAwaited: boolean): boolean {
+    const isUpToDate = this.acknowledged >= this.#source.log.endIndex && (this.hasReported || !isReportAwaited)
+    if (isUpToDate) this.#behindSinceMs = undefined
     else this.#behindSinceMs ??= nowMs
     return nowMs - (this.#behindSinceMs ?? nowMs) >= timeoutMs
   }

@@ -16,6 +16,8 @@
  * takes over, and the nodes resend their batches to it.
  * 8 A replica does not lead while its log may lack confirmed chunks or their epochs, because the others would truncate
  * their intact copies. It compares its log with those of the other complete replicas first (`LeadCheck`).
+ * 9 The first chunk is appended only when every complete replica has created its log on disk. From then on, a complete
+ * replica without files has lost them, and an empty one with files proves that nothing was confirmed.
  *
  * A session runs: open -> have, then chunks -> ack, and commit. If a replica crashes, confirms wait until its removal
  * from the sync set is committed. If the leader crashes, the metadata promotes a member of the sync set, and the nodes
@@ -44,6 +46,8 @@ export class StreamLeader {
   readonly log: StreamLog
   readonly inheritedIndex: number
   record: QueueRecord
+  /** Called whenever `mayAppend` may have become true. */
+  onReplicasChanged: () => void = () => {}
   readonly #node: StreamNode
   readonly #turns: CatchUpTurns
   readonly #epochId: number
@@ -76,6 +80,13 @@ export class StreamLeader {
   /** For `SyncSetChanges`: the index that a joining replica must reach. */
   get lastIndex(): LogIndex {
     return this.log.endIndex as LogIndex
+  }
+
+  /** Invariant 9. The replicas of an empty log create their files before they report. */
+  get mayAppend(): boolean {
+    if (this.log.endIndex > 0) return true
+    const isAwaited = (node: NodeId): boolean => this.#feeds.get(node)?.hasReported === false
+    return !this.log.isUnverified && !completeReplicas(this.record).some(isAwaited)
   }
 
   /** The metadata of the stream has changed within this epoch. */
@@ -150,12 +161,12 @@ export class StreamLeader {
   }
 
   /** Proposes to remove unresponsive replicas from the sync set, and to add those that have caught up. */
-  tick(nowMs: number): void {
+  tick(nowMs: number, isAppendWaiting: boolean): void {
     const { record } = this
     for (const damage of this.replica.repair?.unrepaired ?? []) this.#handOverAt(damage)
     for (const [node, feed] of this.#feeds) {
       if (feed.session === 0) this.#open(node)
-      const isOverdue = feed.isOverdue(nowMs, ackTimeoutMs(record, node))
+      const isOverdue = feed.isOverdue(nowMs, ackTimeoutMs(record, node), isAppendWaiting)
       // A member that has lost its disk must not be promoted.
       const hasLostData = feed.isPartial || (feed.hasReported && feed.acknowledged < this.log.commitIndex)
       if (this.#changes.isInDoubt(node)) this.#changes.shrink(node)
@@ -182,7 +193,10 @@ export class StreamLeader {
   }
 
   #handOverAt(damage: StreamDamage): void {
-    const to = this.#lacking(damage).find((node) => this.#feeds.get(node)?.isReading === true)
+    const reachable = this.#lacking(damage).filter((node) => this.#feeds.get(node)?.isReading === true)
+    // A replica that has cut its log is the last resort, because that cut may have been damage too.
+    const lastResort = this.replica.repair?.isLost(damage) === true ? reachable[0] : undefined
+    const to = reachable.find((node) => this.#feeds.get(node)?.isPartial === false) ?? lastResort
     if (to === undefined || this.#isHandingOver) return
     const fields = { ...this.replica.logFields, firstOffset: damage.firstOffset }
     this.#node.log.warn('unconfirmed stream chunks damaged on disk: handing the stream to a replica', fields)
@@ -209,7 +223,9 @@ export class StreamLeader {
 
   /** Invariant 2. */
   #advance(): void {
-    if (this.#isClosed || isBelowMinimum(this.record)) return
+    if (this.#isClosed) return
+    this.onReplicasChanged()
+    if (isBelowMinimum(this.record)) return
     let safe = this.log.syncedIndex
     for (const [node, feed] of this.#feeds) {
       if (this.record.syncSet.includes(node) || this.#changes.isComing(node)) safe = Math.min(safe, feed.acknowledged)

@@ -43,7 +43,6 @@ export class LocalReplica {
   #markedEnd = Number.POSITIVE_INFINITY
   /** While the log is current, the index at which it has all confirmed chunks. */
   #completeAtIndex = Number.POSITIVE_INFINITY
-  #wasComplete = false
   #isReplacing = false
   #isClosed = false
 
@@ -60,11 +59,6 @@ export class LocalReplica {
 
   get repair(): DamageRepair | undefined {
     return this.#repair
-  }
-
-  /** Whether the log has had every confirmed chunk at some time since this node started. */
-  get wasComplete(): boolean {
-    return this.#wasComplete
   }
 
   get logFields(): Record<string, unknown> {
@@ -109,13 +103,15 @@ export class LocalReplica {
   /** Only for a task. A corrupt log counts as one that has lost everything. */
   async summary(): Promise<LogSummary> {
     try {
-      const { epochs, endIndex, isUnverified, isStateIncomplete, damaged } = await this.open()
-      const damageEndIndex = damaged.reduce((index, damage) => Math.max(index, damage.endIndex), 0)
+      const { epochs, endIndex, commitIndex, isUnverified, isOnlyCut, isStateIncomplete, damaged } = await this.open()
+      const gaps = damaged.filter((damage) => damage.endIndex > commitIndex && this.#repair?.isLost(damage) === true)
       return {
         epochs: [...epochs],
         endIndex,
         isUnverified,
-        damageEndIndex: isStateIncomplete ? damageEndIndex : undefined,
+        isOnlyCut,
+        gapEndIndex: endOf(gaps),
+        damageEndIndex: isStateIncomplete ? endOf(damaged) : undefined,
       }
     } catch (error) {
       if (error instanceof CorruptLogError) return { epochs: [], endIndex: 0, isUnverified: true }
@@ -137,8 +133,8 @@ export class LocalReplica {
    */
   async match(leader: Open, isWanted: () => boolean): Promise<void> {
     const log = await this.open()
-    // An empty log may be a lost one, and must not pass for complete when it has been copied in part (invariant 8).
-    if (log.endIndex === 0 && leader.confirmableIndex > 0 && !this.#wasComplete) await log.markUnverified()
+    // A log without a segment may be a lost one, and must stay unverified when it has been copied in part (invariant 8).
+    if (log.segmentCount === 0 && leader.confirmableIndex > 0) await log.markUnverified()
     const common = log.commonIndex(leader.epochs, leader.endIndex)
     const isOutdated = log.mayMissDeletions && common < leader.commitIndex
     if (common >= log.endIndex && !isOutdated) return
@@ -180,7 +176,6 @@ export class LocalReplica {
   async remove(): Promise<void> {
     this.#log = undefined
     this.#repair = undefined
-    this.#wasComplete = false
     await this.replace(() => this.#node.store.remove(this.#name))
     await this.#node.diverged.unmark(this.uid)
   }
@@ -189,7 +184,7 @@ export class LocalReplica {
   becomeCurrent(log: StreamLog, completeAtIndex: number): void {
     this.isCurrent = true
     this.#completeAtIndex = completeAtIndex
-    this.#checkComplete(log)
+    if (this.#isVerificationDue(log)) this.#verify(log)
     log.flush() // The previous epoch may have ended between an append and its flush.
     if (this.#node.diverged.isMarked(this.uid)) this.#markedEnd = log.endIndex
   }
@@ -261,16 +256,22 @@ export class LocalReplica {
   #synced(): void {
     const { log } = this
     if (this.#isClosed || log === undefined) return
-    this.#checkComplete(log)
+    if (this.#isVerificationDue(log)) {
+      this.#verify(log)
+      return
+    }
     this.onSynced()
     this.#applyCommit()
     this.#node.turn.hurry()
   }
 
-  #checkComplete(log: StreamLog): void {
-    if (!this.isCurrent || log.syncedIndex < this.#completeAtIndex) return
-    this.#wasComplete = true
-    log.markVerified()
+  #isVerificationDue(log: StreamLog): boolean {
+    return log.isUnverified && this.isCurrent && log.syncedIndex >= this.#completeAtIndex
+  }
+
+  /** The sync is reported afterwards, so that a crash cannot make a log unverified that the leader counts as complete. */
+  #verify(log: StreamLog): void {
+    void log.markVerified().then(() => this.#synced())
   }
 
   #applyCommit(): void {
@@ -285,4 +286,8 @@ export class LocalReplica {
     log.commit(index)
     this.wakeReaders()
   }
+}
+
+function endOf(ranges: readonly StreamDamage[]): number {
+  return ranges.reduce((index, { endIndex }) => Math.max(index, endIndex), 0)
 }

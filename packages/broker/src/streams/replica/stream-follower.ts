@@ -65,12 +65,13 @@ export class StreamFollower {
       if (this.#isClosed) return
       await change()
       const log = await replica.open()
+      if (!this.#isClosed && log.syncedIndex >= this.#confirmableIndex) await log.markVerified()
       if (this.#isClosed) return
       this.#log = log
       replica.becomeCurrent(log, this.#confirmableIndex)
       replica.onSynced = () => this.#send({ kind: 'ack', session: this.#session, syncedIndex: log.syncedIndex })
-      const { endIndex, syncedIndex } = log
-      this.#send({ kind: 'have', session: this.#session, endIndex, syncedIndex, isPartial: log.isUnverified })
+      const { endIndex, syncedIndex, isUnverified, isOnlyCut } = log
+      this.#send({ kind: 'have', session: this.#session, endIndex, syncedIndex, isPartial: isUnverified, isOnlyCut })
     }
     replica.run(task, () => this.#restart())
   }

@@ -6,10 +6,12 @@ import { encodeMarks, MARK_BYTES, SegmentIndex } from './segment-index.ts'
 import { StreamState } from './stream-state.ts'
 
 const NO_BYTES = Buffer.alloc(0)
-/** The file is empty, so that it needs no data block on a full disk. */
-export const UNVERIFIED_FILE = 'unverified'
+/** The files that mark a log as unverified (W5). They are empty, so that they need no data block on a full disk. */
+export const UNVERIFIED_FILES = ['unverified', 'cut'] as const
+/** `cut`: the log may have lost the chunks that its index did not cover yet. `unverified`: it may have lost any. */
+type UnverifiedFile = (typeof UNVERIFIED_FILES)[number]
 
-/** The files of one stream. The directory is created with the first segment. */
+/** The files of one stream. The directory is created with its first file. */
 export class StreamDirectory {
   readonly name: string
   readonly shared: SharedResources
@@ -17,8 +19,10 @@ export class StreamDirectory {
   readonly segments: Segment[] = []
   /** Increases when chunks are removed from the end, which invalidates every position that a reader remembers. */
   truncations = 0
-  /** As `StreamLog.isUnverified`. The file may outlast it, but is durable before any chunk is given up (W5). */
-  isUnverified = false
+  /** Those of `UNVERIFIED_FILES` that exist. */
+  unverifiedFiles = new Set<UnverifiedFile>()
+  /** Increases each time the log is marked as unverified. */
+  markings = 0
   #disk: Disk | undefined = undefined
 
   constructor(name: string, shared: SharedResources) {
@@ -38,10 +42,11 @@ export class StreamDirectory {
     this.#disk ??= await this.shared.disk.subdirectory(this.name)
   }
 
-  async markUnverified(): Promise<void> {
+  async markUnverified(file: UnverifiedFile = 'unverified'): Promise<void> {
+    this.markings += 1
     await this.open()
-    await this.disk.replaceFile(UNVERIFIED_FILE)
-    this.isUnverified = true
+    await this.disk.replaceFile(file)
+    this.unverifiedFiles.add(file)
   }
 
   /** The first segment whose end is past. */

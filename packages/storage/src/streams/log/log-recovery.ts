@@ -4,7 +4,7 @@ import { type Mark, markAt } from '../files/mark.ts'
 import { SEGMENT_HEADER_BYTES, Segment, STREAM_FORMAT, segmentFormat } from '../files/segment.ts'
 import { MARK_BYTES } from '../files/segment-index.ts'
 import { isDamage, readValid, seek, stepsOf } from '../files/segment-scan.ts'
-import { type StreamDirectory, UNVERIFIED_FILE, writeAndSync } from '../files/stream-directory.ts'
+import { type StreamDirectory, UNVERIFIED_FILES, writeAndSync } from '../files/stream-directory.ts'
 import { StreamState } from '../files/stream-state.ts'
 import type { StateReplay } from './state-replay.ts'
 
@@ -22,7 +22,7 @@ export const EMPTY_POSITIONS = { indexedPosition: SEGMENT_HEADER_BYTES, checkpoi
 export async function recoverLog(directory: StreamDirectory, replay: StateReplay): Promise<RecoveredLog> {
   await directory.open()
   const names = await directory.disk.list()
-  directory.isUnverified = names.includes(UNVERIFIED_FILE)
+  directory.unverifiedFiles = new Set(UNVERIFIED_FILES.filter((file) => names.includes(file)))
   const last = await findSegments(directory, names)
   if (last === undefined) return { state: new StreamState(), ...EMPTY_POSITIONS }
   const fileBytes = await directory.disk.sizeOf(last.fileName('segment'))
@@ -63,9 +63,11 @@ async function findSegments(directory: StreamDirectory, names: readonly string[]
     if (next !== undefined) segment.end = markAt(next.start, await directory.disk.sizeOf(segment.fileName('segment')))
   }
   const unused = names.filter((name) => OWN_FILE.test(name) && !used.has(name))
-  // An index beyond the last segment is left by an interrupted change, or by the loss of its segment.
+  // An index beyond the last segment shows that its segment is lost. An interrupted roll leaves an empty one too.
   const isLater = (name: string): boolean => Number.parseInt(name, 10) > (last?.start.index ?? -1)
-  if (unused.some((name) => name.endsWith('.index') && isLater(name))) await directory.markUnverified()
+  for (const index of unused.filter((name) => name.endsWith('.index') && isLater(name))) {
+    await directory.markUnverified((await directory.disk.sizeOf(index)) === 0 ? 'cut' : 'unverified')
+  }
   if (unused.length > 0) await directory.removeFiles(unused)
   return last
 }
@@ -119,7 +121,7 @@ async function recoverTail(directory: StreamDirectory, last: Segment, state: Str
 /** Damage to chunks that were synced but not indexed yet cannot be told from a torn write (W5). */
 async function cutTail(directory: StreamDirectory, last: Segment, fileBytes: number): Promise<void> {
   const { offset, position } = last.end
-  await directory.markUnverified()
+  await directory.markUnverified('cut')
   const fields = { directory: directory.name, offset, bytes: fileBytes - position }
   directory.shared.log.warn('stream log ends with an incomplete or damaged write: removing it', fields)
   await directory.use(last, (file) => file.truncate(position))

@@ -9,6 +9,7 @@
  * W4. A truncation is durable before anything is appended, so a crash cannot bring truncated chunks back.
  * W5. A log is durably marked as unverified before it gives up chunks that may be confirmed: in recovery, in a reset,
  *     and in a truncation that damage forces further back than requested.
+ * W6. A verified log has a segment, even if it has no chunks. A log without one is new or lost, and is unverified.
  */
 import { chunkEndIndex } from '@warren/codec'
 import { present } from '@warren/kernel'
@@ -105,6 +106,14 @@ export class LogWriter {
     if (hadCheckpoint) await directory.removeFiles([last.fileName('checkpoint')])
   }
 
+  /** Creates the first segment if there is none (W6), and removes the marks of W5. */
+  async markVerified(): Promise<void> {
+    const directory = this.#directory
+    if (directory.segments.length === 0) await this.roll()
+    if (directory.unverifiedFiles.size > 0) await directory.removeFiles([...directory.unverifiedFiles])
+    directory.unverifiedFiles.clear()
+  }
+
   /** Whether `saveProgress` has anything to write. */
   hasProgress(isIdle: boolean): boolean {
     const last = this.#directory.segments.at(-1)
@@ -197,7 +206,8 @@ export class LogWriter {
     const last = this.#last()
     this.#directory.truncations += 1
     this.#replay.incomplete.delete(last.start.index)
-    await this.#directory.removeFiles([last.fileName('checkpoint')])
+    // Recovery would take an index that outlasts its segment for the loss of that segment.
+    await this.#directory.removeFiles([last.fileName('checkpoint'), last.fileName('index')])
     await this.#directory.removeSegment(last)
   }
 

@@ -128,9 +128,12 @@ export interface StreamLog {
   readonly isStateIncomplete: boolean
   /**
    * Whether the log may have lost chunks that it had synced, because recovery has cut off its end, or because it was
-   * reset or marked. It stays set, also across restarts, until `markVerified`.
+   * reset or marked. It stays set, also across restarts, until `markVerified`. It is also set while the log has no
+   * segment, because a new log cannot be told from a lost one; mark such a log before copying chunks into it.
    */
   readonly isUnverified: boolean
+  /** Whether the log is unverified only because recovery has removed what may have been a torn write. */
+  readonly isOnlyCut: boolean
   /**
    * Whether the log is compacted and ends so long ago that other replicas may have removed later deletions. If it also
    * lacks committed chunks, it must start over, or it would keep the deleted keys.
@@ -161,8 +164,8 @@ export interface StreamLog {
   commit(index: number): void
   /** Durably sets `isUnverified`. */
   markUnverified(): Promise<void>
-  /** Clears `isUnverified`. After a crash it may be set again. */
-  markVerified(): void
+  /** Durably clears `isUnverified`, unless the log is marked again meanwhile. An empty log gets its first segment. */
+  markVerified(): Promise<void>
   /** The index up to which this log equals another log of the same stream. */
   commonIndex(epochs: readonly EpochStart[], endIndex: number): number
   /** Durably removes the chunks that end after `index`. Nothing may be appended until the promise resolves. */
