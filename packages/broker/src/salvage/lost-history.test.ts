@@ -1,5 +1,5 @@
 import type { Lineage, NodeId, QueueUid } from '@warren/kernel'
-import type { Metadata } from '@warren/model'
+import { type Metadata, REPLICA_SUCCESSION } from '@warren/model'
 import { MemoryDisk } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { forgetHistory, type LostHistory, readLostHistory, rememberHistory, writeHistory } from './lost-history.ts'
@@ -33,7 +33,13 @@ test('of the queues of a lost history those count that the node led, mirrored, o
   ]
   const member = { id: other, running: false, incarnation: 1 }
   // As far as it is looked at.
-  const metadata = { queues: () => queues, members: () => [member], member: () => member } as unknown as Metadata
+  const featureFlags = new Set([REPLICA_SUCCESSION.name])
+  const metadata = {
+    featureFlags,
+    queues: () => queues,
+    members: () => [member],
+    member: () => member,
+  } as unknown as Metadata
   const disk = new MemoryDisk()
   const partedOf = (uid: QueueUid) => (uid === 1 ? [{ node: other, index: 7, incarnation: 1 }] : [])
   await rememberHistory(disk, { self, lineage: 4 as Lineage, incarnation: 1, metadata, partedOf })

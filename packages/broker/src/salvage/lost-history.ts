@@ -4,7 +4,7 @@
  * `saveForSalvage` has saved the messages.
  */
 import type { Disk, Lineage, NodeId, QueueUid } from '@warren/kernel'
-import type { Metadata, QueueRecord } from '@warren/model'
+import { type Metadata, type QueueRecord, REPLICA_SUCCESSION } from '@warren/model'
 import { parseObject } from './salvage-file-facts.ts'
 
 const FILE = 'lost-history.json'
@@ -72,11 +72,7 @@ export async function rememberHistory(disk: Disk, leaving: HistoryToLeave): Prom
   for (const record of metadata?.queues() ?? []) {
     const { uid, vhost, name, leader, epoch, epochs, syncSet } = record
     if (![leader, ...record.mirrors, ...record.parted].includes(self)) continue
-    // A mirror that has restarted may have dropped its messages, as this history told it to.
-    const parted = leaving.partedOf(uid).filter(({ node, incarnation: had }) => {
-      const member = metadata?.member(node)
-      return member?.running === false && member.incarnation === had
-    })
+    const parted = leaving.partedOf(uid).filter((mirror) => metadata && stillHasMessages(metadata, record, mirror))
     const mayHaveMore = record.parted.filter((node) => node !== self && !parted.some((mirror) => mirror.node === node))
     queues.push({ uid, vhost, name, leader, epoch, epochs, syncSet, parted, mayHaveMore })
   }
@@ -84,6 +80,16 @@ export async function rememberHistory(disk: Disk, leaving: HistoryToLeave): Prom
   const isComplete = metadata?.member(self) !== undefined
   const running = [...(metadata?.members() ?? [])].filter((member) => member.running).map(({ id }) => id)
   await writeHistory(disk, { lineage, incarnation, isComplete, running, queues, part: 0 })
+}
+
+/**
+ * A former mirror may have deleted its messages, as this history told it to, if it has restarted or if the record no
+ * longer lists it. The old replica of a finished move is an example.
+ */
+function stillHasMessages(metadata: Metadata, record: QueueRecord, { node, incarnation }: PartedMirror): boolean {
+  const member = metadata.member(node)
+  const listed = metadata.featureFlags.has(REPLICA_SUCCESSION.name) ? record.parted : record.mirrors
+  return member?.running === false && member.incarnation === incarnation && listed.includes(node)
 }
 
 export async function writeHistory(disk: Disk, history: LostHistory): Promise<void> {

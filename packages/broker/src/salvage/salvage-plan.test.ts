@@ -36,7 +36,7 @@ function found(
   mirrors: readonly NodeId[] = [],
 ) {
   const mirroring = { promoteOnFailure: promote, promoteOnShutdown: 'when-synced' }
-  const replicas = { leader, mirrors, syncSet: [leader, ...mirrors] }
+  const replicas = { leader, mirrors, syncSet: [leader, ...mirrors], quorum: [] }
   const record = { ...replicas, epochs, epoch: epochs.at(-1)?.epoch ?? (1 as Epoch), settings: { mirroring } }
   return record as unknown as QueueRecord // The plan looks at these fields alone.
 }

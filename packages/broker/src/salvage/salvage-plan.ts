@@ -9,12 +9,12 @@
  * S2 The winning side declares the other nodes down one by one, and may promote one of them that never really leads. So
  * all later leaders are considered. A node that left the sync set and then followed the lost history has only what that
  * history left it. If the winning side's leader is on the losing side or has crashed, it returns without its unsynced
- * messages, and any other member of its sync set may be promoted first.
+ * messages, and any other member of its sync set, or of a quorum queue's last majority, may be promoted first.
  * S3 Messages of later epochs exist only on the losing side, and their indexes may name other messages on the winning
  * side. They must leave the log.
  */
 import { EPOCH_INDEXES, type NodeId } from '@warren/kernel'
-import { commonEpoch, type QueueRecord } from '@warren/model'
+import { commonEpoch, completeReplicas, type QueueRecord } from '@warren/model'
 import type { LostHistory, LostQueue } from './lost-history.ts'
 
 export interface SalvagePlan {
@@ -46,10 +46,11 @@ export function planSalvage(
   self: NodeId,
 ): SalvagePlan {
   if (found === undefined) return { keepFrom: 0, dropFrom: 0, comparedBelow: 0 }
-  const { leader, epochs, settings, syncSet, mirrors } = found
+  const { leader, epochs, settings, mirrors } = found
+  const eligible = completeReplicas(found)
   const { promoteOnFailure, promoteOnShutdown } = settings.mirroring ?? {}
   const isAnyPromoted = promoteOnFailure === 'always' || promoteOnShutdown === 'always'
-  const leadsOn = leader === self && (isAnyPromoted ? mirrors.length === 0 : syncSet.every((node) => node === self))
+  const leadsOn = leader === self && (isAnyPromoted ? mirrors.length === 0 : eligible.every((node) => node === self))
   // The queue stays on this node. No other node has its messages, unless one led it meanwhile.
   const { epoch: shared } = commonEpoch(lost ?? found, found)
   const isOwn = epochs.every((begun) => begun.epoch <= shared || begun.leader === self)
@@ -63,7 +64,7 @@ export function planSalvage(
   const end = (epoch + 1) * EPOCH_INDEXES
   const later = epochs.filter((begun) => begun.epoch > epoch).map((begun) => begun.leader)
   // The current leader keeps its messages only if it is really running on the winning side (S2).
-  if (leader === self || running.includes(leader) || !isThere(leader)) later.push(leader, ...syncSet)
+  if (leader === self || running.includes(leader) || !isThere(leader)) later.push(leader, ...eligible)
   const mayLack = successor === 'unknown' || isAnyPromoted
   const keptFrom = mayLack ? 0 : Math.min(end, ...later.map((node) => firstLackedBy(node, lost)))
   return { keepFrom: leadsOn ? end : keptFrom, dropFrom: end, comparedBelow: end }

@@ -19,7 +19,7 @@ type Found = Partial<Pick<QueueRecord, 'uid' | 'leader' | 'epoch' | 'epochs' | '
 
 /** As far as it is looked at. */
 function metadataWith(found: readonly Found[]): Metadata {
-  const alone = ({ leader = SELF }: Found) => ({ leader, syncSet: [leader], mirrors: [], parted: [] })
+  const alone = ({ leader = SELF }: Found) => ({ leader, syncSet: [leader], quorum: [], mirrors: [], parted: [] })
   const queues = found.map((queue) => ({ epoch: 1, epochs: [], settings: {}, ...alone(queue), ...queue }))
   const of = { lineage: 5, mayComeYet: () => false, queueByUid: (uid: QueueUid) => queues.find((q) => q.uid === uid) }
   return of as unknown as Metadata
@@ -33,6 +33,7 @@ const LOST = {
       name: `q${uid}`,
       leader: SELF,
       syncSet: [SELF],
+      quorum: [],
       mirrors: [],
       parted: [],
       ...(uid === PART ? { epoch: 2, epochs: [{ epoch: 2, begunAt: 50, leader: SELF }] } : { epoch: 1, epochs: [] }),
