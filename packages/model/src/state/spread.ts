@@ -23,7 +23,7 @@ export function pickSpread(
   count: number,
 ): readonly NodeId[] {
   if (count <= 0) return []
-  if (!hasLabels(state)) return candidates.slice(0, count)
+  if (!hasLabels(state.members.values())) return candidates.slice(0, count)
   const replicas = [...placed]
   const left = [...candidates]
   while (left.length > 0 && replicas.length < placed.length + count) {
@@ -60,7 +60,7 @@ export function moveFrom(state: MetadataState, queue: QueueRecord, from: NodeId)
  * not in sync, and then the newest. The leader need not move: a crowded domain also contains a mirror.
  */
 export function bestMove(state: MetadataState, queue: QueueRecord): ReplicaMove | undefined {
-  if (!hasLabels(state)) return undefined
+  if (!hasLabels(state.members.values())) return undefined
   const newestFirst = queue.mirrors.toReversed()
   const lagging = newestFirst.filter((node) => !queue.syncSet.includes(node))
   let best: ReplicaMove | undefined
@@ -95,7 +95,8 @@ function isSameMachine(one: MemberRecord, other: MemberRecord): boolean {
   return one.machine !== undefined && one.machine === other.machine && one.zone === other.zone
 }
 
-function hasLabels({ members }: MetadataState): boolean {
-  for (const { zone, machine } of members.values()) if (zone !== undefined || machine !== undefined) return true
+/** True if any member has a zone or a machine. */
+export function hasLabels(members: Iterable<MemberRecord>): boolean {
+  for (const { zone, machine } of members) if (zone !== undefined || machine !== undefined) return true
   return false
 }

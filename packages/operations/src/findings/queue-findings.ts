@@ -1,7 +1,15 @@
 /** Derives the findings of one queue from its replicas and its recent rates. The first finding is the main cause. */
 
 import { BURST_FACTOR, type QueueTrend, type StreamDamageFacts } from '@warren/broker'
-import { isBelowMinimum, isInternalQueue, type QueueRecord, replicasMin, servedResource } from '@warren/model'
+import {
+  hasLabels,
+  isBelowMinimum,
+  isInternalQueue,
+  isStream,
+  type QueueRecord,
+  replicasMin,
+  servedResource,
+} from '@warren/model'
 import type { LeaderQueueState } from '../node/node-reports.ts'
 import { type Members, messagesIn, synchronisedMirrors } from '../queues/queue-view.ts'
 import type { Finding, QueueFindingCode, Severity } from './finding.ts'
@@ -35,16 +43,18 @@ export function replicaFindings(record: QueueRecord, members: Members): readonly
   return [...lagging, ...groupSizeFindings(record, members)]
 }
 
-/** Reports a quorum queue or stream with fewer replicas than it was declared with, although nodes are available. */
+/**
+ * Reports a quorum queue or stream with fewer replicas than it was declared with, although nodes are available. Quorum
+ * queues are checked only once a node has a zone or machine, so that an upgrade alone raises no warning.
+ */
 function groupSizeFindings(record: QueueRecord, members: Members): readonly Finding[] {
   const { mirroring } = record.settings
   if (mirroring?.mode !== 'group') return []
   const declared = mirroring.size === Number.MAX_SAFE_INTEGER ? STREAM_REPLICAS_MIN : mirroring.size
   const wanted = Math.min(Math.max(declared, mirroring.target), members.size)
   const replicas = 1 + wantedMirrors(record, members)
-  return replicas < wanted
-    ? [finding(record, 'under_replicated', 'warning', { replicas, replicas_wanted: wanted })]
-    : []
+  if (replicas >= wanted || !(isStream(record) || hasLabels(members.values()))) return []
+  return [finding(record, 'under_replicated', 'warning', { replicas, replicas_wanted: wanted })]
 }
 
 /** `offsets` has the first and last offset of each range. `reason` is set if the whole log cannot be opened. */
