@@ -63,6 +63,8 @@ export type LeaderStatistics = QueueStatistics &
   Partial<QueueWaits> &
   DeduplicationFacts & {
     readonly syncing?: number
+    /** Set while `cancel_sync_queue` keeps the new replica of a move from synchronising. */
+    readonly isMovePaused?: boolean
     readonly replication?: ReplicationFacts
     /** Absent for a queue that is not in use, and from older nodes. */
     readonly recent?: RecentRates

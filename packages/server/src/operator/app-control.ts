@@ -253,6 +253,7 @@ export class RunningApp implements AppControl {
       Object.assign({}, statistics.value, queue?.waits.facts(), queue?.admission.deduplicationFacts),
       contents ? queue?.contents() : undefined,
       syncing === undefined ? undefined : { syncing },
+      queue?.mirrors?.isMovePaused === true ? { isMovePaused: true } : undefined,
       recent === undefined ? undefined : { recent },
       record.settings.type === 'quorum' && queue !== undefined ? { replication: replicationOf(queue) } : undefined,
     )

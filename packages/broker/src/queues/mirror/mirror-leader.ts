@@ -253,6 +253,13 @@ export class MirrorLeader {
     return filling.length
   }
 
+  /** True if the queue's move waits, because an operator has cancelled the synchronisation of the new replica. */
+  get isMovePaused(): boolean {
+    const { move } = this.#queue.record
+    const progress = move === undefined ? undefined : this.#mirrors.get(move.to)
+    return progress?.phase === 'draining' && progress.isWanted === false
+  }
+
   /** The fewest messages sent to any mirror that is being synchronised. Undefined if none is. */
   get syncedCount(): number | undefined {
     const counts = Array.from(this.#mirrors.values()).flatMap(({ filledCount }) => filledCount ?? [])

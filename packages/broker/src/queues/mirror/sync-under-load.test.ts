@@ -80,3 +80,26 @@ test.each([true, false])(
     expect(cluster.record(a, uid).syncSet).toEqual(isFilled ? [a, b] : [a])
   },
 )
+
+test('cancelling the synchronisation pauses a move, and starting it again finishes the move', async () => {
+  const cluster = await QueueCluster.open(a, b, c)
+  const policy = { vhost: VHOST, name: 'ha', pattern: '', applyTo: 'queues', priority: 0 }
+  cluster.shared.commit({ kind: 'setPolicy', ...policy, definition: '{"ha-mode":"exactly","ha-params":2}' })
+  const uid = await cluster.declare('q', a)
+  for (let i = 0; i < 100; i += 1) cluster.publish(a, [cluster.handle(a, uid)], `m${i}`, { bytes: 10_000 })
+  await cluster.quiet()
+  const mirrors = cluster.node(a).directory.localQueue(uid)?.mirrors
+  for (const node of [a, b]) cluster.shared.commit({ kind: 'setFailureDomain', node, zone: 'x' })
+  cluster.network.port(c).hold(a)
+  cluster.shared.commit({ kind: 'spreadReplicas', uid })
+  await cluster.quiet()
+  expect(mirrors?.isMovePaused).toBe(false)
+  mirrors?.cancelSync()
+  cluster.network.port(c).release(a)
+  await pass(cluster, 1)
+  expect(mirrors?.isMovePaused).toBe(true)
+  mirrors?.sync()
+  expect(mirrors?.isMovePaused).toBe(false)
+  await pass(cluster, 5)
+  expect(cluster.record(a, uid)).toMatchObject({ syncSet: [a, c], move: undefined })
+})

@@ -3,8 +3,8 @@ import type { MemberRecord } from '@warren/model'
 import { balancingMoves, type LedQueue } from '@warren/operations'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { IDS, NAMES } from '../../../test-support/fake-app.ts'
-import { declareQueue, foundCluster, mirrorAll } from '../../../test-support/fake-cluster.ts'
+import { IDLE, IDS, NAMES } from '../../../test-support/fake-app.ts'
+import { declared, declareQueue, foundCluster, mirrorAll } from '../../../test-support/fake-cluster.ts'
 import { FakeNode, run } from '../../../test-support/fake-node.ts'
 
 /** Two nodes; this one leads all queues, each with a synchronised mirror on the other but those named `p`. */
@@ -47,6 +47,26 @@ describe('rebalance', () => {
       exitCode: 69,
       text: expect.stringContaining(':invalid_regexp'),
     })
+  })
+
+  test('fails with the name of a queue whose move was paused by cancel_sync_queue', async () => {
+    const node = mirroredNode()
+    const { running } = node
+    mirrorAll(node, '^h', { 'ha-mode': 'exactly', 'ha-params': 2 })
+    declareQueue(node, 'h1')
+    const address = { host: 'c', clusterPort: 1 }
+    running.do({ kind: 'addMember', id: 'id-c', name: 'rabbit@c', role: 'disc', ...address })
+    const { featureFlags } = running.metadata.member(IDS.a)
+    const software = { amqpPort: 2, version: '1', featureFlags }
+    running.do({ kind: 'nodeUp', node: 'id-c', incarnation: 1, hears: [], ...address, ...software })
+    for (const id of [IDS.a, IDS.b]) running.do({ kind: 'setFailureDomain', node: id, zone: 'x' })
+    running.statistics.set(declared(running, 'h1').uid, { ...IDLE, isMovePaused: true })
+    expect((await rebalance(node, 'all')).reply).toEqual({
+      kind: 'error',
+      exitCode: 69,
+      text: "Error:\nsynchronisation of the new replica of queue 'h1' in vhost '/' was cancelled; run sync_queue, then rebalance again",
+    })
+    expect(declared(running, 'h1').move).toEqual({ from: IDS.b, to: 'id-c' })
   })
 
   test('says so when nothing can be decided', async () => {
