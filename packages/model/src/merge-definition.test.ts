@@ -59,7 +59,7 @@ function part(whole: Replica): void {
 }
 /** As a node of the losing side does before it is up. */
 function merge(definitions: Iterable<MergeDefinition> = lost.metadata.recentDefinitions()): void {
-  for (const command of definitions) won.apply(command)
+  for (const command of definitions) won.apply(won.metadata.prepareMerge(command))
 }
 const remove = (name: string): Command => ({ kind: 'deleteQueue', vhost, name: queueName(name), force: false })
 const user = 'al' as UserName

@@ -121,8 +121,12 @@ function removalOf(command: Command): Command | undefined {
   }
 }
 
-export function decideSettleDefinitions(state: MetadataState, { upTo }: SettleDefinitions): Decision {
-  return state.recent.size === 0 ? keep() : change(({ state: { recent } }) => recent.settle(upTo))
+export function decideSettleDefinitions(state: MetadataState, { upTo, sharedUpTo = 0 }: SettleDefinitions): Decision {
+  if (state.recent.size === 0) return keep()
+  return change(({ state: { recent } }) => {
+    recent.settle(upTo)
+    recent.sharedUpTo = Math.max(recent.sharedUpTo, sharedUpTo)
+  })
 }
 
 /**

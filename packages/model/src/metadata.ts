@@ -395,7 +395,9 @@ export class Metadata {
   *recentDefinitions(): Iterable<MergeDefinition> {
     const running = [...this.members()].filter((member) => member.running)
     const side = running.map(({ id, incarnation }) => ({ node: id, incarnation }))
-    for (const { command, seen, isAnew } of this.#state.recent.values()) {
+    const { recent } = this.#state
+    for (const { command, changedAt, seen, isAnew } of recent.values()) {
+      if (changedAt <= recent.sharedUpTo) continue // The winning side has this change, but may have discarded its record.
       const now = currentDefinition(this.#state, command)
       if (now === undefined) continue
       yield {
@@ -406,6 +408,11 @@ export class Metadata {
         side,
       }
     }
+  }
+
+  /** On the winning side: returns a command of the losing side's `recentDefinitions` as it must be proposed. */
+  prepareMerge(merged: MergeDefinition): MergeDefinition {
+    return this.#state.recent.withSharedChanges(merged)
   }
 
   /** True for a proposer whose incarnation has ended. Its session is gone, and no caller waits for the outcome. */

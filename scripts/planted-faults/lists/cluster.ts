@@ -54,9 +54,37 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
   {
     name: 'cluster/salvage-trusts-a-leader-that-may-be-replaced',
     file: 'packages/broker/src/salvage/salvage-plan.ts',
-    original: 'later.push(leader, ...syncSet)',
+    original: 'later.push(leader, ...eligible)',
     faulty: 'later.push(leader)',
     test: 'packages/broker/src/salvage/salvage-plan.test.ts',
+  },
+  {
+    name: 'cluster/salvage-forgets-the-last-majority',
+    file: 'packages/broker/src/salvage/salvage-plan.ts',
+    original: 'completeReplicas(found)',
+    faulty: 'found.syncSet',
+    test: 'packages/sim/src/salvage/replica-move.test.ts',
+  },
+  {
+    name: 'cluster/salvage-counts-on-a-deleted-replica',
+    file: 'packages/broker/src/salvage/lost-history.ts',
+    original: ' && listed.includes(node)',
+    faulty: '',
+    test: 'packages/sim/src/salvage/replica-move.test.ts',
+  },
+  {
+    name: 'cluster/merges-a-change-that-both-sides-have',
+    file: 'packages/model/src/metadata.ts',
+    original: 'changedAt <= recent.sharedUpTo',
+    faulty: 'false',
+    test: 'packages/cluster/src/partition/settling.test.ts',
+  },
+  {
+    name: 'cluster/takes-a-shared-change-for-a-conflict',
+    file: 'packages/model/src/state/recent-definitions.ts',
+    original: 'discarded.length === 0',
+    faulty: 'true',
+    test: 'packages/cluster/src/partition/settling.test.ts',
   },
   {
     name: 'cluster/drops-recovered-messages-before-the-leader-connects',

@@ -28,6 +28,8 @@ export class LeaderDuties {
 
   #settledAtMs = 0
   #isSettling = false
+  /** The changes up to `upTo` were announced as shared by an entry at or before `index`, and are discarded next. */
+  #announced: { readonly upTo: number; readonly index: number } | undefined = undefined
 
   constructor(host: ClusterHost) {
     this.#host = host
@@ -52,25 +54,40 @@ export class LeaderDuties {
     for (const member of metadata.members()) if (member.id !== self.id) this.#judge(member)
   }
 
-  /** Forgets the recent changes that every member has, because no merge after a partition can need them. */
+  /**
+   * Discards the recent changes that every member has, because no merge after a partition can need them. A partition
+   * may keep any entry from some members, so the changes are first announced as shared, and discarded only when every
+   * member has that announcement.
+   */
   #settleDefinitions(): void {
-    const { node, metadata, clock } = this.#host
+    const { metadata, clock } = this.#host
     const { count, since } = metadata.recentChanges
     if (count === 0 || this.#isSettling) return
     const nowMs = clock.nowMs()
-    if (count < SETTLE_COUNT && nowMs - this.#settledAtMs < SETTLE_MS) return
-    let upTo = node.commitIndex
-    for (const { id, running, role } of metadata.members()) {
-      if (id === this.#host.self.id) continue
-      if (!running || !this.#host.hears(id)) return
-      if (role === 'disc') upTo = Math.min(upTo, node.progress(id)?.matchIndex ?? 0)
-    }
-    if (upTo < since) return
+    const announced = this.#announced
+    if (announced === undefined && count < SETTLE_COUNT && nowMs - this.#settledAtMs < SETTLE_MS) return
+    const sharedUpTo = this.#sharedIndex()
+    if (sharedUpTo < (announced?.index ?? since)) return
     this.#settledAtMs = nowMs
     this.#isSettling = true
-    this.#host.propose({ kind: 'settleDefinitions', upTo }, () => {
+    const step = announced === undefined ? { upTo: 0, sharedUpTo } : { upTo: announced.upTo }
+    this.#host.propose({ kind: 'settleDefinitions', ...step }, (outcome) => {
+      const isAnnounced = outcome.ok && announced === undefined
+      this.#announced = isAnnounced ? { upTo: sharedUpTo, index: this.#host.metadata.appliedIndex } : undefined
       this.#isSettling = false
     })
+  }
+
+  /** The last committed index that all disc members have, or 0 while any member is down or unreachable. */
+  #sharedIndex(): number {
+    const { node, metadata, self } = this.#host
+    let index = node.commitIndex
+    for (const { id, running, role } of metadata.members()) {
+      if (id === self.id) continue
+      if (!running || !this.#host.hears(id)) return 0
+      if (role === 'disc') index = Math.min(index, node.progress(id)?.matchIndex ?? 0)
+    }
+    return index
   }
 
   #restoreVote(): void {

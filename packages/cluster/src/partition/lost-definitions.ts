@@ -46,7 +46,7 @@ function decodeLostDefinitions(bytes: Uint8Array): Result<readonly MergeDefiniti
 }
 
 interface MergeOptions {
-  readonly access: Pick<MetadataAccess, 'propose'>
+  readonly access: Pick<MetadataAccess, 'metadata' | 'propose'>
   readonly bytes: Uint8Array
   readonly timers: Timers
   readonly log: Log
@@ -118,7 +118,7 @@ function proposeAll(
       const definition = definitions[sent] as MergeDefinition // Within bounds.
       sent += 1
       open += 1
-      access.propose(definition, (outcome) => told(definition, outcome))
+      access.propose(access.metadata.prepareMerge(definition), (outcome) => told(definition, outcome))
     }
     if (open > 0) return
     if (isDisabled) log.warn('changes from the losing side of a partition not merged: a feature flag is not enabled')

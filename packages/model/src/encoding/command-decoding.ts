@@ -200,8 +200,9 @@ const READERS: Readers = {
     return { kind: 'mergeDefinition', command: readCommand(embedded<'Command'>(message.command)), seen, isAnew, side }
   },
   settleDefinitions(command) {
-    const { upTo } = embedded<'SettleDefinitions'>(command.settleDefinitions)
-    return { kind: 'settleDefinitions', upTo: wireInteger(upTo) }
+    const message = embedded<'SettleDefinitions'>(command.settleDefinitions)
+    const sharedUpTo = wireInteger(message.sharedUpTo ?? 0)
+    return { kind: 'settleDefinitions', upTo: wireInteger(message.upTo), ...(sharedUpTo === 0 ? {} : { sharedUpTo }) }
   },
 }
 

@@ -101,6 +101,7 @@ function readHead(snapshot: Read<'Snapshot'>): MetadataState {
   state.routingGeneration = state.appliedIndex
   state.permissionGeneration = state.appliedIndex
   state.clusterName = snapshot.clusterName
+  state.recent.sharedUpTo = wireInteger(snapshot.sharedUpTo ?? 0)
   for (const item of snapshot.lineages) state.lineages.push(records.readLineage(embedded<'Lineage'>(item)))
   for (const flag of snapshot.featureFlags) state.featureFlags.add(flag)
   for (const item of snapshot.proposers) restoreSession(state, embedded<'ProposerSession'>(item))

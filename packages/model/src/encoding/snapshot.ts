@@ -60,6 +60,7 @@ function gatherParts(state: MetadataState): ((() => Part) | undefined)[] {
     featureFlags: [...state.featureFlags],
     policies: [...state.policies.values()].flatMap((table) => table.records()).map(records.writePolicy),
     operatorPolicies: [...state.operatorPolicies.values()].flatMap((table) => table.records()).map(records.writePolicy),
+    ...(state.recent.sharedUpTo === 0 ? {} : { sharedUpTo: state.recent.sharedUpTo }),
   }
   return [
     () => head,

@@ -3797,6 +3797,9 @@ export namespace warren {
             /** SettleDefinitions upTo. */
             upTo: (number|Long);
 
+            /** SettleDefinitions sharedUpTo. */
+            sharedUpTo?: (number|Long|null);
+
             /**
              * Creates a new SettleDefinitions instance using the specified properties.
              * @param [properties] Properties to set
@@ -3831,6 +3834,9 @@ export namespace warren {
 
                 /** SettleDefinitions upTo */
                 upTo?: (number|Long|null);
+
+                /** SettleDefinitions sharedUpTo */
+                sharedUpTo?: (number|Long|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -3996,6 +4002,9 @@ export namespace warren {
             /** Snapshot parameters. */
             parameters: warren.metadata.Parameter.$Properties[];
 
+            /** Snapshot sharedUpTo. */
+            sharedUpTo?: (number|Long|null);
+
             /**
              * Creates a new Snapshot instance using the specified properties.
              * @param [properties] Properties to set
@@ -4082,6 +4091,9 @@ export namespace warren {
                 /** Snapshot parameters */
                 parameters?: (warren.metadata.Parameter.$Properties[]|null);
 
+                /** Snapshot sharedUpTo */
+                sharedUpTo?: (number|Long|null);
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
@@ -4106,6 +4118,7 @@ export namespace warren {
               operatorPolicies?: warren.metadata.Policy.$Shape[]|null;
               recent?: warren.metadata.RecentDefinition.$Shape[]|null;
               parameters?: warren.metadata.Parameter.$Shape[]|null;
+              sharedUpTo?: number|Long|null;
               $unknowns?: Uint8Array[];
             };
         }

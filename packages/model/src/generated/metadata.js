@@ -9619,6 +9619,7 @@ export const warren = $root.warren = (() => {
              * Properties of a SettleDefinitions.
              * @typedef {Object} warren.metadata.SettleDefinitions.$Properties
              * @property {number|Long|null} [upTo] SettleDefinitions upTo
+             * @property {number|Long|null} [sharedUpTo] SettleDefinitions sharedUpTo
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -9659,6 +9660,23 @@ export const warren = $root.warren = (() => {
             SettleDefinitions.prototype.upTo = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
 
             /**
+             * SettleDefinitions sharedUpTo.
+             * @member {number|Long|null|undefined} sharedUpTo
+             * @memberof warren.metadata.SettleDefinitions
+             * @instance
+             */
+            SettleDefinitions.prototype.sharedUpTo = null;
+
+            // OneOf field names bound to virtual getters and setters
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(SettleDefinitions.prototype, "_sharedUpTo", {
+                get: $util.oneOfGetter($oneOfFields = ["sharedUpTo"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            /**
              * Creates a new SettleDefinitions instance using the specified properties.
              * @function create
              * @memberof warren.metadata.SettleDefinitions
@@ -9692,6 +9710,8 @@ export const warren = $root.warren = (() => {
                     throw $Error("max depth exceeded");
                 if (message.upTo != null && $Object.hasOwnProperty.call(message, "upTo") && (typeof message.upTo === "object" ? message.upTo.low || message.upTo.high : message.upTo !== 0))
                     writer.uint32(/* id 1, wireType 0 =*/8).uint64(message.upTo);
+                if (message.sharedUpTo != null && $Object.hasOwnProperty.call(message, "sharedUpTo"))
+                    writer.uint32(/* id 2, wireType 0 =*/16).uint64(message.sharedUpTo);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -9743,6 +9763,13 @@ export const warren = $root.warren = (() => {
                                 message.upTo = value;
                             else
                                 delete message.upTo;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            message.sharedUpTo = reader.uint64();
+                            message._sharedUpTo = "sharedUpTo";
                             continue;
                         }
                     }
@@ -10001,6 +10028,7 @@ export const warren = $root.warren = (() => {
              * @property {Array.<warren.metadata.Policy.$Properties>|null} [operatorPolicies] Snapshot operatorPolicies
              * @property {Array.<warren.metadata.RecentDefinition.$Properties>|null} [recent] Snapshot recent
              * @property {Array.<warren.metadata.Parameter.$Properties>|null} [parameters] Snapshot parameters
+             * @property {number|Long|null} [sharedUpTo] Snapshot sharedUpTo
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -10033,6 +10061,7 @@ export const warren = $root.warren = (() => {
              *   operatorPolicies?: Array.<warren.metadata.Policy.$Shape>|null;
              *   recent?: Array.<warren.metadata.RecentDefinition.$Shape>|null;
              *   parameters?: Array.<warren.metadata.Parameter.$Shape>|null;
+             *   sharedUpTo?: number|Long|null;
              *   $unknowns?: Array.<Uint8Array>;
              * }} warren.metadata.Snapshot.$Shape
              */
@@ -10212,6 +10241,23 @@ export const warren = $root.warren = (() => {
             Snapshot.prototype.parameters = $util.emptyArray;
 
             /**
+             * Snapshot sharedUpTo.
+             * @member {number|Long|null|undefined} sharedUpTo
+             * @memberof warren.metadata.Snapshot
+             * @instance
+             */
+            Snapshot.prototype.sharedUpTo = null;
+
+            // OneOf field names bound to virtual getters and setters
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(Snapshot.prototype, "_sharedUpTo", {
+                get: $util.oneOfGetter($oneOfFields = ["sharedUpTo"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            /**
              * Creates a new Snapshot instance using the specified properties.
              * @function create
              * @memberof warren.metadata.Snapshot
@@ -10294,6 +10340,8 @@ export const warren = $root.warren = (() => {
                 if (message.parameters != null && message.parameters.length)
                     for (let i = 0; i < message.parameters.length; ++i)
                         $root.warren.metadata.Parameter.encode(message.parameters[i], writer.uint32(/* id 18, wireType 2 =*/146).fork(), _depth + 1).ldelim();
+                if (message.sharedUpTo != null && $Object.hasOwnProperty.call(message, "sharedUpTo"))
+                    writer.uint32(/* id 19, wireType 0 =*/152).uint64(message.sharedUpTo);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -10483,6 +10531,13 @@ export const warren = $root.warren = (() => {
                             if (!(message.parameters && message.parameters.length))
                                 message.parameters = [];
                             message.parameters.push($root.warren.metadata.Parameter.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 19: {
+                            if (wireType !== 0)
+                                break;
+                            message.sharedUpTo = reader.uint64();
+                            message._sharedUpTo = "sharedUpTo";
                             continue;
                         }
                     }

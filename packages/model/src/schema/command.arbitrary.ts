@@ -221,7 +221,9 @@ const nodeCommands: fc.Arbitrary<Command>[] = [
     fc.record({ kind: fc.constant('growReplicas' as const), uid: uids, size: fc.nat(4) }),
   ),
   connections.map((connection): Command => ({ kind: 'connectionClosed', connection })),
-  fc.nat(40).map((upTo): Command => ({ kind: 'settleDefinitions', upTo })),
+  fc
+    .tuple(fc.nat(40), fc.nat(40))
+    .map(([upTo, sharedUpTo]): Command => ({ kind: 'settleDefinitions', upTo, ...(sharedUpTo > 0 && { sharedUpTo }) })),
   fc
     .tuple(fc.integer({ min: 1, max: 3 }), nodes, fc.subarray([hare, mole]), fc.boolean(), incarnations)
     .map(([lineage, node, forgotten, isForced, incarnation]) => {

@@ -333,6 +333,8 @@ export interface MergeDefinition {
 export interface SettleDefinitions {
   readonly kind: 'settleDefinitions'
   readonly upTo: number
+  /** Announces the `upTo` of a later command, and discards nothing. See `RecentDefinitions.sharedUpTo`. */
+  readonly sharedUpTo?: number
 }
 
 export type Command =

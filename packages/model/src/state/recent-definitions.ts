@@ -10,7 +10,7 @@
  * number, because unique names would accumulate while a member is down.
  */
 import type { NodeId, QueueName, VhostName } from '@warren/kernel'
-import type { Command } from '../schema/command.ts'
+import type { Command, MergeDefinition } from '../schema/command.ts'
 import { definitionKey, endsOf, keyOf } from './partition-rules.ts'
 
 export interface RecentDefinition {
@@ -30,6 +30,12 @@ const FLEETING_MAX = 10_000
 const SEEN_MAX = 256
 
 export class RecentDefinitions {
+  /**
+   * Every member has the changes up to this Raft index. Members learn that before any of them discards the changes, so
+   * a merge is correct even if only one side has discarded them (decision 0018). Older nodes do not store the index, so
+   * it only affects what a node proposes: never the outcome of a command, or the state hash.
+   */
+  sharedUpTo = 0
   /** By `definitionKey`, in the order of their last changes. */
   readonly #definitions = new Map<string, RecentDefinition>()
   /** The keys of the definitions that were created and deleted again. */
@@ -55,12 +61,20 @@ export class RecentDefinitions {
     return this.#definitions.get(key)
   }
 
-  /** Yields the identifier of the last change to the definition, and to each of its bindings. */
-  *lastChanges(key: string): Iterable<string> {
+  /** Yields the identifier of the last change to the definition, and to each of its bindings, unless it is after `upTo`. */
+  *lastChanges(key: string, upTo = Number.POSITIVE_INFINITY): Iterable<string> {
     for (const each of [key, ...(this.#bindings.get(key) ?? [])]) {
-      const last = this.#definitions.get(each)?.seen.at(-1)
-      if (last !== undefined) yield last
+      const { seen = [], changedAt = 0 } = this.#definitions.get(each) ?? {}
+      const last = seen.at(-1)
+      if (last !== undefined && changedAt <= upTo) yield last
     }
+  }
+
+  /** Adds the shared changes that the losing side has already discarded. They would otherwise count as conflicts. */
+  withSharedChanges(merged: MergeDefinition): MergeDefinition {
+    const shared = this.lastChanges(definitionKey(merged.command) ?? '', this.sharedUpTo)
+    const discarded = [...shared].filter((change) => !merged.seen.includes(change))
+    return discarded.length === 0 ? merged : { ...merged, seen: [...discarded, ...merged.seen].slice(-SEEN_MAX) }
   }
 
   /**

@@ -4,7 +4,7 @@
  */
 import type { ProposeOutcome } from '@warren/cluster'
 import type { Lineage, QueueName, UserName, VhostName } from '@warren/kernel'
-import type { Command, Metadata, QueueRecord } from '@warren/model'
+import type { Command, Metadata } from '@warren/model'
 import type { ClusterSafety } from '../checkers/cluster-safety.ts'
 import type { World } from '../world/world.ts'
 import type { MetadataNode } from './metadata-node.ts'
@@ -26,7 +26,7 @@ export class MetadataWorkload {
   /** Users whose addition and deletion were both confirmed. A late retry must not bring them back. */
   readonly #dead = new Map<string, Confirmed>()
   /** Queues whose one rename was confirmed, by their first name. */
-  readonly #renamed = new Map<QueueName, Confirmed & Pick<QueueRecord, 'uid' | 'leader'>>()
+  readonly #renamed = new Map<QueueName, Confirmed>()
   /** Queues that were declared once and have had no rename attempt. */
   readonly #toRename = new Set<QueueName>()
   readonly #commands: RandomCommand
@@ -78,10 +78,7 @@ export class MetadataWorkload {
       }
       for (const [first, change] of renamed) {
         // The queue may be gone: it is deleted with the only member that holds it.
-        const queue = metadata.queue(ROOT, first)
-        if (queue?.name !== first || !isOf(change)) continue
-        // A merge may then declare a new queue under its first name (decision 0018).
-        if (queue.uid !== change.uid && metadata.member(change.leader) === undefined) continue
+        if (metadata.queue(ROOT, first)?.name !== first || !isOf(change)) continue
         this.#world.fail(`${name} lost the rename of ${first}, confirmed at ${change.lineage}:${change.index}`)
       }
     }
@@ -157,9 +154,8 @@ export class MetadataWorkload {
     const uid = node.service?.metadata.queue(ROOT, first)?.uid
     if (uid === undefined) return
     const name = `${first}-renamed` as QueueName
-    const leader = node.id
     this.#propose(node, { kind: 'changeQueue', uid, name, arguments: [], forgets: false }, (changed) => {
-      if (changed.ok) this.#renamed.set(first, { ...this.#whereConfirmed(node), uid, leader })
+      if (changed.ok) this.#renamed.set(first, this.#whereConfirmed(node))
     })
   }
 

@@ -1,0 +1,61 @@
+// A partition begins while the leader discards the recent changes, so that the sides remember different changes.
+import { Metadata } from '@warren/model'
+import { expect, test } from 'vitest'
+import { addVhost, TestCluster } from '../../test-support/test-cluster.ts'
+
+const FLAGS = { durable: true, autoDelete: false, exclusive: false, serverNamed: false }
+
+/** Returns a follower's metadata just before and just after the entry that discards a declaration and a new user. */
+function settle() {
+  const cluster = new TestCluster()
+  const [a, b, c] = cluster.running('a', 'b', 'c')
+  a.commit({ kind: 'declareQueue', vhost: '/', name: 'q', ...FLAGS, arguments: [], leader: c.id, mirrors: [] })
+  a.commit({ kind: 'addUser', name: 'u', passwordHash: 'old', tags: [] })
+  const snapshots = new Map()
+  cluster.until(() => {
+    const { metadata } = b.service
+    if (!snapshots.has(metadata.appliedIndex)) snapshots.set(metadata.appliedIndex, metadata.snapshot())
+    return metadata.recentChanges.count === 0
+  }, 'the changes are discarded')
+  const [before, after] = [...snapshots.values()].slice(-2).map((snapshot) => Metadata.restore(snapshot))
+  expect([before.recentChanges.count > 0, after.appliedIndex]).toEqual([true, before.appliedIndex + 1])
+  return { before, after, home: c.id }
+}
+
+function apply(side, command) {
+  const index = side.appliedIndex + 1
+  const proposer = command.kind === 'mergeDefinition' ? 'merge' : command.kind
+  expect(side.apply(index, { proposer, sequence: index, floor: 0, command }).outcome.ok).toBe(true)
+}
+
+function merge(loser, winner) {
+  for (const command of loser.recentDefinitions()) apply(winner, winner.prepareMerge(command))
+}
+
+test('a queue that was deleted with its node stays deleted if only the winning side has discarded its declaration', () => {
+  const { before: loser, after: winner, home } = settle()
+  apply(winner, { kind: 'removeMember', id: home })
+  apply(loser, addVhost('new'))
+  merge(loser, winner)
+  expect([...winner.queues()]).toEqual([])
+  expect(winner.vhost('new')).toBeDefined()
+})
+
+test.each(['winning', 'losing'])(
+  'a later change is merged if only the %s side has discarded the earlier one',
+  (side) => {
+    const { before, after } = settle()
+    const [loser, winner] = side === 'winning' ? [before, after] : [after, before]
+    apply(loser, { kind: 'changePassword', name: 'u', passwordHash: 'new' })
+    merge(loser, winner)
+    expect(winner.user('u')?.passwordHash).toBe('new')
+  },
+)
+
+test("the winning side's later change stays if only the losing side has discarded the earlier one", () => {
+  const { before: winner, after: loser } = settle()
+  apply(loser, { kind: 'changePassword', name: 'u', passwordHash: 'new' })
+  apply(winner, { kind: 'setUserTags', name: 'u', tags: ['monitoring'] })
+  merge(loser, winner)
+  expect(winner.user('u')).toMatchObject({ passwordHash: 'old', tags: ['monitoring'] })
+})
