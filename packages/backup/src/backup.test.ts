@@ -79,7 +79,7 @@ async function site(queues: Record<string, object>, names = ['a']) {
     async backUp(meanwhile = () => {}) {
       const records: Buffer[] = []
       const write = async (bytes: Buffer) => {
-        if (records.push(bytes) === 1) await meanwhile()
+        if (records.push(Buffer.from(bytes)) === 1) await meanwhile()
         return true
       }
       const outcome = await finish(
@@ -253,6 +253,29 @@ test.each(['the mirrors have', 'the mirrors lack'])(
     for (const [from, to] of lanes.map((lane) => lane.split(' '))) cluster.network.port(from).release(to)
     expect((await target.finish(restoring)).ok).toBe(true)
     expect(await target.bodies('q')).toEqual(['1', '2'])
+  },
+)
+
+test.each(['the mirrors have', 'the mirrors lack'])(
+  'a running consumer receives a batch that %s once, although the leader changes',
+  async (which) => {
+    const source = await site({ q: QUORUM })
+    await source.publish('q', ['1', '2'])
+    const records = await source.backUp()
+    const target = await site({ q: QUORUM }, ['a', 'b', 'c'])
+    const { cluster, client } = target
+    await client.call(1, consumeOf('q', 'running', { noAck: true }))
+    const restoring = target.startRestore(records)
+    while (!target.handle('q').notes.get('restore id')?.endsWith(' 2')) await cluster.step()
+    const lanes = (which.endsWith('have') ? ['b a', 'c a'] : ['a b', 'a c']).map((lane) => lane.split(' '))
+    for (const [from, to] of lanes) cluster.network.port(from).hold(to)
+    await cluster.quiet()
+    await cluster.commit({ kind: 'transferLeader', uid: target.record('q').uid, to: 'b' })
+    for (const [from, to] of lanes) cluster.network.port(from).release(to)
+    expect((await target.finish(restoring)).ok).toBe(true)
+    await cluster.pass(1_000)
+    const deliveries = (await client.all()).filter(({ method }) => method.kind === 'basic.deliver')
+    expect(deliveries.map(({ body }) => String(body))).toEqual(['1', '2'])
   },
 )
 

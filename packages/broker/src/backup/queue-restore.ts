@@ -77,8 +77,11 @@ export class QueueRestore {
     queue.renewLease()
     if (missing.length === 0) return entries.length
     queue.note(this.#key, progressText({ done, first: queue.nextIndex, count: missing.length })) // P1
+    queue.pump.notes.beginRestoredBatch() // P4
     for (const entry of missing) this.#add(entry)
-    return (await this.#finishBatch()) ? entries.length - missing.length : undefined
+    const isSafe = await this.#finishBatch()
+    queue.pump.notes.endRestoredBatch()
+    return isSafe ? entries.length - missing.length : undefined
   }
 
   get #text(): string | undefined {

@@ -49,6 +49,13 @@ export const BACKUP_FAULTS: readonly PlantedFault[] = [
     test: SCRIPTED,
   },
   {
+    name: 'backup/delivers-an-unsafe-batch',
+    file: 'packages/broker/src/queues/local/pump/delivery-notes.ts',
+    original: 'reach.ceiling = Math.min(reach.ceiling, lastIndex)',
+    faulty: 'return',
+    test: SCRIPTED,
+  },
+  {
     name: 'backup/forwards-an-unsafe-batch',
     file: 'packages/broker/src/queues/resend/hand-on.ts',
     original: ' || isRestored(index)',

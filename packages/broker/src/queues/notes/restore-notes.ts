@@ -5,6 +5,7 @@
  * tell how much of the batch it has.
  * P2 A batch counts as restored only once it is safe, and no further batch begins before that.
  * P3 The messages of an unsafe batch are not forwarded to the next leader, because the restore sends them again.
+ * P4 Consumers receive a restored message only once the sync set has it, or they would receive it again after P3.
  */
 import type { LogIndex } from '@warren/kernel'
 import type { QueueMachine } from '@warren/queue'

@@ -14,6 +14,7 @@
  * D5 A full disk cannot store the watermark, and only consuming frees it. So deliveries do not wait for a full disk.
  * D6 A mirrored queue with message groups delivers a message only once the sync set has it. Otherwise the next leader
  * could not know which group a consumer holds. A safe watermark proves this for all messages that precede it.
+ * D7 The same holds for any mirrored queue while a restore writes a batch to it (`restore-notes.ts`, P4).
  *
  * Exclusive queues, and transient messages in queues without mirrors, need no watermark, because they are never
  * recovered. Transient mirrored queues have none either: after a leader change all their messages count as delivered.
@@ -80,6 +81,8 @@ export class DeliveryNotes implements ConfirmParts {
   #isWatching = false
   /** A mirror may have an older watermark than this node: see `doubtMirrors`. */
   #isDoubtful = false
+  /** The batches of restores that are not safe yet (D7). */
+  #restoredBatches = 0
   #isClosed = false
 
   constructor(queue: PumpedQueue, pump: NotedPump, dependencies: NotedDependencies) {
@@ -143,8 +146,23 @@ export class DeliveryNotes implements ConfirmParts {
   update(): void {
     const { reach } = this.#machine
     const { mirrors, settings } = this.#queue.record
-    if (mirrors.length === 0 || settings.groupKey === undefined) reach.ceiling = Number.POSITIVE_INFINITY
+    const awaitsMirrors = mirrors.length > 0 && (settings.groupKey !== undefined || this.#restoredBatches > 0)
+    if (!awaitsMirrors) reach.ceiling = Number.POSITIVE_INFINITY
     else if (reach.ceiling === Number.POSITIVE_INFINITY) reach.ceiling = 0
+  }
+
+  /** D7. Call before the batch's first message, and call `endRestoredBatch` whatever its outcome. */
+  beginRestoredBatch(): void {
+    const { reach, lastIndex } = this.#machine
+    this.#restoredBatches += 1
+    if (this.#queue.record.mirrors.length > 0) reach.ceiling = Math.min(reach.ceiling, lastIndex)
+  }
+
+  endRestoredBatch(): void {
+    this.#restoredBatches -= 1
+    if (this.#isClosed) return
+    this.update()
+    this.#pump.mark()
   }
 
   /** Called after the queue has delivered what it may. Returns true if more may be delivered now. */
