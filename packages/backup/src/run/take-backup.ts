@@ -34,7 +34,7 @@ export interface BackupOptions {
   isSelected(queue: QueueRecord): boolean
   /** Called once, right after the snapshot. */
   definitions(): Iterable<DefinitionsPart>
-  /** Resolves to false if the receiver is gone. */
+  /** Resolves to false if the receiver is gone. `bytes` may change afterwards. */
   write(bytes: Buffer): Promise<boolean>
   progress(messages: number, total: number): void
 }

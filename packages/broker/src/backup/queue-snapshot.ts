@@ -30,6 +30,8 @@ import { SnapshotNotes } from './snapshot-notes.ts'
 
 /** A page takes about a millisecond to fill. It ends with the entry that exceeds the size. */
 export const PAGE_BYTES = 262_144
+const WRITER_BYTES = PAGE_BYTES + PAGE_BYTES / 8
+const SPARE_BYTES_MAX = 4 * PAGE_BYTES
 const PAGE_ENTRIES_MAX = 1_024
 /** The first lookup of a page, before the size of its messages is known. */
 const FIRST_ENTRIES = 256
@@ -44,6 +46,7 @@ export interface SealedQueue {
 }
 
 export interface QueuePage {
+  /** Valid until the next page of the queue is read. */
   readonly bytes: Buffer
   readonly messages: number
   /** The committed transactional messages that are omitted, because all their targets have them. */
@@ -69,6 +72,9 @@ export class QueueSnapshot {
   readonly #endings = new Map<number, DeadEnding>()
   readonly #released = new ReleasedMessages()
   readonly #message = new MessageRef()
+  #pass: ReturnType<MessageLog['paging']['singlePass']> | undefined = undefined
+  /** The previous page's memory. A new buffer for each page would cause a full garbage collection every 64 MiB. */
+  #spare: ByteWriter | undefined = undefined
   #sealed: Sealed | undefined = undefined
   /** The snapshot consists of the indexes above `#after`, up to `#last`. */
   #after = 0
@@ -128,7 +134,11 @@ export class QueueSnapshot {
     const { queue, notes } = sealed
     if (isTransactionQueue(queue.record.name)) this.#released.readPlans(queue, this.#last)
     const indexes = this.#indexesAfter(sealed, after)
-    const writer = new ByteWriter(indexes.length === 0 ? 0 : PAGE_BYTES + PAGE_BYTES / 8)
+    this.#pass ??= this.#messageLog.paging.singlePass()
+    this.#pass.pageOutPassed()
+    const writer = this.#spare ?? new ByteWriter(indexes.length === 0 ? 0 : WRITER_BYTES)
+    this.#spare = undefined // A repeated request may arrive while this one waits for the disk.
+    writer.reset()
     let [found, messages, entries] = [0, 0, 0]
     for (const index of indexes) {
       if (writer.length >= PAGE_BYTES) break
@@ -150,6 +160,7 @@ export class QueueSnapshot {
         writeEntry(writer, undefined, false, Number.POSITIVE_INFINITY, { ids: notes.detailsOf(index)?.ids })
       }
     }
+    if (entries > 0 && writer.buffer.length <= SPARE_BYTES_MAX) this.#spare = writer
     this.#entriesPerPage = Math.min(PAGE_ENTRIES_MAX, Math.ceil(entries * 1.25) + 16)
     return ok({ bytes: writer.view(), messages, omitted: found - messages, last: indexes[entries - 1] })
   }
@@ -211,5 +222,6 @@ export class QueueSnapshot {
     if (!isDelayQueue(queue.record.name)) message.depart(wallMs)
     writeEntry(writer, message, isRedelivered, eras.ttlOf(index), details)
     message.dropSource()
+    this.#pass?.visit(at)
   }
 }

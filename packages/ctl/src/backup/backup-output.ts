@@ -10,6 +10,8 @@ export interface BackupOutput {
 }
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
+/** A node on the same disk cannot confirm messages while a sync writes, so the file is synced in small steps. */
+const UNSYNCED_BYTES_MAX = 524_288
 
 /** Rejects if the destination cannot be written. */
 export async function openOutput(file: string): Promise<BackupOutput> {
@@ -42,8 +44,15 @@ async function fileOutput(file: string): Promise<BackupOutput> {
     void rm(partial, { force: true }).finally(() => process.kill(process.pid, signal))
   }
   for (const signal of SIGNALS) process.once(signal, interrupted)
+  let unsyncedBytes = 0
   return {
-    write: (bytes) => handle.appendFile(bytes),
+    async write(bytes) {
+      await handle.appendFile(bytes)
+      unsyncedBytes += bytes.length
+      if (unsyncedBytes < UNSYNCED_BYTES_MAX) return
+      unsyncedBytes = 0
+      await handle.datasync()
+    },
     async complete() {
       await handle.sync()
       await rename(partial, file)

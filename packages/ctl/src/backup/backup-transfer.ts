@@ -2,8 +2,11 @@
 import { createReadStream } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import type { Readable } from 'node:stream'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { setFlagsFromString } from 'node:v8'
 import { errorMessage, ok } from '@warren/kernel'
 import type { DataChannel, ExecuteOptions } from '@warren/rpc/client'
+import { DEFAULT_MIB_PER_SECOND } from '../commands/queues/backup-specs.ts'
 import { isFacts } from '../output/facts.ts'
 import type { Output } from '../output/terminal-safe.ts'
 import type { CtlRun } from '../run/ctl-run.ts'
@@ -12,6 +15,7 @@ import type { Invocation } from '../spec/command-spec.ts'
 import { EXIT_BAD_DATA, EXIT_UNAVAILABLE, EXIT_USAGE } from '../spec/exit-code.ts'
 import { BackupFileWriter, BadBackupFile, BLOCK_BYTES_MAX, decompressBlock, readBlocks } from './backup-file.ts'
 import { type BackupOutput, openOutput } from './backup-output.ts'
+import { RateLimit } from './rate-limit.ts'
 
 type Execute = CtlRun['executeControl']
 type Outcome = Awaited<ReturnType<Execute>>
@@ -24,6 +28,8 @@ export function withBackupFile(invocation: Invocation, run: CtlRun): Execute | u
   const [file = ''] = invocation.arguments
   if (spec.name !== 'backup' && spec.name !== 'restore') return undefined
   return ({ request: { vhost, ...request }, ...given }) => {
+    // V8 counts buffers as heap growth, and would otherwise collect ctl's whole heap for every few MiB of messages.
+    setFlagsFromString('--heap-growing-percent=400')
     const options = { ...given, request: hasVhost === true && vhost !== undefined ? { ...request, vhost } : request }
     return spec.name === 'backup' ? backUpTo(file, options, run) : restoreFrom(file, options, run)
   }
@@ -35,14 +41,20 @@ export function textOutput({ spec, arguments: [file] }: Invocation, output: Outp
 }
 
 async function backUpTo(file: string, options: ExecuteOptions, run: CtlRun): Promise<Outcome> {
+  const { 'mib-per-second': mibPerSecond = DEFAULT_MIB_PER_SECOND, ...forNode } = options.request.options
+  const request = { ...options.request, options: forNode }
+  const limit = new RateLimit(Number(mibPerSecond))
   let output: BackupOutput | undefined
   try {
     const opened = await openOutput(file)
     output = opened
     const writer = new BackupFileWriter((bytes) => opened.write(bytes))
-    const outcome = await transfer(options, run, async (channel) => {
-      for (let bytes = await channel.receive(); bytes !== undefined; bytes = await channel.receive())
+    const outcome = await transfer({ ...options, request }, run, async (channel) => {
+      for (let bytes = await channel.receive(); bytes !== undefined; bytes = await channel.receive()) {
         await writer.add(bytes)
+        const pauseMs = limit.pauseMsAfter(bytes.length, performance.now())
+        if (pauseMs > 0) await sleep(pauseMs)
+      }
     })
     if (!outcome.ok) return explained(outcome, 'backup', 'No backup was written.')
     await writer.end()

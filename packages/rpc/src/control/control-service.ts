@@ -2,6 +2,7 @@
 import { status } from '@grpc/grpc-js'
 import { errorMessage, type Log } from '@warren/kernel'
 import type { ByteStream } from '../streams/byte-stream.ts'
+import { freeBuffer } from '../streams/message-stream.ts'
 import type { ControlHandler, ControlReply, ControlRequest, Json } from './control-handler.ts'
 import { DataChannel } from './data-channel.ts'
 import { decodeFrame, type ExecuteFrame, encodeFrame } from './execute-wire.ts'
@@ -66,7 +67,10 @@ export class ControlService {
   /** Encoding fails for a result that is too large or too deeply nested for JSON. That ends the command, not the node. */
   #send(stream: ByteStream, frame: ExecuteFrame): void {
     try {
-      stream.send(encodeFrame(frame))
+      const message = encodeFrame(frame)
+      // The frames of a backup are freed at once, because V8 runs a full collection for every 64 MiB of buffers.
+      const isFreed = frame.kind === 'data' && message.length === message.buffer.byteLength
+      stream.send(message, isFreed ? () => freeBuffer(message.buffer) : undefined)
     } catch (error) {
       this.#log.error('control command result could not be encoded', { error })
       stream.abort(status.RESOURCE_EXHAUSTED, 'the result is too large or too deeply nested')

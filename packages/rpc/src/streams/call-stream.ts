@@ -4,6 +4,9 @@ import type { PeerAddress } from '@warren/cluster'
 import type { TlsIdentity } from '../tls/tls-identity.ts'
 import type { ByteStream, ByteStreamListener } from './byte-stream.ts'
 
+/** With the default window, a backup would wait for a round trip every 64 KiB. */
+const WINDOW_BYTES = 4 * 1024 * 1024
+
 const CHANNEL_OPTIONS: ChannelOptions = {
   'grpc.use_local_subchannel_pool': 1, // Otherwise streams to one address would share a connection.
   'grpc.keepalive_permit_without_calls': 1,
@@ -11,6 +14,7 @@ const CHANNEL_OPTIONS: ChannelOptions = {
   'grpc.service_config_disable_resolution': 1,
   'grpc.enable_retries': 0,
   'grpc.enable_channelz': 0,
+  'grpc-node.flow_control_window': WINDOW_BYTES,
 }
 
 interface CallOptions {

@@ -29,7 +29,7 @@ export function readMessages(
   stream.on('data', (chunk: Buffer) => {
     if (isBroken) return
     if (options.isBorrowed === true && chunk.buffer !== readBuffer) {
-      freeReadBuffer(readBuffer)
+      freeBuffer(readBuffer)
       readBuffer = chunk.buffer
     }
     const read = reader.read(chunk)
@@ -65,7 +65,7 @@ export function writeMessage(stream: Http2Stream, message: Uint8Array, sent?: ()
  * A data lane is the only stream of its connection and `MessageReader` copies each chunk, so a buffer is unused once a
  * chunk of the next one arrives. Node 20 has no `transfer`.
  */
-function freeReadBuffer(buffer: ArrayBufferLike | undefined): void {
+export function freeBuffer(buffer: ArrayBufferLike | undefined): void {
   if (buffer instanceof ArrayBuffer && buffer.byteLength >= FREED_BYTES_MIN) buffer.transfer?.(0)
 }
 

@@ -110,7 +110,7 @@ export class BackupRun {
       definitions: () => [],
       write: async (bytes) => {
         await this.#pause(sim)
-        return records.push(bytes) > 0
+        return records.push(Buffer.from(bytes)) > 0
       },
       progress: () => {},
     })

@@ -5,12 +5,15 @@ import { badArgument, inSection } from '../../spec/command-spec.ts'
 
 /** The node reports a queue that stalls, so only the size of the backup decides how long these commands take. */
 const WEEK_SECONDS = 604_800
+/** A million messages of 1 KiB take a little over 20 s. */
+export const DEFAULT_MIB_PER_SECOND = 48
 
 export const BACKUP_SPECS = inSection('Maintenance', [
   {
     name: 'backup',
     summary: 'Writes definitions and messages of the running cluster to a file, or to standard output',
-    usage: '<file_path | "-"> [--vhost <vhost>] [--vhost-pattern <pattern>] [--queue-pattern <pattern>]',
+    usage:
+      '<file_path | "-"> [--vhost <vhost>] [--vhost-pattern <pattern>] [--queue-pattern <pattern>] [--mib-per-second <rate>]',
     arguments: [{ name: 'file_path', text: 'file to write; - is standard output' }],
     options: [
       {
@@ -20,6 +23,11 @@ export const BACKUP_SPECS = inSection('Maintenance', [
       {
         flags: '--queue-pattern <pattern>',
         text: 'backs up only the queues and streams that match this regular expression',
+      },
+      {
+        flags: '--mib-per-second <rate>',
+        text: `limits how fast messages are read (default ${DEFAULT_MIB_PER_SECOND}); 0 removes the limit`,
+        isNumber: true,
       },
     ],
     timeoutSeconds: WEEK_SECONDS,

@@ -71,6 +71,11 @@ export class MemoryBudget {
     if (spill.length > 0) this.#spill.write(spill)
   }
 
+  /** Pages out a page ahead of its turn, unless it is in use or would have to be written first. */
+  pageOutIfOnDisk(page: Page): void {
+    if (isEvictable(page) && isOnDisk(page)) this.#pages.pageOut(page)
+  }
+
   /** Returns undefined when the hand wraps around. */
   #next(): Page | undefined {
     this.#hand ??= this.#pages.all()

@@ -227,3 +227,21 @@ test('what transient messages take of the disk goes with them, and with the proc
   await again.log.close()
   await log.close()
 })
+
+test('a single pass pages out the pages behind it, except those of which it reads only a few messages', async () => {
+  const { log } = await open(new MemoryDisk(), 64 * PAGE_BYTES)
+  const positions = await fill(log, 1, 300)
+  const inMemory = () => positions.filter((position) => !log.paging.isPagedOut(position)).length
+  log.maintain()
+  for (const stride of [1, 5]) {
+    const pass = log.paging.singlePass()
+    for (let at = 0; at < positions.length; at += stride) {
+      pass.pageOutPassed()
+      await read(log, positions[at])
+      pass.visit(positions[at])
+    }
+    if (stride === 1) expect(inMemory()).toBeLessThan(positions.length / 4)
+    else expect(inMemory()).toBeGreaterThan(positions.length * 0.9)
+  }
+  await log.close()
+})

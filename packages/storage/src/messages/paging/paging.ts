@@ -15,6 +15,7 @@ import { SpillFiles } from '../segments/spill-files.ts'
 import { MemoryBudget } from './memory-budget.ts'
 import { MessageReader } from './message-reader.ts'
 import { PageReader } from './page-reader.ts'
+import { SinglePass } from './single-pass.ts'
 
 /** The share of the budget for reading ahead of consumers. */
 const AHEAD_SHARE = 0.25
@@ -98,6 +99,11 @@ export class Paging {
   /** See `MessageLog.readSingle`. */
   readSingle(position: Position): Promise<LocatedMessage | undefined> {
     return this.#messageReader.read(position)
+  }
+
+  /** For a reader that needs each message of a backlog once. */
+  singlePass(): SinglePass {
+    return new SinglePass(this.#memory.pages, this.#budget)
   }
 
   /** The file and offset of a paged-out message, for tests. */

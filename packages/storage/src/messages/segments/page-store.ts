@@ -189,6 +189,11 @@ export class PageStore {
     return page
   }
 
+  /** Like `find`, but does not mark the page as recently used. */
+  peek(position: Position): Page | undefined {
+    return this.#pages.get(Math.floor(position / PAGE_SPAN))
+  }
+
   /** In allocation order. Pages may be added and removed during the iteration. */
   all(): MapIterator<Page> {
     return this.#pages.values()
