@@ -27,8 +27,9 @@ let target: ProcessCluster
 
 beforeAll(async () => {
   writeFileSync(join(folder, 'audit.conf'), `log.audit.dir = ${join(folder, 'audit')}\n`)
+  writeFileSync(join(folder, 'paging.conf'), 'message_memory_limit = 4MiB\n')
   ;[source, target] = await Promise.all([
-    startCluster(3, { joined: true, protocols: ['mqtt'] }),
+    startCluster(3, { joined: true, protocols: ['mqtt'], flags: ['--config', join(folder, 'paging.conf')] }),
     startCluster(1, { joined: false, protocols: ['mqtt'], flags: ['--config', join(folder, 'audit.conf')] }),
   ])
 })
@@ -191,7 +192,53 @@ test('a truncated file and a filter without a match are refused, and a failed ba
   const none = await source.node(1).ctl('backup', file, '--queue-pattern', '^absent$')
   expect(none).toMatchObject({ exitCode: 65, stderr: expect.stringContaining("no queue matches '^absent$'") })
   expect(readFileSync(file).equals(bytes)).toBe(true)
-  expect(readdirSync(folder).sort()).toEqual(['all.backup', 'audit', 'audit.conf', 'cut'])
+  expect(readdirSync(folder).sort()).toEqual(['all.backup', 'audit', 'audit.conf', 'cut', 'paging.conf'])
+})
+
+/** Pipes a backup of one queue from the first node of the source into the target. */
+async function copyToTarget(queue: string): Promise<void> {
+  const backup = source.node(1).spawnCtl('backup', '-', '--queue-pattern', `^${queue}$`, '--mib-per-second', '0')
+  const restore = target.node(1).spawnCtl('restore', '-')
+  backup.stdout.pipe(restore.stdin)
+  const exits = await Promise.all([once(backup, 'exit'), once(restore, 'exit')])
+  expect(exits.map(([code]) => code)).toEqual([0, 0])
+}
+
+test('paged-out messages are backed up, and neither that nor listing keeps the first one in memory', async () => {
+  const bodies = Array.from({ length: 1_000 }, () => randomBytes(12_000))
+  const channel = await channelTo(source.node(2))
+  await channel.assertQueue('paged', QUORUM)
+  await send(channel, 'paged', bodies, { timestamp: 1_700_000_000 })
+  // The column is empty while the first message is paged out.
+  const isPagedOut = async () =>
+    (await queueFacts(source.node(2), 'paged', 'head_message_timestamp'))?.head_message_timestamp === ''
+  await until('the first message is paged out', isPagedOut)
+  await copyToTarget('paged')
+  await until('the first message is paged out again', isPagedOut)
+  const restored = await channelTo(target.node(1))
+  expect((await restored.checkQueue('paged')).messageCount).toBe(bodies.length)
+  const messages = await consume(restored, 'paged', bodies.length)
+  expect(messages.every(({ content }, at) => content.equals(bodies[at]))).toBe(true)
+})
+
+test('consumer groups continue at their offsets, even one whose member was connected during the backup', async () => {
+  const group = (name: string, offset: string) => ({ 'x-stream-group': name, 'x-stream-offset': offset })
+  const channel = await channelTo(source.node(2))
+  await channel.assertQueue('grouped', STREAM)
+  await send(channel, 'grouped', ['zero', 'one', 'two'])
+  await channel.prefetch(10)
+  const acknowledge = (message: ConsumeMessage) => String(message.content) !== 'two' && channel.ack(message)
+  await channel.consume('grouped', acknowledge, { arguments: group('billing', 'first') })
+  await channel.consume('grouped', () => {}, { arguments: group('idle', 'first') })
+  const lags = async (node: LocalNode) => {
+    const rows = JSON.parse(await node.mustCtl('list_stream_lag', 'grouped', '--formatter', 'json'))
+    return rows.map((row) => `${row.group} ${row.lag}`).sort()
+  }
+  await expect.poll(() => lags(source.node(1)), { timeout: 30_000 }).toEqual(['billing 1', 'idle 3'])
+  await copyToTarget('grouped')
+  const restored = await channelTo(target.node(1))
+  expect(bodiesOf(await consume(restored, 'grouped', 1, group('billing', 'first')))).toEqual(['two'])
+  expect(bodiesOf(await consume(restored, 'grouped', 3, group('idle', 'next')))).toEqual(['zero', 'one', 'two'])
 })
 
 async function restart(node: LocalNode): Promise<void> {

@@ -1,5 +1,5 @@
 // Operator actions are forwarded in both directions between this checkout and the released version.
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { withChannel } from '@warren/testkit/embedded'
@@ -61,4 +61,13 @@ test('each version runs the actions that the other forwards', { timeout: TEST_MS
       expect(await ctl('list_jobs')).toContain(queue)
     })
   }
+
+  // A backup is refused through either node. The second command is this checkout's ctl against the released node.
+  const file = join(folder, 'refused.backup')
+  const throughReleased = new LocalNode(nodeNumber(nodes, 1).options)
+  expect(await Promise.all([current.ctl('backup', file), throughReleased.ctl('backup', file)])).toMatchObject([
+    { exitCode: 69, stderr: expect.stringContaining("the feature flag 'online_backup' is not enabled") },
+    { exitCode: 69, stderr: expect.stringContaining('the node runs a version without backup') },
+  ])
+  expect(readdirSync(folder).filter((name) => name.startsWith('refused'))).toEqual([])
 })

@@ -1,21 +1,27 @@
 // Measures a backup of a large quorum queue under live traffic: its duration, the confirm latency of that traffic before and
 // during it, and memory. The backup is then restored into a cluster of another size, and compared message by message.
+// `--floor` also measures that latency beside a bare copy of the file, which is the least work that any backup must do.
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync, statSync } from 'node:fs'
+import { open } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { crc32 } from 'node:zlib'
 import { type LocalNode, type ProcessCluster, residentMib, runPerf, startCluster, until } from '@warren/testkit/nodes'
 import { connect } from 'amqplib'
 import { readFlags, wholeNumber } from '../../command-line.ts'
 
-const USAGE = 'Usage: npm run bench -- backup [--messages N] [--size BYTES] [--rate N] [--nodes N] [--restore-nodes N]'
+const USAGE = `Usage: npm run bench -- backup [--messages N] [--size BYTES] [--rate N] [--nodes N] [--restore-nodes N]
+  [--mib-per-second N] [--floor]`
 const QUEUE = 'backlog'
 const QUORUM = { 'x-queue-type': 'quorum' }
 const WINDOW = 2_000
-const BASELINE_MS = 6_000
+/** After the fill, a node pages the backlog out for some seconds, and has yet to compile its code for deliveries. */
+const SETTLE_MS = 8_000
+const BASELINE_MS = 10_000
 /** The load tool starts its process and declares its queue in this time. */
 const START_MS = 1_000
 const WAIT_MS = 600_000
@@ -26,6 +32,8 @@ const flags = readFlags(USAGE, {
   rate: { type: 'string', default: '5000' },
   nodes: { type: 'string', default: '3' },
   'restore-nodes': { type: 'string', default: '1' },
+  'mib-per-second': { type: 'string' },
+  floor: { type: 'boolean', default: false },
 })
 const number = (given: string, min: number, max: number): number => wholeNumber(given, { min, max, usage: USAGE })
 const [count, bodyBytes] = [number(flags.messages, 1, 1e8), number(flags.size, 8, 2 ** 20)]
@@ -97,9 +105,14 @@ async function timedCtl(node: LocalNode, ...args: readonly string[]): Promise<st
 async function measureBackup(cluster: ProcessCluster): Promise<void> {
   const node = cluster.node(1)
   await fill(node)
+  await underLoad(node, () => sleep(SETTLE_MS))
+  const limit = flags['mib-per-second'] === undefined ? [] : ['--mib-per-second', flags['mib-per-second']]
   const before = await underLoad(node, () => sleep(BASELINE_MS))
+  let backupMs = 0
   const during = await underLoad(node, async () => {
-    const facts = await timedCtl(node, 'backup', file)
+    const startedMs = performance.now()
+    const facts = await timedCtl(node, 'backup', file, ...limit)
+    backupMs = performance.now() - startedMs
     console.log(`backup of ${count} messages of ${bodyBytes} bytes on ${nodes} nodes: ${facts}`)
   })
   console.log(`  file: ${Math.round(statSync(file).size / 2 ** 20)} MiB`)
@@ -107,6 +120,23 @@ async function measureBackup(cluster: ProcessCluster): Promise<void> {
   console.log(
     `  p99 confirm latency: ${before.p99} ms before, ${during.p99} ms during: ${(during.p99 / before.p99).toFixed(2)} times`,
   )
+  if (!flags.floor) return
+  const { p99 } = await underLoad(node, () => copyFile(backupMs))
+  console.log(`  p99 confirm latency beside a bare copy: ${p99} ms: ${(p99 / before.p99).toFixed(2)} times`)
+}
+
+/** Reads, checksums, writes and syncs the file's bytes, evenly over `durationMs`. Like ctl, it stores them uncompressed. */
+async function copyFile(durationMs: number): Promise<void> {
+  const [source, target] = await Promise.all([open(file), open(join(folder, 'copy'), 'w')])
+  const [block, { size }, startedMs] = [Buffer.alloc(2 ** 20), statSync(file), performance.now()]
+  for (let at = 0; at < size; at += block.length) {
+    const bytes = block.subarray(0, (await source.read(block, 0, block.length, at)).bytesRead)
+    crc32(bytes)
+    await target.appendFile(bytes)
+    await target.datasync()
+    await sleep(Math.max(0, startedMs + (durationMs * at) / size - performance.now()))
+  }
+  await Promise.all([source.close(), target.close()])
 }
 
 async function measureRestore(cluster: ProcessCluster): Promise<void> {
