@@ -27,17 +27,27 @@ test('a buffer is not reused until every view of it is unpinned', () => {
   expect(spares.take(MIB).buffer === first.buffer).toBe(true)
 })
 
-test('at most 32 MiB are kept, and none while no large message arrives', () => {
-  const spares = new BufferPool()
-  const taken = Array.from({ length: 6 }, () => spares.take(8 * MIB))
-  const reused = () => taken.map(() => spares.take(8 * MIB)).filter((one) => taken.some((t) => t.buffer === one.buffer))
-  for (const buffer of taken) spares.unpin(buffer)
-  const kept = reused()
-  expect(kept.length).toBe(4)
-  for (const buffer of kept) spares.unpin(buffer)
-  spares.releaseUnused()
-  spares.releaseUnused()
-  expect(reused().length).toBe(0)
+test('spares are freed when a whole period has not needed them, and pinned memory is not', () => {
+  const pool = new BufferPool()
+  const taken = Array.from({ length: 6 }, () => pool.take(8 * MIB))
+  const freed = () => taken.filter(({ buffer }) => buffer.detached).length
+  pool.pin(taken[0])
+  for (const buffer of taken) pool.unpin(buffer)
+  pool.releaseUnused()
+  expect(freed()).toBe(0)
+  pool.releaseUnused()
+  expect([freed(), taken[0].length]).toEqual([5, 8 * MIB])
+})
+
+test('above 32 MiB of spares, memory of another size replaces the oldest ones', () => {
+  const pool = new BufferPool()
+  const taken = Array.from({ length: 7 }, () => pool.take(8 * MIB))
+  const freed = () => taken.flatMap(({ buffer }, at) => (buffer.detached ? [at] : []))
+  for (const buffer of taken) pool.unpin(buffer)
+  pool.take(6 * MIB)
+  expect(freed()).toEqual([0])
+  pool.take(40 * MIB)
+  expect(freed()).toEqual([0, 1, 2])
 })
 
 test('a steady small load does not keep the spares of an earlier burst', () => {

@@ -6,10 +6,15 @@
  *    which it received it adds its own. Memory whose pin is never removed is left to the garbage collector.
  * B2 A message's content does not change while its memory is pinned. Only the bytes in front of the content may change,
  *    and only once, by the caller of `adopt`.
+ * B3 Memory without a pin is freed explicitly, because a node that reuses its buffers rarely collects garbage. That
+ *    happens only where the memory could also be reused, or in the periodic call, and never in `unpin`.
  */
 import { assert } from '@warren/kernel'
 
+/** With more spare memory than this, a new allocation replaces spares of other sizes. */
 const SPARE_BYTES_MAX = 32 * 1024 * 1024
+/** The most that one periodic call frees, which takes about 10 ms. */
+const RELEASED_BYTES_MAX = 256 * 1024 * 1024
 /** A reused buffer is at most this much larger than the requested size. */
 const WASTE_FACTOR_MAX = 1.125
 /** Fits a log entry's prefix, a message head and ten durable queues. Each KiB of the message adds one byte. */
@@ -68,23 +73,27 @@ export class BufferPool {
     if (lease === undefined) return
     assert(lease.pins > 0, 'a buffer is unpinned more often than pinned')
     lease.pins -= 1
-    if (lease.pins > 0 || buffer.byteLength > SPARE_BYTES_MAX) return
+    if (lease.pins > 0) return
     lease.isAdoptable = false
     this.#spares.push(buffer)
     this.#spareBytes += buffer.byteLength
-    this.#shrinkTo(SPARE_BYTES_MAX)
   }
 
-  /** Call periodically. Leaves as much to the garbage collector as was not needed since the last call. */
+  /** Call periodically. Frees as much as was not needed since the last call. */
   releaseUnused(): void {
-    this.#shrinkTo(this.#spareBytes - this.#unusedBytes)
+    this.#shrinkTo(this.#spareBytes - Math.min(this.#unusedBytes, RELEASED_BYTES_MAX))
     this.#unusedBytes = this.#spareBytes
   }
 
   #lease(bytes: number, isAdoptable: boolean): ArrayBufferLike {
-    const memory = this.#takeSpare(bytes) ?? Buffer.allocUnsafeSlow(bytes).buffer
+    const memory = this.#takeSpare(bytes) ?? this.#allocate(bytes)
     this.#leases.set(memory, { pins: 1, isAdoptable })
     return memory
+  }
+
+  #allocate(bytes: number): ArrayBuffer {
+    this.#shrinkTo(Math.max(SPARE_BYTES_MAX, this.#spareBytes - bytes))
+    return Buffer.allocUnsafeSlow(bytes).buffer
   }
 
   /** Prefers the most recently used memory, which may still be in the CPU's cache. */
@@ -99,7 +108,11 @@ export class BufferPool {
   }
 
   #shrinkTo(bytes: number): void {
-    while (this.#spareBytes > bytes) this.#spareBytes -= this.#spares.shift()?.byteLength ?? 0
+    while (this.#spareBytes > bytes) {
+      const spare = this.#spares.shift() as ArrayBuffer // There are spare bytes, and `#allocate` made every spare.
+      this.#spareBytes -= spare.byteLength
+      spare.transfer?.(0) // Node 20 has no `transfer` and leaves this to the garbage collector.
+    }
     this.#unusedBytes = Math.min(this.#unusedBytes, this.#spareBytes)
   }
 }
