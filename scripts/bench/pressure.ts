@@ -6,7 +6,7 @@ import { createConnection, type Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { logIn, RawClient } from '@warren/testkit/clients'
 import { type LocalNode, queueFacts, residentMib, runPerf, startCluster, until } from '@warren/testkit/nodes'
-import { connect } from 'amqplib'
+import { connect, type GetMessage } from 'amqplib'
 import { readFlags, stop, wholeNumber } from '../command-line.ts'
 import { StallWatch } from '../scale/stall-watch.ts'
 
@@ -41,6 +41,7 @@ const watch = new StallWatch(cluster.nodes)
 try {
   await phase('nothing else', home, () => sleep(STOPPED_MS))
   if (parts.includes('large')) await largeMessages()
+  if (parts.includes('large')) await changedLargeMessages()
   if (parts.includes('consumers')) await consumers()
   if (parts.includes('replicas')) await replicas()
 } finally {
@@ -81,6 +82,47 @@ async function largeMessages(): Promise<void> {
     await channel.deleteQueue(queue)
     await Promise.all([declaring.close(), connection.close()])
   }
+}
+
+/** The operations that change a message's headers, or keep it for a commit. */
+async function changedLargeMessages(): Promise<void> {
+  const body = Buffer.alloc(LARGE_BYTES, randomBytes(1021))
+  const connection = await connect(home.uri)
+  const channel = await connection.createConfirmChannel()
+  const deadLettering = { deadLetterExchange: '', deadLetterRoutingKey: 'dead' }
+  await channel.assertQueue('counted', { arguments: { 'x-queue-type': 'quorum' }, ...deadLettering })
+  await channel.assertQueue('dead')
+  const take = async (queue: string): Promise<GetMessage> => {
+    for (;;) {
+      const message = await channel.get(queue)
+      if (message === false) await sleep(50)
+      else if (message.content.equals(body)) return message
+      else throw new Error(`the message from '${queue}' has a wrong body`)
+    }
+  }
+  await phase('100 MiB, quorum: taken, requeued and redelivered', home, async () => {
+    channel.sendToQueue('counted', body, { persistent: true })
+    channel.nack(await take('counted'))
+    const delivery = Promise.withResolvers<unknown>()
+    const { consumerTag } = await channel.consume('counted', delivery.resolve)
+    await delivery.promise
+    await channel.cancel(consumerTag)
+  })
+  await phase('100 MiB, quorum: dead-lettered', home, async () => {
+    channel.nackAll(false)
+    channel.ack(await take('dead'))
+  })
+  await phase('100 MiB: published in a transaction', home, async () => {
+    const client = await RawClient.open(home.options.amqpPort)
+    await logIn(client)
+    client.send(1, { kind: 'channel.open' }, { kind: 'tx.select' })
+    client.publish(1, { routingKey: 'dead', body })
+    client.send(1, { kind: 'tx.commit' })
+    channel.ack(await take('dead'))
+    client.destroy()
+  })
+  for (const queue of ['counted', 'dead']) await channel.deleteQueue(queue)
+  await connection.close()
 }
 
 async function consumers(): Promise<void> {

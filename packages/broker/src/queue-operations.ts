@@ -9,11 +9,14 @@ export interface ConsumerSink {
   hasCredit(): boolean
   /** How many deliveries the sink's limits allow now, or Infinity. Absent if the sink cannot tell. */
   room?(): number
+  /** Whether `deliver` may be given a `front` now. */
+  readonly acceptsFront?: boolean
   /**
    * Takes one message. `source` holds its content (wire form) from `contentStart` to `contentEnd` during this call only:
    * the sink copies what it needs. Unless the consumer is no_ack, `index` is to be settled exactly once.
    * `isAsStored` is true if the queue has not changed the content, so that a mirror's copy is the same.
    * `ttlLeftMs` is what remains of the message's own TTL; absent or `NO_TTL` if it has none.
+   * `front` replaces the content's address and header frame (`contentWithFront`), so that a large body is not copied.
    */
   deliver(
     index: LogIndex,
@@ -23,6 +26,7 @@ export interface ConsumerSink {
     contentEnd: number,
     isAsStored?: boolean,
     ttlLeftMs?: number,
+    front?: Buffer,
   ): void
   /** The broker has cancelled the consumer. Its unacknowledged messages stay with it, and settling them is harmless. */
   cancelled(reason: CancelReason): void
@@ -84,6 +88,8 @@ export interface GotMessage {
   readonly source: Buffer
   readonly contentStart: number
   readonly contentEnd: number
+  /** Replaces the content's address and header frame (`contentWithFront`), so that a large body is not copied. */
+  readonly front?: Buffer | undefined
   /** The number of ready messages that remain. */
   readonly remaining: number
 }

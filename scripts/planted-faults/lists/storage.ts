@@ -88,6 +88,20 @@ export const STORAGE_FAULTS: readonly PlantedFault[] = [
     test: 'packages/amqp/src/channel/delivering/large-messages.test.ts',
   },
   {
+    name: 'storage/reuses-the-memory-of-an-uncommitted-message',
+    file: 'packages/session/src/publishing/transaction.ts',
+    original: 'this.#scope.broker.directory.messageLog.buffers.pin(message.source)',
+    faulty: 'message.bodyBytes > 65_536',
+    test: 'packages/amqp/src/channel/delivering/large-messages.test.ts',
+  },
+  {
+    name: 'storage/dead-letters-a-partial-copy',
+    file: 'packages/broker/src/dead-letters/body-copy.ts',
+    original: 'return to === contentEnd',
+    faulty: 'return true',
+    test: 'packages/amqp/src/channel/delivering/large-messages.test.ts',
+  },
+  {
     name: 'storage/adopts-memory-twice',
     file: 'packages/storage/src/messages/segments/buffer-pool.ts',
     original: '    lease.isAdoptable = false\n    lease.pins += 1',

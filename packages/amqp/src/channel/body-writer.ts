@@ -4,9 +4,8 @@
  */
 import {
   contentBodyBytes,
-  contentBodyOffset,
+  contentFrontEnd,
   contentHasFullFrames,
-  contentHeaderOffset,
   FRAME_BODY,
   FRAME_END,
   FRAME_HEAD_BYTES,
@@ -24,11 +23,6 @@ export function isOneCopy(source: Buffer, start: number, end: number, frameBytes
   return end - start < STABLE_CONTENT_BYTES_MIN && contentHasFullFrames(source, start, end, frameBytesMax)
 }
 
-/** The offset of the first body frame. */
-export function bodyOffset(source: Buffer, start: number): number {
-  return contentBodyOffset(source, contentHeaderOffset(source, start))
-}
-
 /** Writes the body frames of a content. With `isDelivery`, large pieces are sent as views and not copied. */
 export function writeBody(
   outbox: Outbox,
@@ -41,7 +35,7 @@ export function writeBody(
 ): void {
   const isStable = isDelivery && end - start >= STABLE_CONTENT_BYTES_MIN
   let bodyLeft = contentBodyBytes(source, start)
-  let storedFrame = bodyOffset(source, start)
+  let storedFrame = contentFrontEnd(source, start)
   let at = storedFrame + FRAME_HEAD_BYTES
   while (storedFrame < end && bodyLeft > 0) {
     const bytes = Math.min(bodyLeft, frameBytesMax - FRAME_OVERHEAD_BYTES)

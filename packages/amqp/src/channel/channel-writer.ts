@@ -1,6 +1,7 @@
 /** Writes the frames of one channel straight into the connection's outbox: methods, deliveries, returns and confirms. */
 import {
   contentFramesEnd,
+  contentFrontEnd,
   contentHasFullFrames,
   deliverPrefix,
   deliveryBytes,
@@ -16,7 +17,7 @@ import {
   writeNack,
 } from '@warren/codec'
 import type { ConfirmSink, DeliverySink, GotMessage, Outbox } from '@warren/session'
-import { bodyOffset, isOneCopy, writeBody } from './body-writer.ts'
+import { isOneCopy, writeBody } from './body-writer.ts'
 
 /** The connection's output, as negotiated in the handshake. */
 export interface FrameOutput {
@@ -53,15 +54,15 @@ export class ChannelWriter implements ConfirmSink {
       this.method({ kind: 'basic.get-empty' })
       return
     }
-    const { source, contentStart: start, redelivered, remaining } = message
+    const { source, contentStart: start, redelivered, remaining, front } = message
     const end = contentFramesEnd(source, message.contentEnd)
     const { outbox, frameBytesMax } = this.#output
     const prefix = this.#getOkPrefix
-    const isWhole = isOneCopy(source, start, end, frameBytesMax)
-    const headEnd = isWhole ? end : bodyOffset(source, start)
-    const bytes = getOkBytes(prefix, start, headEnd)
+    const isWhole = front === undefined && isOneCopy(source, start, end, frameBytesMax)
+    const head = front ?? source.subarray(start, isWhole ? end : contentFrontEnd(source, start))
+    const bytes = getOkBytes(prefix, 0, head.length)
     outbox.reserve(bytes)
-    writeGetOk(outbox.buffer, outbox.offset, prefix, tag, redelivered, remaining, source, start, headEnd)
+    writeGetOk(outbox.buffer, outbox.offset, prefix, tag, redelivered, remaining, head, 0, head.length)
     outbox.advance(bytes)
     if (!isWhole) writeBody(outbox, this.#number, frameBytesMax, source, start, end, true)
   }
@@ -70,7 +71,7 @@ export class ChannelWriter implements ConfirmSink {
     const end = contentFramesEnd(source, contentEnd)
     const { outbox, frameBytesMax } = this.#output
     const isWhole = contentHasFullFrames(source, start, end, frameBytesMax)
-    const headEnd = isWhole ? end : bodyOffset(source, start)
+    const headEnd = isWhole ? end : contentFrontEnd(source, start)
     outbox.append(encodeReturn(this.#number, ReplyCode.noRoute, 'NO_ROUTE', source, start, headEnd))
     if (!isWhole) writeBody(outbox, this.#number, frameBytesMax, source, start, end, false)
   }
@@ -108,12 +109,21 @@ class ConsumerWriter implements DeliverySink {
     const { outbox, frameBytesMax } = this.#output
     const prefix = this.#prefix
     const isWhole = isOneCopy(source, start, end, frameBytesMax)
-    const headEnd = isWhole ? end : bodyOffset(source, start)
+    const headEnd = isWhole ? end : contentFrontEnd(source, start)
     const bytes = deliveryBytes(prefix, start, headEnd)
     outbox.reserve(bytes)
     writeDelivery(outbox.buffer, outbox.offset, prefix, tag, redelivered, source, start, headEnd)
     outbox.advance(bytes)
     if (!isWhole) writeBody(outbox, this.#number, frameBytesMax, source, start, end, true)
+  }
+
+  deliverWithFront(tag: number, redelivered: boolean, front: Buffer, source: Buffer, start: number, end: number): void {
+    const { outbox, frameBytesMax } = this.#output
+    const bytes = deliveryBytes(this.#prefix, 0, front.length)
+    outbox.reserve(bytes)
+    writeDelivery(outbox.buffer, outbox.offset, this.#prefix, tag, redelivered, front, 0, front.length)
+    outbox.advance(bytes)
+    writeBody(outbox, this.#number, frameBytesMax, source, start, contentFramesEnd(source, end), true)
   }
 
   cancelled(): void {

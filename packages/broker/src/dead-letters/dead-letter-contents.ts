@@ -6,6 +6,7 @@
 import type { LogIndex, Position } from '@warren/kernel'
 import type { Endings } from '@warren/queue'
 import type { LocatedMessage, MessageLog } from '@warren/storage'
+import { BodyCopy } from './body-copy.ts'
 
 const AHEAD = 128
 /** No more reads are started while this many are stored, because searching for candidates takes time too. */
@@ -22,6 +23,8 @@ export class DeadLetterContents {
   /** The individually read messages, by index. */
   readonly #apart = new Map<number, Content>()
   #isFetching = false
+  /** For the first waiting message, if it is large. */
+  #bodyCopy: BodyCopy | undefined = undefined
 
   /** `onArrival` is called when the first message may be available. */
   constructor(endings: Endings, messageLog: MessageLog, onArrival: () => void) {
@@ -30,12 +33,13 @@ export class DeadLetterContents {
     this.#onArrival = onArrival
   }
 
-  /** Whether the first waiting message is available. If not, it is read and `onArrival` is called. */
+  /** Whether the first waiting message is available. If not, it is read or copied and `onArrival` is called. */
   isFirstHere(): boolean {
     const first = this.#endings.waitingAt(0)
     if (first === undefined || this.#isFetching) return false
     const position = this.#positionOf(first)
-    if (position === undefined || this.#messageLog.isInMemory(position)) return true
+    if (position === undefined) return true
+    if (this.#messageLog.isInMemory(position)) return this.#copyBody(first, position)
     const content = this.#apart.get(first)
     if (content === 'notRead' || (content === undefined && this.#isNextNear(position))) this.#fetch(position)
     else {
@@ -44,16 +48,38 @@ export class DeadLetterContents {
       if (this.#apart.size >= ENOUGH) this.#forgetGone()
       if (this.#apart.size < ENOUGH) this.#readAhead()
     }
-    return typeof content === 'object'
+    return typeof content === 'object' && this.#copyBody(first, position)
   }
 
   /** Returns the content of the message for which `isFirstHere` returned true. */
   take(index: LogIndex, position: Position): LocatedMessage {
-    const content = this.#apart.get(index)
+    const content = this.#locate(index, position)
     this.#apart.delete(index)
+    return content
+  }
+
+  /** Returns the copy of that message's body, if the message is large. The caller must release it. */
+  takeBodyCopy(index: LogIndex): BodyCopy | undefined {
+    const copy = this.#bodyCopy
+    this.#bodyCopy = undefined
+    return copy?.index === index ? copy : undefined
+  }
+
+  #locate(index: number, position: Position): LocatedMessage {
+    const content = this.#apart.get(index)
     if (typeof content === 'object') return content
     this.#messageLog.locate(position)
     return this.#messageLog.located
+  }
+
+  /** Returns false while a part of a large body is left for the next turn. */
+  #copyBody(index: number, position: Position): boolean {
+    const content = this.#locate(index, position)
+    if (!BodyCopy.isWorthwhile(content)) return true
+    if (this.#bodyCopy?.index !== index) this.#bodyCopy = new BodyCopy(this.#messageLog.buffers, index, content)
+    if (this.#bodyCopy.advance(content)) return true
+    this.#onArrival()
+    return false
   }
 
   #fetch(position: Position): void {

@@ -7,7 +7,14 @@
  *    refused message is back in its place; the target refuses those that were already under way (`RefusedSources`).
  * W3 A message that reaches no queue goes to the retention queue, if `retain-dropped` is set. Otherwise it is dropped.
  */
-import { ByteWriter, contentBodyBytes, contentExchange, type FieldValue, tableLookup } from '@warren/codec'
+import {
+  ByteWriter,
+  contentBodyBytes,
+  contentExchange,
+  contentFrontEnd,
+  type FieldValue,
+  tableLookup,
+} from '@warren/codec'
 import {
   type ExchangeName,
   headHiddenKeys,
@@ -130,6 +137,7 @@ export class DeadLetterWriter {
     const dead = { index, ending, turn }
     const { settings, name } = this.#source.record
     const isRetained = this.#isForDroppedStore(index)
+    const bodyCopy = this.#contents.takeBodyCopy(index)
     const keepDropped = isRetained ? this.#keepDropped.settings : undefined
     if ((isRetained && keepDropped === undefined) || !endings.table.find(index)) {
       this.#leave(dead) // The queue's settings have changed meanwhile, or the message was damaged.
@@ -138,8 +146,7 @@ export class DeadLetterWriter {
     const position = endings.table.takenPosition as Position
     const stored = this.#contents.take(index, position)
     const { buffer, contentStart, contentEnd } = this.#source.annotated(index, stored)
-    const content = this.#content
-    content.reset()
+    this.#content.reset()
     // The exchange of a scheduled message is only looked up.
     const own = name === SCHEDULE_QUEUE ? (contentExchange(buffer, contentStart) as ExchangeName) : undefined
     const facts = {
@@ -152,18 +159,18 @@ export class DeadLetterWriter {
       recentDeaths: headRecentDeaths(stored.buffer, stored.recordStart),
     }
     const write = isDelayQueue(name) ? writeDueMessage : writeDeadLetter
-    const deadLetter = write(buffer, contentStart, contentEnd, facts, content)
-    const bodyBytes = contentBodyBytes(content.buffer, 0)
+    // Annotating an AMQP 1.0 message may change what follows its body.
+    const body = buffer === stored.buffer ? bodyCopy : undefined
+    const end = body === undefined ? contentEnd : contentFrontEnd(buffer, contentStart)
+    const deadLetter = write(buffer, contentStart, end, facts, this.#content)
+    const content = body?.withFront(this.#content.view()) ?? this.#content.view()
+    const bodyBytes = contentBodyBytes(content, 0)
     const route =
       facts.exchange === undefined
         ? routeToRetention(name, keepDropped?.ms)
         : { ...deadLetter, exchange: facts.exchange }
-    this.#publisher.publish(
-      this.#outgoing(dead, deadLetter, route, bodyBytes, isRetained),
-      content.buffer,
-      0,
-      content.length,
-    )
+    this.#publisher.publish(this.#outgoing(dead, deadLetter, route, bodyBytes, isRetained), content, 0, content.length)
+    bodyCopy?.release()
   }
 
   #outgoing(

@@ -57,6 +57,16 @@ export function contentBodyOffset(buffer: Buffer, header: number): number {
   return header + FRAME_OVERHEAD_BYTES + readU32(buffer, header + 3)
 }
 
+/** The end of a content's front, which is its address and its header frame. */
+export function contentFrontEnd(buffer: Buffer, start: number): number {
+  return contentBodyOffset(buffer, contentHeaderOffset(buffer, start))
+}
+
+/** Returns a copy of the content from `start` to `end` of `source`, with `front` in place of its own. */
+export function contentWithFront(front: Buffer, source: Buffer, start: number, end: number): Buffer {
+  return Buffer.concat([front, source.subarray(contentFrontEnd(source, start), end)])
+}
+
 export function contentExchange(buffer: Buffer, start: number): string {
   return buffer.toString('utf8', start + 1, start + 1 + (buffer[start] as number))
 }

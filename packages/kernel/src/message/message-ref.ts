@@ -85,6 +85,16 @@ export class MessageRef {
     this.#arrival = headArrival(source, start)
   }
 
+  /** Refers to the same message as `other`. The caller must keep its source unchanged. */
+  copyFrom(other: MessageRef): void {
+    const { source, contentStart, contentEnd, isPersistent, bodyBytes, priority, ttlMs } = other
+    this.begin(source, contentStart, contentEnd, isPersistent, bodyBytes, priority, ttlMs)
+    this.#headStart = other.#headStart
+    this.#flags = other.#flags
+    this.#arrival = other.#arrival
+    this.#hiddenKeys = other.#hiddenKeys
+  }
+
   /** Hot. Drops the reference to the source buffer, which may be large. */
   dropSource(): void {
     this.source = NO_SOURCE

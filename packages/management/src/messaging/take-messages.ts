@@ -3,6 +3,7 @@ import {
   type BasicProperties,
   contentExchange,
   contentRoutingKey,
+  contentWithFront,
   copyBody,
   readContentProperties,
 } from '@warren/codec'
@@ -39,9 +40,13 @@ interface TakeOptions {
 export function getMessage(session: HttpSession, queue: string, noAck: boolean): Promise<Received | undefined> {
   return session.request<Received | undefined>({ queue }, (channel, done) =>
     channel.get(queue, noAck, (got, tag) => {
-      if (got === undefined) done(undefined)
-      else
-        done({ ...read(tag, got.redelivered, got.source, got.contentStart, got.contentEnd), remaining: got.remaining })
+      if (got === undefined) {
+        done(undefined)
+        return
+      }
+      const { front, source, contentStart: start, contentEnd: end, redelivered, remaining } = got
+      const content = front === undefined ? source.subarray(start, end) : contentWithFront(front, source, start, end)
+      done({ ...read(tag, redelivered, content, 0, content.length), remaining })
     }),
   )
 }

@@ -14,6 +14,8 @@ export interface DeliverySink {
    * with an extension. `ttlLeftMs` is what remains of its `expiration`, or `NO_TTL`.
    */
   deliver(tag: number, redelivered: boolean, source: Buffer, start: number, end: number, ttlLeftMs: number): void
+  /** Like `deliver`, for a large content whose address and header frame are replaced by `front`. */
+  deliverWithFront?(tag: number, redelivered: boolean, front: Buffer, source: Buffer, start: number, end: number): void
   /**
    * If present, it receives the messages of a stream instead of `deliver`: each as the AMQP 1.0 message that is stored,
    * valid only during the call.
@@ -92,6 +94,11 @@ export class Consumer implements ConsumerSink, EntrySink {
     return this.credit?.left ?? this.#deliveries.roomFor(this)
   }
 
+  /** The firehose needs the content in one piece. */
+  get acceptsFront(): boolean {
+    return this.sink.deliverWithFront !== undefined && !this.#deliveries.tap.isOn
+  }
+
   deliver(
     index: LogIndex,
     redelivered: boolean,
@@ -100,6 +107,7 @@ export class Consumer implements ConsumerSink, EntrySink {
     contentEnd: number,
     _isAsStored?: boolean,
     ttlLeftMs: number = NO_TTL,
+    front?: Buffer,
   ): void {
     if (this.#isStopped) {
       // The message was in flight when the client cancelled.
@@ -109,7 +117,8 @@ export class Consumer implements ConsumerSink, EntrySink {
     const tag = this.#deliveries.nextTag(this.options.noAck ? undefined : this.source, index)
     if (redelivered) this.#deliveries.redelivered += 1
     this.credit?.use()
-    this.sink.deliver(tag, redelivered, source, contentStart, contentEnd, ttlLeftMs)
+    if (front === undefined) this.sink.deliver(tag, redelivered, source, contentStart, contentEnd, ttlLeftMs)
+    else this.sink.deliverWithFront?.(tag, redelivered, front, source, contentStart, contentEnd)
     if (!this.options.noAck) this.#deliveries.rememberId(tag, this.source.queue, source, contentStart)
     this.delivered += 1
     this.source.typeCounts?.consumed(this.options.noAck, redelivered)

@@ -4,6 +4,7 @@
  */
 
 import { contentMessageId, type GotMessage, type QueueHandle, type SettleOutcome } from '@warren/broker'
+import { contentWithFront } from '@warren/codec'
 import { assert, type LogIndex, present, type QueueUid } from '@warren/kernel'
 import type { ChannelTap } from '../events/channel-tap.ts'
 import type { DeliveryCounts } from '../node/delivery-counts.ts'
@@ -207,11 +208,14 @@ export class Deliveries {
       queue.countGotNoAck()
     } else this.got += 1
     const tag = this.nextTag(noAck ? undefined : this.#getSource(queue), message.index)
-    const { source, contentStart: start, contentEnd: end, redelivered } = message
+    const { source, contentStart: start, contentEnd: end, redelivered, front } = message
     if (redelivered) this.redelivered += 1
     if (!noAck) this.rememberId(tag, queue, source, start)
     counts?.answered(noAck, redelivered)
-    if (this.tap.isOn) this.tap.delivered(queue, redelivered, source, start, end)
+    if (this.tap.isOn) {
+      const content = front === undefined ? source.subarray(start, end) : contentWithFront(front, source, start, end)
+      this.tap.delivered(queue, redelivered, content, 0, content.length)
+    }
     return tag
   }
 

@@ -15,7 +15,7 @@ import {
   type QueueHandle,
   type SettleOutcome,
 } from '@warren/broker'
-import { contentStartOf, MessageRef, NO_TTL } from '@warren/kernel'
+import { MessageRef, NO_TTL } from '@warren/kernel'
 import type { Deliveries } from '../consuming/deliveries.ts'
 import { Refusal } from '../node/session-error.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
@@ -23,7 +23,8 @@ import type { ChannelScope } from '../requests/channel-scope.ts'
 interface HeldPublish {
   readonly targets: readonly QueueHandle[]
   readonly isMandatory: boolean
-  readonly record: Buffer
+  /** A copy of the record, or a large message that is pinned in the memory that received it. */
+  readonly held: Buffer | MessageRef
   /** Counted from the commit; `NO_TTL` if no exchange delays the message. */
   readonly delayMs: number
   /** The transaction also settles the message with the same deduplication id in each of `targets`. */
@@ -62,14 +63,28 @@ export class Transaction {
   }
 
   publish(targets: readonly QueueHandle[], isMandatory: boolean, message: MessageRef, delayMs: number): void {
-    const record = Buffer.allocUnsafeSlow(message.recordBytes)
-    message.write(record, 0)
-    this.#publishes.push({ targets, isMandatory, record, delayMs })
-    this.#heldBytes += record.length
-    const error = this.#scope.host.holdBytes(record.length)
+    this.#publishes.push({ targets, isMandatory, held: this.#hold(message), delayMs })
+    this.#heldBytes += message.recordBytes
+    const error = this.#scope.host.holdBytes(message.recordBytes)
     if (error === undefined) return
     this.refuse()
     throw new Refusal(error)
+  }
+
+  #hold(message: MessageRef): Buffer | MessageRef {
+    if (this.#scope.broker.directory.messageLog.buffers.pin(message.source)) {
+      const pinned = new MessageRef()
+      pinned.copyFrom(message)
+      return pinned
+    }
+    const record = Buffer.allocUnsafeSlow(message.recordBytes)
+    message.write(record, 0)
+    return record
+  }
+
+  #unpin(publishes: readonly HeldPublish[]): void {
+    const { buffers } = this.#scope.broker.directory.messageLog
+    for (const { held } of publishes) if (held instanceof MessageRef) buffers.unpin(held.source)
   }
 
   /** A publish was not accepted, so the commit has to fail. */
@@ -104,18 +119,17 @@ export class Transaction {
     const publishes = this.#withReplacements()
     const settlements = this.#settlements
     const annotated = this.#annotations
-    this.rollback()
+    const pinned = this.#reset()
     const { host, broker, sink } = this.#scope
     this.#scope.begin()
     const parts = new CommitParts(publishes.length)
     const message = new MessageRef()
     publishes.forEach((publish, index) => {
-      const { record } = publish
-      message.read(record, 0, record.length)
+      readHeld(publish, message)
       if (publish.isReplacement) message.markAsReplacement()
       const targets = this.#current(publish.targets)
       if (publish.isMandatory && isNoneUp(targets)) {
-        sink.returned(0, record, message.contentStart, record.length)
+        sink.returned(0, message.source, message.contentStart, message.contentEnd)
       }
       if (targets.length === 0) {
         parts.expect(index, 0)
@@ -124,6 +138,7 @@ export class Transaction {
       const gate = publishDelayed(broker.dispatcher, targets, message, publish.delayMs, parts, index)
       if (gate !== undefined) host.waitAtGate(gate)
     })
+    this.#unpin(pinned)
     const settle = (): void => {
       for (const [tag, annotations] of annotated) this.#deliveries.annotate(tag, annotations)
       for (const { tag, outcome } of settlements) this.#deliveries.settle(tag, false, outcome)
@@ -157,8 +172,10 @@ export class Transaction {
       if (delivered !== undefined) removed.add(`${delivered.uid} ${delivered.id}`)
     }
     if (removed.size === 0) return this.#publishes
+    const message = new MessageRef()
     return this.#publishes.flatMap((publish): readonly HeldPublish[] => {
-      const id = contentMessageId(publish.record, contentStartOf(publish.record, 0))
+      readHeld(publish, message)
+      const id = contentMessageId(message.source, message.contentStart)
       const replaced = publish.targets.filter(({ record }) => id !== undefined && removed.delete(`${record.uid} ${id}`))
       if (replaced.length === 0) return [publish]
       const others = publish.targets.filter((target) => !replaced.includes(target))
@@ -180,6 +197,12 @@ export class Transaction {
 
   /** Discards the buffered work. Deliveries that were settled in it remain unacknowledged and are not requeued. */
   rollback(): void {
+    this.#unpin(this.#reset())
+  }
+
+  /** Starts the next transaction. Returns the publishes of this one, which the caller must unpin. */
+  #reset(): readonly HeldPublish[] {
+    const publishes = this.#publishes
     this.#publishes = []
     this.#settlements = []
     this.#annotations = []
@@ -187,7 +210,13 @@ export class Transaction {
     this.#isRefused = false
     this.#scope.host.holdBytes(-this.#heldBytes)
     this.#heldBytes = 0
+    return publishes
   }
+}
+
+function readHeld({ held }: HeldPublish, message: MessageRef): void {
+  if (held instanceof MessageRef) message.copyFrom(held)
+  else message.read(held, 0, held.length)
 }
 
 /** Counts the parts of all publishes of one commit. */

@@ -1,4 +1,4 @@
-import { plainToTable } from '@warren/codec'
+import { plainToTable, tableToPlain } from '@warren/codec'
 import { expect, test } from 'vitest'
 import { BrokerCluster } from '../../../test-support/broker-cluster.ts'
 import { bindOf, consumeOf } from '../../../test-support/test-client.ts'
@@ -145,4 +145,74 @@ test("stalled consumers on a mirror's node share one allowance above their byte 
   await cluster.quiet()
   await stall('first', 0)
   expect(await readyIn('first')).toBe(1)
+})
+
+async function openChannel(cluster: BrokerCluster, node: string) {
+  const client = await cluster.open(node)
+  await client.channel(1)
+  return client
+}
+
+test.each(['a', 'b'])('a large message of a quorum queue has its delivery count, through node %s', async (node) => {
+  const cluster = await BrokerCluster.open(['a', 'b'])
+  const [near, client] = [await openChannel(cluster, 'a'), await openChannel(cluster, node)]
+  await near.declareQueue(1, 'q', { durable: true, arguments: plainToTable({ 'x-queue-type': 'quorum' }) })
+  await near.call(1, { kind: 'confirm.select', noWait: false })
+  // The first fits one record of a lane, and the second is sent on demand.
+  for (const body of [bodyOf(0, 70_000), bodyOf(1, 600_000)]) {
+    const check = ({ properties, body: received }, count: number): void => {
+      expect(tableToPlain(properties.headers)).toEqual({ own: 'kept', 'x-delivery-count': count })
+      expect(received.equals(body)).toBe(true)
+    }
+    near.publish(1, 'q', body, { properties: { headers: plainToTable({ own: 'kept' }) } })
+    await near.next()
+    const got = await client.call(1, { kind: 'basic.get', queue: 'q', noAck: false })
+    check(got, 0)
+    await client.call(1, consumeOf('q', 't', { noAck: true }))
+    check(await client.call(1, { kind: 'basic.reject', deliveryTag: got.method.deliveryTag, requeue: true }), 1)
+    await client.call(1, { kind: 'basic.cancel', consumerTag: 't', noWait: false })
+  }
+})
+
+test('large messages are dead-lettered intact and in order, and another queue keeps the originals', async () => {
+  const cluster = await BrokerCluster.open(['a'])
+  const client = await openChannel(cluster, 'a')
+  const table = { 'x-message-ttl': 100, 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'dead' }
+  await client.declareQueue(1, 'dying', { arguments: plainToTable(table) })
+  for (const queue of ['dead', 'kept']) await client.declareQueue(1, queue)
+  for (const queue of ['dying', 'kept']) await client.call(1, bindOf(queue, 'amq.fanout', ''))
+  // The first is copied in two steps. The death record of the last repeats its CC keys, and outgrows the copy's room.
+  const bodies = [4_300_000, 100, 70_000, 70_000].map((bytes, number) => bodyOf(number, bytes))
+  const keys = Array.from({ length: 30 }, (_, at) => `${at}`.padEnd(200))
+  for (const body of bodies) {
+    const properties = { headers: plainToTable(body === bodies[3] ? { CC: keys } : {}) }
+    client.publish(1, '', body, { exchange: 'amq.fanout', properties })
+  }
+  await cluster.quiet()
+  await cluster.pass(1_000)
+  for (const [queue, reason] of [['dead', 'expired'], ['kept']]) {
+    for (const body of bodies) {
+      const got = await client.call(1, { kind: 'basic.get', queue, noAck: true })
+      expect(tableToPlain(got.properties.headers)['x-first-death-reason']).toBe(reason)
+      expect(got.body.equals(body)).toBe(true)
+    }
+  }
+})
+
+test('a large message that waits for its commit is not overwritten by later ones', async () => {
+  const cluster = await BrokerCluster.open(['a'])
+  const client = await openChannel(cluster, 'a')
+  await client.declareQueue(1, 'q')
+  await client.call(1, { kind: 'tx.select' })
+  for (const [kind, first] of [
+    ['tx.rollback', 0],
+    ['tx.commit', 2],
+    ['tx.commit', 4],
+  ]) {
+    for (const number of [first, first + 1]) client.publish(1, 'q', bodyOf(number, 200_000))
+    await client.call(1, { kind })
+  }
+  await client.call(1, consumeOf('q', 't', { noAck: true }))
+  const received = await client.all()
+  expect(received.map(({ body }, at) => body.equals(bodyOf(at + 2, 200_000)))).toEqual([true, true, true, true])
 })

@@ -199,12 +199,9 @@ export class ConsumerRegistry {
     const { countsDeliveries } = QUEUE_TYPES[this.#queue.record.settings.type]
     this.#pump.mark()
     this.#host.traces?.handedOut(index, position, redelivered, {})
-    const {
-      buffer: source,
-      contentStart,
-      contentEnd,
-    } = this.#host.locate(index, position, redelivered, countsDeliveries)
-    done(ok({ index, redelivered, source, contentStart, contentEnd, remaining }))
+    const content = this.#host.locate(index, position, redelivered, countsDeliveries, true)
+    const { buffer: source, contentStart, contentEnd, front } = content
+    done(ok({ index, redelivered, source, contentStart, contentEnd, front, remaining }))
     if (noAck && this.settle(index, 'ack')) this.#pump.markIfBusy()
   }
 }

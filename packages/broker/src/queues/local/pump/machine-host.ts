@@ -2,7 +2,7 @@
  * Carries out the queue machine's decisions about single messages: passes a message to its consumer, records a requeue,
  * and removes a finished message from the log and the mirrors. `QueuePump` decides when the machine runs.
  */
-import { ByteWriter } from '@warren/codec'
+import { ByteWriter, contentFrontEnd } from '@warren/codec'
 import type { Clock, LogIndex, Position } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import { type Ending, type MessageFeed, type QueueConsumer, type QueueHost, QueueMachine } from '@warren/queue'
@@ -35,6 +35,12 @@ export type WatchEndings = (queue: PumpedQueue, index: LogIndex, position: Posit
  * `demoted`: the messages now belong to a replica on this node. `moved`: they live on other nodes only.
  */
 export type QueueEnd = 'deleted' | 'demoted' | 'moved'
+
+/** For `front`, see `ConsumerSink.deliver`. */
+type ClientContent = Content & { readonly front?: Buffer }
+
+/** The body of a smaller message is copied behind its new headers. */
+const SEPARATE_FRONT_BYTES_MIN = 65_536
 
 export class MachineHost implements QueueHost<LocalRequest> {
   readonly machine: QueueMachine<LocalRequest>
@@ -73,28 +79,32 @@ export class MachineHost implements QueueHost<LocalRequest> {
 
   /** Hot. */
   deliver(consumer: QueueConsumer<LocalRequest>, index: LogIndex, position: Position, redelivered: boolean): void {
-    const content = this.locate(index, position, redelivered, false)
+    const { sink } = consumer
+    const content = this.locate(index, position, redelivered, false, redelivered && sink.acceptsFront === true)
     const { located } = this.#dependencies.messageLog
-    const { buffer, contentStart, contentEnd } = content
+    const { buffer, contentStart, contentEnd, front } = content
     const ttlLeftMs = this.waits.ttlLeftMs(located)
-    consumer.sink.deliver(index, redelivered, buffer, contentStart, contentEnd, content === located, ttlLeftMs)
+    sink.deliver(index, redelivered, buffer, contentStart, contentEnd, content === located, ttlLeftMs, front)
   }
 
   /**
    * Hot. The content as a client receives it, valid until the next call. It has the header `x-delivery-count` if the
    * queue has counted a requeue, or if `alwaysCounts` is set.
    */
-  locate(index: LogIndex, position: Position, redelivered: boolean, alwaysCounts: boolean): Content {
+  locate(
+    index: LogIndex,
+    position: Position,
+    redelivered: boolean,
+    alwaysCounts: boolean,
+    acceptsFront: boolean,
+  ): ClientContent {
     const { messageLog } = this.#dependencies
     messageLog.locate(position)
     const { located } = messageLog
     if (!redelivered) this.waits.ended(located)
     const returns = redelivered ? this.machine.returns.of(index) : 0
     const content = redelivered ? this.annotated(index, located) : located
-    if (returns === 0 && !alwaysCounts) return content
-    const counted = new ByteWriter()
-    writeWithDeliveryCount(content.buffer, content.contentStart, content.contentEnd, returns, counted)
-    return { buffer: counted.buffer, contentStart: 0, contentEnd: counted.length }
+    return returns === 0 && !alwaysCounts ? content : withDeliveryCount(content, returns, acceptsFront)
   }
 
   /** The content with the annotations that consumers have added, or `stored` itself. */
@@ -142,4 +152,15 @@ export class MachineHost implements QueueHost<LocalRequest> {
     this.end = end
     this.traces?.close(end)
   }
+}
+
+function withDeliveryCount(content: Content, count: number, acceptsFront: boolean): ClientContent {
+  const { buffer, contentStart, contentEnd } = content
+  const counted = new ByteWriter()
+  if (acceptsFront && contentEnd - contentStart >= SEPARATE_FRONT_BYTES_MIN) {
+    writeWithDeliveryCount(buffer, contentStart, contentFrontEnd(buffer, contentStart), count, counted)
+    return { buffer, contentStart, contentEnd, front: counted.view() }
+  }
+  writeWithDeliveryCount(buffer, contentStart, contentEnd, count, counted)
+  return { buffer: counted.buffer, contentStart: 0, contentEnd: counted.length }
 }

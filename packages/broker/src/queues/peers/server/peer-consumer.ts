@@ -3,7 +3,7 @@
  * credit returns when the remote sink has taken a message. Message credit returns then too, or with the settlement
  * (`isCreditedWhenTaken`). Link credit never returns by itself: the peer grants and withdraws it.
  */
-import { writeU32, writeU64 } from '@warren/codec'
+import { contentFrontEnd, writeU32, writeU64 } from '@warren/codec'
 import { type LogIndex, NO_TTL } from '@warren/kernel'
 import type { CancelReason, ConsumerSink } from '../../../queue-operations.ts'
 import type { LocalConsumer } from '../../local/consumer-registry.ts'
@@ -47,6 +47,7 @@ export class PeerConsumer implements ConsumerSink {
   readonly id: number
   readonly held: HeldMessages
   readonly isCreditedWhenSettled: boolean
+  readonly acceptsFront = true
   /** Set once the queue has accepted the consumer. */
   handle: LocalConsumer | undefined = undefined
   readonly #lane: PeerLane
@@ -101,8 +102,10 @@ export class PeerConsumer implements ConsumerSink {
     contentEnd: number,
     isAsStored = false,
     ttlLeftMs: number = NO_TTL,
+    front?: Buffer,
   ): void {
-    const bytes = contentEnd - contentStart
+    const restStart = front === undefined ? contentStart : contentFrontEnd(source, contentStart)
+    const bytes = (front?.length ?? 0) + contentEnd - restStart
     this.#messages -= 1
     this.#bytes -= bytes
     if (this.#bytes < 0) this.#excess.bytes += Math.min(bytes, -this.#bytes)
@@ -113,7 +116,7 @@ export class PeerConsumer implements ConsumerSink {
     const writer = this.#lane.writer
     const hasTtl = ttlLeftMs !== NO_TTL && this.#readsTtl
     const headerBytes = hasTtl ? DELIVER_HEADER_BYTES + DELIVER_TTL_BYTES : DELIVER_HEADER_BYTES
-    writer.begin(KIND_DELIVER, headerBytes + (isThere ? 4 : bytes), isThere ? 0 : bytes)
+    writer.begin(KIND_DELIVER, headerBytes + (isThere ? 4 : bytes), isThere ? 0 : contentEnd - restStart)
     const at = writer.offset
     writeU32(writer.buffer, at, this.id)
     writeU64(writer.buffer, at + 4, index)
@@ -123,7 +126,10 @@ export class PeerConsumer implements ConsumerSink {
     if (isThere) {
       writeU32(writer.buffer, at + headerBytes, bytes)
       writer.end()
-    } else writer.endWithContent(source, contentStart, contentEnd)
+    } else {
+      front?.copy(writer.buffer, at + headerBytes)
+      writer.endWithContent(source, restStart, contentEnd)
+    }
     this.#mark()
   }
 

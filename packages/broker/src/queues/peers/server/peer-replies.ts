@@ -1,5 +1,5 @@
 /** Writes the replies to a peer's requests: one for each request, and none after the session has ended. */
-import { ByteWriter, writeU32, writeU64 } from '@warren/codec'
+import { ByteWriter, contentFrontEnd, writeU32, writeU64 } from '@warren/codec'
 import type { QueueUid, Result } from '@warren/kernel'
 import type { GotMessage, QueueError } from '../../../queue-operations.ts'
 import { writeRecord } from '../../wire/outgoing-settles.ts'
@@ -58,8 +58,10 @@ export class PeerReplies {
       return
     }
     const writer = this.#lane.writer
-    const contentBytes = got.contentEnd - got.contentStart
-    writer.begin(KIND_GOT_REPLY, GOT_REPLY_HEADER_BYTES + contentBytes, contentBytes)
+    const { front, source, contentStart, contentEnd } = got
+    const restStart = front === undefined ? contentStart : contentFrontEnd(source, contentStart)
+    const restBytes = contentEnd - restStart
+    writer.begin(KIND_GOT_REPLY, GOT_REPLY_HEADER_BYTES + (front?.length ?? 0) + restBytes, restBytes)
     const { buffer, offset: at } = writer
     writeU32(buffer, at, id)
     writeU64(buffer, at + 4, uid)
@@ -67,7 +69,8 @@ export class PeerReplies {
     buffer[at + 13] = GOT_MESSAGE | (got.redelivered ? GOT_REDELIVERED : 0)
     writeU64(buffer, at + 14, got.index)
     writeU32(buffer, at + 22, got.remaining)
-    writer.endWithContent(got.source, got.contentStart, got.contentEnd)
+    front?.copy(buffer, at + GOT_REPLY_HEADER_BYTES)
+    writer.endWithContent(source, restStart, contentEnd)
     this.#mark()
   }
 

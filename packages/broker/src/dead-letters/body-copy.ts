@@ -1,0 +1,54 @@
+/**
+ * Copies the body of a large message that is about to be dead-lettered, a part per turn. The original must stay as it
+ * is, because it remains in its queue until the targets have confirmed the copy. The log adopts the copy (decision 0044).
+ */
+import { contentFrontEnd } from '@warren/codec'
+import type { BufferPool } from '@warren/storage'
+import type { Content } from './dead-letter.ts'
+
+/** A smaller message shares a page of the log, so the log cannot adopt its memory. */
+const LARGE_BYTES_MIN = 65_536
+/** Copying this much into new memory takes a few milliseconds. */
+const STEP_BYTES = 4_194_304
+/** By how much the address and the headers may grow. A death adds a few hundred bytes. */
+const FRONT_GROWTH_BYTES = 4096
+
+export class BodyCopy {
+  /** The message whose body is copied. */
+  readonly index: number
+  readonly #buffers: BufferPool
+  readonly #buffer: Buffer
+  readonly #bodyStart: number
+  #copiedBytes = 0
+
+  static isWorthwhile({ contentStart, contentEnd }: Content): boolean {
+    return contentEnd - contentStart > LARGE_BYTES_MIN
+  }
+
+  constructor(buffers: BufferPool, index: number, { buffer, contentStart, contentEnd }: Content) {
+    this.index = index
+    this.#buffers = buffers
+    this.#buffer = buffers.takeAdoptable(FRONT_GROWTH_BYTES + contentEnd - contentStart)
+    this.#bodyStart = FRONT_GROWTH_BYTES + contentFrontEnd(buffer, contentStart) - contentStart
+  }
+
+  /** Copies the next part, and returns whether the copy is complete. The message may move between two calls. */
+  advance({ buffer, contentStart, contentEnd }: Content): boolean {
+    const from = contentFrontEnd(buffer, contentStart) + this.#copiedBytes
+    const to = Math.min(from + STEP_BYTES, contentEnd)
+    this.#copiedBytes += buffer.copy(this.#buffer, this.#bodyStart + this.#copiedBytes, from, to)
+    return to === contentEnd
+  }
+
+  /** Returns the content that consists of `front` and the complete copy. It is valid until `release`. */
+  withFront(front: Buffer): Buffer {
+    const start = this.#bodyStart - front.length
+    if (start < 0) return Buffer.concat([front, this.#buffer.subarray(this.#bodyStart)])
+    front.copy(this.#buffer, start)
+    return this.#buffer.subarray(start)
+  }
+
+  release(): void {
+    this.#buffers.unpin(this.#buffer)
+  }
+}
