@@ -1,19 +1,19 @@
-// The console's files for browsers: one script, one style sheet, one page, packed with gzip. The names of the first two change with what is
-// in them. It takes a fraction of a second.
+// Builds the console's static files, compressed with gzip: a page, and a script, a style sheet and an icon whose names
+// contain a content hash.
 import { createHash } from 'node:crypto'
-import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { gzipSync } from 'node:zlib'
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))))
 const source = join(root, 'packages', 'console', 'src', 'browser')
-/** Where a clone has them. */
-export const CLONE_SITE = join(root, 'packages', 'console', 'site')
-/** Of all of them together, as they are sent. */
+/** The output folder in a clone. */
+const CLONE_SITE = join(root, 'packages', 'console', 'site')
+/** The limit for all files together, after compression. */
 const PACKED_BYTES_MAX = 200_000
 
-/** Writes them into `folder`, all at once; throws when there is an error in them, or they are too large. */
+/** Replaces the contents of `folder`. Throws if the sources have an error or the result is too large. */
 export async function buildConsole(folder = CLONE_SITE) {
   const { rolldown } = await import('rolldown')
   const bundle = await rolldown({
@@ -30,7 +30,7 @@ export async function buildConsole(folder = CLONE_SITE) {
     .join('\n')
   const icon = readFileSync(join(source, 'icon.svg'), 'utf8')
   const files = new Map([
-    // Its name tells an open page whether the node has another console by now.
+    // The hash covers every file, so that an open page can detect any upgrade from the name of the script.
     [named('console', 'js', output[0].code + style + icon)[0], output[0].code],
     named('console', 'css', style),
     named('icon', 'svg', icon),
@@ -45,7 +45,7 @@ function named(name, ending, text) {
   return [`${name}-${createHash('sha256').update(text).digest('hex').slice(0, 10)}.${ending}`, text]
 }
 
-/** A node that reads them meanwhile finds the old ones, or the new ones. */
+/** Writes to a temporary folder first, so that a running node never reads a partly written file. */
 function write(folder, files) {
   const packed = [...files].map(([name, text]) => [name, gzipSync(text, { level: 9 })])
   const bytes = packed.reduce((sum, [, { length }]) => sum + length, 0)
@@ -58,15 +58,18 @@ function write(folder, files) {
 
 const ATTEMPTS_MAX = 10
 
-/** Tests build it beside each other: whoever comes second finds a new folder where the old one has just gone. */
+/** Builds can run concurrently, so each one only renames the shared folder, and deletes it under a private name. */
 function replace(folder, fresh) {
+  const old = `${fresh}.old`
   for (let attempt = 1; ; attempt += 1) {
-    rmSync(folder, { recursive: true, force: true })
     try {
+      if (existsSync(folder)) renameSync(folder, old)
       renameSync(fresh, folder)
       return
     } catch (error) {
-      if (attempt === ATTEMPTS_MAX || !/^(?:ENOTEMPTY|EEXIST|EPERM)$/.test(error.code)) throw error
+      if (attempt === ATTEMPTS_MAX || !/^(?:ENOENT|ENOTEMPTY|EEXIST|EPERM)$/.test(error.code)) throw error
+    } finally {
+      rmSync(old, { recursive: true, force: true })
     }
   }
 }

@@ -1,7 +1,6 @@
 /** A cluster that serves the console, with an API client for test setup. */
 
 import { type ProcessCluster, startCluster } from '@warren/testkit/nodes'
-import { buildConsole } from '../../../packages/console/build-console.js'
 
 export interface ConsoleCluster {
   readonly cluster: ProcessCluster
@@ -12,7 +11,6 @@ export interface ConsoleCluster {
 }
 
 export async function startConsole(count: number, flags: readonly string[] = []): Promise<ConsoleCluster> {
-  await buildConsole()
   const http = ['--http-host', '127.0.0.1', '--http-port', '0']
   const cluster = await startCluster(count, { joined: true, flags: [...http, ...flags] })
   const bases = await Promise.all(

@@ -6,7 +6,6 @@ import { Authority } from '@warren/testkit/certificates'
 import { freePort, type ProcessCluster, startCluster } from '@warren/testkit/nodes'
 import { TestIdentityProvider } from '@warren/testkit/services'
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
-import { buildConsole } from '../../../packages/console/build-console.js'
 
 const OWN = { 'x-warren-console': '1' }
 const SCOPE = 'rabbitmq.tag:administrator rabbitmq.read:*/* rabbitmq.write:*/* rabbitmq.configure:*/*'
@@ -16,7 +15,6 @@ let cluster: ProcessCluster
 let base = ''
 
 beforeAll(async () => {
-  await buildConsole()
   provider = await TestIdentityProvider.open({ clientId: 'console', clientSecret: 'hush' })
   const port = await freePort()
   base = `http://127.0.0.1:${port}/`

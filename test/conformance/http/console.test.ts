@@ -2,13 +2,11 @@
 
 import { type ProcessCluster, startCluster } from '@warren/testkit/nodes'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { buildConsole } from '../../../packages/console/build-console.js'
 
 const OWN = { 'x-warren-console': '1' }
 let cluster: ProcessCluster
 const ports: number[] = []
 beforeAll(async () => {
-  await buildConsole()
   cluster = await startCluster(2, { joined: true, flags: ['--http-host', '127.0.0.1', '--http-port', '0'] })
   for (const node of cluster.nodes) {
     const status = await node.mustCtl('status', '--formatter', 'json')
