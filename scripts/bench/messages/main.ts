@@ -12,8 +12,11 @@ import { isMirrored, SCENARIOS, type Scenario } from './scenarios.ts'
 import { type System, startRabbitmq, startWarren, startWatchedWarren } from './systems.ts'
 import { startTlsSystems } from './tls-systems.ts'
 
-/** V8 optimises a function after thousands of calls, which takes longer at a low message rate. */
-const WARM_UP_SECONDS = { rate: 2, confirmP50Ms: 10, confirmP99Ms: 10, longestGapMs: 0 } as const
+/**
+ * V8 optimises a function after thousands of calls, which takes longer at a low message rate. Even at a high rate,
+ * three nodes that share two cores with their compiler threads need about 4 s.
+ */
+const WARM_UP_SECONDS = { rate: 6, confirmP50Ms: 10, confirmP99Ms: 10, longestGapMs: 0 } as const
 
 const NAMES = SCENARIOS.map(({ name }) => name)
 const USAGE = `Usage: npm run bench -- [OPTIONS]. npm run bench -- list shows the other benchmarks.
