@@ -8,11 +8,12 @@ import {
   tableLookup,
   unexpectedConnectionMethod,
 } from '@warren/codec'
-import type { Broker, ClientConnection, Session } from '@warren/session'
-import { serverProperties } from './server-properties.ts'
+import type { Broker, ClientConnection, Outbox, Session } from '@warren/session'
+import { startFrame } from './server-properties.ts'
 import { negotiate, type Tuning } from './tuning.ts'
 
 export interface HandshakeHost {
+  readonly output: Outbox
   write(channelNumber: number, method: Method): void
   tuned(tuning: Tuning): void
   opened(session: Session): void
@@ -43,14 +44,8 @@ export class Handshake {
   }
 
   begin(): void {
-    this.#host.write(0, {
-      kind: 'connection.start',
-      versionMajor: 0,
-      versionMinor: 9,
-      serverProperties: serverProperties(this.#broker.services.config, this.#broker.clusterName),
-      mechanisms: this.#client.mechanisms.join(' '),
-      locales: 'en_US',
-    })
+    const { services, clusterName } = this.#broker
+    this.#host.output.append(startFrame(services.config, clusterName, this.#client.mechanisms.join(' ')))
   }
 
   /** Throws for a method that is out of order. */

@@ -1,5 +1,5 @@
-/** The server properties of connection.start. Clients enable features according to the capabilities. */
-import { bool, type FieldTable, longstr } from '@warren/codec'
+/** connection.start and its server properties. Clients enable features according to the capabilities. */
+import { ByteWriter, bool, encodeMethodFrame, type FieldTable, longstr } from '@warren/codec'
 import type { BrokerConfig } from '@warren/session'
 
 const CAPABILITIES = [
@@ -14,7 +14,32 @@ const CAPABILITIES = [
   'direct_reply_to',
 ]
 
-export function serverProperties(config: BrokerConfig, clusterName: string): FieldTable {
+/** The latest frame of each broker. It is the same for nearly all connections, and encoding it is slow. */
+const START_FRAMES = new WeakMap<BrokerConfig, { clusterName: string; mechanisms: string; frame: Buffer }>()
+
+/** The encoded connection.start. The caller must not change it. */
+export function startFrame(config: BrokerConfig, clusterName: string, mechanisms: string): Buffer {
+  const latest = START_FRAMES.get(config)
+  if (latest?.clusterName === clusterName && latest.mechanisms === mechanisms) return latest.frame
+  const writer = new ByteWriter()
+  encodeMethodFrame(
+    {
+      kind: 'connection.start',
+      versionMajor: 0,
+      versionMinor: 9,
+      serverProperties: serverProperties(config, clusterName),
+      mechanisms,
+      locales: 'en_US',
+    },
+    0,
+    writer,
+  )
+  const frame = writer.toBuffer()
+  START_FRAMES.set(config, { clusterName, mechanisms, frame })
+  return frame
+}
+
+function serverProperties(config: BrokerConfig, clusterName: string): FieldTable {
   return [
     {
       name: 'capabilities',

@@ -11,5 +11,6 @@ const SECRET_PARAMETER = /([?&](?:auth|password|(?:client_)?secret|(?:access_|id
 
 /** Hides passwords in URLs, and the values of query parameters that usually carry credentials. */
 export function redact(text: string): string {
+  if (!text.includes('@') && !text.includes('=')) return text // Neither pattern can match.
   return text.replace(URL_PASSWORD, `$1${REDACTED}@`).replace(SECRET_PARAMETER, `$1${REDACTED}`)
 }

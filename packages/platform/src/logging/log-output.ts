@@ -58,7 +58,10 @@ export class LogOutput {
   }
 
   #writeAll(): unknown {
-    if (this.#lines.length > 0) this.#rest = Buffer.concat([this.#rest, Buffer.from(this.#lines.join(''))])
+    if (this.#lines.length > 0) {
+      const added = Buffer.from(this.#lines.join(''))
+      this.#rest = this.#rest.length === 0 ? added : Buffer.concat([this.#rest, added])
+    }
     this.#lines = []
     try {
       while (this.#rest.length > 0) this.#rest = this.#rest.subarray(writeSync(this.#file, this.#rest))
