@@ -287,6 +287,15 @@ test('a restore warns if the retention of a stream is too small for its messages
   expect(warnings).toEqual([expect.stringContaining('exceeds its max-length-bytes')])
 })
 
+test('a restore into a new stream waits for an unreachable replica only until it leaves the sync set', async () => {
+  const source = await site({ s: STREAM })
+  await source.publish('s', ['1', '2'])
+  const target = await site({}, ['a', 'b', 'c'])
+  target.cluster.network.break('a', 'c')
+  expect(await target.restore(await source.backUp())).toMatchObject({ value: { messages: 2 } })
+  expect(target.record('s').syncSet.toSorted()).toEqual(['a', 'b'])
+})
+
 test('a compacted stream is restored with its offsets, times and tracking entries, and survives a restart', async () => {
   const source = await site({ s: { ...STREAM, 'x-stream-compaction-key': 'key' } })
   for (const key of ['a', 'b', 'b', 'b', 'c']) {

@@ -182,7 +182,7 @@ export class BackupService {
 
   #streamRestore({ uid, restore }: Question<'claim'>): StreamRestore | undefined {
     const service = this.#streamLeader(uid)
-    return service?.leader.mayAppend === true ? new StreamRestore(service, restore) : undefined
+    return service?.requestAppend() === true ? new StreamRestore(service, restore) : undefined
   }
 
   #queueRestore({ uid, restore }: Question<'claim'>): QueueRestore | undefined {

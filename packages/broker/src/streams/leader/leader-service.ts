@@ -25,6 +25,7 @@ export class LeaderService {
   readonly #usage = new Map<NodeId, Usage>()
   /** The messages that wait until the first chunk may be appended (invariant 9 of `StreamLeader`). */
   #deferred: { readonly from: NodeId; readonly message: ToLeader; readonly bytes: Buffer }[] = []
+  #isAppendRequested = false
   #delivered = 0
   #acknowledged = 0
   /** The highest offset to which this leader has truncated the head. */
@@ -76,8 +77,17 @@ export class LeaderService {
   }
 
   tick(nowMs: number): void {
-    this.leader.tick(nowMs, this.#deferred.length > 0)
+    this.leader.tick(nowMs, this.#deferred.length > 0 || this.#isAppendRequested)
     this.#fetches.tick(nowMs)
+  }
+
+  /**
+   * Returns whether a writer that bypasses `receive` may append. If not, the writer retries, and a replica that delays
+   * the first chunk leaves the sync set meanwhile.
+   */
+  requestAppend(): boolean {
+    this.#isAppendRequested = true
+    return this.leader.mayAppend
   }
 
   close(): void {
