@@ -63,7 +63,7 @@ function replace(folder, fresh) {
   const old = `${fresh}.old`
   for (let attempt = 1; ; attempt += 1) {
     try {
-      if (existsSync(folder)) renameSync(folder, old)
+      if (existsSync(folder)) moveAside(folder, old)
       renameSync(fresh, folder)
       return
     } catch (error) {
@@ -71,5 +71,15 @@ function replace(folder, fresh) {
     } finally {
       rmSync(old, { recursive: true, force: true })
     }
+  }
+}
+
+/** OverlayFS cannot rename a folder from an earlier layer of a container image, so such a folder is deleted in place. */
+function moveAside(folder, old) {
+  try {
+    renameSync(folder, old)
+  } catch (error) {
+    if (error.code !== 'EXDEV') throw error
+    rmSync(folder, { recursive: true, force: true })
   }
 }
