@@ -9,7 +9,7 @@ import {
   type VhostName,
 } from '@warren/kernel'
 import fc from 'fast-check'
-import { beforeEach, expect, test } from 'vitest'
+import { beforeEach, describe, expect, test } from 'vitest'
 import {
   addMember,
   bind,
@@ -59,7 +59,7 @@ function part(whole: Replica): void {
 }
 /** As a node of the losing side does before it is up. */
 function merge(definitions: Iterable<MergeDefinition> = lost.metadata.recentDefinitions()): void {
-  for (const command of definitions) won.apply(won.metadata.prepareMerge(command))
+  for (const command of won.metadata.prepareMerge([...definitions])) won.apply(command)
 }
 const remove = (name: string): Command => ({ kind: 'deleteQueue', vhost, name: queueName(name), force: false })
 const user = 'al' as UserName
@@ -117,6 +117,41 @@ test('what it has changed or deleted is so here too, unless it was changed here 
   expect(won.hasExchange('x')).toBe(false)
   expect(won.metadata.clusterName).toBe('ours')
 })
+
+describe.each(['recorded', 'announced as shared', 'discarded by the winning side'])(
+  'with earlier changes %s',
+  (stage) => {
+    const addUser = { kind: 'addUser', name: user, passwordHash: 'one', tags: [] }
+    const recreate = [{ kind: 'deleteUser', name: user }, addUser]
+    const permit = { kind: 'setPermissions', user, vhost, configure: 'c', write: 'w', read: 'r' }
+
+    function partAfter(commands) {
+      const whole = founded()
+      for (const command of commands) whole.do(command)
+      const upTo = whole.index
+      if (stage !== 'recorded') whole.do({ kind: 'settleDefinitions', upTo: 0, sharedUpTo: upTo })
+      part(whole)
+      if (stage === 'discarded by the winning side') won.do({ kind: 'settleDefinitions', upTo })
+    }
+
+    test('a user that was recreated before the partition keeps its permissions when its password is merged', () => {
+      partAfter([addUser, ...recreate, permit])
+      lost.do({ kind: 'changePassword', name: user, passwordHash: 'two' })
+      merge()
+      expect(won.metadata.user(user)?.passwordHash).toBe('two')
+      expect(won.metadata.permission(user, vhost)).toBeDefined()
+    })
+
+    test('a user that the losing side has recreated has only its new permissions', () => {
+      partAfter([addUser, permit])
+      for (const command of [...recreate, { kind: 'addVhost', name: 'shop', description: '', tags: [] }])
+        lost.do(command)
+      lost.do({ ...permit, vhost: 'shop' })
+      merge()
+      expect([...won.metadata.permissions()].filter((each) => each.user === user)).toMatchObject([{ vhost: 'shop' }])
+    })
+  },
+)
 
 test('a queue that was deleted there is gone, and does not come back with its node', () => {
   lost.do(remove('old'))

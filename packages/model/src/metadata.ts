@@ -31,6 +31,7 @@ import { beginSnapshot, type SnapshotParts } from './encoding/snapshot.ts'
 import { beginRestore } from './encoding/snapshot-reading.ts'
 import { StateHash } from './encoding/state-hash.ts'
 import { includes, mayComeYet, type PlaceInHistory, placeOf } from './history/lineage.ts'
+import { withoutKnownDeletions } from './history/recreated-users.ts'
 import { changesReplacement, currentDefinition, noteDefinition } from './merge-definition.ts'
 import type { PolicySubject } from './policies/policy-table.ts'
 import { type PolicyPreview, previewPolicy } from './policy-preview.ts'
@@ -391,28 +392,30 @@ export class Metadata {
     return includes(this.#state.lineages, place)
   }
 
-  /** Yields the commands that merge this side's recent changes into the winning side, in their original order. */
-  *recentDefinitions(): Iterable<MergeDefinition> {
+  /** Returns the commands that merge this side's recent changes into the winning side, in their original order. */
+  recentDefinitions(): readonly MergeDefinition[] {
     const running = [...this.members()].filter((member) => member.running)
     const side = running.map(({ id, incarnation }) => ({ node: id, incarnation }))
     const { recent } = this.#state
-    for (const { command, changedAt, seen, isAnew } of recent.values()) {
-      if (changedAt <= recent.sharedUpTo) continue // The winning side has this change, but may have discarded its record.
+    const definitions: MergeDefinition[] = []
+    // The winning side has these changes, but may have discarded their records.
+    const shared = new Set<MergeDefinition>()
+    for (const { command, changedAt, seen, isAnew: wasDeleted } of recent.values()) {
       const now = currentDefinition(this.#state, command)
       if (now === undefined) continue
-      yield {
-        kind: 'mergeDefinition',
-        command: now,
-        seen,
-        isAnew: isAnew || changesReplacement(this.#state, now),
-        side,
-      }
+      const isAnew = wasDeleted || changesReplacement(this.#state, now)
+      const definition: MergeDefinition = { kind: 'mergeDefinition', command: now, seen, isAnew, side }
+      if (changedAt <= recent.sharedUpTo) shared.add(definition)
+      else definitions.push(definition)
     }
+    return withoutKnownDeletions(definitions, shared)
   }
 
-  /** On the winning side: returns a command of the losing side's `recentDefinitions` as it must be proposed. */
-  prepareMerge(merged: MergeDefinition): MergeDefinition {
-    return this.#state.recent.withSharedChanges(merged)
+  /** On the winning side: returns the losing side's `recentDefinitions` as they must be proposed. */
+  prepareMerge(definitions: readonly MergeDefinition[]): readonly MergeDefinition[] {
+    const { recent } = this.#state
+    const known = definitions.filter((definition) => recent.hasLastChangeOf(definition))
+    return withoutKnownDeletions(definitions, known).map((definition) => recent.withSharedChanges(definition))
   }
 
   /** True for a proposer whose incarnation has ended. Its session is gone, and no caller waits for the outcome. */

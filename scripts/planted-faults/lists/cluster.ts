@@ -80,6 +80,13 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
     test: 'packages/cluster/src/partition/settling.test.ts',
   },
   {
+    name: 'cluster/merge-deletes-a-recreated-user-again',
+    file: 'packages/model/src/history/recreated-users.ts',
+    original: 'users.has(command.name)',
+    faulty: 'false',
+    test: 'packages/model/src/merge-definition.test.ts',
+  },
+  {
     name: 'cluster/takes-a-shared-change-for-a-conflict',
     file: 'packages/model/src/state/recent-definitions.ts',
     original: 'discarded.length === 0',

@@ -59,15 +59,14 @@ type MergeResult = { readonly kind: 'merged'; readonly changed: number } | { rea
 
 /** Proposes the changes in dependency order, concurrently within each wave. Calls `done` once. */
 export function mergeLostDefinitions(options: MergeOptions, done: (result: MergeResult) => void): void {
-  const { bytes, log, timers } = options
+  const { access, bytes, log, timers } = options
   const decoded = decodeLostDefinitions(bytes)
   if (!decoded.ok)
     log.error('changes from the losing side of a partition not merged: their file cannot be read', {
       reason: decoded.error,
     })
-  const waves = WAVES.map((wave) => {
-    return decoded.ok ? decoded.value.filter(({ command }) => waveOf(command) === wave) : []
-  })
+  const definitions = decoded.ok ? access.metadata.prepareMerge(decoded.value) : []
+  const waves = WAVES.map((wave) => definitions.filter(({ command }) => waveOf(command) === wave))
   let changed = 0
   const finish = (result: MergeResult): void => {
     timers.soon(() => done(result))
@@ -118,7 +117,7 @@ function proposeAll(
       const definition = definitions[sent] as MergeDefinition // Within bounds.
       sent += 1
       open += 1
-      access.propose(access.metadata.prepareMerge(definition), (outcome) => told(definition, outcome))
+      access.propose(definition, (outcome) => told(definition, outcome))
     }
     if (open > 0) return
     if (isDisabled) log.warn('changes from the losing side of a partition not merged: a feature flag is not enabled')

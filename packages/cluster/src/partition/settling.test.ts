@@ -29,7 +29,7 @@ function apply(side, command) {
 }
 
 function merge(loser, winner) {
-  for (const command of loser.recentDefinitions()) apply(winner, winner.prepareMerge(command))
+  for (const command of winner.prepareMerge(loser.recentDefinitions())) apply(winner, command)
 }
 
 test('a queue that was deleted with its node stays deleted if only the winning side has discarded its declaration', () => {
@@ -58,4 +58,14 @@ test("the winning side's later change stays if only the losing side has discarde
   apply(winner, { kind: 'setUserTags', name: 'u', tags: ['monitoring'] })
   merge(loser, winner)
   expect(winner.user('u')).toMatchObject({ passwordHash: 'old', tags: ['monitoring'] })
+})
+
+test('an idle cluster proposes nothing once the changes are discarded', () => {
+  const cluster = new TestCluster()
+  const [a] = cluster.running('a', 'b')
+  a.commit(addVhost('v'))
+  cluster.until(() => a.service.metadata.recentChanges.count === 0, 'the changes are discarded')
+  const { lastIndex } = a.service.status()
+  cluster.run(12_000)
+  expect(a.service.status().lastIndex).toBe(lastIndex)
 })

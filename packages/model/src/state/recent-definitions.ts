@@ -70,6 +70,11 @@ export class RecentDefinitions {
     }
   }
 
+  /** True if this side has recorded the losing side's last change to the definition. */
+  hasLastChangeOf({ command, seen }: MergeDefinition): boolean {
+    return this.get(definitionKey(command) ?? '')?.seen.includes(seen.at(-1) ?? '') === true
+  }
+
   /** Adds the shared changes that the losing side has already discarded. They would otherwise count as conflicts. */
   withSharedChanges(merged: MergeDefinition): MergeDefinition {
     const shared = this.lastChanges(definitionKey(merged.command) ?? '', this.sharedUpTo)
