@@ -8,7 +8,7 @@ import {
   plainToTable,
   tableToPlain,
 } from '@warren/codec'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { BrokerCluster } from '../../amqp/test-support/broker-cluster.ts'
 import { bindOf, consumeOf, exchangeDeclare } from '../../amqp/test-support/test-client.ts'
 import { decodeRecord, encodeRecord, RecordReader } from './format/records.ts'
@@ -278,6 +278,22 @@ test.each(['the mirrors have', 'the mirrors lack'])(
     expect(deliveries.map(({ body }) => String(body))).toEqual(['1', '2'])
   },
 )
+
+test('an exception in the middle of a batch loses no message, and does not leave deliveries limited', async () => {
+  const source = await site({ q: QUORUM })
+  await source.publish('q', ['1', '2', '3'])
+  const target = await site({ q: QUORUM }, ['a', 'b', 'c'])
+  const { directory } = target.cluster.node().broker
+  const enqueue = directory.enqueueRestored.bind(directory)
+  vi.spyOn(directory, 'enqueueRestored')
+    .mockImplementationOnce(enqueue)
+    .mockImplementationOnce(() => {
+      throw new Error('the second message fails once')
+    })
+  expect((await target.restore(await source.backUp())).ok).toBe(true)
+  expect(target.handle('q').machine.reach.ceiling).toBe(Number.POSITIVE_INFINITY)
+  expect(await target.bodies('q')).toEqual(['1', '2', '3'])
+})
 
 test('a restore warns if the retention of a stream is too small for its messages', async () => {
   const source = await site({ s: STREAM })

@@ -76,16 +76,30 @@ export class QueueRestore {
     const missing = entries.slice(done - first)
     queue.renewLease()
     if (missing.length === 0) return entries.length
-    queue.note(this.#key, progressText({ done, first: queue.nextIndex, count: missing.length })) // P1
     queue.pump.notes.beginRestoredBatch() // P4
-    for (const entry of missing) this.#add(entry)
-    const isSafe = await this.#finishBatch()
-    queue.pump.notes.endRestoredBatch()
-    return isSafe ? entries.length - missing.length : undefined
+    try {
+      this.#addBatch(done, missing)
+      return (await this.#finishBatch()) ? entries.length - missing.length : undefined
+    } finally {
+      queue.pump.notes.endRestoredBatch()
+    }
   }
 
   get #text(): string | undefined {
     return this.#queue.notes.get(this.#key)
+  }
+
+  #addBatch(done: number, entries: readonly MessageEntry[]): void {
+    const queue = this.#queue
+    const first = queue.nextIndex
+    queue.note(this.#key, progressText({ done, first, count: entries.length })) // P1
+    try {
+      for (const entry of entries) this.#add(entry)
+    } catch (error) {
+      // The request is repeated, and would otherwise skip the rest of the batch as restored.
+      queue.note(this.#key, progressText({ done, first, count: queue.nextIndex - first }))
+      throw error
+    }
   }
 
   async #finishBatch(): Promise<boolean> {
