@@ -68,7 +68,7 @@ export class ControlService {
   #send(stream: ByteStream, frame: ExecuteFrame): void {
     try {
       const message = encodeFrame(frame)
-      // The frames of a backup are freed at once, because V8 runs a full collection for every 64 MiB of buffers.
+      // The frames of a backup are freed once they are sent, except small ones, which share Node's buffer pool.
       const isFreed = frame.kind === 'data' && message.length === message.buffer.byteLength
       stream.send(message, isFreed ? () => freeBuffer(message.buffer) : undefined)
     } catch (error) {

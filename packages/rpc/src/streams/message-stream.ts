@@ -29,6 +29,8 @@ export function readMessages(
   stream.on('data', (chunk: Buffer) => {
     if (isBroken) return
     if (options.isBorrowed === true && chunk.buffer !== readBuffer) {
+      // Node allocates a buffer for each read of an HTTP/2 connection. A data lane is the only stream of its connection
+      // and `MessageReader` copies each chunk, so a buffer is unused once a chunk of the next one arrives.
       freeBuffer(readBuffer)
       readBuffer = chunk.buffer
     }
@@ -61,9 +63,8 @@ export function writeMessage(stream: Http2Stream, message: Uint8Array, sent?: ()
 }
 
 /**
- * Node allocates a buffer for each read of an HTTP/2 connection, and V8 runs a full collection for every 64 MiB of them.
- * A data lane is the only stream of its connection and `MessageReader` copies each chunk, so a buffer is unused once a
- * chunk of the next one arrives. Node 20 has no `transfer`.
+ * Frees a buffer now, because V8 runs a full collection for every 64 MiB of them. This empties every view of the buffer,
+ * so the caller must be its only user. Node 20 has no `transfer`.
  */
 export function freeBuffer(buffer: ArrayBufferLike | undefined): void {
   if (buffer instanceof ArrayBuffer && buffer.byteLength >= FREED_BYTES_MIN) buffer.transfer?.(0)
