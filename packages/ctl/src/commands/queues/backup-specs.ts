@@ -26,7 +26,7 @@ export const BACKUP_SPECS = inSection('Maintenance', [
       },
       {
         flags: '--mib-per-second <rate>',
-        text: `limits how fast messages are read (default ${DEFAULT_MIB_PER_SECOND}); 0 removes the limit`,
+        text: `limits how fast messages are read, as a whole number (default ${DEFAULT_MIB_PER_SECOND}); 0 removes the limit`,
         isNumber: true,
       },
     ],
