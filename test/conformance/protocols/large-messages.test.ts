@@ -1,6 +1,6 @@
 // Large messages over TLS and WebSocket, against an embedded cluster. The broker runs on the Node of the tests, and also
-// on the Node that started npm, which may be as old as an embedded broker supports.
-import { type ChildProcess, spawn } from 'node:child_process'
+// on the Node that started npm, unless that one is too old for an embedded broker.
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
@@ -19,6 +19,7 @@ import { WebSocket } from 'ws'
 
 const MIB = 1024 * 1024
 const BODIES = [randomBytes(MIB), randomBytes(20 * MIB)]
+const EMBEDDED_NODE_MIN = '20.18.0'
 const EMBEDDED = `
 const { startBroker } = await import(process.argv[1])
 const broker = await startBroker(JSON.parse(process.argv[2]))
@@ -49,7 +50,14 @@ function settings() {
   }
 }
 
-describe.each([...new Set([process.execPath, process.env['npm_node_execpath'] ?? process.execPath])])('%s', (node) => {
+function nodeBinaries(): string[] {
+  const npmNode = process.env['npm_node_execpath'] ?? process.execPath
+  const version = execFileSync(npmNode, ['-p', 'process.versions.node'], { encoding: 'utf8' }).trim()
+  const isSupported = version.localeCompare(EMBEDDED_NODE_MIN, 'en', { numeric: true }) >= 0
+  return isSupported && version !== process.versions.node ? [process.execPath, npmNode] : [process.execPath]
+}
+
+describe.each(nodeBinaries())('%s', (node) => {
   let child: ChildProcess
   let nodes: BrokerNode[]
   let port: (protocol: string) => number
@@ -63,7 +71,9 @@ describe.each([...new Set([process.execPath, process.env['npm_node_execpath'] ??
     child = spawn(node, ['--input-type=module', '-e', EMBEDDED, bundle, options], {
       stdio: ['pipe', 'pipe', 'inherit'],
     })
-    nodes = JSON.parse((await once(createInterface(child.stdout), 'line'))[0])
+    const { value: line } = await createInterface(child.stdout)[Symbol.asyncIterator]().next()
+    if (line === undefined) throw new Error('the embedded broker exited during startup')
+    nodes = JSON.parse(line)
     const overview = (await apiClient(nodes[0])('GET', '/overview')).json
     port = (name) => overview.listeners.find((each) => each.protocol === name && each.node === overview.node).port
     const connection = await connect(nodes[1].url)
@@ -73,7 +83,10 @@ describe.each([...new Set([process.execPath, process.env['npm_node_execpath'] ??
     await connection.close()
   })
 
-  afterAll(() => child.kill('SIGKILL'))
+  // The broker's data directory is removed afterwards, so the broker must have stopped writing to it.
+  afterAll(async () => {
+    if (child.kill('SIGKILL')) await once(child, 'exit')
+  })
 
   test('AMQP 0-9-1 over TLS, with a redelivery from a quorum queue', async () => {
     const connection = await connect(`amqps://127.0.0.1:${port('amqp/ssl')}`, { ca })
