@@ -37,3 +37,47 @@ test('neighbours do so in their order', async () => {
   expect(readSingle).toBeLessThan(COUNT / 10)
   expect(texts).toEqual(texts.map((_, at) => `m${at}`))
 })
+
+/** Copying a body of this size takes three turns. */
+const LARGE_BYTES = 9_000_000
+
+test.each(['purged', 'deleted', 'paged out'])(
+  'a copy in steps keeps its body and order if the queue is %s',
+  async (event) => {
+    const cluster = await (event === 'paged out' ? QueueCluster.paging('a') : QueueCluster.open('a'))
+    const table = { 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'd' }
+    const queue = cluster.handle('a', await cluster.declare('q', 'a', { arguments: table, durable: false }))
+    const target = cluster.handle('a', await cluster.declare('d', 'a', { durable: false }))
+    const large = 'first'.padEnd(LARGE_BYTES, 'abcdefg')
+    for (const text of [large, 'second']) cluster.publish('a', [queue], text, { persistent: false })
+    const taken = [await cluster.take(queue), await cluster.take(queue)]
+    const { turn, messageLog } = cluster.node('a')
+    for (const { index } of taken) queue.settle(index, 'discard')
+    turn.run()
+    expect(messageLog.liveMessages).toBe(2)
+    if (event === 'purged') queue.purge(() => {})
+    else if (event === 'deleted') queue.delete({ ifUnused: false, ifEmpty: false }, () => {})
+    for (let calls = 0; calls < 3; calls += 1) messageLog.maintain()
+    await cluster.quiet()
+    const [first, ...others] = await cluster.texts(target, 3, true)
+    expect([first === large, ...others]).toEqual([true, 'second', ''])
+  },
+)
+
+test('only a few large messages are read ahead', async () => {
+  const cluster = await QueueCluster.paging('a')
+  const table = { 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'd', 'x-message-ttl': 100 }
+  const queue = cluster.handle('a', await cluster.declare('q', 'a', { arguments: table }))
+  const target = cluster.handle('a', await cluster.declare('d', 'a'))
+  const texts = Array.from({ length: 12 }, (_, at) => `m${at}`)
+  for (const text of texts) cluster.publish('a', [queue], text, { bytes: 1_100_000 })
+  await cluster.quiet()
+  const { turn, messageLog } = cluster.node('a')
+  for (const _ of texts) messageLog.maintain()
+  const readSingle = vi.spyOn(messageLog, 'readSingle')
+  cluster.time.advance(200)
+  turn.run()
+  expect(readSingle).toHaveBeenCalledTimes(8)
+  await cluster.quiet()
+  expect(await cluster.texts(target, texts.length, true)).toEqual(texts)
+})

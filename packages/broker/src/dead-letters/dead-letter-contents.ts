@@ -4,11 +4,13 @@
  * paging in the neighbouring messages would take a hundred times as long.
  */
 import type { LogIndex, Position } from '@warren/kernel'
-import type { Endings } from '@warren/queue'
+import { type Endings, metaBytes } from '@warren/queue'
 import type { LocatedMessage, MessageLog } from '@warren/storage'
 import { BodyCopy } from './body-copy.ts'
 
 const AHEAD = 128
+/** Reading ahead also stops after this many body bytes, because the log's memory budget does not cover these reads. */
+const AHEAD_BYTES = 8 * 1024 * 1024
 /** No more reads are started while this many are stored, because searching for candidates takes time too. */
 const ENOUGH = 64
 /** Messages that are closer than this many bytes in the log are paged in together. */
@@ -91,11 +93,14 @@ export class DeadLetterContents {
   }
 
   #readAhead(): void {
-    for (let place = 0; place < AHEAD && this.#apart.size < AHEAD; place += 1) {
+    let bytes = 0
+    for (let place = 0; place < AHEAD && this.#apart.size < AHEAD && bytes < AHEAD_BYTES; place += 1) {
       const index = this.#endings.waitingAt(place)
       if (index === undefined) return
-      const position = this.#apart.has(index) ? undefined : this.#positionOf(index)
-      if (position !== undefined && !this.#messageLog.isInMemory(position)) this.#readSingle(index, position)
+      const position = this.#positionOf(index)
+      if (position === undefined) continue
+      bytes += metaBytes(this.#endings.table.takenMeta)
+      if (!this.#apart.has(index) && !this.#messageLog.isInMemory(position)) this.#readSingle(index, position)
     }
   }
 
