@@ -7,7 +7,7 @@ export const COMBINED_FAULTS: readonly PlantedFault[] = [
     file: 'packages/broker/src/queues/delivery-claims.ts',
     original: 'running && id !== nodeId)',
     faulty: 'running && queue.record.mirrors.includes(id))',
-    test: 'test/sim/combined.test.ts',
+    test: 'packages/amqp/src/channel/delivering/holders.test.ts',
   },
   {
     name: 'combined/delivers-a-group-before-it-is-replicated',

@@ -11,7 +11,7 @@ export const BACKUP_FAULTS: readonly PlantedFault[] = [
     file: `${FOLDER}/node-snapshot.ts`,
     original: 'snapshot?.left(queue, index, position, ending)',
     faulty: '',
-    test: SIMULATION,
+    test: SCRIPTED,
   },
   {
     name: 'backup/misses-the-messages-of-a-former-leader',
