@@ -291,6 +291,7 @@ test('an exception in the middle of a batch loses no message, and does not leave
       throw new Error('the second message fails once')
     })
   expect((await target.restore(await source.backUp())).ok).toBe(true)
+  expect(directory.enqueueRestored).toHaveBeenCalledTimes(4)
   expect(target.handle('q').machine.reach.ceiling).toBe(Number.POSITIVE_INFINITY)
   expect(await target.bodies('q')).toEqual(['1', '2', '3'])
 })

@@ -126,7 +126,7 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
     file: `${BROKER}/leader/lead-check.ts`,
     original: 'record.epoch === 1 && own.endIndex === 0',
     faulty: 'own.endIndex === 0',
-    test: SIMULATION,
+    test: RECOVERY_TEST,
   },
   {
     name: 'stream/first-empty-answer-decides',

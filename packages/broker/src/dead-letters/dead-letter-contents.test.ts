@@ -52,6 +52,11 @@ test.each(['purged', 'deleted', 'paged out'])(
     for (const text of [large, 'second']) cluster.publish('a', [queue], text, { persistent: false })
     const taken = [await cluster.take(queue), await cluster.take(queue)]
     const { turn, messageLog } = cluster.node('a')
+    for (let calls = 0; calls < 3; calls += 1) {
+      messageLog.maintain()
+      await cluster.quiet()
+    }
+    expect(messageLog.hasPagedOut).toBe(event === 'paged out')
     for (const { index } of taken) queue.settle(index, 'discard')
     turn.run()
     expect(messageLog.liveMessages).toBe(2)
