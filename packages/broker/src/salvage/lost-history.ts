@@ -83,8 +83,8 @@ export async function rememberHistory(disk: Disk, leaving: HistoryToLeave): Prom
 }
 
 /**
- * A former mirror may have deleted its messages, as this history told it to, if it has restarted or if the record no
- * longer lists it. The old replica of a finished move is an example.
+ * A former mirror may have deleted its messages, following the losing side's metadata, if it has restarted or if the
+ * record no longer lists it. The old replica of a finished move is an example.
  */
 function stillHasMessages(metadata: Metadata, record: QueueRecord, { node, incarnation }: PartedMirror): boolean {
   const member = metadata.member(node)

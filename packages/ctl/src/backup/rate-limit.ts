@@ -7,7 +7,7 @@ const PAUSE_MS_MIN = 1
 
 export class RateLimit {
   readonly #msPerByte: number
-  /** When the bytes so far are due at the limit. */
+  /** The time at which the rate limit allows the next read. */
   #dueMs = Number.NEGATIVE_INFINITY
 
   /** 0 means no limit. */
