@@ -10,6 +10,7 @@ import {
 } from '@warren/kernel'
 import fc from 'fast-check'
 import { beforeEach, describe, expect, test } from 'vitest'
+import { warren } from './generated/metadata.js'
 import {
   addMember,
   bind,
@@ -142,16 +143,87 @@ describe.each(['recorded', 'announced as shared', 'discarded by the winning side
       expect(won.metadata.permission(user, vhost)).toBeDefined()
     })
 
-    test('a user that the losing side has recreated has only its new permissions', () => {
-      partAfter([addUser, permit])
-      for (const command of [...recreate, { kind: 'addVhost', name: 'shop', description: '', tags: [] }])
-        lost.do(command)
-      lost.do({ ...permit, vhost: 'shop' })
+    test("such a user also keeps its limits, and the winning side's new permissions", () => {
+      const limits = { component: 'user-limits', vhost: '', name: user }
+      partAfter([addUser, ...recreate, { kind: 'setParameter', ...limits, value: '{"max-connections":1}' }])
+      lost.do({ kind: 'changePassword', name: user, passwordHash: 'two' })
+      lost.do({ kind: 'setUserTags', name: user, tags: ['monitoring'] })
+      won.do(permit)
       merge()
-      expect([...won.metadata.permissions()].filter((each) => each.user === user)).toMatchObject([{ vhost: 'shop' }])
+      expect(won.metadata.user(user)).toMatchObject({ passwordHash: 'two', tags: ['monitoring'] })
+      expect(won.metadata.permission(user, vhost)).toBeDefined()
+      expect(won.metadata.parameter(limits)).toBeDefined()
     })
+
+    test('other definitions that were recreated before the partition keep what depends on them', () => {
+      const shop = { kind: 'addVhost', name: 'shop', description: '', tags: [] }
+      const parameter = { component: 'global', vhost: '', name: 'p' }
+      const setParameter = (value) => ({ kind: 'setParameter', ...parameter, value })
+      const created = [shop, declareExchange('x'), declareQueue('q', { leader: mole })]
+      const set = [setPolicy('p', '^q', { 'max-length': 1 }), setParameter('1')]
+      const deleted = [
+        { kind: 'deleteVhost', name: 'shop' },
+        { kind: 'deleteExchange', vhost, name: 'x', ifUnused: false },
+        remove('q'),
+        clearPolicy('p'),
+        { kind: 'clearParameter', ...parameter },
+      ]
+      partAfter([addUser, ...created, ...set, ...deleted, ...created, ...set, bind('x', toQueue('q'), 'old')])
+      const { uid } = won.queue('q')
+      won.do({ ...permit, vhost: 'shop' })
+      for (const command of [setPolicy('p', '^q', { 'max-length': 2 }), setParameter('2')]) lost.do(command)
+      lost.bind('x', toQueue('q'), 'new')
+      merge()
+      won.do(up(mole, 2, [hare]))
+      expect(won.metadata.permission(user, 'shop')).toBeDefined()
+      expect(won.queue('q')).toMatchObject({ uid, settings: { messagesMax: 2 } })
+      expect(won.metadata.parameter(parameter)?.value).toBe('2')
+      expect(won.bindings().toSorted()).toEqual(['x -new-> q', 'x -old-> q'])
+    })
+
+    test.each([1, 2])(
+      'a user whose recreation number %i is on the losing side has only its new permissions',
+      (count) => {
+        partAfter([addUser, ...(count === 2 ? recreate : []), permit])
+        for (const command of [...recreate, { kind: 'addVhost', name: 'shop', description: '', tags: [] }])
+          lost.do(command)
+        lost.do({ ...permit, vhost: 'shop' })
+        merge()
+        expect([...won.metadata.permissions()].filter((each) => each.user === user)).toMatchObject([{ vhost: 'shop' }])
+      },
+    )
   },
 )
+
+test('a record from an older node, which does not name the deletion, has the same hash and is merged too', () => {
+  const whole = founded()
+  const addUser = { kind: 'addUser', name: user, passwordHash: 'one', tags: [] }
+  for (const command of [addUser, { kind: 'deleteUser', name: user }, addUser]) whole.do(command)
+  whole.do({ kind: 'setPermissions', user, vhost, configure: 'c', write: 'w', read: 'r' })
+  part(whole)
+  lost.do({ kind: 'changePassword', name: user, passwordHash: 'two' })
+  const { Snapshot } = warren.metadata
+  const snapshot = Snapshot.decode(lost.metadata.snapshot())
+  for (const record of snapshot.recent) Object.assign(record, { deletionId: null, deletedAt: null })
+  const older = Metadata.restore(Snapshot.encode(snapshot).finish())
+  expect(older.hash()).toBe(lost.metadata.hash())
+  expect(older.recentDefinitions()).toHaveLength(lost.metadata.recentDefinitions().length - 1)
+  merge(older.recentDefinitions())
+  expect(won.metadata.user(user)?.passwordHash).toBe('two')
+  expect(won.metadata.permission(user, vhost)).toBeDefined()
+})
+
+test('a recreated user is deleted only once if two nodes of the losing side merge it', () => {
+  lost.do({ kind: 'deleteUser', name: user })
+  lost.do({ kind: 'addUser', name: user, passwordHash: 'two', tags: [] })
+  const earlier = lost.metadata.recentDefinitions()
+  lost.do({ kind: 'changePassword', name: user, passwordHash: 'three' })
+  merge(earlier)
+  won.do({ kind: 'setPermissions', user, vhost, configure: 'c', write: 'w', read: 'r' })
+  merge()
+  expect(won.metadata.user(user)?.passwordHash).toBe('three')
+  expect(won.metadata.permission(user, vhost)).toBeDefined()
+})
 
 test('a queue that was deleted there is gone, and does not come back with its node', () => {
   lost.do(remove('old'))

@@ -31,7 +31,7 @@ import { beginSnapshot, type SnapshotParts } from './encoding/snapshot.ts'
 import { beginRestore } from './encoding/snapshot-reading.ts'
 import { StateHash } from './encoding/state-hash.ts'
 import { includes, mayComeYet, type PlaceInHistory, placeOf } from './history/lineage.ts'
-import { withoutKnownDeletions } from './history/recreated-users.ts'
+import { withoutKnownDeletions, withoutUndoneDeletions } from './history/recreated-users.ts'
 import { changesReplacement, currentDefinition, noteDefinition } from './merge-definition.ts'
 import type { PolicySubject } from './policies/policy-table.ts'
 import { type PolicyPreview, previewPolicy } from './policy-preview.ts'
@@ -400,13 +400,19 @@ export class Metadata {
     const definitions: MergeDefinition[] = []
     // The winning side has these changes, but may have discarded their records.
     const shared = new Set<MergeDefinition>()
-    for (const { command, changedAt, seen, isAnew: wasDeleted } of recent.values()) {
-      const now = currentDefinition(this.#state, command)
-      if (now === undefined) continue
-      const isAnew = wasDeleted || changesReplacement(this.#state, now)
-      const definition: MergeDefinition = { kind: 'mergeDefinition', command: now, seen, isAnew, side }
+    const add = (command: Command, seen: readonly string[], isAnew: boolean, changedAt: number): void => {
+      const definition: MergeDefinition = { kind: 'mergeDefinition', command, seen, isAnew, side }
       if (changedAt <= recent.sharedUpTo) shared.add(definition)
       else definitions.push(definition)
+    }
+    for (const { command, changedAt, seen, isAnew, deletion } of recent.values()) {
+      const now = currentDefinition(this.#state, command)
+      if (now === undefined) continue
+      if (now.kind === 'addUser' && deletion !== undefined) {
+        // `prepareMerge` checks whether the winning side has this deletion, and does not propose it.
+        add({ kind: 'deleteUser', name: now.name }, [deletion.id], false, deletion.changedAt)
+      }
+      add(now, seen, isAnew || changesReplacement(this.#state, now), changedAt)
     }
     return withoutKnownDeletions(definitions, shared)
   }
@@ -415,7 +421,8 @@ export class Metadata {
   prepareMerge(definitions: readonly MergeDefinition[]): readonly MergeDefinition[] {
     const { recent } = this.#state
     const known = definitions.filter((definition) => recent.hasLastChangeOf(definition))
-    return withoutKnownDeletions(definitions, known).map((definition) => recent.withSharedChanges(definition))
+    const proposed = withoutKnownDeletions(withoutUndoneDeletions(definitions), known)
+    return proposed.map((definition) => recent.withSharedChanges(definition))
   }
 
   /** True for a proposer whose incarnation has ended. Its session is gone, and no caller waits for the outcome. */

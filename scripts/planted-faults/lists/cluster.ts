@@ -87,6 +87,13 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
     test: 'packages/model/src/merge-definition.test.ts',
   },
   {
+    name: 'cluster/forgets-when-a-user-was-deleted',
+    file: 'packages/model/src/state/recent-definitions.ts',
+    original: 'return known.deletion',
+    faulty: 'return undefined',
+    test: 'packages/model/src/merge-definition.test.ts',
+  },
+  {
     name: 'cluster/takes-a-shared-change-for-a-conflict',
     file: 'packages/model/src/state/recent-definitions.ts',
     original: 'discarded.length === 0',

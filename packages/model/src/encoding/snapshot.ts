@@ -73,7 +73,7 @@ function gatherParts(state: MetadataState): ((() => Part) | undefined)[] {
     ...inParts([...state.users.values()], (part) => ({ users: part.map(records.writeUser) })),
     ...inParts([...state.permissions.values()], (part) => ({ permissions: [...part] })),
     ...inParts([...state.topicPermissions.values()], (part) => ({ topicPermissions: [...part] })),
-    ...inParts([...state.recent.values()], (part) => ({ recent: part.map(writeRecent) })),
+    ...inParts([...state.recent.values()], (part) => ({ recent: part.map(writeRecentWithDeletion) })),
   ]
 }
 
@@ -86,8 +86,21 @@ function inParts<Item>(items: readonly Item[], write: (part: readonly Item[]) =>
 }
 
 /** The state hash uses this too. */
-export function writeRecent({ command, seen, ...facts }: RecentDefinition): Written<'RecentDefinition'> {
-  return { ...facts, command: writeCommand(command), seen: [...seen] }
+export function writeRecent({
+  command,
+  changedAt,
+  seen,
+  isNew,
+  isAnew,
+}: RecentDefinition): Written<'RecentDefinition'> {
+  return { command: writeCommand(command), changedAt, seen: [...seen], isNew, isAnew }
+}
+
+/** The state hash omits the deletion, because older nodes do not record it. */
+function writeRecentWithDeletion(definition: RecentDefinition): Written<'RecentDefinition'> {
+  const { deletion } = definition
+  const written = writeRecent(definition)
+  return deletion === undefined ? written : { ...written, deletionId: deletion.id, deletedAt: deletion.changedAt }
 }
 
 function writeSession(proposer: string, session: ProposerSession): Written<'ProposerSession'> {

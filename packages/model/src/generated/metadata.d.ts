@@ -4157,6 +4157,12 @@ export namespace warren {
             /** RecentDefinition seen. */
             seen: string[];
 
+            /** RecentDefinition deletionId. */
+            deletionId?: (string|null);
+
+            /** RecentDefinition deletedAt. */
+            deletedAt?: (number|Long|null);
+
             /**
              * Creates a new RecentDefinition instance using the specified properties.
              * @param [properties] Properties to set
@@ -4204,6 +4210,12 @@ export namespace warren {
                 /** RecentDefinition seen */
                 seen?: (string[]|null);
 
+                /** RecentDefinition deletionId */
+                deletionId?: (string|null);
+
+                /** RecentDefinition deletedAt */
+                deletedAt?: (number|Long|null);
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
@@ -4215,6 +4227,8 @@ export namespace warren {
               isNew?: boolean|null;
               isAnew?: boolean|null;
               seen?: string[]|null;
+              deletionId?: string|null;
+              deletedAt?: number|Long|null;
               $unknowns?: Uint8Array[];
             };
         }

@@ -10570,6 +10570,8 @@ export const warren = $root.warren = (() => {
              * @property {boolean|null} [isNew] RecentDefinition isNew
              * @property {boolean|null} [isAnew] RecentDefinition isAnew
              * @property {Array.<string>|null} [seen] RecentDefinition seen
+             * @property {string|null} [deletionId] RecentDefinition deletionId
+             * @property {number|Long|null} [deletedAt] RecentDefinition deletedAt
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -10589,6 +10591,8 @@ export const warren = $root.warren = (() => {
              *   isNew?: boolean|null;
              *   isAnew?: boolean|null;
              *   seen?: Array.<string>|null;
+             *   deletionId?: string|null;
+             *   deletedAt?: number|Long|null;
              *   $unknowns?: Array.<Uint8Array>;
              * }} warren.metadata.RecentDefinition.$Shape
              */
@@ -10650,6 +10654,37 @@ export const warren = $root.warren = (() => {
             RecentDefinition.prototype.seen = $util.emptyArray;
 
             /**
+             * RecentDefinition deletionId.
+             * @member {string|null|undefined} deletionId
+             * @memberof warren.metadata.RecentDefinition
+             * @instance
+             */
+            RecentDefinition.prototype.deletionId = null;
+
+            /**
+             * RecentDefinition deletedAt.
+             * @member {number|Long|null|undefined} deletedAt
+             * @memberof warren.metadata.RecentDefinition
+             * @instance
+             */
+            RecentDefinition.prototype.deletedAt = null;
+
+            // OneOf field names bound to virtual getters and setters
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(RecentDefinition.prototype, "_deletionId", {
+                get: $util.oneOfGetter($oneOfFields = ["deletionId"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(RecentDefinition.prototype, "_deletedAt", {
+                get: $util.oneOfGetter($oneOfFields = ["deletedAt"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            /**
              * Creates a new RecentDefinition instance using the specified properties.
              * @function create
              * @memberof warren.metadata.RecentDefinition
@@ -10692,6 +10727,10 @@ export const warren = $root.warren = (() => {
                 if (message.seen != null && message.seen.length)
                     for (let i = 0; i < message.seen.length; ++i)
                         writer.uint32(/* id 5, wireType 2 =*/42).string(message.seen[i]);
+                if (message.deletionId != null && $Object.hasOwnProperty.call(message, "deletionId"))
+                    writer.uint32(/* id 6, wireType 2 =*/50).string(message.deletionId);
+                if (message.deletedAt != null && $Object.hasOwnProperty.call(message, "deletedAt"))
+                    writer.uint32(/* id 7, wireType 0 =*/56).uint64(message.deletedAt);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -10775,6 +10814,20 @@ export const warren = $root.warren = (() => {
                             if (!(message.seen && message.seen.length))
                                 message.seen = [];
                             message.seen.push(reader.stringVerify());
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType !== 2)
+                                break;
+                            message.deletionId = reader.stringVerify();
+                            message._deletionId = "deletionId";
+                            continue;
+                        }
+                    case 7: {
+                            if (wireType !== 0)
+                                break;
+                            message.deletedAt = reader.uint64();
+                            message._deletedAt = "deletedAt";
                             continue;
                         }
                     }

@@ -6,8 +6,8 @@ import type { UserName } from '@warren/kernel'
 import type { MergeDefinition } from '../schema/command.ts'
 
 /**
- * Clears `isAnew` for the users whose deletion the winning side already has. An existing permission was set after its
- * user's deletion, so a side that has that change also has the deletion.
+ * Clears `isAnew` for the users whose deletion the winning side already has. A record from an older node does not name
+ * the deletion, but an existing permission was set after it, so a side that has that change also has the deletion.
  */
 export function withoutKnownDeletions(
   definitions: readonly MergeDefinition[],
@@ -16,9 +16,16 @@ export function withoutKnownDeletions(
   const users = new Set<UserName>()
   for (const { command } of knownToWinner) {
     if (command.kind === 'setPermissions' || command.kind === 'setTopicPermissions') users.add(command.user)
+    else if (command.kind === 'deleteUser') users.add(command.name)
   }
   return definitions.map((definition) => {
     const { command } = definition
     return command.kind === 'addUser' && users.has(command.name) ? { ...definition, isAnew: false } : definition
   })
+}
+
+/** Removes the deletions of users that were added again. `isAnew` deletes and adds such a user in one command. */
+export function withoutUndoneDeletions(definitions: readonly MergeDefinition[]): readonly MergeDefinition[] {
+  const added = new Set(definitions.flatMap(({ command }) => (command.kind === 'addUser' ? [command.name] : [])))
+  return definitions.filter(({ command }) => command.kind !== 'deleteUser' || !added.has(command.name))
 }

@@ -23,6 +23,11 @@ export interface RecentDefinition {
   readonly isNew: boolean
   /** True if the definition was deleted and recreated, which also deleted its dependents. */
   readonly isAnew: boolean
+  /**
+   * The identifier and the Raft index of a recreated user's last deletion, if known. Like `sharedUpTo`, it only affects
+   * what a node proposes.
+   */
+  readonly deletion?: { readonly id: string; readonly changedAt: number } | undefined
 }
 
 /** The most definitions to remember that were created and deleted again. */
@@ -99,7 +104,8 @@ export class RecentDefinitions {
     const wasDeleted = known !== undefined && (known.isAnew || deletes(known.command))
     const before = [...gone, ...(known?.seen ?? [])].filter((name) => !seen.includes(name))
     const names = [...before, ...seen].slice(-SEEN_MAX)
-    this.#enter(key, { command, changedAt, seen: names, isNew, isAnew: wasDeleted && !deletes(command) })
+    const deletion = known === undefined ? undefined : userDeletion(known, command)
+    this.#enter(key, { command, changedAt, seen: names, isNew, isAnew: wasDeleted && !deletes(command), deletion })
     const [oldest] = this.#fleeting.size > FLEETING_MAX ? this.#fleeting : []
     if (oldest !== undefined) this.#forget(oldest)
   }
@@ -154,6 +160,14 @@ export class RecentDefinitions {
 
 export function memberKey(id: NodeId): string {
   return keyOf('member', id)
+}
+
+/** The `deletion` of the record in which `command` follows `known`. */
+function userDeletion(known: RecentDefinition, { kind }: Command): RecentDefinition['deletion'] {
+  if (kind === 'changePassword' || kind === 'setUserTags') return known.deletion
+  // Only a merge adds a user that exists, and the other side may have deleted that user again.
+  const id = kind === 'addUser' && known.command.kind === 'deleteUser' ? known.seen.at(-1) : undefined
+  return id === undefined ? undefined : { id, changedAt: known.changedAt }
 }
 
 function makes({ kind }: Command): boolean {
