@@ -1,5 +1,6 @@
-import { expect, test, vi } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { QueueCluster } from '../../test-support/queue-cluster.ts'
+import { BodyCopy } from './body-copy.ts'
 
 const COUNT = 400
 
@@ -66,6 +67,66 @@ test.each(['purged', 'deleted', 'paged out'])(
     await cluster.quiet()
     const [first, ...others] = await cluster.texts(target, 3, true)
     expect([first === large, ...others]).toEqual([true, 'second', ''])
+  },
+)
+
+/** Lets a large message and a small one expire on node a, and returns after the first of the copy's two steps. */
+async function halfCopied(cluster: QueueCluster, durable: boolean) {
+  const table = { 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'd', 'x-message-ttl': 100 }
+  const uid = await cluster.declare('q', 'a', { arguments: table, durable })
+  const last = cluster.nodes.at(-1).id
+  const target = cluster.handle(last, await cluster.declare('d', last))
+  const queue = cluster.handle('a', uid)
+  const large = 'first'.padEnd(4_300_000, 'abcdefg')
+  for (const text of [large, 'second']) cluster.publish('a', [queue], text, { persistent: durable })
+  await cluster.quiet()
+  const advance = vi.spyOn(BodyCopy.prototype, 'advance')
+  onTestFinished(() => advance.mockRestore())
+  cluster.time.advance(101)
+  cluster.node('a').turn.run()
+  expect(advance.mock.results.map(({ value }) => value)).toEqual([false])
+  const expectDeadLetters = async (): Promise<void> => {
+    await cluster.quiet()
+    const [first, ...others] = await cluster.texts(target, 3, true)
+    expect([first === large, ...others]).toEqual([true, 'second', ''])
+    expect((await cluster.take(cluster.handle(last, uid))).text).toBe('')
+  }
+  return { uid, expectDeadLetters }
+}
+
+test('a copy continues if its message is paged out between two steps', async () => {
+  const cluster = await QueueCluster.paging('a')
+  const { expectDeadLetters } = await halfCopied(cluster, false)
+  const { messageLog } = cluster.node('a')
+  const [readSingle, fetch] = [vi.spyOn(messageLog, 'readSingle'), vi.spyOn(messageLog, 'fetch')]
+  expect(messageLog.hasPagedOut).toBe(false)
+  for (let calls = 0; calls < 3; calls += 1) {
+    messageLog.maintain()
+    await new Promise((resolve) => setImmediate(resolve)) // The disk works, but the node's next turn does not begin.
+  }
+  await cluster.quiet()
+  expect(readSingle.mock.calls.length + fetch.mock.calls.length).toBeGreaterThan(0)
+  await expectDeadLetters()
+})
+
+test.each(['crashes', 'hands the queue over'])(
+  'a copy starts again if the leader %s between two steps',
+  async (event) => {
+    const cluster = await QueueCluster.open('a', 'b')
+    const policy = { vhost: '/', name: 'ha', pattern: '^q$', applyTo: 'queues', priority: 0 }
+    cluster.shared.commit({ kind: 'setPolicy', ...policy, definition: '{"ha-mode":"all"}' })
+    const { uid, expectDeadLetters } = await halfCopied(cluster, true)
+    const { metadata, directory } = cluster.node('a')
+    if (event === 'crashes') {
+      metadata.isLagging = true
+      cluster.network.break('a', 'b')
+      directory.close()
+      cluster.shared.commit({ kind: 'nodeDown', node: 'a', incarnation: 1 })
+    } else cluster.shared.commit({ kind: 'transferLeader', uid, to: 'b' })
+    cluster.shared.step()
+    await cluster.quiet()
+    expect(cluster.record('b', uid).leader).toBe('b')
+    await expectDeadLetters()
   },
 )
 

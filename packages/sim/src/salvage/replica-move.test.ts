@@ -1,12 +1,15 @@
 /** A partition begins while a replica moves, both sides continue, and the losing nodes return in a given order. */
-import { Salvager, SalvageStore, saveForSalvage } from '@warren/broker'
+import { QueueDirectory, Salvager, SalvageStore, StreamDirectory, saveForSalvage, Turn } from '@warren/broker'
+import { plainToTable } from '@warren/codec'
 import { type NodeId, SILENT_LOG } from '@warren/kernel'
-import { FEATURE_FLAG_NAMES } from '@warren/model'
+import { FEATURE_FLAG_NAMES, isStream } from '@warren/model'
 import { expect, test } from 'vitest'
+import { TestReader } from '../../../broker/test-support/stream-cluster.ts'
 import { checksum } from '../cluster/checksum.ts'
 import { LaneFabric } from '../cluster/lane-fabric.ts'
 import { MirrorNode } from '../cluster/mirror-node.ts'
 import { ModelledConsensus } from '../cluster/modelled-consensus.ts'
+import { idOf } from '../mirror/checks/message-copy.ts'
 import { SimNetwork } from '../network/sim-network.ts'
 import { World } from '../world/world.ts'
 import { RequestFabric } from './request-fabric.ts'
@@ -16,10 +19,11 @@ import { takeAll } from './take-all.ts'
 import { WatchedPort } from './watched-port.ts'
 
 const featureFlags = FEATURE_FLAG_NAMES
-const QUORUM = [
-  { name: 'x-queue-type', value: { type: 'longstr', value: 'quorum' } },
-  { name: 'x-quorum-initial-group-size', value: { type: 'long', value: 2 } },
-]
+const ARGUMENTS = {
+  mirrored: {},
+  quorum: { 'x-queue-type': 'quorum', 'x-quorum-initial-group-size': 2 },
+  stream: { 'x-queue-type': 'stream', 'x-initial-cluster-size': 2 },
+}
 
 /** The nodes a to d. The queue is on a and b, which share a zone, and only c is in another zone. */
 class Scenario {
@@ -40,6 +44,7 @@ class Scenario {
     const requests = new RequestFabric(world, network, nodes)
     const hooks = {
       featureFlags,
+      ...(type === 'stream' ? { onStreamStore: () => {}, open: openWithStreams } : {}),
       isAttached: ({ id }) => !this.detached.has(id),
       requests: (node) => requests.port(node),
       recovered: (node, found) => this.#save(node, found),
@@ -71,7 +76,7 @@ class Scenario {
       vhost: '/',
       name: 'q',
       durable: true,
-      arguments: type === 'quorum' ? QUORUM : [],
+      arguments: plainToTable(ARGUMENTS[type]),
       leader: 'a',
     })
     for (const node of 'abcd') first.decide({ kind: 'setFailureDomain', node, zone: node === 'c' ? 'y' : 'x' })
@@ -114,6 +119,7 @@ class Scenario {
   }
 
   async expectRecovery({ truth }) {
+    if (isStream(queueOf({ truth }))) return this.#expectStreamRecovery(truth)
     const areRepublished = () => this.salvagers.size === 4 && [...this.salvagers.values()].every(hasNoFiles)
     await this.until('all saved messages are republished', areRepublished)
     await this.until('no replica moves', () => queueOf({ truth }).move === undefined)
@@ -122,6 +128,27 @@ class Scenario {
     const queue = this.nodes.get(leader).application.directory.localQueue(uid)
     for (const { id } of await takeAll(queue, this.world)) this.ledger.give('q', id)
     expect(this.ledger.lost().map(({ id }) => id)).toEqual([])
+  }
+
+  /** Each confirmed message is in the stream once, because republishing discards duplicates. */
+  async #expectStreamRecovery(truth) {
+    const isRepublished = ({ isServing, streams }) =>
+      isServing && !streams.diverged.isMarked(queueOf({ truth }).uid) && streams.diverged.files().length === 0
+    await this.until('all saved chunks are republished', () => [...this.nodes.values()].every(isRepublished))
+    await this.until('no replica moves', () => queueOf({ truth }).move === undefined)
+    const { leader, mirrors } = queueOf({ truth })
+    expect(mirrors).toHaveLength(1)
+    await this.publish(leader)
+    for (const id of [leader, ...mirrors]) {
+      const stream = this.nodes.get(id).application.directory.streams.get(queueOf({ truth }))
+      const reader = new TestReader(stream, 0)
+      await this.until(`${id} has every message`, () => reader.messages.length >= this.ledger.confirmed)
+      reader.close()
+      const ids = reader.messages.map((text) => idOf(Buffer.from(text.slice(text.indexOf(':') + 1))))
+      expect(new Set(ids).size).toBe(ids.length)
+      for (const each of ids) this.ledger.give('q', each)
+      expect(this.ledger.lost()).toEqual([])
+    }
   }
 
   async until(what, isDone) {
@@ -146,6 +173,13 @@ class Scenario {
 const queueOf = ({ truth }) => truth.queue('/', 'q')
 const hasNoFiles = (salvager) => salvager.facts().length === 0
 
+function openWithStreams({ streams }, parts) {
+  const turn = new Turn(parts.timers)
+  const directory = new QueueDirectory({ ...parts, turn, createStreams: (host) => new StreamDirectory(host, streams) })
+  directory.open()
+  return { turn, directory }
+}
+
 function declareDown(side, ids) {
   for (const node of ids) side.decide({ kind: 'nodeDown', node, incarnation: side.truth.member(node).incarnation })
 }
@@ -169,6 +203,8 @@ test.each([
   ['mirrored', 'b ac'],
   ['quorum', 'b c a'],
   ['quorum', 'c ab'],
+  ['stream', 'b c a'],
+  ['stream', 'c ab'],
 ])('only the losing side finishes the move of a %s queue, and returns in the order %s', async (type, order) => {
   const scenario = await new Scenario().start(type)
   const loser = scenario.first
@@ -196,22 +232,42 @@ test('the old replica leads on the losing side while the winning side finishes t
   await scenario.expectRecovery(winner)
 })
 
-test('a replica that the losing side has moved away leads again, after the leader has saved its messages', async () => {
-  const scenario = await new Scenario().start('quorum')
-  const winner = scenario.first
-  const loser = scenario.part('abc')
-  declareDown(winner, 'cba')
-  continueAlone(loser, 'a')
-  const isUp = () => queueOf(loser).syncSet.length === 2 && loser.truth.member('c').running
-  await scenario.until('b and c have restarted', isUp)
-  startMove(loser)
-  await scenario.until('b has deleted its replica', () => hasMoved(loser))
-  await scenario.publish('a')
-  // b is no longer in the winner's sync set, but may lead because it belongs to the last majority.
-  expect(queueOf(winner)).toMatchObject({ state: 'down', syncSet: ['a'], quorum: ['a', 'b'] })
-  scenario.delayed.add('a')
-  for (const ids of ['ac', 'b']) await scenario.rejoin(ids, winner)
-  expect(queueOf(winner).leader).toBe('b')
-  scenario.detached.clear()
-  await scenario.expectRecovery(winner)
-})
+test.each(['quorum', 'stream'])(
+  'a %s replica that the losing side has moved away leads again, after the leader has saved its messages',
+  async (type) => {
+    const scenario = await new Scenario().start(type)
+    const winner = scenario.first
+    const loser = scenario.part('abc')
+    declareDown(winner, 'cba')
+    continueAlone(loser, 'a')
+    const isUp = () => queueOf(loser).syncSet.length === 2 && loser.truth.member('c').running
+    await scenario.until('b and c have restarted', isUp)
+    startMove(loser)
+    await scenario.until('b has deleted its replica', () => hasMoved(loser))
+    await scenario.publish('a')
+    // b is no longer in the winner's sync set, but may lead because it belongs to the last majority.
+    expect(queueOf(winner)).toMatchObject({ state: 'down', syncSet: ['a'], quorum: ['a', 'b'] })
+    scenario.delayed.add('a')
+    for (const ids of ['ac', 'b']) await scenario.rejoin(ids, winner)
+    expect(queueOf(winner).leader).toBe('b')
+    scenario.detached.clear()
+    await scenario.expectRecovery(winner)
+  },
+)
+
+test.each(['a c', 'c a'])(
+  'the old replica of a stream leads on the winning side, and %s return with more messages',
+  async (order) => {
+    const scenario = await new Scenario().start('stream')
+    const loser = scenario.first
+    startMove(loser)
+    const winner = scenario.part('bd')
+    winner.decide({ kind: 'startLineage', lineage: 7, node: 'b', forgotten: [], takesOver: true })
+    declareDown(loser, 'bd')
+    await scenario.until('the move has finished', () => queueOf(loser).move === undefined)
+    await scenario.publish('a')
+    expect([queueOf(loser).mirrors, queueOf(winner).leader]).toEqual([['c'], 'b'])
+    for (const ids of order.split(' ')) await scenario.rejoin(ids, winner)
+    await scenario.expectRecovery(winner)
+  },
+)
