@@ -40,6 +40,15 @@ test('both sides learn who the other is when they share the cookie', () => {
   expect(here.step(message(opened))).toEqual({ ok: true, value: { kind: 'open', peer: lynx } })
 })
 
+test('a dialer does not depend on the memory of the challenge after it has answered', () => {
+  const here = dialer()
+  const there = listener()
+  const borrowed = Buffer.from(message(there.step(here.hello)))
+  const proof = message(here.step(borrowed))
+  borrowed.fill(0)
+  expect(here.step(message(there.step(proof)))).toMatchObject({ ok: true, value: { kind: 'open' } })
+})
+
 test('a listener refuses a dialer with another cookie', () => {
   const here = dialer(wrong)
   const there = listener()

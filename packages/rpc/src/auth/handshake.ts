@@ -92,7 +92,7 @@ export class DialerHandshake {
         text: `node ${peer.name} at that address has a different id: it was reset or replaced`,
       })
     }
-    this.#challenge = { bytes: message, peer }
+    this.#challenge = { bytes: Buffer.from(message), peer } // On a data lane, `message` is valid only during this call.
     const hmac = cookie.prove('dialer', this.hello, message)
     return ok({ kind: 'send', message: encode({ proof: { hmac } }) })
   }

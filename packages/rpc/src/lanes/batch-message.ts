@@ -27,6 +27,8 @@ export function encodeBatch(batch: Uint8Array): Uint8Array {
 
 /** Returns the records as a view of `message`. Unknown fields are skipped. */
 export function decodeBatch(message: Buffer): Result<Buffer, string> {
+  const start = startOfOnlyField(message)
+  if (start > 0) return ok(message.subarray(start))
   let records: Uint8Array | null | undefined
   try {
     records = warren.peer.Batch.decode(message).records
@@ -36,4 +38,17 @@ export function decodeBatch(message: Buffer): Result<Buffer, string> {
   if (!records || records.length === 0) return fail('a batch without records')
   if (records.length > LANE_BATCH_BYTES_MAX) return fail(`a batch of ${records.length} bytes`)
   return ok(Buffer.from(records.buffer, records.byteOffset, records.length))
+}
+
+/** Hot. The offset of the records if `message` is as `encodeBatch` writes it, and otherwise 0. */
+function startOfOnlyField(message: Buffer): number {
+  if (message[0] !== RECORDS_TAG) return 0
+  let bytes = 0
+  for (let at = 1; at < LANE_PREFIX_BYTES && at < message.length; at += 1) {
+    const byte = message[at] as number // at < length.
+    bytes |= (byte & 0x7f) << (7 * (at - 1))
+    if (byte >= 0x80) continue
+    return bytes > 0 && bytes <= LANE_BATCH_BYTES_MAX && at + 1 + bytes === message.length ? at + 1 : 0
+  }
+  return 0
 }

@@ -9,15 +9,21 @@ function framed(message: Buffer): Buffer {
   return Buffer.concat([prefix, message])
 }
 
-function readerOf(messageBytesMax = 100): { readonly reader: MessageReader; readonly read: Buffer[] } {
+function readerOf(
+  messageBytesMax = 100,
+  isBorrowed = false,
+): { readonly reader: MessageReader; readonly read: Buffer[] } {
   const read: Buffer[] = []
-  return { reader: new MessageReader({ messageBytesMax, onMessage: (message) => read.push(message) }), read }
+  return {
+    reader: new MessageReader({ messageBytesMax, isBorrowed, onMessage: (message) => read.push(message) }),
+    read,
+  }
 }
 
-test('messages are whole however the bytes are cut', () => {
+test.each([false, true])('messages are whole however the bytes are cut (borrowed: %s)', (isBorrowed) => {
   const bytes = Buffer.concat(MESSAGES.map(framed))
   for (let size = 1; size <= bytes.length; size += 1) {
-    const { reader, read } = readerOf()
+    const { reader, read } = readerOf(100, isBorrowed)
     for (let at = 0; at < bytes.length; at += size) {
       expect(reader.read(bytes.subarray(at, at + size)).ok).toBe(true)
     }
@@ -63,4 +69,19 @@ test('a compressed message is refused', () => {
   const message = framed(Buffer.from('x'))
   message[0] = 1
   expect(reader.read(message)).toMatchObject({ ok: false, error: { kind: 'compressed' } })
+})
+
+test('a borrowed message within one chunk is not copied', () => {
+  const { reader, read } = readerOf(100, true)
+  const chunk = framed(Buffer.from('view'))
+  reader.read(chunk)
+  chunk.fill('x')
+  expect(read.map(String)).toEqual(['xxxx'])
+})
+
+test('a borrowed message within one chunk is refused if it is too large or compressed', () => {
+  const chunk = framed(Buffer.from('5five'))
+  expect(readerOf(4, true).reader.read(chunk)).toMatchObject({ error: { kind: 'tooLarge' } })
+  chunk[0] = 1
+  expect(readerOf(5, true).reader.read(chunk)).toMatchObject({ error: { kind: 'compressed' } })
 })

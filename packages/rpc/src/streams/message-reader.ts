@@ -23,7 +23,7 @@ export function writePrefix(into: Buffer, messageBytes: number): void {
 
 export interface MessageReaderOptions {
   readonly messageBytesMax: number
-  /** Called inside `read`. The callee may retain `message`, which is not a view of the chunk. */
+  /** Called inside `read`. Without `isBorrowed`, `message` is a copy that the callee may retain. */
   readonly onMessage: (message: Buffer) => void
   /** If true, a message is valid only during the `onMessage` call. */
   readonly isBorrowed?: boolean | undefined
@@ -52,6 +52,12 @@ export class MessageReader {
     let at = 0
     while (at < chunk.length) {
       if (this.#message === undefined) {
+        const end = this.#isBorrowed && this.#prefixBytes === 0 ? this.#endOfWholeMessage(chunk, at) : 0
+        if (end > 0) {
+          this.#onMessage(chunk.subarray(at + PREFIX_BYTES, end))
+          at = end
+          continue
+        }
         const taken = chunk.copy(this.#prefix, this.#prefixBytes, at)
         this.#prefixBytes += taken
         at += taken
@@ -62,6 +68,14 @@ export class MessageReader {
       at += this.#fill(chunk, at)
     }
     return ok(undefined)
+  }
+
+  /** Returns 0 unless the chunk contains all of an acceptable message that starts at `at`. */
+  #endOfWholeMessage(chunk: Buffer, at: number): number {
+    if (at + PREFIX_BYTES > chunk.length || chunk[at] !== 0) return 0
+    const bytes = chunk.readUInt32BE(at + 1)
+    const end = at + PREFIX_BYTES + bytes
+    return bytes <= this.messageBytesMax && end <= chunk.length ? end : 0
   }
 
   #begin(): Result<undefined, FramingError> {

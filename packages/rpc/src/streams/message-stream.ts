@@ -30,7 +30,7 @@ export function readMessages(
     if (isBroken) return
     if (options.isBorrowed === true && chunk.buffer !== readBuffer) {
       // Node allocates a buffer for each read of an HTTP/2 connection. A data lane is the only stream of its connection
-      // and `MessageReader` copies each chunk, so a buffer is unused once a chunk of the next one arrives.
+      // and `MessageReader` retains no chunk, so a buffer is unused once a chunk of the next one arrives.
       freeBuffer(readBuffer)
       readBuffer = chunk.buffer
     }
