@@ -1,10 +1,31 @@
 /**
- * Keeps V8's young generation at its initial size (decision 0015). V8 grows it to 32 MiB in a process that allocates
- * heavily, and pauses the process to copy the live objects. While a node loads its metadata most objects are live, so
- * that pause takes 100 ms or more.
+ * Gives V8's young generation a fixed size (decision 0015). V8 doubles it whenever many objects survive, so its size
+ * would depend on how the modules were loaded, and loading the metadata would pause the process for 100 ms or more.
  */
-import { setFlagsFromString } from 'node:v8'
+import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
 
-export function keepYoungGenerationSmall(): void {
+/** The size of each of the two semi-spaces. A smaller one promotes the objects of short-lived connections. */
+const SEMI_SPACE_BYTES = 8 * 1024 * 1024
+/** The arrays that make the young generation grow take 32 KiB each, and at most 32 MiB in all. */
+const ARRAY_LENGTH = 4096
+const ARRAYS_MAX = 1024
+
+/** Call once, at startup. It takes a full collection if loading the modules has grown the young generation too far. */
+export function fixYoungGenerationSize(): void {
+  if (semiSpaceBytes() > SEMI_SPACE_BYTES) {
+    setFlagsFromString('--expose-gc') // The flag affects only new contexts.
+    runInNewContext('gc')({ type: 'major', flavor: 'last-resort' }) // Only this flavor shrinks the young generation.
+  }
+  // V8 has no call that sets the size, but doubles it when enough objects survive.
+  const survivors: unknown[] = []
+  while (semiSpaceBytes() <= SEMI_SPACE_BYTES / 2 && survivors.length < ARRAYS_MAX) {
+    survivors.push(new Array(ARRAY_LENGTH))
+  }
   setFlagsFromString('--semi-space-growth-factor=1') // V8 reads the flag before each growth.
+}
+
+function semiSpaceBytes(): number {
+  const space = getHeapSpaceStatistics().find(({ space_name: name }) => name === 'new_space')
+  return space === undefined ? SEMI_SPACE_BYTES : space.space_used_size + space.space_available_size
 }
