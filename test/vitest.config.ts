@@ -7,13 +7,12 @@ type TestOptions = NonNullable<TestProjectInlineConfiguration['test']>
 const root = resolve(import.meta.dirname, '..')
 
 const UNIT = ['packages/*/src/**/*.test.ts', 'scripts/**/*.test.ts']
-/** These replace modules or the global clock, or measure the heap, so they cannot share a process with other test files. */
+/** These replace modules or the global clock, so they cannot share a process with other test files. */
 const MOCKING = [
   'packages/node-files/src/node-registry.test.ts',
   'packages/control/src/commands/links/migrate-command.test.ts',
   'packages/control/src/control-commands.test.ts',
   'packages/platform/src/sockets/fence.test.ts',
-  'packages/platform/src/heap/young-generation.test.ts',
 ]
 /** Exhaustive searches and large backlogs, which take ten seconds or more each. */
 const EXHAUSTIVE = [

@@ -3,16 +3,14 @@ import { expect, test } from 'vitest'
 
 const MODULE = new URL('./young-generation.ts', import.meta.url).href
 
-// Each case has its own process, because the size and the flag apply to the whole heap.
-test.each([
-  ['a small', 0, (mib) => mib < 8],
-  ['a large', 1_000_000, (mib) => mib > 8],
-])(
-  '%s young generation is set to 8 MiB, and does not grow however much stays alive',
-  (_name, objects, isExpectedAtFirst) => {
-    const program = `
+/**
+ * Returns the MiB of a semi-space before the call, after it, and after many more objects have survived. It starts a
+ * process, because the size and the flag apply to the whole heap.
+ */
+function sizesAfterKeeping(objects) {
+  const program = `
     import { getHeapSpaceStatistics } from 'node:v8'
-    import { fixYoungGenerationSize } from ${JSON.stringify(MODULE)}
+    import { limitYoungGeneration } from ${JSON.stringify(MODULE)}
     const kept = []
     const sizes = []
     function allocateAndMeasure(length) {
@@ -21,13 +19,22 @@ test.each([
       sizes.push(Math.round((space.space_used_size + space.space_available_size) / 2 ** 20))
     }
     allocateAndMeasure(${objects})
-    fixYoungGenerationSize()
+    limitYoungGeneration()
     allocateAndMeasure(0)
     allocateAndMeasure(1_000_000)
     console.log(JSON.stringify(sizes))`
-    const output = execFileSync(process.execPath, ['--input-type=module', '--eval', program], { encoding: 'utf8' })
-    const [atFirst, ...later] = JSON.parse(output)
-    expect(atFirst).toSatisfy(isExpectedAtFirst)
-    expect(later).toEqual([8, 8])
-  },
-)
+  const flags = ['--max-semi-space-size=32', '--input-type=module', '--eval', program]
+  return JSON.parse(execFileSync(process.execPath, flags, { encoding: 'utf8' }))
+}
+
+test('the young generation does not grow, however much of it stays alive', () => {
+  const [before, , atLast] = sizesAfterKeeping(0)
+  expect(before).toBeLessThanOrEqual(8)
+  expect(atLast).toBeLessThanOrEqual(before)
+})
+
+test('a young generation that has grown is reduced to 8 MiB, and does not grow again', () => {
+  const [before, ...later] = sizesAfterKeeping(1_000_000)
+  expect(before).toBeGreaterThan(8)
+  expect(later).toEqual([8, 8])
+})

@@ -1,5 +1,5 @@
 /**
- * Gives V8's young generation a fixed size (decision 0015). V8 doubles it whenever many objects survive, so its size
+ * Limits the size of V8's young generation (decision 0015). V8 doubles it whenever many objects survive, so its size
  * would depend on how the modules were loaded, and loading the metadata would pause the process for 100 ms or more.
  */
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
@@ -12,17 +12,19 @@ const ARRAY_LENGTH = 4096
 const ARRAYS_MAX = 1024
 
 /** Call once, at startup. It takes a full collection if loading the modules has grown the young generation too far. */
-export function fixYoungGenerationSize(): void {
-  if (semiSpaceBytes() > SEMI_SPACE_BYTES) {
-    setFlagsFromString('--expose-gc') // The flag affects only new contexts.
-    runInNewContext('gc')({ type: 'major', flavor: 'last-resort' }) // Only this flavor shrinks the young generation.
-  }
-  // V8 has no call that sets the size, but doubles it when enough objects survive.
+export function limitYoungGeneration(): void {
+  if (semiSpaceBytes() > SEMI_SPACE_BYTES) resize()
+  setFlagsFromString('--semi-space-growth-factor=1') // V8 reads the flag before each growth.
+}
+
+/** V8 has no call that sets the size, so this shrinks the young generation to its minimum and makes it grow again. */
+function resize(): void {
+  setFlagsFromString('--expose-gc') // The flag affects only new contexts.
+  runInNewContext('gc')({ type: 'major', flavor: 'last-resort' }) // An ordinary collection does not shrink it.
   const survivors: unknown[] = []
   while (semiSpaceBytes() <= SEMI_SPACE_BYTES / 2 && survivors.length < ARRAYS_MAX) {
     survivors.push(new Array(ARRAY_LENGTH))
   }
-  setFlagsFromString('--semi-space-growth-factor=1') // V8 reads the flag before each growth.
 }
 
 function semiSpaceBytes(): number {

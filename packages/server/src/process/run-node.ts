@@ -18,12 +18,12 @@ import {
 import {
   diskAdvice,
   errorWithAdvice,
-  fixYoungGenerationSize,
   GrowthAllowance,
   IdleCollection,
   inlineMore,
   LogControl,
   LoopMonitor,
+  limitYoungGeneration,
   NodeDisk,
   NodeNames,
   openLog,
@@ -65,7 +65,7 @@ export async function runNode(config: Config): Promise<void> {
 }
 
 async function start(config: Config, log: Log, names: NodeNames, logControl: LogControl): Promise<void> {
-  fixYoungGenerationSize()
+  limitYoungGeneration()
   inlineMore()
   // Node compiles patterns in the first call and optimises them in the second, for 10 ms. Later that would delay
   // heartbeats.
