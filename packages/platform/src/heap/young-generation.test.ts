@@ -27,10 +27,10 @@ function sizesAfterKeeping(objects) {
   return JSON.parse(execFileSync(process.execPath, flags, { encoding: 'utf8' }))
 }
 
-test('the young generation does not grow, however much of it stays alive', () => {
-  const [before, , atLast] = sizesAfterKeeping(0)
-  expect(before).toBeLessThanOrEqual(8)
-  expect(atLast).toBeLessThanOrEqual(before)
+test('a small young generation does not grow, however many objects survive', () => {
+  const [before, ...later] = sizesAfterKeeping(0)
+  expect(before).toBeLessThan(8)
+  expect(Math.max(...later)).toBeLessThanOrEqual(before)
 })
 
 test('a young generation that has grown is reduced to 8 MiB, and does not grow again', () => {

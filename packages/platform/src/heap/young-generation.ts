@@ -11,7 +11,7 @@ const SEMI_SPACE_BYTES = 8 * 1024 * 1024
 const ARRAY_LENGTH = 4096
 const ARRAYS_MAX = 1024
 
-/** Call once, at startup. It takes a full collection if loading the modules has grown the young generation too far. */
+/** Call once, at startup. Runs a full collection if loading the modules has grown the young generation too far. */
 export function limitYoungGeneration(): void {
   if (semiSpaceBytes() > SEMI_SPACE_BYTES) resize()
   setFlagsFromString('--semi-space-growth-factor=1') // V8 reads the flag before each growth.
@@ -20,7 +20,7 @@ export function limitYoungGeneration(): void {
 /** V8 has no call that sets the size, so this shrinks the young generation to its minimum and makes it grow again. */
 function resize(): void {
   setFlagsFromString('--expose-gc') // The flag affects only new contexts.
-  runInNewContext('gc')({ type: 'major', flavor: 'last-resort' }) // An ordinary collection does not shrink it.
+  runInNewContext('gc')({ type: 'major', flavor: 'last-resort' }) // Other flavors shrink it only when idle.
   const survivors: unknown[] = []
   while (semiSpaceBytes() <= SEMI_SPACE_BYTES / 2 && survivors.length < ARRAYS_MAX) {
     survivors.push(new Array(ARRAY_LENGTH))
