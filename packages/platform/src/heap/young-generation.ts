@@ -20,7 +20,8 @@ export function limitYoungGeneration(): void {
 /** V8 has no call that sets the size, so this shrinks the young generation to its minimum and makes it grow again. */
 function resize(): void {
   setFlagsFromString('--expose-gc') // The flag affects only new contexts.
-  runInNewContext('gc')({ type: 'major', flavor: 'last-resort' }) // Other flavors shrink it only when idle.
+  // An ordinary full collection shrinks the young generation only if the process is idle.
+  runInNewContext('gc')({ type: 'major', flavor: 'last-resort' })
   const survivors: unknown[] = []
   while (semiSpaceBytes() <= SEMI_SPACE_BYTES / 2 && survivors.length < ARRAYS_MAX) {
     survivors.push(new Array(ARRAY_LENGTH))
