@@ -192,12 +192,14 @@ test('names that are no text are refused, not repeated', async () => {
 test('channels that only begin messages take little memory', async () => {
   const cluster = await BrokerCluster.open()
   const client = await cluster.open()
+  // The frames are built once, so that the test's own garbage is not measured.
+  const begun = publishFrames(1, 'q', Buffer.alloc(100_000)).subarray(0, 60)
   const before = process.memoryUsage().arrayBuffers
   const writer = new ByteWriter()
   for (let channel = 1; channel <= 2_000; channel += 1) {
     writer.reset()
     encodeMethodFrame({ kind: 'channel.open' }, channel, writer)
-    const begun = publishFrames(channel, 'q', Buffer.alloc(100_000)).subarray(0, 60)
+    for (let at = 0; at + 7 <= begun.length; at += 8 + begun.readUInt32BE(at + 3)) begun.writeUInt16BE(channel, at + 1)
     client.bytes(Buffer.concat([writer.view(), begun]))
   }
   expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(120_000_000)
