@@ -293,7 +293,7 @@ export class Broker {
 
   /** Called when this node is about to be declared down, which reassigns its clients' message groups immediately. */
   abortGroupHolders(): void {
-    for (const channel of this.#channels()) channel.abortIfHoldingGroup()
+    this.directory.groupHolders.abortAll()
   }
 
   /** Raises or clears a cluster-wide resource alarm. Publishers are blocked until all alarms are cleared. */

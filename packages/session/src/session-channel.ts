@@ -12,6 +12,7 @@ import type {
   ChannelFacts,
   Claim,
   HeldDelivery,
+  HeldSource,
   QueueHandle,
   SettleOutcome,
   StreamClientFacts,
@@ -56,7 +57,8 @@ export type SessionChannel = Omit<
   | 'claim'
   | 'checkTimeout'
   | 'checkRevocation'
-  | 'abortIfHoldingGroup'
+  | 'heldSources'
+  | 'groupsLost'
   | 'facts'
   | 'consumerFacts'
   | 'streamFacts'
@@ -316,11 +318,19 @@ export class OpenChannel {
     released()
   }
 
-  /** Implements `DeliveryHolder`. */
+  /** Implements `DeliveryHolder`, as do the next two methods. */
   claim(queue: QueueHandle, claims: Claim[]): void {
     const { host, name: channelName } = this.#scope
     for (const [consumerTag, indexes] of this.#deliveries.claim(queue))
       claims.push({ connectionId: host.ownerId, channelName, consumerTag, indexes })
+  }
+
+  heldSources(): readonly HeldSource[] {
+    return this.#deliveries.heldSources()
+  }
+
+  groupsLost(queue: QueueRecord): void {
+    this.#abortWith({ kind: 'groupsReassigned', queue })
   }
 
   checkTimeout(nowMs: number): void {
@@ -332,17 +342,6 @@ export class OpenChannel {
     this.#consumers.abortIfRevoked()
     const error = this.#streams?.revocation()
     if (error !== undefined) this.#abortWith(error)
-  }
-
-  /** A queue that exists only on this node cannot give the group to another consumer. */
-  abortIfHoldingGroup(): void {
-    const { nodeId } = this.#scope.broker
-    const queue = this.#deliveries.findUnacked((_tag, { record }) =>
-      record.settings.groupKey !== undefined && (record.leader !== nodeId || record.mirrors.length > 0)
-        ? record
-        : undefined,
-    )
-    if (queue !== undefined) this.#abortWith({ kind: 'groupsReassigned', queue })
   }
 
   countRoute(): void {

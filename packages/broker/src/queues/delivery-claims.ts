@@ -8,8 +8,8 @@
  * C3 A node answers once it knows the leader's epoch, and from then on settles the claimed messages with that leader.
  *    The answer and those settlements share a lane, so the leader knows every claim before its settlement.
  * C4 The leader stops waiting for a node that is down, and for any node after `CLAIM_WAIT_MS`. A node that was not
- *    asked closes the channels that hold messages of a group before that (`abortIfUnclaimed` in session), and a node
- *    that is cut off closes them before it is declared down (`Broker.abortGroupHolders`).
+ *    asked closes the clients that hold messages of a group before that, and a node that is cut off closes them before
+ *    it is declared down (`GroupHolders`).
  * C5 A holder that subscribes again continues with its groups, or as the single active consumer, at once.
  * C6 A new leader can read the group of every claimed message, because a queue with groups delivers only what its sync
  *    set has (D6 in `DeliveryNotes`).
@@ -32,10 +32,20 @@ const CLAIM_WAIT_MS = 20_000
 /** How often a waiting leader checks whether the node is down, or its lane has opened. */
 const POLL_MS = 50
 
-/** A channel of this node. */
-interface DeliveryHolder {
+/** The handle through which a holder settles some of its unacknowledged deliveries. */
+export interface HeldSource {
+  readonly queue: QueueHandle
+  /** The deliveries came through an earlier handle, and have not been claimed since. */
+  readonly isMoved: boolean
+}
+
+/** A channel of this node, or an MQTT connection with shared subscriptions. */
+export interface DeliveryHolder {
   /** Adds its unacknowledged deliveries from that queue to `claims`, and settles them through `queue` from now on. */
   claim(queue: QueueHandle, claims: Claim[]): void
+  heldSources(): readonly HeldSource[]
+  /** Closes the holder, because the leader of `queue` is about to reassign its message groups (C4). */
+  groupsLost(queue: QueueRecord): void
 }
 
 interface DeliveryClaimsOptions {
@@ -49,7 +59,7 @@ interface DeliveryClaimsOptions {
 }
 
 export class DeliveryClaims {
-  /** Channels add themselves while they are open. */
+  /** Holders add themselves while they are open. */
   readonly holders = new Set<DeliveryHolder>()
   readonly #options: DeliveryClaimsOptions
   #isStopped = false

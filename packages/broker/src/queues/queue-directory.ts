@@ -20,6 +20,7 @@ import type { Tracer } from '../tracing/tracer.ts'
 import type { Turn } from '../turn.ts'
 import { DamageHandler } from './damage-handler.ts'
 import { DeliveryClaims } from './delivery-claims.ts'
+import { GroupHolders } from './group-holders.ts'
 import type { TransactionJudge } from './local/admission.ts'
 import { LocalPublisher } from './local/local-publisher.ts'
 import type { LocalQueue } from './local/local-queue.ts'
@@ -72,6 +73,7 @@ interface QueueDirectoryOptions {
 export class QueueDirectory implements ServedQueues, LedQueues {
   readonly dispatcher: MessageDispatcher
   readonly claims: DeliveryClaims
+  readonly groupHolders: GroupHolders
   readonly messageLog: MessageLog
   readonly turn: Turn
   readonly timers: Timers
@@ -123,6 +125,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     const isConnected = (node: NodeId) => shared.openLane(node) !== undefined
     this.#unclaimed = new UnclaimedMessages(recovered, messageLog, turn, metadata, isConnected)
     this.claims = new DeliveryClaims(shared)
+    this.groupHolders = new GroupHolders(this.claims.holders, shared)
     this.#local = new LocalQueues({
       ...shared,
       publishing: {
@@ -326,6 +329,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
       this.messageLog.maintain()
       this.#mirrors.tick()
       this.#streams.tick()
+      this.groupHolders.tick(this.#generation)
       this.#transactions?.tick()
       if (this.#leadership.isAnnounced) this.#unclaimed.releaseStrays(this.#metadata.metadata, this.#nodeId)
       this.#maintainLater()

@@ -1,10 +1,11 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
+import { plainToTable } from '@warren/codec'
 import type { UserName } from '@warren/kernel'
 import type { AppControl } from '@warren/operations'
 import { expect, test } from 'vitest'
 import { BrokerCluster } from '../../../amqp/test-support/broker-cluster.ts'
 import { HttpSession } from './http-session.ts'
-import { takeMessages } from './take-messages.ts'
+import { HeldBatch, takeMessages } from './take-messages.ts'
 
 const COUNT = 1_000
 
@@ -29,4 +30,27 @@ test('getting many messages from a local queue does not block the event loop', a
     await nextTurn()
   }
   expect((await taken).map(({ body }) => Number(body.toString()))).toEqual(Array.from({ length: COUNT }, (_, i) => i))
+})
+
+test('a batch that holds a message group cannot be settled once its node has lost the leader for too long', async () => {
+  const cluster = await BrokerCluster.open(['a', 'b', 'c'])
+  const client = await cluster.open('a')
+  await client.channel(1)
+  await client.declareQueue(1, 'q', {
+    durable: true,
+    arguments: plainToTable({ 'x-message-group-key': 'amq.routing-key' }),
+  })
+  client.publish(1, 'q', 'm')
+  await cluster.quiet()
+  const login = { user: { name: 'guest' as UserName, tags: [] }, vhost: '/', peerHost: '127.0.0.1' }
+  const session = await HttpSession.open({ servingBroker: cluster.node('c').broker } as unknown as AppControl, login)
+  const gone = new AbortController().signal
+  const taken = takeMessages(session, { queue: 'q', count: 1, waitMs: 0, isAutoDelete: () => false, gone })
+  await nextTurn()
+  await cluster.quiet()
+  const batch = new HeldBatch('guest', session, await taken)
+
+  cluster.network.break('a', 'c')
+  await cluster.pass(16_000)
+  await expect(batch.settle({ ack: 'all', requeue: [], reject: [] })).rejects.toThrow('are reassigned')
 })

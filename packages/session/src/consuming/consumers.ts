@@ -19,7 +19,7 @@ import { checkAccess, openQueue, queueRefusal } from '../requests/access.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
 import { Consumer, type DeliverySink, effectivePrefetch } from './consumer.ts'
 import { Deliveries } from './deliveries.ts'
-import { abortIfUnclaimed, followQueue, mayFollow } from './failover.ts'
+import { followQueue, mayFollow } from './failover.ts'
 import { openConsumedQueue, refuseStreamArguments, type StreamConsumerSpec, streamOptions } from './stream-arguments.ts'
 
 export interface ConsumerSpec extends StreamConsumerSpec {
@@ -274,7 +274,6 @@ export class Consumers {
       consumer.sink.cancelled()
     }
     if (!isSubscribed()) return
-    if (reason === 'leaderDown') abortIfUnclaimed(broker, this.deliveries, consumer, this.#abort)
     if (reason === 'leaderDown' && mayFollow(broker, consumer))
       followQueue(broker, consumer, this.#subscription(consumer), { isSubscribed, giveUp })
     else giveUp()

@@ -115,7 +115,8 @@ export class Deliveries {
   /** The unacknowledged indexes of that queue, by consumer tag. They are settled through `queue` from now on. */
   claim(queue: QueueHandle): ReadonlyMap<string, readonly LogIndex[]> {
     const held = new Map<string, LogIndex[]>()
-    for (const source of this.#holding(queue)) {
+    for (const source of this.heldSources()) {
+      if (source.queue.record.uid !== queue.record.uid) continue
       source.queue = queue
       source.isMoved = false
       held.set(source.consumer?.options.tag ?? '', [])
@@ -127,16 +128,9 @@ export class Deliveries {
     return held
   }
 
-  /** Whether the channel holds deliveries of which the present leader of `queue` does not know. */
-  holdsUnclaimed(queue: QueueHandle): boolean {
-    return this.#holding(queue).some((source) => source.isMoved || !source.queue.isSameAs(queue))
-  }
-
-  #holding({ record }: QueueHandle): readonly DeliverySource[] {
-    return this.#sources.filter(
-      (source): source is DeliverySource =>
-        source !== undefined && source.unacked > 0 && source.queue.record.uid === record.uid,
-    )
+  /** The sources that have unacknowledged deliveries. */
+  heldSources(): readonly DeliverySource[] {
+    return this.#sources.filter((source): source is DeliverySource => source !== undefined && source.unacked > 0)
   }
 
   addSource(queue: QueueHandle, consumer: Consumer | undefined): DeliverySource {

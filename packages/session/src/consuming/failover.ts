@@ -6,16 +6,11 @@
 import type { ConsumeOptions, QueueHandle } from '@warren/broker'
 import { tableLookup } from '@warren/codec'
 import type { BrokerContext } from '../node/broker-context.ts'
-import type { SessionError } from '../node/session-error.ts'
 import type { Consumer } from './consumer.ts'
-import type { Deliveries } from './deliveries.ts'
 
 const TRY_AGAIN_MS = 50
 /** Failure detection and promotion take seconds. A queue that is marked down ends the wait sooner. */
 const FOLLOW_MS_MAX = 30_000
-/** Less than the 20 s for which a leader waits for this node's claims (C4 in broker's `DeliveryClaims`). */
-const UNCLAIMED_MS_MAX = 15_000
-const UNCLAIMED_CHECK_MS = 1_000
 
 /** True if the queue has mirrors, or if its former leader is still running and so has transferred the leadership. */
 export function mayFollow(broker: BrokerContext, consumer: Consumer): boolean {
@@ -67,30 +62,4 @@ export function followQueue(
     })
   }
   timers.soon(tryNow) // The caller is still processing the loss of the leader.
-}
-
-/**
- * Called when a consumer has lost its leader. If it holds messages of a group and the next leader does not learn that
- * in time, the channel is closed before the group can be reassigned.
- */
-export function abortIfUnclaimed(
-  broker: BrokerContext,
-  deliveries: Deliveries,
-  consumer: Consumer,
-  abort: (error: SessionError) => void,
-): void {
-  const { uid, settings } = consumer.source.queue.record
-  if (settings.groupKey === undefined || consumer.unacked === 0) return
-  const { timers, metadata, directory } = broker
-  const check = (waitedMs: number): void => {
-    const record = metadata.metadata.queueByUid(uid)
-    if (record === undefined || deliveries.unackedCount === 0) return
-    if (!deliveries.holdsUnclaimed(directory.get(record))) return
-    if (waitedMs < UNCLAIMED_MS_MAX) checkLater(record.state === 'down' ? 0 : waitedMs)
-    else abort({ kind: 'groupsReassigned', queue: record })
-  }
-  const checkLater = (waitedMs: number): void => {
-    timers.after(UNCLAIMED_CHECK_MS, () => check(waitedMs + UNCLAIMED_CHECK_MS))
-  }
-  checkLater(0)
 }

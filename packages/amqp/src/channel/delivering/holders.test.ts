@@ -1,7 +1,7 @@
 /** Order and exclusive holding of messages when consumers leave, leaders change and lanes break. */
 import { type Method, type PlainTable, plainToTable } from '@warren/codec'
 import type { Incarnation, NodeId, QueueName, QueueUid, VhostName } from '@warren/kernel'
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { BrokerCluster } from '../../../test-support/broker-cluster.ts'
 import { consumeOf, queueDeclare, type TestClient } from '../../../test-support/test-client.ts'
 
@@ -327,6 +327,78 @@ test('the channel of a holder that is cut off from the leader is closed before i
   expect([await received(holder), await received(other)]).toEqual(['channel.close', ''])
   await cluster.pass(5_000)
   expect(await received(other)).toBe('a1 a2')
+})
+
+/** Each returns a client on `c` that holds the first message and has no consumer. */
+const UNSUBSCRIBED: Readonly<Record<string, (scene: Scene) => Promise<TestClient>>> = {
+  'basic.cancel': async ({ consumer }) => {
+    const holder = await consumer(c, 1)
+    expect(await received(holder)).toBe('a1')
+    await holder.call(1, { kind: 'basic.cancel', consumerTag: 't', noWait: false })
+    return holder
+  },
+  'basic.get': async ({ cluster }) => {
+    const holder = await cluster.open(c)
+    await holder.channel(1)
+    await holder.call(1, { kind: 'basic.get', queue: 'q', noAck: false })
+    return holder
+  },
+}
+
+describe.each(Object.entries(UNSUBSCRIBED))('a channel that holds a message after %s', (_how, hold) => {
+  async function held(declared: PlainTable = GROUPS) {
+    const scene = await open(declared)
+    await scene.publish('a1', 'a2')
+    return { ...scene, holder: await hold(scene), other: await scene.consumer(b, 0) }
+  }
+
+  test.each([a, b])('is closed before the unreachable leader %s reassigns its group', async (leader) => {
+    const { cluster, uid, holder, other } = await held()
+    await cluster.pass(3_000)
+    cluster.network.break(leader, c)
+    if (leader === b) await cluster.commit({ kind: 'transferLeader', uid, to: b })
+    await cluster.pass(16_000)
+    expect([await received(holder), await received(other)]).toEqual(['channel.close', ''])
+    await cluster.pass(5_000)
+    expect(await received(other)).toBe('a1 a2')
+  })
+
+  test.each(Object.keys(CHANGES))('keeps its group across %s', async (change) => {
+    const scene = await held()
+    const { cluster, holder, other } = scene
+    await CHANGES[change]?.(scene)
+    await cluster.pass(30_000)
+    expect([await received(holder), await received(other)]).toEqual(['', ''])
+    holder.send(1, ack(1))
+    expect(await received(other)).toBe('a2')
+  })
+
+  test('stays open across two outages that are each shorter than the limit', async () => {
+    const { cluster, holder, other } = await held()
+    for (let outage = 0; outage < 2; outage += 1) {
+      cluster.network.break(a, c)
+      await cluster.pass(10_000)
+      cluster.network.connect(a, c)
+      await cluster.pass(3_000)
+    }
+    expect([await received(holder), await received(other)]).toEqual(['', ''])
+  })
+
+  test('stays open if it settles the message during the outage', async () => {
+    const { cluster, holder } = await held()
+    cluster.network.break(a, c)
+    await cluster.pass(10_000)
+    holder.send(1, ack(1))
+    await cluster.pass(20_000)
+    expect(await received(holder)).toBe('')
+  })
+
+  test('stays open if the queue has no groups', async () => {
+    const { cluster, holder } = await held({})
+    cluster.network.break(a, c)
+    await cluster.pass(30_000)
+    expect(await received(holder)).toBe('')
+  })
 })
 
 test.each([a, c])('isolated node %s closes the channels that hold a group, and no others', async (node) => {
