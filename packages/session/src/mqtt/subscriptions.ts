@@ -13,6 +13,7 @@ import type { Hub } from './delivery/hub.ts'
 import { type Grant, grantOf, type OfferedMessage } from './delivery/offered-message.ts'
 import { QueueSource } from './delivery/queue-source.ts'
 import { RetainedReplay } from './delivery/retained-replay.ts'
+import { SharedDeliveries } from './delivery/shared-deliveries.ts'
 import { permittedSubscriptions, sessionBindings } from './open-session.ts'
 import type { MqttSubscription, SubscribeOutcome, UnsubscribeOutcome } from './rules/contract.ts'
 import {
@@ -42,6 +43,8 @@ export class Subscriptions {
   /** Only for a persistent session: its subscriptions that are not shared. */
   readonly #tree: TopicTree<MqttSubscription> | undefined
   #shared: Map<string, QueueSource> | undefined = undefined
+  /** Registered until the connection closes, because deliveries stay unacknowledged after an UNSUBSCRIBE. */
+  #holder: SharedDeliveries | undefined = undefined
   #hub: Hub | undefined = undefined
   #replay: RetainedReplay | undefined = undefined
 
@@ -116,6 +119,7 @@ export class Subscriptions {
   }
 
   close(done: () => void): void {
+    if (this.#holder !== undefined) this.#client.broker.directory.claims.holders.delete(this.#holder)
     whenAll([...this.#byFilter.keys()], (filter, ended) => this.#deactivate(filter, ended), done)
   }
 
@@ -261,6 +265,8 @@ export class Subscriptions {
         grantOf(tree.matchingTopic(content.topicText()).flatMap((each) => this.#byFilter.get(each) ?? [])),
     })
     this.#shared.set(filter, source)
+    this.#holder ??= new SharedDeliveries(client)
+    client.broker.directory.claims.holders.add(this.#holder)
     source.start(() => {})
   }
 

@@ -127,6 +127,25 @@ export class Flights {
     return true
   }
 
+  /** The handles through which the deliveries of shared subscriptions are settled. O(unacknowledged). */
+  sharedQueues(): ReadonlySet<QueueHandle> {
+    const queues = new Set<QueueHandle>()
+    for (const { origin } of this.#flights.values()) if (origin?.isOwn === false) queues.add(origin.queue)
+    return queues
+  }
+
+  /** The unacknowledged indexes of a shared subscription's queue. They are settled through `queue` from now on. */
+  claimShared(queue: QueueHandle): readonly LogIndex[] {
+    const indexes: LogIndex[] = []
+    for (const flight of this.#flights.values()) {
+      const { origin } = flight
+      if (origin?.isOwn !== false || origin.queue.record.uid !== queue.record.uid) continue
+      flight.origin = { queue, index: origin.index, isOwn: false }
+      indexes.push(origin.index)
+    }
+    return indexes
+  }
+
   /** Returns the messages to their queues. */
   close(): void {
     for (const flight of this.#flights.values()) this.#leaveQueue(flight, 'return')

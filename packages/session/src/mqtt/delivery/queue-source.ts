@@ -8,6 +8,7 @@ import { IN_FLIGHT_MAX } from './flights.ts'
 import type { Grant, OfferedMessage } from './offered-message.ts'
 import type { Outbound } from './outbound.ts'
 
+export const CONSUMER_TAG = 'mqtt'
 /** An earlier connection has sent the message at QoS 2, whatever the subscriptions are now. */
 const RESUMED: Grant = { qos: 2, retainAsPublished: false, subscriptionIds: [] }
 
@@ -122,7 +123,7 @@ export class QueueSource implements ConsumerSink {
       noAck: false,
       exclusive: this.#rules.confirmOwner !== undefined,
       priority: 0,
-      consumerTag: 'mqtt',
+      consumerTag: CONSUMER_TAG,
       arguments: [],
       prefetch: Math.min(receiveMaximum, IN_FLIGHT_MAX),
       connectionId: session.ownerId,
