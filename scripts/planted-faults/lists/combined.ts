@@ -16,4 +16,18 @@ export const COMBINED_FAULTS: readonly PlantedFault[] = [
     faulty: 'return',
     test: 'packages/amqp/src/channel/delivering/holders.test.ts',
   },
+  {
+    name: 'combined/group-holder-without-a-consumer-stays-open',
+    file: 'packages/session/src/session-channel.ts',
+    original: 'this.#deliveries.heldSources()',
+    faulty: 'this.#deliveries.heldSources().filter(({ isRetired }) => !isRetired)',
+    test: 'packages/amqp/src/channel/delivering/holders.test.ts',
+  },
+  {
+    name: 'combined/group-holder-over-mqtt-claims-nothing',
+    file: 'packages/session/src/mqtt/subscriptions.ts',
+    original: 'client.broker.directory.claims.holders.add(this.#holder)',
+    faulty: 'void 0',
+    test: 'packages/mqtt/src/message-groups.test.ts',
+  },
 ]
