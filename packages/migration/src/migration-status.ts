@@ -162,7 +162,7 @@ function remainingWork(status: Omit<MigrationStatus, 'left'>): readonly string[]
   )
   for (const [reason, some] of byReason)
     report(some, (queue) => queue[side] - inRetryDelay(queue), `still on ${source}, ${reason}`)
-  report(queues, inRetryDelay, 'still on Warren, in retry delay (ctl end_pauses QUEUE ends it)')
+  report(queues, inRetryDelay, 'still on Warren, in retry delay (ctl end_retry_delays QUEUE ends it)')
   report(
     status.delayed_exchanges,
     ({ messages }) => messages,

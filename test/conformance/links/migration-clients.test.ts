@@ -167,7 +167,9 @@ test('back names what RabbitMQ cannot do, and finish refuses while a message is 
   expect((await ask('GET', '/queues/%2F/mails', undefined, { broker: old })).value['arguments']).not.toHaveProperty(
     'x-delivery-limit',
   )
-  expect((await ask('DELETE', '/migration')).value['reason']).toContain('1 message still on Warren, in retry delay')
+  expect((await ask('DELETE', '/migration')).value['reason']).toContain(
+    '1 message still on Warren, in retry delay (ctl end_retry_delays QUEUE',
+  )
 })
 
 test('no listing or export shows the password of the source administrator', async () => {
