@@ -53,9 +53,17 @@ interface Prepared extends PlannedMigration {
   readonly isKnown: boolean
 }
 
+interface FinishOptions {
+  /** Skips every check. */
+  readonly isForced: boolean
+  /** Accepts that the delayed messages on RabbitMQ's other nodes cannot be counted. All other checks still apply. */
+  readonly ignoresUncountedDelayed: boolean
+}
+
 /** RabbitMQ updates its statistics every five seconds. */
 const STATISTICS_MS = 6_000
 const FORCE_HINT = '--force finishes the migration anyway and leaves the remaining messages where they are'
+const UNCOUNTED_HINT = 'if messages_delayed is 0 on every node, --ignore-uncounted-delayed skips only this check'
 
 /** Changes nothing, except for a short-lived shovel that tests the AMQP login. */
 export async function prepareMigration(place: Place, request: MigrationRequest): Promise<Result<Prepared, string>> {
@@ -154,7 +162,10 @@ export async function takeDefinitions(
 }
 
 /** Fails while the source broker has messages or clients, unless `isForced`. */
-export async function finishMigration(place: Place, isForced: boolean): Promise<Result<FinishedMigration, string>> {
+export async function finishMigration(
+  place: Place,
+  { isForced, ignoresUncountedDelayed }: FinishOptions,
+): Promise<Result<FinishedMigration, string>> {
   const { app } = place
   const record = migrationOf(app.metadata)
   if (record === undefined) return fail(NO_MIGRATION)
@@ -172,7 +183,8 @@ export async function finishMigration(place: Place, isForced: boolean): Promise<
   if (missing.length + left.length > 0) return fail([...missing, ...left, FORCE_HINT].join('\n'))
   // Once the shovels are gone, a delayed message that becomes due stays on RabbitMQ.
   const uncounted = unknown.filter((text) => text.startsWith(DELAYED_MESSAGES))
-  if (uncounted.length > 0) return fail([...uncounted.map((text) => `could not verify ${text}`), FORCE_HINT].join('\n'))
+  if (uncounted.length > 0 && !ignoresUncountedDelayed)
+    return fail([...uncounted.map((text) => `could not verify ${text}`), UNCOUNTED_HINT, FORCE_HINT].join('\n'))
   const queues = carriedQueues(app.metadata).length + copiedStreams(record).length
   const warnings = await cleanUp(place, record)
   if (!warnings.ok) return warnings
@@ -182,7 +194,9 @@ export async function finishMigration(place: Place, isForced: boolean): Promise<
 }
 
 function carriedIn(proof: Awaited<ReturnType<typeof verifyMigration>> | undefined): number | null {
-  if (proof?.ok !== true || proof.value.missing.length + proof.value.unknown.length > 0) return null
+  if (proof?.ok !== true || proof.value.missing.length > 0) return null
+  // Uncounted delayed messages were never moved, so they do not affect the count of moved messages.
+  if (proof.value.unknown.some((text) => !text.startsWith(DELAYED_MESSAGES))) return null
   return proof.value.totals.carried_here + proof.value.totals.carried_there
 }
 

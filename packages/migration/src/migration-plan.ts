@@ -83,7 +83,7 @@ const GONE_WITH_CONSUMERS = 'the same, but their messages are not moved'
 const EXCLUDED =
   'is excluded. Its messages stay on the broker that received them until you run the step again with --include.'
 const DELAYED =
-  'delays messages outside any queue. They move when they are due, and finish waits for them. RabbitMQ counts them per node: on a cluster, check messages_delayed on every node, then finish with --force.'
+  'delays messages outside any queue. They move when they are due, and finish waits for them. RabbitMQ counts them per node: on a cluster, check messages_delayed on every node, then finish with --ignore-uncounted-delayed.'
 const DEFAULT_LIMIT =
   'has no delivery limit on Warren. RabbitMQ 4 drops a message after 20 deliveries unless a policy says otherwise.'
 

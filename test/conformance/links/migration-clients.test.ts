@@ -1,9 +1,11 @@
 // What clients and other users notice of a migration. A second Warren stands in for RabbitMQ.
 
+import { createServer, request } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { type Facts, take, withChannel } from '@warren/testkit/embedded'
 import { until } from '@warren/testkit/nodes'
 import type { ConfirmChannel } from 'amqplib'
-import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
+import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from 'vitest'
 import type { Broker } from '../../../packages/server/src/embedded/api.ts'
 import { startBroker } from '../../../packages/server/src/embedded/start-broker.ts'
 
@@ -200,4 +202,31 @@ test('an administrator cannot migrate a queue that AMQP would not let it read', 
   const obstacles = [expect.stringContaining('user "limited" may not read queue "private" in vhost "/" on Warren')]
   expect({ status, value }).toMatchObject({ status: 409, value: { plan: { obstacles } } })
   expect((await ask('GET', '/migration')).status).toBe(404)
+})
+
+test('finish can ignore the delayed messages that a cluster does not count', async () => {
+  // The proxy presents the source broker as a cluster of two nodes.
+  const proxy = createServer((incoming, response) => {
+    const { url, method, headers } = incoming
+    if (url === '/api/nodes?columns=name') {
+      response.end('[{"name":"rabbit@1"},{"name":"rabbit@2"}]')
+      return
+    }
+    const forwarded = request(`${old.httpUrl}${url}`, { method, headers }, (answer) =>
+      answer.pipe(response.writeHead(answer.statusCode ?? 502, answer.headers)),
+    )
+    incoming.pipe(forwarded.on('error', () => response.destroy()))
+  })
+  await new Promise<void>((done) => proxy.listen(0, '127.0.0.1', done))
+  onTestFinished(() => void proxy.close())
+  const exchange = { type: 'x-delayed-message', durable: true, arguments: { 'x-delayed-type': 'direct' } }
+  await ask('PUT', '/exchanges/%2F/scheduled', exchange, { broker: old })
+  const { port } = proxy.address() as AddressInfo
+  expect(await ask('PUT', '/migration', { address: `http://mover:${PASSWORD}@127.0.0.1:${port}` })).toMatchObject({
+    status: 200,
+  })
+  expect(await ask('DELETE', '/migration?ignore-uncounted-delayed=true')).toMatchObject({
+    status: 200,
+    value: { warnings: [expect.stringContaining('on the other nodes of RabbitMQ')] },
+  })
 })

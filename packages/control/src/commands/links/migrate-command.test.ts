@@ -420,6 +420,32 @@ test('finish refuses while other nodes of RabbitMQ may hold delayed messages', a
   expect((await run(node, 'migrate', ['status'])).reply.kind).toBe('ok')
 }, 60_000)
 
+const LATER = { vhost: '/', name: 'later', type: 'x-delayed-message', messages_delayed: 0 }
+const DELAYING_CLUSTER = { '/api/exchanges': [LATER], '/api/nodes': [{ name: 'rabbit@1' }, { name: 'rabbit@2' }] }
+const IGNORING = { options: { 'ignore-uncounted-delayed': true } }
+
+test('--ignore-uncounted-delayed finishes with a warning, and still verifies the moved messages', async () => {
+  const node = cluster()
+  await run(node, 'migrate', ['start', await rabbitmq({}, DELAYING_CLUSTER)])
+  expect(JSON.stringify((await run(node, 'migrate', ['finish'])).reply)).toContain('--ignore-uncounted-delayed')
+  expect((await run(node, 'migrate', ['finish'], IGNORING)).reply).toMatchObject({
+    kind: 'ok',
+    value: { carried: 0, warnings: [expect.stringContaining('on the other nodes of RabbitMQ')] },
+  })
+  expect((await run(node, 'migrate', ['status'])).reply.kind).toBe('error')
+})
+
+test.each([
+  ['not yet due', { '/api/exchanges': [{ ...LATER, messages_delayed: 1 }] }],
+  ['2 messages still on RabbitMQ', { '/api/queues': [{ ...QUEUE, name: 'q', messages: 2 }] }],
+  ['clients still connected', { '/api/connections': [{ name: 'c', user: 'app', peer_host: '127.0.0.1' }] }],
+])('--ignore-uncounted-delayed does not waive the objection "%s"', async (text, answers) => {
+  const node = cluster()
+  await run(node, 'migrate', ['start', await rabbitmq({}, { ...DELAYING_CLUSTER, ...answers })])
+  const { reply } = await run(node, 'migrate', ['finish'], IGNORING)
+  expect(reply).toMatchObject({ kind: 'error', text: expect.stringContaining(text) })
+})
+
 test('a start that may not change a user is refused before either broker is changed', async () => {
   const node = cluster()
   node.running.do({ kind: 'addUser', name: 'mover' as UserName, passwordHash: 'other', tags: ['protected'] })

@@ -54,8 +54,12 @@ const STEPS: Readonly<Record<string, Step>> = {
   verify: { takesAddress: false, options: [], run: verifyMigration },
   finish: {
     takesAddress: false,
-    options: ['force'],
-    run: (context) => finishMigration(context, flagOption(context.request, 'force')),
+    options: ['force', 'ignore-uncounted-delayed'],
+    run: (context) =>
+      finishMigration(context, {
+        isForced: flagOption(context.request, 'force'),
+        ignoresUncountedDelayed: flagOption(context.request, 'ignore-uncounted-delayed'),
+      }),
   },
 }
 

@@ -20,7 +20,7 @@ export const MIGRATE_SPEC: CommandDeclaration = {
   section: 'Operations',
   summary: 'Migrates definitions and messages from a running RabbitMQ, or back to it',
   usage:
-    '(plan | start | back [--dry-run]) [<address>] [--password-file <file>] [--amqp <addresses>] [--exclude <pattern>] [--include <pattern>] [--restart-ttl] | (plan | start) <file> | status | verify | finish [--force]',
+    '(plan | start | back [--dry-run]) [<address>] [--password-file <file>] [--amqp <addresses>] [--exclude <pattern>] [--include <pattern>] [--restart-ttl] | (plan | start) <file> | status | verify | finish [--ignore-uncounted-delayed] [--force]',
   arguments: [
     {
       name: 'step',
@@ -39,6 +39,10 @@ export const MIGRATE_SPEC: CommandDeclaration = {
     { flags: '--include <pattern>', text: 'moves the messages of excluded queues whose names match' },
     { flags: '--restart-ttl', text: 'also moves the messages of wait queues, which restarts their TTL' },
     { flags: '--dry-run', text: 'with back: shows the plan and changes nothing' },
+    {
+      flags: '--ignore-uncounted-delayed',
+      text: "with finish: finishes although delayed messages on RabbitMQ's other nodes cannot be counted",
+    },
     { flags: '--force', text: 'with finish: finishes although messages or clients remain' },
   ],
   banner: ({ arguments: [step = ''], options }) => {

@@ -51,7 +51,7 @@ export const MIGRATION_ROUTES: Resources = {
     }),
     PUT: strictEndpoint('administrator', 'Start a migration from or to RabbitMQ', start, { body: BODY, status: [200] }),
     DELETE: strictEndpoint('administrator', 'Finish the migration', finish, {
-      query: { force: QUERY_FLAG },
+      query: { force: QUERY_FLAG, 'ignore-uncounted-delayed': QUERY_FLAG },
       status: [200],
     }),
   },
@@ -100,7 +100,10 @@ function started(value: { readonly plan: MigrationPlan } & JsonObject): Reply {
 
 async function finish(call: Call): Promise<Reply> {
   requireMigration(call)
-  const outcome = await finishMigration(call, call.query.get('force') === 'true')
+  const outcome = await finishMigration(call, {
+    isForced: call.query.get('force') === 'true',
+    ignoresUncountedDelayed: call.query.get('ignore-uncounted-delayed') === 'true',
+  })
   if (!outcome.ok) throw new HttpError(CONFLICT, { error: 'conflict', reason: outcome.error })
   return json(outcome.value)
 }
