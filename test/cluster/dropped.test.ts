@@ -59,6 +59,28 @@ test('what a quorum queue dropped comes back after the node that led it was kill
   expect(await messages(KEPT, 3)).toBe(0)
 })
 
+test('restore_dropped --wait shows progress, returns when the job has ended, and fails if a message remains', async () => {
+  const node = cluster.node(2)
+  const kept = 'amq.dropped.awaited'
+  const declared = { durable: true, arguments: { 'x-retain-dropped-bytes': 1_000_000 } }
+  expect((await cluster.ask(3, '/queues/%2F/awaited', 'PUT', declared)).status).toBe(201)
+  const limit = (definition: object) => node.mustCtl('set_policy', 'limit', '^awaited$', JSON.stringify(definition))
+  await limit({ 'max-length': 1 })
+  await publish('awaited', 6, 3)
+  await until('5 are kept', async () => (await messages(kept, 2)) === 5)
+  await limit({ 'max-length': 4, overflow: 'reject-publish' })
+  const command = ['restore_dropped', 'awaited', '--wait', '--formatter', 'json']
+
+  const fitting = await node.ctl(...command, '--first', '3', '--rate', '5')
+  expect([fitting.exitCode, JSON.parse(fitting.stdout)]).toMatchObject([0, { state: 'done', done: 3, complete: true }])
+  expect(fitting.stderr).toMatch(/^Job \S+: 0 of 3 done/)
+  expect([await messages('awaited', 2), await messages(kept, 2)]).toEqual([4, 2])
+
+  const refused = await node.ctl(...command)
+  expect([refused.exitCode, JSON.parse(refused.stdout)]).toMatchObject([69, { done: 0, complete: false }])
+  expect([await messages('awaited', 2), await messages(kept, 2)]).toEqual([4, 2])
+})
+
 test('what has expired is there after a restart, and goes with its queue', async () => {
   const node = cluster.node(3)
   const table = { 'x-message-ttl': 1, 'x-retain-dropped-bytes': 1_000_000 }
