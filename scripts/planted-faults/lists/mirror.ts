@@ -222,14 +222,14 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
     file: 'packages/queue/src/lifecycle/held-messages.ts',
     original: 'loaded.with(this.unloaded.runs())',
     faulty: 'loaded',
-    test: 'test/sim/mirror.test.ts',
+    test: 'packages/broker/src/queues/mirror/sliced-moves.test.ts',
   },
   {
     name: 'mirror/slices-replica-ignores-settlement-of-unloaded',
     file: 'packages/broker/src/queues/mirror/replica.ts',
     original: 'this.#loadMessage(this.#incoming, index)\n    if (!this.#messages.take',
     faulty: 'void 0\n    if (!this.#messages.take',
-    test: 'test/sim/mirror.test.ts',
+    test: 'packages/broker/src/queues/mirror/sliced-moves.test.ts',
   },
   {
     name: 'mirror/slices-publish-overtakes-the-backlog',

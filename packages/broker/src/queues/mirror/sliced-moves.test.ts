@@ -77,6 +77,26 @@ test('the mirrors keep the messages that the new leader has not loaded yet', asy
   expect(live()).toEqual([12, 12, 12])
 })
 
+test('a leader lists its unloaded messages among those that its mirrors must keep', async () => {
+  const { cluster, uid, move } = await filled()
+  const held = present(cluster.node('a').directory.localQueue(uid)).heldRuns()
+  move('b')
+  const listed = present(cluster.node('b').directory.localQueue(uid)).heldRuns()
+  expect(isLoading(cluster, 'b', uid)).toBe(true)
+  expect([listed.total, held.without(listed).total]).toEqual([12, 0])
+})
+
+test('a replica drops the messages that are settled before it has loaded them (R6)', async () => {
+  const { cluster, uid, move, live } = await filled()
+  const { directory } = cluster.node('a')
+  const held = present(directory.localQueue(uid)).heldRuns()
+  move('b')
+  const replica = present(directory.replica(uid))
+  expect(replica.size).toBe(12)
+  replica.settle(held)
+  expect([replica.handOver().messages.size, live()[0]]).toEqual([0, 0])
+})
+
 test('a deletion between two slices releases every message and answers a waiting purge', async () => {
   const { cluster, uid, apply, move, live } = await filled()
   move('b')
