@@ -1,6 +1,7 @@
-/** The state of a stream and its replicas, its stored offsets, and the removal of its oldest messages. */
+/** The state of a stream and its replicas, its offsets and sequences, and the removal of its oldest messages. */
 import type { OffsetSpec, ReplicaStatus, StreamStatus, StreamTracking } from '@warren/broker'
 import { ok } from '@warren/kernel'
+import { isReservedName, NAME_BYTES_MAX } from '@warren/model'
 import { z } from 'zod'
 import { defineQueueAction, refusal } from '../registry/action.ts'
 import { NO_INPUT } from '../registry/fields.ts'
@@ -66,6 +67,28 @@ export const streamTracking = defineQueueAction({
     if (!found.ok) return found
     const writers = [...found.value.sequences].filter(([name]) => !name.startsWith(SALVAGE_PUBLISHER))
     return ok({ offsets: [...found.value.offsets], writers })
+  },
+})
+
+/** Needs the configure permission, because no publisher can lower a sequence, and doing so can admit duplicates. */
+export const resetStreamPublisher = defineQueueAction({
+  name: 'resetStreamPublisher',
+  summary: "Delete a named publisher's stored sequence, so that the stream accepts lower publishing ids again",
+  input: z.object({ publisher: z.string().min(1).max(NAME_BYTES_MAX) }),
+  permission: { tag: 'management', queue: 'configure' },
+  runsOn: 'thisNode',
+  async run(place, { publisher }, queue) {
+    // The broker's own sequences keep committed transactions and salvaged messages from being stored twice.
+    if (isReservedName(publisher))
+      return refusal('invalid', `cannot reset publisher '${publisher}': names that begin with 'amq.' are reserved`)
+    const stored = await askStream<bigint | undefined>(place, queue, (stream, done) =>
+      stream.tracked('sequence', publisher, done),
+    )
+    if (!stored.ok) return stored
+    if (stored.value === undefined)
+      return refusal('missing', `no publisher '${publisher}' on stream '${queue.name}' in vhost '${queue.vhost}'`)
+    const deletion = { kind: 'sequence', name: publisher, value: undefined } as const
+    return askStream<void>(place, queue, (stream, done) => stream.track([deletion], done))
   },
 })
 

@@ -345,6 +345,7 @@ const BY_PERMISSION: readonly Row[] = [
   ownNeeds(`POST ${QUEUE}/join`, 'configure q'),
   ownNeeds(`POST ${QUEUE}/truncate`, 'configure s-0', { parameters: { name: 's-0' }, body: { offset: 0 } }),
   ownNeeds(`POST ${QUEUE}/compact`, 'configure s-0', { parameters: { name: 's-0' } }),
+  ownNeeds(`POST ${QUEUE}/reset-publisher`, 'configure s-0', { parameters: { name: 's-0' }, body: { publisher: 'p' } }),
   needs(`PUT ${SUPER_STREAM}`, 'configure new, read new, configure new-0, write new-0', {
     parameters: NEW,
     body: { partitions: 1 },

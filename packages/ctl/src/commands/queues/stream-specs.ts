@@ -91,6 +91,15 @@ export const STREAM_SPECS = inSection('Streams', [
     banner: ({ arguments: [stream] }) => `Listing tracking information for stream ${stream} ...`,
     preset: 'type name tracking_value',
   }),
+  {
+    ...ON_STREAM,
+    name: 'reset_stream_publisher',
+    summary: "Deletes a named publisher's stored sequence, so that the stream accepts lower publishing ids again",
+    usage: `${ON_STREAM.usage} <publisher>`,
+    arguments: [STREAM, { name: 'publisher', text: 'publisher name, as shown by list_stream_tracking --writer' }],
+    banner: ({ vhost, arguments: [stream, publisher] }) =>
+      `Resetting publisher ${publisher} of stream ${stream} in vhost ${vhost} ...`,
+  },
   list({
     name: 'list_stream_connections',
     summary: 'Lists the stream protocol connections of all nodes',

@@ -9,6 +9,7 @@ import {
   deleteStreamGroup,
   deleteSuperStream,
   listStreamGroups,
+  resetStreamPublisher,
   rewindStreamGroup,
   streamStatus,
   streamTracking,
@@ -41,6 +42,7 @@ export const STREAM_ROUTES: Resources = {
   '/queues/:vhost/:name/stream': { GET: strictActionEndpoint(streamStatus, { reply: (status) => json(status) }) },
   '/queues/:vhost/:name/truncate': { POST: strictActionEndpoint(truncateStream, { reply: (result) => json(result) }) },
   '/queues/:vhost/:name/compact': { POST: strictActionEndpoint(compactStream, { status: [204] }) },
+  '/queues/:vhost/:name/reset-publisher': { POST: strictActionEndpoint(resetStreamPublisher, { status: [204] }) },
   '/stream/:vhost/:name/tracking': {
     GET: actionEndpoint(streamTracking, () => ({}), {
       reply: ({ offsets, writers }) => json({ offsets: exactValues(offsets), writers: exactValues(writers) }),
