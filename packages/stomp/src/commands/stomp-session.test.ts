@@ -102,15 +102,20 @@ describe('messages', () => {
   test('properties, headers and a large binary body arrive, without the headers of the SEND frame', async () => {
     const { client } = await start()
     const properties = {
-      ...{
-        'content-type': 'a/b',
-        'content-encoding': 'gzip',
-        persistent: 'false',
-        priority: '3',
-        'correlation-id': 'c',
-      },
-      ...{ 'reply-to': '/topic/r', expiration: '9000', 'amqp-message-id': 'm', timestamp: '5', type: 't' },
-      ...{ 'user-id': 'guest', 'app-id': 'a', 'na\\cme': 'ü\\n\\\\', 'content-length': '300000' },
+      'content-type': 'a/b',
+      'content-encoding': 'gzip',
+      persistent: 'false',
+      priority: '3',
+      'correlation-id': 'c',
+      'reply-to': '/topic/r',
+      expiration: '9000',
+      'amqp-message-id': 'm',
+      timestamp: '5',
+      type: 't',
+      'user-id': 'guest',
+      'app-id': 'a',
+      'na\\cme': 'ü\\n\\\\',
+      'content-length': '300000',
     }
     const body = '\0\xff\n'.repeat(100_000)
     client.send('SUBSCRIBE', { destination: 'q' }).send('SEND', { destination: 'q', receipt: 1, ...properties }, body)
