@@ -49,4 +49,4 @@ export { encodeLostDefinitions, mergeLostDefinitions } from './partition/lost-de
 export { effectiveHandling, type PartitionHandling } from './partition/partition-handling.ts'
 export type { PartitionEvent } from './partition/partition-notifier.ts'
 export type { Superseded } from './protocol/partition-messages.ts'
-export type { MetadataServiceOptions, ProposalFilter } from './service-options.ts'
+export type { ProposalFilter } from './service-options.ts'

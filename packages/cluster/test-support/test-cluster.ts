@@ -23,7 +23,6 @@ import {
   leaveCluster,
   MemoryRaftStore,
   MetadataService,
-  type MetadataServiceOptions,
   mergeLostDefinitions,
   type PartitionHandling,
   type Peer,
@@ -32,6 +31,7 @@ import {
   type Superseded,
   type Unavailable,
 } from '../src/index.ts'
+import type { MetadataServiceOptions } from '../src/service-options.ts'
 import { MemoryDiskStore } from './memory-disk-store.ts'
 import { type MemoryLanes, MemoryNetwork } from './memory-network.ts'
 

@@ -19,7 +19,6 @@ export { delayOf, deliverAtProblem, headersAfterDelay, routedHeaders } from './r
 export { declareScheduleExchange } from './routing/delay/schedule-exchange.ts'
 export { routingProperties } from './routing/graph/node.ts'
 export {
-  isSuperStream,
   PARTITION_ORDER_ARGUMENT,
   PARTITIONS_AFTER_ARGUMENT,
   PARTITIONS_BEFORE_ARGUMENT,

@@ -1,2 +1,2 @@
 export { mqttProtocol } from './connection/connection.ts'
-export { DEFAULT_MQTT_CONFIG, type MqttConfig } from './connection/mqtt-config.ts'
+export { DEFAULT_MQTT_CONFIG } from './connection/mqtt-config.ts'

@@ -4,7 +4,8 @@ import { expect } from 'vitest'
 import { BrokerCluster } from '../../amqp/test-support/broker-cluster.ts'
 import { TestTransport } from '../../amqp/test-support/test-transport.ts'
 import type { Protocol, ProtocolConnection, Transport } from '../../session/src/index.ts'
-import { DEFAULT_MQTT_CONFIG, type MqttConfig, mqttProtocol } from '../src/index.ts'
+import type { MqttConfig } from '../src/connection/mqtt-config.ts'
+import { DEFAULT_MQTT_CONFIG, mqttProtocol } from '../src/index.ts'
 
 export type Version = 3 | 4 | 5
 export type ConnectOptions = Partial<IConnectPacket> & { node?: string; facts?: Partial<Transport['facts']> }

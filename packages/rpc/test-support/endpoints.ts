@@ -52,7 +52,7 @@ export class LogRecorder implements Log {
   }
 }
 
-export class ControlRecorder implements ControlListener {
+class ControlRecorder implements ControlListener {
   readonly events: string[] = []
   readonly messages: { readonly peer: NodeId; readonly message: ControlMessage }[] = []
   onMessage(peer: NodeId, message: ControlMessage): void {

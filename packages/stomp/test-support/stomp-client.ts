@@ -3,7 +3,8 @@ import { createHash } from 'node:crypto'
 import type { ProtocolConnection } from '@warren/session'
 import type { BrokerCluster } from '../../amqp/test-support/broker-cluster.ts'
 import { TestTransport } from '../../amqp/test-support/test-transport.ts'
-import { DEFAULT_STOMP_CONFIG, type StompConfig, stompProtocol } from '../src/index.ts'
+import { DEFAULT_STOMP_CONFIG, type StompConfig } from '../src/commands/stomp-config.ts'
+import { stompProtocol } from '../src/index.ts'
 
 export type HeaderValues = Readonly<Record<string, string | number | boolean>>
 

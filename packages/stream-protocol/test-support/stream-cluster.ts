@@ -2,7 +2,8 @@
 import { StreamClient, type StreamLogin, sized, u8 } from '@warren/testkit/streams'
 import { BrokerCluster } from '../../amqp/test-support/broker-cluster.ts'
 import { TestTransport } from '../../amqp/test-support/test-transport.ts'
-import { DEFAULT_STREAM_PROTOCOL_CONFIG, type StreamProtocolConfig, streamProtocol } from '../src/index.ts'
+import { DEFAULT_STREAM_PROTOCOL_CONFIG, type StreamProtocolConfig } from '../src/config.ts'
+import { streamProtocol } from '../src/index.ts'
 
 /** A wait lets this much virtual time pass before it fails. */
 const WAIT_MS = 30_000

@@ -29,7 +29,7 @@ import { HeaderSplitter, TIMESTAMP_SECONDS_MAX } from './header-splitter.ts'
 import { ENCODED_BODY_TYPE, X_BASIC_PROPERTIES, X_BASIC_TYPE, X_EXCHANGE, X_ROUTING_KEY } from './names.ts'
 
 /** What a delivery adds to the message. */
-export interface DeliveryFields {
+interface DeliveryFields {
   readonly annotations?: readonly MapEntry[]
   readonly deliveryCount?: number
   readonly firstAcquirer?: boolean

@@ -26,7 +26,7 @@ export const Property = {
   replyToGroupId: 12,
 } as const
 
-export type BodyKind = 'data' | 'sequence' | 'value' | 'none'
+type BodyKind = 'data' | 'sequence' | 'value' | 'none'
 
 const HEADER_FIELDS = 5
 const PROPERTY_FIELDS = 13

@@ -9,9 +9,9 @@ import * as Code from './format-codes.ts'
 import { type MapEntry, NULL_VALUE, type Value } from './value.ts'
 
 /** Each level uses stack. A value of this depth still fits an AMQP 0-9-1 header. */
-export const VALUE_DEPTH_MAX = 32
+const VALUE_DEPTH_MAX = 32
 /** The number of values that a reader decodes between two resets. */
-export const VALUE_COUNT_MAX = 1_000_000
+const VALUE_COUNT_MAX = 1_000_000
 /** Array elements may have no width. Beyond this many, values must be paid for with input bytes. */
 const FREE_VALUES = 1024
 const NO_BYTES: Buffer = Buffer.alloc(0)

@@ -28,11 +28,6 @@ export function writeUbyte(writer: ByteWriter, value: number): void {
   writer.u16((Code.UBYTE << 8) | (value & 0xff))
 }
 
-export function writeUshort(writer: ByteWriter, value: number): void {
-  writer.u8(Code.USHORT)
-  writer.u16(value)
-}
-
 export function writeUint(writer: ByteWriter, value: number): void {
   if (value === 0) writer.u8(Code.UINT0)
   else if (value <= 0xff) writer.u16((Code.SMALL_UINT << 8) | value)
@@ -42,7 +37,7 @@ export function writeUint(writer: ByteWriter, value: number): void {
   }
 }
 
-export function writeUlong(writer: ByteWriter, value: number | bigint): void {
+function writeUlong(writer: ByteWriter, value: number | bigint): void {
   if (value <= 0xff) writer.u16((Code.SMALL_ULONG << 8) | Number(value))
   else {
     writer.u8(Code.ULONG)
@@ -62,10 +57,6 @@ export function writeTimestamp(writer: ByteWriter, ms: number | bigint): void {
 
 export function writeString(writer: ByteWriter, text: string): void {
   writeText(writer, Code.STRING8, text)
-}
-
-export function writeSymbol(writer: ByteWriter, text: string): void {
-  writeText(writer, Code.SYMBOL8, text)
 }
 
 export function writeBinary(writer: ByteWriter, bytes: Uint8Array): void {

@@ -132,7 +132,7 @@ export class Flow {
 }
 
 /** Warren's transaction ids are four bytes, and never 0. */
-export function transactionIdAt(buffer: Buffer, at: number): number {
+function transactionIdAt(buffer: Buffer, at: number): number {
   if (at < 0 || !FormatCode.isBinary(buffer[at])) return FOREIGN_TRANSACTION
   const start = bytesStart(buffer, at)
   return bytesEnd(buffer, at) - start === 4 ? readU32(buffer, start) : FOREIGN_TRANSACTION

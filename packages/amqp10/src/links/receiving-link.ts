@@ -13,7 +13,7 @@ import type { Endpoint, Link } from './link.ts'
 import type { Workspace } from './link-host.ts'
 
 /** Enough to keep one publisher busy during a disk sync. It is renewed when half is used, unless as many are unconfirmed. */
-export const PUBLISHER_CREDIT = 4_096
+const PUBLISHER_CREDIT = 4_096
 /** The limit for all sections of a message but its body. They become one frame for an AMQP 0-9-1 consumer. */
 export const SECTIONS_BYTES_MAX = 131_072
 

@@ -20,7 +20,7 @@ export interface DefinitionsTarget {
   load(document: Buffer): Promise<Result<readonly string[], { readonly text: string; readonly mayPass: boolean }>>
 }
 
-export interface RestoreOptions {
+interface RestoreOptions {
   readonly read: ByteSource
   /** Undefined skips the definitions. */
   readonly definitions: DefinitionsTarget | undefined
@@ -33,7 +33,7 @@ export interface RestoreOptions {
   progress(messages: number, total: number): void
 }
 
-export interface RestoreSummary {
+interface RestoreSummary {
   readonly id: string
   readonly createdMs: number
   readonly queues: number

@@ -28,7 +28,7 @@ export interface DefinitionsPart {
   readonly followsMessages: boolean
 }
 
-export interface BackupOptions {
+interface BackupOptions {
   /** Unique. It is the default id of the backup's restores. */
   readonly id: string
   isSelected(queue: QueueRecord): boolean
@@ -39,7 +39,7 @@ export interface BackupOptions {
   progress(messages: number, total: number): void
 }
 
-export interface BackupSummary {
+interface BackupSummary {
   readonly id: string
   readonly queues: number
   readonly messages: number

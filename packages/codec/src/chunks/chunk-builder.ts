@@ -17,7 +17,7 @@ import type { EntryCursor } from './entry-cursor.ts'
 import { type TrackingEntry, writeTrackingEntry } from './tracking-entry.ts'
 
 /** A chunk's place in its stream. */
-export interface ChunkPlace {
+interface ChunkPlace {
   readonly epoch: number
   readonly firstIndex: number
   readonly firstOffset: number

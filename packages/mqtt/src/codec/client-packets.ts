@@ -7,7 +7,7 @@ import { NO_PROPERTIES, readProperties } from './properties.ts'
 import { checkTopicFilter, isSharedFilter } from './topics.ts'
 
 /** Home Assistant puts 500 filters into a packet. */
-export const FILTERS_PER_PACKET_MAX = 10_000
+const FILTERS_PER_PACKET_MAX = 10_000
 
 const OPTION_NO_LOCAL = 0x04
 const OPTION_RETAIN_AS_PUBLISHED = 0x08

@@ -67,7 +67,7 @@ export const SUBSCRIPTION_ID_ID: number = SPECS.subscriptionId.id
 export const TOPIC_ALIAS_ID: number = SPECS.topicAlias.id
 
 /** Each property becomes several objects, so the memory of a packet would otherwise be many times its size. */
-export const USER_PROPERTIES_MAX = 1_000
+const USER_PROPERTIES_MAX = 1_000
 
 const BY_ID = new Map<number, readonly [PropertyName, PropertySpec]>(
   Object.entries(SPECS).map(([name, spec]) => [spec.id, [name as PropertyName, spec]]),

@@ -7,7 +7,7 @@ import { type Case, raw } from './statements.ts'
 const DEVICE = { clientId: 'device', ...PERSISTENT }
 
 /** Binds a queue that refuses every message to the topic `full`. */
-export async function bindFullQueue({ cluster }: MqttWorld): Promise<void> {
+async function bindFullQueue({ cluster }: MqttWorld): Promise<void> {
   const client = await cluster.open()
   const flags = { passive: false, durable: true, exclusive: false, autoDelete: false, noWait: false }
   const limits = plainToTable({ 'x-max-length': 0, 'x-overflow': 'reject-publish' })

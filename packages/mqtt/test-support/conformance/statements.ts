@@ -1,5 +1,5 @@
 /** The normative statements of MQTT 3.1.1 (4) and 5.0 (5), by their numbers, and those that no in-process case covers. */
-import type { MqttConfig } from '../../src/index.ts'
+import type { MqttConfig } from '../../src/connection/mqtt-config.ts'
 import type { MqttWorld } from '../test-client.ts'
 
 /** Numbers without `MQTT-`, separated by spaces. `3.1.0-1..2` is a range. */

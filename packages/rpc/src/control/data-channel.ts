@@ -4,7 +4,7 @@
  */
 
 /** `receive` returns pieces of at most this size. */
-export const DATA_BYTES_MAX = 1_048_576
+const DATA_BYTES_MAX = 1_048_576
 const FRAMES_IN_FLIGHT = 8
 
 export type DataFrame = { readonly kind: 'data'; readonly bytes: Buffer } | { readonly kind: 'taken' }

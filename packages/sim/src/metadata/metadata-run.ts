@@ -18,7 +18,7 @@ import { SeenReads } from './seen-reads.ts'
 const FORMATION_MS = 60_000
 const FAULTS_MS = 40_000
 
-export type MetadataRunReport = {
+type MetadataRunReport = {
   readonly seed: number
   readonly mode: Mode
   readonly events: number

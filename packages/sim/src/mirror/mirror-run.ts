@@ -38,7 +38,7 @@ const SYNC_MS = 400
 /** The number of events between two checks of all owed messages. */
 const CHECK_EVENTS = 250
 
-export interface MirrorRunReport {
+interface MirrorRunReport {
   readonly [name: string]: number
 }
 

@@ -16,7 +16,7 @@ const SETTLE_MS = 10_000
 const SERVERS_MAX = 12
 
 /** The totals of a run. */
-export type RaftRunReport = {
+type RaftRunReport = {
   readonly seed: number
   readonly events: number
   readonly committed: number

@@ -37,7 +37,7 @@ const CLIENTS_STAY_MS = 5_000
 /** A multiple of the longest pause between two attempts to republish. */
 const SALVAGE_MS_MAX = 2_400_000
 
-export interface SalvageRunReport {
+interface SalvageRunReport {
   readonly [name: string]: number
 }
 

@@ -42,7 +42,7 @@ export function awkwardText(random: Random): string {
   return pick(random, TEXTS)
 }
 
-export function awkwardValue(random: Random): unknown {
+function awkwardValue(random: Random): unknown {
   const kind = random.below(3)
   if (kind === 0) return awkwardText(random)
   return kind === 1 ? new Raw(pick(random, NUMBERS)) : pick(random, STRUCTURES)
