@@ -1,6 +1,6 @@
 /** Dead-lettering on whole brokers: cycles, targets that are full, and targets that do not exist. */
-import { type PlainTable, plainToTable } from '@warren/codec'
-import type { PolicyName, VhostName } from '@warren/kernel'
+import { type PlainTable, plainToTable, readContentHeaders, tableToPlain } from '@warren/codec'
+import { type ExchangeName, type PolicyName, present, type VhostName } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { BrokerCluster } from '../../../amqp/test-support/broker-cluster.ts'
 import { bindOf, exchangeDeclare, type TestClient } from '../../../amqp/test-support/test-client.ts'
@@ -45,6 +45,34 @@ test('a message that is published again with its headers passes the same wait qu
     expect(String(got.body)).toBe('task')
     properties = got.properties
   }
+})
+
+test('a message that is moved back with its headers passes the same wait queue again', async () => {
+  const cluster = await BrokerCluster.open(['a', 'b'])
+  const client = await clientOf(cluster)
+  await declare(client, 'work')
+  const other = await clientOf(cluster, 'b')
+  await declare(other, 'wait.0', { 'x-message-ttl': 100, ...to('work') })
+  await declare(other, 'wait.1', { 'x-message-ttl': 100, ...to('wait.0') })
+  client.publish(1, 'wait.1', 'task')
+  await cluster.pass(2_000)
+  const work = present([...cluster.node().broker.directory.localQueues()][0])
+  const outcomes: string[] = []
+  work.mover.move({
+    index: work.machine.firstIndex,
+    isCopy: false,
+    targetOf: ({ source, contentStart }) => {
+      const headers = readContentHeaders(source, contentStart)
+      if (!headers.ok) return undefined
+      return { exchange: '' as ExchangeName, routingKey: 'wait.1', extraKeys: [], headers: headers.value }
+    },
+    done: (outcome) => outcomes.push(outcome),
+  })
+  await cluster.pass(2_000)
+  const { body, properties } = await get(client, 'work')
+  expect([outcomes, String(body), await drain(client, 'work')]).toEqual([['moved'], 'task', []])
+  const deaths = tableToPlain(properties.headers ?? [])['x-death']
+  expect(deaths).toMatchObject(['wait.0', 'wait.1'].map((queue) => ({ queue, count: 2 })))
 })
 
 test('a cycle across nodes is still detected, and retain-dropped keeps its message', async () => {
