@@ -11,6 +11,7 @@
  * O6 A message that was waiting when the consumer subscribed is not overtaken by one of lower priority.
  * O7 Messages that a wait queue dead-letters for one reason keep their order, also when the target queue is full.
  * O8 A message that was delivered before is marked as redelivered.
+ * O9 A message is not delivered once its requeues exceed the delivery limit, as long as its queue keeps its leader.
  */
 import type { FieldTable } from '@warren/codec'
 import type { World } from '../world/world.ts'
@@ -61,12 +62,14 @@ interface History {
   /** A single active consumer was cancelled while it held the message. As in RabbitMQ, its successor does not wait. */
   isAbandoned: boolean
   deliveries: number
+  /** The requeues that no failure or leader change can have lost. */
+  countedRequeues: number
   requeue: { readonly deliveredMs: number; readonly atMs: number } | undefined
 }
 
 export class OrderChecker {
   /** How often the less common checks applied, to show that a run reaches them. */
-  readonly counts = { inherited: 0, groupChecks: 0, retryChecks: 0, deadLetterOrder: 0 }
+  readonly counts = { inherited: 0, groupChecks: 0, retryChecks: 0, limitChecks: 0, deadLetterOrder: 0 }
   readonly #world: World
   readonly #disturbances: Disturbances
   readonly #histories = new Map<Publish, History>()
@@ -125,9 +128,15 @@ export class OrderChecker {
     const { subscription, publish, isRedelivered } = delivery
     const history = this.#histories.get(publish)
     if (history === undefined) {
-      this.#histories.set(publish, { isSettled: false, isAbandoned: false, deliveries: 1, requeue: undefined })
+      this.#histories.set(publish, {
+        isSettled: false,
+        isAbandoned: false,
+        deliveries: 1,
+        countedRequeues: 0,
+        requeue: undefined,
+      })
     } else {
-      this.#checkRetryDelay(delivery, plan, history)
+      this.#checkRequeue(delivery, plan, history)
       history.deliveries += 1
       if (!isRedelivered && !this.#disturbances.mayBePartitioned) {
         this.#world.fail(`O8: ${subscription.tag} received ${publish.name} unmarked, but it was delivered before`)
@@ -174,15 +183,22 @@ export class OrderChecker {
   }
 
   /** A requeue that coincides with a failure or a leader change may never reach the leader. */
-  #checkRetryDelay({ subscription, publish, atMs }: Delivery, plan: QueuePlan, history: History): void {
+  #checkRequeue({ subscription, publish, atMs }: Delivery, plan: QueuePlan, history: History): void {
     const { requeue } = history
     history.requeue = undefined
-    if (requeue === undefined || plan.retryDelayMs === undefined) return
-    // A requeue beyond the delivery limit starts no delay: it dead-letters the message. If the leader changes before the
-    // target has confirmed that, the new leader delivers the message once more.
-    if (history.deliveries > (plan.deliveryLimit ?? Number.POSITIVE_INFINITY)) return
+    if (requeue === undefined) return
     const disturbances = this.#disturbances
     if (!disturbances.isStable(plan.name, requeue.deliveredMs - PROPAGATION_MS, requeue.atMs + PROPAGATION_MS)) return
+    history.countedRequeues += 1
+    const limit = plan.deliveryLimit ?? Number.POSITIVE_INFINITY
+    if (Number.isFinite(limit)) this.counts.limitChecks += 1
+    // A requeue beyond the limit dead-letters the message, and the next leader continues with that. But a message's count
+    // is deleted just before its removal is recorded, and a leader change between the two makes it ready again.
+    if (history.deliveries > limit && !disturbances.isStable(plan.name, requeue.atMs, atMs)) return
+    if (history.countedRequeues > limit && disturbances.isStable(plan.name, publish.atMs, atMs)) {
+      this.#world.fail(`O9: ${subscription.tag} received ${publish.name} beyond its delivery limit of ${limit}`)
+    }
+    if (plan.retryDelayMs === undefined) return
     this.counts.retryChecks += 1
     if (atMs + disturbances.clockErrorMs >= requeue.atMs + plan.retryDelayMs) return
     const delay = `${(atMs - requeue.atMs).toFixed(0)} ms into its retry delay of ${plan.retryDelayMs} ms`
