@@ -1,6 +1,6 @@
 export { type ConsumerRequest, type CreditSource, QueueConsumer } from './consumers/consumer-groups.ts'
 export { DueTimes } from './lifecycle/due-times.ts'
-export { type DeadEnding, type Ending, Endings, isDeadEnding } from './lifecycle/endings.ts'
+export { type DeadEnding, type DeadMessage, type Ending, Endings, isDeadEnding } from './lifecycle/endings.ts'
 export type { HeldMessage } from './lifecycle/held-messages.ts'
 export type { QueueRules } from './lifecycle/queue-rules.ts'
 export { MessageFeed, type MessageSource, placeOf } from './messages/message-feed.ts'

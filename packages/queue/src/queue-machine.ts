@@ -26,7 +26,7 @@ import { ConsumerRoster } from './consumers/consumer-roster.ts'
 import { DeliveryReach } from './delivery-reach.ts'
 import { DelayedMessages } from './lifecycle/delayed-messages.ts'
 import { Drops } from './lifecycle/drops.ts'
-import { Endings } from './lifecycle/endings.ts'
+import { type DeadEnding, Endings } from './lifecycle/endings.ts'
 import { HeldMessages } from './lifecycle/held-messages.ts'
 import type { QueueRules } from './lifecycle/queue-rules.ts'
 import { ReturnableMessages } from './lifecycle/returnable-messages.ts'
@@ -421,6 +421,19 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   /** Restores the retry delay of an adopted message. `group` is the key that `GroupOrder.keyOf` returned for it. */
   restoreDelay(index: LogIndex, untilMs: number, group: number): void {
     if (this.pull(index) && this.#unacked.take(index)) this.delayed.add(index, this.#unacked, untilMs, group)
+  }
+
+  /**
+   * Makes an adopted message wait for dead-lettering again (`Endings.restore`). Returns false if it is gone, if a client
+   * holds it, or if the queue no longer dead-letters and would drop it.
+   */
+  restoreEnding(index: LogIndex, ending: DeadEnding): boolean {
+    const { endings, held } = this
+    if (!endings.isDeadLettering) return false
+    this.delayed.wakeOne(index)
+    const isFound = endings.table.has(index) ? held.find(index) : held.takeOut(index)
+    if (isFound) endings.restore(index, held.foundPosition, held.foundMeta, ending)
+    return isFound
   }
 
   /**

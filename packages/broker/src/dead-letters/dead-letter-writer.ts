@@ -6,6 +6,7 @@
  * W2 A target gets the messages in the order in which they died. After a refusal nothing more is published until every
  *    refused message is back in its place; the target refuses those that were already under way (`RefusedSources`).
  * W3 A message that reaches no queue goes to the retention queue, if `retain-dropped` is set. Otherwise it is dropped.
+ * W4 While dead-lettering is blocked, and only then, the waiting messages are recorded for the next leader.
  */
 import {
   ByteWriter,
@@ -23,6 +24,7 @@ import {
   type Position,
   type QueueName,
   type QueueUid,
+  type Timer,
 } from '@warren/kernel'
 import {
   droppedQueueName,
@@ -34,7 +36,7 @@ import {
   SCHEDULE_QUEUE,
   transactionOrigin,
 } from '@warren/model'
-import type { DeadEnding, Endings } from '@warren/queue'
+import type { DeadMessage, Endings } from '@warren/queue'
 import {
   InternalPublisher,
   type OutgoingMessage,
@@ -50,23 +52,31 @@ const RETRY_MS = 1_000
 const STALLED_MS = 1_000
 /** The most messages dead-lettered in one turn, which takes a few milliseconds. */
 const DEAD_LETTERS_AT_ONCE = 256
+/** Twice as many as can expire in one pump, so that the record catches up. Takes a few milliseconds. */
+const RECORDED_AT_ONCE = 8192
 const DEFAULT_EXCHANGE = '' as ExchangeName
 
 /** The routing of a dead-lettered message, which may differ from the address in its content. */
 type DeadLetterRoute = Pick<OutgoingMessage, 'exchange' | 'routingKey' | 'extraKeys' | 'ttlMs'>
 
-/** A message that is being dead-lettered, as `Endings.again` needs it. */
-interface DeadMessage {
-  readonly index: LogIndex
-  readonly ending: DeadEnding
-  readonly turn: number
+interface OutgoingDeadLetter extends OutgoingMessage {
+  readonly dead: DeadMessage
+}
+
+/** Stores the waiting messages for the next leader (W4). See `DeadLetterNotes`. */
+interface WaitingNotes {
+  readonly lastTurn: number
+  readonly capacity: number
+  add(messages: readonly DeadMessage[]): void
+  forget(turn: number): void
 }
 
 export class DeadLetterWriter {
   readonly #source: DeadLetterSource
   readonly #endings: Endings
   readonly #dependencies: PublishingDependencies
-  readonly #publisher: InternalPublisher
+  readonly #notes: WaitingNotes
+  readonly #publisher: InternalPublisher<OutgoingDeadLetter>
   readonly #content = new ByteWriter()
   readonly #keepDropped: DroppedStore
   readonly #contents: DeadLetterContents
@@ -80,14 +90,16 @@ export class DeadLetterWriter {
   readonly #unroutable = new Set<number>()
   /** When a message last left, or the first one died. Infinity while there is none. */
   #progressAtMs = Number.POSITIVE_INFINITY
+  #stallTimer: Timer | undefined = undefined
   #isPausing = false
   #isClosed = false
   /** The warnings that have been logged, each of which is logged only once. */
   readonly #loggedWarnings = new Set<string>()
 
-  constructor(source: DeadLetterSource, endings: Endings, dependencies: PublishingDependencies) {
+  constructor(source: DeadLetterSource, endings: Endings, notes: WaitingNotes, dependencies: PublishingDependencies) {
     this.#source = source
     this.#endings = endings
+    this.#notes = notes
     this.#dependencies = dependencies
     this.#publisher = new InternalPublisher({ ...dependencies, onRoom: () => source.mark() })
     this.#keepDropped = new DroppedStore(source, dependencies)
@@ -106,17 +118,38 @@ export class DeadLetterWriter {
     for (let left = DEAD_LETTERS_AT_ONCE; this.#isNextHere() && this.#publisher.hasRoom(); left -= 1) {
       if (left === 0) {
         this.#source.mark()
-        return
+        break
       }
       this.#writeNext()
     }
+    this.#recordIfBlocked()
   }
 
   /** This node no longer leads the queue. The next leader dead-letters the remaining messages. */
   close(): void {
     this.#isClosed = true
     this.#isPausing = true
+    this.#stallTimer?.cancel()
     this.#publisher.close()
+  }
+
+  /** W4 */
+  #recordIfBlocked(): void {
+    if (this.#isClosed || this.#endings.table.size === 0) return
+    if (this.blockedCount === 0) {
+      // A target that does not respond causes no event.
+      this.#stallTimer ??= this.#dependencies.timers.after(STALLED_MS, () => {
+        this.#stallTimer = undefined
+        this.#recordIfBlocked()
+      })
+      return
+    }
+    const max = Math.min(RECORDED_AT_ONCE, this.#notes.capacity)
+    const messages = this.#endings.after(this.#notes.lastTurn, max, () =>
+      this.#publisher.pending().map(({ dead }) => dead),
+    )
+    this.#notes.add(messages)
+    if (messages.length === RECORDED_AT_ONCE) this.#source.mark()
   }
 
   /** False if no message waits, during a retry pause (W2), and while the content or the retention queue is awaited. */
@@ -179,11 +212,12 @@ export class DeadLetterWriter {
     route: DeadLetterRoute,
     bodyBytes: number,
     isRetained: boolean,
-  ): OutgoingMessage {
+  ): OutgoingDeadLetter {
     const reached: QueueUid[] = [...(this.#reached.get(dead.index) ?? [])]
     return {
       ...deadLetter,
       ...route,
+      dead,
       vhost: this.#source.record.vhost,
       isDeadLetter: true,
       goesTo: (queue) => !reached.includes(queue.uid) && !this.#isSkipped(deadLetter, route, bodyBytes, queue),
@@ -197,11 +231,12 @@ export class DeadLetterWriter {
     }
   }
 
-  #leave({ index, ending }: DeadMessage): void {
+  #leave({ index, ending, turn }: DeadMessage): void {
     this.#reached.delete(index)
     this.#refused.delete(index)
     this.#unroutable.delete(index)
     this.#endings.leave(index, ending)
+    this.#notes.forget(turn)
     this.#progressAtMs = this.#endings.table.size === 0 ? Number.POSITIVE_INFINITY : this.#dependencies.clock.nowMs()
     this.#source.mark()
   }
@@ -209,16 +244,17 @@ export class DeadLetterWriter {
   /** W3 */
   #retain({ index, ending, turn }: DeadMessage): void {
     this.#unroutable.add(index)
-    this.#endings.again(index, ending, turn)
+    if (!this.#endings.again(index, ending, turn)) this.#notes.forget(turn)
     this.#source.mark()
   }
 
   #repeat({ index, ending, turn }: DeadMessage, reached: readonly QueueUid[]): void {
     if (reached.length > 0) this.#reached.set(index, reached)
     this.#failing.delete(index)
-    if (this.#endings.table.has(index)) this.#refused.add(index)
-    this.#endings.again(index, ending, turn)
+    if (this.#endings.again(index, ending, turn)) this.#refused.add(index)
+    else this.#notes.forget(turn)
     if (this.#isPausing) return
+    this.#source.mark() // W4
     this.#isPausing = true
     this.#dependencies.timers.after(RETRY_MS, () => {
       this.#isPausing = this.#isClosed

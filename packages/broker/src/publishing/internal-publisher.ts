@@ -73,25 +73,25 @@ const PENDING_BYTES_MAX = 8 * 1024 ** 2
 const FRESH_MS = 2
 
 /** A message, and how many queues have yet to answer. */
-interface Publish {
-  readonly message: OutgoingMessage
+interface Publish<Message> {
+  readonly message: Message
   left: number
   hasFailed: boolean
 }
 
 /** The publish to one queue, which may answer in several parts: its log and its mirrors. */
-interface Part {
-  readonly publish: Publish
+interface Part<Message> {
+  readonly publish: Publish<Message>
   readonly queue: QueueUid
   readonly bytes: number
   answers: number
   hasFailed: boolean
 }
 
-export class InternalPublisher implements ConfirmParts, GateWaiter {
+export class InternalPublisher<Message extends OutgoingMessage = OutgoingMessage> implements ConfirmParts, GateWaiter {
   readonly #options: InternalPublisherOptions
   readonly #message = new MessageRef()
-  readonly #parts = new Map<number, Part>()
+  readonly #parts = new Map<number, Part<Message>>()
   /** The number of `#parts` by queue; no entry for none. */
   readonly #partCounts = new Map<QueueUid, number>()
   #pendingBytes = 0
@@ -100,7 +100,7 @@ export class InternalPublisher implements ConfirmParts, GateWaiter {
   #isFull = false
   #freshUntilMs = Number.NEGATIVE_INFINITY
   /** Copies of the unroutable messages, until a barrier shows that the metadata is current. */
-  #unrouted: { readonly message: OutgoingMessage; readonly content: Buffer }[] = []
+  #unrouted: { readonly message: Message; readonly content: Buffer }[] = []
 
   constructor(options: InternalPublisherOptions) {
     this.#options = options
@@ -114,7 +114,7 @@ export class InternalPublisher implements ConfirmParts, GateWaiter {
   }
 
   /** The content, in wire form, is the range `start` to `end` of `source`. It is read only during this call. */
-  publish(message: OutgoingMessage, source: Buffer, start: number, end: number): void {
+  publish(message: Message, source: Buffer, start: number, end: number): void {
     const records: QueueRecord[] = []
     const { vhost, exchange, routingKey, headers, extraKeys } = message
     const { router } = this.#options.metadata.metadata
@@ -129,6 +129,12 @@ export class InternalPublisher implements ConfirmParts, GateWaiter {
     const publish = { message, left: targets.length, hasFailed: false }
     for (const record of targets) this.#send(publish, record, source, start, end)
     if (targets.length === 0) message.ended(true)
+  }
+
+  /** The messages whose `ended` has yet to be called. Must not be called from a message's callbacks. */
+  pending(): readonly Message[] {
+    const sent = new Set(Array.from(this.#parts.values(), ({ publish }) => publish))
+    return [...sent, ...this.#unrouted].map(({ message }) => message)
   }
 
   /** Abandons the pending publishes without calling their callbacks. */
@@ -159,7 +165,7 @@ export class InternalPublisher implements ConfirmParts, GateWaiter {
     this.#notifyIfWritable()
   }
 
-  #send(publish: Publish, record: QueueRecord, source: Buffer, start: number, end: number): void {
+  #send(publish: Publish<Message>, record: QueueRecord, source: Buffer, start: number, end: number): void {
     this.#lastSeqNo += 1
     const seqNo = this.#lastSeqNo
     const bytes = end - start
@@ -208,7 +214,7 @@ export class InternalPublisher implements ConfirmParts, GateWaiter {
    * Retries after a barrier, because the exchange or a queue may be newer than the local metadata. Messages that arrive
    * meanwhile share the barrier.
    */
-  #retryAfterBarrier(message: OutgoingMessage, content: Buffer): void {
+  #retryAfterBarrier(message: Message, content: Buffer): void {
     this.#unrouted.push({ message, content })
     this.#pendingBytes += content.length
     if (this.#unrouted.length > 1) return

@@ -29,10 +29,20 @@ export function isDeadEnding(ending: Ending): ending is DeadEnding {
   return DEAD_ENDINGS.includes(ending)
 }
 
-interface Retry {
+/** A message that is being dead-lettered. */
+export interface DeadMessage {
   readonly index: LogIndex
   readonly ending: DeadEnding
+  /** The message's position in the order of dead-lettering, from 1. */
   readonly turn: number
+}
+
+/** The messages that were waiting under an earlier leader, until `finishRestoring`. */
+class RestoredEndings {
+  readonly indexes = new NumberRing()
+  readonly endings = new NumberRing()
+  /** The restored messages that had already ended again under this leader. */
+  readonly repeated = new Set<number>()
 }
 
 export class Endings {
@@ -43,10 +53,11 @@ export class Endings {
   /** Undefined if the queue has no message groups. */
   groups: GroupOrder | undefined
   /** The indexes that wait for dead-lettering and, in parallel, their reasons as positions in `DEAD_ENDINGS`. */
-  readonly #waiting = new NumberRing()
-  readonly #waitingEndings = new NumberRing()
+  #waiting = new NumberRing()
+  #waitingEndings = new NumberRing()
   /** Messages to be published again, ascending by `turn`. They go before all that are in `#waiting`. */
-  readonly #retries: Retry[] = []
+  readonly #retries: DeadMessage[] = []
+  #restored: RestoredEndings | undefined = undefined
   #lastTurn = 0
   /** The message that `next` selected. */
   nextIndex = 0 as LogIndex
@@ -75,6 +86,47 @@ export class Endings {
     this.table.set(index, position, meta)
     this.#waiting.push(index)
     this.#waitingEndings.push(place)
+  }
+
+  /** Adds a message that was waiting under an earlier leader. `next` must not be called before `finishRestoring`. */
+  restore(index: number, position: number, meta: number, ending: DeadEnding): void {
+    this.#restored ??= new RestoredEndings()
+    this.#restored.indexes.push(index)
+    this.#restored.endings.push(DEAD_ENDINGS.indexOf(ending))
+    if (this.table.has(index)) {
+      this.#restored.repeated.add(index)
+      return
+    }
+    this.groups?.ended(index)
+    this.table.set(index, position, meta)
+  }
+
+  /** Puts the restored messages ahead of those that have ended under this leader. O(n) in the latter. */
+  finishRestoring(): void {
+    if (this.#restored === undefined) return
+    const { indexes, endings, repeated } = this.#restored
+    for (let at = 0; at < this.#waiting.size; at += 1) {
+      if (repeated.has(this.#waiting.at(at))) continue
+      indexes.push(this.#waiting.at(at))
+      endings.push(this.#waitingEndings.at(at))
+    }
+    this.#waiting = indexes
+    this.#waitingEndings = endings
+    this.#restored = undefined
+  }
+
+  /**
+   * Returns the first `max` leaving messages after `turn`, in order. `published` lists those that `next` has selected and
+   * that have had no outcome yet.
+   */
+  after(turn: number, max: number, published: () => readonly DeadMessage[]): readonly DeadMessage[] {
+    const selected = turn < this.#lastTurn ? [...this.#retries, ...published()] : []
+    const found = selected.filter((message) => message.turn > turn).sort((a, b) => a.turn - b.turn)
+    for (let at = Math.max(0, turn - this.#lastTurn); at < this.#waiting.size && found.length < max; at += 1) {
+      const ending = DEAD_ENDINGS[this.#waitingEndings.at(at)] as DeadEnding // As `end` stored it.
+      found.push({ index: this.#waiting.at(at) as LogIndex, ending, turn: this.#lastTurn + 1 + at })
+    }
+    return found.slice(0, max)
   }
 
   /** Visits the messages that wait for dead-lettering. Those that have been published are left out. */
@@ -112,11 +164,12 @@ export class Endings {
     return true
   }
 
-  /** Schedules a failed dead letter for another attempt, at its original position (`nextTurn`). */
-  again(index: LogIndex, ending: DeadEnding, turn: number): void {
-    if (!this.table.has(index)) return
+  /** Schedules another attempt, at the message's original position (`nextTurn`). Returns false if it is gone. */
+  again(index: LogIndex, ending: DeadEnding, turn: number): boolean {
+    if (!this.table.has(index)) return false
     const place = this.#retries.findLastIndex((retry) => retry.turn < turn) + 1
     this.#retries.splice(place, 0, { index, ending, turn })
+    return true
   }
 
   /** Removes the message after its dead letter was confirmed or is no longer needed. */

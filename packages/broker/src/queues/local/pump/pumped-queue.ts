@@ -15,6 +15,7 @@ export interface PumpedQueue {
   readonly isDurable: boolean
   readonly machine: QueueMachine<LocalRequest>
   readonly mirrors: MirrorLeader | undefined
+  readonly isClosed: boolean
   readonly notes: QueueNotes
   readonly annotations: AnnotationNotes
   /** Stores a note in the log and on the mirrors; an empty text deletes it. `index`: see `MirrorLeader.noted`. */

@@ -15,6 +15,7 @@ import type { PublishingDependencies } from '../../../publishing/internal-publis
 import type { LocalRequest } from '../../../queue-operations.ts'
 import type { TurnMember } from '../../../turn.ts'
 import { releaseInSlices } from '../../mirror/recover-messages.ts'
+import { DEAD_NOTE, DeadLetterNotes } from '../../notes/dead-letter-notes.ts'
 import { ContentFetcher } from './content-fetcher.ts'
 import { DeliveryNotes, type NotedDependencies } from './delivery-notes.ts'
 import type { MachineHost, QueueEnd } from './machine-host.ts'
@@ -38,6 +39,7 @@ export class QueuePump implements TurnMember {
   readonly #host: MachineHost
   readonly #dependencies: PumpDependencies
   #deadLetters: DeadLetterWriter | undefined = undefined
+  #deadLetterNotes: DeadLetterNotes | undefined = undefined
   /** The time at which `deadlineCame` will be called. */
   #wakesAtMs = Number.POSITIVE_INFINITY
   #isStopped = false
@@ -80,21 +82,35 @@ export class QueuePump implements TurnMember {
     return this.#host.end === undefined && this.#machine.withheldCount > 0 && this.notes.isExtending
   }
 
-  /** Loads the inherited messages that are still unloaded, a slice per turn. Deliveries and requests wait for that. */
+  /**
+   * Loads the inherited messages that are still unloaded, and then restores those that were waiting for a dead-letter
+   * target, a slice per turn. Deliveries and requests wait for that.
+   */
   loadInSlices(): void {
     const { held } = this.#machine
     const { turn } = this.#dependencies
-    if (held.unloaded === undefined) return
+    if (this.#queue.notes.startingWith(DEAD_NOTE).length > 0) {
+      this.#deadLetterNotes = new DeadLetterNotes(this.#queue)
+      this.#deadLetterNotes.recall()
+    }
+    if (held.unloaded === undefined && !this.#replayDeadLetters()) return
     this.sliced.block()
     const slice = (): boolean => {
       if (this.#host.end !== undefined || this.#isStopped) return false
       held.load(turn.sliceMessages)
-      if (held.unloaded !== undefined) return true
+      if (held.unloaded !== undefined || this.#replayDeadLetters()) return true
       this.sliced.unblock()
       this.mark()
       return false
     }
     turn.queueDirty({ marked: false, flush: () => turn.inSlices(slice) })
+  }
+
+  /** Replays one slice. Returns true if more remain. */
+  #replayDeadLetters(): boolean {
+    if (this.#deadLetterNotes?.isReplaying !== true) return false
+    this.#deadLetterNotes.replay(this.#machine, this.#dependencies.turn.sliceMessages)
+    return this.#deadLetterNotes.isReplaying
   }
 
   /** Puts the messages in the order that the queue's settings now ask for. */
@@ -183,6 +199,12 @@ export class QueuePump implements TurnMember {
     this.notes.close()
     this.contents.close()
     this.sliced.close()
+    if (end === 'deleted' && this.#deadLetterNotes?.isReplaying === true) {
+      // The messages that have been restored are still dead-lettered, and the others are deleted with the queue.
+      this.#deadLetterNotes = undefined
+      this.#machine.endings.finishRestoring()
+      this.mark()
+    }
     if (end === 'moved') releaseInSlices(this.#host.takeReady(), messageLog, turn)
     if (end === 'deleted') turn.inSlices(() => this.#machine.clear(false, turn.sliceMessages))
     else this.#machine.clear(true)
@@ -200,7 +222,14 @@ export class QueuePump implements TurnMember {
   }
 
   #writeDeadLetters(): void {
-    this.#deadLetters ??= new DeadLetterWriter(this, this.#machine.endings, this.#dependencies.publishing)
+    this.#deadLetterNotes ??= new DeadLetterNotes(this.#queue)
+    if (this.#deadLetterNotes.isReplaying) return
+    this.#deadLetters ??= new DeadLetterWriter(
+      this,
+      this.#machine.endings,
+      this.#deadLetterNotes,
+      this.#dependencies.publishing,
+    )
     this.#deadLetters.write()
   }
 }
