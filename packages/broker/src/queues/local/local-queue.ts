@@ -357,7 +357,7 @@ export class LocalQueue implements QueueOperations {
     this.deliverNow() // Messages that expire at the same time are dead-lettered first.
     const { consumerCount, endings } = this.machine
     if (this.isClosed || consumerCount > 0) return
-    if (endings.table.size > 0) this.#dependencies.renew(this.#record)
+    if (endings.table.size > 0 || this.pump.isRestoringDeadLetters) this.#dependencies.renew(this.#record)
     else this.#deletion.expired(() => this.#dependencies.renew(this.#record))
   }
 

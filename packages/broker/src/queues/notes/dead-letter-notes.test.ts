@@ -229,3 +229,13 @@ test('a note from the losing side of a partition does not end the message that h
   await changeLeader()
   expect([await take(), await take(), notes().length]).toEqual(['alive', '', 1])
 })
+
+test('a queue does not expire before its waiting messages have been restored', async () => {
+  const { cluster, queue, local, deliver, changeLeader, unblock } = await open('transfer', { 'x-expires': 60_000 })
+  for (const index of await deliver(numbered(600))) queue().settle(index, 'discard')
+  cluster.node('b').turn.sliceMessages = 100
+  await changeLeader()
+  local().leaseEnded()
+  await cluster.quiet()
+  expect(await unblock()).toEqual(rejected(numbered(600)))
+})

@@ -59,6 +59,11 @@ export class QueuePump implements TurnMember {
     return this.#deadLetters?.blockedCount ?? 0
   }
 
+  /** True until all messages that were waiting for a dead-letter target under an earlier leader are restored. */
+  get isRestoringDeadLetters(): boolean {
+    return this.#deadLetterNotes?.isReplaying === true
+  }
+
   /** Hot. Schedules `flush` if the queue has something to do. */
   markIfBusy(): void {
     if (this.marked) return
