@@ -189,6 +189,7 @@ test('a queue that is deleted during the replay releases all its messages', asyn
 test('messages whose target does not respond still wait after a restart', async () => {
   const { cluster, queue, deliver, changeLeader, unblock, take } = await open('restart')
   for (const index of (await deliver(numbered(2))).toReversed()) queue().settle(index, 'discard')
+  cluster.node('a').turn.run()
   // Time passes, but the network delivers nothing.
   for (let step = 0; step < 25; step += 1) cluster.time.advance(100)
   cluster.node('a').directory.close()
@@ -238,4 +239,15 @@ test('a queue does not expire before its waiting messages have been restored', a
   local().leaseEnded()
   await cluster.quiet()
   expect(await unblock()).toEqual(rejected(numbered(600)))
+})
+
+test('no note is written after a stop in the turn of the first rejection', async () => {
+  const { cluster, queue, local, pass, deliver } = await open('restart')
+  const { notes } = local()
+  const { directory, messageLog } = cluster.node('a')
+  for (const index of await deliver(['m'])) queue().settle(index, 'discard')
+  directory.close()
+  await messageLog.close()
+  for (let second = 0; second < 3; second += 1) await pass(1_000)
+  expect(notes.startingWith('dead ')).toEqual([])
 })

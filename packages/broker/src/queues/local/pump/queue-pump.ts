@@ -227,6 +227,7 @@ export class QueuePump implements TurnMember {
   }
 
   #writeDeadLetters(): void {
+    if (this.#isStopped) return // A writer that is created now would never be closed.
     this.#deadLetterNotes ??= new DeadLetterNotes(this.#queue)
     if (this.#deadLetterNotes.isReplaying) return
     this.#deadLetters ??= new DeadLetterWriter(
