@@ -18,7 +18,10 @@ export function readU32(buffer: Buffer, at: number): number {
 
 /** Exact up to 2^53. Larger values are rounded, and match no tag or size that Warren has issued. */
 export function readU64(buffer: Buffer, at: number): number {
-  return readU32(buffer, at) * TWO_POW_32 + readU32(buffer, at + 4)
+  const high = readU32(buffer, at)
+  const low = readU32(buffer, at + 4)
+  // The product is a float to V8 even if it is 0, and so would be every offset computed from a size (decision 0048).
+  return high === 0 ? low : high * TWO_POW_32 + low
 }
 
 export function writeU16(buffer: Buffer, at: number, value: number): void {

@@ -200,7 +200,7 @@ export class PageStore {
   }
 
   offsetIn(page: { readonly number: number }, position: Position): number {
-    return position - page.number * PAGE_SPAN
+    return (position - page.number * PAGE_SPAN) | 0 // V8 must store offsets as integers (decision 0048).
   }
 
   positionOf(page: { readonly number: number }, offset: number): Position {
