@@ -14,7 +14,7 @@ const GROWN_BYTES = 32 * 1024 * 1024
 /** Collecting a larger heap would stall the remaining clients for too long. */
 const HEAP_BYTES_MAX = 192 * 1024 * 1024
 /** The event loop utilisation up to which the node counts as idle. */
-const IDLE_SHARE = 0.1
+export const IDLE_SHARE = 0.1
 
 /** Decides, once per sample, whether a collection is worthwhile. */
 export class IdleHeap {
@@ -59,7 +59,9 @@ function usedBytes(): number {
 }
 
 /** Runs a full collection synchronously: about 50 ms for 100 MiB. Node 24 returns the pages to the system 8 s later. */
-export function collectGarbage(): void {
+export function collectGarbage(flavor?: 'last-resort'): void {
   setFlagsFromString('--expose-gc') // The flag affects only new contexts.
-  runInNewContext('gc')()
+  const gc = runInNewContext('gc')
+  if (flavor === undefined) gc()
+  else gc({ type: 'major', flavor })
 }

@@ -38,3 +38,27 @@ test('a young generation that has grown is reduced to 8 MiB, and does not grow a
   expect(before).toBeGreaterThan(8)
   expect(later).toEqual([8, 8])
 })
+
+test('a young generation that V8 has shrunk returns to its size only when the process is busy', () => {
+  const program = `
+    import { performance } from 'node:perf_hooks'
+    import { getHeapSpaceStatistics } from 'node:v8'
+    import { limitYoungGeneration } from ${JSON.stringify(MODULE)}
+    const kept = []
+    const allocate = () => kept.push(Array.from({ length: 500_000 }, (_, i) => ({ name: 'queue-' + i })))
+    let sample
+    globalThis.setInterval = (callback) => ({ unref: () => (sample = callback) })
+    function sizeAfterSample(utilization) {
+      performance.eventLoopUtilization = () => ({ utilization })
+      sample()
+      allocate()
+      const space = getHeapSpaceStatistics().find((each) => each.space_name === 'new_space')
+      return Math.round((space.space_used_size + space.space_available_size) / 2 ** 20)
+    }
+    allocate()
+    limitYoungGeneration()
+    gc({ type: 'major', flavor: 'last-resort' })
+    console.log(JSON.stringify([0.01, 0.9, 0.9].map(sizeAfterSample)))`
+  const flags = ['--expose-gc', '--max-semi-space-size=32', '--input-type=module', '--eval', program]
+  expect(JSON.parse(execFileSync(process.execPath, flags, { encoding: 'utf8' }))).toEqual([1, 8, 8])
+})

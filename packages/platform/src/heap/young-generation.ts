@@ -1,31 +1,54 @@
 /**
- * Limits the size of V8's young generation (decision 0015). V8 doubles it whenever many objects survive, so its size
+ * Controls the size of V8's young generation (decision 0015). V8 doubles it whenever many objects survive, so its size
  * would depend on how the modules were loaded, and loading the metadata would pause the process for 100 ms or more.
  */
+import { performance } from 'node:perf_hooks'
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
-import { runInNewContext } from 'node:vm'
+import { collectGarbage, IDLE_SHARE } from './idle-collection.ts'
 
 /** The size of each of the two semi-spaces. A smaller one promotes the objects of short-lived connections. */
 const SEMI_SPACE_BYTES = 8 * 1024 * 1024
 /** The arrays that make the young generation grow take 32 KiB each, and at most 32 MiB in all. */
 const ARRAY_LENGTH = 4096
 const ARRAYS_MAX = 1024
+/** A load runs with a shrunken young generation for at most two samples. */
+const SAMPLE_MS = 1000
 
 /** Call once, at startup. Runs a full collection if loading the modules has grown the young generation too far. */
 export function limitYoungGeneration(): void {
-  if (semiSpaceBytes() > SEMI_SPACE_BYTES) resize()
-  setFlagsFromString('--semi-space-growth-factor=1') // V8 reads the flag before each growth.
+  // On a busy machine, waiting for helper threads takes longer than collecting so small a space alone.
+  setFlagsFromString('--no-parallel-scavenge')
+  setGrowthFactor(1)
+  if (semiSpaceBytes() > SEMI_SPACE_BYTES) {
+    // An ordinary full collection shrinks the young generation only if the process is idle.
+    collectGarbage('last-resort')
+    growTo(SEMI_SPACE_BYTES)
+  }
+  restoreWhenBusy(semiSpaceBytes())
 }
 
-/** V8 has no call that sets the size, so this shrinks the young generation to its minimum and makes it grow again. */
-function resize(): void {
-  setFlagsFromString('--expose-gc') // The flag affects only new contexts.
-  // An ordinary full collection shrinks the young generation only if the process is idle.
-  runInNewContext('gc')({ type: 'major', flavor: 'last-resort' })
+/** V8 shrinks the young generation of an idle process, and with a growth factor of 1 it would stay small. */
+function restoreWhenBusy(bytes: number): void {
+  let before = performance.eventLoopUtilization()
+  setInterval(() => {
+    const now = performance.eventLoopUtilization()
+    if (performance.eventLoopUtilization(now, before).utilization > IDLE_SHARE) growTo(bytes)
+    before = now
+  }, SAMPLE_MS).unref()
+}
+
+/** V8 has no call that sets the size, so this keeps objects alive until the young generation has grown once. */
+function growTo(bytes: number): void {
+  const before = semiSpaceBytes()
+  if (before > bytes / 2) return
+  setGrowthFactor(Math.round(bytes / before))
   const survivors: unknown[] = []
-  while (semiSpaceBytes() <= SEMI_SPACE_BYTES / 2 && survivors.length < ARRAYS_MAX) {
-    survivors.push(new Array(ARRAY_LENGTH))
-  }
+  while (semiSpaceBytes() < before * 1.5 && survivors.length < ARRAYS_MAX) survivors.push(new Array(ARRAY_LENGTH))
+  setGrowthFactor(1)
+}
+
+function setGrowthFactor(factor: number): void {
+  setFlagsFromString(`--semi-space-growth-factor=${factor}`) // V8 reads the flag before each growth.
 }
 
 function semiSpaceBytes(): number {
