@@ -59,6 +59,13 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
     test: 'packages/broker/src/salvage/salvage-plan.test.ts',
   },
   {
+    name: 'cluster/salvage-drops-a-queue-that-was-not-merged',
+    file: 'packages/broker/src/salvage/salvage-plan.ts',
+    original: 'if (found === undefined) return { keepFrom: 0,',
+    faulty: 'if (found === undefined) return { keepFrom: NOTHING,',
+    test: 'packages/broker/src/salvage/salvage-plan.test.ts',
+  },
+  {
     name: 'cluster/salvage-forgets-the-last-majority',
     file: 'packages/broker/src/salvage/salvage-plan.ts',
     original: 'completeReplicas(found)',
