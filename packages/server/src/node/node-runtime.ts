@@ -316,7 +316,10 @@ export class NodeRuntime implements NodeControl {
   #restart(reason: 'down' | 'removed'): void {
     const { log } = this.#options
     if (reason === 'removed') {
-      log.error('the cluster has removed this node; reset it to use it again', { node: this.name })
+      log.error('the cluster has removed this node; reset it to use it again', {
+        node: this.name,
+        warning: 'a reset deletes all messages on this node',
+      })
       void this.stopApp()
       return
     }
