@@ -67,15 +67,17 @@ test('a losing side that has removed no node keeps its changes and all its messa
   for (const queue of ['limited', 'unchanged', 'on one', 'on two']) await expectMessages(two, queue, COUNT)
 })
 
-test('if the removed node wins, a former limit drops messages, and those of a new queue wait for it', async () => {
+test('if the removed node wins, both nodes keep their messages as separate clusters', async () => {
   await one.mustCtl('forget_cluster_node', two.name)
   await diverge()
-  await letNodeTwoWin()
-  for (const queue of ['unchanged', 'on two']) await expectMessages(two, queue, COUNT)
-  await expectMessages(two, 'limited', LIMIT) // A loss of confirmed messages that decision 0018 lists.
-  expect(await queueFacts(two, 'on one')).toBeUndefined()
-  await declareAndPublish(two, 'on one', 0)
-  await expectMessages(two, 'on one', COUNT)
+  const client = await open(two.uri)
+  one.signal('SIGCONT')
+  await until('node one has refused to yield', async () => two.logTail(100).includes('as a separate cluster'), 30_000)
+  await client.close()
+  await two.mustCtl('forget_cluster_node', one.name)
+  for (const node of [one, two]) for (const command of ['stop_app', 'start_app']) await node.mustCtl(command)
+  for (const queue of ['limited', 'unchanged', 'on one']) await expectMessages(one, queue, COUNT)
+  await expectMessages(two, 'on two', COUNT)
 })
 
 test('if the removed node stops, its messages stay on its disk, and it can start as a separate cluster', async () => {

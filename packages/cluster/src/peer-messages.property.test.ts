@@ -35,6 +35,7 @@ const DECODERS: readonly (readonly [name: string, decode: Decoder, valid: readon
   ['position answer', partition.decodePositionAnswer, [{ lineage: 1, isCutOff: true, term: 2, index: 3 }]],
   ['side answer', partition.decodeSideAnswer, [{ lineage: 1, connections: 2, nodes: 3, firstName: 'n@a' }]],
   ['yield question', partition.decodeYieldQuestion, [{ to: 1 }]],
+  ['yield answer', partition.decodeYieldAnswer, [{ isRefused: true }]],
   ['rejoin question', partition.decodeRejoinQuestion, [{ id: 'a' }]],
   [
     'rejoin answer',

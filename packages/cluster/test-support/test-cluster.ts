@@ -2,6 +2,7 @@
 import {
   type Incarnation,
   type Lineage,
+  type Log,
   type NodeId,
   type NodeName,
   type Result,
@@ -57,6 +58,7 @@ export class TestNode {
   lanes: MemoryLanes | undefined = undefined
   service: MetadataService
   readonly events: MetadataEvent['kind'][] = []
+  readonly loggedErrors: string[] = []
   readonly failures: Error[] = []
   readonly #cluster: TestCluster
 
@@ -215,6 +217,7 @@ export class TestNode {
 
   #newService(forced?: MetadataServiceOptions['forced']): MetadataService {
     const { time, network, settings, handling, rebuild } = this.#cluster
+    const log: Log = { ...SILENT_LOG, error: (text) => this.loggedErrors.push(text), scope: () => log }
     const isRam = this.role === 'ram'
     const options: MetadataServiceOptions = {
       self: this.self,
@@ -225,7 +228,7 @@ export class TestNode {
       clock: time,
       timers: time,
       random: new SeededRandom(this.#cluster.nextId()),
-      log: SILENT_LOG,
+      log,
       settings,
       onFailure: (error) => this.failures.push(error),
       ...(forced === undefined ? {} : { forced }),

@@ -59,6 +59,13 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
     test: 'packages/broker/src/salvage/salvage-plan.test.ts',
   },
   {
+    name: 'cluster/side-joins-the-nodes-that-it-removed',
+    file: 'packages/cluster/src/partition/partition-merge.ts',
+    original: 'done(theirs && listsRemovedNode(host, theirs))',
+    faulty: 'done(theirs && false)',
+    test: 'packages/cluster/src/partition/removed-side.test.ts',
+  },
+  {
     name: 'cluster/salvage-drops-a-queue-that-was-not-merged',
     file: 'packages/broker/src/salvage/salvage-plan.ts',
     original: 'if (found === undefined) return { keepFrom: 0,',

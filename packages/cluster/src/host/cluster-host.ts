@@ -70,6 +70,12 @@ export function makeClusterHost({ replica, watch, ...parts }: HostParts) {
     hears: (node: NodeId): boolean => node !== self.id && watch.isReachable(node),
     /** Whether the peer is reachable and follows another lineage. */
     isInOtherLineage: (node: NodeId): boolean => watch.vitals(node) !== undefined && !watch.isReachable(node),
+    /** Whether the peer is a non-member in another lineage, which cannot speak for this node's cluster. */
+    isInOtherCluster: (node: NodeId): boolean =>
+      replica.metadata.member(self.id) !== undefined &&
+      replica.metadata.member(node) === undefined &&
+      watch.vitals(node) !== undefined &&
+      !watch.isReachable(node),
     /** The members that the peer reports as reachable. */
     reachableFrom: (node: NodeId): readonly NodeId[] => watch.vitals(node)?.hears ?? [],
     isMember: (): boolean => replica.metadata.member(self.id) !== undefined,

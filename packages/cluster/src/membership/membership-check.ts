@@ -24,6 +24,8 @@ export class MembershipCheck {
   }
 
   tick(nowMs: number): void {
+    // A leader applies its own removal, so it need not ask.
+    if (this.#host.node.role === 'leader') this.#isUnconfirmed = false
     if (!this.#isUnconfirmed) {
       if (this.#host.hasLeader()) return
       this.#isUnconfirmed = true
@@ -42,6 +44,9 @@ export class MembershipCheck {
       if (!this.#isUnconfirmed || !response.ok || response.value.from.id !== peer.id) return
       const answer = decodeMembershipAnswer(response.value.payload)
       if (!answer.ok || answer.value.kind === 'unknown') return
+      if (this.#host.isInOtherCluster(peer.id)) return
+      // Between two sides that have leaders, `PartitionMerge` decides whether the removed side stops.
+      if (this.#host.hasLeader() && this.#host.isInOtherLineage(peer.id)) return
       this.#isUnconfirmed = false
       if (answer.value.kind === 'stranger') this.#onRemoved()
     })

@@ -95,7 +95,7 @@ export class StartUp {
       this.#unheard.clear()
       this.#host.learned(answer.value.members)
     }
-    if (answer.value.kind !== 'stranger') return
+    if (answer.value.kind !== 'stranger' || this.#host.isInOtherCluster(peer.id)) return
     // Only the member itself can speak for this cluster, unless all peers have been replaced.
     if (from.id !== peer.id) this.#replaced.add(peer.id)
     const isLast = this.#host.peers().every(({ id }) => this.#replaced.has(id))

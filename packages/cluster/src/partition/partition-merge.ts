@@ -6,8 +6,10 @@
  * a leader.
  *
  * To join, a node has the winner's leader demote it, because it is about to lose its log and its votes. It then
- * discards its Raft state and restarts; queue contents are kept. A node that the other side has removed stops
- * permanently.
+ * discards its Raft state and restarts; queue contents are kept.
+ *
+ * Removing a node is final, so a side never joins a side that it has removed. A removed side stops if it loses, and
+ * continues as a separate cluster if it wins (decision 0018).
  */
 import type { Lineage, NodeId } from '@warren/kernel'
 import { FEATURE_FLAG_NAMES } from '@warren/model'
@@ -25,6 +27,7 @@ import {
 import {
   decodeRejoinAnswer,
   decodeSideAnswer,
+  decodeYieldAnswer,
   decodeYieldQuestion,
   REJOIN,
   type RejoinQuestion,
@@ -33,6 +36,7 @@ import {
   type Superseded,
   winsOver,
   YIELD,
+  type YieldAnswer,
   type YieldQuestion,
 } from '../protocol/partition-messages.ts'
 
@@ -54,6 +58,9 @@ const MINORITY_MS = 500
 const COMPARISON_WAIT_MS = 10_000
 const ASK_TIMEOUT_MS = 3000
 const REJOIN_TIMEOUT_MS = 9000
+const SEPARATE_CLUSTER_TEXT =
+  'the other side of a partition has removed this side: continuing as a separate cluster. ' +
+  'Before you restart a node of this side, run forget_cluster_node on this node for each node of the other side'
 
 export class PartitionMerge {
   readonly #host: ClusterHost
@@ -64,6 +71,8 @@ export class PartitionMerge {
   #yield: { readonly to: Lineage; untilMs: number } | undefined = undefined
   /** Since when this leader has been waiting for the other side's leader to compare the sides. */
   #awaitsComparisonSinceMs: number | undefined = undefined
+  /** The lineage that lost the comparison but refused to yield, because it has removed this side. */
+  #removedBy: Lineage | undefined = undefined
   #isAsking = false
   #isOver = false
 
@@ -71,11 +80,33 @@ export class PartitionMerge {
     this.#host = host
     this.#events = events
     host.requests.handle(SIDE, (_from, _payload, answer) => this.#tellSide(answer))
-    host.requests.handle(YIELD, (_from, payload, answer) => {
+    host.requests.handle(YIELD, (from, payload, answer) => {
       const question = decodeYieldQuestion(payload)
       if (!question.ok) return answer(question)
-      this.#mustYield(question.value.to)
-      answer({ ok: true, value: encodeJson({}) })
+      const respond = (isRefused: boolean | undefined) => {
+        if (isRefused === undefined) return answer({ ok: false, error: 'the winning side did not respond' })
+        if (!isRefused) this.#mustYield(question.value.to)
+        answer({ ok: true, value: encodeJson({ isRefused } satisfies YieldAnswer) })
+      }
+      // A node of this side forwards the request only after its own check.
+      if (host.hears(from)) respond(false)
+      else this.#checkRemoved(from, respond)
+    })
+  }
+
+  /**
+   * Reports whether this side has removed the peer's side: no member is reachable in that lineage, and that lineage
+   * lists a removed node. Reports undefined if the peer does not respond.
+   */
+  #checkRemoved(peer: NodeId, done: (isRemoved: boolean | undefined) => void): void {
+    const host = this.#host
+    const lineage = host.vitals(peer)?.lineage
+    if (isMember(host, peer) || this.others().some(({ id }) => host.vitals(id)?.lineage === lineage)) {
+      done(false)
+      return
+    }
+    host.query(peer, { name: SIDE, decode: decodeSideAnswer, timeoutMs: ASK_TIMEOUT_MS }, (theirs) => {
+      done(theirs && listsRemovedNode(host, theirs))
     })
   }
 
@@ -128,7 +159,7 @@ export class PartitionMerge {
     } else if (!host.hasLeader()) {
       // Non-members are asked too, because all running nodes of the other side may have joined since the partition.
       if (this.#minoritySinceMs !== undefined && nowMs - this.#minoritySinceMs >= MINORITY_MS)
-        this.#askToJoin(heardElsewhere(host))
+        this.#joinUnlessRemoved(heardElsewhere(host))
     } else if (others.length > 0 && host.node.role === 'leader') {
       // Only one of two leaders compares, so that they cannot reach opposite decisions.
       const lower = others.filter(({ id }) => (host.vitals(id)?.lineage ?? 0) < host.lineage)
@@ -147,7 +178,7 @@ export class PartitionMerge {
     return !isOldOneRun && others.some(({ id }) => isAhead(host, id))
   }
 
-  /** Checks the membership if the other leader has not compared for too long: it may have removed this whole side. */
+  /** Compares the sides if the other leader has not done so for too long, because it lists no node of this side. */
   #doubt(others: readonly Peer[], nowMs: number): void {
     const host = this.#host
     this.#awaitsComparisonSinceMs ??= nowMs
@@ -159,7 +190,7 @@ export class PartitionMerge {
     host.query(other.id, query, (answer) => {
       if (answer?.kind !== 'stranger' || this.#isOver || this.#yield !== undefined) return
       if (host.vitals(other.id)?.lineage === host.lineage) return // The peer has joined this side meanwhile.
-      this.#isStranger(other.id)
+      if (!this.#isAsking) this.#compare([other])
     })
   }
 
@@ -181,19 +212,32 @@ export class PartitionMerge {
     const ours = this.#ownSide()
     // There is nothing to decide within one lineage, and the members of a leaderless side join by themselves.
     if (theirs.lineage === ours.lineage || theirs.leader === null) return
-    const weWin = winsOver(ours, theirs)
-    host.log.warn('partition healed: choosing the winning side', {
-      ours,
-      theirs,
-      winner: weWin ? ours.lineage : theirs.lineage,
-    })
+    // A refused win stands, so that this side does not stop when its clients disconnect later.
+    const hasWon = theirs.lineage === this.#removedBy
+    // A higher lineage is compared only if it does not list this side, and an older version would yield regardless.
+    const mayWin = theirs.lineage < ours.lineage || theirs.members !== undefined
+    const weWin = hasWon || (mayWin && winsOver(ours, theirs))
+    if (!hasWon) {
+      host.log.warn('partition healed: choosing the winning side', {
+        ours: figuresOf(ours),
+        theirs: figuresOf(theirs),
+        winner: weWin ? ours.lineage : theirs.lineage,
+      })
+    }
     if (!weWin) {
       this.#mustYield(theirs.lineage)
       return
     }
     const question: YieldQuestion = { to: ours.lineage }
+    const query = { name: YIELD, payload: encodeJson(question), decode: decodeYieldAnswer, timeoutMs: ASK_TIMEOUT_MS }
     // The asked node forwards the decision, because its leader may have joined after the partition and be unknown here.
-    for (const id of new Set([asked, theirs.leader])) this.#tellToYield(id, question)
+    for (const id of new Set([asked, theirs.leader])) {
+      host.query(id, query, (answer) => {
+        if (answer?.isRefused !== true || this.#removedBy === theirs.lineage) return
+        this.#removedBy = theirs.lineage
+        host.log.error(SEPARATE_CLUSTER_TEXT, { otherSide: this.others().map(({ name }) => name) })
+      })
+    }
   }
 
   /** Makes this node yield and spreads the decision to the rest of its side through the leader. */
@@ -212,6 +256,16 @@ export class PartitionMerge {
 
   #tellToYield(id: NodeId, question: YieldQuestion): void {
     this.#host.requests.request(id, YIELD, encodeJson(question), () => undefined, ASK_TIMEOUT_MS)
+  }
+
+  #joinUnlessRemoved(others: readonly Peer[]): void {
+    const other = others[this.#host.random.below(Math.max(1, others.length))]
+    if (other === undefined) return
+    this.#isAsking = true
+    this.#checkRemoved(other.id, (isRemoved) => {
+      this.#isAsking = false
+      if (isRemoved === false && !this.#host.hasLeader()) this.#askToJoin([other])
+    })
   }
 
   #askToJoin(others: readonly Peer[]): void {
@@ -289,8 +343,25 @@ export class PartitionMerge {
       if (name < firstName) firstName = name
     }
     const leader = host.hasLeader() && !this.isYielding ? ((node.leader ?? null) as NodeId | null) : null
-    return { lineage, leader, connections, nodes, firstName }
+    const members = Array.from(host.metadata.members(), ({ id }) => ({ id, joined: host.metadata.recentJoinOf(id) }))
+    return { lineage, leader, connections, nodes, firstName, members }
   }
+}
+
+function figuresOf({ members: _members, ...figures }: SideAnswer): SideAnswer {
+  return figures
+}
+
+/**
+ * Whether the other side lists a node that this side has removed: a non-member whose join this side has applied. A join
+ * that is no longer recorded had reached all members. An older version sends no list, so the safe answer is true.
+ */
+function listsRemovedNode({ metadata }: ClusterHost, { members }: SideAnswer): boolean {
+  if (members === undefined) return true
+  return members.some(({ id, joined }) => {
+    if (metadata.member(id) !== undefined) return false
+    return joined === undefined || (joined.index <= metadata.appliedIndex && metadata.includes(joined))
+  })
 }
 
 /** Whether this lineage can elect a leader from the reachable voters. */

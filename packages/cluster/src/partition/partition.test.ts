@@ -286,20 +286,6 @@ test('a node that went on alone stops when it meets the cluster that has taken i
   expect(reunited([a])).toBe(true)
 })
 
-test('a side that has forgotten the only other disc node rejoins it without its changes if it loses', () => {
-  const { cluster, a, b } = twoSides()
-  cluster.until(() => b.service.metadata.member(a.id)?.running === false, 'a is down for b')
-  let isForgotten = false
-  b.service.forget(a.id, ({ ok }) => {
-    isForgotten = ok
-  })
-  cluster.until(() => isForgotten, 'a is forgotten')
-  expect(b.commit(addVhost('on b')).ok).toBe(true)
-  cluster.network.heal()
-  cluster.until(() => reunited([a, b]), 'they are one cluster')
-  expect([has(a, 'on b'), has(b, 'on b')]).toEqual([false, false]) // A limit that decision 0018 lists.
-})
-
 test('those who start together after a forced start do not become a majority of the old history', () => {
   const { cluster, nodes } = clusterOf(3)
   const [a, b, c] = nodes

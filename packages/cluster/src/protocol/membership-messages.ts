@@ -76,18 +76,22 @@ export function decodeJson<Value extends object>(
 
 export function decodeJoinQuestion(payload: Uint8Array): Result<JoinQuestion, string> {
   return decodeJson<JoinQuestion>(payload, (question) => {
-    const { id, formerId, name, host, role, featureFlags = [], joined } = question
+    const { id, formerId, name, host, role, featureFlags = [] } = question
     const hasFlags = Array.isArray(featureFlags) && featureFlags.every(isText)
-    const hasPlace =
-      joined === undefined || (isNumber(fieldOf(joined, 'lineage')) && isNumber(fieldOf(joined, 'index')))
     return (
       isPeer(question) &&
       [id, formerId, name, host].every(isText) &&
       (role === 'disc' || role === 'ram') &&
       hasFlags &&
-      hasPlace
+      hasValidJoin(question)
     )
   })
+}
+
+/** Whether the field `joined` is absent or a place in the history. */
+export function hasValidJoin(value: unknown): boolean {
+  const joined = fieldOf(value, 'joined')
+  return joined === undefined || (isNumber(fieldOf(joined, 'lineage')) && isNumber(fieldOf(joined, 'index')))
 }
 
 export function decodeLeaveQuestion(payload: Uint8Array): Result<LeaveQuestion, string> {

@@ -3,8 +3,9 @@
  */
 
 import type { Lineage, NodeId, NodeName, Result } from '@warren/kernel'
+import type { PlaceInHistory } from '@warren/model'
 import type { Peer } from '../interfaces/control.ts'
-import { decodeJson, hasMembersAndLineage, isUnavailable } from './membership-messages.ts'
+import { decodeJson, hasMembersAndLineage, hasValidJoin, isUnavailable } from './membership-messages.ts'
 
 /** Asks a disc node of the same lineage for its log position. */
 export const POSITION = 'cluster.position'
@@ -31,10 +32,16 @@ export interface SideAnswer {
   readonly connections: number
   readonly nodes: number
   readonly firstName: NodeName
+  /** All members, and where the recent ones joined. Older versions omit them. */
+  readonly members?: readonly { readonly id: NodeId; readonly joined: PlaceInHistory | undefined }[]
 }
 
 export interface YieldQuestion {
   readonly to: Lineage
+}
+export interface YieldAnswer {
+  /** True if the responder's side has removed the winning side, and therefore does not join it. */
+  readonly isRefused?: boolean
 }
 
 export interface RejoinQuestion {
@@ -53,13 +60,19 @@ export function decodePositionAnswer(payload: Uint8Array): Result<PositionAnswer
 }
 
 export function decodeSideAnswer(payload: Uint8Array): Result<SideAnswer, string> {
-  return decodeJson<SideAnswer>(payload, ({ lineage, connections, nodes, firstName }) => {
+  return decodeJson<SideAnswer>(payload, ({ lineage, connections, nodes, firstName, members = [] }) => {
+    if (!Array.isArray(members) || !members.every((one) => typeof one?.id === 'string' && hasValidJoin(one)))
+      return false
     return [lineage, connections, nodes].every(Number.isInteger) && typeof firstName === 'string'
   })
 }
 
 export function decodeYieldQuestion(payload: Uint8Array): Result<YieldQuestion, string> {
   return decodeJson<YieldQuestion>(payload, ({ to }) => Number.isInteger(to))
+}
+
+export function decodeYieldAnswer(payload: Uint8Array): Result<YieldAnswer, string> {
+  return decodeJson<YieldAnswer>(payload, ({ isRefused = false }) => typeof isRefused === 'boolean')
 }
 
 export function decodeRejoinQuestion(payload: Uint8Array): Result<RejoinQuestion, string> {

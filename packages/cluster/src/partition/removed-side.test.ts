@@ -1,0 +1,165 @@
+// Removing a node is final: a side never joins a side that it has removed (decision 0018).
+import { describe, expect, test } from 'vitest'
+import { addVhost, TestCluster, type TestNode } from '../../test-support/test-cluster.ts'
+import { encodeJson } from '../protocol/membership-messages.ts'
+import { SIDE } from '../protocol/partition-messages.ts'
+
+const MEETING_MS = 25_000 // A leader with the lower lineage compares the sides twice in this time.
+
+const lineageOf = (node: TestNode) => node.service.status().lineage
+
+function cut(cluster: TestCluster, one: TestNode, other: TestNode): void {
+  cluster.network.cut(one.id, other.id)
+  cluster.network.cut(other.id, one.id)
+}
+
+function forget(cluster: TestCluster, by: TestNode, { id }: TestNode): void {
+  cluster.until(() => by.service.metadata.member(id)?.running === false, 'the node is down')
+  by.service.forget(id, () => undefined)
+  cluster.until(() => by.service.metadata.member(id) === undefined, 'the node is removed')
+}
+
+function addNode(cluster: TestCluster, seed: TestNode, otherSide: TestNode): TestNode {
+  const node = cluster.add('new')
+  expect(node.join(seed).ok).toBe(true)
+  cut(cluster, node, otherSide)
+  node.start()
+  cluster.run(3000)
+  return node
+}
+
+function meet(cluster: TestCluster): void {
+  cluster.network.heal()
+  cluster.run(MEETING_MS)
+}
+
+function expectUndisturbed(...nodes: TestNode[]): void {
+  for (const node of nodes) {
+    for (const event of ['superseded', 'removed', 'inconsistentCluster']) expect(node.partition).not.toContain(event)
+    expect(node.commit(addVhost(node.name)).ok).toBe(true)
+  }
+}
+
+describe.each(['higher', 'lower'])('the side with more clients has the %s lineage', (order) => {
+  function twoSides() {
+    const cluster = new TestCluster()
+    const [a, b] = cluster.running('a', 'b')
+    cut(cluster, a, b)
+    cluster.until(() => lineageOf(a) !== 0 && lineageOf(b) !== 0, 'both continue alone')
+    const isFirstHigher = lineageOf(a) > lineageOf(b)
+    const [busy, idle] = isFirstHigher === (order === 'higher') ? [a, b] : [b, a]
+    busy.connections = 9
+    return { cluster, busy, idle }
+  }
+
+  function separated() {
+    const sides = twoSides()
+    forget(sides.cluster, sides.idle, sides.busy)
+    meet(sides.cluster)
+    return sides
+  }
+
+  test('a removed side that wins logs once and keeps serving, also when it has fewer clients later', () => {
+    const { cluster, busy, idle } = separated()
+    idle.connections = 20
+    meet(cluster)
+    expectUndisturbed(busy, idle)
+    expect(busy.loggedErrors).toEqual([expect.stringContaining('continuing as a separate cluster')])
+  })
+
+  test('a removed side that loses stops', () => {
+    const { cluster, busy, idle } = twoSides()
+    forget(cluster, busy, idle)
+    meet(cluster)
+    expect(idle.partition).toContain('removed')
+    expect(idle.partition).not.toContain('superseded')
+    expectUndisturbed(busy)
+  })
+
+  test('a removed node is refused when it restarts, and joins again after a reset', () => {
+    const { cluster, busy, idle } = separated()
+    busy.crash()
+    busy.startOver()
+    cluster.until(() => busy.partition.includes('inconsistentCluster'), 'the start is refused')
+    busy.stop()
+    busy.disk.wipe()
+    expect(busy.join(idle).ok).toBe(true)
+    busy.start()
+    expect(lineageOf(busy)).toBe(lineageOf(idle))
+    expectUndisturbed(idle)
+  })
+
+  test('sides that have removed each other both restart', () => {
+    const { cluster, busy, idle } = separated()
+    forget(cluster, busy, idle)
+    for (const node of [busy, idle]) {
+      node.crash()
+      node.startOver()
+      meet(cluster)
+    }
+    expectUndisturbed(busy, idle)
+  })
+
+  test.each([false, true])('a node that restarts without a quorum waits for its own side (mutual: %s)', (isMutual) => {
+    const { cluster, busy, idle } = separated()
+    const added = addNode(cluster, idle, busy)
+    if (isMutual) forget(cluster, busy, idle)
+    for (const node of [added, idle]) node.crash()
+    for (const node of [idle, added]) {
+      node.startOver()
+      meet(cluster)
+    }
+    expectUndisturbed(busy, idle, added)
+  })
+
+  test('a node that joined the removed side does not undo the removal', () => {
+    const { cluster, busy, idle } = twoSides()
+    const added = addNode(cluster, busy, idle)
+    forget(cluster, idle, busy)
+    meet(cluster)
+    expectUndisturbed(busy, idle, added)
+  })
+
+  test('a side on which only an unknown node runs is joined', () => {
+    const { cluster, busy, idle } = twoSides()
+    const added = addNode(cluster, busy, idle)
+    added.connections = 9
+    busy.stop()
+    meet(cluster)
+    expect(lineageOf(idle)).toBe(lineageOf(added))
+  })
+
+  test('a removed side of an older version, which sends no member list, is not joined', () => {
+    const { cluster, busy, idle } = twoSides()
+    const side = { lineage: lineageOf(busy), leader: busy.id, connections: 9, nodes: 1, firstName: busy.name }
+    busy.service.handle(SIDE, (_from, _payload, answer) => answer({ ok: true, value: encodeJson(side) }))
+    forget(cluster, idle, busy)
+    meet(cluster)
+    expectUndisturbed(idle)
+  })
+})
+
+function forceMinority(removedCount: number) {
+  const cluster = new TestCluster()
+  const [forced, ...majority] = cluster.running('a', 'b', 'c', 'd', 'e')
+  for (const node of majority) cut(cluster, forced, node)
+  forced.crash()
+  forced.startOver({ forget: majority.slice(0, removedCount).map(({ id }) => id) })
+  cluster.run(15_000)
+  meet(cluster)
+  return { cluster, forced, majority }
+}
+
+test('a majority that a forced node has removed keeps serving, also after its leader crashes', () => {
+  const { cluster, forced, majority } = forceMinority(4)
+  const followers = majority.filter(({ service }) => !service.isLeader)
+  majority.find(({ service }) => service.isLeader)?.crash()
+  meet(cluster)
+  expectUndisturbed(forced, ...followers)
+})
+
+test('a side that has removed only some nodes of the winning side joins it', () => {
+  const { forced, majority } = forceMinority(3)
+  expect(lineageOf(forced)).toBe(lineageOf(majority[0]))
+  expectUndisturbed(...majority)
+})
