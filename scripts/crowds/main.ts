@@ -23,7 +23,7 @@ const TLS_PROCESSES = 4
 /** This stays below the limit on open files of a process. */
 const STRANGERS_PER_PROCESS = 12_500
 /** Memory is sampled until after the handshake timeout. */
-const MEMORY_LOOKS = 12
+const MEMORY_SAMPLES = 12
 
 const flags = readFlags(USAGE, {
   tls: { type: 'string', default: '1000' },
@@ -112,7 +112,7 @@ async function phase(name: string, action: () => Promise<void>): Promise<void> {
 }
 
 async function memoryAfter(of: LocalNode): Promise<void> {
-  for (let look = 1; look <= MEMORY_LOOKS; look += 1) {
+  for (let look = 1; look <= MEMORY_SAMPLES; look += 1) {
     await sleep(CALM_MS)
     console.log(`  memory after ${(look * CALM_MS) / 1000} s: ${memory(of)} MiB`)
   }

@@ -3,7 +3,7 @@
 import { setPriority } from 'node:os'
 import { isMainThread, Worker, workerData } from 'node:worker_threads'
 
-const LOOK_MS = 5
+const POLL_INTERVAL_MS = 5
 const PRIORITY = -20
 
 export class StandstillWatch {
@@ -33,9 +33,9 @@ function look(longestMs: Int32Array): void {
   }
   const never = new Int32Array(new SharedArrayBuffer(4))
   for (let atMs = performance.now(); ; ) {
-    Atomics.wait(never, 0, 0, LOOK_MS)
+    Atomics.wait(never, 0, 0, POLL_INTERVAL_MS)
     const nowMs = performance.now()
-    const lostMs = Math.round(nowMs - atMs - LOOK_MS)
+    const lostMs = Math.round(nowMs - atMs - POLL_INTERVAL_MS)
     if (lostMs > Atomics.load(longestMs, 0)) Atomics.store(longestMs, 0, lostMs)
     atMs = nowMs
   }

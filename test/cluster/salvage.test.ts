@@ -10,7 +10,7 @@ import { expect, type TestContext, test } from 'vitest'
 const BEFORE = 300
 const EACH = 600
 
-interface KeptAside {
+interface SalvageStatus {
   readonly kept_aside?: Readonly<Record<string, readonly { readonly queue: string; readonly messages: number }[]>>
 }
 
@@ -59,7 +59,7 @@ function take(node: LocalNode, queue: string, isEnough: (body: string) => boolea
 }
 
 async function keptAside(node: LocalNode): Promise<number> {
-  const status = (await node.control('cluster_status', []))?.value as KeptAside | undefined
+  const status = (await node.control('cluster_status', []))?.value as SalvageStatus | undefined
   if (status === undefined) return Number.NaN
   return Object.values(status.kept_aside ?? {}).flat().length
 }

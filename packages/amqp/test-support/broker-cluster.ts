@@ -153,7 +153,7 @@ export class BrokerCluster {
       incarnation: incarnation as never,
       amqpPort: 2,
       version: '0',
-      hears: [],
+      reachableNodes: [],
       featureFlags,
       host: name,
       clusterPort: 1,

@@ -73,14 +73,14 @@ test("every request has an MQTT client's id, and a cached login does not hold fo
   })
   const paths = ['user', 'vhost', 'resource', 'topic'].map((kind) => `auth_http.${kind}_path = ${url}/${kind}`)
   const harness = new BackendHarness(['auth_backends.1 = cache', 'auth_cache.cached_backend = http', ...paths])
-  const { rights } = await harness.logIn('ann', 'secret', { clientId: 'mine', vhost: 'v' })
+  const { permissions } = await harness.logIn('ann', 'secret', { clientId: 'mine', vhost: 'v' })
   const allowed = () => [
-    rights.mayEnter('v'),
-    rights.mayAccess('v', 'write', 'exchange', 'x'),
-    rights.mayAccessTopic('v', 'x', 'write', 'key'),
+    permissions.mayEnter('v'),
+    permissions.mayAccess('v', 'write', 'exchange', 'x'),
+    permissions.mayAccessTopic('v', 'x', 'write', 'key'),
   ]
   allowed()
-  await new Promise((done) => rights.settle(done))
+  await new Promise((done) => permissions.settle(done))
   expect(allowed()).toEqual([true, true, true])
   expect(requests[0]).toBe('/user?username=ann&password=secret&vhost=v&client_id=mine')
   expect(requests.find((path) => path.startsWith('/topic'))).toContain('&variable_map.client_id=mine')

@@ -30,7 +30,7 @@ export class HttpBackend implements AuthBackend {
       const [word, ...tags] = answer?.split(/\s+/) ?? []
       if (answer === undefined) done({ kind: 'refused', reason: 'the request to the HTTP service failed' })
       else if (word !== 'allow') done({ kind: 'refused', reason: 'denied by the HTTP service' })
-      else done({ kind: 'accepted', name: user, tags, rights: this.#permissions({ user, tags, peerHost, mqtt }) })
+      else done({ kind: 'accepted', name: user, tags, permissions: this.#permissions({ user, tags, peerHost, mqtt }) })
     })
   }
 

@@ -57,17 +57,17 @@ export class BackendHarness {
     return answer.kind === 'accepted' ? answer.name : `refused: ${answer.reason}`
   }
 
-  async rights(user: string, password: string | undefined): Promise<BackendPermissions> {
+  async permissions(user: string, password: string | undefined): Promise<BackendPermissions> {
     const answer = await this.logIn(user, password)
     if (answer.kind === 'refused') throw new Error(`${answer.reason} ${this.logged.join('\n')}`)
-    return answer.rights
+    return answer.permissions
   }
 }
 
 /** Checks a permission as the broker does: once, and again after the backend has answered. */
-export async function settled<Value>(rights: BackendPermissions, check: () => Value): Promise<Value> {
+export async function settled<Value>(permissions: BackendPermissions, check: () => Value): Promise<Value> {
   check()
-  await new Promise<void>((done) => rights.settle(done))
+  await new Promise<void>((done) => permissions.settle(done))
   return check()
 }
 

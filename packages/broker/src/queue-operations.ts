@@ -8,7 +8,7 @@ export interface ConsumerSink {
   /** Whether one more delivery may come now. Asked before each delivery, so it must be cheap. */
   hasCredit(): boolean
   /** How many deliveries the sink's limits allow now, or Infinity. Absent if the sink cannot tell. */
-  room?(): number
+  availableCredit?(): number
   /** Whether `deliver` may be given a `front` now. */
   readonly acceptsFront?: boolean
   /**

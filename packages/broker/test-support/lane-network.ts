@@ -24,10 +24,10 @@ export class LaneNetwork {
   }
 
   /** Whatever is under way is lost, and both ends hear it; or only `a` does, as when the other has not noticed. */
-  break(a: NodeId, b: NodeId, hears: 'both' | 'first' = 'both'): void {
+  break(a: NodeId, b: NodeId, notified: 'both' | 'first' = 'both'): void {
     this.port(a).broken(b)
     this.port(b).lose(a)
-    if (hears === 'both') this.port(b).broken(a)
+    if (notified === 'both') this.port(b).broken(a)
   }
 
   /** Delivers the oldest batch of each direction that is not held; whether there was one. */

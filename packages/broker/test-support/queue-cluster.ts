@@ -92,7 +92,7 @@ export class QueueCluster {
     const host = { host: name, clusterPort: 1 }
     const id = name as NodeId
     this.shared.commit({ kind: 'addMember', id, name: `n@${name}` as NodeName, role: 'disc', ...host })
-    const node = { node: id, incarnation: 1 as never, amqpPort: 2, version: '0', hears: [], featureFlags }
+    const node = { node: id, incarnation: 1 as never, amqpPort: 2, version: '0', reachableNodes: [], featureFlags }
     this.shared.commit({ kind: 'nodeUp', ...node, ...host })
   }
 
@@ -285,7 +285,7 @@ export class TestSink implements ConsumerSink {
     return this.credit > 0
   }
 
-  room(): number {
+  availableCredit(): number {
     return this.credit
   }
 
@@ -345,13 +345,13 @@ export function answer<Value>(): [
   Answer<Value>,
   (result: { ok: true; value: Value } | { ok: false; error: QueueError }) => void,
 ] {
-  const heard: Answer<Value> = { value: undefined, error: undefined, count: 0 }
+  const received: Answer<Value> = { value: undefined, error: undefined, count: 0 }
   return [
-    heard,
+    received,
     (result) => {
-      heard.count += 1
-      if (result.ok) heard.value = result.value
-      else heard.error = result.error.kind
+      received.count += 1
+      if (result.ok) received.value = result.value
+      else received.error = result.error.kind
     },
   ]
 }

@@ -117,7 +117,7 @@ export class NodeMetadata implements MetadataAccess {
     this.barrier(() => done(this.doubt === undefined ? undefined : { kind: 'unavailable', text: this.doubt }))
   }
   /** Nodes that lag are what these tests are about: nobody waits for them. */
-  whenSeen(done: () => void): void {
+  whenVisible(done: () => void): void {
     this.#answers.push(done)
   }
   /** Cleared by tests that cut this node off. */

@@ -130,7 +130,15 @@ export class StreamCluster {
       if (other !== name && !this.#crashed.has(other)) this.queues.network.connect(id, other as NodeId)
     }
     const address = { host: name, clusterPort: 1, amqpPort: 2 }
-    await this.commit({ kind: 'nodeUp', node: id, incarnation, ...address, version: '0', featureFlags, hears: [] })
+    await this.commit({
+      kind: 'nodeUp',
+      node: id,
+      incarnation,
+      ...address,
+      version: '0',
+      featureFlags,
+      reachableNodes: [],
+    })
   }
 
   syncSet(node: string): string {

@@ -203,9 +203,9 @@ export class MetadataService implements MetadataAccess {
   /** Proposes nodeUp with this node's addresses. Must be called after `start` has succeeded. */
   announce(done: ProposeDone): void {
     const { id, incarnation, host, clusterPort, amqpPort, version } = this.#options.self
-    const hears = this.#watch.heard()
+    const reachableNodes = this.#watch.reachablePeers()
     const { featureFlags = FEATURE_FLAG_NAMES } = this.#options.self
-    const facts = { host, clusterPort, amqpPort, version, hears, featureFlags }
+    const facts = { host, clusterPort, amqpPort, version, reachableNodes, featureFlags }
     this.#labels.publish() // Before nodeUp, which places mirrors on this node.
     this.propose({ kind: 'nodeUp', node: id, incarnation, ...facts }, (outcome) => {
       if (outcome.ok) this.#standing.announced()
@@ -248,8 +248,8 @@ export class MetadataService implements MetadataAccess {
     else this.#replica.barrier(done)
   }
 
-  whenSeen(done: BarrierDone): void {
-    this.#replica.visibility.whenSeen(done)
+  whenVisible(done: BarrierDone): void {
+    this.#replica.visibility.whenVisible(done)
   }
 
   /** Whether the local replica has every change acknowledged to any client. Cheap; `nowMs` is the service's clock. */
@@ -390,9 +390,15 @@ export class MetadataService implements MetadataAccess {
 
   #ownVitals(): PeerVitals {
     const { lineage, metadata } = this.#replica
-    const hears = this.#watch.heard().map(({ node }) => node)
+    const reachableNodes = this.#watch.reachablePeers().map(({ node }) => node)
     const { vitals = () => NO_VITALS } = this.#options
-    return { lineage, generation: metadata.lineages.length, isRunning: this.#standing.isAnnounced, hears, ...vitals() }
+    return {
+      lineage,
+      generation: metadata.lineages.length,
+      isRunning: this.#standing.isAnnounced,
+      reachableNodes,
+      ...vitals(),
+    }
   }
 
   #alarmsOf(node: NodeId): readonly Alarm[] | undefined {

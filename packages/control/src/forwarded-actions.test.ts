@@ -5,7 +5,7 @@ import {
   ACTIONS,
   answerPeer,
   defineQueueAction,
-  endPauses,
+  endRetryDelays,
   moveMessages,
   refusal,
   runAction,
@@ -122,7 +122,7 @@ test('a move of the first matching messages has a name that an older leader refu
 
 test('a leader that does not respond is named in the error', async () => {
   const place = respondWith(() => Promise.reject(new Error('timeout')))
-  expect(await runOnQueue(place, endPauses, queue, {})).toEqual({
+  expect(await runOnQueue(place, endRetryDelays, queue, {})).toEqual({
     ok: false,
     error: { kind: 'unavailable', text: 'node rabbit@b did not answer: timeout' },
   })

@@ -135,7 +135,7 @@ export class FakeApp implements AppControl {
     listLimitUsage: () => [],
     listSessions: () => undefined,
     closeConnection: (serial, reason) => this.closed.push({ serial, reason }) > 0,
-    tellHeld: () => undefined,
+    forEachUnacked: () => undefined,
   }
   lastLogins(): ReturnType<AppControl['lastLogins']> {
     return []

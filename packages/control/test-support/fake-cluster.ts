@@ -39,7 +39,7 @@ export function startMember(
     ...address,
     amqpPort: 5672,
     version: '0.1.0',
-    hears: [],
+    reachableNodes: [],
     featureFlags,
     incarnation: incarnation as Incarnation,
   })

@@ -210,7 +210,7 @@ export class Api {
       return { ...reply, value: withColumns(query)(reply.value) }
     }
     const ageMs = ageMsOf(request)
-    if (ageMs === 0 || caller.user.rights !== undefined) return run()
+    if (ageMs === 0 || caller.user.permissions !== undefined) return run()
     // The key includes the metadata generation, so that a change of permissions invalidates the cached response.
     return this.#shared.get(`${app.metadata.generation} ${caller.user.name} ${request.url}`, ageMs, run)
   }

@@ -45,8 +45,8 @@ function founded(featureFlags: readonly string[] = FEATURE_FLAG_NAMES): Replica 
   }
   return replica
 }
-const up = (id: NodeId, incarnation: number, hears: readonly NodeId[] = []): Command =>
-  ({ ...nodeUp(id, incarnation, hears), featureFlags: FEATURE_FLAG_NAMES }) as Command
+const up = (id: NodeId, incarnation: number, reachableNodes: readonly NodeId[] = []): Command =>
+  ({ ...nodeUp(id, incarnation, reachableNodes), featureFlags: FEATURE_FLAG_NAMES }) as Command
 
 /** mole goes on alone. */
 function part(whole: Replica): void {

@@ -28,12 +28,12 @@ import { type MetadataState, parameterKey } from './state/state.ts'
 type Decide = (state: MetadataState, command: Command) => Decision
 
 export function decideMergeDefinition(state: MetadataState, merged: MergeDefinition, decide: Decide): Decision {
-  const { command, seen, isAnew, side } = merged
+  const { command, seen, isRecreated, side } = merged
   if (command.kind === 'changeQueue') return decideMergedChange(state, command, merged, decide)
   if (isChangedHere(state, command, seen) || isInUse(state, command, side)) return keep()
   // The deletion is recorded anyway: a node that left that side earlier may still propose the definition.
   if (isRemoval(command) && !exists(state, command)) return changeTo(() => ({ kind: 'done', changed: false }))
-  const removal = isAnew ? removalOf(command) : undefined
+  const removal = isRecreated ? removalOf(command) : undefined
   if (removal === undefined) return decideMerged(state, command, decide)
   if (isInUse(state, removal, side)) return keep()
   const removed = decide(state, removal)
@@ -49,7 +49,7 @@ export function decideMergeDefinition(state: MetadataState, merged: MergeDefinit
 function decideMergedChange(
   state: MetadataState,
   command: ChangeQueue,
-  { seen, side, isAnew }: MergeDefinition,
+  { seen, side, isRecreated }: MergeDefinition,
   decide: Decide,
 ): Decision {
   const { uid, result } = command
@@ -67,7 +67,8 @@ function decideMergedChange(
   const merged = [...(result.former?.names ?? []), result.name]
     .map((name) => state.queue(result.vhost, name))
     .findLast(
-      (queue) => queue !== undefined && waitsFor(state, queue, side) && (isAnew || isDeclaredSince(state, queue, uid)),
+      (queue) =>
+        queue !== undefined && waitsFor(state, queue, side) && (isRecreated || isDeclaredSince(state, queue, uid)),
     )
   if (merged !== undefined) return decideMergeChange(state, merged, result)
   return lastChange === seen.at(-1) ? keep() : decideMergeQueue(state, result)
@@ -217,7 +218,7 @@ function currentChange(state: MetadataState, { result: merged, ...command }: Cha
 export function changesReplacement({ recent }: MetadataState, command: Command): boolean {
   if (command.kind !== 'changeQueue' || command.result === undefined) return false
   const { vhost, name, former } = command.result
-  return recent.get(keyOf('queue', vhost, former?.names[0] ?? name))?.isAnew === true
+  return recent.get(keyOf('queue', vhost, former?.names[0] ?? name))?.isRecreated === true
 }
 
 function declarationOf(queue: QueueRecord): DeclareQueue {

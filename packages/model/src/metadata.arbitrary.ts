@@ -8,8 +8,8 @@ import type { DomainError } from './schema/domain-error.ts'
 import {
   DELAYED_EXCHANGE,
   DELAYED_RETRY,
-  DROPPED_RETENTION,
   EXCHANGE_TYPES,
+  KEEP_DROPPED,
   MERGED_DEFINITIONS,
   MESSAGE_GROUP_POLICY,
   MESSAGE_GROUPS,
@@ -29,7 +29,7 @@ const MIRRORING = [
   EXCHANGE_TYPES.name,
   DELAYED_EXCHANGE.name,
   DELAYED_RETRY.name,
-  DROPPED_RETENTION.name,
+  KEEP_DROPPED.name,
   MESSAGE_GROUPS.name,
   MESSAGE_GROUP_POLICY.name,
   MESSAGE_TRACES.name,
@@ -137,12 +137,12 @@ export function addMember(id: NodeId, role: 'disc' | 'ram' = 'disc'): Command {
   return { kind: 'addMember', id, name: `rabbit@${id}` as NodeName, role, host: 'h', clusterPort: 25672 }
 }
 
-/** `hears` are the reachable nodes, in `heardIncarnation`. The node supports mirrored queues. */
+/** `reachableNodes` are the reachable nodes, in `peerIncarnation`. The node supports mirrored queues. */
 export function nodeUp(
   node: NodeId,
   incarnation: number,
-  hears: readonly NodeId[] = [],
-  heardIncarnation = 1,
+  reachableNodes: readonly NodeId[] = [],
+  peerIncarnation = 1,
 ): Command {
   return {
     kind: 'nodeUp',
@@ -152,7 +152,7 @@ export function nodeUp(
     clusterPort: 25672,
     amqpPort: 5672,
     version: '1',
-    hears: hears.map((heard) => ({ node: heard, incarnation: heardIncarnation as Incarnation })),
+    reachableNodes: reachableNodes.map((peer) => ({ node: peer, incarnation: peerIncarnation as Incarnation })),
     featureFlags: MIRRORING,
   }
 }

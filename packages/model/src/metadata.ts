@@ -400,19 +400,19 @@ export class Metadata {
     const definitions: MergeDefinition[] = []
     // The winning side has these changes, but may have discarded their records.
     const shared = new Set<MergeDefinition>()
-    const add = (command: Command, seen: readonly string[], isAnew: boolean, changedAt: number): void => {
-      const definition: MergeDefinition = { kind: 'mergeDefinition', command, seen, isAnew, side }
+    const add = (command: Command, seen: readonly string[], isRecreated: boolean, changedAt: number): void => {
+      const definition: MergeDefinition = { kind: 'mergeDefinition', command, seen, isRecreated, side }
       if (changedAt <= recent.sharedUpTo) shared.add(definition)
       else definitions.push(definition)
     }
-    for (const { command, changedAt, seen, isAnew, deletion } of recent.values()) {
+    for (const { command, changedAt, seen, isRecreated, deletion } of recent.values()) {
       const now = currentDefinition(this.#state, command)
       if (now === undefined) continue
       if (now.kind === 'addUser' && deletion !== undefined) {
         // `prepareMerge` checks whether the winning side has this deletion, and does not propose it.
         add({ kind: 'deleteUser', name: now.name }, [deletion.id], false, deletion.changedAt)
       }
-      add(now, seen, isAnew || changesReplacement(this.#state, now), changedAt)
+      add(now, seen, isRecreated || changesReplacement(this.#state, now), changedAt)
     }
     return withoutKnownDeletions(definitions, shared)
   }

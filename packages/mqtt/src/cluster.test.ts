@@ -325,7 +325,15 @@ describe('retained messages', () => {
     await world.publish('t', 'x', RETAIN)
     const address = { host: 'b', clusterPort: 1, featureFlags: FEATURE_FLAG_NAMES }
     await commit(world, { kind: 'addMember', id: 'b', name: 'rabbit@b', role: 'disc', ...address })
-    await commit(world, { kind: 'nodeUp', node: 'b', incarnation: 1, amqpPort: 2, version: '0', hears: [], ...address })
+    await commit(world, {
+      kind: 'nodeUp',
+      node: 'b',
+      incarnation: 1,
+      amqpPort: 2,
+      version: '0',
+      reachableNodes: [],
+      ...address,
+    })
     expect(world.cluster.node('a').metadata.metadata.queue('/', 'amq.mqtt.retained').mirrors).toEqual(['b'])
   })
 

@@ -64,8 +64,8 @@ test.each([
 test('a backend allows more subscriptions than it is asked about at once, also when they are resumed', async () => {
   const logIn = ({ user }, done) => {
     const ask = (_question, answer) => answer(true)
-    const rights = new CachedPermissions({ ask, clock: { nowMs: () => 0 }, holdsMs: 1_000, changed: () => {} })
-    done({ kind: 'accepted', name: user, tags: [], rights })
+    const permissions = new CachedPermissions({ ask, clock: { nowMs: () => 0 }, holdsMs: 1_000, changed: () => {} })
+    done({ kind: 'accepted', name: user, tags: [], permissions })
   }
   const world = new MqttWorld(await BrokerCluster.open(['a'], {}, [{ authn: { logIn }, authz: [] }]), 5)
   const client = await world.connect({ ...DEVICE, ...LIMITED })

@@ -123,11 +123,11 @@ class ListQueue {
     else this.leaving.unshift(message)
   }
   #return(message: Message, isFailed: boolean, nowMs: number): void {
-    const { returnsMax, pauses } = this.rules
+    const { returnsMax, retryDelays } = this.rules
     const returns = returnsMax === undefined ? message.returns : message.returns + 1
     const returned = { ...message, redelivered: true, returns }
-    const isCounted = returnsMax !== undefined && pauses !== undefined
-    const delayMs = isCounted ? retryDelayMs(pauses, returns, isFailed) : 0
+    const isCounted = returnsMax !== undefined && retryDelays !== undefined
+    const delayMs = isCounted ? retryDelayMs(retryDelays, returns, isFailed) : 0
     if (returnsMax !== undefined && returns > returnsMax) this.#end(message, 'deliveryLimit')
     else if (delayMs > 0) {
       this.delayed.push({ ...returned, untilMs: Math.min(nowMs + delayMs, message.deadlineMs) })
@@ -140,7 +140,8 @@ class ListQueue {
     if (this.isReturning) this.#drop()
   }
   #wake(nowMs: number): void {
-    const isDue = ({ untilMs }: { untilMs: number }): boolean => untilMs <= nowMs || this.rules.pauses === undefined
+    const isDue = ({ untilMs }: { untilMs: number }): boolean =>
+      untilMs <= nowMs || this.rules.retryDelays === undefined
     const due = this.delayed.filter(isDue)
     this.delayed = this.delayed.filter((message) => !isDue(message))
     for (const { untilMs, ...message } of due) {
@@ -208,7 +209,7 @@ const rules: fc.Arbitrary<QueueRules> = fc.record({
   isRefusing: fc.boolean(),
   isDeadLettering: fc.boolean(),
   returnsMax: fc.option(fc.nat(3), { nil: undefined }),
-  pauses: fc.option(
+  retryDelays: fc.option(
     fc.record({
       type: fc.constantFrom('all' as const, 'failed' as const, 'returned' as const),
       firstMs: fc.integer({ min: 1, max: 5 }),

@@ -27,10 +27,10 @@ import { DeliveryReach } from './delivery-reach.ts'
 import { DelayedMessages } from './lifecycle/delayed-messages.ts'
 import { Drops } from './lifecycle/drops.ts'
 import { type DeadEnding, Endings } from './lifecycle/endings.ts'
-import { HeldMessages } from './lifecycle/held-messages.ts'
 import type { QueueRules } from './lifecycle/queue-rules.ts'
 import { ReturnableMessages } from './lifecycle/returnable-messages.ts'
 import { Returns, TOO_OFTEN } from './lifecycle/returns.ts'
+import { StoredMessages } from './lifecycle/stored-messages.ts'
 import { UnloadedMessages } from './lifecycle/unloaded-messages.ts'
 import { MessageFeed } from './messages/message-feed.ts'
 import { MESSAGE_LOGGED, MESSAGE_REDELIVERED, messageMeta } from './messages/message-meta.ts'
@@ -60,7 +60,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     acknowledged: 0,
   }
   /** All messages, in every state. */
-  readonly held: HeldMessages
+  readonly held: StoredMessages
   /** The ended messages that wait for dead-lettering. */
   readonly endings: Endings
   readonly returns: Returns
@@ -118,7 +118,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     this.#roster = new ConsumerRoster<Request>(options.singleActiveConsumer, options.isQuorum === true)
     this.#ready = ready
     this.reach = new DeliveryReach(levels)
-    this.held = new HeldMessages(ready, this.#unacked, this.endings)
+    this.held = new StoredMessages(ready, this.#unacked, this.endings)
     this.delayed = new DelayedMessages({ ready, endings: this.endings, held: this.held, groups, returns: this.returns })
     this.#drops = new Drops(ready, this.delayed, this.endings)
   }
@@ -195,7 +195,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     this.#drops.limits.applyRules(rules)
     this.endings.isDeadLettering = rules.isDeadLettering
     this.returns.applyRules(rules)
-    this.delayed.isOver = rules.pauses === undefined
+    this.delayed.isOver = rules.retryDelays === undefined
   }
 
   /** Switches to another delivery order. Consumers keep their unacked messages. See `moveMessages` for the cost. */
@@ -443,7 +443,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     return this.#drops.purge(last, max)
   }
 
-  /** Empties a closed queue (see `HeldMessages.clear`). The removed messages need no settle records. */
+  /** Empties a closed queue (see `StoredMessages.clear`). The removed messages need no settle records. */
   clear(isLeavingToo: boolean, readyMax = Number.POSITIVE_INFINITY): boolean {
     return this.held.clear(isLeavingToo, readyMax, (index, at) => this.#host.gone(index, at, false, 'deleted'))
   }

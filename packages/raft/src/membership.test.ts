@@ -46,7 +46,7 @@ test('a learner answers a candidate that already knows of its promotion', () => 
   change(group, 'a', 'promoteVoter', 'c')
   group.deliverAll() // b has the promotion, c has not.
   group.crash('a')
-  group.mend()
+  group.heal()
   group.tick('c', 10)
   group.tick('b', 10)
   group.deliverAll()
@@ -74,7 +74,7 @@ test('a configuration that is truncated gives way to the one before', () => {
   group.mail = []
   group.tick('b', 10)
   group.deliverAll()
-  group.mend()
+  group.heal()
   group.tick('b', 1)
   group.deliverAll()
   expect(group.node('a')).toMatchObject({ role: 'follower', term: 2 })
@@ -86,7 +86,7 @@ test('a removed server does not disturb the others', () => {
   group.isolate('c')
   change(group, 'a', 'remove', 'c') // c never hears of it.
   group.deliverAll()
-  group.mend()
+  group.heal()
   group.tick('c', 200)
   group.deliverAll()
   expect(group.node('a')).toMatchObject({ role: 'leader', term: 1 })
@@ -99,12 +99,12 @@ test('a leader that removes itself leads until that is committed and is not coun
   change(group, 'a', 'remove', 'a')
   group.mail = []
   expect(group.node('a').role).toBe('leader')
-  group.mend()
+  group.heal()
   group.isolate('c')
   group.tick('a', 1)
   group.deliverAll()
   expect(group.node('a')).toMatchObject({ role: 'leader', commitIndex: 1 }) // b alone is no majority of b and c.
-  group.mend()
+  group.heal()
   group.tick('a', 1)
   group.deliverAll()
   expect(group.node('a').role).toBe('learner')
@@ -117,7 +117,7 @@ test('a leader that crashed with its own demotion in no other log is elected onc
   change(group, 'a', 'demoteVoter', 'a')
   group.deliverAll()
   group.crash('a')
-  group.mend()
+  group.heal()
   group.start('a')
   expect(group.node('a').role).toBe('learner')
   group.tick('b', 10)

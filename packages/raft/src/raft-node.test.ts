@@ -199,7 +199,7 @@ test('a server that was cut off disturbs no one when it comes back', () => {
   group.isolate('c')
   group.tick('c', 100)
   group.deliverAll()
-  group.mend()
+  group.heal()
   group.tick('c', 10)
   group.deliverAll()
   expect(group.node('a').role).toBe('leader')
@@ -223,7 +223,7 @@ test('a deposed leader learns of the new term from those it goes on sending to',
   group.mail = []
   group.elect('b')
   expect(group.node('a').role).toBe('leader')
-  group.mend()
+  group.heal()
   group.tick('a', 1)
   group.deliverAll()
   expect(group.node('a').role).toBe('follower')
@@ -259,7 +259,7 @@ test('a leader refuses proposals beyond its limit of uncommitted bytes', () => {
   const outcomes = ['x', 'y', 'z', '!'].map((command) => group.propose('a', command).ok)
   expect(outcomes).toEqual([true, true, true, true])
   expect(group.propose('a', 'more')).toEqual({ ok: false, error: { kind: 'tooManyPending' } })
-  group.mend()
+  group.heal()
   group.mail = []
   group.tick('a', 1)
   group.deliverAll()

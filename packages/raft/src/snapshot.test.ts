@@ -12,7 +12,7 @@ function withStraggler(limits = {}): RaftGroup {
   for (const command of ['one', 'two', 'three']) group.propose('a', command)
   group.deliverAll()
   group.compact('a')
-  group.mend()
+  group.heal()
   return group
 }
 

@@ -94,7 +94,7 @@ export class RaftGroup {
     for (const other of this.#servers.keys()) if (other !== id) this.cutBetween(id, other)
   }
 
-  mend(): void {
+  heal(): void {
     this.#cut.clear()
   }
 

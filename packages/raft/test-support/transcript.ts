@@ -5,7 +5,7 @@
  *   servers A B C [name=value ...]   a new group (with limits)         join D        a server that waits to be added
  *   campaign A   tick A 12   propose A x   read A 7   transfer A B     change A addLearner D
  *   deliver [n]     the n oldest messages, or all until it is quiet    drop          forgets what is on its way
- *   cut A B   cut A>B   isolate A   mend                               hold A   sync A   (its disk)
+ *   cut A B   cut A>B   isolate A   heal                               hold A   sync A   (its disk)
  *   crash A   start A [memory]   compact A   status
  */
 import { assert, present } from '@warren/kernel'
@@ -104,8 +104,8 @@ class Player {
       case 'isolate':
         group.isolate(id)
         return
-      case 'mend':
-        group.mend()
+      case 'heal':
+        group.heal()
         return
       case 'hold':
         group.hold(id)

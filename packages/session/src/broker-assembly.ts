@@ -116,7 +116,9 @@ export function assembleBroker(options: BrokerOptions, releaseOwner: BrokerConte
     writer: new ByteWriter(),
     nextSerial: () => ++serial,
     routesOf: (vhost, user) =>
-      user.rights === undefined ? sharedRoutes(routes, context, vhost, user) : new RouteCache(context, vhost, user),
+      user.permissions === undefined
+        ? sharedRoutes(routes, context, vhost, user)
+        : new RouteCache(context, vhost, user),
     releaseOwner,
   }
   return { context, transactions }

@@ -257,7 +257,7 @@ export class Broker {
   }
 
   /** The unacknowledged deliveries of this node's clients from one queue. O(unacknowledged). */
-  tellHeld(uid: QueueUid, take: (delivery: HeldDelivery) => void): void {
+  forEachUnacked(uid: QueueUid, take: (delivery: HeldDelivery) => void): void {
     const nowMs = this.#context.clock.nowMs()
     for (const channel of this.#channels()) channel.listHeld(uid, nowMs, take)
   }

@@ -87,7 +87,12 @@ export class OpenConnection implements SessionHost {
   authenticateSasl(mechanism: string, response: Uint8Array, done: () => void): void {
     this.#mechanism = mechanism
     if (!this.mechanisms.includes(mechanism)) {
-      this.sink.refused({ kind: 'loginRefused', mechanism, reason: `unknownMechanism: ${mechanism}`, isSilent: true })
+      this.sink.refused({
+        kind: 'loginRefused',
+        mechanism,
+        reason: `unknownMechanism: ${mechanism}`,
+        delaysClose: true,
+      })
       return
     }
     if (mechanism === 'EXTERNAL') {
@@ -97,11 +102,11 @@ export class OpenConnection implements SessionHost {
     const credentials = readCredentials(mechanism, Buffer.from(response))
     if (credentials.ok) this.authenticate(mechanism, credentials.value, done)
     else {
-      const isSilent = credentials.error.kind !== 'wrongFieldType'
-      const reason = isSilent
+      const delaysClose = credentials.error.kind !== 'wrongFieldType'
+      const reason = delaysClose
         ? `${credentials.error.kind}: ${mechanism}`
         : 'AMQPLAIN: LOGIN and PASSWORD have to be longstr'
-      this.sink.refused({ kind: 'loginRefused', mechanism, reason, isSilent })
+      this.sink.refused({ kind: 'loginRefused', mechanism, reason, delaysClose })
     }
   }
 
@@ -134,11 +139,11 @@ export class OpenConnection implements SessionHost {
 
   /** Replaces an expiring token. For a password any secret is accepted, as in RabbitMQ. */
   renewSecret(secret: string, done: () => void): void {
-    const { rights } = this.#user
-    if (rights === undefined) done()
+    const { permissions } = this.#user
+    if (permissions === undefined) done()
     else {
       this.wait<string | undefined>(
-        (resume) => rights.renew(secret, resume),
+        (resume) => permissions.renew(secret, resume),
         (reason) => (reason === undefined ? done() : this.sink.refused({ kind: 'secretRefused', reason })),
       )
     }
@@ -149,11 +154,11 @@ export class OpenConnection implements SessionHost {
    * verified again. `done` receives false, and nothing changes, if the response names another user.
    */
   reauthenticate(response: Uint8Array, done: (isSameUser: boolean) => void): void {
-    const { name, rights } = this.#user
+    const { name, permissions } = this.#user
     const credentials = readCredentials(this.#mechanism, Buffer.from(response))
     // A token names its user itself, and its backend compares the two.
     if (credentials.ok && ![name, this.#claimedUser].includes(credentials.value.user)) done(false)
-    else if (credentials.ok && rights !== undefined) this.renewSecret(credentials.value.password, () => done(true))
+    else if (credentials.ok && permissions !== undefined) this.renewSecret(credentials.value.password, () => done(true))
     else this.authenticateSasl(this.#mechanism, response, () => done(true))
   }
 
@@ -281,8 +286,8 @@ export class OpenConnection implements SessionHost {
     const { counters, failedLogins, clock } = this.#broker
     this.#recordLogin(user, reason)
     counters.loginsOf(this.#protocol.metricsLabel).failed += 1
-    const isSilent = failedLogins.note(this.#transport.facts.peerHost, clock.nowMs())
-    this.sink.refused({ kind: 'loginRefused', mechanism: this.#mechanism, reason, isSilent, isLoopbackOnly })
+    const delaysClose = failedLogins.note(this.#transport.facts.peerHost, clock.nowMs())
+    this.sink.refused({ kind: 'loginRefused', mechanism: this.#mechanism, reason, delaysClose, isLoopbackOnly })
   }
 
   #recordLogin(user: string, problem: string | undefined): void {
@@ -329,9 +334,10 @@ export class OpenConnection implements SessionHost {
 
   /** Runs `action` after a read barrier, and after the user's backend has answered its open questions. */
   #refresh(action: () => void): void {
-    const rights = this.#principal?.rights
+    const permissions = this.#principal?.permissions
     this.wait<void>(
-      (resume) => this.#broker.metadata.barrier(() => (rights === undefined ? resume() : rights.settle(resume))),
+      (resume) =>
+        this.#broker.metadata.barrier(() => (permissions === undefined ? resume() : permissions.settle(resume))),
       action,
     )
   }

@@ -32,7 +32,7 @@ class DirectClient implements ScenarioClient {
     const transport = { facts, pauseReading() {}, resumeReading() {}, destroy: () => this.disconnect() }
     const refused = (error: SessionError): void => void this.#events.push(error)
     const connection = cluster.node(node).broker.connect({ name: 'direct', metricsLabel: 'direct' }, transport, {
-      output: { hasRoom: () => true, isFull: () => false },
+      output: { hasCapacity: () => true, isFull: () => false },
       refused,
       holdInput: () => this.#hold(1),
       resumeInput: () => this.#hold(-1),

@@ -80,7 +80,7 @@ function permissions(driver: ScenarioDriver): void {
     await cluster.addUser('ann')
     const reason = "PLAIN login refused: user 'ann' - invalid credentials"
     expect(await (await connect(a, 'ann', { password: 'wrong' })).events()).toEqual([
-      shown({ kind: 'loginRefused', mechanism: 'PLAIN', reason, isSilent: false, isLoopbackOnly: false }),
+      shown({ kind: 'loginRefused', mechanism: 'PLAIN', reason, delaysClose: false, isLoopbackOnly: false }),
     ])
     expect(await (await connect(a, 'ann', { vhost: 'v' })).events()).toEqual([
       shown({ kind: 'noSuchVhost', vhost: 'v' }),

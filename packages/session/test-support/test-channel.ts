@@ -20,7 +20,7 @@ export class TestChannel {
   readonly received: { body: string; ttlLeftMs?: number }[] = []
   readonly errors: SessionError[] = []
   /** Whether the client keeps up with its output. */
-  hasRoom = true
+  hasCapacity = true
   channel!: SessionChannel
   readonly #cluster: BrokerCluster
 
@@ -34,7 +34,7 @@ export class TestChannel {
     const refused = (error: SessionError) => client.errors.push(error)
     const facts = { peerHost: '127.0.0.1', peerPort: 1, host: '127.0.0.1', port: 2 }
     const transport = { facts, pauseReading: nothing, resumeReading: nothing, destroy: nothing }
-    const output = { hasRoom: () => client.hasRoom, isFull: () => false }
+    const output = { hasCapacity: () => client.hasCapacity, isFull: () => false }
     const sink = {
       output,
       refused,

@@ -189,7 +189,7 @@ class StompConnection implements ProtocolConnection, ConnectionSink, SessionHost
     }
     const refusal = new StompError('Bad CONNECT', stompErrorOf(error).message, true)
     if (error.kind === 'loginRefused') this.#services.log.error(error.reason, { peer: this.#transport.facts.peerHost })
-    if (error.kind === 'loginRefused' && error.isSilent) {
+    if (error.kind === 'loginRefused' && error.delaysClose) {
       this.#delayedRefusal = refusal
       this.#close()
       this.#setDeadline(this.#services.clock.nowMs() + this.#services.config.silentCloseDelayMs)

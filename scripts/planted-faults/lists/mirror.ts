@@ -219,7 +219,7 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'mirror/slices-leader-omits-unloaded-messages',
-    file: 'packages/queue/src/lifecycle/held-messages.ts',
+    file: 'packages/queue/src/lifecycle/stored-messages.ts',
     original: 'loaded.with(this.unloaded.runs())',
     faulty: 'loaded',
     test: 'packages/broker/src/queues/mirror/sliced-moves.test.ts',

@@ -81,7 +81,7 @@ const FURTHER_OBJECTS = [
   remove('/queues/%2F/fq?if-unused=true&if-empty=true'),
   remove('/exchanges/%2F/fx'),
 ]
-const FURTHER_RIGHTS = [
+const FURTHER_PERMISSIONS = [
   put('/users/', {}),
   put('/users/fu', 'xx'),
   put('/users/fu', { password: 'x', tags: 'a,b' }, BOB),
@@ -144,5 +144,5 @@ const FURTHER_RULES = [
 ]
 
 export const FURTHER_REQUESTS: readonly HttpRequest[] = [
-  ...[FURTHER, FURTHER_DEFINITIONS, FURTHER_OBJECTS, FURTHER_RIGHTS, FURTHER_RULES].flat(),
+  ...[FURTHER, FURTHER_DEFINITIONS, FURTHER_OBJECTS, FURTHER_PERMISSIONS, FURTHER_RULES].flat(),
 ]

@@ -10,13 +10,13 @@ const BODIES = Array.from({ length: 8 }, (_, number) => String(number))
 const ATTEMPTS = 4
 
 let brokers: TwoBrokers
-const doors: Server[] = []
+const listeners: Server[] = []
 beforeAll(async () => {
   brokers = await startTwoBrokers()
 })
 afterAll(async () => {
   await brokers.close()
-  for (const door of doors) door.close()
+  for (const listener of listeners) listener.close()
 })
 
 /** Resolves once the shovel `name`, from that queue to `name-to`, has failed several times over the first message. */
@@ -30,25 +30,25 @@ async function stuckShovel(name: string, { more = {}, deliveryLimit = 1 } = {}):
   await brokers.ask('PUT', `/users/${name}`, { password: 'p', tags: '' })
   await brokers.ask('PUT', `/permissions/%2F/${name}`, { configure: '.*', write: '.*', read: '.*' })
   let attempts = 0
-  const door = createServer((client) => {
+  const listener = createServer((client) => {
     attempts += 1
     pipeline(client, connect(here.port, '127.0.0.1'), client, () => undefined) // The shovel tells how it has ended.
   })
-  doors.push(door)
-  await new Promise<void>((done) => door.listen(0, '127.0.0.1', done))
+  listeners.push(listener)
+  await new Promise<void>((done) => listener.listen(0, '127.0.0.1', done))
   const value = {
     'src-uri': 'amqp://',
     'src-queue': name,
     'reconnect-delay': 0.05,
     ...more,
-    'dest-uri': `amqp://${name}:p@127.0.0.1:${(door.address() as AddressInfo).port}`,
+    'dest-uri': `amqp://${name}:p@127.0.0.1:${(listener.address() as AddressInfo).port}`,
     'dest-queue': `${name}-to`,
   }
   await brokers.ask('PUT', `/parameters/shovel/%2F/${name}`, { value })
   await until('it has tried several times', () => attempts >= ATTEMPTS)
 }
 
-async function mend(name: string): Promise<void> {
+async function fixDestination(name: string): Promise<void> {
   await brokers.ask('PUT', `/users/${name}`, { tags: 'impersonator', password: 'p' })
 }
 
@@ -64,7 +64,7 @@ test('neither it nor those behind it use up a delivery limit, and then many go a
   await stuckShovel('endless')
   const reason = async () => ((await brokers.ask('GET', '/shovels/vhost/%2F/endless')).value as Facts)['reason']
   await until('it says why', async () => /^destination: PRECONDITION_FAILED - user_id/.test(`${await reason()}`))
-  await mend('endless')
+  await fixDestination('endless')
   expect(await taken('endless-to', BODIES.length)).toEqual(BODIES)
   await withChannel(brokers.here, async (channel) => {
     for (const body of BODIES) channel.sendToQueue('endless', Buffer.from(body))
@@ -79,7 +79,7 @@ test('neither it nor those behind it use up a delivery limit, and then many go a
 
 test('a shovel with an end counts it once', async () => {
   await stuckShovel('ending', { more: { 'src-delete-after': BODIES.length } })
-  await mend('ending')
+  await fixDestination('ending')
   expect(await taken('ending-to', BODIES.length)).toEqual(BODIES)
   await until('it is gone', async () => (await brokers.ask('GET', '/parameters/shovel/%2F/ending')).status === 404)
 })

@@ -123,7 +123,7 @@ export class HttpPrograms {
       const kind = isDraining ? 'ack' : (world.pick(['ack', 'ack', 'reject', 'requeue'] as const) ?? 'ack')
       this.#after(pauseMs, () => this.#answer(batch, { kind, part, isAll: parts.length === 1 }, way))
     }
-    if (world.chance(0.1)) this.#after(pause(), () => this.#answerAsStranger(batch))
+    if (world.chance(0.1)) this.#after(pause(), () => this.#answerAsOtherUser(batch))
   }
 
   /** H2: earlier deliveries of these are acknowledged now that somebody else has them. Whether a token of one may still be known. */
@@ -167,7 +167,7 @@ export class HttpPrograms {
     if (world.chance(0.2) && (await this.#ask(request))?.status === 200) world.fail(`${ids} are answered for twice`)
   }
 
-  async #answerAsStranger({ token }: Batch): Promise<void> {
+  async #answerAsOtherUser({ token }: Batch): Promise<void> {
     const response = await this.#ask({ path: '/taken/:token', parameters: { token }, body: {}, user: 'stranger' })
     if (response?.status === 200) this.#dependencies.world.fail('a token is known to another user') // H3
   }

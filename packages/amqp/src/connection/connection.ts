@@ -168,7 +168,7 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
 
   refused(error: SessionError): void {
     if (error.kind === 'loginRefused') {
-      if (error.isSilent || !this.#handshake.isCapable('authentication_failure_close')) {
+      if (error.delaysClose || !this.#handshake.isCapable('authentication_failure_close')) {
         this.#refuseSilently(error.reason)
         return
       }

@@ -28,7 +28,7 @@ export class ChannelModel {
   #published = 0
 
   /** How many messages its consumers have together when the queue has enough. */
-  get room(): number {
+  get capacity(): number {
     const wanted = [...this.consumers.values()].reduce((sum, { prefetch }) => sum + prefetch, 0)
     return this.prefetch === 0 ? wanted : Math.min(this.prefetch, wanted)
   }

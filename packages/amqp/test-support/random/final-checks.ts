@@ -60,8 +60,8 @@ async function wrongPrefetch({ cluster }: Scene, clients: readonly RandomClient[
   await cluster.pass(1_000)
   for (const client of clients) client.read()
   const broken = clients
-    .filter(({ channel }) => channel.unacked.length !== channel.room)
-    .map(({ name, channel }) => `${name}: has ${channel.unacked.length} messages and room for ${channel.room}`)
+    .filter(({ channel }) => channel.unacked.length !== channel.capacity)
+    .map(({ name, channel }) => `${name}: has ${channel.unacked.length} messages and room for ${channel.capacity}`)
   for (const client of clients) client.liftChannelPrefetch()
   await cluster.pass(1_000)
   for (const client of clients) {

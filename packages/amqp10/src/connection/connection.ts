@@ -183,7 +183,7 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
       this.#state = 'refusing'
       this.#liveness.setDeadline(clock.nowMs() + config.silentCloseDelayMs)
       // The outcome is delayed only for an address with many failed logins, to slow down password guessing.
-      if (!error.isSilent) this.#refuseLogin()
+      if (!error.delaysClose) this.#refuseLogin()
     } else if (this.#sessions === undefined) this.#fail(failureOf(error))
     else this.#sessions.refused(error)
   }

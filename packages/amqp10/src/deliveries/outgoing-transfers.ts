@@ -32,8 +32,8 @@ export class OutgoingTransfers implements Backpressure {
     this.window = window
   }
 
-  hasRoom(): boolean {
-    if (this.window > 0) return this.#output.hasRoom()
+  hasCapacity(): boolean {
+    if (this.window > 0) return this.#output.hasCapacity()
     this.#wasRefused = true
     return false
   }
@@ -42,7 +42,7 @@ export class OutgoingTransfers implements Backpressure {
     return this.#output.isFull()
   }
 
-  /** Hot. Requires `hasRoom`. Returns the delivery id. */
+  /** Hot. Requires `hasCapacity`. Returns the delivery id. */
   send(handle: number, isSettled: boolean, message: Buffer, bytes: number): number {
     this.nextDeliveryId += 1
     const sent = this.#sendFrames(handle, isSettled, message, bytes)

@@ -67,7 +67,7 @@ export class BufferedSource implements MessageSource {
   resume(): void {
     const { attach, host } = this.#link
     const sender = this.#sender
-    while (this.#waiting.length > 0 && sender.credit > 0 && host.transfers.hasRoom()) {
+    while (this.#waiting.length > 0 && sender.credit > 0 && host.transfers.hasCapacity()) {
       const buffer = this.#shift()
       sender.send({ buffer, length: buffer.length }, attach.senderSettleMode !== SettleMode.unsettled)
     }

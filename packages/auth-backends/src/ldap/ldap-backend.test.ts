@@ -24,8 +24,8 @@ const ENTRIES = [
   group('cn=inner,ou=deep', 'cn=ann'),
   group('cn=outer', 'cn=inner,ou=deep'),
 ].join('\n')
-const mayRead = (rights: BackendPermissions, name = 'q'): Promise<boolean> =>
-  settled(rights, () => rights.mayAccess('/' as VhostName, 'read', 'queue', name))
+const mayRead = (permissions: BackendPermissions, name = 'q'): Promise<boolean> =>
+  settled(permissions, () => permissions.mayAccess('/' as VhostName, 'read', 'queue', name))
 
 describe.runIf(hasSlapd)('the LDAP backend', () => {
   let authority: Authority
@@ -75,8 +75,8 @@ describe.runIf(hasSlapd)('the LDAP backend', () => {
     const vhosts = Array.from({ length: 51 }, (_, i) => `v${i}` as VhostName)
     const bytes: number[] = []
     for (let i = 0; i < 3; i += 1) {
-      const rights = await harness.rights('ann', 'secret')
-      expect(await settled(rights, () => vhosts.filter((vhost) => rights.mayEnter(vhost)))).toEqual(['v7'])
+      const permissions = await harness.permissions('ann', 'secret')
+      expect(await settled(permissions, () => vhosts.filter((vhost) => permissions.mayEnter(vhost)))).toEqual(['v7'])
       bytes.push(sockets[0]?.bytesRead ?? 0)
     }
     expect(sockets).toHaveLength(1)
@@ -98,15 +98,15 @@ describe.runIf(hasSlapd)('the LDAP backend', () => {
     ['leaver2', [`other_bind.user_dn = cn=ann,${BASE}`, 'other_bind.password = secret']],
   ])('the deleted account %s loses its permissions', async (name, lines) => {
     const { harness } = await open(...lines)
-    const rights = await harness.rights(name, 'secret')
-    expect(await mayRead(rights)).toBe(true)
+    const permissions = await harness.permissions(name, 'secret')
+    expect(await mayRead(permissions)).toBe(true)
     const admin = new Client({ url: `ldap://127.0.0.1:${slapd.port}` })
     await admin.bind(`cn=root,${BASE}`, 'rootpass')
     await admin.del(`cn=${name},${BASE}`)
     await admin.unbind()
     harness.elapsedMs += 41_000
-    await expect.poll(() => mayRead(rights), { timeout: 20_000 }).toBe(false)
-    expect([await mayRead(rights, 'other'), harness.logged]).toEqual([false, []])
+    await expect.poll(() => mayRead(permissions), { timeout: 20_000 }).toBe(false)
+    expect([await mayRead(permissions, 'other'), harness.logged]).toEqual([false, []])
   })
 
   test.each([
@@ -120,15 +120,15 @@ describe.runIf(hasSlapd)('the LDAP backend', () => {
     [`{equals, {attribute, "${variable('user_dn')}", "SN"}, "ann"}`, true],
   ])('%s is %s', async (query, expected) => {
     const { harness } = await open(`queries.resource_access = ${query}`)
-    expect([await mayRead(await harness.rights('ann', 'secret')), harness.logged]).toEqual([expected, []])
+    expect([await mayRead(await harness.permissions('ann', 'secret')), harness.logged]).toEqual([expected, []])
   })
 
   test('a username in a regular expression matches only itself', async () => {
     const { harness } = await open(
       `queries.resource_access = {match, "${variable('name')}", "^${variable('username')}-"}`,
     )
-    const rights = await harness.rights('a.n', 'secret')
-    expect([await mayRead(rights, 'a.n-q'), await mayRead(rights, 'ann-q')]).toEqual([true, false])
+    const permissions = await harness.permissions('a.n', 'secret')
+    expect([await mayRead(permissions, 'a.n-q'), await mayRead(permissions, 'ann-q')]).toEqual([true, false])
   })
 
   test('the name of a SASL mechanism is bound as a DN', async () => {

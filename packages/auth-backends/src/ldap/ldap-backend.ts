@@ -68,7 +68,7 @@ export class LdapBackend implements AuthBackend {
         return query !== undefined && (await allows(`tag ${at}`, query, {})) ? [String(tag)] : []
       }),
     )
-    return { kind: 'accepted', name, tags: tags.flat(), rights: this.#permissions(allows) }
+    return { kind: 'accepted', name, tags: tags.flat(), permissions: this.#permissions(allows) }
   }
 
   /** The password is checked by the server at every login; it is never cached here. */

@@ -86,10 +86,10 @@ test('a new key is found at once, and a withdrawn key ends within ten minutes', 
 test('cached routes are invalidated when a publisher’s token expires', async () => {
   const harness = new BackendHarness([...BACKEND, `auth_oauth2.signing_keys.k1 = ${JSON.stringify(jwk('k1'))}`])
   const exp = inSeconds(3_600)
-  const rights = await harness.rights('', await sign({ exp, scope: 'rabbitmq.write:*/*' }))
+  const permissions = await harness.permissions('', await sign({ exp, scope: 'rabbitmq.write:*/*' }))
   vi.useFakeTimers({ now: exp * 1_000 - 5_000 })
   onTestFinished(() => void vi.useRealTimers())
-  const mayPublish = (): boolean => rights.mayAccess(VHOST, 'write', 'exchange', 'x')
+  const mayPublish = (): boolean => permissions.mayAccess(VHOST, 'write', 'exchange', 'x')
   harness.changes = 0
   expect([mayPublish(), mayPublish(), vi.getTimerCount()]).toEqual([true, true, 1])
   vi.advanceTimersByTime(5_000)

@@ -36,7 +36,7 @@ export class Oauth2Backend implements AuthBackend, TokenSource {
     }
     this.read(password).then(
       (facts) =>
-        done({ kind: 'accepted', name: facts.name, tags: facts.tags, rights: new TokenPermissions(facts, this) }),
+        done({ kind: 'accepted', name: facts.name, tags: facts.tags, permissions: new TokenPermissions(facts, this) }),
       (error: unknown) => done({ kind: 'refused', reason: `the token was refused: ${errorMessage(error)}` }),
     )
   }

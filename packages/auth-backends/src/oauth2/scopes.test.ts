@@ -11,7 +11,7 @@ const RULES: ScopeRules = {
   scopeAliases: new Map([['developer', ['rabbitmq.tag:management', 'rabbitmq.read:*/*']]]),
 }
 
-function rightsOf(claims: Claims): TokenPermissions {
+function permissionsOf(claims: Claims): TokenPermissions {
   const facts = { tags: [], grants: [], ...grantedBy(claims, RULES), name: 'ann', expiresAtMs: 1 }
   return new TokenPermissions(facts, { read: async () => facts, wallMs: () => 0, changed() {}, changesAt() {} })
 }
@@ -35,9 +35,9 @@ test.each([
   ['*/*/*/*', '/', 'q', false],
   [`*/${'*a'.repeat(50)}b`, '/', 'a'.repeat(255), false],
 ])('read:%s on vhost %s and queue %s: %s', (pattern, vhost, name, expected) => {
-  const rights = rightsOf({ sub: 'ann', nickname: '*', scope: `rabbitmq.read:${pattern}` })
-  expect(rights.mayAccess(vhost, 'read', 'queue', name)).toBe(expected)
-  expect(rights.mayAccess(vhost, 'write', 'queue', name)).toBe(false)
+  const permissions = permissionsOf({ sub: 'ann', nickname: '*', scope: `rabbitmq.read:${pattern}` })
+  expect(permissions.mayAccess(vhost, 'read', 'queue', name)).toBe(expected)
+  expect(permissions.mayAccess(vhost, 'write', 'queue', name)).toBe(false)
 })
 
 test('scopes with another prefix, an unknown permission or a wrong type are ignored', () => {
@@ -46,10 +46,10 @@ test('scopes with another prefix, an unknown permission or a wrong type are igno
 })
 
 test('only a scope with three parts allows routing keys of a topic exchange', () => {
-  const rights = rightsOf({ scope: 'rabbitmq.write:*/* rabbitmq.read:*/* rabbitmq.write:*/amq.topic/a.*' })
-  expect(rights.mayAccessTopic('/', 'amq.topic', 'write', 'a.order')).toBe(true)
-  expect(rights.mayAccessTopic('/', 'amq.topic', 'write', 'b.order')).toBe(false)
-  expect(rights.mayAccessTopic('/', 'amq.topic', 'read', '#')).toBe(false)
+  const permissions = permissionsOf({ scope: 'rabbitmq.write:*/* rabbitmq.read:*/* rabbitmq.write:*/amq.topic/a.*' })
+  expect(permissions.mayAccessTopic('/', 'amq.topic', 'write', 'a.order')).toBe(true)
+  expect(permissions.mayAccessTopic('/', 'amq.topic', 'write', 'b.order')).toBe(false)
+  expect(permissions.mayAccessTopic('/', 'amq.topic', 'read', '#')).toBe(false)
 })
 
 test.each<[Claims, string[]]>([
@@ -59,7 +59,7 @@ test.each<[Claims, string[]]>([
   [{ authorization: { permissions: [{ scopes: ['rabbitmq.read:*/*'] }, { rsname: 'x' }] } }, []],
 ])('scopes are found in %j', (claims, tags) => {
   expect(grantedBy(claims, RULES)).toMatchObject({ tags, grants: [{ permission: 'read' }] })
-  expect(rightsOf(claims).mayAccess('any', 'read', 'queue', 'any')).toBe(true)
+  expect(permissionsOf(claims).mayAccess('any', 'read', 'queue', 'any')).toBe(true)
 })
 
 test('a rich authorization request grants its actions if type and cluster match', () => {
@@ -72,13 +72,19 @@ test('a rich authorization request grants its actions if type and cluster match'
     ],
   }
   expect(grantedBy(claims, RULES)).toMatchObject({ tags: ['monitoring'], grants: [{ permission: 'read' }] })
-  expect(['q1', 'x'].map((name) => rightsOf(claims).mayAccess('shop', 'read', 'queue', name))).toEqual([true, false])
+  expect(['q1', 'x'].map((name) => permissionsOf(claims).mayAccess('shop', 'read', 'queue', name))).toEqual([
+    true,
+    false,
+  ])
 })
 
 test('a colon in the location of a rich authorization request belongs to the name', () => {
   const detail = { type: 'broker', locations: 'cluster:rabbitmq/queue:*:eu', actions: 'read' }
-  const rights = rightsOf({ authorization_details: [detail] })
-  expect(['orders:eu', 'orders:us'].map((name) => rights.mayAccess('/', 'read', 'queue', name))).toEqual([true, false])
+  const permissions = permissionsOf({ authorization_details: [detail] })
+  expect(['orders:eu', 'orders:us'].map((name) => permissions.mayAccess('/', 'read', 'queue', name))).toEqual([
+    true,
+    false,
+  ])
 })
 
 test('a token with too many scopes is refused', () => {

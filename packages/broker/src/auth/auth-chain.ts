@@ -104,7 +104,7 @@ export class AuthChain {
       if (backend === undefined) {
         const accepted = answers.filter((answer) => answer.kind === 'accepted')
         const tags = [...new Set([...principal.tags, ...accepted.flatMap((answer) => answer.tags)])]
-        done(ok({ name, tags, rights: joinPermissions(accepted.map((answer) => answer.rights)) }))
+        done(ok({ name, tags, permissions: joinPermissions(accepted.map((answer) => answer.permissions)) }))
         return
       }
       const take = (answer: BackendAnswer): void => {
@@ -120,12 +120,12 @@ export class AuthChain {
   #internalPermissions(name: UserName, clientId: string | undefined): BackendAnswer {
     const user = this.#source.metadata.user(name)
     if (user === undefined) return { kind: 'refused', reason: 'no such user in the internal database' }
-    return { kind: 'accepted', name, tags: user.tags, rights: metadataPermissions(this.#source, name, clientId) }
+    return { kind: 'accepted', name, tags: user.tags, permissions: metadataPermissions(this.#source, name, clientId) }
   }
 }
 
-function principalOf({ name, tags, rights }: BackendAnswer & { readonly kind: 'accepted' }): Principal {
-  return { name: name as UserName, tags, rights } // A backend may use any name.
+function principalOf({ name, tags, permissions }: BackendAnswer & { readonly kind: 'accepted' }): Principal {
+  return { name: name as UserName, tags, permissions } // A backend may use any name.
 }
 
 function refusal({ user }: Pick<Attempt, 'user'>, reason: string): Outcome {

@@ -16,7 +16,7 @@ export type BackendAnswer =
       readonly kind: 'accepted'
       readonly name: string
       readonly tags: readonly string[]
-      readonly rights: BackendPermissions
+      readonly permissions: BackendPermissions
     }
   /** Also the answer if the backend is unreachable. */
   | { readonly kind: 'refused'; readonly reason: string }

@@ -10,7 +10,7 @@ function asked() {
   let nowMs = 0
   let changes = 0
   const open: { question: Question; answer: (allowed: boolean | undefined) => void }[] = []
-  const rights = new CachedPermissions({
+  const permissions = new CachedPermissions({
     ask: (question, answer) => void open.push({ question, answer }),
     clock: { nowMs: () => nowMs, wallMs: () => nowMs },
     holdsMs: HOLDS_MS,
@@ -18,7 +18,7 @@ function asked() {
       changes += 1
     },
   })
-  const mayRead = (name = 'q'): boolean => rights.mayAccess(VHOST, 'read', 'queue', name)
+  const mayRead = (name = 'q'): boolean => permissions.mayAccess(VHOST, 'read', 'queue', name)
   const reply = (allowed: boolean | undefined): number => {
     const questions = open.splice(0)
     for (const { answer } of questions) answer(allowed)
@@ -26,7 +26,7 @@ function asked() {
   }
   const settle = (): { isDone: boolean } => {
     const outcome = { isDone: false }
-    rights.settle(() => {
+    permissions.settle(() => {
       outcome.isDone = true
     })
     return outcome
@@ -34,24 +34,24 @@ function asked() {
   const wait = (ms: number): void => {
     nowMs += ms
   }
-  return { rights, mayRead, reply, settle, wait, changes: () => changes }
+  return { permissions, mayRead, reply, settle, wait, changes: () => changes }
 }
 
 test('what is not known is refused until it has been asked, once', () => {
-  const { rights, mayRead, reply, settle } = asked()
-  expect([mayRead(), mayRead(), rights.isUnsettled]).toEqual([false, false, true])
+  const { permissions, mayRead, reply, settle } = asked()
+  expect([mayRead(), mayRead(), permissions.isUnsettled]).toEqual([false, false, true])
   const outcome = settle()
   expect([outcome.isDone, reply(true), outcome.isDone]).toEqual([false, 1, true])
-  expect([mayRead(), rights.isUnsettled, settle().isDone, reply(true)]).toEqual([true, false, true, 0])
+  expect([mayRead(), permissions.isUnsettled, settle().isDone, reply(true)]).toEqual([true, false, true, 0])
 })
 
 test('a right that is taken back is gone soon after, and nobody waits for the question', () => {
-  const { rights, mayRead, reply, settle, wait, changes } = asked()
+  const { permissions, mayRead, reply, settle, wait, changes } = asked()
   mayRead()
   settle()
   reply(true)
   wait(HOLDS_MS + 1)
-  expect([mayRead(), mayRead(), rights.isUnsettled]).toEqual([true, true, false])
+  expect([mayRead(), mayRead(), permissions.isUnsettled]).toEqual([true, true, false])
   expect([reply(false), changes(), mayRead()]).toEqual([1, 1, false])
 })
 
@@ -83,10 +83,10 @@ test('a permission that has been idle for long is confirmed before it is used', 
 })
 
 test('a channel waits for a question that another channel has already sent', () => {
-  const { rights, mayRead, reply, settle } = asked()
+  const { permissions, mayRead, reply, settle } = asked()
   mayRead('first')
   mayRead('second')
   const [first, second] = [settle(), settle()]
-  expect([first.isDone, second.isDone, mayRead('second'), rights.isUnsettled]).toEqual([false, false, false, true])
+  expect([first.isDone, second.isDone, mayRead('second'), permissions.isUnsettled]).toEqual([false, false, false, true])
   expect([reply(true), first.isDone, second.isDone, mayRead('second')]).toEqual([2, true, true, true])
 })

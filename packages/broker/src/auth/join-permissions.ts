@@ -8,20 +8,20 @@ export function joinPermissions(all: readonly BackendPermissions[]): BackendPerm
   if (first === undefined) throw new RangeError('cannot join permissions: the list of backends is empty')
   if (others.length === 0) return first
   // No early exit: each backend must record the questions that it has to settle.
-  const each = (allows: (rights: BackendPermissions) => boolean): boolean => all.map(allows).every(Boolean)
+  const each = (allows: (permissions: BackendPermissions) => boolean): boolean => all.map(allows).every(Boolean)
   return {
     get isUnsettled() {
-      return all.some((rights) => rights.isUnsettled)
+      return all.some((permissions) => permissions.isUnsettled)
     },
-    mayEnter: (...question) => each((rights) => rights.mayEnter(...question)),
-    mayAccess: (...question) => each((rights) => rights.mayAccess(...question)),
-    mayAccessTopic: (...question) => each((rights) => rights.mayAccessTopic(...question)),
-    isRevoked: (...question) => all.some((rights) => rights.isRevoked?.(...question) === true),
-    settle: (done) => whenAll(all, (rights, settled) => rights.settle(settled), done),
+    mayEnter: (...question) => each((permissions) => permissions.mayEnter(...question)),
+    mayAccess: (...question) => each((permissions) => permissions.mayAccess(...question)),
+    mayAccessTopic: (...question) => each((permissions) => permissions.mayAccessTopic(...question)),
+    isRevoked: (...question) => all.some((permissions) => permissions.isRevoked?.(...question) === true),
+    settle: (done) => whenAll(all, (permissions, settled) => permissions.settle(settled), done),
     renew(secret, done) {
       let problem: string | undefined
-      const renew = (rights: BackendPermissions, renewed: () => void): void =>
-        rights.renew(secret, (found) => {
+      const renew = (permissions: BackendPermissions, renewed: () => void): void =>
+        permissions.renew(secret, (found) => {
           problem ??= found
           renewed()
         })

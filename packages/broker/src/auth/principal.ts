@@ -12,7 +12,7 @@ export interface Principal {
   readonly name: UserName
   readonly tags: readonly string[]
   /** Undefined if the permissions in the metadata apply. */
-  readonly rights?: BackendPermissions
+  readonly permissions?: BackendPermissions
   /** The value of `{client_id}` in topic permissions; only for an MQTT connection. */
   readonly clientId?: string
 }
@@ -35,8 +35,8 @@ export interface BackendPermissions {
   renew(secret: string, done: (problem: string | undefined) => void): void
 }
 
-export function mayEnter(metadata: Metadata, { name, rights }: Principal, vhost: VhostName): boolean {
-  return rights === undefined ? metadata.access.mayEnter(name, vhost) : rights.mayEnter(vhost)
+export function mayEnter(metadata: Metadata, { name, permissions }: Principal, vhost: VhostName): boolean {
+  return permissions === undefined ? metadata.access.mayEnter(name, vhost) : permissions.mayEnter(vhost)
 }
 
 /**
@@ -45,7 +45,7 @@ export function mayEnter(metadata: Metadata, { name, rights }: Principal, vhost:
  */
 export function mayAccess(
   metadata: Metadata,
-  { name: user, tags, rights }: Principal,
+  { name: user, tags, permissions }: Principal,
   resource: { readonly vhost: VhostName; readonly kind: ResourceKind; readonly name: string },
   access: Access,
 ): boolean {
@@ -53,23 +53,23 @@ export function mayAccess(
   if (resource.kind === 'queue' && isMqttQueue(resource.name)) return false
   if (isScheduleName(resource.name) && !tags.includes('administrator')) return false
   const { kind, name } = (resource.kind === 'queue' ? servedResource(resource.name) : undefined) ?? resource
-  if (rights === undefined) return metadata.access.mayAccess(user, vhost, access, name)
-  return rights.mayAccess(vhost, access, kind, name === '' ? 'amq.default' : name)
+  if (permissions === undefined) return metadata.access.mayAccess(user, vhost, access, name)
+  return permissions.mayAccess(vhost, access, kind, name === '' ? 'amq.default' : name)
 }
 
 /** Whether a subscribed consumer of the queue has lost the permission that `mayAccess` gave it. */
-export function isReadRevoked({ rights }: Principal, vhost: VhostName, queue: string): boolean {
+export function isReadRevoked({ permissions }: Principal, vhost: VhostName, queue: string): boolean {
   const { kind, name } = servedResource(queue) ?? { kind: 'queue', name: queue }
-  return rights?.isRevoked?.(vhost, { kind, name: name === '' ? 'amq.default' : name }) === true
+  return permissions?.isRevoked?.(vhost, { kind, name: name === '' ? 'amq.default' : name }) === true
 }
 
 export function mayAccessTopic(
   metadata: Metadata,
-  { name: user, rights, clientId }: Principal,
+  { name: user, permissions, clientId }: Principal,
   { vhost, name }: { readonly vhost: VhostName; readonly name: ExchangeName },
   access: 'write' | 'read',
   routingKey: string,
 ): boolean {
-  if (rights === undefined) return metadata.access.mayAccessTopic(user, vhost, name, access, routingKey, clientId)
-  return rights.mayAccessTopic(vhost, name, access, routingKey)
+  if (permissions === undefined) return metadata.access.mayAccessTopic(user, vhost, name, access, routingKey, clientId)
+  return permissions.mayAccessTopic(vhost, name, access, routingKey)
 }

@@ -101,7 +101,7 @@ export class DeadLetterWriter {
     this.#endings = endings
     this.#notes = notes
     this.#dependencies = dependencies
-    this.#publisher = new InternalPublisher({ ...dependencies, onRoom: () => source.mark() })
+    this.#publisher = new InternalPublisher({ ...dependencies, onCapacity: () => source.mark() })
     this.#keepDropped = new DroppedStore(source, dependencies)
     this.#contents = new DeadLetterContents(endings, dependencies.messageLog, () => source.mark())
   }
@@ -115,7 +115,7 @@ export class DeadLetterWriter {
   /** Publishes the waiting messages until the publisher's window is full. */
   write(): void {
     this.#progressAtMs = Math.min(this.#progressAtMs, this.#dependencies.clock.nowMs())
-    for (let left = DEAD_LETTERS_AT_ONCE; this.#isNextHere() && this.#publisher.hasRoom(); left -= 1) {
+    for (let left = DEAD_LETTERS_AT_ONCE; this.#isNextHere() && this.#publisher.hasCapacity(); left -= 1) {
       if (left === 0) {
         this.#source.mark()
         break
@@ -200,7 +200,7 @@ export class DeadLetterWriter {
     const bodyBytes = contentBodyBytes(content, 0)
     const route =
       facts.exchange === undefined
-        ? routeToRetention(name, keepDropped?.ms)
+        ? routeToDroppedQueue(name, keepDropped?.ms)
         : { ...deadLetter, exchange: facts.exchange }
     this.#publisher.publish(this.#outgoing(dead, deadLetter, route, bodyBytes, isRetained), content, 0, content.length)
     bodyCopy?.release()
@@ -295,7 +295,7 @@ export class DeadLetterWriter {
 }
 
 /** The route to the retention queue of `source`. */
-function routeToRetention(source: QueueName, ttlMs: number | undefined): DeadLetterRoute {
+function routeToDroppedQueue(source: QueueName, ttlMs: number | undefined): DeadLetterRoute {
   const route = { exchange: DEFAULT_EXCHANGE, routingKey: droppedQueueName(source), extraKeys: [] }
   return ttlMs === undefined ? route : { ...route, ttlMs }
 }

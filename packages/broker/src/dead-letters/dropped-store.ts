@@ -5,12 +5,12 @@
 import type { MetadataAccess } from '@warren/cluster'
 import type { Log, Timers } from '@warren/kernel'
 import {
-  DROPPED_RETENTION,
   declareDroppedQueue,
   droppedQueueName,
   EXPIRY_MS_MAX,
   isDelayQueue,
   isInternalQueue,
+  KEEP_DROPPED,
   type KeepDroppedSettings,
   type Metadata,
   type PolicyDefinition,
@@ -43,7 +43,7 @@ export class DroppedStore {
   get settings(): KeepDroppedSettings | undefined {
     const { metadata } = this.#dependencies.metadata
     const { record } = this.#source
-    const isOn = metadata.featureFlags.has(DROPPED_RETENTION.name) && metadata.queueByUid(record.uid) !== undefined
+    const isOn = metadata.featureFlags.has(KEEP_DROPPED.name) && metadata.queueByUid(record.uid) !== undefined
     return isOn ? keepDroppedOf(metadata, record) : undefined
   }
 

@@ -18,7 +18,7 @@ function open() {
     const id = name as NodeId
     const host = { host: name, clusterPort: 1 }
     shared.commit({ kind: 'addMember', id, name: `rabbit@${name}` as NodeName, role: 'disc', ...host })
-    const facts = { amqpPort: 2, version: '0', hears: [], featureFlags, ...host }
+    const facts = { amqpPort: 2, version: '0', reachableNodes: [], featureFlags, ...host }
     shared.commit({ kind: 'nodeUp', node: id, incarnation: 1 as never, ...facts })
   }
   const place = { component: VHOST_LIMITS, vhost: '/' as never, name: LIMITS_NAME }

@@ -61,12 +61,13 @@ class OwnerLengths {
     const length = this.#lengthOf(name)
     length.isAsked = true
     this.#askLater()
-    if (length.here + length.elsewhere + bodyBytes > max && !this.#hasRoom(name, length, max - bodyBytes)) return false
+    if (length.here + length.elsewhere + bodyBytes > max && !this.#hasCapacity(name, length, max - bodyBytes))
+      return false
     length.here += bodyBytes
     return true
   }
 
-  #hasRoom(name: string, length: Length, max: number): boolean {
+  #hasCapacity(name: string, length: Length, max: number): boolean {
     const nowMs = this.#options.clock.nowMs()
     if (nowMs < length.fullUntilMs) return false
     length.here = this.#count(name)

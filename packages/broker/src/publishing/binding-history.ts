@@ -23,7 +23,7 @@ export class BindingHistory {
   constructor(dependencies: PublishingDependencies, localQueue: (uid: QueueUid) => HistoryQueue | undefined) {
     this.#dependencies = dependencies
     this.#localQueue = localQueue
-    this.#publisher = new InternalPublisher({ ...dependencies, onRoom: () => {} })
+    this.#publisher = new InternalPublisher({ ...dependencies, onCapacity: () => {} })
   }
 
   /** Called for every new binding. */

@@ -16,7 +16,7 @@ test.each([undefined, { kind: 'unavailable' }])(
     // An unroutable message needs no other dependency.
     const dependencies = { metadata, clock: { nowMs: () => 0 } } as unknown as PublishingDependencies
     let reopened = 0
-    const publisher = new InternalPublisher({ ...dependencies, onRoom: () => reopened++ })
+    const publisher = new InternalPublisher({ ...dependencies, onCapacity: () => reopened++ })
     const ended: boolean[] = []
     const message = {
       vhost: '/' as VhostName,
@@ -32,10 +32,10 @@ test.each([undefined, { kind: 'unavailable' }])(
     }
     const content = Buffer.alloc(MIB)
     let published = 0
-    for (; published < 20 && publisher.hasRoom(); published += 1) publisher.publish(message, content, 0, MIB)
+    for (; published < 20 && publisher.hasCapacity(); published += 1) publisher.publish(message, content, 0, MIB)
     expect(published).toBe(8)
     barriers[0]?.(outcome)
     expect(ended).toEqual(new Array(8).fill(outcome === undefined))
-    expect([reopened, publisher.hasRoom()]).toEqual([1, true])
+    expect([reopened, publisher.hasCapacity()]).toEqual([1, true])
   },
 )

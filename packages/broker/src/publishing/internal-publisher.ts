@@ -62,8 +62,8 @@ export interface PublishingDependencies {
 }
 
 interface InternalPublisherOptions extends PublishingDependencies {
-  /** Called when `hasRoom` is true again. */
-  readonly onRoom: () => void
+  /** Called when `hasCapacity` is true again. */
+  readonly onCapacity: () => void
 }
 
 /** The window. Confirms arrive with disk syncs, so this many messages can be sent between two syncs. */
@@ -106,8 +106,8 @@ export class InternalPublisher<Message extends OutgoingMessage = OutgoingMessage
     this.#options = options
   }
 
-  /** Whether the window has space. After a false result, `onRoom` is called once it has. */
-  hasRoom(): boolean {
+  /** Whether the window has space. After a false result, `onCapacity` is called once it has. */
+  hasCapacity(): boolean {
     const isOver = this.#parts.size + this.#unrouted.length >= PENDING_MAX || this.#pendingBytes >= PENDING_BYTES_MAX
     this.#isFull = isOver || this.#gate !== undefined
     return !this.#isFull
@@ -207,7 +207,7 @@ export class InternalPublisher<Message extends OutgoingMessage = OutgoingMessage
   }
 
   #notifyIfWritable(): void {
-    if (this.#isFull && this.hasRoom()) this.#options.onRoom()
+    if (this.#isFull && this.hasCapacity()) this.#options.onCapacity()
   }
 
   /**

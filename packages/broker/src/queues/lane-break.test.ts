@@ -126,7 +126,7 @@ test('consumers of an owner that has restarted are told, though nobody knew that
   const sink = new TestSink()
   consume(queue, sink)
   await cluster.quiet()
-  const host = { host: 'b', clusterPort: 1, amqpPort: 2, version: '1', featureFlags, hears: [] }
+  const host = { host: 'b', clusterPort: 1, amqpPort: 2, version: '1', featureFlags, reachableNodes: [] }
   cluster.shared.commit({ kind: 'nodeUp', node: B, incarnation: 2 as never, ...host })
   await cluster.quiet()
   expect(cluster.record('a', uid)).toMatchObject({ state: 'running', epoch: 2 })

@@ -22,7 +22,6 @@ import { SummaryLog } from './summary-log.ts'
 import {
   KIND_MIRROR_ACK,
   KIND_MIRROR_FILL_ACK,
-  KIND_MIRROR_FILLED,
   KIND_MIRROR_HAVE,
   KIND_MIRROR_LEAVE,
   KIND_MIRROR_MAY_LEAVE,
@@ -30,6 +29,7 @@ import {
   KIND_MIRROR_NOTE,
   KIND_MIRROR_OPEN,
   KIND_MIRROR_SETTLE,
+  KIND_MIRROR_SLICE_END,
   MIRROR_FILL,
   MIRROR_HEADER_BYTES,
   MIRROR_MESSAGE_HEADER_BYTES,
@@ -313,8 +313,8 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
       replica.message(index, (flags & MIRROR_FILL) !== 0, buffer, record, end)
     } else if (kind === KIND_MIRROR_SETTLE) {
       readMirrorSettle(buffer, body, replica)
-    } else if (kind === KIND_MIRROR_FILLED) {
-      replica.filled(buffer[body] === 1)
+    } else if (kind === KIND_MIRROR_SLICE_END) {
+      replica.sliceEnded(buffer[body] === 1)
     } else if (kind === KIND_MIRROR_NOTE) {
       replica.note(...readMirrorNote(buffer, body, end))
     }
@@ -326,7 +326,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     if (mirrors?.sessionOf(from) !== readU64(buffer, body)) return
     if (kind === KIND_MIRROR_HAVE) mirrors?.compared(from, readMirrorRuns(buffer, body + 8))
     else if (kind === KIND_MIRROR_ACK) mirrors?.acknowledged(from, readU64(buffer, body + 8))
-    else if (kind === KIND_MIRROR_FILL_ACK) mirrors?.filled(from)
+    else if (kind === KIND_MIRROR_FILL_ACK) mirrors?.sliceAcknowledged(from)
   }
 
   #answer(replica: Replica, kind: number, value: number | undefined): void {

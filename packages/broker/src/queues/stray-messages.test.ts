@@ -14,20 +14,20 @@ test('it is let go at the next start, once the node knows all that was decided b
   for (const [name, bytes] of cluster.node(a).disk.files) left.files.set(name, Buffer.from(bytes))
   await moveTo(b, cluster, uid)
 
-  const anew = await restart(cluster, left, 2)
+  const restarted = await restart(cluster, left, 2)
   await cluster.quiet()
-  expect(anew.messageLog.liveMessages).toBe(10)
+  expect(restarted.messageLog.liveMessages).toBe(10)
   await announce(cluster, 2)
   cluster.time.advance(1_000)
   await cluster.quiet()
   // On the other side of a partition the same is said of this node: then both would let go.
-  expect(anew.messageLog.liveMessages).toBe(10)
+  expect(restarted.messageLog.liveMessages).toBe(10)
   cluster.network.connect(a, b)
   await cluster.quiet()
   cluster.time.advance(1_000)
   await cluster.quiet()
-  expect(anew.messageLog.liveMessages).toBe(0)
-  expect(anew.messageLog.durableSequence).toBe(anew.messageLog.appendedSequence)
+  expect(restarted.messageLog.liveMessages).toBe(0)
+  expect(restarted.messageLog.durableSequence).toBe(restarted.messageLog.appendedSequence)
   expect((await restart(cluster, left, 3)).messageLog.liveMessages).toBe(0)
 })
 
@@ -76,7 +76,7 @@ async function restart(cluster: QueueCluster, disk: MemoryDisk, incarnation: num
 }
 
 async function announce(cluster: QueueCluster, incarnation: number): Promise<void> {
-  const host = { host: 'a', clusterPort: 1, amqpPort: 2, version: '0', hears: [], featureFlags }
+  const host = { host: 'a', clusterPort: 1, amqpPort: 2, version: '0', reachableNodes: [], featureFlags }
   cluster.shared.commit({ kind: 'nodeUp', node: a, incarnation: incarnation as Incarnation, ...host })
   await cluster.quiet()
 }

@@ -126,9 +126,9 @@ class Attempt implements GateWaiter {
   }
 
   async #skip({ offset, nextOffset }: SalvagedMessage): Promise<string | undefined> {
-    const hasRoom = await this.#until(() => this.#window.size < WINDOW_MAX, ANSWER_TIMEOUT_MS)
+    const hasCapacity = await this.#until(() => this.#window.size < WINDOW_MAX, ANSWER_TIMEOUT_MS)
     if (this.#options.isStopped()) return 'the node is stopping'
-    if (!hasRoom) return 'the queue does not answer'
+    if (!hasCapacity) return 'the queue does not answer'
     this.#window.skip(offset, nextOffset)
     return undefined
   }
@@ -136,12 +136,12 @@ class Attempt implements GateWaiter {
   async #send(message: SalvagedMessage): Promise<string | undefined> {
     const { port, isStopped, target } = this.#options
     const bytes = message.nextOffset - message.offset
-    const hasRoom = (): boolean =>
+    const hasCapacity = (): boolean =>
       this.#gate === undefined &&
       this.#window.size < WINDOW_MAX &&
       this.#window.pending < PENDING_MAX &&
       (this.#window.pending === 0 || this.#window.pendingBytes + bytes <= PENDING_BYTES_MAX)
-    const isInTime = await this.#until(() => hasRoom() || this.#window.failed > 0, ANSWER_TIMEOUT_MS)
+    const isInTime = await this.#until(() => hasCapacity() || this.#window.failed > 0, ANSWER_TIMEOUT_MS)
     while (port.isBlocked && !isStopped()) await this.#pause(BLOCKED_POLL_MS)
     if (isStopped()) return 'the node is stopping'
     if (!isInTime) return 'the queue does not answer'

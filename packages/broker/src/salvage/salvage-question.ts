@@ -122,17 +122,17 @@ function countOf(runs: Runs): number {
 
 function* pieces(runs: Runs): Generator<Runs> {
   let piece: (readonly [number, number])[] = []
-  let room = INDEXES_MAX
+  let indexesLeft = INDEXES_MAX
   for (const [first, count] of runs) {
     for (let from = first; from < first + count; ) {
-      const taken = Math.min(room, first + count - from)
+      const taken = Math.min(indexesLeft, first + count - from)
       piece.push([from, taken])
       from += taken
-      room -= taken
-      if (room > 0 && piece.length < RUNS_MAX) continue
+      indexesLeft -= taken
+      if (indexesLeft > 0 && piece.length < RUNS_MAX) continue
       yield piece
       piece = []
-      room = INDEXES_MAX
+      indexesLeft = INDEXES_MAX
     }
   }
   if (piece.length > 0) yield piece

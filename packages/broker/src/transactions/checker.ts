@@ -6,9 +6,9 @@ import { ByteWriter, rewriteContent } from '@warren/codec'
 import { DEFAULT_EXCHANGE } from '@warren/model'
 import { InternalPublisher } from '../publishing/internal-publisher.ts'
 import type { PeekedMessage } from '../queues/local/message-peek.ts'
-import { type HeldMessages, headersOf } from './held-messages.ts'
 import type { PendingTransaction } from './pending-transactions.ts'
 import type { TransactionCounts } from './releaser.ts'
+import { headersOf, type TransactionMessages } from './transaction-messages.ts'
 import type { TransactionTable } from './transaction-table.ts'
 
 const CHECK_COUNT = 'x-check-count'
@@ -16,7 +16,7 @@ const CHECK_COUNT = 'x-check-count'
 const CHECKS_AT_ONCE = 256
 
 export class Checker {
-  readonly #held: HeldMessages
+  readonly #held: TransactionMessages
   readonly #table: TransactionTable
   readonly #counts: TransactionCounts
   readonly #deadLetter: (id: string) => void
@@ -26,7 +26,7 @@ export class Checker {
   #hasWarned = false
 
   constructor(
-    held: HeldMessages,
+    held: TransactionMessages,
     table: TransactionTable,
     counts: TransactionCounts,
     deadLetter: (id: string) => void,
@@ -35,11 +35,14 @@ export class Checker {
     this.#table = table
     this.#counts = counts
     this.#deadLetter = deadLetter
-    this.#publisher = new InternalPublisher({ ...held.dependencies, onRoom: () => held.later(() => this.checkDue()) })
+    this.#publisher = new InternalPublisher({
+      ...held.dependencies,
+      onCapacity: () => held.later(() => this.checkDue()),
+    })
   }
 
   checkDue(): void {
-    if (this.#isBusy || !this.#publisher.hasRoom()) return
+    if (this.#isBusy || !this.#publisher.hasCapacity()) return
     const held = this.#held
     const due = this.#table.takeDue(held.dependencies.clock.wallMs(), CHECKS_AT_ONCE)
     if (due.length === 0) return

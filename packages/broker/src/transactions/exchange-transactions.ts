@@ -18,8 +18,8 @@ import type { Admittance, TransactionJudge } from '../queues/local/admission.ts'
 import type { PeekedMessage } from '../queues/local/message-peek.ts'
 import { takeContent } from '../take-content.ts'
 import { Checker } from './checker.ts'
-import { type HeldMessages, headerLookup } from './held-messages.ts'
 import { Releaser, type TransactionCounts } from './releaser.ts'
+import { headerLookup, type TransactionMessages } from './transaction-messages.ts'
 import { TransactionTable } from './transaction-table.ts'
 
 /** About 20 ms of work. A shorter queue is loaded at once, so that its new leader refuses no publish. */
@@ -39,7 +39,7 @@ export interface TransactionSummary {
 }
 
 export class ExchangeTransactions implements TransactionJudge {
-  readonly held: HeldMessages
+  readonly held: TransactionMessages
   readonly table: TransactionTable
   /** Until the table is complete, every publish is refused. */
   isLoaded = false
@@ -49,7 +49,7 @@ export class ExchangeTransactions implements TransactionJudge {
   #admitted: TransactionHeaders | undefined = undefined
   #isOwnDecision = false
 
-  constructor(held: HeldMessages, counts: TransactionCounts) {
+  constructor(held: TransactionMessages, counts: TransactionCounts) {
     this.held = held
     this.table = new TransactionTable(held.settings)
     this.#counts = counts

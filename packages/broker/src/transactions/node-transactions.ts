@@ -2,8 +2,8 @@
 import type { ExchangeName, QueueUid } from '@warren/kernel'
 import { isTransactionQueue, servedResource, transactionSettings } from '@warren/model'
 import { ExchangeTransactions } from './exchange-transactions.ts'
-import { HeldMessages, type TransactionDependencies } from './held-messages.ts'
 import type { TransactionCounts } from './releaser.ts'
+import { type TransactionDependencies, TransactionMessages } from './transaction-messages.ts'
 
 export interface TransactionTotals extends Readonly<TransactionCounts> {
   readonly pending: number
@@ -43,7 +43,7 @@ export class NodeTransactions {
     const name = servedResource(queue.record.name)?.name as ExchangeName // Only looked up.
     const exchange = metadata.metadata.exchange(queue.record.vhost, name)
     if (exchange === undefined) return undefined
-    const held = new HeldMessages(queue, name, transactionSettings(exchange.arguments), this.#dependencies)
+    const held = new TransactionMessages(queue, name, transactionSettings(exchange.arguments), this.#dependencies)
     const transactions = new ExchangeTransactions(held, this.#counts)
     this.#exchanges.set(uid, transactions)
     return transactions

@@ -12,9 +12,9 @@
 import { EPOCH_INDEXES, type QueueUid } from '@warren/kernel'
 import { isBelowMinimum } from '@warren/model'
 import type { PeekedMessage } from '../queues/local/message-peek.ts'
-import type { HeldMessages } from './held-messages.ts'
 import { PLAN_NOTE, type PlannedMessage, ReleasePlan, restorePlan } from './release-plan.ts'
 import { ReleaseWriter, TargetFeed } from './target-feed.ts'
+import type { TransactionMessages } from './transaction-messages.ts'
 import type { DecidedMessage, Decision, TransactionTable } from './transaction-table.ts'
 
 /** The next sequence. Each round writes this note, and waits until it is safe. */
@@ -33,7 +33,7 @@ export interface TransactionCounts {
 }
 
 export class Releaser {
-  readonly #held: HeldMessages
+  readonly #held: TransactionMessages
   readonly #table: TransactionTable
   readonly #counts: TransactionCounts
   readonly #writer: ReleaseWriter
@@ -49,7 +49,7 @@ export class Releaser {
   #isBusy = false
   #hasWarned = false
 
-  constructor(held: HeldMessages, table: TransactionTable, counts: TransactionCounts) {
+  constructor(held: TransactionMessages, table: TransactionTable, counts: TransactionCounts) {
     this.#held = held
     this.#table = table
     this.#counts = counts

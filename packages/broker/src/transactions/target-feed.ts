@@ -14,8 +14,8 @@ import { SEQUENCE_HEADER, sequenceHeader } from '../queues/deduplication/committ
 import type { PeekedMessage } from '../queues/local/message-peek.ts'
 import type { QueueHandle } from '../queues/message-dispatcher.ts'
 import { takeContent } from '../take-content.ts'
-import { type HeldMessages, headersOf, hiddenKeysOf } from './held-messages.ts'
 import type { PlannedMessage } from './release-plan.ts'
+import { headersOf, hiddenKeysOf, type TransactionMessages } from './transaction-messages.ts'
 
 /** A batch takes one sync, so these allow well over 100,000 small messages per second. */
 const BATCH_MAX = 4_096
@@ -25,12 +25,12 @@ export const TRANSACTION_PUBLISHER = 'amq.transactions.'
 
 /** Prepares messages for their targets. The feeds of an exchange share one, because it keeps its buffers. */
 export class ReleaseWriter {
-  readonly #held: HeldMessages
+  readonly #held: TransactionMessages
   readonly #message = new MessageRef()
   readonly #deadLetter = new ByteWriter()
   readonly #content = new ByteWriter()
 
-  constructor(held: HeldMessages) {
+  constructor(held: TransactionMessages) {
     this.#held = held
   }
 
@@ -99,14 +99,19 @@ export class TargetFeed {
   /** The target has not accepted all of the last batch. */
   hasFailed = false
   readonly #uid: QueueUid
-  readonly #held: HeldMessages
+  readonly #held: TransactionMessages
   readonly #writer: ReleaseWriter
   readonly #delivered: (message: PlannedMessage) => void
   /** The unconfirmed messages, in the order of their sequences. */
   #waiting: PlannedMessage[] = []
   #state: 'idle' | 'sending' | 'refused' = 'idle'
 
-  constructor(uid: QueueUid, held: HeldMessages, writer: ReleaseWriter, delivered: (message: PlannedMessage) => void) {
+  constructor(
+    uid: QueueUid,
+    held: TransactionMessages,
+    writer: ReleaseWriter,
+    delivered: (message: PlannedMessage) => void,
+  ) {
     this.#uid = uid
     this.#held = held
     this.#writer = writer

@@ -42,7 +42,7 @@ function describeRecord(kind: number, record: Buffer): string | undefined {
       return describeMirrorMessage(record)
     case mirror.KIND_MIRROR_ACK:
       return `stream ${readU64(record, body)}: ack ${describeIndex(readU64(record, body + 8))}`
-    case mirror.KIND_MIRROR_FILLED:
+    case mirror.KIND_MIRROR_SLICE_END:
       return record[body] === 1 ? 'fill complete' : 'fill slice complete'
     case mirror.KIND_MIRROR_FILL_ACK:
       return `stream ${readU64(record, body)}: ack fill`

@@ -153,7 +153,14 @@ export class ScriptedCluster {
   announce(id: NodeId): void {
     const address = { host: id, clusterPort: 1, amqpPort: 2 }
     const software = { version: '0', featureFlags: FEATURE_FLAG_NAMES }
-    this.commit({ kind: 'nodeUp', node: id, incarnation: this.incarnation(id), ...address, ...software, hears: [] })
+    this.commit({
+      kind: 'nodeUp',
+      node: id,
+      incarnation: this.incarnation(id),
+      ...address,
+      ...software,
+      reachableNodes: [],
+    })
   }
 
   incarnation(id: NodeId): Incarnation {

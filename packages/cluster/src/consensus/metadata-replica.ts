@@ -16,7 +16,7 @@ import {
   validateCommand,
 } from '@warren/model'
 import type { ConfigurationChange, Entry, Message, RaftNode, Ready } from '@warren/raft'
-import type { AppliedMessage, SeenMessage } from '../interfaces/control.ts'
+import type { AppliedMessage, VisibleMessage } from '../interfaces/control.ts'
 import type {
   BarrierDone,
   ClusterSettings,
@@ -52,7 +52,7 @@ interface MetadataReplicaOptions {
   /** Returns the name of a disc node whose disk is full, if any. */
   readonly fullDisk: () => string | undefined
   readonly send: (message: Message) => void
-  readonly tell: (node: NodeId, message: AppliedMessage | SeenMessage) => void
+  readonly tell: (node: NodeId, message: AppliedMessage | VisibleMessage) => void
   /** Called when the members, their addresses or their running state may have changed. */
   readonly membersChanged: () => void
   readonly leaderChanged: (leader: NodeId | undefined) => void

@@ -1,6 +1,6 @@
 /** The view of the node that membership and partition handling share: the replica, the peers and the node's ports. */
 import type { Clock, Lineage, Log, NodeId, Random, Result, Timers } from '@warren/kernel'
-import type { HeardNode } from '@warren/model'
+import type { NodeIncarnation } from '@warren/model'
 import type { MetadataReplica } from '../consensus/metadata-replica.ts'
 import type { ControlLanes, PeerVitals } from '../interfaces/control.ts'
 import type { LocalMember } from '../interfaces/metadata-access.ts'
@@ -17,7 +17,7 @@ interface HostParts {
   readonly watch: PeerWatch
   ownVitals(): PeerVitals
   /** Makes this node the only voter of a new lineage. Unsafe unless the partition policy has decided it. */
-  goAlone(lineage: Lineage, apart: readonly HeardNode[]): void
+  goAlone(lineage: Lineage, apart: readonly NodeIncarnation[]): void
   /** Whether this incarnation of the node has announced a planned stop. */
   isStopping(node: NodeId, incarnation: number): boolean
   /** Whether this lineage is about to be abandoned, so that no node may join it. */
@@ -67,7 +67,7 @@ export function makeClusterHost({ replica, watch, ...parts }: HostParts) {
     runs: (node: NodeId): boolean =>
       node === self.id || (replica.metadata.member(node)?.running === true && !watch.detector.isSuspected(node)),
     /** Whether the peer is reachable and follows the same lineage. */
-    hears: (node: NodeId): boolean => node !== self.id && watch.isReachable(node),
+    canReach: (node: NodeId): boolean => node !== self.id && watch.isReachable(node),
     /** Whether the peer is reachable and follows another lineage. */
     isInOtherLineage: (node: NodeId): boolean => watch.vitals(node) !== undefined && !watch.isReachable(node),
     /** Whether the peer is a non-member in another lineage, which cannot speak for this node's cluster. */
@@ -77,7 +77,7 @@ export function makeClusterHost({ replica, watch, ...parts }: HostParts) {
       watch.vitals(node) !== undefined &&
       !watch.isReachable(node),
     /** The members that the peer reports as reachable. */
-    reachableFrom: (node: NodeId): readonly NodeId[] => watch.vitals(node)?.hears ?? [],
+    reachableFrom: (node: NodeId): readonly NodeId[] => watch.vitals(node)?.reachableNodes ?? [],
     isMember: (): boolean => replica.metadata.member(self.id) !== undefined,
     /** Whether a leader is known and reachable. */
     hasLeader(): boolean {

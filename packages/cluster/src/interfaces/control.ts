@@ -39,7 +39,7 @@ export interface PeerVitals {
   /** Whether the node has announced itself and has not been declared down since. */
   readonly isRunning: boolean
   /** The members of the same lineage that the node can reach. */
-  readonly hears: readonly NodeId[]
+  readonly reachableNodes: readonly NodeId[]
   /** The number of client connections. */
   readonly connections: number
   readonly alarms: readonly Alarm[]
@@ -64,7 +64,7 @@ export interface AppliedMessage extends AppliedReport {
 }
 
 /** The leader's notice that every node that serves clients has applied the log up to `index`. */
-export interface SeenMessage {
+export interface VisibleMessage {
   readonly kind: 'seen'
   readonly lineage: Lineage
   readonly index: number
@@ -76,7 +76,7 @@ export type ControlMessage =
   | { readonly kind: 'raft'; readonly lineage: Lineage; readonly message: Message }
   | Heartbeat
   | AppliedMessage
-  | SeenMessage
+  | VisibleMessage
   | { readonly kind: 'request'; readonly id: number; readonly name: string; readonly payload: Uint8Array }
   | { readonly kind: 'response'; readonly id: number; readonly result: ControlResponse }
 

@@ -95,7 +95,7 @@ export interface MetadataAccess {
    * Succeeds once the current state of the local replica is visible on every node that serves clients. Use it before a
    * response that depends on existing state. `propose` already includes this wait.
    */
-  whenSeen(done: (error?: Unavailable) => void): void
+  whenVisible(done: (error?: Unavailable) => void): void
   /** Whether this node holds its lease. The cluster declares a node down only after the lease has ended. */
   isCurrent(nowMs: number): boolean
   /** Listeners are called once per command, in apply order, right after the replica has changed. */

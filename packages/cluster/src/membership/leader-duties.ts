@@ -24,7 +24,7 @@ export class LeaderDuties {
   /** Members with a pending nodeDown proposal. */
   readonly #proposed = new Set<NodeId>()
   /** Members that the leader cannot reach but another voter can, and since when. */
-  readonly #heardElsewhere = new Map<NodeId, { readonly sinceMs: number; isHanding: boolean }>()
+  readonly #reachableByOthers = new Map<NodeId, { readonly sinceMs: number; isHanding: boolean }>()
 
   #settledAtMs = 0
   #isSettling = false
@@ -38,7 +38,7 @@ export class LeaderDuties {
   tick(): void {
     const { node, self, metadata } = this.#host
     if (node.role !== 'leader') {
-      this.#heardElsewhere.clear()
+      this.#reachableByOthers.clear()
       return
     }
     this.judgeMembers()
@@ -84,7 +84,7 @@ export class LeaderDuties {
     let index = node.commitIndex
     for (const { id, running, role } of metadata.members()) {
       if (id === self.id) continue
-      if (!running || !this.#host.hears(id)) return 0
+      if (!running || !this.#host.canReach(id)) return 0
       if (role === 'disc') index = Math.min(index, node.progress(id)?.matchIndex ?? 0)
     }
     return index
@@ -105,7 +105,7 @@ export class LeaderDuties {
     const isElsewhere = this.#host.isInOtherLineage(id)
     const isOnlyUnreachable = !hasRestarted && !isElsewhere
     if (isOnlyUnreachable && !detector.isSuspected(id)) {
-      this.#heardElsewhere.delete(id)
+      this.#reachableByOthers.delete(id)
       return
     }
     const hasExited = this.#hasExited(member)
@@ -120,11 +120,11 @@ export class LeaderDuties {
    * between two nodes looks like an exit to both of them, but not to the others.
    */
   #hasExited({ id, incarnation }: MemberRecord): boolean {
-    const { node, self, detector, hears, reachableFrom } = this.#host
+    const { node, self, detector, canReach, reachableFrom } = this.#host
     if (!detector.isGone(id, incarnation)) return false
     const voters = node.configuration.voters as readonly NodeId[]
     const witnesses = voters.filter(
-      (voter) => voter === self.id || (hears(voter) && !reachableFrom(voter).includes(id)),
+      (voter) => voter === self.id || (canReach(voter) && !reachableFrom(voter).includes(id)),
     )
     return witnesses.length * 2 > voters.length
   }
@@ -136,20 +136,20 @@ export class LeaderDuties {
    */
   #handOver(id: NodeId): boolean {
     const { node, metadata, clock, log } = this.#host
-    let heard = 0
-    for (const member of metadata.members()) if (this.#host.hears(member.id)) heard += 1
+    let reachableCount = 0
+    for (const member of metadata.members()) if (this.#host.canReach(member.id)) reachableCount += 1
     const successor = node.configuration.voters.find((voter) => {
-      if (voter === node.id || !this.#host.hears(voter as NodeId)) return false
-      const hears = this.#host.reachableFrom(voter as NodeId)
-      return hears.includes(id) && hears.length > heard
+      if (voter === node.id || !this.#host.canReach(voter as NodeId)) return false
+      const reachableNodes = this.#host.reachableFrom(voter as NodeId)
+      return reachableNodes.includes(id) && reachableNodes.length > reachableCount
     })
     const nowMs = clock.nowMs()
     if (successor === undefined) {
-      this.#heardElsewhere.delete(id)
+      this.#reachableByOthers.delete(id)
       return false
     }
-    const claim = this.#heardElsewhere.get(id) ?? { sinceMs: nowMs, isHanding: false }
-    this.#heardElsewhere.set(id, claim)
+    const claim = this.#reachableByOthers.get(id) ?? { sinceMs: nowMs, isHanding: false }
+    this.#reachableByOthers.set(id, claim)
     const claimedMs = nowMs - claim.sinceMs
     if (claimedMs >= CLAIM_MS && !claim.isHanding) {
       claim.isHanding = true
@@ -166,7 +166,7 @@ export class LeaderDuties {
     if (member.role !== 'disc' || !member.running || !node.configuration.learners.includes(member.id)) return
     if (this.#host.isStopping(member.id, member.incarnation)) return
     const progress = node.progress(member.id)
-    if (progress === undefined || !progress.isActive || !this.#host.hears(member.id)) return
+    if (progress === undefined || !progress.isActive || !this.#host.canReach(member.id)) return
     if (progress.matchIndex === 0 || progress.matchIndex < node.commitIndex) return
     if (this.#host.changeVoters({ kind: 'promoteVoter', peer: member.id })) {
       log.info('disc node becomes a voter', { node: member.name })

@@ -5,7 +5,7 @@ import { addVhost, TestCluster, type TestNode } from '../../test-support/test-cl
 type Three = [TestNode, TestNode, TestNode]
 
 /** force_reset, then start_app: a cluster of its own at the address that the others know. */
-function startAsStranger(node: TestNode): void {
+function startAsNonMember(node: TestNode): void {
   node.crash()
   node.disk.wipe()
   node.id = `${node.id}-after-force-reset` as NodeId
@@ -17,7 +17,7 @@ function startAsStranger(node: TestNode): void {
 test('a member starts although a former member runs on its own: the others agree that it is one', () => {
   const cluster = new TestCluster()
   const [a, b, c] = cluster.running('a', 'b', 'c') as Three
-  startAsStranger(c)
+  startAsNonMember(c)
   a.crash()
   const started = a.boot()
   cluster.until(() => started() !== undefined, 'an outcome')
@@ -28,8 +28,8 @@ test('a member starts although a former member runs on its own: the others agree
 test('a member of which nobody knows any more does not start', () => {
   const cluster = new TestCluster()
   const [a, b, c] = cluster.running('a', 'b', 'c') as Three
-  startAsStranger(b)
-  startAsStranger(c)
+  startAsNonMember(b)
+  startAsNonMember(c)
   a.crash()
   const started = a.boot()
   cluster.until(() => started() !== undefined, 'an outcome')
@@ -56,7 +56,7 @@ test('a reset asks the cluster, not a former member that runs on its own', () =>
   const [a, b, c] = cluster.running('a', 'b', 'c', 'd', 'e') as unknown as Three
   const contacts = [b.peer, a.peer]
   c.stop()
-  startAsStranger(b)
+  startAsNonMember(b)
   c.contacts = contacts
   cluster.run(5000)
   expect(c.leave()).toEqual({ ok: true, value: undefined })

@@ -33,7 +33,7 @@ export class StartUp {
    * Peers that may still deny the membership. The start waits for them, because a sole voter catches up at once. The
    * first confirmation clears the set.
    */
-  readonly #unheard = new Set<NodeId>()
+  readonly #unanswered = new Set<NodeId>()
   #isCaughtUp = false
   #isOver = false
 
@@ -43,7 +43,7 @@ export class StartUp {
     this.#deadline = host.timers.after(timeoutMs, () => {
       this.#finish(fail({ kind: 'timeout', tried: host.peers().map((peer) => peer.name) }))
     })
-    for (const { id } of host.peers()) this.#unheard.add(id)
+    for (const { id } of host.peers()) this.#unanswered.add(id)
     this.#askAgain = host.timers.after(ASK_MS, () => this.#ask())
     this.#awaitBarrier()
   }
@@ -61,7 +61,7 @@ export class StartUp {
       if (this.#isOver) return
       if (error === undefined && this.#host.isMember()) {
         this.#isCaughtUp = true
-        return this.#finishWhenHeard()
+        return this.#finishWhenAnswered()
       }
       // This is not a busy loop: a barrier fails only at its deadline, and rarely passes before the node is a member.
       this.#host.timers.soon(() => {
@@ -76,23 +76,23 @@ export class StartUp {
     for (const peer of peers()) {
       lanes.ask(peer, { name: MEMBERSHIP, payload, timeoutMs: ASK_TIMEOUT_MS }, (response) => {
         if (this.#isOver) return
-        if (response.ok) this.#heard(peer, response.value)
-        this.#unheard.delete(peer.id)
-        this.#finishWhenHeard()
+        if (response.ok) this.#handleAnswer(peer, response.value)
+        this.#unanswered.delete(peer.id)
+        this.#finishWhenAnswered()
       })
     }
     this.#askAgain = timers.after(ASK_AGAIN_MS, () => {
-      this.#unheard.clear()
-      this.#finishWhenHeard()
+      this.#unanswered.clear()
+      this.#finishWhenAnswered()
       if (!this.#isOver) this.#ask()
     })
   }
 
-  #heard(peer: Peer, { from, payload }: Answer): void {
+  #handleAnswer(peer: Peer, { from, payload }: Answer): void {
     const answer = decodeMembershipAnswer(payload)
     if (!answer.ok) return
     if (answer.value.kind === 'member') {
-      this.#unheard.clear()
+      this.#unanswered.clear()
       this.#host.learned(answer.value.members)
     }
     if (answer.value.kind !== 'stranger' || this.#host.isInOtherCluster(peer.id)) return
@@ -102,8 +102,8 @@ export class StartUp {
     if (from.id === peer.id || isLast) this.#finish(fail({ kind: 'inconsistentCluster', remote: from.name }))
   }
 
-  #finishWhenHeard(): void {
-    if (this.#isCaughtUp && this.#unheard.size === 0) this.#finish(ok(undefined))
+  #finishWhenAnswered(): void {
+    if (this.#isCaughtUp && this.#unanswered.size === 0) this.#finish(ok(undefined))
   }
 
   #finish(started: Result<undefined, StartRefusal>): void {

@@ -8,7 +8,7 @@ import type { NodeId } from '@warren/kernel'
 import { subscribe, type Unsubscribe } from '../interfaces/subscription.ts'
 import type { FailureDetector } from '../peers/failure-detector.ts'
 
-const SILENT_HEARTBEATS = 2
+const MISSED_HEARTBEATS = 2
 /** After a long turn the timer runs before the waiting heartbeats are read, so one tick proves nothing. */
 const CONFIRMING_TICKS = 2
 
@@ -22,7 +22,7 @@ export class IsolationDetector {
   constructor(self: NodeId, detector: FailureDetector, heartbeatMs: number) {
     this.#self = self
     this.#detector = detector
-    this.#silentMs = heartbeatMs * SILENT_HEARTBEATS
+    this.#silentMs = heartbeatMs * MISSED_HEARTBEATS
   }
 
   listen(listener: () => void): Unsubscribe {
@@ -35,7 +35,7 @@ export class IsolationDetector {
     const isMajority = (nodes: readonly NodeId[]): boolean => nodes.length * 2 > voters.length
     // A node whose process has ended has to restart before it votes, so the full failure detection time applies.
     const late = others.filter(
-      (node) => !detector.heardSince(node, nowMs - this.#silentMs) && !detector.isGone(node, 0),
+      (node) => !detector.hasHeartbeatSince(node, nowMs - this.#silentMs) && !detector.isGone(node, 0),
     )
     const suspected = others.filter((node) => detector.isSuspected(node))
     const isIsolated = !hasLease && (isMajority(late) || isMajority(suspected))

@@ -89,7 +89,7 @@ export class PartitionMerge {
         answer({ ok: true, value: encodeJson({ isRefused } satisfies YieldAnswer) })
       }
       // A node of this side forwards the request only after its own check.
-      if (host.hears(from)) respond(false)
+      if (host.canReach(from)) respond(false)
       else this.#checkRemoved(from, respond)
     })
   }
@@ -134,7 +134,7 @@ export class PartitionMerge {
   /** The reachable members that follow another lineage. */
   others(): readonly Peer[] {
     const host = this.#host
-    return heardElsewhere(host).filter(({ id }) => isMember(host, id))
+    return peersInOtherLineages(host).filter(({ id }) => isMember(host, id))
   }
 
   /** `isRunning` is true once this node has announced itself. */
@@ -159,7 +159,7 @@ export class PartitionMerge {
     } else if (!host.hasLeader()) {
       // Non-members are asked too, because all running nodes of the other side may have joined since the partition.
       if (this.#minoritySinceMs !== undefined && nowMs - this.#minoritySinceMs >= MINORITY_MS)
-        this.#joinUnlessRemoved(heardElsewhere(host))
+        this.#joinUnlessRemoved(peersInOtherLineages(host))
     } else if (others.length > 0 && host.node.role === 'leader') {
       // Only one of two leaders compares, so that they cannot reach opposite decisions.
       const lower = others.filter(({ id }) => (host.vitals(id)?.lineage ?? 0) < host.lineage)
@@ -174,7 +174,7 @@ export class PartitionMerge {
    */
   #isLeftBehind(others: readonly Peer[]): boolean {
     const host = this.#host
-    const isOldOneRun = host.peers().some(({ id }) => host.hears(id) && host.vitals(id)?.isRunning === true)
+    const isOldOneRun = host.peers().some(({ id }) => host.canReach(id) && host.vitals(id)?.isRunning === true)
     return !isOldOneRun && others.some(({ id }) => isAhead(host, id))
   }
 
@@ -248,7 +248,7 @@ export class PartitionMerge {
     this.#roundAtMs = Number.NEGATIVE_INFINITY
     const question: YieldQuestion = { to }
     if (host.node.role === 'leader') {
-      for (const { id } of host.peers()) if (host.hears(id)) this.#tellToYield(id, question)
+      for (const { id } of host.peers()) if (host.canReach(id)) this.#tellToYield(id, question)
     } else if (host.hasLeader()) {
       this.#tellToYield(host.node.leader as NodeId, question)
     }
@@ -286,7 +286,7 @@ export class PartitionMerge {
       if (answer.kind === 'come' && answer.lineage === host.lineage) return
       // A node that does not belong to this cluster would also answer 'stranger'.
       if (answer.kind === 'stranger' && this.#yield === undefined && !isMember(host, other.id)) return
-      if (answer.kind === 'stranger') this.#isStranger(other.id)
+      if (answer.kind === 'stranger') this.#handleNotListed(other.id)
       else this.#follow(answer)
     })
   }
@@ -302,7 +302,7 @@ export class PartitionMerge {
    * Handles a side that does not list this node. If the node joined recently, that side may never have known it, so it
    * asks to join. Otherwise it has been removed.
    */
-  #isStranger(asked: NodeId): void {
+  #handleNotListed(asked: NodeId): void {
     const host = this.#host
     const joined = host.metadata.recentJoinOf(host.self.id)
     if (joined === undefined) {
@@ -337,7 +337,7 @@ export class PartitionMerge {
     let nodes = 1
     let firstName = self.name
     for (const { id, name, running } of host.metadata.members()) {
-      if (id === self.id || !running || !host.hears(id)) continue
+      if (id === self.id || !running || !host.canReach(id)) continue
       nodes += 1
       connections += host.vitals(id)?.connections ?? 0
       if (name < firstName) firstName = name
@@ -367,8 +367,8 @@ function listsRemovedNode({ metadata }: ClusterHost, { members }: SideAnswer): b
 /** Whether this lineage can elect a leader from the reachable voters. */
 function reachesMajority(host: ClusterHost): boolean {
   const { voters } = host.node.configuration
-  const heard = voters.filter((id) => id === host.self.id || host.hears(id as NodeId))
-  return heard.length * 2 > voters.length
+  const reachable = voters.filter((id) => id === host.self.id || host.canReach(id as NodeId))
+  return reachable.length * 2 > voters.length
 }
 
 /** Whether the peer is running in a lineage of a later generation. */
@@ -378,7 +378,7 @@ function isAhead(host: ClusterHost, id: NodeId): boolean {
 }
 
 /** The reachable peers of other lineages, including non-members. */
-function heardElsewhere(host: ClusterHost): readonly Peer[] {
+function peersInOtherLineages(host: ClusterHost): readonly Peer[] {
   return host.peers().filter(({ id }) => {
     const vitals = host.vitals(id)
     return vitals !== undefined && vitals.lineage !== host.lineage

@@ -3,7 +3,7 @@
  * the election of a side and the merge of lineages.
  */
 import type { NodeId, NodeName } from '@warren/kernel'
-import { drawLineage, FORCED_LINEAGE_FLAG, type HeardNode } from '@warren/model'
+import { drawLineage, FORCED_LINEAGE_FLAG, type NodeIncarnation } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import type { Peer } from '../interfaces/control.ts'
 import type { PartitionHandling } from './partition-handling.ts'
@@ -74,7 +74,7 @@ export class PartitionMonitor {
   get reachesDisc(): boolean {
     const host = this.#host
     if (host.self.role === 'disc') return true
-    for (const { id, role } of host.metadata.members()) if (role === 'disc' && host.hears(id)) return true
+    for (const { id, role } of host.metadata.members()) if (role === 'disc' && host.canReach(id)) return true
     return false
   }
 
@@ -102,7 +102,7 @@ export class PartitionMonitor {
       this.#cutOffSinceMs = undefined
     } else if (this.#cutOffSinceMs === undefined) {
       this.#cutOffSinceMs = nowMs
-      log.warn('no majority of the disc nodes is reachable', { reachable: [...this.#heard()] })
+      log.warn('no majority of the disc nodes is reachable', { reachable: [...this.#reachable()] })
     }
     const mustRefuse = this.#cutOffSinceMs !== undefined && nowMs - this.#cutOffSinceMs >= REFUSE_MS
     const { reachesDisc } = this
@@ -122,11 +122,11 @@ export class PartitionMonitor {
   }
 
   /** The unreachable disc members that are not known to have exited. They may continue in another lineage. */
-  #apart(): readonly HeardNode[] {
+  #apart(): readonly NodeIncarnation[] {
     const { self, metadata, detector } = this.#host
-    const apart: HeardNode[] = []
+    const apart: NodeIncarnation[] = []
     for (const { id, incarnation, role, running } of metadata.members()) {
-      if (id === self.id || role !== 'disc' || !running || this.#host.hears(id) || detector.isGone(id, incarnation))
+      if (id === self.id || role !== 'disc' || !running || this.#host.canReach(id) || detector.isGone(id, incarnation))
         continue
       apart.push({ node: id, incarnation })
     }
@@ -142,7 +142,7 @@ export class PartitionMonitor {
       if (role === 'disc') discNodes += 1
     }
     const { voters } = node.configuration
-    const votersReachable = voters.filter((id) => id === self.id || this.#host.hears(id as NodeId)).length
+    const votersReachable = voters.filter((id) => id === self.id || this.#host.canReach(id as NodeId)).length
     return {
       isDisc: self.role === 'disc',
       discNodes,
@@ -150,7 +150,7 @@ export class PartitionMonitor {
       votersReachable,
       hasLeader: this.#isLed(),
       members,
-      heard: this.#heard(),
+      reachable: this.#reachable(),
       reachesOtherLineage: this.#partitionMerge.others().length > 0,
     }
   }
@@ -164,13 +164,13 @@ export class PartitionMonitor {
     if (leader === undefined || !this.#host.hasLeader()) return false
     const vitals = leader === self.id ? this.#host.ownVitals() : this.#host.vitals(leader)
     const { voters } = node.configuration
-    const led = voters.filter((id) => id === leader || vitals?.hears.includes(id as NodeId))
+    const led = voters.filter((id) => id === leader || vitals?.reachableNodes.includes(id as NodeId))
     return led.length * 2 > voters.length
   }
 
-  #heard(): ReadonlySet<NodeName> {
-    const heard = new Set<NodeName>([this.#host.self.name])
-    for (const { id, name } of this.#host.metadata.members()) if (this.#host.hears(id)) heard.add(name)
-    return heard
+  #reachable(): ReadonlySet<NodeName> {
+    const reachable = new Set<NodeName>([this.#host.self.name])
+    for (const { id, name } of this.#host.metadata.members()) if (this.#host.canReach(id)) reachable.add(name)
+    return reachable
   }
 }

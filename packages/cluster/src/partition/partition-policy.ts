@@ -15,7 +15,7 @@ export interface PartitionView {
   readonly hasLeader: boolean
   readonly members: ReadonlySet<NodeName>
   /** The reachable members, including this node. */
-  readonly heard: ReadonlySet<NodeName>
+  readonly reachable: ReadonlySet<NodeName>
   /** Whether members of another lineage are reachable. Joining them is preferred to continuing alone. */
   readonly reachesOtherLineage: boolean
 }
@@ -80,10 +80,10 @@ export class PartitionPolicy {
   }
 
   /** Listed nodes that are not members are ignored, as in RabbitMQ, because they could never be reached. */
-  #reachesListed({ members, heard }: PartitionView): boolean {
+  #reachesListed({ members, reachable }: PartitionView): boolean {
     const handling = this.#handling
     if (handling.kind !== 'pauseIfAllDown') return true
-    return handling.nodes.some((name) => heard.has(name)) || !handling.nodes.some((name) => members.has(name))
+    return handling.nodes.some((name) => reachable.has(name)) || !handling.nodes.some((name) => members.has(name))
   }
 
   #turnTo(isPaused: boolean): PartitionAction | undefined {

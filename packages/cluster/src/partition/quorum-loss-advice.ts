@@ -52,7 +52,7 @@ export class QuorumLossAdvice {
       if (missing === 0 && this.#leaderlessSinceMs !== undefined) this.#tell(furthest(candidates))
     }
     for (const { id, name, role } of metadata.members()) {
-      if (role !== 'disc' || id === self.id || !this.#host.hears(id)) continue
+      if (role !== 'disc' || id === self.id || !this.#host.canReach(id)) continue
       missing += 1
       const query = { name: POSITION, payload: encodeJson({}), decode: decodePositionAnswer, timeoutMs: ASK_TIMEOUT_MS }
       this.#host.query(id, query, (position) => {
@@ -67,7 +67,7 @@ export class QuorumLossAdvice {
   #tell(survivor: Candidate | undefined): void {
     const { self, node, metadata, log } = this.#host
     const voters = survivor?.voters ?? (node.configuration.voters as readonly NodeId[])
-    const silent = voters.filter((id) => id !== self.id && !this.#host.hears(id))
+    const silent = voters.filter((id) => id !== self.id && !this.#host.canReach(id))
     const needed = Math.floor(voters.length / 2) + 1 - (voters.length - silent.length)
     const names = silent.map((id) => metadata.member(id)?.name ?? id)
     const others = silent.filter((id) => this.#host.isOfOtherVersion(id)).map((id) => metadata.member(id)?.name ?? id)

@@ -42,7 +42,7 @@ export class SideElection {
     const host = this.#host
     const others: { readonly id: NodeId; readonly name: NodeName }[] = []
     for (const { id, name, role } of host.metadata.members()) {
-      if (role === 'disc' && id !== host.self.id && host.hears(id)) others.push({ id, name })
+      if (role === 'disc' && id !== host.self.id && host.canReach(id)) others.push({ id, name })
     }
     if (others.length === 0) {
       this.#onElected()

@@ -20,7 +20,7 @@ type PeerEffect =
 
 type Peer = {
   incarnation: number
-  heardAtMs: number
+  lastHeartbeatMs: number
   state: 'unheard' | 'up' | 'suspected'
   closed: boolean
   isGone: boolean
@@ -38,14 +38,14 @@ export class FailureDetector {
   step(input: PeerInput, nowMs: number): readonly PeerEffect[] {
     switch (input.kind) {
       case 'heartbeat':
-        return this.#heard(input.from, input.incarnation, nowMs)
+        return this.#recordHeartbeat(input.from, input.incarnation, nowMs)
       case 'tick':
-        return this.#suspectSilent(nowMs)
+        return this.#suspectUnreachable(nowMs)
       case 'watch':
         if (!this.#peers.has(input.node)) {
           this.#peers.set(input.node, {
             incarnation: 0,
-            heardAtMs: nowMs,
+            lastHeartbeatMs: nowMs,
             state: 'unheard',
             closed: false,
             isGone: false,
@@ -86,8 +86,8 @@ export class FailureDetector {
     return peer?.state === 'suspected' && peer.isGone && peer.incarnation >= as
   }
 
-  heardSince(node: NodeId, sinceMs: number): boolean {
-    return (this.#peers.get(node)?.heardAtMs ?? Number.NEGATIVE_INFINITY) >= sinceMs
+  hasHeartbeatSince(node: NodeId, sinceMs: number): boolean {
+    return (this.#peers.get(node)?.lastHeartbeatMs ?? Number.NEGATIVE_INFINITY) >= sinceMs
   }
 
   /** The newest incarnation from which a heartbeat was received, or 0. */
@@ -95,14 +95,14 @@ export class FailureDetector {
     return this.#peers.get(node)?.incarnation ?? 0
   }
 
-  #heard(node: NodeId, incarnation: number, nowMs: number): readonly PeerEffect[] {
+  #recordHeartbeat(node: NodeId, incarnation: number, nowMs: number): readonly PeerEffect[] {
     const peer = this.#peers.get(node)
     if (peer === undefined) return [] // The sender is not a known peer.
     // A message delayed from before the peer's restart must not vouch for the new process.
     if (incarnation < peer.incarnation) return []
     const isNews = peer.state !== 'up' || incarnation > peer.incarnation
     peer.incarnation = incarnation
-    peer.heardAtMs = nowMs
+    peer.lastHeartbeatMs = nowMs
     peer.state = 'up'
     peer.isGone = false
     return isNews ? [{ kind: 'peerUp', node, incarnation }] : []
@@ -114,21 +114,21 @@ export class FailureDetector {
     if (peer === undefined || !peer.closed || peer.state === 'suspected') return []
     peer.state = 'suspected'
     peer.isGone = true
-    return [{ kind: 'peerSuspected', node, silentMs: nowMs - peer.heardAtMs }]
+    return [{ kind: 'peerSuspected', node, silentMs: nowMs - peer.lastHeartbeatMs }]
   }
 
-  #suspectSilent(nowMs: number): readonly PeerEffect[] {
+  #suspectUnreachable(nowMs: number): readonly PeerEffect[] {
     // Time during which this process was suspended or blocked does not count against the peers: their heartbeats are
     // waiting in the sockets.
     const sleptMs = this.#tickAtMs === undefined ? 0 : nowMs - this.#tickAtMs
     this.#tickAtMs = nowMs
     if (sleptMs > this.#silentMsMax / 2) {
-      for (const peer of this.#peers.values()) peer.heardAtMs = Math.min(nowMs, peer.heardAtMs + sleptMs)
+      for (const peer of this.#peers.values()) peer.lastHeartbeatMs = Math.min(nowMs, peer.lastHeartbeatMs + sleptMs)
       return []
     }
     const effects: PeerEffect[] = []
     for (const [node, peer] of this.#peers) {
-      const silentMs = nowMs - peer.heardAtMs
+      const silentMs = nowMs - peer.lastHeartbeatMs
       if (peer.state === 'suspected' || silentMs <= this.#silentMsMax) continue
       peer.state = 'suspected'
       effects.push({ kind: 'peerSuspected', node, silentMs })

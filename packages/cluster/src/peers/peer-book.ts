@@ -64,7 +64,7 @@ export class PeerBook {
   }
 
   /** Records a heartbeat. Returns true if the sender is new or has moved; the caller must then call `update`. */
-  heard(peer: Peer, nowMs: number): boolean {
+  recordHeartbeat(peer: Peer, nowMs: number): boolean {
     const untilMs = Math.max(nowMs + CONTACT_MS, this.#contacts.get(peer.id)?.untilMs ?? 0)
     this.#contacts.set(peer.id, { peer, untilMs, movedFrom: this.#addresses.get(peer.id) })
     const known = this.#peers.get(peer.id)

@@ -23,7 +23,7 @@ import type {
   Peer,
   PeerIdentity,
   PeerVitals,
-  SeenMessage,
+  VisibleMessage,
 } from '../interfaces/control.ts'
 import type { LocalMember } from '../interfaces/metadata-access.ts'
 import { subscribe, type Unsubscribe } from '../interfaces/subscription.ts'
@@ -42,14 +42,14 @@ interface PeerWatchOptions {
   readonly log: Log
   readonly heartbeatMs: number
   readonly onRaftMessage: (message: Message) => void
-  readonly onVisibilityMessage: (from: NodeId, message: AppliedMessage | SeenMessage) => void
+  readonly onVisibilityMessage: (from: NodeId, message: AppliedMessage | VisibleMessage) => void
   /** Called when this node suspects a peer that has exited, or when a peer reports fewer reachable members. */
   readonly onLoss: () => void
   readonly lineage: () => Lineage
   readonly ownVitals: () => PeerVitals
 }
 
-const SILENT_HEARTBEATS_MAX = 4
+const MISSED_HEARTBEATS_MAX = 4
 
 export class PeerWatch {
   readonly requests: PeerRequests
@@ -67,7 +67,7 @@ export class PeerWatch {
     const { self, contacts, lanes, clock, timers, heartbeatMs } = options
     this.#options = options
     this.#book = new PeerBook(self.id, contacts)
-    this.detector = new FailureDetector({ silentMsMax: heartbeatMs * SILENT_HEARTBEATS_MAX })
+    this.detector = new FailureDetector({ silentMsMax: heartbeatMs * MISSED_HEARTBEATS_MAX })
     const isConnected = (node: NodeId) => this.#book.isConnected(node)
     this.requests = new PeerRequests({ self: self.id, lanes, clock, timers, isConnected })
   }
@@ -140,12 +140,13 @@ export class PeerWatch {
   }
 
   /** The reachable peers with their incarnations. */
-  heard(): readonly { readonly node: NodeId; readonly incarnation: Incarnation }[] {
-    const heard: { node: NodeId; incarnation: Incarnation }[] = []
+  reachablePeers(): readonly { readonly node: NodeId; readonly incarnation: Incarnation }[] {
+    const reachablePeers: { node: NodeId; incarnation: Incarnation }[] = []
     for (const node of this.#book.peers.keys()) {
-      if (this.isReachable(node)) heard.push({ node, incarnation: this.detector.incarnation(node) as Incarnation })
+      if (this.isReachable(node))
+        reachablePeers.push({ node, incarnation: this.detector.incarnation(node) as Incarnation })
     }
-    return heard
+    return reachablePeers
   }
 
   tick(nowMs: number): void {
@@ -186,7 +187,7 @@ export class PeerWatch {
         this.#options.onRaftMessage(message.message)
         return
       case 'heartbeat':
-        this.#heard(peer, message)
+        this.#handleHeartbeat(peer, message)
         return
       case 'applied':
       case 'seen':
@@ -202,17 +203,28 @@ export class PeerWatch {
     }
   }
 
-  #heard(id: NodeId, heartbeat: Heartbeat): void {
-    const { incarnation, name, host, clusterPort, lineage, generation, isRunning, hears, connections, alarms } =
-      heartbeat
+  #handleHeartbeat(id: NodeId, heartbeat: Heartbeat): void {
+    const {
+      incarnation,
+      name,
+      host,
+      clusterPort,
+      lineage,
+      generation,
+      isRunning,
+      reachableNodes,
+      connections,
+      alarms,
+    } = heartbeat
     const before = this.#vitals.get(id)
-    this.#vitals.set(id, { lineage, generation, isRunning, hears, connections, alarms })
+    this.#vitals.set(id, { lineage, generation, isRunning, reachableNodes, connections, alarms })
     if (before !== undefined && before.lineage !== lineage) this.#sideChanged(id)
     const isAddress = host !== '' && clusterPort > 0
-    if (isAddress && this.#book.heard({ id, name, host, clusterPort }, this.#options.clock.nowMs())) this.#updatePeers()
+    if (isAddress && this.#book.recordHeartbeat({ id, name, host, clusterPort }, this.#options.clock.nowMs()))
+      this.#updatePeers()
     // The leader must not count this node's earlier report against a peer that is back.
     if (this.#judge({ kind: 'heartbeat', from: id, incarnation })) this.beat()
-    if (before?.hears.some((node) => !hears.includes(node))) this.#options.onLoss()
+    if (before?.reachableNodes.some((node) => !reachableNodes.includes(node))) this.#options.onLoss()
   }
 
   /** Called when a peer changes its lineage, which can make it reachable or unreachable. */

@@ -22,7 +22,7 @@ export const MESSAGE_HEAD_BYTES_MIN = 14
 export const HEAD_PERSISTENT = 1
 export const HEAD_HAS_TTL = 2
 export const HEAD_ARRIVED = 4
-export const HEAD_LETTER = 8
+export const HEAD_DEAD_LETTER = 8
 export const HEAD_HIDDEN_KEYS = 16
 /** The transaction that publishes the message also settles the message with the same deduplication id. */
 export const HEAD_REPLACES = 32

@@ -10,9 +10,9 @@ import {
   encodeHiddenKeys,
   HEAD_ARRIVED,
   HEAD_COMMITTED,
+  HEAD_DEAD_LETTER,
   HEAD_DEATHS_SHIFT,
   HEAD_HIDDEN_KEYS,
-  HEAD_LETTER,
   HEAD_PERSISTENT,
   HEAD_PIPELINED,
   HEAD_REPLACES,
@@ -111,12 +111,12 @@ export class MessageRef {
 
   /** The source queue keeps the original of a dead-lettered message until a target queue has accepted it. */
   get isDeadLetter(): boolean {
-    return (this.#flags & HEAD_LETTER) !== 0
+    return (this.#flags & HEAD_DEAD_LETTER) !== 0
   }
 
   /** `recentDeaths`: see `headRecentDeaths`. */
   markAsDeadLetter(recentDeaths = 0): void {
-    this.#flags |= HEAD_LETTER | (Math.min(recentDeaths, RECENT_DEATHS_MAX) << HEAD_DEATHS_SHIFT)
+    this.#flags |= HEAD_DEAD_LETTER | (Math.min(recentDeaths, RECENT_DEATHS_MAX) << HEAD_DEATHS_SHIFT)
   }
 
   /** See `HEAD_PIPELINED`. */

@@ -39,7 +39,7 @@ export async function authenticate(
   const login = await app.login(credentials, peerHost)
   if (login.ok) {
     const user = login.value
-    if (user.rights !== undefined) await lookUpVhosts(app, user, user.rights)
+    if (user.permissions !== undefined) await lookUpVhosts(app, user, user.permissions)
     return { user, peerHost }
   }
   if (login.error.kind === 'loopbackOnly') throw notAuthorised('User can only log in via localhost')
@@ -47,9 +47,9 @@ export async function authenticate(
 }
 
 /** An authentication backend refuses a vhost that it has not looked up, so all vhosts are looked up in advance. */
-async function lookUpVhosts(app: AppControl, user: Principal, rights: BackendPermissions): Promise<void> {
+async function lookUpVhosts(app: AppControl, user: Principal, permissions: BackendPermissions): Promise<void> {
   for (const { name } of app.metadata.vhosts()) mayEnter(app.metadata, user, name)
-  await new Promise<void>((settled) => rights.settle(settled))
+  await new Promise<void>((settled) => permissions.settle(settled))
 }
 
 function credentialsOf(request: IncomingMessage): { user: string; password: string } | undefined {

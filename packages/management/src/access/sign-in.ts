@@ -88,7 +88,7 @@ export class SignIn {
     const caller = await authenticate(app, request, credentials)
     requireTag(caller, 'management')
     const { name, tags } = caller.user
-    const record = caller.user.rights === undefined ? app.metadata.user(name) : undefined
+    const record = caller.user.permissions === undefined ? app.metadata.user(name) : undefined
     const cookie =
       record === undefined
         ? await this.#sessions.beginForBackend(app, request, credentials)

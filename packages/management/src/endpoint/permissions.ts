@@ -44,10 +44,10 @@ export async function requirePublish(call: Call, name: ExchangeName, routingKeys
 
 /** An authentication backend refuses what it has not looked up yet, so `check` is repeated after the lookup. */
 async function settled<Refusal>({ caller }: Call, check: () => Refusal | undefined): Promise<Refusal | undefined> {
-  const { rights } = caller.user
+  const { permissions } = caller.user
   let refusal = check()
-  for (let round = 0; round < BACKEND_ROUNDS_MAX && refusal !== undefined && rights !== undefined; round += 1) {
-    await new Promise<void>((done) => rights.settle(done))
+  for (let round = 0; round < BACKEND_ROUNDS_MAX && refusal !== undefined && permissions !== undefined; round += 1) {
+    await new Promise<void>((done) => permissions.settle(done))
     refusal = check()
   }
   return refusal

@@ -87,7 +87,7 @@ export class HttpSession {
     }
     const tuning = { channelMax: config.channelMax, frameMax: this.#frameMax, heartbeatSeconds: 0 }
     const sink: ConnectionSink = {
-      output: { hasRoom: () => true, isFull: () => false },
+      output: { hasCapacity: () => true, isFull: () => false },
       refused: (error) => this.#refused(error),
       // No input is buffered here, so pausing the transport is enough.
       holdInput() {},

@@ -268,7 +268,7 @@ const NO_NAME = new Set(['', '^$'])
 /** False if no name is allowed. An authentication backend decides per name, so it may allow any. */
 function permissionsIn({ app, caller: { user } }: Call, vhost: VhostName): Readonly<Record<Access, boolean>> {
   const may = (access: Access): boolean =>
-    user.rights === undefined
+    user.permissions === undefined
       ? !NO_NAME.has(app.metadata.permission(user.name, vhost)?.[access] ?? '')
       : mayEnter(app.metadata, user, vhost)
   return { configure: may('configure'), write: may('write'), read: may('read') }
@@ -283,9 +283,9 @@ async function permissionsOn(
   const may = (access: Access): boolean => mayAccess(app.metadata, user, { vhost, kind, name }, access)
   const all = () => ({ configure: may('configure'), write: may('write'), read: may('read') })
   const known = all()
-  const { rights } = user
-  if (rights === undefined) return known
+  const { permissions } = user
+  if (permissions === undefined) return known
   // The first check made the authentication backend look up the permissions that were not cached.
-  await new Promise<void>((settled) => rights.settle(settled))
+  await new Promise<void>((settled) => permissions.settle(settled))
   return all()
 }

@@ -18,7 +18,7 @@ function mergedRename({ uid }: QueueRecord, name: string, formerNames: readonly 
   const former = { names: formerNames.map(queueName), declarations: [], original: [], reorderedAt: 0 }
   const result = declareQueue(name, { former })
   const command = { kind: 'changeQueue', uid, name: result.name, arguments: [], forgets: false, result } as const
-  return { kind: 'mergeDefinition', command, seen: [`rename ${uid}`], isAnew: false, side: [] }
+  return { kind: 'mergeDefinition', command, seen: [`rename ${uid}`], isRecreated: false, side: [] }
 }
 
 test('two merged renames swap the names of their queues', () => {

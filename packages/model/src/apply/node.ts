@@ -229,9 +229,9 @@ function startMember(target: Change, member: MemberRecord, command: NodeUp): voi
 
 function chainStart(target: Change, command: NodeUp): number {
   let start = target.index
-  for (const { node, incarnation } of command.hears) {
-    const heard = target.state.members.get(node)
-    if (heard?.running === true && heard.incarnation === incarnation && heard.upSince < start) start = heard.upSince
+  for (const { node, incarnation } of command.reachableNodes) {
+    const peer = target.state.members.get(node)
+    if (peer?.running === true && peer.incarnation === incarnation && peer.upSince < start) start = peer.upSince
   }
   return start
 }

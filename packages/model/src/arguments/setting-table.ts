@@ -1,7 +1,7 @@
 import {
   DELAYED_RETRY,
-  DROPPED_RETENTION,
   type FeatureFlag,
+  KEEP_DROPPED,
   MESSAGE_GROUP_POLICY,
   MESSAGE_GROUPS,
   MESSAGE_TRACES,
@@ -210,22 +210,22 @@ export const SETTINGS = {
   retainDropped: {
     argument: 'x-retain-dropped',
     type: POSITIVE_DURATION_MS,
-    flag: DROPPED_RETENTION,
+    flag: KEEP_DROPPED,
     policy: {
       key: 'retain-dropped',
       invalid: 'time to keep dropped messages for. Must be a positive integer',
-      flag: DROPPED_RETENTION,
+      flag: KEEP_DROPPED,
       operator: {},
     },
   },
   retainDroppedBytes: {
     argument: 'x-retain-dropped-bytes',
     type: POSITIVE,
-    flag: DROPPED_RETENTION,
+    flag: KEEP_DROPPED,
     policy: {
       key: 'retain-dropped-bytes',
       invalid: 'size of dropped messages to keep. Must be a positive integer',
-      flag: DROPPED_RETENTION,
+      flag: KEEP_DROPPED,
       operator: {},
     },
   },

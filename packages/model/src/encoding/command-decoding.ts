@@ -195,9 +195,15 @@ const READERS: Readers = {
   },
   mergeDefinition(command) {
     const message = embedded<'MergeDefinition'>(command.mergeDefinition)
-    const { seen, isAnew } = message
-    const side = message.side.map((member) => readNode(embedded<'HeardNode'>(member)))
-    return { kind: 'mergeDefinition', command: readCommand(embedded<'Command'>(message.command)), seen, isAnew, side }
+    const { seen, isRecreated } = message
+    const side = message.side.map((member) => readNode(embedded<'NodeIncarnation'>(member)))
+    return {
+      kind: 'mergeDefinition',
+      command: readCommand(embedded<'Command'>(message.command)),
+      seen,
+      isRecreated,
+      side,
+    }
   },
   settleDefinitions(command) {
     const message = embedded<'SettleDefinitions'>(command.settleDefinitions)
@@ -269,9 +275,9 @@ function readDeleteQueue(message: Read<'DeleteQueue'>): DeleteQueue {
 
 function readNodeUp(message: Read<'NodeUp'>): NodeUp {
   const { host, clusterPort, amqpPort, version } = message
-  const hears = message.hears.map((heard) => readNode(embedded<'HeardNode'>(heard)))
+  const reachableNodes = message.reachableNodes.map((peer) => readNode(embedded<'NodeIncarnation'>(peer)))
   const flags = optionalFlags(message.featureFlags)
-  return { kind: 'nodeUp', ...readNode(message), host, clusterPort, amqpPort, version, hears, ...flags }
+  return { kind: 'nodeUp', ...readNode(message), host, clusterPort, amqpPort, version, reachableNodes, ...flags }
 }
 
 function readQueueEpoch(message: { uid: WireNumber; epoch: WireNumber }): { uid: QueueUid; epoch: Epoch } {

@@ -58,8 +58,8 @@ const WRITERS: Writers = {
   setParameter: (command) => ({ setParameter: command }),
   clearParameter: (command) => ({ clearParameter: command }),
   enableFeatureFlag: (command) => ({ enableFeatureFlag: command }),
-  mergeDefinition({ command, seen, isAnew, side }) {
-    return { mergeDefinition: { command: writeCommand(command), seen: [...seen], isAnew, side: [...side] } }
+  mergeDefinition({ command, seen, isRecreated, side }) {
+    return { mergeDefinition: { command: writeCommand(command), seen: [...seen], isRecreated, side: [...side] } }
   },
   settleDefinitions: (command) => ({ settleDefinitions: command }),
 }
@@ -80,5 +80,5 @@ function writeAddMember(command: AddMember): Written<'AddMember'> {
 }
 
 function writeNodeUp(command: NodeUp): Written<'NodeUp'> {
-  return { ...command, hears: [...command.hears], featureFlags: [...(command.featureFlags ?? [])] }
+  return { ...command, reachableNodes: [...command.reachableNodes], featureFlags: [...(command.featureFlags ?? [])] }
 }

@@ -23,9 +23,9 @@ import type {
   EpochRecord,
   ExchangeRecord,
   FormerQueue,
-  HeardNode,
   LineageRecord,
   MemberRecord,
+  NodeIncarnation,
   ParameterRecord,
   PermissionRecord,
   PolicyDefinition,
@@ -262,13 +262,13 @@ export function readLineage(message: Read<'Lineage'>): LineageRecord {
 
 /** Omits the field if the list is empty. */
 export function readApart(apart: Read<'Lineage'>['apart']): Pick<LineageRecord, 'apart'> {
-  return apart.length === 0 ? {} : { apart: apart.map((node) => readNode(embedded<'HeardNode'>(node))) }
+  return apart.length === 0 ? {} : { apart: apart.map((node) => readNode(embedded<'NodeIncarnation'>(node))) }
 }
 
 export function readParameter({ component, vhost, name, value }: Read<'Parameter'>): ParameterRecord {
   return { component, vhost: vhost as VhostName, name, value }
 }
 
-export function readNode(message: Read<'HeardNode'> | Read<'NodeUp'>): HeardNode {
+export function readNode(message: Read<'NodeIncarnation'> | Read<'NodeUp'>): NodeIncarnation {
   return { node: message.node as NodeId, incarnation: wireInteger(message.incarnation) as Incarnation }
 }

@@ -174,10 +174,12 @@ function enterTopicPermission(state: MetadataState, bytes: Uint8Array): void {
 }
 
 function enterRecent(state: MetadataState, bytes: Uint8Array): void {
-  const { command, changedAt, seen, isNew, isAnew, deletionId, deletedAt } = RecentDefinition.decode(wireReader(bytes))
+  const { command, changedAt, seen, isNew, isRecreated, deletionId, deletedAt } = RecentDefinition.decode(
+    wireReader(bytes),
+  )
   const known = { command: readCommand(embedded<'Command'>(command)), changedAt: wireInteger(changedAt) }
   const deletion = deletionId ? { id: deletionId, changedAt: wireInteger(deletedAt ?? 0) } : undefined
-  state.recent.restore({ ...known, seen, isNew, isAnew, deletion })
+  state.recent.restore({ ...known, seen, isNew, isRecreated, deletion })
 }
 
 /** Returns the definition of the policy that a record names, if any. Throws if that policy does not exist. */

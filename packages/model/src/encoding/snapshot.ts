@@ -91,9 +91,9 @@ export function writeRecent({
   changedAt,
   seen,
   isNew,
-  isAnew,
+  isRecreated,
 }: RecentDefinition): Written<'RecentDefinition'> {
-  return { command: writeCommand(command), changedAt, seen: [...seen], isNew, isAnew }
+  return { command: writeCommand(command), changedAt, seen: [...seen], isNew, isRecreated }
 }
 
 /** The state hash omits the deletion, because older nodes do not record it. */

@@ -2716,8 +2716,8 @@ export namespace warren {
             /** NodeUp version. */
             version: string;
 
-            /** NodeUp hears. */
-            hears: warren.metadata.HeardNode.$Properties[];
+            /** NodeUp reachableNodes. */
+            reachableNodes: warren.metadata.NodeIncarnation.$Properties[];
 
             /** NodeUp featureFlags. */
             featureFlags: string[];
@@ -2772,8 +2772,8 @@ export namespace warren {
                 /** NodeUp version */
                 version?: (string|null);
 
-                /** NodeUp hears */
-                hears?: (warren.metadata.HeardNode.$Properties[]|null);
+                /** NodeUp reachableNodes */
+                reachableNodes?: (warren.metadata.NodeIncarnation.$Properties[]|null);
 
                 /** NodeUp featureFlags */
                 featureFlags?: (string[]|null);
@@ -2787,74 +2787,74 @@ export namespace warren {
         }
 
         /**
-         * Properties of a HeardNode.
-         * @deprecated Use warren.metadata.HeardNode.$Properties instead.
+         * Properties of a NodeIncarnation.
+         * @deprecated Use warren.metadata.NodeIncarnation.$Properties instead.
          */
-        interface IHeardNode extends warren.metadata.HeardNode.$Properties {
+        interface INodeIncarnation extends warren.metadata.NodeIncarnation.$Properties {
         }
 
-        /** Represents a HeardNode. */
-        class HeardNode {
+        /** Represents a NodeIncarnation. */
+        class NodeIncarnation {
 
             /**
-             * Constructs a new HeardNode.
+             * Constructs a new NodeIncarnation.
              * @param [properties] Properties to set
              */
-            constructor(properties?: warren.metadata.HeardNode.$Properties);
+            constructor(properties?: warren.metadata.NodeIncarnation.$Properties);
 
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /** HeardNode node. */
+            /** NodeIncarnation node. */
             node: string;
 
-            /** HeardNode incarnation. */
+            /** NodeIncarnation incarnation. */
             incarnation: (number|Long);
 
             /**
-             * Creates a new HeardNode instance using the specified properties.
+             * Creates a new NodeIncarnation instance using the specified properties.
              * @param [properties] Properties to set
-             * @returns HeardNode instance
+             * @returns NodeIncarnation instance
              */
-            static create(properties: warren.metadata.HeardNode.$Shape): warren.metadata.HeardNode & warren.metadata.HeardNode.$Shape;
-            static create(properties?: warren.metadata.HeardNode.$Properties): warren.metadata.HeardNode;
+            static create(properties: warren.metadata.NodeIncarnation.$Shape): warren.metadata.NodeIncarnation & warren.metadata.NodeIncarnation.$Shape;
+            static create(properties?: warren.metadata.NodeIncarnation.$Properties): warren.metadata.NodeIncarnation;
 
             /**
-             * Encodes the specified HeardNode message. Does not implicitly {@link warren.metadata.HeardNode.verify|verify} messages.
-             * @param message HeardNode message or plain object to encode
+             * Encodes the specified NodeIncarnation message. Does not implicitly {@link warren.metadata.NodeIncarnation.verify|verify} messages.
+             * @param message NodeIncarnation message or plain object to encode
              * @param [writer] Writer to encode to
              * @returns Writer
              */
-            static encode(message: warren.metadata.HeardNode.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+            static encode(message: warren.metadata.NodeIncarnation.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
 
             /**
-             * Decodes a HeardNode message from the specified reader or buffer.
+             * Decodes a NodeIncarnation message from the specified reader or buffer.
              * @param reader Reader or buffer to decode from
              * @param [length] Message length if known beforehand
-             * @returns {warren.metadata.HeardNode & warren.metadata.HeardNode.$Shape} HeardNode
+             * @returns {warren.metadata.NodeIncarnation & warren.metadata.NodeIncarnation.$Shape} NodeIncarnation
              * @throws {Error} If the payload is not a reader or valid buffer
              * @throws {$protobuf.util.ProtocolError} If required fields are missing
              */
-            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): warren.metadata.HeardNode & warren.metadata.HeardNode.$Shape;
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): warren.metadata.NodeIncarnation & warren.metadata.NodeIncarnation.$Shape;
         }
 
-        namespace HeardNode {
+        namespace NodeIncarnation {
 
-            /** Properties of a HeardNode. */
+            /** Properties of a NodeIncarnation. */
             interface $Properties {
 
-                /** HeardNode node */
+                /** NodeIncarnation node */
                 node?: (string|null);
 
-                /** HeardNode incarnation */
+                /** NodeIncarnation incarnation */
                 incarnation?: (number|Long|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
 
-            /** Shape of a HeardNode. */
-            type $Shape = warren.metadata.HeardNode.$Properties;
+            /** Shape of a NodeIncarnation. */
+            type $Shape = warren.metadata.NodeIncarnation.$Properties;
         }
 
         /**
@@ -3629,7 +3629,7 @@ export namespace warren {
             takesOver: boolean;
 
             /** StartLineage apart. */
-            apart: warren.metadata.HeardNode.$Properties[];
+            apart: warren.metadata.NodeIncarnation.$Properties[];
 
             /**
              * Creates a new StartLineage instance using the specified properties.
@@ -3676,7 +3676,7 @@ export namespace warren {
                 takesOver?: (boolean|null);
 
                 /** StartLineage apart */
-                apart?: (warren.metadata.HeardNode.$Properties[]|null);
+                apart?: (warren.metadata.NodeIncarnation.$Properties[]|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -3711,11 +3711,11 @@ export namespace warren {
             /** MergeDefinition seen. */
             seen: string[];
 
-            /** MergeDefinition isAnew. */
-            isAnew: boolean;
+            /** MergeDefinition isRecreated. */
+            isRecreated: boolean;
 
             /** MergeDefinition side. */
-            side: warren.metadata.HeardNode.$Properties[];
+            side: warren.metadata.NodeIncarnation.$Properties[];
 
             /**
              * Creates a new MergeDefinition instance using the specified properties.
@@ -3755,11 +3755,11 @@ export namespace warren {
                 /** MergeDefinition seen */
                 seen?: (string[]|null);
 
-                /** MergeDefinition isAnew */
-                isAnew?: (boolean|null);
+                /** MergeDefinition isRecreated */
+                isRecreated?: (boolean|null);
 
                 /** MergeDefinition side */
-                side?: (warren.metadata.HeardNode.$Properties[]|null);
+                side?: (warren.metadata.NodeIncarnation.$Properties[]|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -3769,8 +3769,8 @@ export namespace warren {
             type $Shape = {
               command?: warren.metadata.Command.$Shape|null;
               seen?: string[]|null;
-              isAnew?: boolean|null;
-              side?: warren.metadata.HeardNode.$Shape[]|null;
+              isRecreated?: boolean|null;
+              side?: warren.metadata.NodeIncarnation.$Shape[]|null;
               $unknowns?: Uint8Array[];
             };
         }
@@ -3875,7 +3875,7 @@ export namespace warren {
             node: string;
 
             /** Lineage apart. */
-            apart: warren.metadata.HeardNode.$Properties[];
+            apart: warren.metadata.NodeIncarnation.$Properties[];
 
             /**
              * Creates a new Lineage instance using the specified properties.
@@ -3919,7 +3919,7 @@ export namespace warren {
                 node?: (string|null);
 
                 /** Lineage apart */
-                apart?: (warren.metadata.HeardNode.$Properties[]|null);
+                apart?: (warren.metadata.NodeIncarnation.$Properties[]|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -4151,8 +4151,8 @@ export namespace warren {
             /** RecentDefinition isNew. */
             isNew: boolean;
 
-            /** RecentDefinition isAnew. */
-            isAnew: boolean;
+            /** RecentDefinition isRecreated. */
+            isRecreated: boolean;
 
             /** RecentDefinition seen. */
             seen: string[];
@@ -4204,8 +4204,8 @@ export namespace warren {
                 /** RecentDefinition isNew */
                 isNew?: (boolean|null);
 
-                /** RecentDefinition isAnew */
-                isAnew?: (boolean|null);
+                /** RecentDefinition isRecreated */
+                isRecreated?: (boolean|null);
 
                 /** RecentDefinition seen */
                 seen?: (string[]|null);
@@ -4225,7 +4225,7 @@ export namespace warren {
               command?: warren.metadata.Command.$Shape|null;
               changedAt?: number|Long|null;
               isNew?: boolean|null;
-              isAnew?: boolean|null;
+              isRecreated?: boolean|null;
               seen?: string[]|null;
               deletionId?: string|null;
               deletedAt?: number|Long|null;

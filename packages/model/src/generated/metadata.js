@@ -6876,7 +6876,7 @@ export const warren = $root.warren = (() => {
              * @property {number|null} [clusterPort] NodeUp clusterPort
              * @property {number|null} [amqpPort] NodeUp amqpPort
              * @property {string|null} [version] NodeUp version
-             * @property {Array.<warren.metadata.HeardNode.$Properties>|null} [hears] NodeUp hears
+             * @property {Array.<warren.metadata.NodeIncarnation.$Properties>|null} [reachableNodes] NodeUp reachableNodes
              * @property {Array.<string>|null} [featureFlags] NodeUp featureFlags
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
@@ -6903,7 +6903,7 @@ export const warren = $root.warren = (() => {
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
             const NodeUp = function (properties) {
-                this.hears = [];
+                this.reachableNodes = [];
                 this.featureFlags = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
@@ -6960,12 +6960,12 @@ export const warren = $root.warren = (() => {
             NodeUp.prototype.version = "";
 
             /**
-             * NodeUp hears.
-             * @member {Array.<warren.metadata.HeardNode.$Properties>} hears
+             * NodeUp reachableNodes.
+             * @member {Array.<warren.metadata.NodeIncarnation.$Properties>} reachableNodes
              * @memberof warren.metadata.NodeUp
              * @instance
              */
-            NodeUp.prototype.hears = $util.emptyArray;
+            NodeUp.prototype.reachableNodes = $util.emptyArray;
 
             /**
              * NodeUp featureFlags.
@@ -7019,9 +7019,9 @@ export const warren = $root.warren = (() => {
                     writer.uint32(/* id 5, wireType 0 =*/40).uint32(message.amqpPort);
                 if (message.version != null && $Object.hasOwnProperty.call(message, "version") && message.version !== "")
                     writer.uint32(/* id 6, wireType 2 =*/50).string(message.version);
-                if (message.hears != null && message.hears.length)
-                    for (let i = 0; i < message.hears.length; ++i)
-                        $root.warren.metadata.HeardNode.encode(message.hears[i], writer.uint32(/* id 7, wireType 2 =*/58).fork(), _depth + 1).ldelim();
+                if (message.reachableNodes != null && message.reachableNodes.length)
+                    for (let i = 0; i < message.reachableNodes.length; ++i)
+                        $root.warren.metadata.NodeIncarnation.encode(message.reachableNodes[i], writer.uint32(/* id 7, wireType 2 =*/58).fork(), _depth + 1).ldelim();
                 if (message.featureFlags != null && message.featureFlags.length)
                     for (let i = 0; i < message.featureFlags.length; ++i)
                         writer.uint32(/* id 8, wireType 2 =*/66).string(message.featureFlags[i]);
@@ -7126,9 +7126,9 @@ export const warren = $root.warren = (() => {
                     case 7: {
                             if (wireType !== 2)
                                 break;
-                            if (!(message.hears && message.hears.length))
-                                message.hears = [];
-                            message.hears.push($root.warren.metadata.HeardNode.decode(reader, reader.size(), $undefined, _depth + 1));
+                            if (!(message.reachableNodes && message.reachableNodes.length))
+                                message.reachableNodes = [];
+                            message.reachableNodes.push($root.warren.metadata.NodeIncarnation.decode(reader, reader.size(), $undefined, _depth + 1));
                             continue;
                         }
                     case 8: {
@@ -7159,38 +7159,38 @@ export const warren = $root.warren = (() => {
             return NodeUp;
         })();
 
-        metadata.HeardNode = (function() {
+        metadata.NodeIncarnation = (function() {
 
             /**
-             * Properties of a HeardNode.
-             * @typedef {Object} warren.metadata.HeardNode.$Properties
-             * @property {string|null} [node] HeardNode node
-             * @property {number|Long|null} [incarnation] HeardNode incarnation
+             * Properties of a NodeIncarnation.
+             * @typedef {Object} warren.metadata.NodeIncarnation.$Properties
+             * @property {string|null} [node] NodeIncarnation node
+             * @property {number|Long|null} [incarnation] NodeIncarnation incarnation
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
             /**
-             * Properties of a HeardNode.
+             * Properties of a NodeIncarnation.
              * @memberof warren.metadata
-             * @interface IHeardNode
-             * @augments warren.metadata.HeardNode.$Properties
-             * @deprecated Use warren.metadata.HeardNode.$Properties instead.
+             * @interface INodeIncarnation
+             * @augments warren.metadata.NodeIncarnation.$Properties
+             * @deprecated Use warren.metadata.NodeIncarnation.$Properties instead.
              */
 
             /**
-             * Shape of a HeardNode.
-             * @typedef {warren.metadata.HeardNode.$Properties} warren.metadata.HeardNode.$Shape
+             * Shape of a NodeIncarnation.
+             * @typedef {warren.metadata.NodeIncarnation.$Properties} warren.metadata.NodeIncarnation.$Shape
              */
 
             /**
-             * Constructs a new HeardNode.
+             * Constructs a new NodeIncarnation.
              * @memberof warren.metadata
-             * @classdesc Represents a HeardNode.
+             * @classdesc Represents a NodeIncarnation.
              * @constructor
-             * @param {warren.metadata.HeardNode.$Properties=} [properties] Properties to set
+             * @param {warren.metadata.NodeIncarnation.$Properties=} [properties] Properties to set
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
-            const HeardNode = function (properties) {
+            const NodeIncarnation = function (properties) {
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -7198,47 +7198,47 @@ export const warren = $root.warren = (() => {
             };
 
             /**
-             * HeardNode node.
+             * NodeIncarnation node.
              * @member {string} node
-             * @memberof warren.metadata.HeardNode
+             * @memberof warren.metadata.NodeIncarnation
              * @instance
              */
-            HeardNode.prototype.node = "";
+            NodeIncarnation.prototype.node = "";
 
             /**
-             * HeardNode incarnation.
+             * NodeIncarnation incarnation.
              * @member {number|Long} incarnation
-             * @memberof warren.metadata.HeardNode
+             * @memberof warren.metadata.NodeIncarnation
              * @instance
              */
-            HeardNode.prototype.incarnation = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            NodeIncarnation.prototype.incarnation = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
 
             /**
-             * Creates a new HeardNode instance using the specified properties.
+             * Creates a new NodeIncarnation instance using the specified properties.
              * @function create
-             * @memberof warren.metadata.HeardNode
+             * @memberof warren.metadata.NodeIncarnation
              * @static
-             * @param {warren.metadata.HeardNode.$Properties=} [properties] Properties to set
-             * @returns {warren.metadata.HeardNode} HeardNode instance
+             * @param {warren.metadata.NodeIncarnation.$Properties=} [properties] Properties to set
+             * @returns {warren.metadata.NodeIncarnation} NodeIncarnation instance
              * @type {{
-             *   (properties: warren.metadata.HeardNode.$Shape): warren.metadata.HeardNode & warren.metadata.HeardNode.$Shape;
-             *   (properties?: warren.metadata.HeardNode.$Properties): warren.metadata.HeardNode;
+             *   (properties: warren.metadata.NodeIncarnation.$Shape): warren.metadata.NodeIncarnation & warren.metadata.NodeIncarnation.$Shape;
+             *   (properties?: warren.metadata.NodeIncarnation.$Properties): warren.metadata.NodeIncarnation;
              * }}
              */
-            HeardNode.create = function(properties) {
-                return new HeardNode(properties);
+            NodeIncarnation.create = function(properties) {
+                return new NodeIncarnation(properties);
             };
 
             /**
-             * Encodes the specified HeardNode message. Does not implicitly {@link warren.metadata.HeardNode.verify|verify} messages.
+             * Encodes the specified NodeIncarnation message. Does not implicitly {@link warren.metadata.NodeIncarnation.verify|verify} messages.
              * @function encode
-             * @memberof warren.metadata.HeardNode
+             * @memberof warren.metadata.NodeIncarnation
              * @static
-             * @param {warren.metadata.HeardNode.$Properties} message HeardNode message or plain object to encode
+             * @param {warren.metadata.NodeIncarnation.$Properties} message NodeIncarnation message or plain object to encode
              * @param {$protobuf.Writer} [writer] Writer to encode to
              * @returns {$protobuf.Writer} Writer
              */
-            HeardNode.encode = function (message, writer, _depth) {
+            NodeIncarnation.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
                 if (_depth === $undefined)
@@ -7256,17 +7256,17 @@ export const warren = $root.warren = (() => {
             };
 
             /**
-             * Decodes a HeardNode message from the specified reader or buffer.
+             * Decodes a NodeIncarnation message from the specified reader or buffer.
              * @function decode
-             * @memberof warren.metadata.HeardNode
+             * @memberof warren.metadata.NodeIncarnation
              * @static
              * @param {$protobuf.Reader|Uint8Array} reader Reader or buffer to decode from
              * @param {number} [length] Message length if known beforehand
-             * @returns {warren.metadata.HeardNode & warren.metadata.HeardNode.$Shape} HeardNode
+             * @returns {warren.metadata.NodeIncarnation & warren.metadata.NodeIncarnation.$Shape} NodeIncarnation
              * @throws {Error} If the payload is not a reader or valid buffer
              * @throws {$protobuf.util.ProtocolError} If required fields are missing
              */
-            HeardNode.decode = function (reader, length, _end, _depth, _target) {
+            NodeIncarnation.decode = function (reader, length, _end, _depth, _target) {
                 if (!(reader instanceof $Reader))
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
@@ -7283,7 +7283,7 @@ export const warren = $root.warren = (() => {
                     length = reader.len;
                     reader.len = end;
                 }
-                message = _target || new $root.warren.metadata.HeardNode();
+                message = _target || new $root.warren.metadata.NodeIncarnation();
                 while (reader.pos < end) {
                     let start = reader.pos;
                     let tag = reader.tag();
@@ -7328,7 +7328,7 @@ export const warren = $root.warren = (() => {
                 return message;
             };
 
-            return HeardNode;
+            return NodeIncarnation;
         })();
 
         metadata.NodeDown = (function() {
@@ -9171,7 +9171,7 @@ export const warren = $root.warren = (() => {
              * @property {string|null} [node] StartLineage node
              * @property {Array.<string>|null} [forgotten] StartLineage forgotten
              * @property {boolean|null} [takesOver] StartLineage takesOver
-             * @property {Array.<warren.metadata.HeardNode.$Properties>|null} [apart] StartLineage apart
+             * @property {Array.<warren.metadata.NodeIncarnation.$Properties>|null} [apart] StartLineage apart
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -9239,7 +9239,7 @@ export const warren = $root.warren = (() => {
 
             /**
              * StartLineage apart.
-             * @member {Array.<warren.metadata.HeardNode.$Properties>} apart
+             * @member {Array.<warren.metadata.NodeIncarnation.$Properties>} apart
              * @memberof warren.metadata.StartLineage
              * @instance
              */
@@ -9288,7 +9288,7 @@ export const warren = $root.warren = (() => {
                     writer.uint32(/* id 4, wireType 0 =*/32).bool(message.takesOver);
                 if (message.apart != null && message.apart.length)
                     for (let i = 0; i < message.apart.length; ++i)
-                        $root.warren.metadata.HeardNode.encode(message.apart[i], writer.uint32(/* id 5, wireType 2 =*/42).fork(), _depth + 1).ldelim();
+                        $root.warren.metadata.NodeIncarnation.encode(message.apart[i], writer.uint32(/* id 5, wireType 2 =*/42).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -9373,7 +9373,7 @@ export const warren = $root.warren = (() => {
                                 break;
                             if (!(message.apart && message.apart.length))
                                 message.apart = [];
-                            message.apart.push($root.warren.metadata.HeardNode.decode(reader, reader.size(), $undefined, _depth + 1));
+                            message.apart.push($root.warren.metadata.NodeIncarnation.decode(reader, reader.size(), $undefined, _depth + 1));
                             continue;
                         }
                     }
@@ -9403,8 +9403,8 @@ export const warren = $root.warren = (() => {
              * @typedef {Object} warren.metadata.MergeDefinition.$Properties
              * @property {warren.metadata.Command.$Properties|null} [command] MergeDefinition command
              * @property {Array.<string>|null} [seen] MergeDefinition seen
-             * @property {boolean|null} [isAnew] MergeDefinition isAnew
-             * @property {Array.<warren.metadata.HeardNode.$Properties>|null} [side] MergeDefinition side
+             * @property {boolean|null} [isRecreated] MergeDefinition isRecreated
+             * @property {Array.<warren.metadata.NodeIncarnation.$Properties>|null} [side] MergeDefinition side
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -9421,8 +9421,8 @@ export const warren = $root.warren = (() => {
              * @typedef {{
              *   command?: warren.metadata.Command.$Shape|null;
              *   seen?: Array.<string>|null;
-             *   isAnew?: boolean|null;
-             *   side?: Array.<warren.metadata.HeardNode.$Shape>|null;
+             *   isRecreated?: boolean|null;
+             *   side?: Array.<warren.metadata.NodeIncarnation.$Shape>|null;
              *   $unknowns?: Array.<Uint8Array>;
              * }} warren.metadata.MergeDefinition.$Shape
              */
@@ -9461,16 +9461,16 @@ export const warren = $root.warren = (() => {
             MergeDefinition.prototype.seen = $util.emptyArray;
 
             /**
-             * MergeDefinition isAnew.
-             * @member {boolean} isAnew
+             * MergeDefinition isRecreated.
+             * @member {boolean} isRecreated
              * @memberof warren.metadata.MergeDefinition
              * @instance
              */
-            MergeDefinition.prototype.isAnew = false;
+            MergeDefinition.prototype.isRecreated = false;
 
             /**
              * MergeDefinition side.
-             * @member {Array.<warren.metadata.HeardNode.$Properties>} side
+             * @member {Array.<warren.metadata.NodeIncarnation.$Properties>} side
              * @memberof warren.metadata.MergeDefinition
              * @instance
              */
@@ -9513,11 +9513,11 @@ export const warren = $root.warren = (() => {
                 if (message.seen != null && message.seen.length)
                     for (let i = 0; i < message.seen.length; ++i)
                         writer.uint32(/* id 2, wireType 2 =*/18).string(message.seen[i]);
-                if (message.isAnew != null && $Object.hasOwnProperty.call(message, "isAnew") && message.isAnew !== false)
-                    writer.uint32(/* id 3, wireType 0 =*/24).bool(message.isAnew);
+                if (message.isRecreated != null && $Object.hasOwnProperty.call(message, "isRecreated") && message.isRecreated !== false)
+                    writer.uint32(/* id 3, wireType 0 =*/24).bool(message.isRecreated);
                 if (message.side != null && message.side.length)
                     for (let i = 0; i < message.side.length; ++i)
-                        $root.warren.metadata.HeardNode.encode(message.side[i], writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
+                        $root.warren.metadata.NodeIncarnation.encode(message.side[i], writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -9580,9 +9580,9 @@ export const warren = $root.warren = (() => {
                             if (wireType !== 0)
                                 break;
                             if (value = reader.bool())
-                                message.isAnew = value;
+                                message.isRecreated = value;
                             else
-                                delete message.isAnew;
+                                delete message.isRecreated;
                             continue;
                         }
                     case 4: {
@@ -9590,7 +9590,7 @@ export const warren = $root.warren = (() => {
                                 break;
                             if (!(message.side && message.side.length))
                                 message.side = [];
-                            message.side.push($root.warren.metadata.HeardNode.decode(reader, reader.size(), $undefined, _depth + 1));
+                            message.side.push($root.warren.metadata.NodeIncarnation.decode(reader, reader.size(), $undefined, _depth + 1));
                             continue;
                         }
                     }
@@ -9800,7 +9800,7 @@ export const warren = $root.warren = (() => {
              * @property {number|Long|null} [lineage] Lineage lineage
              * @property {number|Long|null} [since] Lineage since
              * @property {string|null} [node] Lineage node
-             * @property {Array.<warren.metadata.HeardNode.$Properties>|null} [apart] Lineage apart
+             * @property {Array.<warren.metadata.NodeIncarnation.$Properties>|null} [apart] Lineage apart
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -9859,7 +9859,7 @@ export const warren = $root.warren = (() => {
 
             /**
              * Lineage apart.
-             * @member {Array.<warren.metadata.HeardNode.$Properties>} apart
+             * @member {Array.<warren.metadata.NodeIncarnation.$Properties>} apart
              * @memberof warren.metadata.Lineage
              * @instance
              */
@@ -9905,7 +9905,7 @@ export const warren = $root.warren = (() => {
                     writer.uint32(/* id 3, wireType 2 =*/26).string(message.node);
                 if (message.apart != null && message.apart.length)
                     for (let i = 0; i < message.apart.length; ++i)
-                        $root.warren.metadata.HeardNode.encode(message.apart[i], writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
+                        $root.warren.metadata.NodeIncarnation.encode(message.apart[i], writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -9982,7 +9982,7 @@ export const warren = $root.warren = (() => {
                                 break;
                             if (!(message.apart && message.apart.length))
                                 message.apart = [];
-                            message.apart.push($root.warren.metadata.HeardNode.decode(reader, reader.size(), $undefined, _depth + 1));
+                            message.apart.push($root.warren.metadata.NodeIncarnation.decode(reader, reader.size(), $undefined, _depth + 1));
                             continue;
                         }
                     }
@@ -10568,7 +10568,7 @@ export const warren = $root.warren = (() => {
              * @property {warren.metadata.Command.$Properties|null} [command] RecentDefinition command
              * @property {number|Long|null} [changedAt] RecentDefinition changedAt
              * @property {boolean|null} [isNew] RecentDefinition isNew
-             * @property {boolean|null} [isAnew] RecentDefinition isAnew
+             * @property {boolean|null} [isRecreated] RecentDefinition isRecreated
              * @property {Array.<string>|null} [seen] RecentDefinition seen
              * @property {string|null} [deletionId] RecentDefinition deletionId
              * @property {number|Long|null} [deletedAt] RecentDefinition deletedAt
@@ -10589,7 +10589,7 @@ export const warren = $root.warren = (() => {
              *   command?: warren.metadata.Command.$Shape|null;
              *   changedAt?: number|Long|null;
              *   isNew?: boolean|null;
-             *   isAnew?: boolean|null;
+             *   isRecreated?: boolean|null;
              *   seen?: Array.<string>|null;
              *   deletionId?: string|null;
              *   deletedAt?: number|Long|null;
@@ -10638,12 +10638,12 @@ export const warren = $root.warren = (() => {
             RecentDefinition.prototype.isNew = false;
 
             /**
-             * RecentDefinition isAnew.
-             * @member {boolean} isAnew
+             * RecentDefinition isRecreated.
+             * @member {boolean} isRecreated
              * @memberof warren.metadata.RecentDefinition
              * @instance
              */
-            RecentDefinition.prototype.isAnew = false;
+            RecentDefinition.prototype.isRecreated = false;
 
             /**
              * RecentDefinition seen.
@@ -10722,8 +10722,8 @@ export const warren = $root.warren = (() => {
                     writer.uint32(/* id 2, wireType 0 =*/16).uint64(message.changedAt);
                 if (message.isNew != null && $Object.hasOwnProperty.call(message, "isNew") && message.isNew !== false)
                     writer.uint32(/* id 3, wireType 0 =*/24).bool(message.isNew);
-                if (message.isAnew != null && $Object.hasOwnProperty.call(message, "isAnew") && message.isAnew !== false)
-                    writer.uint32(/* id 4, wireType 0 =*/32).bool(message.isAnew);
+                if (message.isRecreated != null && $Object.hasOwnProperty.call(message, "isRecreated") && message.isRecreated !== false)
+                    writer.uint32(/* id 4, wireType 0 =*/32).bool(message.isRecreated);
                 if (message.seen != null && message.seen.length)
                     for (let i = 0; i < message.seen.length; ++i)
                         writer.uint32(/* id 5, wireType 2 =*/42).string(message.seen[i]);
@@ -10803,9 +10803,9 @@ export const warren = $root.warren = (() => {
                             if (wireType !== 0)
                                 break;
                             if (value = reader.bool())
-                                message.isAnew = value;
+                                message.isRecreated = value;
                             else
-                                delete message.isAnew;
+                                delete message.isRecreated;
                             continue;
                         }
                     case 5: {

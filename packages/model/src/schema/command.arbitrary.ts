@@ -187,7 +187,9 @@ const nodeCommands: fc.Arbitrary<Command>[] = [
     .map(([id, name]): Command => ({ kind: 'renameMember', id, name: name as NodeName })),
   fc
     .tuple(nodes, incarnations, fc.subarray([hare, mole, vole]), incarnations)
-    .map(([node, incarnation, hears, heard]) => nodeUp(node, incarnation, hears, heard)),
+    .map(([node, incarnation, reachableNodes, peerIncarnation]) =>
+      nodeUp(node, incarnation, reachableNodes, peerIncarnation),
+    ),
   fc.tuple(nodes, incarnations, flags).map(([node, incarnation, more]) => ({ ...nodeUp(node, incarnation), ...more })),
   fc.tuple(nodes, incarnations).map(([node, incarnation]) => nodeDown(node, incarnation)),
   fc
@@ -235,7 +237,13 @@ const nodeCommands: fc.Arbitrary<Command>[] = [
 const sides = nodes.map((node) => [{ node, incarnation: 2 as Incarnation }])
 const mergeCommand: fc.Arbitrary<Command> = fc
   .tuple(fc.oneof(...topologyCommands, ...operatorCommands, policyCommand), fc.nat(3), fc.boolean(), sides)
-  .map(([command, seen, isAnew, side]) => ({ kind: 'mergeDefinition', command, seen: [`${seen}`], isAnew, side }))
+  .map(([command, seen, isRecreated, side]) => ({
+    kind: 'mergeDefinition',
+    command,
+    seen: [`${seen}`],
+    isRecreated,
+    side,
+  }))
 
 /** Commands about exchanges, queues and bindings twice as often as the others. */
 export const anyCommand: fc.Arbitrary<Command> = fc.oneof(

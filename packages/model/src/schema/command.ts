@@ -19,8 +19,8 @@ import type {
 import type {
   BindingRecord,
   FormerQueue,
-  HeardNode,
   MemberRole,
+  NodeIncarnation,
   ParameterRecord,
   PermissionRecord,
   QueueRecord,
@@ -259,7 +259,7 @@ export interface NodeUp {
   readonly amqpPort: number
   readonly version: string
   /** The incarnations that the node can reach, which prove that the cluster was not completely down. */
-  readonly hears: readonly HeardNode[]
+  readonly reachableNodes: readonly NodeIncarnation[]
   /** The flags that the node supports. */
   readonly featureFlags?: readonly string[]
 }
@@ -309,7 +309,7 @@ export interface StartLineage {
   /** Set by force_boot. The node then leads every down queue that it once had in sync. */
   readonly takesOver?: boolean
   /** The disc members that may continue in another lineage, with their incarnations. */
-  readonly apart?: readonly HeardNode[]
+  readonly apart?: readonly NodeIncarnation[]
 }
 
 /** Repeats a change from the losing side of a partition. */
@@ -322,7 +322,7 @@ export interface MergeDefinition {
    * True if the losing side deleted and recreated the definition. The existing one is then deleted first, with its
    * dependents.
    */
-  readonly isAnew: boolean
+  readonly isRecreated: boolean
   /**
    * The incarnations that last ran on the losing side. A queue that still waits for one of them is unused on this side.
    */

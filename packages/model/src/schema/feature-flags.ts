@@ -40,7 +40,7 @@ export const REPLICA_SUCCESSION = stableFlag(
 )
 
 /** Older members do not report their applied index, so a proposer cannot wait for them. */
-export const SEEN_CHANGES_FLAG = 'seen_changes'
+export const VISIBLE_CHANGES_FLAG = 'seen_changes'
 export const MERGED_DEFINITIONS = stableFlag(
   'merged_definitions',
   'Definitions created on the losing side of a partition are merged afterwards',
@@ -75,7 +75,7 @@ export const DELAYED_EXCHANGE = stableFlag('delayed_exchange', 'The x-delayed-me
 export const DELAYED_RETRY = stableFlag('delayed_retry', 'Delayed retry of requeued messages, with backoff')
 
 /** Older members would refuse the policy keys, and apply other policies to the internal queues. */
-export const DROPPED_RETENTION = stableFlag('dropped_retention', 'Retention of dropped messages')
+export const KEEP_DROPPED = stableFlag('dropped_retention', 'Retention of dropped messages')
 
 /** Older members would deliver the messages of one group to several consumers. */
 export const MESSAGE_GROUPS = stableFlag('message_groups', 'Message groups, each delivered to one consumer at a time')
@@ -190,7 +190,7 @@ export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   OPERATOR_POLICIES,
   LOOK_AROUND,
   REPLICA_SUCCESSION,
-  stableFlag(SEEN_CHANGES_FLAG, 'A metadata change is confirmed once every node that serves clients has applied it'),
+  stableFlag(VISIBLE_CHANGES_FLAG, 'A metadata change is confirmed once every node that serves clients has applied it'),
   MERGED_DEFINITIONS,
   QUORUM_QUEUES,
   EXCHANGE_TYPES,
@@ -201,7 +201,7 @@ export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   SHOVELS,
   FEDERATION,
   DELAYED_RETRY,
-  DROPPED_RETENTION,
+  KEEP_DROPPED,
   MESSAGE_GROUPS,
   MESSAGE_GROUP_POLICY,
   DEDUPLICATION_EXCHANGE,

@@ -29,7 +29,7 @@ const DELAYED = 'amq.delayed.'
 /** The prefix of the queue in which an `x-transactional` exchange keeps messages and decisions. */
 const TRANSACTIONS = 'amq.transactions.'
 /** The prefix of the queue that stores another queue's dropped messages (dropped-queue.ts). */
-const RETENTION = 'amq.dropped.'
+const DROPPED_PREFIX = 'amq.dropped.'
 /** The prefix of the queues with a vhost's retained MQTT messages, and with the messages for a node's MQTT clients. */
 export const MQTT_QUEUE_PREFIX = 'amq.mqtt.'
 export const MQTT_RETAINED_QUEUE = `${MQTT_QUEUE_PREFIX}retained` as QueueName
@@ -89,14 +89,14 @@ export function isMqttQueue(name: string): boolean {
 
 /** True for an internal queue, which the broker declares for an exchange, for dropped messages or for MQTT. */
 export function isInternalQueue(name: string): boolean {
-  return isHistoryQueue(name) || isHoldingQueue(name) || name.startsWith(RETENTION) || isMqttQueue(name)
+  return isHistoryQueue(name) || isHoldingQueue(name) || name.startsWith(DROPPED_PREFIX) || isMqttQueue(name)
 }
 
 /** The exchange or queue that an internal queue serves, and whose permissions it takes. Undefined for other queues. */
 export function servedResource(
   name: string,
 ): { readonly kind: 'queue' | 'exchange'; readonly name: string } | undefined {
-  if (name.startsWith(RETENTION)) return { kind: 'queue', name: name.slice(RETENTION.length) }
+  if (name.startsWith(DROPPED_PREFIX)) return { kind: 'queue', name: name.slice(DROPPED_PREFIX.length) }
   if (isDelayQueue(name)) return { kind: 'exchange', name: name.slice(DELAYED.length) }
   if (isTransactionQueue(name)) return { kind: 'exchange', name: name.slice(TRANSACTIONS.length) }
   return isHistoryQueue(name) ? { kind: 'exchange', name: name.slice(HISTORY.length) } : undefined
@@ -109,10 +109,10 @@ export function internalQueueName({ type, name }: Pick<ExchangeRecord, 'type' | 
 }
 
 export function droppedQueueName(queue: QueueName): QueueName {
-  return `${RETENTION}${queue}` as QueueName
+  return `${DROPPED_PREFIX}${queue}` as QueueName
 }
 
 /** Returns the source queue of a queue of dropped messages, and undefined for any other queue. */
 export function retainedFrom(name: string): QueueName | undefined {
-  return name.startsWith(RETENTION) ? (name.slice(RETENTION.length) as QueueName) : undefined
+  return name.startsWith(DROPPED_PREFIX) ? (name.slice(DROPPED_PREFIX.length) as QueueName) : undefined
 }

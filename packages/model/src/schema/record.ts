@@ -316,11 +316,11 @@ export interface LineageRecord {
   /** The node that started the lineage. */
   readonly node: NodeId
   /** The disc members that may have continued in another lineage, with their incarnations. */
-  readonly apart?: readonly HeardNode[]
+  readonly apart?: readonly NodeIncarnation[]
 }
 
 /** One incarnation of a node. */
-export interface HeardNode {
+export interface NodeIncarnation {
   readonly node: NodeId
   readonly incarnation: Incarnation
 }

@@ -22,7 +22,7 @@ export interface RecentDefinition {
   /** True if the definition did not exist before the recorded changes. */
   readonly isNew: boolean
   /** True if the definition was deleted and recreated, which also deleted its dependents. */
-  readonly isAnew: boolean
+  readonly isRecreated: boolean
   /**
    * The identifier and the Raft index of a recreated user's last deletion, if known. Like `sharedUpTo`, it only affects
    * what a node proposes.
@@ -101,11 +101,11 @@ export class RecentDefinitions {
     const gone = bindings.flatMap((binding) => this.#definitions.get(binding)?.seen ?? [])
     for (const binding of bindings) this.#forget(binding)
     const isNew = known?.isNew ?? (makes(command) || isFleeting)
-    const wasDeleted = known !== undefined && (known.isAnew || deletes(known.command))
+    const wasDeleted = known !== undefined && (known.isRecreated || deletes(known.command))
     const before = [...gone, ...(known?.seen ?? [])].filter((name) => !seen.includes(name))
     const names = [...before, ...seen].slice(-SEEN_MAX)
     const deletion = known === undefined ? undefined : userDeletion(known, command)
-    this.#enter(key, { command, changedAt, seen: names, isNew, isAnew: wasDeleted && !deletes(command), deletion })
+    this.#enter(key, { command, changedAt, seen: names, isNew, isRecreated: wasDeleted && !deletes(command), deletion })
     const [oldest] = this.#fleeting.size > FLEETING_MAX ? this.#fleeting : []
     if (oldest !== undefined) this.#forget(oldest)
   }

@@ -167,7 +167,7 @@ class Connection implements ProtocolConnection, ConnectionSink, PacketHandler, C
       return
     }
     this.#broker.services.log.error(error.reason, { peer: this.#transport.facts.peerHost })
-    if (!error.isSilent) {
+    if (!error.delaysClose) {
       this.failed(toMqttError(error))
       return
     }

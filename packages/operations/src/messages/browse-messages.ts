@@ -183,7 +183,7 @@ export const findHolders = defineAction({
   run({ app }, { uid, indexes }) {
     const wanted = new Set(indexes)
     const found: [index: number, MessageHolder][] = []
-    app.clients.tellHeld(uid, ({ index, channelName, consumerTag, user, heldMs }) => {
+    app.clients.forEachUnacked(uid, ({ index, channelName, consumerTag, user, heldMs }) => {
       if (wanted.has(index))
         found.push([index, { channel: channelName, consumer_tag: consumerTag, user, held_ms: Math.round(heldMs) }])
     })

@@ -10,8 +10,8 @@ const MESSAGES = 10_000
 test('the search for the first match does not wait for a timer after each message that is read from disk', async () => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
   onTestFinished(() => void vi.useRealTimers())
-  const mover: Pick<MessageMover, 'hasRoom' | 'move'> = {
-    hasRoom: () => true,
+  const mover: Pick<MessageMover, 'hasCapacity' | 'move'> = {
+    hasCapacity: () => true,
     move: ({ index, done }) => {
       if (index === MESSAGES) done('moved')
       else setImmediate(() => done('skipped'))

@@ -146,7 +146,7 @@ export class MoveJob implements Job {
     const moved = this.#done + this.#inFlight
     if (rate !== undefined && moved >= ((Date.now() - this.#startedMs) / 1000) * rate) return false
     if (select.kind === 'first' && moved >= select.count) return this.#inFlight === 0 // Moves in flight may still fail.
-    return mover.hasRoom()
+    return mover.hasCapacity()
   }
 
   #isOver(): boolean {

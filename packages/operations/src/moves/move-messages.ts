@@ -34,7 +34,7 @@ export const moveMessages = defineQueueAction({
     if (problem !== undefined) return problem
     const { select } = input
     const user = context.user?.principal
-    const order = { ...input, user: user?.name, isLimited: user !== undefined && user.rights === undefined }
+    const order = { ...input, user: user?.name, isLimited: user !== undefined && user.permissions === undefined }
     const action = select.kind === 'first' && select.filter !== undefined ? startFilteredMove : startMove
     const started = await runOnQueue(context, action, queue, order)
     if (!started.ok) return started
@@ -83,7 +83,7 @@ async function startJob({ app, node }: Place, order: MoveOrder, uid: QueueUid): 
   const record = app.metadata.queueByUid(uid)
   if (record === undefined) return { refused: 'notLed' }
   if (order.isDryRun) return { forecast: await forecastMove(app, record, order) }
-  if (!app.jobs.hasRoom) return { refused: 'tooManyJobs' }
+  if (!app.jobs.hasCapacity) return { refused: 'tooManyJobs' }
   const { select } = order
   const { messagesReady = 0 } = app.ledQueue(record.uid)?.numbers ?? {}
   const total =

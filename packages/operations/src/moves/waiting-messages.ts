@@ -58,7 +58,7 @@ export const restoreDropped = defineQueueAction({
 })
 
 /** The result is the number of messages that became ready. */
-export const endPauses = defineQueueAction({
+export const endRetryDelays = defineQueueAction({
   name: 'endPauses',
   summary: 'End the retry delay of all delayed messages in a queue',
   input: NO_INPUT,

@@ -60,7 +60,7 @@ export class Jobs {
   #lastNumber = 0
 
   /** False if too many jobs are running. */
-  get hasRoom(): boolean {
+  get hasCapacity(): boolean {
     return this.#jobs.filter(isRunning).length < RUNNING_MAX
   }
 

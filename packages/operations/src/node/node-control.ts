@@ -121,7 +121,7 @@ export type ClientControl = Pick<
   | 'listLimitUsage'
   | 'listSessions'
   | 'closeConnection'
-  | 'tellHeld'
+  | 'forEachUnacked'
 >
 
 export interface ShovelControl {

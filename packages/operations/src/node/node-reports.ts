@@ -37,7 +37,7 @@ export interface LeaderQueueState {
   readonly numbers: QueueStatistics
   readonly trend: QueueTrend | undefined
   /** Messages wait, and no consumer has credit for one. */
-  readonly isHeldUp: boolean
+  readonly isStalled: boolean
   /** An exclusive or single active consumer receives all messages. */
   readonly isOneServed: boolean
   /** Messages that were damaged on disk, in the order of the queue. */
@@ -84,7 +84,7 @@ export type ListenerSnapshot = {
   readonly expiresAtMs?: number
 }
 
-export type KeptAside = {
+export type SalvageReport = {
   readonly vhost: string
   readonly queue: string
   /** The messages that have not been republished yet. */
@@ -155,7 +155,7 @@ export type NodeSnapshot = {
   /** An upper bound on the CPU time within each of those delays. For the remainder, the thread was not scheduled. */
   readonly loopDelayCpuMsBySecond: readonly number[]
   /** The messages that this node saved for republishing, as the losing side of a partition. */
-  readonly keptAside: readonly KeptAside[]
+  readonly keptAside: readonly SalvageReport[]
 }
 
 type LoginCounts = { readonly succeeded: number; readonly failed: number }

@@ -41,7 +41,7 @@ export class TakenMessages {
   }
 
   /** False if too many batches are unsettled. */
-  get hasRoom(): boolean {
+  get hasCapacity(): boolean {
     return this.#batches.size < BATCHES_MAX
   }
 

@@ -21,7 +21,7 @@ export type Holder = MessageHolder & { readonly messages: number }
 function localHolders(app: AppControl, uid: QueueUid): readonly Holder[] {
   const held = new Map<string, { -readonly [Field in keyof Holder]: Holder[Field] }>()
   let last: { -readonly [Field in keyof Holder]: Holder[Field] } | undefined
-  app.clients.tellHeld(uid, ({ channelName, consumerTag, user, heldMs }) => {
+  app.clients.forEachUnacked(uid, ({ channelName, consumerTag, user, heldMs }) => {
     // Deliveries are reported channel by channel, and most channels have one consumer.
     if (last?.channel !== channelName || last.consumer_tag !== consumerTag) {
       const key = JSON.stringify([channelName, consumerTag])

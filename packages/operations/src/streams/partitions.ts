@@ -37,7 +37,7 @@ export async function permitted(
     if (isAllowed()) continue
     // An authentication backend refuses what it has not looked up yet.
     await new Promise<void>((resolve) =>
-      principal.rights === undefined ? resolve() : principal.rights.settle(resolve),
+      principal.permissions === undefined ? resolve() : principal.permissions.settle(resolve),
     )
     if (!isAllowed()) return fail({ kind: 'accessRefused', entity: kind, name, vhost, user: principal.name })
   }

@@ -24,7 +24,7 @@ function delivery(tag: number, body: Buffer): Buffer {
   return target
 }
 
-function heard(chunks: readonly Buffer[]): { events: unknown[]; problem: string | undefined } {
+function dispatched(chunks: readonly Buffer[]): { events: unknown[]; problem: string | undefined } {
   const events: unknown[] = []
   const listener: ConnectionListener = {
     delivered: (tag, redelivered, buffer, start, bytes) =>
@@ -65,17 +65,17 @@ test('deliveries and settlements are heard the same wherever the octets are cut'
     { tag: 10, multiple: false, positive: false },
   ]
   for (let cut = 0; cut <= bytes.length; cut += 1) {
-    expect(heard([bytes.subarray(0, cut), bytes.subarray(cut)])).toEqual({ events: expected, problem: undefined })
+    expect(dispatched([bytes.subarray(0, cut), bytes.subarray(cut)])).toEqual({ events: expected, problem: undefined })
   }
 })
 
 test('a body of several frames is one delivery', () => {
   const body = Buffer.alloc(300_000, 'x')
-  expect(heard([delivery(1, body)]).events).toEqual([
+  expect(dispatched([delivery(1, body)]).events).toEqual([
     { tag: 1, redelivered: true, bytes: 300_000, start: 'x'.repeat(16) },
   ])
 })
 
 test('what is no AMQP is a problem in words', () => {
-  expect(heard([Buffer.from('HTTP/1.1 400 Bad Request\r\n\r\n')]).problem).toContain('FRAME_ERROR')
+  expect(dispatched([Buffer.from('HTTP/1.1 400 Bad Request\r\n\r\n')]).problem).toContain('FRAME_ERROR')
 })

@@ -9,7 +9,7 @@ export interface CreditSource {
   /** True if the consumer can accept one more message now. */
   hasCredit(): boolean
   /** The number of messages that the consumer can accept now, if known. */
-  room?(): number
+  availableCredit?(): number
 }
 
 export interface ConsumerRequest<Sink extends CreditSource> {
@@ -107,7 +107,7 @@ export class ConsumerGroups<Request extends ConsumerRequest<CreditSource>> {
       let consumer = group.cursor
       while (consumer !== undefined && total < max) {
         const next = consumer === last ? undefined : consumer.next
-        if (consumer.sink.hasCredit()) total += consumer.sink.room?.() ?? max
+        if (consumer.sink.hasCredit()) total += consumer.sink.availableCredit?.() ?? max
         else this.#unlink(group, consumer)
         consumer = next
       }

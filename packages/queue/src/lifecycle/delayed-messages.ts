@@ -9,9 +9,9 @@ import type { PriorityOf } from '../order/order-choice.ts'
 import type { ReadyOrder } from '../order/ready-order.ts'
 import { DueTimes } from './due-times.ts'
 import type { Ending, Endings } from './endings.ts'
-import type { HeldMessages } from './held-messages.ts'
 import { ReturnableMessages } from './returnable-messages.ts'
 import type { Returns } from './returns.ts'
+import type { StoredMessages } from './stored-messages.ts'
 
 /** Bounds the work of one `wake` call. */
 const WAKES_MAX = 4096
@@ -19,7 +19,7 @@ const WAKES_MAX = 4096
 interface Dependencies {
   readonly ready: ReadyOrder
   readonly endings: Endings
-  readonly held: HeldMessages
+  readonly held: StoredMessages
   readonly groups: GroupOrder | undefined
   readonly returns: Returns
 }
@@ -36,7 +36,7 @@ export class DelayedMessages {
   #tables: DelayTables | undefined = undefined
   /** True if the queue has no retry delay configured. Messages that are still delayed are then due at once. */
   isOver = false
-  /** The number of messages, earliest first, whose delay `endPauses` has cut short. */
+  /** The number of messages, earliest first, whose delay `endRetryDelays` has cut short. */
   #endedCount = 0
 
   constructor(dependencies: Dependencies) {
@@ -77,7 +77,7 @@ export class DelayedMessages {
   }
 
   /** Ends the delay of all delayed messages and returns their number. `wake` then makes them ready. */
-  endPauses(): number {
+  endRetryDelays(): number {
     this.#endedCount = this.size
     return this.size
   }

@@ -189,8 +189,8 @@ test('what is to be dead-lettered is held until its letter is safe', () => {
 })
 
 test('what comes back rests longer each time, and those behind it do not wait', () => {
-  const pauses = { type: 'all', firstMs: 100, longestMs: 250, multiplier: undefined } as const
-  const { machine, log, publish, consume, settle } = open({ returnsMax: 3, pauses })
+  const retryDelays = { type: 'all', firstMs: 100, longestMs: 250, multiplier: undefined } as const
+  const { machine, log, publish, consume, settle } = open({ returnsMax: 3, retryDelays })
   const consumer = consume(10)
   publish(2)
   machine.pump(10, 0)
@@ -209,9 +209,9 @@ test('what comes back rests longer each time, and those behind it do not wait', 
 })
 
 test('only what has failed rests, or only what was given back, where the rule says so', () => {
-  const pauses = { firstMs: 100, longestMs: 100, multiplier: undefined }
+  const retryDelays = { firstMs: 100, longestMs: 100, multiplier: undefined }
   for (const type of ['failed', 'returned'] as const) {
-    const { machine, publish, settle } = open({ returnsMax: 3, pauses: { ...pauses, type } })
+    const { machine, publish, settle } = open({ returnsMax: 3, retryDelays: { ...retryDelays, type } })
     publish(2)
     for (let left = 2; left > 0; left -= 1) machine.get(0)
     settle(1, 'requeue')
@@ -225,8 +225,8 @@ test('only what has failed rests, or only what was given back, where the rule sa
 })
 
 test('without the rule nothing rests any longer, and who takes one out need not wait', () => {
-  const pauses = { type: 'all', firstMs: 1000, longestMs: 1000, multiplier: 2 } as const
-  const { machine, log, publish, consume, settle } = open({ returnsMax: 3, pauses })
+  const retryDelays = { type: 'all', firstMs: 1000, longestMs: 1000, multiplier: 2 } as const
+  const { machine, log, publish, consume, settle } = open({ returnsMax: 3, retryDelays })
   publish(3)
   for (let left = 3; left > 0; left -= 1) {
     machine.get(0)

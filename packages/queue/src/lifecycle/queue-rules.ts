@@ -14,7 +14,7 @@ export interface QueueRules {
   /** The delivery limit: how often a message may be requeued. If undefined, requeues are not counted. */
   readonly returnsMax: number | undefined
   /** The retry delays. They apply only if requeues are counted. */
-  readonly pauses: RetryDelays | undefined
+  readonly retryDelays: RetryDelays | undefined
 }
 
 export const NO_RULES: QueueRules = {
@@ -24,7 +24,7 @@ export const NO_RULES: QueueRules = {
   isRefusing: false,
   isDeadLettering: false,
   returnsMax: undefined,
-  pauses: undefined,
+  retryDelays: undefined,
 }
 
 export interface RetryDelays {
@@ -40,9 +40,9 @@ export interface RetryDelays {
 }
 
 /** Returns the retry delay after `returns` requeues (at least one), or 0 for no delay. */
-export function retryDelayMs({ type, ...pauses }: RetryDelays, returns: number, isFailed: boolean): number {
+export function retryDelayMs({ type, ...retryDelays }: RetryDelays, returns: number, isFailed: boolean): number {
   if (type !== 'all' && (type === 'failed') !== isFailed) return 0
-  const { firstMs, longestMs, multiplier } = pauses
+  const { firstMs, longestMs, multiplier } = retryDelays
   const growth = multiplier === undefined ? returns : multiplier ** (returns - 1)
   return Math.min(firstMs * growth, longestMs)
 }

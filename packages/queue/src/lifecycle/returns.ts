@@ -16,7 +16,7 @@ export const TOO_OFTEN = -1
 export class Returns {
   /** The delivery limit. If undefined, requeues are not counted. */
   max: number | undefined = undefined
-  #pauses: RetryDelays | undefined = undefined
+  #retryDelays: RetryDelays | undefined = undefined
   readonly #host: ReturnsHost
   /** Has entries only for messages that were requeued. */
   readonly #counts = new NumberMap()
@@ -27,12 +27,12 @@ export class Returns {
 
   /** The maximum retry delay. */
   get longestMs(): number {
-    return this.#pauses?.longestMs ?? 0
+    return this.#retryDelays?.longestMs ?? 0
   }
 
-  applyRules({ returnsMax, pauses }: QueueRules): void {
+  applyRules({ returnsMax, retryDelays }: QueueRules): void {
     this.max = returnsMax
-    this.#pauses = pauses
+    this.#retryDelays = retryDelays
   }
 
   /** Returns the message's requeue count. */
@@ -50,7 +50,8 @@ export class Returns {
     if (this.max === undefined) return 0
     const returns = (this.#counts.get(index) ?? 0) + 1
     const isTooOften = returns > this.max
-    const delayMs = isTooOften || this.#pauses === undefined ? 0 : retryDelayMs(this.#pauses, returns, isFailed)
+    const delayMs =
+      isTooOften || this.#retryDelays === undefined ? 0 : retryDelayMs(this.#retryDelays, returns, isFailed)
     this.#counts.set(index, returns)
     this.#host.returned(index as LogIndex, returns, delayMs)
     return isTooOften ? TOO_OFTEN : delayMs

@@ -77,9 +77,9 @@ export class MirrorProgress {
   }
 
   /** The number of missing messages sent so far, or undefined if no fill is running. */
-  get filledCount(): number | undefined {
-    const isFilled = (this.#phase === 'filling' || this.#phase === 'closing') && this.#missing?.firsts[0] !== undefined
-    return isFilled ? this.#sentCount : undefined
+  get syncedCount(): number | undefined {
+    const isSyncing = (this.#phase === 'filling' || this.#phase === 'closing') && this.#missing?.firsts[0] !== undefined
+    return isSyncing ? this.#sentCount : undefined
   }
 
   /** The mirror has every message up to this index, as durably as required. */
@@ -116,10 +116,10 @@ export class MirrorProgress {
     this.#missing = undefined
   }
 
-  /** Records the live messages that the mirror lacks. They are sent if `isFilled`, and drained otherwise. */
-  compared(missing: IndexRuns, isFilled = true): void {
+  /** Records the live messages that the mirror lacks. They are sent if `shouldSync`, and drained otherwise. */
+  compared(missing: IndexRuns, shouldSync = true): void {
     if (this.#phase !== 'comparing') return
-    this.#phase = isFilled ? 'filling' : 'draining'
+    this.#phase = shouldSync ? 'filling' : 'draining'
     this.#owesSlice = false
     this.#isPaused = false
     this.#missing = missing
@@ -195,7 +195,7 @@ export class MirrorProgress {
   }
 
   /** Records that all missing messages were sent. */
-  filled(): void {
+  allSent(): void {
     if (this.#phase === 'filling') this.#phase = 'closing'
   }
 

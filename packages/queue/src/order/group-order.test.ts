@@ -11,7 +11,7 @@ interface Taker {
   readonly name: string
   credit: number
   hasCredit(): boolean
-  room(): number
+  availableCredit(): number
 }
 interface Request {
   readonly sink: Taker
@@ -52,7 +52,7 @@ class GroupedQueue {
   }
 
   consume(name: string, credit: number, noAck = false): QueueConsumer<Request> {
-    const sink = { name, credit, hasCredit: () => sink.credit > 0, room: () => sink.credit }
+    const sink = { name, credit, hasCredit: () => sink.credit > 0, availableCredit: () => sink.credit }
     const added = this.machine.addConsumer({ sink, noAck, exclusive: false, priority: 0 })
     if (!added.ok) throw new Error(added.error)
     return added.value
@@ -102,8 +102,8 @@ test('what comes back comes before the rest of its group, to whoever has the gro
 
 test('a group whose message rests waits for it', () => {
   const queue = new GroupedQueue()
-  const pauses = { type: 'all', firstMs: 10, longestMs: 10, multiplier: undefined } as const
-  queue.machine.applyRules({ ...NO_RULES, returnsMax: 5, pauses })
+  const retryDelays = { type: 'all', firstMs: 10, longestMs: 10, multiplier: undefined } as const
+  queue.machine.applyRules({ ...NO_RULES, returnsMax: 5, retryDelays })
   queue.consume('a', 5)
   queue.publish(7, 8)
   queue.pump()
@@ -116,8 +116,8 @@ test('a group whose message rests waits for it', () => {
 
 test('the room that a resting message leaves is for another group of that consumer', () => {
   const queue = new GroupedQueue()
-  const pauses = { type: 'all', firstMs: 10, longestMs: 10, multiplier: undefined } as const
-  queue.machine.applyRules({ ...NO_RULES, returnsMax: 5, pauses })
+  const retryDelays = { type: 'all', firstMs: 10, longestMs: 10, multiplier: undefined } as const
+  queue.machine.applyRules({ ...NO_RULES, returnsMax: 5, retryDelays })
   queue.consume('a', 2)
   queue.publish(7, 8, 7, 8)
   expect(queue.pump()).toBe('a1 a2')
@@ -206,7 +206,7 @@ const step = fc.oneof(
 const RULES: QueueRules = {
   ...NO_RULES,
   returnsMax: 3,
-  pauses: { type: 'failed', firstMs: 3, longestMs: 9, multiplier: undefined },
+  retryDelays: { type: 'failed', firstMs: 3, longestMs: 9, multiplier: undefined },
 }
 
 /** Who has what, as its consumers know it; and what is ready, as the queue says. */
@@ -219,7 +219,7 @@ function check(queue: GroupedQueue, groups: readonly number[], taken: ReadonlySe
     holders.set(key, consumer)
   }
   // Whoever has credit left could be given nothing.
-  const hasRoom = machine.consumers().filter(({ sink }) => sink.hasCredit())
+  const withCredit = machine.consumers().filter(({ sink }) => sink.hasCredit())
   const seen = new Set<number>()
   for (let index = 1; index <= groups.length; index += 1) {
     const key = groups[index - 1] as number
@@ -233,7 +233,7 @@ function check(queue: GroupedQueue, groups: readonly number[], taken: ReadonlySe
     seen.add(key)
     const isClosed = key !== 0 && (isPaused || [...taken].some((other) => groups[other - 1] === key))
     if (isClosed) continue
-    const takers = key === 0 || !isOut ? hasRoom : hasRoom.filter((consumer) => consumer === holders.get(key))
+    const takers = key === 0 || !isOut ? withCredit : withCredit.filter((consumer) => consumer === holders.get(key))
     expect(takers.length, `${index} of group ${key} waits, and could be taken`).toBe(0)
   }
 }

@@ -100,7 +100,10 @@ async function theirServer(accept: (call: ServerDuplexStream<Buffer, Buffer>) =>
   })
 }
 
-function ourStream(port: number, keepaliveMs = KEEPALIVE_MS): { readonly stream: LaneStream; readonly heard: Ended } {
+function ourStream(
+  port: number,
+  keepaliveMs = KEEPALIVE_MS,
+): { readonly stream: LaneStream; readonly received: Ended } {
   const session = connectSession({ address: { host: '127.0.0.1', clusterPort: port }, keepaliveMs })
   const stream = new LaneStream(session, {
     host: '127.0.0.1',
@@ -108,33 +111,33 @@ function ourStream(port: number, keepaliveMs = KEEPALIVE_MS): { readonly stream:
     messageBytesMax: MESSAGE_BYTES_MAX,
     isBorrowed: false,
   })
-  const heard: Ended = { messages: [], end: undefined }
+  const received: Ended = { messages: [], end: undefined }
   stream.listener = {
-    onMessage: (message) => heard.messages.push(message),
+    onMessage: (message) => received.messages.push(message),
     onEnd: (end) => {
-      expect(heard.end).toBeUndefined()
-      heard.end = end
+      expect(received.end).toBeUndefined()
+      received.end = end
     },
   }
   closing.push(() => stream.abort())
-  return { stream, heard }
+  return { stream, received }
 }
 
 function theirCall(
   port: number,
   path = PATH,
-): { readonly call: ClientDuplexStream<Buffer, Buffer>; readonly heard: Ended } {
+): { readonly call: ClientDuplexStream<Buffer, Buffer>; readonly received: Ended } {
   const client = new Client(`127.0.0.1:${port}`, credentials.createInsecure(), { 'grpc.use_local_subchannel_pool': 1 })
   const same = (bytes: Buffer) => bytes
   const call = client.makeBidiStreamRequest(path, same, same)
-  const heard: Ended = { messages: [], end: undefined }
-  call.on('data', (message: Buffer) => heard.messages.push(message))
+  const received: Ended = { messages: [], end: undefined }
+  call.on('data', (message: Buffer) => received.messages.push(message))
   call.on('error', () => undefined)
   call.on('status', ({ code, details }: StatusObject) => {
-    heard.end = { code, text: details }
+    received.end = { code, text: details }
   })
   closing.push(() => client.close())
-  return { call, heard }
+  return { call, received }
 }
 
 function echo(stream: ServerStream): void {
@@ -142,14 +145,14 @@ function echo(stream: ServerStream): void {
 }
 
 test("a client of gRPC's library has its messages answered by our server, small and large, and its status", async () => {
-  const { call, heard } = theirCall(await ourServer(echo))
+  const { call, received } = theirCall(await ourServer(echo))
   const messages = [Buffer.from('small'), LARGE, Buffer.alloc(0), Buffer.from('last')]
   for (const message of messages) call.write(message)
-  await until(() => heard.messages.length === messages.length, 'the answers')
-  expect(heard.messages.map((message, i) => message.equals(messages[i] ?? LARGE))).toEqual([true, true, true, true])
+  await until(() => received.messages.length === messages.length, 'the answers')
+  expect(received.messages.map((message, i) => message.equals(messages[i] ?? LARGE))).toEqual([true, true, true, true])
   call.end()
-  await until(() => heard.end !== undefined, 'the status')
-  expect(heard.end).toEqual({ code: status.OK, text: '' })
+  await until(() => received.end !== undefined, 'the status')
+  expect(received.end).toEqual({ code: status.OK, text: '' })
 })
 
 test("our lane has its messages answered by a server of gRPC's library, and its status", async () => {
@@ -157,14 +160,14 @@ test("our lane has its messages answered by a server of gRPC's library, and its 
     call.on('data', (message: Buffer) => call.write(message))
     call.on('end', () => call.end())
   })
-  const { stream, heard } = ourStream(port)
+  const { stream, received } = ourStream(port)
   const messages = [Buffer.from('small'), LARGE, Buffer.alloc(0), Buffer.from('last')]
   for (const message of messages) stream.send(message)
-  await until(() => heard.messages.length === messages.length, 'the answers')
-  expect(heard.messages.map((message, i) => message.equals(messages[i] ?? LARGE))).toEqual([true, true, true, true])
+  await until(() => received.messages.length === messages.length, 'the answers')
+  expect(received.messages.map((message, i) => message.equals(messages[i] ?? LARGE))).toEqual([true, true, true, true])
   stream.end()
-  await until(() => heard.end !== undefined, 'the status')
-  expect(heard.end).toEqual({ code: status.OK, text: 'OK' })
+  await until(() => received.end !== undefined, 'the status')
+  expect(received.end).toEqual({ code: status.OK, text: 'OK' })
 })
 
 test('why a stream ended is read at the other end, whichever library is there', async () => {
@@ -173,16 +176,16 @@ test('why a stream ended is read at the other end, whichever library is there', 
   const theirs = await theirServer((call) => {
     call.emit('error', Object.assign(new Error(), { code: status.UNAVAILABLE, details: NOT_HEADER_TEXT }))
   })
-  const ends = [theirCall(ours).heard, ourStream(ours).heard, ourStream(theirs).heard]
+  const ends = [theirCall(ours).received, ourStream(ours).received, ourStream(theirs).received]
   await until(() => ends.every(({ end }) => end !== undefined), 'the statuses')
   expect(ends.map(({ end }) => end)).toEqual(ends.map(() => ({ code: status.UNAVAILABLE, text: NOT_HEADER_TEXT })))
 })
 
 test('a method that nobody has is unimplemented, and what is no gRPC is told so by HTTP', async () => {
   const port = await ourServer(echo)
-  const { heard } = theirCall(port, '/test.Test/Other')
-  await until(() => heard.end !== undefined, 'the status')
-  expect(heard.end?.code).toBe(status.UNIMPLEMENTED)
+  const { received } = theirCall(port, '/test.Test/Other')
+  await until(() => received.end !== undefined, 'the status')
+  expect(received.end?.code).toBe(status.UNIMPLEMENTED)
   const session = connectSession({ address: { host: '127.0.0.1', clusterPort: port }, keepaliveMs: KEEPALIVE_MS })
   closing.push(() => session.destroy())
   const request = session.request({ ':path': PATH })
@@ -197,11 +200,11 @@ test('a method that nobody has is unimplemented, and what is no gRPC is told so 
 
 test('a message beyond what is taken ends its stream, at either end', async () => {
   const tooLarge = Buffer.alloc(MESSAGE_BYTES_MAX + 1)
-  const { call, heard } = theirCall(await ourServer(echo))
+  const { call, received } = theirCall(await ourServer(echo))
   call.write(tooLarge)
-  const { heard: ours } = ourStream(await theirServer((theirs) => theirs.write(tooLarge)))
-  await until(() => heard.end !== undefined && ours.end !== undefined, 'both ends')
-  expect([heard.end?.code, ours.end?.code]).toEqual([status.RESOURCE_EXHAUSTED, status.RESOURCE_EXHAUSTED])
+  const { received: ours } = ourStream(await theirServer((theirs) => theirs.write(tooLarge)))
+  await until(() => received.end !== undefined && ours.end !== undefined, 'both ends')
+  expect([received.end?.code, ours.end?.code]).toEqual([status.RESOURCE_EXHAUSTED, status.RESOURCE_EXHAUSTED])
 })
 
 test('a dialer that goes away ends the stream at the server, once', async () => {
@@ -209,13 +212,13 @@ test('a dialer that goes away ends the stream at the server, once', async () => 
   const port = await ourServer((stream) => {
     stream.listener = { onMessage: (message) => stream.send(message), onEnd: (end) => ends.push(end) }
   })
-  const { stream, heard } = ourStream(port)
+  const { stream, received } = ourStream(port)
   stream.send(Buffer.from('hello'))
-  await until(() => heard.messages.length === 1, 'the answer')
+  await until(() => received.messages.length === 1, 'the answer')
   stream.abort()
-  await until(() => ends.length > 0 && heard.end !== undefined, 'the end')
+  await until(() => ends.length > 0 && received.end !== undefined, 'the end')
   expect(ends).toEqual([{ code: status.CANCELLED, text: 'the other side is gone' }])
-  expect(heard.end?.code).toBe(status.CANCELLED)
+  expect(received.end?.code).toBe(status.CANCELLED)
 })
 
 test('a peer that takes the connection and answers nothing is found out by keepalive, at either end', async () => {
@@ -228,9 +231,9 @@ test('a peer that takes the connection and answers nothing is found out by keepa
       socket.write(frame(SETTINGS, 0, 0, Buffer.alloc(0)))
     }),
   )
-  const { heard } = ourStream(silent, keepaliveMs)
-  await until(() => heard.end !== undefined, 'the dialer gives up')
-  expect(heard.end).toMatchObject({ code: status.UNAVAILABLE })
+  const { received } = ourStream(silent, keepaliveMs)
+  await until(() => received.end !== undefined, 'the dialer gives up')
+  expect(received.end).toMatchObject({ code: status.UNAVAILABLE })
   let isClosed = false
   const port = await ourServer(echo, keepaliveMs)
   const socket = connect(port, '127.0.0.1', () => {
@@ -265,15 +268,15 @@ test('a dialer that has given up before the server hears of it harms nobody', as
     socket.resume()
   }
   await until(() => closed === 3, 'all of them are gone')
-  const { stream, heard } = ourStream(port)
+  const { stream, received } = ourStream(port)
   stream.send(Buffer.from('still here'))
-  await until(() => heard.messages.length === 1, 'the answer')
+  await until(() => received.messages.length === 1, 'the answer')
 })
 
 test('nobody listens, and the end says so', async () => {
   const port = await listen(createServer())
   for (const close of closing.splice(0)) close()
-  const { heard } = ourStream(port)
-  await until(() => heard.end !== undefined, 'the end')
-  expect(heard.end).toMatchObject({ code: status.UNAVAILABLE, text: expect.stringContaining('ECONNREFUSED') })
+  const { received } = ourStream(port)
+  await until(() => received.end !== undefined, 'the end')
+  expect(received.end).toMatchObject({ code: status.UNAVAILABLE, text: expect.stringContaining('ECONNREFUSED') })
 })

@@ -87,7 +87,7 @@ export class PeerListener {
       if (!this.#gate.admit(socket)) return
       const address = `${socket.remoteAddress}:${socket.remotePort}`
       const refuse = () => this.#refused(address, isTls ? NO_TLS_TEXT : UNWANTED_TLS_TEXT)
-      lookAtFirstBytes(socket, { isTls, refuse, take: isTls ? (taken) => acceptor.accept(taken) : take })
+      peekFirstBytes(socket, { isTls, refuse, take: isTls ? (taken) => acceptor.accept(taken) : take })
     })
   }
 
@@ -224,7 +224,7 @@ const HTTP2_REFUSAL = Buffer.concat([
  * Tells TLS from plain connections by the first byte. Calls `take` with the socket as if nothing had been read, or
  * `refuse` if the connection is of the wrong kind, in which case the peer gets a refusal in its own protocol.
  */
-function lookAtFirstBytes(
+function peekFirstBytes(
   socket: Socket,
   options: { readonly isTls: boolean; readonly take: (socket: Socket) => void; readonly refuse: () => void },
 ): void {

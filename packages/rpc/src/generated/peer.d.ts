@@ -760,8 +760,8 @@ export namespace warren {
             /** Heartbeat isRunning. */
             isRunning: boolean;
 
-            /** Heartbeat hears. */
-            hears: string[];
+            /** Heartbeat reachableNodes. */
+            reachableNodes: string[];
 
             /**
              * Creates a new Heartbeat instance using the specified properties.
@@ -825,8 +825,8 @@ export namespace warren {
                 /** Heartbeat isRunning */
                 isRunning?: (boolean|null);
 
-                /** Heartbeat hears */
-                hears?: (string[]|null);
+                /** Heartbeat reachableNodes */
+                reachableNodes?: (string[]|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

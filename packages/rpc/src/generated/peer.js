@@ -1754,7 +1754,7 @@ export const warren = $root.warren = (() => {
              * @property {Array.<string>|null} [alarms] Heartbeat alarms
              * @property {number|null} [generation] Heartbeat generation
              * @property {boolean|null} [isRunning] Heartbeat isRunning
-             * @property {Array.<string>|null} [hears] Heartbeat hears
+             * @property {Array.<string>|null} [reachableNodes] Heartbeat reachableNodes
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -1781,7 +1781,7 @@ export const warren = $root.warren = (() => {
              */
             const Heartbeat = function (properties) {
                 this.alarms = [];
-                this.hears = [];
+                this.reachableNodes = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -1869,12 +1869,12 @@ export const warren = $root.warren = (() => {
             Heartbeat.prototype.isRunning = false;
 
             /**
-             * Heartbeat hears.
-             * @member {Array.<string>} hears
+             * Heartbeat reachableNodes.
+             * @member {Array.<string>} reachableNodes
              * @memberof warren.peer.Heartbeat
              * @instance
              */
-            Heartbeat.prototype.hears = $util.emptyArray;
+            Heartbeat.prototype.reachableNodes = $util.emptyArray;
 
             /**
              * Creates a new Heartbeat instance using the specified properties.
@@ -1929,9 +1929,9 @@ export const warren = $root.warren = (() => {
                     writer.uint32(/* id 9, wireType 0 =*/72).uint32(message.generation);
                 if (message.isRunning != null && $Object.hasOwnProperty.call(message, "isRunning") && message.isRunning !== false)
                     writer.uint32(/* id 10, wireType 0 =*/80).bool(message.isRunning);
-                if (message.hears != null && message.hears.length)
-                    for (let i = 0; i < message.hears.length; ++i)
-                        writer.uint32(/* id 11, wireType 2 =*/90).string(message.hears[i]);
+                if (message.reachableNodes != null && message.reachableNodes.length)
+                    for (let i = 0; i < message.reachableNodes.length; ++i)
+                        writer.uint32(/* id 11, wireType 2 =*/90).string(message.reachableNodes[i]);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -2068,9 +2068,9 @@ export const warren = $root.warren = (() => {
                     case 11: {
                             if (wireType !== 2)
                                 break;
-                            if (!(message.hears && message.hears.length))
-                                message.hears = [];
-                            message.hears.push(reader.stringVerify());
+                            if (!(message.reachableNodes && message.reachableNodes.length))
+                                message.reachableNodes = [];
+                            message.reachableNodes.push(reader.stringVerify());
                             continue;
                         }
                     }

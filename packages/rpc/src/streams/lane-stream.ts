@@ -47,8 +47,8 @@ export class LaneStream implements ByteStream {
       'content-type': GRPC_CONTENT_TYPE,
     })
     this.#stream = stream
-    stream.on('response', (headers) => this.#heard(headers))
-    stream.on('trailers', (headers) => this.#heard(headers))
+    stream.on('response', (headers) => this.#readHeaders(headers))
+    stream.on('trailers', (headers) => this.#readHeaders(headers))
     readMessages(stream, {
       messageBytesMax: options.messageBytesMax,
       isBorrowed: options.isBorrowed,
@@ -95,7 +95,7 @@ export class LaneStream implements ByteStream {
     })
   }
 
-  #heard(headers: IncomingHttpHeaders & { readonly ':status'?: number | undefined }): void {
+  #readHeaders(headers: IncomingHttpHeaders & { readonly ':status'?: number | undefined }): void {
     this.#isAnswered = true
     const httpStatus = headers[':status'] ?? 200
     const code = headers['grpc-status']

@@ -88,12 +88,12 @@ export class MessageReader {
       })
     }
     this.#prefixBytes = 0
-    this.#message = this.#room(bytes)
+    this.#message = this.#bufferFor(bytes)
     this.#messageBytes = 0
     return ok(undefined)
   }
 
-  #room(bytes: number): Buffer {
+  #bufferFor(bytes: number): Buffer {
     if (!this.#isBorrowed || bytes < SHARED_BYTES_MIN || bytes > SHARED_BYTES_MAX) return Buffer.allocUnsafe(bytes)
     this.#shared ??= Buffer.allocUnsafeSlow(SHARED_BYTES_MAX)
     return this.#shared.subarray(0, bytes)

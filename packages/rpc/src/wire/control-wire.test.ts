@@ -65,7 +65,7 @@ const messages: readonly ControlMessage[] = [
     lineage: 7 as Lineage,
     generation: 2,
     isRunning: true,
-    hears: ['b' as NodeId],
+    reachableNodes: ['b' as NodeId],
     connections: 3,
     alarms: ['memory'],
   },

@@ -39,7 +39,7 @@ function toWire(message: ControlMessage | AskMessage): warren.peer.Envelope.$Pro
     case 'raft':
       return { raft: { ...raftToWire(message.message), lineage: message.lineage } }
     case 'heartbeat':
-      return { heartbeat: { ...message, alarms: [...message.alarms], hears: [...message.hears] } }
+      return { heartbeat: { ...message, alarms: [...message.alarms], reachableNodes: [...message.reachableNodes] } }
     case 'applied':
       return { applied: message }
     case 'seen':
@@ -66,13 +66,13 @@ function fromWire(envelope: warren.peer.Envelope.$Shape): ControlMessage | AskMe
         : { kind: 'raft', lineage: lineageFromWire(envelope.raft.lineage), message }
     }
     case 'heartbeat': {
-      const { name, lineage, hears, alarms } = envelope.heartbeat
+      const { name, lineage, reachableNodes, alarms } = envelope.heartbeat
       return {
         kind: 'heartbeat',
         ...withDefaults(envelope.heartbeat, HEARTBEAT_DEFAULTS),
         name: (name ?? '') as NodeName,
         lineage: lineageFromWire(lineage),
-        hears: (hears ?? []) as NodeId[],
+        reachableNodes: (reachableNodes ?? []) as NodeId[],
         alarms: (alarms ?? []).filter(isAlarm),
       }
     }

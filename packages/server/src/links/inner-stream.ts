@@ -12,7 +12,7 @@ export const CLOSED_BY_NODE = 'connection closed by this node'
 const NOBODY: Principal = {
   name: '' as UserName, // No real user can have this name.
   tags: ['impersonator'], // Messages keep the user id of their publisher.
-  rights: {
+  permissions: {
     mayEnter: () => true,
     mayAccess: () => true,
     mayAccessTopic: () => true,

@@ -35,7 +35,7 @@ const HELLO: Protocol = {
       transport.end()
     }
     const connection = broker.connect(HELLO, transport, {
-      output: { hasRoom: () => true, isFull: () => false },
+      output: { hasCapacity: () => true, isFull: () => false },
       refused: ({ kind }) => end(kind),
       holdInput() {},
       resumeInput() {},

@@ -14,7 +14,7 @@ import {
 } from '@warren/platform'
 import type { Application } from '../application/application.ts'
 import { diskFreeLimitBytes, memoryLimitBytes } from '../application/resource-monitor.ts'
-import { shownKeptAside } from '../partitions/kept-aside.ts'
+import { salvageReports } from '../partitions/salvage-reports.ts'
 import type { RunningSettings } from './running-settings.ts'
 
 interface SnapshotSources {
@@ -66,7 +66,7 @@ export function nodeSnapshot(sources: SnapshotSources): NodeSnapshot {
     targetClusterSize: config.targetClusterSize,
     loopDelayMsBySecond: loopDelays.maxMsBySecond,
     loopDelayCpuMsBySecond: loopDelays.maxCpuMsBySecond,
-    keptAside: shownKeptAside(config.dataDirectory, application?.salvager.facts()),
+    keptAside: salvageReports(config.dataDirectory, application?.salvager.facts()),
   }
 }
 

@@ -85,13 +85,13 @@ export class Consumer implements ConsumerSink, EntrySink {
 
   hasCredit(): boolean {
     if (this.#isStopped || this.credit?.left === 0) return false
-    if (this.#deliveries.hasRoomFor(this)) return true
+    if (this.#deliveries.hasCapacityFor(this)) return true
     this.#isStarved = true
     return false
   }
 
-  room(): number {
-    return this.credit?.left ?? this.#deliveries.roomFor(this)
+  availableCredit(): number {
+    return this.credit?.left ?? this.#deliveries.creditFor(this)
   }
 
   /** The firehose needs the content in one piece. */

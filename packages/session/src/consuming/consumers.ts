@@ -147,10 +147,11 @@ export class Consumers {
   /** Aborts the channel if a token has expired or a backend has revoked a permission. Deliveries check nothing. */
   abortIfRevoked(): void {
     const { principal, vhost, user } = this.#scope.host
-    if (principal.rights?.isRevoked === undefined || (this.byTag.size === 0 && this.replyConsumer === undefined)) return
+    if (principal.permissions?.isRevoked === undefined || (this.byTag.size === 0 && this.replyConsumer === undefined))
+      return
     const queues = [...this.byTag.values()].flatMap(({ options }) => [...options.requestedQueues])
     const queue = queues.find((name) => isReadRevoked(principal, vhost, name))
-    if (queue !== undefined || principal.rights.isRevoked(vhost))
+    if (queue !== undefined || principal.permissions.isRevoked(vhost))
       this.#abort({ kind: 'accessRevoked', queue, vhost, user })
   }
 

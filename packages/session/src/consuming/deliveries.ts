@@ -147,7 +147,7 @@ export class Deliveries {
     if (source.unacked === 0) this.#sources[source.slot] = undefined
   }
 
-  hasRoomFor(consumer: Consumer): boolean {
+  hasCapacityFor(consumer: Consumer): boolean {
     const options = consumer.options
     if (options.prefetch > 0 && !options.noAck && consumer.unacked >= options.prefetch) return false
     // At the global limit even consumers without acknowledgements get nothing, although they do not count (RabbitMQ).
@@ -155,11 +155,11 @@ export class Deliveries {
       this.#isHeldBack = true
       return false
     }
-    return this.#output.hasRoom()
+    return this.#output.hasCapacity()
   }
 
   /** The number of deliveries that the prefetch limits allow now, regardless of output backpressure. */
-  roomFor({ options, unacked }: Consumer): number {
+  creditFor({ options, unacked }: Consumer): number {
     const own = options.prefetch > 0 && !options.noAck ? options.prefetch - unacked : Number.POSITIVE_INFINITY
     return this.#globalPrefetch > 0 ? Math.min(own, this.#globalPrefetch - this.#consumed) : own
   }

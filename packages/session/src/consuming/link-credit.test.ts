@@ -52,10 +52,10 @@ describe.each([
 
   test('a drain waits for a client that does not read', async () => {
     const { client, drain } = await start(node, '12')
-    client.hasRoom = false
+    client.hasCapacity = false
     drain(5)
     expect(await client.bodies()).toEqual([])
-    client.hasRoom = true
+    client.hasCapacity = true
     client.channel.outputDrained()
     expect(await client.bodies()).toEqual(['1', '2', 'drained'])
   })

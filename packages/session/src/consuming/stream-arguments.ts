@@ -137,8 +137,9 @@ function checkRead(
       if (mayAccess(broker.metadata.metadata, principal, { vhost, kind: 'queue', name }, 'read')) permitted.add(name)
     }
     const refused = names.find((name) => !permitted.has(name))
-    if (refused === undefined || refused === lookedUp || principal.rights === undefined) done(refused === undefined)
-    else principal.rights.settle(() => check(refused))
+    if (refused === undefined || refused === lookedUp || principal.permissions === undefined)
+      done(refused === undefined)
+    else principal.permissions.settle(() => check(refused))
   }
   check()
 }

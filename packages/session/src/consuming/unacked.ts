@@ -35,7 +35,7 @@ export class Unacked {
 
   /** `tag` must be larger than all earlier tags. */
   push(tag: number, index: number, source: number): void {
-    if (this.#span === this.#tags.length) this.#makeRoom()
+    if (this.#span === this.#tags.length) this.#ensureCapacity()
     const slot = (this.#head + this.#span) & (this.#tags.length - 1)
     this.#tags[slot] = tag
     this.#indexes[slot] = index
@@ -132,7 +132,7 @@ export class Unacked {
     return low
   }
 
-  #makeRoom(): void {
+  #ensureCapacity(): void {
     const isSparse = this.#span >= COMPACT_SIZE_MIN && this.#count * 2 < this.#span
     this.#resize(isSparse ? this.#tags.length : Math.max(SLOTS_INITIAL, this.#tags.length * 2))
   }

@@ -78,7 +78,7 @@ export class MqttService implements ClientRegistry {
       isSparkplug: options.isSparkplug,
     })
     const { principal, user, vhost } = session
-    if (principal.rights === undefined) {
+    if (principal.permissions === undefined) {
       session.principal = { ...principal, clientId: options.clientId }
       if (this.broker.metadata.metadata.access.dependsOnClientId(user, vhost, parts.space.exchange))
         session.routes = new RouteCache(this.broker, vhost, session.principal)
@@ -183,7 +183,7 @@ export class MqttService implements ClientRegistry {
   #endRevoked(): void {
     for (const client of this.#clients.values()) {
       const { principal, vhost, user } = client.session
-      if (principal.rights?.isRevoked?.(vhost) === true)
+      if (principal.permissions?.isRevoked?.(vhost) === true)
         client.end({ kind: 'accessRevoked', queue: undefined, vhost, user })
     }
   }

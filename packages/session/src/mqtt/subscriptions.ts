@@ -275,12 +275,12 @@ export class Subscriptions {
     const { broker } = this.#client
     const isWanted = (): boolean => this.#client.isOpen
     retry(broker, { subject: 'MQTT subscription', isWanted, failed: done }, (again) => {
-      const step = (isSeen: boolean): void => {
+      const step = (isVisible: boolean): void => {
         const command = next()
         if (command !== undefined)
           propose(broker, command, { again, failed: done }, (isChanged) => (isChanged ? step(true) : again()))
-        else if (isSeen) done(undefined)
-        else broker.metadata.whenSeen((error) => (error === undefined ? done(undefined) : again()))
+        else if (isVisible) done(undefined)
+        else broker.metadata.whenVisible((error) => (error === undefined ? done(undefined) : again()))
       }
       step(false)
     })

@@ -6,12 +6,12 @@ import type { DomainError, QueueRecord } from '@warren/model'
 export type SessionError = DomainError | ConnectionError | QueueRequestError | PublishError | ConsumeError
 
 type ConnectionError =
-  /** `reason` is for the log only. `isSilent`: send no response, and delay the close, to slow down password guessing. */
+  /** `reason` is for the log only. `delaysClose`: send no response, and delay the close, to slow down password guessing. */
   | {
       readonly kind: 'loginRefused'
       readonly mechanism: string
       readonly reason: string
-      readonly isSilent: boolean
+      readonly delaysClose: boolean
       /** The credentials are right, but the user may connect only through loopback. */
       readonly isLoopbackOnly?: boolean | undefined
     }

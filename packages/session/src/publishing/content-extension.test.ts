@@ -80,10 +80,10 @@ test.each(['a', 'b', 'c'])(
     await client.publish('q', 'expires', { properties: { expiration: '10000' } })
     await client.publish('q', 'stays')
     await cluster.pass(1_000)
-    client.hasRoom = false
+    client.hasCapacity = false
     await client.subscribe('q')
     await cluster.pass(2_000)
-    client.hasRoom = true
+    client.hasCapacity = true
     client.channel.outputDrained()
     expect((await client.take()).map(({ ttlLeftMs }) => ttlLeftMs)).toEqual([7_000, NO_TTL])
   },

@@ -201,7 +201,7 @@ export class ChannelPublisher implements Publisher {
   /** Retries the publish until the refusal is based on current metadata and permissions, and then throws. */
   #refuseRoute(route: RefusedRoute, source: Buffer, start: number, end: number): void {
     const { host } = this.#scope
-    if (this.#isFresh && host.principal.rights?.isUnsettled !== true) throw new Refusal(routeError(route, host))
+    if (this.#isFresh && host.principal.permissions?.isUnsettled !== true) throw new Refusal(routeError(route, host))
     this.#retryAfterBarrier(source, start, end)
   }
 

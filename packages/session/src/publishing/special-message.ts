@@ -78,7 +78,7 @@ export function examineMessage(
   if (scan.userIdStart >= 0) {
     // Shovels, federation links and users of an authentication backend have no user record: their login has the tags.
     const { tags } =
-      (host.principal.rights === undefined ? broker.metadata.metadata.user(host.user) : host.principal) ?? {}
+      (host.principal.permissions === undefined ? broker.metadata.metadata.user(host.user) : host.principal) ?? {}
     checkUserId(shortstrAt(source, scan.userIdStart), host.user, tags)
   }
   if (scan.expirationStart >= 0) checkExpiration(shortstrAt(source, scan.expirationStart))
@@ -200,7 +200,7 @@ function refusedTopic(
 ): string | undefined {
   const { metadata } = broker.metadata
   if (metadata.exchange(host.vhost, exchange)?.type !== 'topic') return undefined
-  if (host.principal.rights !== undefined && host.user !== '' && keys.length > BACKEND_KEYS_MAX)
+  if (host.principal.permissions !== undefined && host.user !== '' && keys.length > BACKEND_KEYS_MAX)
     throw new Refusal({ kind: 'tooManyRoutingKeys', max: BACKEND_KEYS_MAX })
   const resource = { vhost: host.vhost, name: exchange }
   return keys.find((key) => !mayAccessTopic(metadata, host.principal, resource, 'write', key))

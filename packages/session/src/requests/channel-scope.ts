@@ -130,12 +130,12 @@ export class ChannelScope {
   failed(thrown: unknown): void {
     const error = sessionErrorOf(thrown)
     const run = this.#run
-    const { rights } = this.host.principal
+    const { permissions } = this.host.principal
     if (error.kind === 'leaderDown' && error.queue.state !== 'down') {
       this.#awaitLeader(error)
-    } else if (run !== undefined && DENIALS.has(error.kind) && rights?.isUnsettled === true) {
+    } else if (run !== undefined && DENIALS.has(error.kind) && permissions?.isUnsettled === true) {
       this.begin()
-      rights.settle(() => this.finish(run)) // R3
+      permissions.settle(() => this.finish(run)) // R3
     } else if (run !== undefined && this.#mayBeStale && (ABSENCES.has(error.kind) || DENIALS.has(error.kind))) {
       this.refresh(run) // R1
     } else if (this.doubt !== undefined && ABSENCES.has(error.kind)) {
@@ -158,7 +158,7 @@ export class ChannelScope {
       this.refresh(() => this.change(command, subject, done, abandoned))
     } else if (this.doubt !== undefined && REMOVALS.has(command.kind)) {
       throw new Refusal({ kind: 'timedOut', subject, reason: this.doubt })
-    } else this.whenSeen(subject, () => done(accepted(known, subject)), abandoned)
+    } else this.whenVisible(subject, () => done(accepted(known, subject)), abandoned)
   }
 
   /** Runs `action` after a read barrier. Without a quorum it runs on the local metadata, with `doubt` set. */
@@ -167,16 +167,16 @@ export class ChannelScope {
     this.begin()
     this.broker.metadata.confirmAbsence((error) => {
       this.doubt = error?.text
-      const { rights } = this.host.principal
-      if (rights === undefined) this.finish(action)
-      else rights.settle(() => this.finish(action))
+      const { permissions } = this.host.principal
+      if (permissions === undefined) this.finish(action)
+      else permissions.settle(() => this.finish(action))
     })
   }
 
   /** Runs `action` once every node that serves clients has caught up with this node's metadata. */
-  whenSeen(subject: string, action: () => void, abandoned?: () => void): void {
+  whenVisible(subject: string, action: () => void, abandoned?: () => void): void {
     this.begin()
-    this.broker.metadata.whenSeen((error) => {
+    this.broker.metadata.whenVisible((error) => {
       this.finish(() => {
         if (error !== undefined) throw new Refusal({ kind: 'timedOut', subject, reason: error.text })
         action()

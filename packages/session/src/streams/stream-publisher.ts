@@ -88,7 +88,7 @@ export class OpenPublisher implements ConfirmParts {
       this.#isRefreshed = false
       if (this.stream.takesPublishes && !broker.dispatcher.refusesConfirms) return true
       this.sink.ended('unavailable')
-    } else if (this.#isRefreshed && host.principal.rights?.isUnsettled !== true) this.sink.ended('accessRefused')
+    } else if (this.#isRefreshed && host.principal.permissions?.isUnsettled !== true) this.sink.ended('accessRefused')
     else {
       this.#isRefreshed = true
       scope.refresh(() => {})

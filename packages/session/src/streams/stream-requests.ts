@@ -224,7 +224,7 @@ export class OpenStreams {
     const { principal, vhost, user } = this.scope.host
     const queues = Array.from(this.#subscriptions, ({ spec }) => spec.stream)
     const queue = queues.find((name) => isReadRevoked(principal, vhost, name))
-    const isRevoked = queue !== undefined || (queues.length > 0 && principal.rights?.isRevoked?.(vhost) === true)
+    const isRevoked = queue !== undefined || (queues.length > 0 && principal.permissions?.isRevoked?.(vhost) === true)
     return isRevoked ? { kind: 'accessRevoked', queue, vhost, user } : undefined
   }
 

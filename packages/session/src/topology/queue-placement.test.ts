@@ -26,7 +26,7 @@ beforeEach(() => {
   const host = { host: 'h', clusterPort: 25672 }
   for (const id of NODES) {
     commit({ kind: 'addMember', id, name: `rabbit@${id}` as NodeName, role: 'disc', ...host })
-    const facts = { incarnation: 1 as Incarnation, amqpPort: 5672, version: '1', hears: [] }
+    const facts = { incarnation: 1 as Incarnation, amqpPort: 5672, version: '1', reachableNodes: [] }
     commit({ kind: 'nodeUp', node: id, ...host, ...facts })
   }
   for (const leader of [A, B]) declare(leader)

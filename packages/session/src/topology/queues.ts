@@ -119,7 +119,7 @@ export function deleteQueue(scope: ChannelScope, deletion: QueueDeletion, done: 
       const subject = entityText({ entity: 'queue', name, vhost: scope.host.vhost })
       if (lookUpQueue(scope, name) !== undefined) deleteQueue(scope, deletion, done)
       else if (scope.doubt !== undefined) throw new Refusal({ kind: 'timedOut', subject, reason: scope.doubt })
-      else scope.whenSeen(subject, () => done(0))
+      else scope.whenVisible(subject, () => done(0))
     })
     return
   }

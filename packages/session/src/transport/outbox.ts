@@ -21,7 +21,7 @@ const NO_BUFFER = Buffer.alloc(0)
  */
 export interface Backpressure {
   /** Hot path. Whether one more delivery may be sent. */
-  hasRoom(): boolean
+  hasCapacity(): boolean
   /** Whether so much is unsent that even responses have to wait. */
   isFull(): boolean
 }
@@ -42,7 +42,7 @@ export class Outbox implements Backpressure, TurnMember {
   readonly #turn: Turn
   readonly #pool: OutboxPool
   readonly #drained: () => void
-  #roomBytes = OUTBOX_BYTES_MAX
+  #capacityBytes = OUTBOX_BYTES_MAX
   #fullBytes = FULL_BYTES
   #wasCongested = false
   #isClosed = false
@@ -63,8 +63,8 @@ export class Outbox implements Backpressure, TurnMember {
     return this.#pool.buffers
   }
 
-  hasRoom(): boolean {
-    if (this.inFlightBytes + this.offset <= this.#roomBytes) return true
+  hasCapacity(): boolean {
+    if (this.inFlightBytes + this.offset <= this.#capacityBytes) return true
     this.#wasCongested = true
     return false
   }
@@ -77,7 +77,7 @@ export class Outbox implements Backpressure, TurnMember {
 
   /** Makes sure that `bytes` fit at `offset`. */
   reserve(bytes: number): void {
-    if (this.offset + bytes > this.buffer.length) this.#makeRoom(bytes)
+    if (this.offset + bytes > this.buffer.length) this.#ensureCapacity(bytes)
   }
 
   /** Commits `bytes` that were written at `offset`. */
@@ -130,7 +130,7 @@ export class Outbox implements Backpressure, TurnMember {
   close(): void {
     if (this.#gathered !== undefined) this.#sendGathered(this.#gathered)
     this.#isClosed = true
-    this.#roomBytes = -1
+    this.#capacityBytes = -1
     this.#fullBytes = Number.POSITIVE_INFINITY
     this.flush()
   }
@@ -169,7 +169,7 @@ export class Outbox implements Backpressure, TurnMember {
     }
   }
 
-  #makeRoom(bytes: number): void {
+  #ensureCapacity(bytes: number): void {
     const old = this.buffer
     const kept = this.offset
     if (kept > 0 && (old.length >= OUTPUT_BYTES_LARGE || this.#gathered !== undefined)) {

@@ -365,8 +365,8 @@ export class Carrier {
   #applyBackPressure(): void {
     if (this.#isOver) return
     const { source } = this.#options
-    const hasRoom = Math.max(this.#destination.unsentBytes, this.#repeats.bytes) <= UNSENT_BYTES_MAX
-    if (hasRoom && !this.#isBlocked && this.#rest === undefined) source.resume()
+    const hasCapacity = Math.max(this.#destination.unsentBytes, this.#repeats.bytes) <= UNSENT_BYTES_MAX
+    if (hasCapacity && !this.#isBlocked && this.#rest === undefined) source.resume()
     else source.pause()
   }
 

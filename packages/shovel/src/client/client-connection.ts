@@ -91,7 +91,7 @@ export class ClientConnection {
   #isPaused = false
   #heartbeat: Timer | undefined
   #hasSent = false
-  #silentBeats = 0
+  #missedHeartbeats = 0
 
   constructor(address: BrokerAddress, name: string, { dialer, timers }: ConnectionParts) {
     this.address = address
@@ -184,7 +184,7 @@ export class ClientConnection {
   resume(): void {
     if (!this.#isPaused) return
     this.#isPaused = false
-    this.#silentBeats = 0
+    this.#missedHeartbeats = 0
     this.#stream.resume()
   }
 
@@ -216,9 +216,9 @@ export class ClientConnection {
     this.#heartbeat = this.#timers.after(everyMs, () => {
       if (!this.#hasSent) this.#stream.write(Buffer.from(HEARTBEAT_FRAME))
       this.#hasSent = false
-      this.#silentBeats += this.#isPaused ? 0 : 1
+      this.#missedHeartbeats += this.#isPaused ? 0 : 1
       // Two whole intervals (AMQP 0-9-1 §4.2.7).
-      if (this.#silentBeats > 4) this.#fail(new ConnectionLost('missed heartbeats from the broker'))
+      if (this.#missedHeartbeats > 4) this.#fail(new ConnectionLost('missed heartbeats from the broker'))
       else this.#beat(everyMs)
     })
   }
@@ -226,7 +226,7 @@ export class ClientConnection {
   #read(buffer: Buffer, bytes: number): void {
     // The stream is destroyed in the next turn, and after an error the reader is in the middle of a frame.
     if (this.#failure !== undefined) return
-    this.#silentBeats = 0
+    this.#missedHeartbeats = 0
     const problem = this.#reader.receive(buffer, bytes)
     if (problem !== undefined) this.#fail(new ConnectionLost(problem))
     else this.#owner?.turnEnded()

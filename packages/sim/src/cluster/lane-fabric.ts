@@ -147,9 +147,9 @@ export class LaneFabric {
     const { process: left } = a
     const { process: right } = b
     const isCut = this.#network.isCut(left.name, right.name) || this.#network.isCut(right.name, left.name)
-    const isSilent = isCut || !left.isAlive || !right.isAlive || left.isStopped || right.isStopped
+    const isUnreachable = isCut || !left.isAlive || !right.isAlive || left.isStopped || right.isStopped
     const session = this.#sessions.get(name)
-    if (session !== undefined && isSilent) {
+    if (session !== undefined && isUnreachable) {
       session.silentSinceMs ??= this.#world.nowMs + this.#world.between(0, SILENCE_MS_MAX / 2)
       if (this.#world.nowMs - session.silentSinceMs < SILENCE_MS_MAX / 2) return
       this.#lose(session.a)
@@ -157,7 +157,7 @@ export class LaneFabric {
       return
     }
     if (session !== undefined) session.silentSinceMs = undefined
-    if (isSilent || (session?.a.isUp === true && session.b.isUp)) return
+    if (isUnreachable || (session?.a.isUp === true && session.b.isUp)) return
     if (a.listener === undefined || b.listener === undefined) return
     this.#connect(name, session, a, b)
   }

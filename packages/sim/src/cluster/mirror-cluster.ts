@@ -8,7 +8,7 @@ import { LaneFabric } from './lane-fabric.ts'
 import { MirrorNode, type MirrorNodeHooks } from './mirror-node.ts'
 import { ModelledConsensus } from './modelled-consensus.ts'
 
-const DETECT_LOOK_MS = 70
+const DETECT_INTERVAL_MS = 70
 const WRONG_DETECTION = 0.002
 /** The chance, at each look, that refused connections reveal a crash. A machine that loses power refuses none. */
 const EXIT_DETECTION = 0.1
@@ -76,7 +76,7 @@ export class MirrorCluster {
       if (record?.running !== true || attached.length === 0 || !(silentMs > detectMs || isWrong || isRefused)) continue
       this.consensus.decide({ kind: 'nodeDown', node: node.id, incarnation: record.incarnation as Incarnation })
     }
-    this.#world.schedule(DETECT_LOOK_MS, () => this.detect(detectMs))
+    this.#world.schedule(DETECT_INTERVAL_MS, () => this.detect(detectMs))
   }
 
   areServing(): boolean {
@@ -121,12 +121,12 @@ export class MirrorCluster {
 
   #isAttached(node: MirrorNode): boolean {
     if (!node.isHealthy) return false
-    let heard = 0
+    let reachableCount = 0
     for (const other of this.nodes.values()) {
-      if (other === node) heard += 1
-      else if (other.isHealthy && !this.#isCut(node, other)) heard += 1
+      if (other === node) reachableCount += 1
+      else if (other.isHealthy && !this.#isCut(node, other)) reachableCount += 1
     }
-    return heard > this.nodes.size / 2
+    return reachableCount > this.nodes.size / 2
   }
 
   #isCut(a: MirrorNode, b: MirrorNode): boolean {

@@ -70,11 +70,11 @@ export class MirrorFaults {
   heal(): void {
     this.#isOver = true
     this.#world.note('heal')
-    this.#network.mendAll()
+    this.#network.healAll()
     this.#network.conditions = CALM_NETWORK
     this.#fabric.windowBytes = 200_000
     for (const node of this.#nodes()) {
-      node.mendDisk()
+      node.repairDisk()
       node.slowDisk(0)
       node.setLag(4)
       node.process.resume()
@@ -116,7 +116,7 @@ export class MirrorFaults {
     else if (choice < 98)
       this.#forAWhile(
         () => node.fillDisk(),
-        () => node.mendDisk(),
+        () => node.repairDisk(),
       )
     else node.failDisk()
   }
@@ -177,7 +177,7 @@ export class MirrorFaults {
         for (const [a, b] of pairs) this.#network.cut(a.id, b.id)
       },
       () => {
-        for (const [a, b] of pairs) this.#network.mend(a.id, b.id)
+        for (const [a, b] of pairs) this.#network.heal(a.id, b.id)
       },
     )
   }

@@ -188,7 +188,7 @@ export class MirrorNode {
   }
 
   /** Cancels disk faults that have not occurred yet. */
-  mendDisk(): void {
+  repairDisk(): void {
     this.#disk.fault = () => undefined
   }
 
@@ -369,7 +369,7 @@ export class MirrorNode {
 
   #announce(replica: ConsensusReplica): void {
     const { featureFlags } = this.#hooks
-    const host = { host: this.id, clusterPort: 1, amqpPort: 2, version: '0', hears: [], featureFlags }
+    const host = { host: this.id, clusterPort: 1, amqpPort: 2, version: '0', reachableNodes: [], featureFlags }
     const command = { kind: 'nodeUp', node: this.id, incarnation: this.incarnation, ...host } as const
     replica.propose(command, (outcome) => {
       if (this.#replica !== replica) return

@@ -171,7 +171,7 @@ export class ConsensusReplica implements MetadataAccess {
   }
 
   /** Replicas lag freely here. The metadata workload tests the visibility of changes. */
-  whenSeen(done: () => void): void {
+  whenVisible(done: () => void): void {
     this.#options.process.soon(done)
   }
 

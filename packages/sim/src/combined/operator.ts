@@ -132,7 +132,7 @@ export class Operator {
       return { exchange: '' as ExchangeName, routingKey: queue.name, extraKeys: [], headers: [...kept, ...moved] }
     }
     for (const index of local.peek().near(0, false, MOVED_AT_ONCE)) {
-      if (local.mover.hasRoom()) local.mover.move({ index, isCopy: false, targetOf, done: () => {} })
+      if (local.mover.hasCapacity()) local.mover.move({ index, isCopy: false, targetOf, done: () => {} })
     }
   }
 

@@ -376,11 +376,11 @@ class Run {
   #fillSoon(): void {
     const from = this.#random.below(60)
     const to = from + this.#random.below(100)
-    const needRoom = this.#pick([FULL, [...FULL, 'write', 'sync']])
+    const needSpace = this.#pick([FULL, [...FULL, 'write', 'sync']])
     let operations = 0
     this.#disk.fault = (operation) => {
       operations += 1
-      return operations >= from && operations <= to && needRoom.includes(operation)
+      return operations >= from && operations <= to && needSpace.includes(operation)
         ? new DiskFullError('no room')
         : undefined
     }

@@ -8,7 +8,7 @@ import { SimDisk } from './sim-disk.ts'
 
 const SEEDS = Number(process.env['SEEDS'] ?? 300)
 const LIVES = 6
-const ROOM_BYTES = 2000
+const RESERVE_BYTES = 2000
 
 type Stored = {
   readonly hardState: RaftHardState
@@ -58,7 +58,7 @@ class Run {
 
   async #recover(): Promise<RaftLog> {
     const salt = this.#random.below(2 ** 32)
-    const opened = await this.#timers.until(RaftLog.open(this.#disk, crc32, { salt, reserveBytes: ROOM_BYTES }))
+    const opened = await this.#timers.until(RaftLog.open(this.#disk, crc32, { salt, reserveBytes: RESERVE_BYTES }))
     const { log, hardState, entries, snapshot } = opened
     const found = { hardState, entries, snapshot }
     const candidates = this.#states.slice(this.#durable)
@@ -145,11 +145,11 @@ class Run {
     const from = this.#random.below(60)
     const to = from + this.#random.below(60)
     // On some file systems writes and syncs find none, either.
-    const needRoom = this.#random.next() < 0.5 ? ['grow', 'make'] : ['grow', 'make', 'write', 'sync']
+    const needSpace = this.#random.next() < 0.5 ? ['grow', 'make'] : ['grow', 'make', 'write', 'sync']
     let operations = 0
     this.#disk.fault = (operation) => {
       operations += 1
-      if (operations < from || operations > to || !needRoom.includes(operation)) return undefined
+      if (operations < from || operations > to || !needSpace.includes(operation)) return undefined
       this.#wasFull = true
       return new DiskFullError('no room')
     }

@@ -31,7 +31,7 @@ export interface SimDiskOptions {
 /** `before` holds the overwritten bytes. */
 type WriteUnderWay = { readonly inode: SimInode; readonly offset: number; readonly before: Uint8Array }
 
-const ROOM_AGAIN_MS = 50
+const DISK_FULL_MS = 50
 const CRASH_MODES: readonly CrashMode[] = ['allLost', 'allKept', 'prefixKept', 'sectorsKept']
 
 export class SimDisk implements Disk {
@@ -210,7 +210,7 @@ export class SimDisk implements Disk {
 
   waitForSpace(): Promise<void> {
     return new Promise((resolve) => {
-      this.#timers.after(ROOM_AGAIN_MS, () => {
+      this.#timers.after(DISK_FULL_MS, () => {
         if (this.#isHeld) resolve()
       })
     })

@@ -16,7 +16,7 @@ export interface FaultTarget {
   /** The next sync fails. */
   failSync(): void
   /** Ends the disk's faults. */
-  mendDisk(): void
+  repairDisk(): void
 }
 
 export type FaultOptions = {
@@ -115,10 +115,10 @@ export class FaultSchedule {
 
   /** Ends all faults. */
   heal(): void {
-    this.#options.network.mendAll()
+    this.#options.network.healAll()
     this.#options.network.conditions = CALM_NETWORK
     for (const target of this.#options.targets()) {
-      target.mendDisk()
+      target.repairDisk()
       target.process.setClockRate(1)
       target.process.resume()
       target.restart()
@@ -209,7 +209,7 @@ export class FaultSchedule {
 
   #cut(from: string, to: string, durationMs: number): void {
     this.#options.network.cut(from, to)
-    this.#later(durationMs, () => this.#options.network.mend(from, to))
+    this.#later(durationMs, () => this.#options.network.heal(from, to))
   }
 
   #stop(target: FaultTarget, durationMs: number): void {
@@ -226,7 +226,7 @@ export class FaultSchedule {
 
   #slowDisk(target: FaultTarget, durationMs: number): void {
     target.setSyncMs(this.#world.between(20, 800))
-    this.#later(durationMs, () => target.mendDisk())
+    this.#later(durationMs, () => target.repairDisk())
   }
 
   #weather(durationMs: number): void {

@@ -16,7 +16,7 @@ interface LastSeen {
 }
 
 /** A node that was just told to drop its copy does so even if the leader dies meanwhile. */
-const HEARD_MS = 100
+const PROPAGATION_MS = 100
 
 export class GivenUpDisks {
   readonly #world: World
@@ -47,7 +47,7 @@ export class GivenUpDisks {
   died(node: MemberQueues): void {
     const { id, process } = node
     const { life } = process
-    this.#world.schedule(HEARD_MS, () => {
+    this.#world.schedule(PROPAGATION_MS, () => {
       if (process.life === life && node.id === id && !this.#seen.has(id)) this.#look([node])
     })
   }

@@ -35,7 +35,7 @@ export class MemberCuts {
   /** Restores all links. */
   end(): void {
     this.#isOver = true
-    this.#options.network.mendAll()
+    this.#options.network.healAll()
   }
 
   #cutSome(): void {
@@ -63,6 +63,6 @@ export class MemberCuts {
   #cut(from: string, to: string, ms: number): void {
     const { network } = this.#options
     network.cut(from, to)
-    this.#world.schedule(ms, () => network.mend(from, to))
+    this.#world.schedule(ms, () => network.heal(from, to))
   }
 }

@@ -256,8 +256,8 @@ export class MetadataNode implements FaultTarget, WatchedNode {
     this.store.failSync()
   }
 
-  mendDisk(): void {
-    this.store.mend()
+  repairDisk(): void {
+    this.store.repair()
   }
 
   #stop(done: () => void): void {

@@ -13,7 +13,7 @@ import { MetadataNode } from './metadata-node.ts'
 import { MetadataWorkload } from './metadata-workload.ts'
 import { Operators } from './operators.ts'
 import { drawPlan, type Mode, type RunPlan } from './run-plan.ts'
-import { SeenReads } from './seen-reads.ts'
+import { VisibilityReads } from './visibility-reads.ts'
 
 const FORMATION_MS = 60_000
 const FAULTS_MS = 40_000
@@ -52,7 +52,7 @@ export class MetadataRun {
   readonly #fabric: ControlFabric
   readonly #workload: MetadataWorkload
   readonly #operators: Operators
-  readonly #reads: SeenReads
+  readonly #reads: VisibilityReads
   readonly #nodes: MetadataNode[] = []
   readonly #usesRealStorage: boolean
   #isFaulty = false
@@ -65,7 +65,7 @@ export class MetadataRun {
     this.#network = new SimNetwork(world)
     this.#fabric = new ControlFabric(world, this.#network)
     this.#workload = new MetadataWorkload(world, this.#safety, () => this.#nodes.filter((node) => node.takesClients))
-    this.#reads = new SeenReads({
+    this.#reads = new VisibilityReads({
       world,
       // A running node that a majority takes for dead serves stale reads for the rest of its lease (decision 0017).
       nodes: () => this.#nodes.filter((node) => node.takesClients && !this.#network.everRefused.has(node.process.name)),

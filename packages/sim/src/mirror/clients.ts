@@ -18,7 +18,7 @@ import type { Ledger } from './checks/ledger.ts'
 import { bodyOf, copyOf, isLetter } from './checks/message-copy.ts'
 import type { MirrorChecker } from './checks/mirror-checker.ts'
 import type { Entry } from './checks/queue-ledger.ts'
-import type { Rests } from './checks/rests.ts'
+import type { RetryDelayCheck } from './checks/retry-delay-check.ts'
 
 const HOLD_MS_MAX = 120
 const RESUBSCRIBE_MS = 60
@@ -33,7 +33,7 @@ export interface ClientDependencies {
   readonly ledger: Ledger
   readonly checker: MirrorChecker
   readonly handOuts: HandOuts
-  readonly rests: Rests
+  readonly retryDelays: RetryDelayCheck
   readonly groups: Groups
   /** The earlier publishes, in runs that repeat some of them. Each queue must enqueue an id only once. */
   readonly sent: Sent[] | undefined
@@ -300,7 +300,7 @@ class Subscription implements ConsumerSink {
     if (this.#isOver) world.fail(`${name} is given a message and is gone`)
     const entry = ledger.given(record.uid, index, copy, redelivered, dependencies.checker.mayForget())
     dependencies.handOuts.check(this.queue, entry, redelivered)
-    dependencies.rests.check(this.queue, index, node.process.nowMs())
+    dependencies.retryDelays.check(this.queue, index, node.process.nowMs())
     const group = groupIn(source, start)
     if (!wishes.noAck) dependencies.groups.given(this.queue, index, group, name)
     this.#checkOrder(entry, redelivered, group)
@@ -322,7 +322,7 @@ class Subscription implements ConsumerSink {
   #settle(index: LogIndex, entry: Entry): void {
     const { application, node, dependencies, name, record, isGone, subscription } = this.#consumer
     if (node.application !== application) return
-    const { world, rests } = dependencies
+    const { world, retryDelays } = dependencies
     this.#consumer.held -= 1
     const choice = world.random.below(10)
     const back = choice === 8 && !isGone ? 'release' : 'requeue'
@@ -335,7 +335,7 @@ class Subscription implements ConsumerSink {
     const isMoved = subscription !== this && !this.queue.isSameAs(queue)
     const handle = isMoved && world.chance(0.5) ? queue : this.queue
     if (!isMoved || outcome !== back) {
-      rests.settling(handle, index, outcome, node.process.nowMs())
+      retryDelays.settling(handle, index, outcome, node.process.nowMs())
       dependencies.groups.settling(handle, index)
       handle.settle(index, outcome)
     }
@@ -377,7 +377,7 @@ export function getOne(options: GetOptions, dependencies: ClientDependencies): v
     world.note('got', node.id, record.name, copy, index, noAck)
     const entry = ledger.given(record.uid, index, copy, redelivered, dependencies.checker.mayForget())
     dependencies.handOuts.check(queue, entry, redelivered)
-    dependencies.rests.check(queue, index, node.process.nowMs())
+    dependencies.retryDelays.check(queue, index, node.process.nowMs())
     entry.isAcknowledged ||= noAck
     if (noAck) return
     dependencies.groups.given(queue, index, groupIn(source, contentStart), `a get of ${index}`)
@@ -386,7 +386,7 @@ export function getOne(options: GetOptions, dependencies: ClientDependencies): v
       const isAck = world.chance(0.6)
       entry.isAcknowledged ||= isAck
       const outcome = isAck ? 'ack' : world.chance(0.5) ? 'requeue' : 'release'
-      dependencies.rests.settling(queue, index, outcome, node.process.nowMs())
+      dependencies.retryDelays.settling(queue, index, outcome, node.process.nowMs())
       dependencies.groups.settling(queue, index)
       queue.settle(index, outcome)
     })

@@ -19,7 +19,7 @@ import { HandOuts } from './checks/hand-outs.ts'
 import { Ledger } from './checks/ledger.ts'
 import { Losses } from './checks/losses.ts'
 import { MirrorChecker } from './checks/mirror-checker.ts'
-import { Rests } from './checks/rests.ts'
+import { RetryDelayCheck } from './checks/retry-delay-check.ts'
 import type { ClientDependencies } from './clients.ts'
 import { MirrorWorkload } from './mirror-workload.ts'
 import { RandomRules } from './random-rules.ts'
@@ -67,7 +67,7 @@ export class MirrorRun {
   readonly #losses: Losses
   readonly #rot: RottingDisks | undefined
   readonly #drain: Drain
-  readonly #rests: Rests
+  readonly #retryDelays: RetryDelayCheck
   readonly #queues: readonly string[]
   readonly #workload: MirrorWorkload
   readonly #faults: MirrorFaults
@@ -96,8 +96,8 @@ export class MirrorRun {
     const { truth } = this.#consensus
     this.#checker = new MirrorChecker(world, this.#ledger, this.#nodes, () => truth)
     const handOuts = new HandOuts(world)
-    const rests = new Rests(world)
-    this.#rests = rests
+    const retryDelays = new RetryDelayCheck(world)
+    this.#retryDelays = retryDelays
     const groups = new Groups(world)
     const sent = isRepeating ? [] : undefined
     const dependencies: ClientDependencies = {
@@ -105,7 +105,7 @@ export class MirrorRun {
       ledger: this.#ledger,
       checker: this.#checker,
       handOuts,
-      rests,
+      retryDelays,
       groups,
       sent,
       isChanging,
@@ -172,7 +172,7 @@ export class MirrorRun {
       ...this.#endings.counts,
       ...zones?.counts,
       queuesExpired: this.#endings.queuesExpired,
-      rested: this.#rests.count,
+      rested: this.#retryDelays.count,
       rotten: this.#rot?.count ?? 0,
       crashes,
       stops,

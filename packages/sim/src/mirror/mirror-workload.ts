@@ -192,16 +192,16 @@ export class MirrorWorkload {
       // A purged id may be enqueued again, which the checks could not distinguish from a failure to deduplicate.
       if (this.#dependencies.sent === undefined) purge(application, record, this.#dependencies)
     } else if (choice < 97) {
-      this.#endPauses(application, record)
+      this.#endRetryDelays(application, record)
     }
   }
 
   /** An operator ends the retry delays at the queue's leader. */
-  #endPauses({ directory }: Application, { uid, name }: QueueRecord): void {
+  #endRetryDelays({ directory }: Application, { uid, name }: QueueRecord): void {
     const queue = directory.localQueue(uid)
     if (queue === undefined || queue.isClosed) return
     this.#world.note('end pauses', name)
-    this.#dependencies.rests.ended(queue)
+    this.#dependencies.retryDelays.ended(queue)
     queue.endRetryDelays()
   }
 

@@ -9,8 +9,8 @@ import { type DiskEntry, entryAt } from './checks/contents.ts'
 import type { Ledger } from './checks/ledger.ts'
 
 const GAP_MS_MAX = 400
-const LOOK_MS = 20
-const LOOKS_MAX = 50
+const POLL_INTERVAL_MS = 20
+const POLLS_MAX = 50
 
 export class RottingDisks {
   readonly #world: World
@@ -48,7 +48,7 @@ export class RottingDisks {
     if (index === undefined) return
     const holders = this.#nodes().filter((node) => placeOn(node, queue.uid, index) !== undefined)
     const hit = this.#world.chance(0.3) ? holders : holders.slice(this.#world.random.below(holders.length)).slice(0, 1)
-    for (const node of hit) this.#rotBehind(node, queue.uid, index, LOOKS_MAX)
+    for (const node of hit) this.#rotBehind(node, queue.uid, index, POLLS_MAX)
   }
 
   #rotBehind(node: MirrorNode, uid: QueueUid, index: number, looks: number): void {
@@ -57,7 +57,7 @@ export class RottingDisks {
     const look = (left: number): void => {
       if (left === 0 || this.#isOver || node.application !== application || application === undefined) return
       if (application.messageLog.durableSequence > appended) this.#rot(node, uid, index)
-      else this.#world.schedule(LOOK_MS, () => look(left - 1))
+      else this.#world.schedule(POLL_INTERVAL_MS, () => look(left - 1))
     }
     look(looks)
   }

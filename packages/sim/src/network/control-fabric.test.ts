@@ -72,7 +72,7 @@ test('a cut delays messages in flight until it heals', () => {
   a.send(b, 2)
   world.run(150)
   expect(b.events).toEqual([])
-  network.mend('a', 'b')
+  network.heal('a', 'b')
   world.run(300)
   expect(b.events).toEqual(['1', '2'])
 })

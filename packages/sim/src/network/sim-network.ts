@@ -36,11 +36,11 @@ export class SimNetwork {
     this.#cut.add(`${from}>${to}`)
   }
 
-  mend(from: string, to: string): void {
+  heal(from: string, to: string): void {
     this.#cut.delete(`${from}>${to}`)
   }
 
-  mendAll(): void {
+  healAll(): void {
     this.#cut.clear()
     this.#refusing.clear()
   }

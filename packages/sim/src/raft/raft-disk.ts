@@ -81,7 +81,7 @@ export class RaftDisk {
     this.#enqueue({ changes: [change], done })
   }
 
-  mend(): void {
+  repair(): void {
     this.syncMsMax = SYNC_MS_MAX
     this.failsNext = false
   }

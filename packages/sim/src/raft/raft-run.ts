@@ -135,7 +135,7 @@ export class RaftRun implements RaftServerHost {
     if (entry.configuration === undefined || this.#configurations.has(entry.index)) return
     this.#configurations.add(entry.index)
     this.#committedConfiguration = entry.configuration
-    this.#retireStrangers(entry.configuration)
+    this.#retireNonMembers(entry.configuration)
   }
 
   elected(server: RaftServer): void {
@@ -227,7 +227,7 @@ export class RaftRun implements RaftServerHost {
   }
 
   /** Retires servers outside the committed configuration after a delay, in which they may disrupt the group. */
-  #retireStrangers(configuration: Configuration): void {
+  #retireNonMembers(configuration: Configuration): void {
     const members = [...configuration.voters, ...configuration.learners]
     for (const member of members) this.#everMembers.add(member)
     for (const server of this.#servers.values()) {

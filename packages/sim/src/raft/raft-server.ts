@@ -116,8 +116,8 @@ export class RaftServer implements FaultTarget {
     this.disk.failsNext = true
   }
 
-  mendDisk(): void {
-    this.disk.mend()
+  repairDisk(): void {
+    this.disk.repair()
   }
 
   receive(message: Message): void {

@@ -112,7 +112,7 @@ class Scenario {
   /** The nodes leave their side together, which declares them down, and restart in the winning history. */
   async rejoin(ids, winner) {
     const loser = this.nodes.get(ids[0]).consensus
-    this.network.mendAll()
+    this.network.healAll()
     for (const id of ids) this.nodes.get(id).follow(winner)
     declareDown(loser, ids)
     await this.until(`${ids} rejoined`, () => [...ids].every((id) => this.salvagers.has(id) || this.detached.has(id)))

@@ -232,7 +232,7 @@ export class SalvageRun {
     if (world.chance(0.15)) this.#deleteSome(sides)
     await this.#until('both sides go on', SERVE_MS_MAX, () => sides.every(({ isGoing }) => isGoing))
     await world.runSettled(world.nowMs + world.between(0, 800))
-    this.#network.mendAll()
+    this.#network.healAll()
     const { winner, losers } = this.#sides.reunite() ?? world.fail('a side does not go on')
     for (const id of losers) this.#comeOverLater(id, winner)
     await this.#until('all have come over', SERVE_MS_MAX, () => this.#sides.all.length === 1)

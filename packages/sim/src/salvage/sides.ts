@@ -15,7 +15,7 @@ export interface Side {
   isGoing: boolean
 }
 
-const DETECT_LOOK_MS = 60
+const DETECT_INTERVAL_MS = 60
 const DETECT_MS = 300
 const AGAIN_MS = 100
 
@@ -99,7 +99,7 @@ export class Sides {
   /** Each side declares the nodes down that it cannot reach. */
   detect(): void {
     for (const side of this.#sides) if (side.isGoing) this.#look(side)
-    this.#world.schedule(DETECT_LOOK_MS, () => this.detect())
+    this.#world.schedule(DETECT_INTERVAL_MS, () => this.detect())
   }
 
   #look(side: Side): void {
@@ -108,11 +108,11 @@ export class Sides {
     if (!isAnyUp) return
     for (const member of [...side.consensus.truth.members()]) {
       const node = this.#nodes.get(member.id)
-      const isHeard = side.nodes.has(member.id) && node !== undefined && this.isAttached(node)
+      const isReachable = side.nodes.has(member.id) && node !== undefined && this.isAttached(node)
       const key = `${side.name} ${member.id}` as NodeId // One for each side.
-      if (isHeard) this.#silentSince.delete(key)
+      if (isReachable) this.#silentSince.delete(key)
       else if (!this.#silentSince.has(key)) this.#silentSince.set(key, nowMs)
-      if (isHeard || !member.running || nowMs - (this.#silentSince.get(key) ?? nowMs) < DETECT_MS) continue
+      if (isReachable || !member.running || nowMs - (this.#silentSince.get(key) ?? nowMs) < DETECT_MS) continue
       side.consensus.decide({ kind: 'nodeDown', node: member.id, incarnation: member.incarnation as Incarnation })
     }
   }

@@ -4,7 +4,7 @@ import { expect, test, vi } from 'vitest'
 import { RaftLog, type RaftPersist } from './raft-log.ts'
 import type { RaftSnapshot } from './raft-record.ts'
 
-const ROOM = 10_000
+const RESERVE_BYTES = 10_000
 const entry = (index: number) => ({ index, term: 1, kind: 'command' as const, data: new Uint8Array(100).fill(index) })
 const snapshot = (index: number): RaftSnapshot => ({
   index,
@@ -14,7 +14,7 @@ const snapshot = (index: number): RaftSnapshot => ({
 })
 
 async function open(disk: MemoryDisk) {
-  const { log, ...found } = await RaftLog.open(disk, crc32, { reserveBytes: ROOM })
+  const { log, ...found } = await RaftLog.open(disk, crc32, { reserveBytes: RESERVE_BYTES })
   const persist = (parts: RaftPersist) => new Promise<Error | undefined>((done) => log.persist(parts, done))
   const compact = (upTo: RaftSnapshot) => new Promise<Error | undefined>((done) => log.compact(upTo, done))
   return { log, persist, compact, ...found }
@@ -38,7 +38,7 @@ test('on a full disk there is still room for elections, and the log says that th
   expect(log.isDiskFull).toBe(false)
   for (let index = 2; index < 60; index += 1) expect(await persist({ entries: [entry(index)] })).toBeUndefined()
   expect([log.isDiskFull, disk.waiting]).toEqual([true, 1])
-  disk.bytesMax = 10 * ROOM
+  disk.bytesMax = 10 * RESERVE_BYTES
   await vi.waitFor(() => expect(log.isDiskFull).toBe(false), { interval: 1 })
   await log.close()
   expect((await open(disk)).entries).toHaveLength(59)
@@ -58,7 +58,7 @@ test('what finds no room at all waits for it', async () => {
   }
   expect(durable).toBeGreaterThan(50)
   expect(durable).toBeLessThan(250)
-  disk.bytesMax = 100 * ROOM
+  disk.bytesMax = 100 * RESERVE_BYTES
   await vi.waitFor(() => expect(durable).toBe(299), { interval: 1 })
   expect((await open(disk)).entries).toHaveLength(299)
 })
@@ -73,7 +73,7 @@ test('a snapshot that does not fit beside the log is left out, and nothing is mi
   expect([log.firstIndex, log.lastIndex]).toEqual([4, 5])
   const found = await open(disk)
   expect([found.snapshot, found.entries]).toEqual([undefined, [1, 2, 3, 4, 5].map(entry)])
-  disk.bytesMax = 10 * ROOM
+  disk.bytesMax = 10 * RESERVE_BYTES
   expect(await compact(snapshot(4))).toBeUndefined()
   const later = await open(disk)
   expect([later.snapshot, later.entries]).toEqual([snapshot(4), [entry(5)]])
@@ -90,7 +90,7 @@ test("the leader's snapshot waits for room, and what follows it with it", async 
   void persist({ entries: [entry(92)] }).then(done)
   for (let i = 0; i < 20; i += 1) await new Promise((resolve) => setImmediate(resolve))
   expect((await open(disk)).entries).toEqual([1, 2, 3, 4].map(entry))
-  disk.bytesMax = 10 * ROOM
+  disk.bytesMax = 10 * RESERVE_BYTES
   await vi.waitFor(() => expect(done.mock.calls).toEqual([[undefined], [undefined], [undefined]]), { interval: 1 })
   const found = await open(disk)
   expect([found.snapshot, found.entries]).toEqual([snapshot(90), [entry(91), entry(92)]])

@@ -75,9 +75,9 @@ async function withBackend() {
   const service = { allows: (_question) => true, secrets: [] }
   const logIn = (_attempt, done) => {
     const ask = (question, answer) => queueMicrotask(() => answer(service.allows(question)))
-    const rights = new CachedPermissions({ ask, clock: cluster.time, holdsMs: 4_000, changed() {} })
-    rights.renew = (secret, renewed) => renewed(secret === 'bad' ? 'expired' : void service.secrets.push(secret))
-    done({ kind: 'accepted', name: 'ann', tags: [], rights })
+    const permissions = new CachedPermissions({ ask, clock: cluster.time, holdsMs: 4_000, changed() {} })
+    permissions.renew = (secret, renewed) => renewed(secret === 'bad' ? 'expired' : void service.secrets.push(secret))
+    done({ kind: 'accepted', name: 'ann', tags: [], permissions })
   }
   const cluster = await BrokerCluster.open(['a'], {}, [{ authn: { logIn }, authz: [] }])
   const client = await open(cluster, 'a', { user: '', password: 'token' })

@@ -171,7 +171,7 @@ class Connection implements ProtocolConnection, ConnectionSink, FrameSink, Hands
   /** A failed login, vhost access or renewal of the secret. */
   refused(error: SessionError): void {
     if (error.kind === 'internal') this.#raise(error.cause)
-    else if (error.kind === 'loginRefused' && error.isSilent) {
+    else if (error.kind === 'loginRefused' && error.delaysClose) {
       // The close is delayed and has no response, which slows down password guessing.
       this.#log('error', 'handshake failed', { reason: error.reason })
       this.#stop(this.broker.services.config.silentCloseDelayMs)

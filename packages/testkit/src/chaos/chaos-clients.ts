@@ -211,13 +211,13 @@ export class ChaosPublisher implements ChaosClient {
   }
 }
 
-interface HeldMessage {
+interface UnackedMessage {
   readonly message: LedgerMessage
   readonly raw: Message
   readonly consumer: ConsumerLife
 }
 /** The unacked messages of a channel by delivery tag. The channel may have had several consumers. */
-type HeldMessages = Map<number, HeldMessage>
+type UnackedMessages = Map<number, UnackedMessage>
 
 /** Consumes one of its queues with manual acknowledgements until it disconnects. */
 export class ChaosConsumer implements ChaosClient {
@@ -245,7 +245,7 @@ export class ChaosConsumer implements ChaosClient {
     const queue = queues[random.below(queues.length)] as string // Within bounds.
     const prefetch = [1, 5, 50, 300, 0][random.below(5)] as number // Within bounds.
     if (prefetch > 0) await this.state.wait('basic.qos', session.channel.prefetch(prefetch))
-    const held: HeldMessages = new Map()
+    const held: UnackedMessages = new Map()
     for (let turns = 1 + random.below(3); turns > 0 && !this.state.isStopping && !session.isBroken; turns -= 1) {
       if (!this.#isOrdered && random.below(6) === 0) await this.#get(session, queue, held)
       else await this.#consume(session, queue, prefetch, held)
@@ -254,7 +254,7 @@ export class ChaosConsumer implements ChaosClient {
   }
 
   /** Sends a series of basic.get. */
-  async #get(session: Session, queue: string, held: HeldMessages): Promise<void> {
+  async #get(session: Session, queue: string, held: UnackedMessages): Promise<void> {
     const { ledger, random } = this.#options
     const settling = new Settling({ session, life: this.#begin(queue), ledger, random, held })
     settling.isActive = false // No cancel reports when a fetched message is requeued, so a barrier would prove nothing.
@@ -273,7 +273,7 @@ export class ChaosConsumer implements ChaosClient {
   }
 
   /** Runs one consumer from basic.consume until it ends for any reason. */
-  async #consume(session: Session, queue: string, prefetch: number, held: HeldMessages): Promise<void> {
+  async #consume(session: Session, queue: string, prefetch: number, held: UnackedMessages): Promise<void> {
     const { ledger, random } = this.#options
     const life = this.#begin(queue)
     const { name } = life
@@ -301,7 +301,7 @@ interface SettlingOptions {
   readonly life: ConsumerLife
   readonly ledger: ChaosLedger
   readonly random: SeededRandom
-  readonly held: HeldMessages
+  readonly held: UnackedMessages
 }
 
 /** Settles the unacked messages of one consumer. */
@@ -311,7 +311,7 @@ class Settling {
   readonly #life: ConsumerLife
   readonly #ledger: ChaosLedger
   readonly #random: SeededRandom
-  readonly #held: HeldMessages
+  readonly #held: UnackedMessages
   /** Settled since the last barrier. */
   #settled: LedgerMessage[] = []
   readonly #publishing: number
@@ -391,7 +391,7 @@ class Settling {
   }
 
   /** A message of an earlier consumer may have been requeued, so the barrier does not cover it. */
-  #settledNow({ message, consumer }: HeldMessage): void {
+  #settledNow({ message, consumer }: UnackedMessage): void {
     message.isSettled = true
     if (consumer === this.#life) this.#settled.push(message)
   }

@@ -31,7 +31,7 @@ export class MemoryDisk implements Disk {
   }
 
   /** Throws if the disk would be full with `file` at a size of `bytes`. */
-  checkRoom(file: string, bytes: number): void {
+  checkSpace(file: string, bytes: number): void {
     let others = 0
     for (const [name, content] of this.files) if (name !== file) others += content.length
     if (others + bytes > this.#bytesMax) throw new DiskFullError(`no room for ${file}`)
@@ -78,7 +78,7 @@ export class MemoryDisk implements Disk {
 
   async replaceFile(name: string, ...parts: readonly Uint8Array[]): Promise<void> {
     const bytes = Buffer.concat(parts)
-    this.checkRoom('', bytes.length) // The old file still takes up its space.
+    this.checkSpace('', bytes.length) // The old file still takes up its space.
     this.files.set(name, bytes)
   }
 
@@ -154,7 +154,7 @@ class MemoryFile implements DiskFile {
       this.#disk.failNext = undefined
       throw failure.error
     }
-    this.#disk.checkRoom(this.name, bytes)
+    this.#disk.checkSpace(this.name, bytes)
     this.#resize(Math.max(this.#bytes.length, bytes))
   }
 

@@ -25,7 +25,7 @@ export interface ClusterUnderTest {
   /** From now on exactly the directions of this cut drop their packets. */
   cut(cut: Cut): Promise<void>
   /** Restores all links. */
-  mend(): Promise<void>
+  heal(): Promise<void>
   unplug(number: number): Promise<void>
   plug(number: number): Promise<void>
   /** Restarts a killed node with its data, without waiting for it. */

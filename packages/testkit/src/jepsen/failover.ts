@@ -13,7 +13,7 @@ const QUEUE = 'failover'
 /** Twice the resolution of the measurement. */
 const ENQUEUE_EVERY_MS = 5
 const AGAIN_MS = 60_000
-const IN_STEP_MS = 90_000
+const IN_SYNC_MS = 90_000
 const REST_MS = 700
 const VANISH_ONE_IN = 2
 const ASK_EVERY_MS = 300
@@ -91,7 +91,7 @@ async function failOver(
 
 /** Waits until both nodes run and the mirror is in sync. Returns the leader's name. */
 async function inSync(cluster: ClusterUnderTest): Promise<string> {
-  const deadlineMs = performance.now() + IN_STEP_MS
+  const deadlineMs = performance.now() + IN_SYNC_MS
   while (performance.now() < deadlineMs) {
     if ((await cluster.whyNotWhole()) === undefined) {
       const places = await cluster.places(QUEUE)
@@ -99,7 +99,7 @@ async function inSync(cluster: ClusterUnderTest): Promise<string> {
     }
     await pause(ASK_EVERY_MS)
   }
-  throw new Error(`not within ${IN_STEP_MS} ms: ${(await cluster.whyNotWhole()) ?? 'the mirror is in sync'}`)
+  throw new Error(`not within ${IN_SYNC_MS} ms: ${(await cluster.whyNotWhole()) ?? 'the mirror is in sync'}`)
 }
 
 /** A publisher and a consumer on one connection. Both restart when it breaks. */

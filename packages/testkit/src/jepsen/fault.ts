@@ -56,7 +56,7 @@ export async function inject(cluster: ClusterUnderTest, fault: Fault): Promise<v
 
 /** Ends the fault without waiting for recovery. */
 export async function repair(cluster: ClusterUnderTest, fault: Fault): Promise<void> {
-  if (fault.cut !== undefined) await cluster.mend()
+  if (fault.cut !== undefined) await cluster.heal()
   for (const number of fault.frozen) cluster.node(number).signal('SIGCONT')
   for (const number of fault.killed) cluster.start(number)
 }

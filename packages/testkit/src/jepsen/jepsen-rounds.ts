@@ -36,7 +36,7 @@ const LATELY_MS = 1_500
 const WHOLE_MS = 90_000
 /** The harness acts as an operator if the cluster has not recovered after this time. */
 const ATTEND_AFTER_MS = 12_000
-const LOOK_EVERY_MS = 200
+const POLL_INTERVAL_MS = 200
 const SERVES_MS = 45_000
 const DRAIN_MS = 60_000
 const SETTLED_MS = 500
@@ -202,7 +202,7 @@ class JepsenRun {
         attended.push((await this.#cluster.attend()) ?? '')
         attendMs = performance.now() + ATTEND_AFTER_MS
       }
-      await pause(LOOK_EVERY_MS)
+      await pause(POLL_INTERVAL_MS)
       why = await this.#cluster.whyNotWhole()
     }
     const wholeMs = why === undefined ? performance.now() - healMs : undefined
@@ -254,7 +254,7 @@ class JepsenRun {
     const sinceMs = performance.now()
     while (performance.now() - sinceMs < timeoutMs) {
       if (this.#services.every((service) => service.isUsedSince(sinceMs))) return performance.now()
-      await pause(LOOK_EVERY_MS / 4)
+      await pause(POLL_INTERVAL_MS / 4)
     }
     return undefined
   }

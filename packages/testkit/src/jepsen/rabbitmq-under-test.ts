@@ -64,7 +64,7 @@ export class RabbitmqUnderTest implements ClusterUnderTest {
     return this.#networked.namespaces.setLoss((from, to) => cut.isLost(from, to))
   }
 
-  mend(): Promise<void> {
+  heal(): Promise<void> {
     return this.#networked.namespaces.setLoss(() => false)
   }
 

@@ -48,7 +48,7 @@ export class WarrenUnderTest implements ClusterUnderTest {
     return this.#cluster.cut(cut)
   }
 
-  mend(): Promise<void> {
+  heal(): Promise<void> {
     return this.#cluster.heal(NOTHING_CUT)
   }
 
@@ -85,7 +85,7 @@ export class WarrenUnderTest implements ClusterUnderTest {
   }
 
   keptAside(): string {
-    return this.nodes.map(({ options }) => readKeptAside(join(options.folder, 'kept-aside'))).join('\n')
+    return this.nodes.map(({ options }) => readSalvageFiles(join(options.folder, 'kept-aside'))).join('\n')
   }
 
   logViolations(): readonly string[] {
@@ -114,7 +114,7 @@ export class WarrenUnderTest implements ClusterUnderTest {
 }
 
 /** The files hold the message bodies unchanged, between record headers. */
-function readKeptAside(folder: string): string {
+function readSalvageFiles(folder: string): string {
   if (!existsSync(folder)) return ''
   const files = readdirSync(folder).filter((name) => name.endsWith('.messages'))
   return files.map((name) => readFileSync(join(folder, name), 'latin1')).join('\n')

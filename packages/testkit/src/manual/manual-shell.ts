@@ -112,11 +112,11 @@ export class ManualShell {
       if (block.language === 'console') await this.#session(block, machine)
       else await this.#type(block.lines.join('\n'), machine, { line: block.line, shown: undefined })
     }
-    if (!block.remark.includes(GOES_ON)) await this.#heard()
+    if (!block.remark.includes(GOES_ON)) await this.#awaitOutput()
   }
 
   /** Waits until the running commands have printed the output that the manual shows. A later example may cause it. */
-  async #heard(): Promise<void> {
+  async #awaitOutput(): Promise<void> {
     for (const { shown, line, child } of this.#staying) {
       const complete = (): boolean => missingLine(shown, this.#printed(child)) === undefined
       await until(`line ${line}: ${shown.join(' / ')}`, complete, COMMAND_MS).catch((error: unknown) => {

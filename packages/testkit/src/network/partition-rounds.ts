@@ -21,7 +21,7 @@ const STEADY_MS = 700
 /** One cut in this many ends before, or just as, the nodes detect it. */
 const BLIP_ONE_IN = 5
 const BLIP_MS_MAX = 2_500
-const LOOK_EVERY_MS = 150
+const POLL_INTERVAL_MS = 150
 /** A node with a success this recent counts as serving. */
 const LATELY_MS = 1_500
 const CONVERGED_MS = 60_000
@@ -164,7 +164,7 @@ class Rounds {
     const leastMs = this.#options.holdMs ?? randomMs
     let steadySinceMs: number | undefined
     while (performance.now() - cutMs < leastMs + HOLD_MS_MAX) {
-      await pause(LOOK_EVERY_MS)
+      await pause(POLL_INTERVAL_MS)
       const nowMs = performance.now()
       const reactions = await this.#reactions()
       const isExpected = reactions.every((reaction, i) => expected?.get(i + 1)?.includes(reaction) ?? true)
@@ -210,7 +210,7 @@ class Rounds {
     // Every probe is paused, even if an earlier one is still waiting.
     while (!this.#probes.map((probe) => probe.quiet()).every((isQuiet) => isQuiet)) {
       if (performance.now() > deadlineMs) return [`a definition was not answered within ${QUIET_MS} ms`]
-      await pause(LOOK_EVERY_MS)
+      await pause(POLL_INTERVAL_MS)
     }
     try {
       const difference = await metadataDifference(this.#cluster.nodes)

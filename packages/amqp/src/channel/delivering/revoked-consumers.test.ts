@@ -19,13 +19,13 @@ async function subscribed(queue: string): Promise<Subscribed> {
   const service: Subscribed['service'] = { answer: () => true }
   const backend: AuthBackend = {
     logIn({ user }, done) {
-      const rights = new CachedPermissions({
+      const permissions = new CachedPermissions({
         ask: (question, answer) => queueMicrotask(() => answer(service.answer(question))),
         clock: cluster.time,
         holdsMs: HOLDS_MS,
         changed() {},
       })
-      done({ kind: 'accepted', name: user, tags: [], rights })
+      done({ kind: 'accepted', name: user, tags: [], permissions })
     },
   }
   const steps = (['internal', backend] as const).map((authn) => ({ authn, authz: [] }))

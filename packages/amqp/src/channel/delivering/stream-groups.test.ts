@@ -438,8 +438,8 @@ describe('a group on a super stream', () => {
     const refused = new Set()
     const logIn = ({ user }, done) => {
       const ask = ({ name }, answer) => cluster.time.soon(() => answer(!refused.has(name)))
-      const rights = new CachedPermissions({ ask, clock: cluster.time, holdsMs: 1_000, changed() {} })
-      done({ kind: 'accepted', name: user, tags: [], rights })
+      const permissions = new CachedPermissions({ ask, clock: cluster.time, holdsMs: 1_000, changed() {} })
+      done({ kind: 'accepted', name: user, tags: [], permissions })
     }
     cluster = await BrokerCluster.open(['a'], {}, [{ authn: { logIn }, authz: [] }])
     publisher = await openClient(cluster)

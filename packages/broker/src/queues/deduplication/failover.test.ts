@@ -77,9 +77,9 @@ async function reopenedWithoutMessage(): Promise<BrokerCluster> {
 test.each([
   ['before', false],
   ['after', true],
-])('a retry is in the queue once if the mirror is promoted %s it has the message', async (_name, isFilled) => {
+])('a retry is in the queue once if the mirror is promoted %s it has the message', async (_name, shouldSync) => {
   const cluster = await reopenedWithoutMessage()
-  if (isFilled) cluster.network.port(a).release(b)
+  if (shouldSync) cluster.network.port(a).release(b)
   await cluster.quiet()
   for (const node of [b, c]) cluster.network.break(a, node)
   cluster.node(a).metadata.isLagging = true

@@ -424,7 +424,7 @@ export class LocalQueue implements QueueOperations {
 
   /** Makes all messages ready that wait for a retry, and returns their number. */
   endRetryDelays(): number {
-    const count = this.machine.delayed.endPauses()
+    const count = this.machine.delayed.endRetryDelays()
     this.pump.deliverNow()
     this.pump.mark()
     return count

@@ -58,12 +58,12 @@ export class MessageMover {
 
   constructor(queue: MovingQueue, publishing: PublishingDependencies) {
     this.#queue = queue
-    this.#publisher = new InternalPublisher({ ...publishing, onRoom: () => this.#moveNext() })
+    this.#publisher = new InternalPublisher({ ...publishing, onCapacity: () => this.#moveNext() })
   }
 
   /** Whether the caller may add another request. */
-  hasRoom(): boolean {
-    return this.#waiting.length < WAITING_MAX && this.#publisher.hasRoom()
+  hasCapacity(): boolean {
+    return this.#waiting.length < WAITING_MAX && this.#publisher.hasCapacity()
   }
 
   /**
@@ -84,7 +84,7 @@ export class MessageMover {
   }
 
   #moveNext(): void {
-    while (!this.#isReading && this.#publisher.hasRoom()) {
+    while (!this.#isReading && this.#publisher.hasCapacity()) {
       const next = this.#waiting.shift()
       if (next === undefined) return
       this.#moveOne(next)

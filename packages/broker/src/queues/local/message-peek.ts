@@ -1,6 +1,6 @@
 /** Reads the messages of a local queue without taking, marking, counting or delaying them. */
 import { type Clock, headArrival, type LogIndex } from '@warren/kernel'
-import type { HeldMessage, QueueMachine } from '@warren/queue'
+import type { QueueMachine, StoredMessage } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
 import type { BrowsedPage, LocalRequest } from '../../queue-operations.ts'
 
@@ -9,7 +9,7 @@ const PAGE_MESSAGES_MAX = 256
 const PAGE_BYTES_MAX = 1_048_576
 
 /** A message in its queue. `source` holds its content in wire form, and is valid only during the callback. */
-export interface PeekedMessage extends Omit<HeldMessage, 'position' | 'deadlineMs' | 'delayedUntilMs'> {
+export interface PeekedMessage extends Omit<StoredMessage, 'position' | 'deadlineMs' | 'delayedUntilMs'> {
   readonly index: LogIndex
   /** Milliseconds since 1970, as is `expiresMs`, which is undefined if the message cannot expire now. */
   readonly arrivedMs: number

@@ -88,11 +88,11 @@ test('who declares a queue that expires just then learns that it has gone', asyn
   const { cluster, uid, isThere } = await expiring(['a'])
   const queue = cluster.handle('a', uid)
   cluster.time.advance(1000)
-  const [heard, done] = answer<QueueStatistics>()
+  const [received, done] = answer<QueueStatistics>()
   queue.declared(done)
-  expect(heard.count).toBe(0)
+  expect(received.count).toBe(0)
   await cluster.quiet()
-  expect([isThere(), heard.error]).toEqual([false, 'notFound'])
+  expect([isThere(), received.error]).toEqual([false, 'notFound'])
 })
 
 test('who gets from a queue that expires just then has no message of it, but learns that it has gone', async () => {
@@ -100,11 +100,11 @@ test('who gets from a queue that expires just then has no message of it, but lea
   const queue = cluster.handle('a', uid)
   cluster.publish('a', [queue], 'one')
   cluster.time.advance(1000)
-  const [heard, done] = answer<GotMessage | undefined>()
+  const [received, done] = answer<GotMessage | undefined>()
   queue.get(false, done)
-  expect(heard.count).toBe(0)
+  expect(received.count).toBe(0)
   await cluster.quiet()
-  expect(heard.error).toBe('notFound')
+  expect(received.error).toBe('notFound')
 })
 
 test('without a majority nobody uses a queue that has expired, for it may go at any time; it goes when there is one', async () => {
@@ -115,9 +115,9 @@ test('without a majority nobody uses a queue that has expired, for it may go at 
   await after(1500)
   expect((await cluster.take(queue)).text).toBe('error unavailable')
   expect(consume(queue, new TestSink()).refused?.kind).toBe('notFound')
-  const [heard, done] = answer<QueueStatistics>()
+  const [received, done] = answer<QueueStatistics>()
   queue.declared(done)
-  expect(heard.error).toBe('unavailable')
+  expect(received.error).toBe('unavailable')
   cluster.shared.isUnavailable = false
   expect(isThere()).toBe(true)
   await after(1000)

@@ -10,14 +10,14 @@ import type { QueueRecord } from '@warren/model'
 import type { MirrorProgress } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
 import type { BatchWriter } from '../wire/batch-writer.ts'
-import { MIRROR_FILL, type MirrorHeader, writeMirrorFilled, writeMirrorMessage } from '../wire/mirror-codec.ts'
+import { MIRROR_FILL, type MirrorHeader, writeMirrorMessage, writeMirrorSliceEnd } from '../wire/mirror-codec.ts'
 
 /** The slice for a mirror that confirms wait for: about a millisecond of work on either node. */
 const SLICE_BYTES = 262_144
 /** The cost, in bytes of the slice, of finding that a missing message has been settled. */
 const GONE_BYTES = 32
 
-interface FilledQueue extends MirrorHeader {
+interface SyncSource extends MirrorHeader {
   positionOf(index: LogIndex): Position | undefined
 }
 
@@ -26,7 +26,7 @@ interface FilledQueue extends MirrorHeader {
  * message that stopped the slice has been read.
  */
 export function fillSlice(
-  queue: FilledQueue,
+  queue: SyncSource,
   progress: MirrorProgress,
   lane: { readonly writer: BatchWriter; readonly isCongested: boolean },
   messageLog: MessageLog,
@@ -41,8 +41,8 @@ export function fillSlice(
   while (left > 0 && !lane.isCongested) {
     const index = progress.nextMissing() as LogIndex | undefined
     if (index === undefined) {
-      progress.filled()
-      writeMirrorFilled(writer, queue, true)
+      progress.allSent()
+      writeMirrorSliceEnd(writer, queue, true)
       return false
     }
     const position = queue.positionOf(index)
@@ -64,7 +64,7 @@ export function fillSlice(
   if (isAwaited) return isInMemory && !lane.isCongested // A congested lane resumes it when writable.
   if (left === bytes) return false
   progress.sliceSent(nowMs)
-  writeMirrorFilled(writer, queue, false)
+  writeMirrorSliceEnd(writer, queue, false)
   return false
 }
 

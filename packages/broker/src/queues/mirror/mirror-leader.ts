@@ -234,8 +234,8 @@ export class MirrorLeader {
     // An awaited mirror is always synchronised. For the others an operator's command decides. Without one, a returning
     // mirror is synchronised, and a new mirror only if the policy says so.
     const isAutomatic = isSyncedAutomatically(this.#queue.record)
-    const isFilled = this.#isAwaited(node) || (progress?.isWanted ?? (have.total > 0 || isAutomatic))
-    progress?.compared(this.#queue.heldRuns().without(have), isFilled)
+    const shouldSync = this.#isAwaited(node) || (progress?.isWanted ?? (have.total > 0 || isAutomatic))
+    progress?.compared(this.#queue.heldRuns().without(have), shouldSync)
     this.#host.mark()
   }
 
@@ -262,7 +262,7 @@ export class MirrorLeader {
 
   /** The fewest messages sent to any mirror that is being synchronised. Undefined if none is. */
   get syncedCount(): number | undefined {
-    const counts = Array.from(this.#mirrors.values()).flatMap(({ filledCount }) => filledCount ?? [])
+    const counts = Array.from(this.#mirrors.values()).flatMap(({ syncedCount }) => syncedCount ?? [])
     return counts.length === 0 ? undefined : Math.min(...counts)
   }
 
@@ -273,7 +273,7 @@ export class MirrorLeader {
     if (progress !== undefined && this.#changes.isJoining(node)) this.#changes.grow(node, progress)
   }
 
-  filled(node: NodeId): void {
+  sliceAcknowledged(node: NodeId): void {
     const progress = this.#mirrors.get(node)
     if (progress === undefined) return
     const restMs = progress.confirmedFill(this.#host.clock.nowMs())

@@ -293,7 +293,7 @@ export class Replica implements TurnMember {
   }
 
   /** The leader has sent a slice of the missing messages, or (`isAll`) the last of them. */
-  filled(isAll: boolean): void {
+  sliceEnded(isAll: boolean): void {
     if (isAll && this.#leaderProducers !== undefined) this.notes.producers = this.#leaderProducers
     if (isAll) this.#leaderProducers = undefined
     if (isAll) this.#withheldIds.releaseAll(this.notes)

@@ -65,19 +65,19 @@ test('a mirror that the operator wants filled no more stays as it is although it
 
 test.each([true, false])(
   'what the operator asked for outlasts the end of another mirror; filled: %s',
-  async (isFilled) => {
+  async (shouldSync) => {
     const { cluster, uid } = await open(b, c)
     const mirrors = cluster.node(a).directory.localQueue(uid)?.mirrors
-    if (!isFilled) cluster.publish(a, [cluster.handle(a, uid)], 'streamed') // So that they have something.
+    if (!shouldSync) cluster.publish(a, [cluster.handle(a, uid)], 'streamed') // So that they have something.
     await cluster.quiet()
     expect(mirrors?.sync()).toBe(2)
-    if (!isFilled) expect(mirrors?.cancelSync()).toBe(2)
+    if (!shouldSync) expect(mirrors?.cancelSync()).toBe(2)
     cluster.network.break(a, b)
     cluster.shared.commit({ kind: 'nodeDown', node: c, incarnation: 1 as Incarnation })
     await cluster.quiet()
     cluster.network.connect(a, b)
     await pass(cluster, 30)
-    expect(cluster.record(a, uid).syncSet).toEqual(isFilled ? [a, b] : [a])
+    expect(cluster.record(a, uid).syncSet).toEqual(shouldSync ? [a, b] : [a])
   },
 )
 

@@ -63,7 +63,15 @@ async function open(change: (typeof CHANGES)[number], declared: PlainTable = {})
     incarnation = (incarnation + 1) as Incarnation
     await cluster.boot(a, cluster.node(a).disk, incarnation)
     const address = { host: 'a', clusterPort: 1, amqpPort: 2 }
-    cluster.shared.commit({ kind: 'nodeUp', node: a, incarnation, version: '0', hears: [], featureFlags, ...address })
+    cluster.shared.commit({
+      kind: 'nodeUp',
+      node: a,
+      incarnation,
+      version: '0',
+      reachableNodes: [],
+      featureFlags,
+      ...address,
+    })
     for (const other of [b, c]) cluster.network.connect(a, other)
   }
 

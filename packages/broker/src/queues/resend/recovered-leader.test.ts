@@ -50,7 +50,7 @@ test.each(RESTARTS)(
     for (const other of [b, c]) cluster.network.break(a, other)
     directory.close()
     await messageLog.close()
-    const host = { host: 'a', clusterPort: 1, amqpPort: 2, version: '0', hears: [], featureFlags }
+    const host = { host: 'a', clusterPort: 1, amqpPort: 2, version: '0', reachableNodes: [], featureFlags }
     const up = { kind: 'nodeUp', node: a, incarnation: 2 as Incarnation, ...host } as const
     if (isAnnounced) cluster.shared.commit(up)
     await cluster.quiet()
@@ -119,7 +119,7 @@ test.each([
     await messageLog.close()
     await cluster.boot(a, disk, 2)
     cluster.network.connect(a, c)
-    const host = { host: 'a', clusterPort: 1, amqpPort: 2, version: '0', hears: [], featureFlags }
+    const host = { host: 'a', clusterPort: 1, amqpPort: 2, version: '0', reachableNodes: [], featureFlags }
     cluster.shared.commit({ kind: 'nodeUp', node: a, incarnation: 2 as Incarnation, ...host })
     await cluster.quiet()
     expect(cluster.record('c', uid).leader).toBe(a)

@@ -181,7 +181,7 @@ describe('publishes of another node to a mirrored queue', () => {
     cluster.network.port(c).hold(a) // Sent again, and under way.
     await cluster.quiet()
     cluster.node('c').metadata.isLagging = true
-    const host = { host: 'c', clusterPort: 1, amqpPort: 2, version: '0', hears: [], featureFlags }
+    const host = { host: 'c', clusterPort: 1, amqpPort: 2, version: '0', reachableNodes: [], featureFlags }
     await cluster.commit({ kind: 'nodeUp', node: c, incarnation: 2 as Incarnation, ...host })
     cluster.network.port(c).release(a)
     await cluster.quiet()

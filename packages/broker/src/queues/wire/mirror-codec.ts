@@ -31,7 +31,7 @@ export const KIND_MIRROR_NOTE = 31
 export const KIND_MIRROR_OPEN = 32
 export const KIND_MIRROR_MESSAGE = 33
 export const KIND_MIRROR_SETTLE = 34
-export const KIND_MIRROR_FILLED = 35
+export const KIND_MIRROR_SLICE_END = 35
 export const KIND_MIRROR_HAVE = 36
 export const KIND_MIRROR_ACK = 37
 export const KIND_MIRROR_FILL_ACK = 38
@@ -204,8 +204,8 @@ export function writeMirrorMessage(
   writer.endWithContent(source, start, end)
 }
 
-export function writeMirrorFilled(writer: BatchWriter, header: MirrorHeader, isAll: boolean): void {
-  const at = beginMirrorRecord(writer, KIND_MIRROR_FILLED, header, 1)
+export function writeMirrorSliceEnd(writer: BatchWriter, header: MirrorHeader, isAll: boolean): void {
+  const at = beginMirrorRecord(writer, KIND_MIRROR_SLICE_END, header, 1)
   writer.buffer[at] = isAll ? 1 : 0
   writer.end()
 }

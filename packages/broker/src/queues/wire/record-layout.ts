@@ -77,7 +77,7 @@ function fixedBytes(kind: number): number {
       return 5
     case peer.KIND_CREDIT:
       return 12
-    case mirror.KIND_MIRROR_FILLED:
+    case mirror.KIND_MIRROR_SLICE_END:
       return mirror.MIRROR_HEADER_BYTES + 1
     case mirror.KIND_MIRROR_FILL_ACK:
       return mirror.MIRROR_HEADER_BYTES + 8

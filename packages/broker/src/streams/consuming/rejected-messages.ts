@@ -15,7 +15,7 @@ export class RejectedMessages {
   constructor(dependencies: ConsumerDependencies, contents: ContentCache) {
     this.#dependencies = dependencies
     this.#contents = contents
-    this.#publisher = new InternalPublisher({ ...dependencies, onRoom: () => {} })
+    this.#publisher = new InternalPublisher({ ...dependencies, onCapacity: () => {} })
   }
 
   /**
@@ -48,9 +48,9 @@ export class RejectedMessages {
     const contents = this.#contents
     contents.convert(message, format)
     const writer = new ByteWriter(contents.end - contents.start)
-    const letter = writeDeadLetter(contents.source, contents.start, contents.end, facts, writer)
+    const deadLetter = writeDeadLetter(contents.source, contents.start, contents.end, facts, writer)
     const outgoing: OutgoingMessage = {
-      ...letter,
+      ...deadLetter,
       vhost,
       exchange,
       isDeadLetter: true,

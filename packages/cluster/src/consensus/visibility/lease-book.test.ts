@@ -21,10 +21,10 @@ test('seen is what everybody with a lease has applied, this node too', () => {
   book.reported(b, report(7), true)
   book.reported(c, report(5), true)
   expect(book.advance(9, [b, c], 10)).toBe(true)
-  expect(book.seenIndex).toBe(5)
+  expect(book.visibleIndex).toBe(5)
   book.reported(c, report(20), true)
   book.advance(6, [b, c], 10)
-  expect(book.seenIndex).toBe(6)
+  expect(book.visibleIndex).toBe(6)
 })
 
 test('after an election everybody may have a lease, for as long as one lasts and a little longer', () => {
@@ -42,7 +42,7 @@ test('a member that applies nothing is waited for until its lease ends, however 
     book.reported(b, report(5), true)
     expect(book.renew(b, nowMs, 6)).toBe(false)
     book.advance(8, [b], nowMs)
-    expect(book.seenIndex).toBe(5)
+    expect(book.visibleIndex).toBe(5)
   }
   expect(book.advance(8, [b], LEASE_MS * 1.2)).toBe(true)
 })

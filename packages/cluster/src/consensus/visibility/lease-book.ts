@@ -27,7 +27,7 @@ export class LeaseBook {
   readonly #inheritedUntilMs: number
   readonly #holders = new Map<NodeId, Holder>()
   readonly #stamps = new Map<NodeId, number>()
-  #seenIndex = 0
+  #visibleIndex = 0
   /** The highest index that previous leaders may have acknowledged. Infinite until this leader has caught up. */
   #answeredBefore = Number.POSITIVE_INFINITY
 
@@ -38,8 +38,8 @@ export class LeaseBook {
     this.#inheritedUntilMs = hasPredecessor ? nowMs + leaseMs * MARGIN : Number.NEGATIVE_INFINITY
   }
 
-  get seenIndex(): number {
-    return this.#seenIndex
+  get visibleIndex(): number {
+    return this.#visibleIndex
   }
 
   /**
@@ -82,17 +82,17 @@ export class LeaseBook {
     const holder = this.#holders.get(node)
     if (holder === undefined || holder.appliedIndex < lateIndex) return false
     holder.untilMs = nowMs + this.#leaseMs * MARGIN
-    return holder.appliedIndex >= Math.max(this.#answeredBefore, this.#seenIndex)
+    return holder.appliedIndex >= Math.max(this.#answeredBefore, this.#visibleIndex)
   }
 
-  /** Advances `seenIndex` to the lowest index applied by this node and the leased `others`. Returns true if it grew. */
+  /** Advances `visibleIndex` to the lowest index applied by this node and the leased `others`. Returns true if it grew. */
   advance(ownIndex: number, others: Iterable<NodeId>, nowMs: number): boolean {
     let index = ownIndex
     for (const node of others) {
       if (this.isLeased(node, nowMs)) index = Math.min(index, this.#holders.get(node)?.appliedIndex ?? 0)
     }
-    if (index <= this.#seenIndex) return false
-    this.#seenIndex = index
+    if (index <= this.#visibleIndex) return false
+    this.#visibleIndex = index
     return true
   }
 
@@ -100,10 +100,10 @@ export class LeaseBook {
   takeAwaiting(): readonly NodeId[] {
     const awaiting: NodeId[] = []
     for (const [node, holder] of this.#holders) {
-      if (holder.awaitedTo === 0 || holder.awaitedFrom > this.#seenIndex) continue
+      if (holder.awaitedTo === 0 || holder.awaitedFrom > this.#visibleIndex) continue
       awaiting.push(node)
-      if (holder.awaitedTo <= this.#seenIndex) holder.awaitedTo = 0
-      else holder.awaitedFrom = this.#seenIndex + 1
+      if (holder.awaitedTo <= this.#visibleIndex) holder.awaitedTo = 0
+      else holder.awaitedFrom = this.#visibleIndex + 1
     }
     return awaiting
   }

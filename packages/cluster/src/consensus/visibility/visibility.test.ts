@@ -1,4 +1,4 @@
-import { FEATURE_FLAG_NAMES, SEEN_CHANGES_FLAG } from '@warren/model'
+import { FEATURE_FLAG_NAMES, VISIBLE_CHANGES_FLAG } from '@warren/model'
 import { expect, test } from 'vitest'
 import { addVhost, TestCluster, type TestNode } from '../../../test-support/test-cluster.ts'
 import type { ControlMessage } from '../../interfaces/control.ts'
@@ -122,7 +122,7 @@ test('an answer that rests on what is there already waits until everybody shows 
   proposer.propose(addVhost('there'))
   cluster.until(() => shows(proposer, 'there'), 'it is applied')
   const seen: unknown[] = []
-  proposer.service.whenSeen((error) => seen.push(error))
+  proposer.service.whenVisible((error) => seen.push(error))
   cluster.run(100)
   expect(seen).toEqual([])
   cluster.network.loses = () => false
@@ -132,7 +132,7 @@ test('an answer that rests on what is there already waits until everybody shows 
 
 test('while a member may be of older software nobody is waited for', () => {
   const { cluster, nodes } = threeNodes({
-    featureFlags: FEATURE_FLAG_NAMES.filter((name) => name !== SEEN_CHANGES_FLAG),
+    featureFlags: FEATURE_FLAG_NAMES.filter((name) => name !== VISIBLE_CHANGES_FLAG),
   })
   const [leader, , deaf] = nodes
   cluster.network.loses = (_from, to, message) => to === deaf.id && isAppend(message)

@@ -21,9 +21,9 @@
  * visible stays visible: all members that wait or have applied it report to the new leader.
  */
 import type { Clock, Incarnation, Lineage, NodeId, Timers } from '@warren/kernel'
-import { type Command, type Metadata, SEEN_CHANGES_FLAG } from '@warren/model'
+import { type Command, type Metadata, VISIBLE_CHANGES_FLAG } from '@warren/model'
 import type { RaftNode } from '@warren/raft'
-import type { AppliedMessage, SeenMessage } from '../../interfaces/control.ts'
+import type { AppliedMessage, VisibleMessage } from '../../interfaces/control.ts'
 import type { BarrierDone, Unavailable } from '../../interfaces/metadata-access.ts'
 import { LeaseBook, type Stamp } from './lease-book.ts'
 
@@ -43,17 +43,17 @@ interface VisibilityOptions {
   readonly replica: LocalReplica
   readonly clock: Clock
   readonly timers: Timers
-  readonly tell: (node: NodeId, message: AppliedMessage | SeenMessage) => void
+  readonly tell: (node: NodeId, message: AppliedMessage | VisibleMessage) => void
   /** How long a member may serve clients without a message from the leader. */
   readonly leaseMs: number
-  /** How long `whenSeen` tries. */
+  /** How long `whenVisible` tries. */
   readonly deadlineMs: number
 }
 
 /** The response to the local proposer of a change. */
 export interface Answer {
   readonly deadlineMs: number
-  readonly done: SeenDone
+  readonly done: VisibleDone
 }
 
 /** How many times a lease is renewed within its duration. */
@@ -72,7 +72,7 @@ export class Visibility {
   readonly #replica: LocalReplica
   readonly #held = new PendingAnswers()
   #leaseUntilMs = Number.NEGATIVE_INFINITY
-  #seenIndex = 0
+  #visibleIndex = 0
   #reportedAtMs = Number.NEGATIVE_INFINITY
   /** Whether a client's change was applied in this turn. */
   #isReportDue = false
@@ -101,12 +101,12 @@ export class Visibility {
   }
 
   /** Calls `done` without an error once the current state of the local replica is visible on every node. */
-  whenSeen(done: SeenDone): void {
+  whenVisible(done: VisibleDone): void {
     const { clock, timers, deadlineMs } = this.#options
     timers.soon(() => {
       const { appliedIndex } = this.#replica
       this.#advance()
-      if (!this.#isOn || appliedIndex <= this.#seenIndex) {
+      if (!this.#isOn || appliedIndex <= this.#visibleIndex) {
         done()
         return
       }
@@ -140,12 +140,12 @@ export class Visibility {
     return this.#leading?.isLeased(node, this.#options.clock.nowMs()) ?? true
   }
 
-  receive(from: NodeId, message: AppliedMessage | SeenMessage): void {
+  receive(from: NodeId, message: AppliedMessage | VisibleMessage): void {
     if (message.lineage !== this.#replica.lineage) return
     if (message.kind === 'seen') {
       if (message.stampMs !== undefined)
         this.#leaseUntilMs = Math.max(this.#leaseUntilMs, message.stampMs + this.#options.leaseMs)
-      this.#seen(message.index)
+      this.#markVisible(message.index)
       return
     }
     const book = this.#leading
@@ -196,7 +196,7 @@ export class Visibility {
   }
 
   get #isOn(): boolean {
-    return this.#replica.metadata.featureFlags.has(SEEN_CHANGES_FLAG)
+    return this.#replica.metadata.featureFlags.has(VISIBLE_CHANGES_FLAG)
   }
 
   /** The leases of this term, or undefined if this node is not the leader. */
@@ -248,7 +248,7 @@ export class Visibility {
     const { clock, tell } = this.#options
     const { lineage, metadata } = this.#replica
     if (metadata.member(node)?.running !== true || !book.renew(node, clock.nowMs(), this.#lateIndex)) return
-    tell(node, { kind: 'seen', lineage, index: this.#seenIndex, stampMs })
+    tell(node, { kind: 'seen', lineage, index: this.#visibleIndex, stampMs })
   }
 
   /** Releases the responses whose change is now visible (V1). Does nothing on a follower. */
@@ -258,12 +258,13 @@ export class Visibility {
     const nowMs = this.#options.clock.nowMs()
     if (!book.advance(this.#replica.appliedIndex, this.#othersRunning(), nowMs)) return
     this.#tellAwaiting(book)
-    this.#seen(book.seenIndex)
+    this.#markVisible(book.visibleIndex)
   }
 
   #tellAwaiting(book: LeaseBook): void {
     const { lineage } = this.#replica
-    for (const node of book.takeAwaiting()) this.#options.tell(node, { kind: 'seen', lineage, index: book.seenIndex })
+    for (const node of book.takeAwaiting())
+      this.#options.tell(node, { kind: 'seen', lineage, index: book.visibleIndex })
   }
 
   *#othersRunning(): Iterable<NodeId> {
@@ -271,8 +272,8 @@ export class Visibility {
     for (const { id, running } of this.#replica.metadata.members()) if (running && id !== self) yield id
   }
 
-  #seen(index: number): void {
-    this.#seenIndex = Math.max(this.#seenIndex, index)
+  #markVisible(index: number): void {
+    this.#visibleIndex = Math.max(this.#visibleIndex, index)
     this.#held.seen(index)
   }
 
@@ -292,9 +293,9 @@ export class Visibility {
 }
 
 /** Called once, without an error if the change is visible everywhere. */
-type SeenDone = (error?: Unavailable) => void
+type VisibleDone = (error?: Unavailable) => void
 
-type Held = { readonly index: number; readonly deadlineMs: number; readonly done: SeenDone }
+type Held = { readonly index: number; readonly deadlineMs: number; readonly done: VisibleDone }
 
 /** Responses that wait until their change is visible on every node, in log order. */
 class PendingAnswers {
@@ -310,7 +311,7 @@ class PendingAnswers {
   }
 
   /** `index` must be the last applied index, which keeps the list in order. */
-  add(index: number, deadlineMs: number, done: SeenDone): void {
+  add(index: number, deadlineMs: number, done: VisibleDone): void {
     this.#held.push({ index, deadlineMs, done })
   }
 

@@ -49,7 +49,7 @@ export function Failure({ error, what, name }: FailureProps): JSX.Element {
   )
 }
 
-const RIGHTS: Readonly<Record<string, string>> = {
+const PERMISSION_TEXTS: Readonly<Record<string, string>> = {
   'Not administrator user': 'The “administrator” tag is required.',
   'Not monitor user': 'The “monitoring” or “administrator” tag is required.',
   'Not management user': 'The “management”, “policymaker”, “monitoring” or “administrator” tag is required.',
@@ -60,7 +60,7 @@ const RIGHTS: Readonly<Record<string, string>> = {
 
 function meaning({ status, message }: ApiError): string {
   if (status === 404) return 'The object may have been deleted or renamed.'
-  return RIGHTS[message] ?? message
+  return PERMISSION_TEXTS[message] ?? message
 }
 
 export function Loading(): JSX.Element {

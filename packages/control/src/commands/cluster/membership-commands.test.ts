@@ -24,7 +24,7 @@ beforeEach(() => {
 })
 
 function comesUp(which: 'a' | 'b'): void {
-  const facts = { host: which, clusterPort: 25672, amqpPort: 5672, version: '0.1.0', hears: [] }
+  const facts = { host: which, clusterPort: 25672, amqpPort: 5672, version: '0.1.0', reachableNodes: [] }
   node.running.do({ kind: 'nodeUp', node: IDS[which], incarnation: 1 as Incarnation, ...facts })
 }
 const refusal = (exitCode: number, text: string): ControlReply => ({ kind: 'error', exitCode, text })

@@ -15,7 +15,7 @@ vi.mock('node:timers/promises', async (importOriginal) => {
 
 type Answers = Readonly<Record<string, unknown>>
 
-const RIGHTS = { user: 'mover', vhost: '/', configure: '.*', write: '.*', read: '.*' }
+const PERMISSIONS = { user: 'mover', vhost: '/', configure: '.*', write: '.*', read: '.*' }
 const MOVER = { name: 'mover', password_hash: 'x', tags: ['administrator'] }
 const QUEUE = { vhost: '/', durable: true, auto_delete: false }
 const OVERVIEW = { rabbitmq_version: '3.10.8', cluster_name: 'old', listeners: [{ protocol: 'amqp', port: 5672 }] }
@@ -33,7 +33,7 @@ async function rabbitmq(definitions: object, more: Answers = {}, told: string[] 
   const answers: Answers = {
     '/api/whoami': { name: 'mover', tags: ['administrator'] },
     '/api/overview': OVERVIEW,
-    '/api/definitions': { users: [MOVER], permissions: [RIGHTS], ...definitions },
+    '/api/definitions': { users: [MOVER], permissions: [PERMISSIONS], ...definitions },
     '/api/queues': [],
     '/api/consumers': [],
     '/api/connections': [],
@@ -180,7 +180,7 @@ test('missing rights and names that are here with other arguments stand in the w
   const node = cluster()
   declareQueue(node, 'taken')
   const address = await rabbitmq({
-    permissions: [{ ...RIGHTS, read: '^free$' }],
+    permissions: [{ ...PERMISSIONS, read: '^free$' }],
     queues: [
       { ...QUEUE, name: 'taken', arguments: { 'x-max-length': 5 } },
       { ...QUEUE, name: 'free', arguments: {} },
@@ -328,7 +328,7 @@ test('RabbitMQ 4 is given back what it takes, with the types of queues; the rest
 test('a right that is missing for a queue that was made here stands in the way back', async () => {
   const node = cluster()
   declareQueue(node, 'new')
-  const address = await rabbitmq({ permissions: [{ ...RIGHTS, read: '^old$' }] })
+  const address = await rabbitmq({ permissions: [{ ...PERMISSIONS, read: '^old$' }] })
   const before = node.running.metadata.hash()
   expect((await run(node, 'migrate', ['back', address])).reply).toMatchObject({
     value: { plan: { obstacles: [expect.stringContaining('may not read queue "new"')] } },

@@ -133,7 +133,7 @@ test('await_online_quorum_plus_one waits while the metadata quorum depends on th
   node.running.do({ kind: 'addMember', id: IDS.c, name: NAMES.c, role: 'disc', host: 'c', clusterPort: 25672 })
   expect(await wait()).toMatchObject({ exitCode: 69, text: expect.stringContaining('would lose its metadata quorum') })
   const address = { host: 'c', clusterPort: 25672, amqpPort: 5672 }
-  const facts = { version: '0.1.0', hears: [], featureFlags: FEATURE_FLAG_NAMES, incarnation: 1 }
+  const facts = { version: '0.1.0', reachableNodes: [], featureFlags: FEATURE_FLAG_NAMES, incarnation: 1 }
   node.running.do({ kind: 'nodeUp', node: IDS.c, ...address, ...facts })
   expect(await wait()).toEqual({ kind: 'ok' })
 })

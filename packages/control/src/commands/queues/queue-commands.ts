@@ -9,7 +9,7 @@ import {
   actionErrorText,
   changeQueue,
   deleteQueue,
-  endPauses,
+  endRetryDelays,
   isJsonObject,
   type JsonObject,
   joinQueue,
@@ -78,7 +78,7 @@ export const QUEUE_COMMANDS: ControlCommandTable = {
     input: () => ({}),
     refused: ({ kind }) => (kind === 'missing' ? refused('not_found') : undefined),
   }),
-  end_pauses: actionCommand(endPauses, { arguments: 1, input: () => ({}), reply: done }),
+  end_pauses: actionCommand(endRetryDelays, { arguments: 1, input: () => ({}), reply: done }),
   transfer_leader: actionCommand(transferLeader, {
     arguments: 2,
     input: (_, _queue, node) => ({ node: withoutPort(node) }),

@@ -58,7 +58,7 @@ describe('rebalance', () => {
     running.do({ kind: 'addMember', id: 'id-c', name: 'rabbit@c', role: 'disc', ...address })
     const { featureFlags } = running.metadata.member(IDS.a)
     const software = { amqpPort: 2, version: '1', featureFlags }
-    running.do({ kind: 'nodeUp', node: 'id-c', incarnation: 1, hears: [], ...address, ...software })
+    running.do({ kind: 'nodeUp', node: 'id-c', incarnation: 1, reachableNodes: [], ...address, ...software })
     for (const id of [IDS.a, IDS.b]) running.do({ kind: 'setFailureDomain', node: id, zone: 'x' })
     running.statistics.set(declared(running, 'h1').uid, { ...IDLE, isMovePaused: true })
     expect((await rebalance(node, 'all')).reply).toEqual({

@@ -295,7 +295,7 @@ function outgoingOf(exchange: string, json: unknown, at: number): ContentParts {
 async function takeBatch(call: Call, body: z.infer<typeof TAKE_BODY>): Promise<Reply> {
   const { app, node, caller, request } = call
   const { count, wait_ms: waitMs, return_ms: returnMs } = body
-  if (!app.taken.hasRoom) throw unavailable('this node holds too many unsettled batches')
+  if (!app.taken.hasCapacity) throw unavailable('this node holds too many unsettled batches')
   const left = new AbortController()
   const leave = (): void => left.abort()
   request.socket.once('close', leave)

@@ -2,7 +2,7 @@
 import type { ExchangeName, VhostName } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import {
-  endPauses,
+  endRetryDelays,
   forgetDamaged,
   type JobFacts,
   listDamaged,
@@ -132,7 +132,7 @@ export const MOVE_ROUTES: Resources = {
     }),
   },
   '/queues/:vhost/:name/pauses': {
-    DELETE: strictActionEndpoint(endPauses, { reply: (messages) => json({ messages }), status: [200] }),
+    DELETE: strictActionEndpoint(endRetryDelays, { reply: (messages) => json({ messages }), status: [200] }),
   },
   '/exchanges/:vhost/:name/scheduled': {
     GET: strictEndpoint(
@@ -172,7 +172,7 @@ async function requireTarget(call: Call, to: MoveDestination): Promise<void> {
   if (to.kind === 'queue') await requireAccess(call, 'write', 'queue', to.name)
   const dependsOnMessage = to.kind === 'origin' || app.metadata.exchange(vhost, exchange)?.type === 'topic'
   // The job runs on the queue's leader, which cannot ask an authentication backend about this user.
-  if (dependsOnMessage && caller.user.rights !== undefined)
+  if (dependsOnMessage && caller.user.permissions !== undefined)
     throw badRequest('a user of an authentication backend cannot move to the origin or a topic exchange: name a queue')
 }
 

@@ -97,7 +97,9 @@ export class Outbound {
   get hasCapacity(): boolean {
     const pending = this.flights.count + this.#backlog.length - this.#head
     return (
-      pending < this.#inFlightMax && this.#backlogBytes < POOLED_BACKLOG_BYTES_MAX && this.#receiver.output.hasRoom()
+      pending < this.#inFlightMax &&
+      this.#backlogBytes < POOLED_BACKLOG_BYTES_MAX &&
+      this.#receiver.output.hasCapacity()
     )
   }
 
@@ -166,7 +168,7 @@ export class Outbound {
   }
 
   #canSend(qos: Qos): boolean {
-    return (qos === 0 || this.flights.count < this.#inFlightMax) && this.#receiver.output.hasRoom()
+    return (qos === 0 || this.flights.count < this.#inFlightMax) && this.#receiver.output.hasCapacity()
   }
 
   #needsRecord(qos: Qos): boolean {

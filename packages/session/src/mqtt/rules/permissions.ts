@@ -23,10 +23,10 @@ export class MqttPermissions {
 
   /** Calls `done` once a refusal by `check` would be final: after a read barrier, or the backend's answers. */
   whenDecided(check: () => SessionError | undefined, done: () => void): void {
-    const { rights } = this.#principal
+    const { permissions } = this.#principal
     if (check() === undefined) done()
-    else if (rights === undefined) this.#broker.metadata.barrier(() => done())
-    else rights.settle(done)
+    else if (permissions === undefined) this.#broker.metadata.barrier(() => done())
+    else permissions.settle(done)
   }
 
   /** As `whenDecided`, for any number of checks. `done` receives the final result of each. */

@@ -9,7 +9,7 @@ import type { SimProcess } from '../../process/sim-process.ts'
 import { RaftDisk } from '../../raft/raft-disk.ts'
 import type { World } from '../../world/world.ts'
 
-const ROOM_BYTES = 10_000
+const RESERVE_BYTES = 10_000
 const FULL_MS_MAX = 5_000
 
 type Opened = (store: RaftStore, recovery: RaftRecovery) => void
@@ -26,7 +26,7 @@ export interface NodeStore {
   wipe(): void
   setSyncMs(syncMsMax: number): void
   failSync(): void
-  mend(): void
+  repair(): void
 }
 
 export class ModelledStore implements NodeStore {
@@ -63,8 +63,8 @@ export class ModelledStore implements NodeStore {
     this.#disk.failsNext = true
   }
 
-  mend(): void {
-    this.#disk.mend()
+  repair(): void {
+    this.#disk.repair()
   }
 
   #checked(): RaftStore {
@@ -101,7 +101,7 @@ export class RealStore implements NodeStore {
     RaftLog.open(this.#disk, (bytes, seed) => digestBytes(bytes, seed), {
       nodeId: name,
       salt,
-      reserveBytes: ROOM_BYTES,
+      reserveBytes: RESERVE_BYTES,
     })
       .then(
         (recovered) => {
@@ -146,7 +146,7 @@ export class RealStore implements NodeStore {
     })
   }
 
-  mend(): void {
+  repair(): void {
     this.#failsNext = false
     this.#isFull = false
     this.#disk.extraDelayMs = 0

@@ -180,8 +180,8 @@ export class Endings {
     if (bytes > target.letterBytesMax) return false
     const { queues } = this.#ledger
     // The writer may still route to a deleted queue of the same name, with which the message is then dropped.
-    const isAnew = [...queues.values()].some((other) => other !== target && other.name === target.name)
-    const declaredMs = target.declaredMs + (isAnew ? KNOWN_MS : DECLARED_MS)
+    const isRecreated = [...queues.values()].some((other) => other !== target && other.name === target.name)
+    const declaredMs = target.declaredMs + (isRecreated ? KNOWN_MS : DECLARED_MS)
     return queue.lettersSinceMs + KNOWN_MS < takenMs && declaredMs < takenMs
   }
 }

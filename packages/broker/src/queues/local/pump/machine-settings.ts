@@ -60,7 +60,7 @@ export function rulesOf(record: QueueRecord): QueueRules {
     isRefusing: settings.overflow !== 'drop-head',
     isDeadLettering: settings.deadLetterExchange !== undefined || isRetaining(record),
     returnsMax: settings.deliveryLimit ?? (isCounting(settings) ? Number.POSITIVE_INFINITY : undefined),
-    pauses: settings.retry,
+    retryDelays: settings.retry,
   }
 }
 

@@ -18,7 +18,7 @@ import {
 } from '../../wire/peer-codec.ts'
 import type { PeerLane } from '../../wire/peer-lane.ts'
 import { isCreditedWhenTaken, WINDOW_BYTES, WINDOW_MESSAGES } from '../client/remote-consumer.ts'
-import type { HeldMessages } from './held-messages.ts'
+import type { UnackedMessages } from './unacked-messages.ts'
 
 /** The peer stashes a message of this size from its replica without a copy. */
 const LARGE_BYTES_MIN = 65_536
@@ -37,7 +37,7 @@ export interface WindowExcess {
 interface PeerConsumerOptions {
   readonly record: ConsumeRecord
   readonly lane: PeerLane
-  readonly held: HeldMessages
+  readonly held: UnackedMessages
   readonly excess: WindowExcess
   readonly mark: () => void
   readonly onCancelled: (consumer: PeerConsumer, reason: CancelReason) => void
@@ -45,7 +45,7 @@ interface PeerConsumerOptions {
 
 export class PeerConsumer implements ConsumerSink {
   readonly id: number
-  readonly held: HeldMessages
+  readonly held: UnackedMessages
   readonly isCreditedWhenSettled: boolean
   readonly acceptsFront = true
   /** Set once the queue has accepted the consumer. */
@@ -89,7 +89,7 @@ export class PeerConsumer implements ConsumerSink {
     return this.#isFromReplica && this.#excess.bytes < REPLICA_EXTRA_BYTES
   }
 
-  room(): number {
+  availableCredit(): number {
     return this.#messages
   }
 

@@ -63,10 +63,10 @@ import {
   writeStatistics,
 } from '../../wire/peer-codec.ts'
 import type { PeerLane } from '../../wire/peer-lane.ts'
-import { HeldMessages, takeSettles } from './held-messages.ts'
 import { PeerConsumer, type WindowExcess } from './peer-consumer.ts'
 import { PeerReplies } from './peer-replies.ts'
 import { PublishParts } from './publish-parts.ts'
+import { takeSettles, UnackedMessages } from './unacked-messages.ts'
 
 /** The queues that this node leads. */
 export interface ServedQueues {
@@ -97,7 +97,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
   readonly #excess: WindowExcess = { bytes: 0 }
   /** Cancelled consumers whose successor waits for the peer's second cancel. */
   readonly #handingOver = new Map<number, LocalConsumer>()
-  readonly #held = new Map<QueueUid, HeldMessages>()
+  readonly #held = new Map<QueueUid, UnackedMessages>()
   readonly #done = new SettleRanges()
   readonly #failed = new SettleRanges()
   readonly #answers: PeerReplies
@@ -381,8 +381,8 @@ export class PeerServer implements ConfirmParts, GateWaiter {
     this.#mark()
   }
 
-  #heldOf(queue: LocalQueue): HeldMessages {
-    const held = this.#held.get(queue.uid) ?? new HeldMessages(queue)
+  #heldOf(queue: LocalQueue): UnackedMessages {
+    const held = this.#held.get(queue.uid) ?? new UnackedMessages(queue)
     this.#held.set(queue.uid, held)
     return held
   }

@@ -1,6 +1,6 @@
 /** The cluster page: members, resource usage and cluster-wide settings. */
 
-import type { KeptAside } from '@warren/operations/types'
+import type { SalvageReport } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { Count } from '../../parts/amount.tsx'
@@ -207,7 +207,7 @@ function memberColumns({ metadata_leader: leader }: ClusterFacts): readonly Colu
   ]
 }
 
-type Kept = KeptAside & { readonly node: string }
+type Kept = SalvageReport & { readonly node: string }
 
 /** Must match the reason that the node reports. */
 const NO_QUEUE = 'there is no such queue'

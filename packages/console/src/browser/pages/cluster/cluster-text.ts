@@ -1,10 +1,10 @@
 /** Summarises the quorum status and which nodes can be stopped safely. */
-import type { ClusterFacts as Facts, KeptAside, ClusterMember as Member } from '@warren/operations/types'
+import type { ClusterFacts as Facts, ClusterMember as Member, SalvageReport } from '@warren/operations/types'
 import { counted } from '../../text/amounts.ts'
 
 /** The node types `state` as plain JSON, because it comes from members of any version. */
 export type ClusterMember = Omit<Member, 'state'> & {
-  readonly state: { readonly connections?: number; readonly kept_aside?: readonly KeptAside[] } | null
+  readonly state: { readonly connections?: number; readonly kept_aside?: readonly SalvageReport[] } | null
 }
 export type ClusterFacts = Omit<Facts, 'members'> & { readonly members: readonly ClusterMember[] }
 

@@ -4,16 +4,16 @@ import type { LogIndex } from '@warren/kernel'
 import type { QueueSettings } from '@warren/model'
 import type { World } from '../../world/world.ts'
 
-interface Rest {
+interface RetryDelay {
   readonly untilMs: number
   /** A change of the settings may end the delay at once. */
   readonly settings: QueueSettings
 }
 
-export class Rests {
+export class RetryDelayCheck {
   readonly #world: World
   /** The delays of each leadership, by index. */
-  readonly #rests = new WeakMap<QueueHandle, Map<LogIndex, Rest>>()
+  readonly #retryDelays = new WeakMap<QueueHandle, Map<LogIndex, RetryDelay>>()
   count = 0
 
   constructor(world: World) {
@@ -33,25 +33,25 @@ export class Rests {
     let pauseMs = firstMs
     for (let left = before; left > 0; left -= 1)
       pauseMs = multiplier === undefined ? pauseMs + firstMs : pauseMs * multiplier
-    const rests = this.#rests.get(queue) ?? new Map<LogIndex, Rest>()
-    this.#rests.set(queue, rests)
-    rests.set(index, { untilMs: nowMs + Math.min(pauseMs, longestMs), settings })
+    const retryDelays = this.#retryDelays.get(queue) ?? new Map<LogIndex, RetryDelay>()
+    this.#retryDelays.set(queue, retryDelays)
+    retryDelays.set(index, { untilMs: nowMs + Math.min(pauseMs, longestMs), settings })
     this.count += 1
   }
 
   /** An operator ends all retry delays of the queue. */
   ended(queue: QueueHandle): void {
-    this.#rests.get(queue)?.clear()
+    this.#retryDelays.get(queue)?.clear()
   }
 
   /** A client of the leader's own node receives the message. */
   check(queue: QueueHandle, index: LogIndex, nowMs: number): void {
-    const rests = this.#rests.get(queue)
-    const rest = rests?.get(index)
-    rests?.delete(index)
-    if (rest === undefined || rest.settings !== queue.record.settings || nowMs >= rest.untilMs) return
+    const retryDelays = this.#retryDelays.get(queue)
+    const retryDelay = retryDelays?.get(index)
+    retryDelays?.delete(index)
+    if (retryDelay === undefined || retryDelay.settings !== queue.record.settings || nowMs >= retryDelay.untilMs) return
     this.#world.fail(
-      `queue ${queue.record.name} delivers ${index} at ${nowMs} ms, but it is delayed until ${rest.untilMs}`,
+      `queue ${queue.record.name} delivers ${index} at ${nowMs} ms, but it is delayed until ${retryDelay.untilMs}`,
     )
   }
 }

@@ -26,7 +26,7 @@ const SCAN_BATCH_SIZE = 4096
 /** The messages that are loaded at a time in search of one. */
 const LOAD_AHEAD = 64
 
-export interface HeldMessage {
+export interface StoredMessage {
   readonly state: HeldState
   readonly position: Position
   /** The flag with which the message was delivered, or will be. */
@@ -37,7 +37,7 @@ export interface HeldMessage {
   readonly delayedUntilMs: number
 }
 
-export class HeldMessages {
+export class StoredMessages {
   ready: ReadyOrder
   /** Undefined once all ready messages are in `ready`. */
   unloaded: UnloadedMessages | undefined = undefined
@@ -106,7 +106,7 @@ export class HeldMessages {
   }
 
   /** Returns undefined for an unknown index. O(log n). */
-  peek(index: LogIndex): HeldMessage | undefined {
+  peek(index: LogIndex): StoredMessage | undefined {
     this.loadMessage(index)
     const place = this.#others.findIndex((table) => table.find(index))
     const found = this.#others[place] ?? this.ready

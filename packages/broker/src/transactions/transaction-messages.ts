@@ -29,7 +29,7 @@ export interface TransactionDependencies extends PublishingDependencies {
 
 type StoredContent = Pick<PeekedMessage, 'source' | 'contentStart'>
 
-export class HeldMessages {
+export class TransactionMessages {
   readonly queue: LocalQueue
   readonly exchange: ExchangeName
   readonly settings: TransactionSettings

@@ -2,15 +2,15 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseSalvageFileFacts, type SalvageFacts } from '@warren/broker'
-import type { KeptAside } from '@warren/operations'
+import type { SalvageReport } from '@warren/operations'
 
 const FOLDER = 'kept-aside'
 const FACTS = '.json'
 
 /** Uses `facts` from the running application, or else reads the files. */
-export function shownKeptAside(dataDirectory: string, facts: readonly SalvageFacts[] | undefined): KeptAside[] {
-  return (facts ?? listKeptAside(dataDirectory)).map(
-    ({ vhost, queue, messages, file, state, reason, published }): KeptAside => ({
+export function salvageReports(dataDirectory: string, facts: readonly SalvageFacts[] | undefined): SalvageReport[] {
+  return (facts ?? listSalvageFiles(dataDirectory)).map(
+    ({ vhost, queue, messages, file, state, reason, published }): SalvageReport => ({
       vhost,
       queue,
       messages,
@@ -22,7 +22,7 @@ export function shownKeptAside(dataDirectory: string, facts: readonly SalvageFac
   )
 }
 
-function listKeptAside(dataDirectory: string): SalvageFacts[] {
+function listSalvageFiles(dataDirectory: string): SalvageFacts[] {
   const folder = join(dataDirectory, FOLDER)
   return factsFiles(folder).flatMap((name): SalvageFacts[] => {
     const facts = readFacts(join(folder, name))

@@ -6,7 +6,7 @@ import type { LocalQueue } from '../../local/local-queue.ts'
 import { RETURNED_MAX } from '../../local/pump/sliced-work.ts'
 import { outcomeOf, RANGE_BYTES, RANGES_HEADER_BYTES } from '../../wire/peer-codec.ts'
 
-export class HeldMessages {
+export class UnackedMessages {
   readonly queue: LocalQueue
   /** The table's position field stores the consumer id. */
   #indexes = new PositionTable()
@@ -45,7 +45,7 @@ const RANGE_LENGTH_MAX = 16_777_216
  * consumer.
  */
 export function takeSettles(
-  held: HeldMessages,
+  held: UnackedMessages,
   buffer: Buffer,
   start: number,
   end: number,

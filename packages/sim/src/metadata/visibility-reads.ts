@@ -2,11 +2,11 @@
  * Checks that a read without a barrier, on any serving node, shows all changes that were confirmed before it began. It
  * exempts nodes that serve without a majority, and clusters with members of older software.
  */
-import { type Metadata, SEEN_CHANGES_FLAG } from '@warren/model'
+import { type Metadata, VISIBLE_CHANGES_FLAG } from '@warren/model'
 import type { World } from '../world/world.ts'
 import type { MetadataNode } from './metadata-node.ts'
 
-export interface SeenReadsOptions {
+export interface VisibilityReadsOptions {
   readonly world: World
   /** The nodes that accept clients. */
   readonly nodes: () => readonly MetadataNode[]
@@ -16,14 +16,14 @@ export interface SeenReadsOptions {
 
 const PAUSE_MS_MAX = 40
 
-export class SeenReads {
-  readonly #options: SeenReadsOptions
+export class VisibilityReads {
+  readonly #options: VisibilityReadsOptions
   /** The number of reads that had to show all changes. */
   checked = 0
   /** The number of reads that the node delayed. */
   held = 0
 
-  constructor(options: SeenReadsOptions) {
+  constructor(options: VisibilityReadsOptions) {
     this.#options = options
   }
 
@@ -43,7 +43,7 @@ export class SeenReads {
     if (node === undefined || service === undefined) return
     const nowMs = node.process.nowMs()
     if (!service.mayServe(nowMs)) this.held += 1
-    if (!service.metadata.featureFlags.has(SEEN_CHANGES_FLAG) || !service.isCurrent(nowMs)) return
+    if (!service.metadata.featureFlags.has(VISIBLE_CHANGES_FLAG) || !service.isCurrent(nowMs)) return
     this.checked += 1
     answered()(node, service.metadata)
   }

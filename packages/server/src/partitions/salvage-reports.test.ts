@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { shownKeptAside } from './kept-aside.ts'
+import { salvageReports } from './salvage-reports.ts'
 
 const FACTS = {
   formatVersion: 1,
@@ -24,14 +24,14 @@ beforeEach(() => {
 afterEach(() => rmSync(folder, { recursive: true, force: true }))
 
 test('nothing is shown where nothing was ever kept', () => {
-  expect(shownKeptAside(folder, undefined)).toEqual([])
+  expect(salvageReports(folder, undefined)).toEqual([])
 })
 
 test('while the application does not run the files tell, but for those that cannot be read', () => {
   mkdirSync(join(folder, 'kept-aside'))
   writeFileSync(join(folder, 'kept-aside', '1-4-0-8.json'), '{"vhost":')
   writeFileSync(join(folder, 'kept-aside', '1-4-0-9.json'), JSON.stringify(FACTS))
-  expect(shownKeptAside(folder, undefined)).toEqual([
+  expect(salvageReports(folder, undefined)).toEqual([
     {
       vhost: '/',
       queue: 'q',
@@ -46,5 +46,5 @@ test('while the application does not run the files tell, but for those that cann
 
 test('while it runs it tells itself', () => {
   const facts = { vhost: '' as const, queue: '' as const, messages: 1, file: 'f', published: 2, reason: '' }
-  expect(shownKeptAside(folder, [{ ...facts, state: 'publishing' }])).toEqual([{ ...facts, state: 'publishing' }])
+  expect(salvageReports(folder, [{ ...facts, state: 'publishing' }])).toEqual([{ ...facts, state: 'publishing' }])
 })
