@@ -146,7 +146,7 @@ export interface QueueStatistics {
   readonly stream?: StreamStatistics
 }
 
-export interface StreamStatistics {
+interface StreamStatistics {
   readonly segments: number
   readonly diskBytes: number
   readonly firstOffset: number

@@ -2,7 +2,7 @@
 import { closeSync, fchmodSync, fchownSync, fsyncSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 
-export interface FileAccess {
+interface FileAccess {
   /** The default follows from the umask. */
   readonly mode?: number
   /** The owner. If this process may not set it, the replacement fails with EPERM. */

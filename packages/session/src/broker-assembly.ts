@@ -69,7 +69,7 @@ export interface BrokerOptions {
   readonly incarnation: number
 }
 
-export interface BrokerParts {
+interface BrokerParts {
   readonly context: BrokerContext
   readonly transactions: NodeTransactions
 }

@@ -3,7 +3,7 @@ import type { Log } from '@warren/kernel'
 import type { ClientConnection } from '@warren/session'
 import { foreignProtocol } from './foreign-protocol.ts'
 
-export interface ConnectionEnd {
+interface ConnectionEnd {
   /** The client did not send connection.close. */
   readonly wasRunning: boolean
   /** The client has sent at least one byte. */

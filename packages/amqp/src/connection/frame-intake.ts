@@ -5,7 +5,7 @@
 import { type FrameError, FrameScanner, type ProtocolHeaderOutcome, ProtocolHeaderReader } from '@warren/codec'
 import { Backlog } from '../channel/backlog.ts'
 
-export interface FrameIntakeOptions {
+interface FrameIntakeOptions {
   /** Largest frame before tune-ok. */
   readonly loginFrameBytesMax: number
   /** The largest frame that the server offers to accept. */

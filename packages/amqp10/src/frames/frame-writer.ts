@@ -19,7 +19,7 @@ const SESSION_FLOW_BYTES = FIELDS_OFFSET + 4 * UINT_BYTES
 const LINK_FLOW_BYTES = SESSION_FLOW_BYTES + 3 * UINT_BYTES + 2
 const EMPTY_FRAME = Buffer.from([0, 0, 0, FRAME_HEADER_BYTES, 2, FRAME_AMQP, 0, 0])
 
-export interface SessionFlow {
+interface SessionFlow {
   readonly nextIncomingId: number
   readonly incomingWindow: number
   readonly nextOutgoingId: number

@@ -9,7 +9,7 @@ import { type MessageSource, SendingLink } from './sending-link.ts'
 const WAITING_MAX = 1_024
 
 /** Fetches messages on demand, and passes them to `BufferedSource.push`. */
-export interface Supplier {
+interface Supplier {
   readonly queue: string
   /** `done` receives false if no further message is available now. */
   fetch(max: number, done: (hasMore: boolean) => void): void

@@ -20,7 +20,7 @@ import type { StreamSelection } from './stream-filters.ts'
 
 const FIRST_DELIVERY = { firstAcquirer: true, deliveryCount: 0 }
 
-export interface ConsumeRequest {
+interface ConsumeRequest {
   readonly queue: string
   readonly source: Value | undefined
   readonly isJms: boolean

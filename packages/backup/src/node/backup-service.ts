@@ -30,7 +30,7 @@ const NO_SNAPSHOT = {
 } as const
 const MALFORMED = { kind: 'refused', text: 'the backup has a malformed message' } as const
 
-export interface BackupDependencies {
+interface BackupDependencies {
   readonly nodeId: NodeId
   readonly incarnation: number
   readonly metadata: MetadataAccess

@@ -25,7 +25,7 @@ export interface BackedUpQueue extends QueueHead {
   readonly arguments: FieldTable
 }
 
-export interface TargetRules {
+interface TargetRules {
   readonly restoreId: string
   readonly importsDefinitions: boolean
   readonly mayAppend: boolean

@@ -36,7 +36,7 @@ export interface SealedStream {
   readonly received: ReceivedSequences
 }
 
-export interface StreamPage {
+interface StreamPage {
   /** Empty at the end. */
   readonly bytes: Buffer
   readonly messages: number

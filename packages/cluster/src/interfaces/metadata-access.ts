@@ -35,7 +35,7 @@ export interface ClusterSettings {
   readonly turnChangesMax: number
 }
 
-export interface MemberStatus {
+interface MemberStatus {
   readonly record: MemberRecord
   /** Always true for the local node. */
   readonly reachable: boolean

@@ -96,7 +96,7 @@ export function envelopeChecksum(buffer: Buffer, at: number, crc32: ChunkCrc32):
  * `incomplete`: the chunk extends beyond the available bytes. `damagedEntries`: the header and the trailer are intact,
  * so the accessors work. `invalid`: nothing can be trusted.
  */
-export type ChunkCheck = 'valid' | 'incomplete' | 'damagedEntries' | 'invalid'
+type ChunkCheck = 'valid' | 'incomplete' | 'damagedEntries' | 'invalid'
 
 /** Verifies the chunk that starts at `at`, using only the bytes before `end`. */
 export function checkChunk(buffer: Buffer, at: number, end: number, crc32: ChunkCrc32): ChunkCheck {

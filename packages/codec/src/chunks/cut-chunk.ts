@@ -11,7 +11,7 @@ import { ChunkBuilder } from './chunk-builder.ts'
 import { EntryCursor } from './entry-cursor.ts'
 import type { TrackingEntry } from './tracking-entry.ts'
 
-export interface ChunkCut {
+interface ChunkCut {
   /** Called once for each entry, in order. */
   keeps(entry: EntryCursor): boolean
   /** The tracking entries to put at the chunk's last index. */

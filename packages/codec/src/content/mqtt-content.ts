@@ -31,7 +31,7 @@ export function restoreSparkplugDot(topic: string): string {
   return topic.replace(/^(sp[AB]v\d+)___(\d+\/)/, '$1.$2')
 }
 
-export interface MqttExtension {
+interface MqttExtension {
   readonly qos: number
   readonly retain: boolean
   /** The topic, of at most 255 bytes, is from `topicStart` to `topicEnd`. */

@@ -13,7 +13,7 @@ const GROUPS = {
   webMqttTls: { key: 'web_mqtt.ssl', asked: 'web_mqtt.ssl.port' },
   webAmqpTls: { key: 'web_amqp.ssl', asked: 'web_amqp.ssl.port' },
 } as const
-export type TlsGroup = keyof typeof GROUPS
+type TlsGroup = keyof typeof GROUPS
 
 const VERIFY = { verify_none: 'verifyNone', verify_peer: 'verifyPeer' } as const
 /** `peer` means the same as `true`, because Node's OpenSSL checks either the whole chain or nothing. */

@@ -3,7 +3,7 @@ import { ABSENT, CONNECTION_COLUMNS, gatherRows, isJsonObject, type Row } from '
 import type { AppContext } from '../adapter/command.ts'
 import { chosenColumns, type Listed } from './columns.ts'
 
-export interface ProtocolList {
+interface ProtocolList {
   /** The protocol's label in metrics. */
   readonly label: string
   /** Absent: connections of both transports. */

@@ -83,7 +83,7 @@ export class BackupFileWriter {
   }
 }
 
-export interface StoredBlock {
+interface StoredBlock {
   readonly position: number
   readonly stored: Buffer
   readonly plainBytes: number

@@ -12,7 +12,7 @@ export interface TlsOptions {
   readonly checksHost: boolean
 }
 
-export interface TlsSources {
+interface TlsSources {
   readonly options: TlsOptions
   readonly environment: Readonly<Record<string, string | undefined>>
   readonly location: NodeLocation

@@ -8,7 +8,7 @@ import { isFacts } from './facts.ts'
 export const FORMATTERS = ['table', 'pretty_table', 'csv', 'json', 'json_stream', 'erlang'] as const
 export type Formatter = (typeof FORMATTERS)[number]
 
-export interface ListShape {
+interface ListShape {
   readonly columns: readonly string[]
   readonly kinds: Readonly<Record<string, CellKind>>
   readonly hasHeader: boolean

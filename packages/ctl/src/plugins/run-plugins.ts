@@ -18,7 +18,7 @@ import type { Output } from '../output/terminal-safe.ts'
 import type { Invocation } from '../spec/command-spec.ts'
 import { EXIT_SOFTWARE, EXIT_UNAVAILABLE } from '../spec/exit-code.ts'
 
-export interface PluginRun {
+interface PluginRun {
   readonly output: Output
   readonly environment: Readonly<Record<string, string | undefined>>
   readonly version: string
@@ -28,7 +28,7 @@ export interface PluginRun {
   ) => Promise<Result<Json | undefined, ControlFailure>>
 }
 
-export interface PluginOutcome {
+interface PluginOutcome {
   readonly exitCode: number
   readonly text: string
 }

@@ -6,7 +6,7 @@ import type { Invocation } from '../spec/command-spec.ts'
 import { EXIT_CONFIG, EXIT_TIMEOUT, EXIT_UNAVAILABLE } from '../spec/exit-code.ts'
 import { refused } from './node-request.ts'
 
-export interface NodeWait {
+interface NodeWait {
   readonly processes: ProcessWatch
   /** Runs `await_startup` for one second. Fails with EXIT_CONFIG while the cookie does not exist. */
   askStartup(): Promise<Result<Json | undefined, ControlFailure>>

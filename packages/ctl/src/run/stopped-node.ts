@@ -19,7 +19,7 @@ export interface StoppedNodes {
   readonly addIntent: (directory: string, more: Partial<BootIntent>) => Promise<BootIntent>
 }
 
-export interface DownRun extends Pick<CtlRun, 'output' | 'environment' | 'stoppedNodes'> {
+interface DownRun extends Pick<CtlRun, 'output' | 'environment' | 'stoppedNodes'> {
   /** Whether the application of that member is running. */
   readonly isRunning: (node: string) => Promise<boolean>
   banner(): void

@@ -44,7 +44,7 @@ interface DelayedExchange extends NamedQueue {
 }
 
 /** A stream's stored offsets and the last ids of its named publishers, by name. */
-export interface RabbitmqTracking {
+interface RabbitmqTracking {
   readonly offsets: ReadonlyMap<string, number>
   readonly sequences: ReadonlyMap<string, bigint>
 }

@@ -19,12 +19,12 @@ const DISCONNECT_REASONS: readonly number[] = [
   0x99, 0x9a, 0x9b, 0x9c, 0x9d, 0x9e, 0x9f, 0xa0, 0xa1, 0xa2,
 ]
 
-export interface FilterPacket<Filter> {
+interface FilterPacket<Filter> {
   readonly packetId: number
   readonly filters: readonly Filter[]
 }
 
-export interface DisconnectPacket {
+interface DisconnectPacket {
   readonly reason: number
   readonly sessionExpirySeconds: number | undefined
 }

@@ -21,7 +21,7 @@ interface ValueTypes {
 }
 
 /** The places where a client sends properties. `ack` is PUBACK, PUBREC, PUBREL and PUBCOMP. */
-export type PropertyPlace = 'connect' | 'will' | 'publish' | 'ack' | 'subscribe' | 'unsubscribe' | 'disconnect'
+type PropertyPlace = 'connect' | 'will' | 'publish' | 'ack' | 'subscribe' | 'unsubscribe' | 'disconnect'
 
 interface PropertySpec {
   readonly id: number

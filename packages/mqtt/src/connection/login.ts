@@ -14,7 +14,7 @@ export interface Login {
   readonly vhost: string
 }
 
-export interface LoginRules {
+interface LoginRules {
   readonly config: MqttConfig
   readonly vhostsByPort: VhostMapping
   readonly vhostsByCertificate: VhostMapping

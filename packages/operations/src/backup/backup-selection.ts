@@ -3,7 +3,7 @@ import { type ExchangeName, fail, ok, type Result, type VhostName } from '@warre
 import { compilePattern, type Metadata, type QueueRecord, servedResource } from '@warren/model'
 import type { BackupSelection } from './backup-definitions.ts'
 
-export interface BackupFilters {
+interface BackupFilters {
   readonly vhost: string | undefined
   readonly vhostPattern: string | undefined
   readonly queuePattern: string | undefined

@@ -14,7 +14,7 @@ export interface TranslatedPolicy {
   readonly changes: readonly string[]
 }
 
-export interface PolicyOrigin {
+interface PolicyOrigin {
   /** The release of RabbitMQ. One that cannot be parsed counts as a late 3.x. */
   readonly version: string
   readonly isOperatorPolicy: boolean

@@ -4,7 +4,7 @@ import type { Json } from '@warren/model'
 /** `error`: messages are lost or clients are not served. `warning`: that will happen unless something changes. */
 export type Severity = 'error' | 'warning' | 'info'
 
-export type FindingObject =
+type FindingObject =
   | { readonly kind: 'queue'; readonly vhost: string; readonly name: string }
   | { readonly kind: 'node' | 'cluster'; readonly name: string }
 

@@ -22,7 +22,7 @@ export const APPLICATION_COLUMNS = [
   ...['user', 'vhost', 'user_provided_name', 'client', 'state', 'channels', 'peer_host'],
 ] as const
 
-export type ApplicationFacts = {
+type ApplicationFacts = {
   readonly name: string
   readonly user: string
   readonly vhosts: readonly string[]

@@ -22,7 +22,7 @@ export function showQueueProcessId(node: string, incarnation: number, uid: numbe
   return `<${node}.${incarnation}.${uid}.${QUEUE}>`
 }
 
-export type ParsedProcessId = { readonly kind: 'connection'; readonly id: ProcessId } | { readonly kind: 'other' }
+type ParsedProcessId = { readonly kind: 'connection'; readonly id: ProcessId } | { readonly kind: 'other' }
 
 /** Undefined if the text is not a process id. */
 export function parseProcessId(text: string): ParsedProcessId | undefined {

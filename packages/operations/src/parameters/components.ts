@@ -21,7 +21,7 @@ import { MUTE_PREFIX } from '../findings/finding.ts'
 import { type ActingUser, defineAction, type Outcome, refusal } from '../registry/action.ts'
 import { isJsonObject, JSON_VALUE, VHOST } from '../registry/fields.ts'
 
-export interface ComponentParameter {
+interface ComponentParameter {
   readonly component: string
   readonly vhost: VhostName
   readonly name: string

@@ -5,7 +5,7 @@ import type { VhostName } from '@warren/kernel'
 import { gatherRows } from '../lists/clients.ts'
 import type { Place } from '../node/node-control.ts'
 
-export type FoundKind = 'queue' | 'exchange' | 'policy' | 'vhost' | 'user' | 'node' | 'connection'
+type FoundKind = 'queue' | 'exchange' | 'policy' | 'vhost' | 'user' | 'node' | 'connection'
 
 export type FoundObject = {
   readonly kind: FoundKind

@@ -3,7 +3,7 @@
  * itself. Excess connections are closed before any state is created for them. Pure.
  */
 
-export interface PreLoginLimits {
+interface PreLoginLimits {
   readonly inAll: number
   readonly perAddress: number
 }

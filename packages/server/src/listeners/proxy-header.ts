@@ -12,7 +12,7 @@ export interface Endpoints {
   readonly port: number
 }
 
-export interface ProxyHeader {
+interface ProxyHeader {
   /** Undefined if the connection is the load balancer's own, such as a health check. */
   readonly endpoints: Endpoints | undefined
   /** In bytes. The client's data follows. */

@@ -16,7 +16,7 @@ const CARRIED_BYTES_MAX = 32_768
 const GATHERED_BYTES_MAX = 4_194_304
 
 /** What a transport needs of a TCP socket, a TLS socket or a WebSocket. */
-export interface ClientSocket {
+interface ClientSocket {
   readonly destroyed: boolean
   write(buffer: Buffer, done: () => void): unknown
   cork?(): void

@@ -29,7 +29,7 @@ export interface DeliverySource {
 }
 
 /** The deduplication id of a delivered message, and the queue that remembers it. */
-export interface DeliveredId {
+interface DeliveredId {
   readonly uid: QueueUid
   readonly id: string
 }

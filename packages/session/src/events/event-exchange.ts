@@ -10,7 +10,7 @@ import { EVENT_EXCHANGE, EVENT_EXCHANGE_PARAMETER, type MetadataEvent } from '@w
 import { DeferredPublisher, type DeferredPublisherOptions } from './deferred-publisher.ts'
 import { eventsOf } from './metadata-events.ts'
 
-export interface EventExchangeOptions extends DeferredPublisherOptions {
+interface EventExchangeOptions extends DeferredPublisherOptions {
   readonly nodeId: NodeId
   readonly nodeName: string
   readonly incarnation: number

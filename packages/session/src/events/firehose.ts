@@ -9,7 +9,7 @@ import { type MetadataEvent, TRACING } from '@warren/model'
 import { DeferredPublisher, type DeferredPublisherOptions } from './deferred-publisher.ts'
 import { TRACE_EXCHANGE, type Traced, type TracedStep, writeTrace } from './trace.ts'
 
-export interface FirehoseOptions extends DeferredPublisherOptions {
+interface FirehoseOptions extends DeferredPublisherOptions {
   readonly nodeName: string
 }
 

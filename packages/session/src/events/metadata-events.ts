@@ -10,7 +10,7 @@ import {
   VHOST_LIMITS,
 } from '@warren/model'
 
-export type BrokerEvent = readonly [routingKey: string, headers: PlainTable]
+type BrokerEvent = readonly [routingKey: string, headers: PlainTable]
 
 export function eventsOf(event: MetadataEvent): readonly BrokerEvent[] {
   switch (event.kind) {

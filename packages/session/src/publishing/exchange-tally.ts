@@ -6,7 +6,7 @@ import type { ExchangeName, VhostName } from '@warren/kernel'
 import type { ExchangeCounts } from '../node/exchange-counts.ts'
 
 /** A channel's counters since it was opened. */
-export interface PublishTotals {
+interface PublishTotals {
   readonly published: number
   readonly returned: number
   readonly dropped: number

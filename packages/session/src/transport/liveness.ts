@@ -4,9 +4,9 @@
  * dead after two timeouts without input.
  */
 
-export type LivenessOutcome = 'nothing' | 'heartbeatDue' | 'peerDead' | 'deadlinePassed'
+type LivenessOutcome = 'nothing' | 'heartbeatDue' | 'peerDead' | 'deadlinePassed'
 
-export interface LivenessInput {
+interface LivenessInput {
   readonly nowMs: number
   /** How long this process was stalled since the last tick, which does not count against the client. */
   readonly stallMs: number

@@ -113,7 +113,7 @@ export function isInnerAddress(text: string): boolean {
   return address.ok && address.value.host === undefined
 }
 
-export type Mechanism = 'PLAIN' | 'AMQPLAIN' | 'EXTERNAL'
+type Mechanism = 'PLAIN' | 'AMQPLAIN' | 'EXTERNAL'
 
 /** The files are read again for each connection. */
 export interface TlsWishes {

@@ -11,7 +11,7 @@ type Placed = { readonly digest: number; readonly previousTerm: number }
 type Committed = { readonly term: number; readonly digest: number; readonly knownInTerm: number }
 
 /** The part of a disk's state that the checker reads. */
-export interface DurableRaft {
+interface DurableRaft {
   readonly hardState: HardState
   readonly lastIndex: number
 }

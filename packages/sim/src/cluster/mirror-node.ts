@@ -53,7 +53,7 @@ export interface MirrorNodeHooks {
 
 export type QueueParts = Omit<ConstructorParameters<typeof QueueDirectory>[0], 'turn'>
 
-export interface FoundAtStart {
+interface FoundAtStart {
   readonly metadata: Metadata
   readonly messageLog: MessageLog
   readonly recovered: RecoveredQueues

@@ -8,7 +8,7 @@ import type { QueuePlan } from './queue-plan.ts'
 
 const CLOSE = { replyCode: 200, replyText: '', classId: 0, methodId: 0 } as const
 
-export interface ConsumerClientOptions {
+interface ConsumerClientOptions {
   readonly name: string
   readonly queue: string
   readonly host: BrokerHost

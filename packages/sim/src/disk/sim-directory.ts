@@ -2,7 +2,7 @@
 import type { Random } from '@warren/kernel'
 import { type CrashMode, SimInode } from './sim-inode.ts'
 
-export type DirectorySyncPoint = { readonly order: number; readonly names: ReadonlyMap<string, SimInode> }
+type DirectorySyncPoint = { readonly order: number; readonly names: ReadonlyMap<string, SimInode> }
 
 export class SimDirectory {
   #names = new Map<string, SimInode>()

@@ -17,9 +17,9 @@ import { SimDirectory } from './sim-directory.ts'
 import { type CrashMode, SimInode } from './sim-inode.ts'
 
 /** `make` creates a file or its replacement. `make` and `grow` need disk space. */
-export type SimDiskOperation = 'read' | 'write' | 'sync' | 'make' | 'grow' | 'names'
+type SimDiskOperation = 'read' | 'write' | 'sync' | 'make' | 'grow' | 'names'
 
-export interface SimDiskOptions {
+interface SimDiskOptions {
   readonly timers: Timers
   readonly random: Random
   /** The default is 512. */

@@ -10,7 +10,7 @@ export type CrashMode = 'allLost' | 'allKept' | 'prefixKept' | 'sectorsKept'
 type Dirty = { readonly before: Buffer; version: number }
 
 /** The state at the start of a sync, which the sync makes durable. */
-export type SyncPoint = { readonly order: number; readonly sectors: readonly SectorCopy[]; readonly bytes: number }
+type SyncPoint = { readonly order: number; readonly sectors: readonly SectorCopy[]; readonly bytes: number }
 type SectorCopy = { readonly sector: number; readonly version: number; readonly copy: Buffer }
 
 export class SimInode {

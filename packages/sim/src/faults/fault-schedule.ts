@@ -19,7 +19,7 @@ export interface FaultTarget {
   repairDisk(): void
 }
 
-export type FaultOptions = {
+type FaultOptions = {
   /** This is called for each fault, because membership changes. */
   readonly targets: () => readonly FaultTarget[]
   readonly network: SimNetwork

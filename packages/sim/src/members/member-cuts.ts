@@ -2,7 +2,7 @@
 import type { SimNetwork } from '../network/sim-network.ts'
 import type { World } from '../world/world.ts'
 
-export interface MemberCutsOptions {
+interface MemberCutsOptions {
   readonly network: SimNetwork
   readonly names: () => readonly string[]
 }

@@ -11,7 +11,7 @@ import type { World } from '../world/world.ts'
 import type { GivenUpDisks } from './given-up.ts'
 import type { MemberQueues } from './member-queues.ts'
 
-export interface MemberOperatorsOptions {
+interface MemberOperatorsOptions {
   readonly nodes: readonly MetadataNode[]
   readonly queuesOf: (node: MetadataNode) => MemberQueues
   readonly givenUp: GivenUpDisks

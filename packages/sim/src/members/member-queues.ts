@@ -23,7 +23,7 @@ const PAGE_BYTES = 8_192
 const UNSYNCED_BYTES_MAX = 16_384
 const PUBLISH_MS_MAX = 400
 
-export interface MemberQueuesOptions {
+interface MemberQueuesOptions {
   readonly world: World
   readonly lanes: LaneFabric
   readonly ledger: SalvageLedger

@@ -30,7 +30,7 @@ const TURN_CHANGES_MAX = 2
 export type Forced = { readonly forget: readonly NodeId[] }
 
 /** Requests to the node. They are called from within the service, so the node must defer its reaction. */
-export interface ApplicationEvents {
+interface ApplicationEvents {
   startOver(delayMs: number): void
   declaredDown(reason: DeclaredDown): void
   /** The cluster no longer knows this node. */

@@ -15,7 +15,7 @@ const FORGET_EVERY_MS = 2000
 const AGAIN_MS = 500
 const ROUND_MS_MAX = 22_000
 
-export interface FinalCheckOptions {
+interface FinalCheckOptions {
   readonly world: World
   readonly operators: Pick<Operators, 'cleanUp' | 'deadVoters' | 'forced' | 'giveUpTheLost'>
   readonly workload: Pick<MetadataWorkload, 'end' | 'expectations'>

@@ -38,7 +38,7 @@ type MetadataRunReport = {
   readonly recoveryMs: number
 }
 
-export type MetadataRunOptions = {
+type MetadataRunOptions = {
   readonly traceEvents?: number
   /** Uses storage's RaftLog on a SimDisk instead of a model. This is slower, because promises must settle. */
   readonly usesRealStorage?: boolean

@@ -8,7 +8,7 @@ import { FEATURE_FLAG_NAMES, FORCED_LINEAGE_FLAG } from '@warren/model'
 import type { World } from '../world/world.ts'
 import type { MetadataNode } from './metadata-node.ts'
 
-export interface OperatorsOptions {
+interface OperatorsOptions {
   /** All nodes that have ever existed. */
   readonly nodes: readonly MetadataNode[]
   /** Adds a new node that asks to join. */

@@ -6,7 +6,7 @@ import { type Metadata, VISIBLE_CHANGES_FLAG } from '@warren/model'
 import type { World } from '../world/world.ts'
 import type { MetadataNode } from './metadata-node.ts'
 
-export interface VisibilityReadsOptions {
+interface VisibilityReadsOptions {
   readonly world: World
   /** The nodes that accept clients. */
   readonly nodes: () => readonly MetadataNode[]

@@ -162,7 +162,7 @@ export class SimPublisher implements ConfirmParts {
   }
 }
 
-export interface ConsumerWishes {
+interface ConsumerWishes {
   readonly noAck: boolean
   readonly prefetch: number
   /** It is the queue's only consumer, so it sees the queue's order. */

@@ -42,7 +42,7 @@ interface MirrorRunReport {
   readonly [name: string]: number
 }
 
-export interface MirrorRunOptions {
+interface MirrorRunOptions {
   readonly traceEvents?: number
   /** Durable queues are quorum queues. */
   readonly isQuorum?: boolean

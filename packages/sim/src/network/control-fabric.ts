@@ -25,7 +25,7 @@ const STALL_POLL_MS = 50
 const STALL_MS_MEAN = 5000 // How long a cut stream is kept open, on average.
 
 /** The identity of one process's lanes. Each start creates a new one. */
-export interface LaneIdentity {
+interface LaneIdentity {
   readonly id: NodeId
   readonly name: NodeName
   readonly incarnation: number

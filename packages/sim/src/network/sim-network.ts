@@ -1,7 +1,7 @@
 /** Which messages arrive, and when. Directions are cut singly; conditions (delay, loss, repeats) hold for all links. */
 import type { World } from '../world/world.ts'
 
-export type NetworkConditions = {
+type NetworkConditions = {
   readonly delayMsMin: number
   readonly delayMsMax: number
   /** The share of messages that take ten times as long. */

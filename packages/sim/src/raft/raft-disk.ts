@@ -7,7 +7,7 @@ import type { Entry, HardState, Snapshot } from '@warren/raft'
 import type { SimProcess } from '../process/sim-process.ts'
 import type { World } from '../world/world.ts'
 
-export type RaftDiskParts = {
+type RaftDiskParts = {
   readonly hardState?: HardState | undefined
   readonly entries?: readonly Entry[] | undefined
   readonly snapshot?: Snapshot | undefined

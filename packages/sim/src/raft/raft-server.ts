@@ -20,7 +20,7 @@ export interface RaftServerHost {
   elected(server: RaftServer): void
 }
 
-export type RaftServerOptions = {
+type RaftServerOptions = {
   readonly name: string
   /** Undefined for a server that is to join. */
   readonly bootstrap: Configuration | undefined

@@ -27,7 +27,7 @@ export interface ClientHome {
   readonly isClosed?: boolean
 }
 
-export interface SalvageClientsOptions {
+interface SalvageClientsOptions {
   readonly world: World
   readonly ledger: SalvageLedger
   readonly node: ClientHome

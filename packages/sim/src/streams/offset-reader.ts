@@ -4,7 +4,7 @@ import type { Timers } from '@warren/kernel'
 import type { StreamContext } from './stream-context.ts'
 import type { StreamHistory } from './stream-history.ts'
 
-export interface ReaderOptions {
+interface ReaderOptions {
   readonly name: string
   readonly stream: Stream
   readonly offset: number

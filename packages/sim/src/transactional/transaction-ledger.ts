@@ -24,7 +24,7 @@ export interface SimTransaction {
   readonly messages: SimMessage[]
 }
 
-export interface SimMessage {
+interface SimMessage {
   readonly body: string
   readonly transaction: SimTransaction
   isConfirmed: boolean

@@ -20,7 +20,7 @@ import type { Md5, StompConfig } from './stomp-config.ts'
 const ACK_MODES = ['auto', 'client', 'client-individual']
 const PREFETCH_MAX = 65_535
 
-export interface SubscriptionDependencies {
+interface SubscriptionDependencies {
   readonly channel: SessionChannel
   readonly steps: Steps
   readonly frames: FrameWriter

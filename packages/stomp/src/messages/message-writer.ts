@@ -20,7 +20,7 @@ import { propertyLines } from './message-properties.ts'
 /** Separates the consumer tag, the session and the delivery tag in a message id. */
 export const ID_SEPARATOR = '@@'
 
-export interface MessageWriterOptions {
+interface MessageWriterOptions {
   /** The `id` of the SUBSCRIBE frame, which STOMP 1.0 does not require. */
   readonly id: string | undefined
   readonly consumerTag: string

@@ -14,7 +14,7 @@ import { CTL_COMMANDS, ctlInput } from './ctl-inputs.ts'
 import { type HttpInput, httpInput, ROUTES } from './http-inputs.ts'
 import { FIXTURE, USER, VHOST } from './valid-documents.ts'
 
-export interface AwkwardReport {
+interface AwkwardReport {
   readonly inputs: number
   /** By entry point and outcome, to show that inputs are both accepted and refused. */
   readonly outcomes: Readonly<Record<string, number>>

@@ -26,7 +26,7 @@ const STORM = ['kill', 'freeze', 'stop_app', 'terminate'] as const
 const STOP_MS = 10_000
 type Fault = (typeof FAULTS)[number]
 
-export interface ChaosOptions {
+interface ChaosOptions {
   readonly rounds: number
   readonly seed: number
   /** All queues have mirrors on all nodes. */
@@ -34,7 +34,7 @@ export interface ChaosOptions {
   readonly log?: (text: string) => void
 }
 
-export interface ChaosResult extends LedgerTotals {
+interface ChaosResult extends LedgerTotals {
   readonly violations: readonly string[]
 }
 

@@ -11,7 +11,7 @@ export interface Drained {
 }
 
 /** The size and routing of the messages. */
-export interface LoadShape {
+interface LoadShape {
   /** At least 16. */
   bodyBytes(number: number): number
   /** Further queues that receive each message. */

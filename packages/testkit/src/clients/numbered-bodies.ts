@@ -6,7 +6,7 @@ const CHECKSUM_BYTES = 4
 const MARK = 'message:'
 const MARKED_KEY = /message:(\d+\/\d+) /g
 
-export interface NumberedBody {
+interface NumberedBody {
   /** `channel/number`. */
   readonly key: string
   readonly number: number

@@ -26,7 +26,7 @@ const FRAME_BYTES_MAX = 16_777_216
 const PROTOCOL_HEADER_BYTES = 8
 
 /** A method from the broker, with its content if it has one. */
-export interface ReceivedMethod {
+interface ReceivedMethod {
   readonly kind: 'method'
   readonly channel: number
   readonly method: Method

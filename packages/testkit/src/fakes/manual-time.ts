@@ -3,7 +3,7 @@ import type { Clock, Timer, Timers } from '@warren/kernel'
 
 const WALL_START_MS = 1_700_000_000_000
 
-export interface ManualTimeOptions {
+interface ManualTimeOptions {
   /** The default is not zero, so that a test notices code that mistakes a time of zero for "unset". */
   readonly startMs?: number
   /** Makes `soon` a timer without delay. By default its callbacks wait for `step`. */

@@ -2,7 +2,7 @@
 import { type Epoch, type LogIndex, MessageRef, NO_TTL, type Position, type QueueUid } from '@warren/kernel'
 import type { MessageLog } from '@warren/storage'
 
-export interface WrittenMessage {
+interface WrittenMessage {
   readonly position: Position
   /** The append sequence; 0 when it is in memory only. */
   readonly sequence: number

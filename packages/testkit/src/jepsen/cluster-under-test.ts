@@ -1,7 +1,7 @@
 // The operations that the queue workload needs from a Warren or RabbitMQ cluster in network namespaces.
 import type { Cut } from '../network/cut.ts'
 
-export interface NodeUnderTest {
+interface NodeUnderTest {
   readonly name: string
   readonly uri: string
   readonly isRunning: boolean

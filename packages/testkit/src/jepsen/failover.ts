@@ -29,7 +29,7 @@ export interface Failover {
   readonly dequeueMs: number
 }
 
-export interface FailoverOptions {
+interface FailoverOptions {
   readonly system: System
   /** The number of kills. Nodes vanish half as often, because each time the failure detector has to time out. */
   readonly times: number

@@ -41,7 +41,7 @@ const SERVES_MS = 45_000
 const DRAIN_MS = 60_000
 const SETTLED_MS = 500
 
-export interface JepsenOptions {
+interface JepsenOptions {
   readonly system: System
   readonly mode: Mode
   readonly nodes: number

@@ -21,7 +21,7 @@ const PREFETCH = 20
 const CONSUMER_MS = 6_000
 const BODY_BYTES = 250
 
-export interface QueueClientOptions {
+interface QueueClientOptions {
   readonly node: ClientNode
   readonly queues: readonly string[]
   readonly ledger: QueueLedger

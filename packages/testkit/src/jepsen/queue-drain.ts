@@ -7,7 +7,7 @@ import type { QueueLedger, Stream } from './queue-ledger.ts'
 const EMPTY_PASSES = 3
 const BETWEEN_PASSES_MS = 250
 
-export interface QueueDrainOptions {
+interface QueueDrainOptions {
   readonly nodes: readonly ClientNode[]
   readonly queues: readonly string[]
   readonly ledger: QueueLedger

@@ -8,7 +8,7 @@ const DIFFERENCES_SHOWN = 3
 const REMOVAL_MS = 20_000
 const RETRY_MS = 500
 
-export interface DefinitionsCheck {
+interface DefinitionsCheck {
   /** Without a fork no side loses, so every accepted change must hold. */
   readonly canFork: boolean
   /** Changes that were accepted before this time must always hold. */

@@ -34,7 +34,7 @@ export interface Detection {
   readonly visibleMs: number
 }
 
-export interface DetectionOptions {
+interface DetectionOptions {
   readonly failures: readonly Failure[]
   /** The number of repetitions of each failure. */
   readonly times: number

@@ -13,7 +13,7 @@ const ALL_RUNNING_MS = 30_000
 /** The pause between unplugging and killing a node, so that the kernel's RSTs are lost too. */
 const UNPLUGGED_MS = 20
 
-export interface NetworkClusterOptions {
+interface NetworkClusterOptions {
   readonly count: number
   /** Lines of the nodes' configuration files. */
   readonly settings?: readonly string[]

@@ -7,7 +7,7 @@ import { isLeftOver, Namespaces } from './namespaces.ts'
 
 const OUR_FOLDER = /^warren-network-(?<pid>\d+)-/
 
-export interface NetworkedNode {
+interface NetworkedNode {
   signal(signal: NodeJS.Signals): void
   /** Sends SIGKILL. */
   kill(): Promise<void>

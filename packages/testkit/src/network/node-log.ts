@@ -10,7 +10,7 @@ export interface LogEntry {
   readonly fields: Readonly<Record<string, unknown>>
 }
 
-export interface NodeLog {
+interface NodeLog {
   readonly entries: readonly LogEntry[]
   /** Lines that are not log events, such as stack traces and messages of the runtime. */
   readonly strays: readonly string[]

@@ -31,7 +31,7 @@ const CALM_MS = 1_500
 /** Logged errors that the faults are expected to cause. */
 const EXPECTED_ERRORS = /(?:connection|channel) error|handshake timeout|declared down|connection to node rejected/i
 
-export interface RoundsOptions {
+interface RoundsOptions {
   readonly mode: Mode
   readonly nodes: number
   /** The rounds use these cuts in turn. */

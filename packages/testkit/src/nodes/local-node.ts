@@ -49,13 +49,13 @@ export interface LocalNodeOptions {
   readonly programs?: { readonly server: string; readonly ctl: string } | undefined
 }
 
-export interface CtlOutcome {
+interface CtlOutcome {
   readonly exitCode: number
   readonly stdout: string
   readonly stderr: string
 }
 
-export interface ControlAnswer {
+interface ControlAnswer {
   readonly value: Json | undefined
   readonly rows: readonly Json[]
 }

@@ -13,7 +13,7 @@ export interface PerfSummary {
   readonly totals: { readonly delivered: number; readonly confirmed: number }
 }
 
-export interface PerfRun {
+interface PerfRun {
   /** Rejects if the run fails, even after partial results. */
   readonly done: Promise<PerfSummary>
   /** Ends a run that has no time or message limit. */

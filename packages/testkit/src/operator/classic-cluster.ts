@@ -13,7 +13,7 @@ const LOOPBACK = ['--amqp-host', '127.0.0.1', '--cluster-host', '127.0.0.1']
 const CONFIG = 'net_ticktime = 10\n'
 const SHOWN = 12
 
-export interface ClusterPlan {
+interface ClusterPlan {
   readonly disc: number
   readonly ram: number
   /** Nodes are named `PREFIXn@localhost`. The prefix must be unique among this user's nodes on this machine. */

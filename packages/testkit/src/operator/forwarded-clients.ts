@@ -8,7 +8,7 @@ import type { Operator } from './operator.ts'
 const MESSAGES = 500
 const TIMEOUT_MS = 20_000
 
-export interface Exchanged {
+interface Exchanged {
   readonly publisher: string
   readonly consumer: string
   readonly confirmed: number

@@ -16,7 +16,7 @@ const LISTS: readonly (readonly string[])[] = [
 /** The number of concurrent ctl processes. */
 const AT_ONCE = 2
 
-export interface ListComparison {
+interface ListComparison {
   readonly list: string
   readonly rows: number
   /** The nodes whose list differs from the first node's. */

@@ -8,7 +8,7 @@ export interface Members {
   readonly running: readonly string[]
 }
 
-export interface StatusForm {
+interface StatusForm {
   readonly form: string
   /** The names are sorted. */
   readonly members: Members

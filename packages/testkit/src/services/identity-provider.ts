@@ -6,7 +6,7 @@ import { exportJWK, generateKeyPair, SignJWT } from 'jose'
 
 const KEY = 'first'
 
-export interface ProviderWish {
+interface ProviderWish {
   /** The id and secret of the only client. */
   readonly clientId: string
   readonly clientSecret?: string

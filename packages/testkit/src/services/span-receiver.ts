@@ -22,7 +22,7 @@ const { root } = protobuf.parse(`syntax = "proto3";
 
 type Plain = { readonly [name: string]: unknown }
 
-export interface ReceivedSpan {
+interface ReceivedSpan {
   readonly traceId: string
   readonly spanId: string
   readonly parentSpanId: string

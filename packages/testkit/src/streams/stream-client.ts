@@ -17,7 +17,7 @@ import { decodeStreamFrame, type StreamFrame } from './stream-responses.ts'
 
 const WAIT_MS = 20_000
 
-export interface StreamWire {
+interface StreamWire {
   write(bytes: Buffer): void
   /** Resolves when more input may have arrived. Rejects if none will. */
   wait(): Promise<void>

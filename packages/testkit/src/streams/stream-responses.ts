@@ -12,7 +12,7 @@ export interface StreamFrame {
 }
 
 /** The fields that callers read by name. Each is present only in the frames that have it. */
-export interface StreamFields {
+interface StreamFields {
   readonly code: number
   readonly offset: number
   readonly timestamp: number

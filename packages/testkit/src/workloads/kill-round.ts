@@ -5,14 +5,14 @@ import { ConfirmedLoad, drain, open } from '../clients/index.ts'
 import { RestartLedger } from '../ledger/index.ts'
 import type { LocalNode } from '../nodes/index.ts'
 
-export interface KillTotals {
+interface KillTotals {
   readonly kills: number
   readonly confirmed: number
   readonly nacked: number
   readonly duplicates: number
 }
 
-export interface KillOptions {
+interface KillOptions {
   readonly queue: string
   readonly kills: number
   /** The node that holds the queue and is killed. */

@@ -19,13 +19,13 @@ const PREFETCH = 300
 const BACKLOG_MAX = 10_000
 const LARGE_EVERY = 300
 
-export interface PagedKillsOptions {
+interface PagedKillsOptions {
   readonly rounds: number
   readonly seed: number
   readonly log?: (text: string) => void
 }
 
-export interface PagedKillsTotals {
+interface PagedKillsTotals {
   readonly kills: number
   readonly confirmed: number
   readonly acknowledged: number

@@ -36,7 +36,7 @@ const CONFIRMS = 50
 /** A slow consumer may need this long to catch up with its publisher. */
 const DELIVERED_MS = 60_000
 
-export interface MovesOptions {
+interface MovesOptions {
   readonly moves: number
   readonly seed: number
   /** Makes changes in place more frequent than moves. */
@@ -44,7 +44,7 @@ export interface MovesOptions {
   readonly log?: (text: string) => void
 }
 
-export interface MovesResult {
+interface MovesResult {
   readonly confirmed: number
   readonly violations: readonly string[]
 }

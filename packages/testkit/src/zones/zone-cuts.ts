@@ -21,7 +21,7 @@ const KINDS = {
   stream6: { 'x-queue-type': 'stream' },
 } as const
 
-export interface ZoneCutsResult {
+interface ZoneCutsResult {
   readonly queues: number
   readonly confirmed: number
   /** The confirmed messages that no consumer had acknowledged, and that had to be read at the end. */

@@ -12,7 +12,7 @@ import type { QueueMachine } from '@warren/queue'
 import type { LocalRequest } from '../../queue-operations.ts'
 import { type QueueNotes, RESTORE_NOTE } from './queue-notes.ts'
 
-export interface RestoreProgress {
+interface RestoreProgress {
   /** The number of entries that are safe. */
   readonly done: number
   /** The indexes of the batch that follows those entries. `count` is 0 if there is none. */

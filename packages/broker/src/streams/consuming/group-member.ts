@@ -10,7 +10,7 @@ import type { GroupDependencies } from './group-feed.ts'
 import { GroupPartition } from './group-partition.ts'
 import type { FeedSource, StreamSubscription } from './stream-subscription.ts'
 
-export interface OpenPartition extends Pick<StreamPartition, 'parent'> {
+interface OpenPartition extends Pick<StreamPartition, 'parent'> {
   readonly stream: Stream
 }
 

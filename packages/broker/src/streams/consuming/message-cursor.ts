@@ -15,7 +15,7 @@ import type { ChunkListener, ChunkReader, Stream } from '../../stream-operations
 import type { ConsumerDependencies, StreamConsumeOptions, StreamMessage } from './consume-options.ts'
 
 /** `skipped`: the cursor has moved, but not to a message for this consumer. `idle`: wait for `readable`. */
-export type CursorStep = 'message' | 'skipped' | 'idle'
+type CursorStep = 'message' | 'skipped' | 'idle'
 
 /** A waiting consumer holds one batch, so it is small. */
 const BATCH_BYTES = 256 * 1024

@@ -13,7 +13,7 @@ export interface ClaimSink {
 
 export type ClaimIdentity = Pick<MemberReport, 'id' | 'group' | 'label' | 'user' | 'joinedAtMs' | 'partitionIndex'>
 
-export interface ClaimHost {
+interface ClaimHost {
   update(claim: GroupClaim): void
   /** Whether this node has its lease. If not, `resume` is called once it has. */
   hasLease(resume: () => void): boolean

@@ -32,7 +32,7 @@ import type {
 } from './group-messages.ts'
 import { type GroupState, GroupStore, type MemberId } from './group-store.ts'
 
-export interface CoordinatorDependencies {
+interface CoordinatorDependencies {
   readonly timers: Timers
   /** Whether the cluster has declared this incarnation of the node down. */
   isDown(node: NodeId, incarnation: number): boolean

@@ -29,7 +29,7 @@ interface PendingRequest {
   readonly done: StreamDone<GroupReply>
 }
 
-export interface GroupLinkOptions {
+interface GroupLinkOptions {
   readonly incarnation: number
   readonly timers: Timers
   nextSequence(): number

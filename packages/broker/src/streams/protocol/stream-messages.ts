@@ -124,7 +124,7 @@ export type ToClient =
   /** The leader has dropped messages of the node while its log was not open. */
   | { readonly kind: 'reconnect' }
 
-export type ToNode =
+type ToNode =
   /** The receiver passes the message on to the leader, as `relayed`. */
   | { readonly kind: 'relay'; readonly leader: NodeId; readonly message: unknown }
   | { readonly kind: 'askNode'; readonly id: number; readonly question: NodeQuestion }

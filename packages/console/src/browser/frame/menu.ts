@@ -2,7 +2,7 @@
 import type { IconName } from '../parts/icon.tsx'
 import { isAdministrator, isMonitor } from '../state/session.ts'
 
-export interface MenuEntry {
+interface MenuEntry {
   readonly to: string
   readonly title: string
   readonly icon: IconName

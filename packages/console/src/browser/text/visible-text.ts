@@ -1,6 +1,6 @@
 /** Makes user-supplied text safe to display by replacing invisible and bidirectional control characters with marks. */
 
-export interface TextPart {
+interface TextPart {
   readonly kind: 'text' | 'mark'
   readonly text: string
 }

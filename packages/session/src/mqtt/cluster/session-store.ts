@@ -11,7 +11,7 @@ import { retry } from '../rules/retry.ts'
 /** Receives the indexes of `sent` changes whose messages are gone. */
 type Written = (missing: readonly number[]) => void
 
-export interface StoreOwner {
+interface StoreOwner {
   readonly ownerId: string
   readonly isOpen: boolean
   end(reason: MqttEnd): void

@@ -22,7 +22,7 @@ const EVERYTHING = '#'
 const CACHED_MAX = 65_536
 const REMEMBERED_IDS = 50_000
 
-export interface HubClient {
+interface HubClient {
   readonly clientId: string
   readonly outbound: Outbound
   readonly isOpen: boolean

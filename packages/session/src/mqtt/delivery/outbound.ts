@@ -59,7 +59,7 @@ export interface Waiting {
   readonly isDuplicate: boolean
 }
 
-export interface Receiver {
+interface Receiver {
   readonly sink: MqttSink
   readonly output: Backpressure
   readonly receiveMaximum: number

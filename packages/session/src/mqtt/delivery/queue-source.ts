@@ -22,7 +22,7 @@ export interface SourceClient {
   end(reason: MqttEnd): void
 }
 
-export interface SourceRules {
+interface SourceRules {
   /** Undefined for a message that no subscription matches. Bindings match more topics than their filters do. */
   grantFor(message: OfferedMessage): Grant | undefined
   /** Only for the session's own queue: calls `done` if the connection still owns the session. */

@@ -12,7 +12,7 @@ import type { Identity, IdentityFile } from './node-identity.ts'
 const AGAIN_MS = 500
 
 /** The part of a node that these commands use. */
-export interface CommandedNode {
+interface CommandedNode {
   readonly world: World
   readonly process: SimProcess
   readonly identity: IdentityFile

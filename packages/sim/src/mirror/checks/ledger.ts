@@ -14,7 +14,7 @@ import { type Entry, type MessageFacts, QueueLedger } from './queue-ledger.ts'
 /** A leader that fails within this time may lose its record of removing a message. */
 const ENDED_MS = 7_000
 
-export interface CommittedBy {
+interface CommittedBy {
   /** A member was removed, so the sync set may have no member left. */
   readonly isForced: boolean
   readonly joined: NodeId | undefined

@@ -8,7 +8,7 @@ export type ClusterMember = Omit<Member, 'state'> & {
 }
 export type ClusterFacts = Omit<Facts, 'members'> & { readonly members: readonly ClusterMember[] }
 
-export interface ClusterSummary {
+interface ClusterSummary {
   readonly tone: 'good' | 'fair' | 'bad'
   readonly text: string
 }
@@ -33,7 +33,7 @@ export function clusterSummary({ disc_nodes: disc, members }: ClusterFacts): Clu
   return { tone: 'fair', text: `${safe}; stopping any node would make queues unavailable.` }
 }
 
-export interface Separation {
+interface Separation {
   readonly text: string
   /** When the first of the nodes became unreachable. */
   readonly sinceMs: number | undefined

@@ -4,7 +4,7 @@ import type { Table } from '../../state/api-types.ts'
 import { counted, countText, isKnown, rateText } from '../../text/amounts.ts'
 import { durationText } from '../../text/times.ts'
 
-export interface FindingText {
+interface FindingText {
   /** Lower-case, because the object's name usually precedes it. */
   readonly title: string
   readonly advice: string

@@ -1,7 +1,7 @@
 /** Freezes the row order while the pointer, the focus or a text selection is in the table. */
 import { useRef, useState } from 'preact/hooks'
 
-export interface HeldRows<Row> {
+interface HeldRows<Row> {
   readonly rows: readonly Row[]
   /** Whether the latest rows differ from the displayed ones in order or membership. */
   readonly isOld: boolean
