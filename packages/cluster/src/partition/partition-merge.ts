@@ -58,9 +58,6 @@ const MINORITY_MS = 500
 const COMPARISON_WAIT_MS = 10_000
 const ASK_TIMEOUT_MS = 3000
 const REJOIN_TIMEOUT_MS = 9000
-const SEPARATE_CLUSTER_TEXT =
-  'the other side of a partition has removed this side: continuing as a separate cluster. ' +
-  'Before you restart a node of this side, run forget_cluster_node on this node for each node of the other side'
 
 export class PartitionMerge {
   readonly #host: ClusterHost
@@ -235,7 +232,10 @@ export class PartitionMerge {
       host.query(id, query, (answer) => {
         if (answer?.isRefused !== true || this.#removedBy === theirs.lineage) return
         this.#removedBy = theirs.lineage
-        host.log.error(SEPARATE_CLUSTER_TEXT, { otherSide: this.others().map(({ name }) => name) })
+        host.log.error('the other side of a partition has removed this side: continuing as a separate cluster', {
+          otherSide: this.others().map(({ name }) => name),
+          help: 'before you restart a node of this side, run forget_cluster_node on this node for each node of the other side',
+        })
       })
     }
   }
