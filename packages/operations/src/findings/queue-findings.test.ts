@@ -21,14 +21,14 @@ function findings(
   numbers: Partial<QueueStatistics>,
   trend: Partial<QueueTrend>,
   {
-    isStalled = false,
+    lacksConsumerCredit = false,
     isOneServed = false,
     messagesMax,
     lost = [],
     name = 'q',
   }: {
     name?: string
-    isStalled?: boolean
+    lacksConsumerCredit?: boolean
     isOneServed?: boolean
     messagesMax?: number
     lost?: readonly LostMessages[]
@@ -39,7 +39,7 @@ function findings(
     record,
     numbers: { ...IDLE_STATISTICS, ...numbers },
     trend: { ...TREND, latest: { ...TREND, ...trend }, ...trend },
-    isStalled,
+    lacksConsumerCredit,
     isOneServed,
     lost,
   }
@@ -92,10 +92,10 @@ test('a burst says since when', () => {
 test('consumers with full hands that acknowledge less than comes are too slow, and it is told how many would do', () => {
   const numbers = { consumers: 2, messagesReady: 100 }
   const trend = { published: 30, publishedHourly: 30, acknowledged: 20, growth: 10 }
-  expect(findings(numbers, trend, { isStalled: true })).toMatchObject([
+  expect(findings(numbers, trend, { lacksConsumerCredit: true })).toMatchObject([
     { code: 'too_slow', facts: { consumers_needed: 3, ms_per_message: 100 } },
   ])
-  expect(findings(numbers, { ...trend, publishedHourly: 5 }, { isStalled: true })).toMatchObject([
+  expect(findings(numbers, { ...trend, publishedHourly: 5 }, { lacksConsumerCredit: true })).toMatchObject([
     { code: 'burst' },
     { code: 'too_slow' },
   ])
@@ -105,7 +105,7 @@ test('slow consumers whose hands are full with one message each are told from th
   const trend = { published: 30, publishedHourly: 30, acknowledged: 20, growth: 10 }
   const isOneAtATime = (messagesUnacknowledged: number, isOneServed = false) =>
     findings({ consumers: 2, messagesReady: 100, messagesUnacknowledged }, trend, {
-      isStalled: true,
+      lacksConsumerCredit: true,
       isOneServed,
     }).find(({ code }) => code === 'too_slow')?.facts['one_at_a_time']
   expect([isOneAtATime(2), isOneAtATime(20)]).toEqual([true, false])
@@ -132,11 +132,11 @@ test('findings report the latest rates, and end as soon as those contradict the 
   const numbers = { consumers: 2, messagesReady: 600 }
   const mean = { published: 12, publishedHourly: 30, acknowledged: 8, growth: 4 }
   const latest = { published: 30, acknowledged: 20, delivered: 20, redelivered: 0, growth: 10 }
-  expect(findings(numbers, { ...mean, latest }, { isStalled: true })).toMatchObject([
+  expect(findings(numbers, { ...mean, latest }, { lacksConsumerCredit: true })).toMatchObject([
     { code: 'too_slow', facts: { published_per_second: 30, acknowledged_per_second: 20, ms_per_message: 100 } },
   ])
   expect(
-    findings(numbers, { ...mean, latest: { ...latest, published: 0, growth: -20 } }, { isStalled: true }),
+    findings(numbers, { ...mean, latest: { ...latest, published: 0, growth: -20 } }, { lacksConsumerCredit: true }),
   ).toMatchObject([{ code: 'steady', facts: { empty_in_seconds: 30 } }])
   expect(findings(numbers, { latest }, { messagesMax: 1000 })).toMatchObject([{ facts: { full_in_seconds: null } }])
   expect(findings(numbers, { latest: undefined })).toMatchObject([{ code: 'steady', facts: { measured: false } }])
@@ -144,10 +144,9 @@ test('findings report the latest rates, and end as soon as those contradict the 
 
 test('consumers on standby do not count towards the time per message', () => {
   const trend = { published: 30, publishedHourly: 30, acknowledged: 20, growth: 10 }
-  expect(findings({ consumers: 4, messagesReady: 9 }, trend, { isStalled: true, isOneServed: true })).toMatchObject([
-    { code: 'one_works' },
-    { code: 'too_slow', facts: { consumers: 1, ms_per_message: 50 } },
-  ])
+  expect(
+    findings({ consumers: 4, messagesReady: 9 }, trend, { lacksConsumerCredit: true, isOneServed: true }),
+  ).toMatchObject([{ code: 'one_works' }, { code: 'too_slow', facts: { consumers: 1, ms_per_message: 50 } }])
 })
 
 test.each([

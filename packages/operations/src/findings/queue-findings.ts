@@ -154,8 +154,8 @@ const CHECKS: readonly Check[] = [
       trend.burstMs === undefined ? null : Math.round(wallMs - trend.burstMs),
     )
   },
-  ({ record, numbers, trend, isStalled, isOneServed }) => {
-    if (!isGrowing(trend) || !isStalled || numbers.consumers === 0) return undefined
+  ({ record, numbers, trend, lacksConsumerCredit, isOneServed }) => {
+    if (!isGrowing(trend) || !lacksConsumerCredit || numbers.consumers === 0) return undefined
     const { published, acknowledged } = trend.latest
     // Consumers on standby take no messages.
     const consumers = isOneServed ? 1 : numbers.consumers

@@ -59,7 +59,7 @@ export const restoreDropped = defineQueueAction({
 
 /** The result is the number of messages that became ready. */
 export const endRetryDelays = defineQueueAction({
-  name: 'endPauses',
+  name: 'endPauses', // The name is sent to other nodes, so it must not change.
   summary: 'End the retry delay of all delayed messages in a queue',
   input: NO_INPUT,
   permission: { tag: 'management', queue: 'read' },

@@ -37,7 +37,7 @@ export interface LeaderQueueState {
   readonly numbers: QueueStatistics
   readonly trend: QueueTrend | undefined
   /** Messages wait, and no consumer has credit for one. */
-  readonly isStalled: boolean
+  readonly lacksConsumerCredit: boolean
   /** An exclusive or single active consumer receives all messages. */
   readonly isOneServed: boolean
   /** Messages that were damaged on disk, in the order of the queue. */

@@ -352,12 +352,12 @@ function sightOf(queue: LocalQueue, { directory, transactions }: Broker): Leader
   const { record } = queue
   const numbers = queue.numbers()
   const trend = directory.counts.trends.of(queue.uid)
-  const isStalled = numbers.messagesReady > 0 && !queue.machine.canPump
+  const lacksConsumerCredit = numbers.messagesReady > 0 && !queue.machine.canPump
   return {
     record,
     numbers,
     trend,
-    isStalled,
+    lacksConsumerCredit,
     isOneServed: record.settings.singleActiveConsumer,
     lost: lostMessages(queue.notes),
     transactions: transactions.of(queue.uid)?.summary,
