@@ -58,7 +58,7 @@ test('a young generation that V8 has shrunk returns to its size only when the pr
     allocate()
     limitYoungGeneration()
     gc({ type: 'major', flavor: 'last-resort' })
-    console.log(JSON.stringify([0.01, 0.9, 0.9].map(sizeAfterSample)))`
+    console.log(JSON.stringify([0.9, 0.01, 0.9, 0.9, 0.9].map(sizeAfterSample)))`
   const flags = ['--expose-gc', '--max-semi-space-size=32', '--input-type=module', '--eval', program]
-  expect(JSON.parse(execFileSync(process.execPath, flags, { encoding: 'utf8' }))).toEqual([1, 8, 8])
+  expect(JSON.parse(execFileSync(process.execPath, flags, { encoding: 'utf8' }))).toEqual([1, 1, 1, 8, 8])
 })

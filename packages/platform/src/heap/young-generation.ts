@@ -11,8 +11,9 @@ const SEMI_SPACE_BYTES = 8 * 1024 * 1024
 /** The arrays that make the young generation grow take 32 KiB each, and at most 32 MiB in all. */
 const ARRAY_LENGTH = 4096
 const ARRAYS_MAX = 1024
-/** A load runs with a shrunken young generation for at most two samples. */
 const SAMPLE_MS = 1000
+/** One busy sample may be only the full collection that shrank the young generation. */
+const BUSY_SAMPLES = 2
 
 /** Call once, at startup. Runs a full collection if loading the modules has grown the young generation too far. */
 export function limitYoungGeneration(): void {
@@ -30,21 +31,28 @@ export function limitYoungGeneration(): void {
 /** V8 shrinks the young generation of an idle process, and with a growth factor of 1 it would stay small. */
 function restoreWhenBusy(bytes: number): void {
   let before = performance.eventLoopUtilization()
-  setInterval(() => {
+  let busySamples = 0
+  const timer = setInterval(() => {
     const now = performance.eventLoopUtilization()
-    if (performance.eventLoopUtilization(now, before).utilization > IDLE_SHARE) growTo(bytes)
+    busySamples = performance.eventLoopUtilization(now, before).utilization > IDLE_SHARE ? busySamples + 1 : 0
     before = now
+    // A failed attempt allocates the most, so it is not repeated.
+    if (busySamples >= BUSY_SAMPLES && !growTo(bytes)) clearInterval(timer)
   }, SAMPLE_MS).unref()
 }
 
-/** V8 has no call that sets the size, so this keeps objects alive until the young generation has grown once. */
-function growTo(bytes: number): void {
+/**
+ * V8 has no call that sets the size, so this keeps objects alive until the young generation has grown once. Returns
+ * false if it is too small and V8 did not grow it.
+ */
+function growTo(bytes: number): boolean {
   const before = semiSpaceBytes()
-  if (before > bytes / 2) return
+  if (before > bytes / 2) return true
   setGrowthFactor(Math.round(bytes / before))
   const survivors: unknown[] = []
   while (semiSpaceBytes() < before * 1.5 && survivors.length < ARRAYS_MAX) survivors.push(new Array(ARRAY_LENGTH))
   setGrowthFactor(1)
+  return survivors.length < ARRAYS_MAX
 }
 
 function setGrowthFactor(factor: number): void {
