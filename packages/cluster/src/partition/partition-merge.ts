@@ -209,12 +209,13 @@ export class PartitionMerge {
     const ours = this.#ownSide()
     // There is nothing to decide within one lineage, and the members of a leaderless side join by themselves.
     if (theirs.lineage === ours.lineage || theirs.leader === null) return
-    // A refused win stands, so that this side does not stop when its clients disconnect later.
-    const hasWon = theirs.lineage === this.#removedBy
+    // After a refused win, this side does not stop when its clients disconnect, unless the sides can merge again.
+    const sharesNode = theirs.members?.some(({ id }) => isOnThisSide(host, id)) === true
+    const isSeparate = theirs.lineage === this.#removedBy && !sharesNode
     // A higher lineage is compared only if it does not list this side, and an older version would yield regardless.
     const mayWin = theirs.lineage < ours.lineage || theirs.members !== undefined
-    const weWin = hasWon || (mayWin && winsOver(ours, theirs))
-    if (!hasWon) {
+    const weWin = mayWin && winsOver(ours, theirs)
+    if (!isSeparate) {
       host.log.warn('partition healed: choosing the winning side', {
         ours: figuresOf(ours),
         theirs: figuresOf(theirs),
@@ -222,7 +223,7 @@ export class PartitionMerge {
       })
     }
     if (!weWin) {
-      this.#mustYield(theirs.lineage)
+      if (!isSeparate) this.#mustYield(theirs.lineage)
       return
     }
     const question: YieldQuestion = { to: ours.lineage }
@@ -362,6 +363,10 @@ function listsRemovedNode({ metadata }: ClusterHost, { members }: SideAnswer): b
     if (metadata.member(id) !== undefined) return false
     return joined === undefined || (joined.index <= metadata.appliedIndex && metadata.includes(joined))
   })
+}
+
+function isOnThisSide(host: ClusterHost, id: NodeId): boolean {
+  return id === host.self.id || host.canReach(id)
 }
 
 /** Whether this lineage can elect a leader from the reachable voters. */

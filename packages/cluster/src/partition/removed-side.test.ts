@@ -44,6 +44,21 @@ describe.each(['higher', 'lower'])('the side with more clients has the %s lineag
   function twoSides() {
     const cluster = new TestCluster()
     const [a, b] = cluster.running('a', 'b')
+    return split(cluster, a, b)
+  }
+
+  function twoSidesAndStoppedNode() {
+    const cluster = new TestCluster()
+    const [a, b] = cluster.running('a', 'b')
+    const stopped = cluster.add('stopped')
+    expect(stopped.join(a, 'ram').ok).toBe(true)
+    stopped.start()
+    stopped.stop()
+    cluster.run(1000)
+    return { ...split(cluster, a, b), stopped }
+  }
+
+  function split(cluster: TestCluster, a: TestNode, b: TestNode) {
     cut(cluster, a, b)
     cluster.until(() => lineageOf(a) !== 0 && lineageOf(b) !== 0, 'both continue alone')
     const isFirstHigher = lineageOf(a) > lineageOf(b)
@@ -127,6 +142,20 @@ describe.each(['higher', 'lower'])('the side with more clients has the %s lineag
     busy.stop()
     meet(cluster)
     expect(lineageOf(idle)).toBe(lineageOf(added))
+  })
+
+  test('the sides are compared again when a member of the other side follows the removed side', () => {
+    const { cluster, busy, idle, stopped } = twoSidesAndStoppedNode()
+    forget(cluster, idle, busy)
+    meet(cluster)
+    busy.connections = 0
+    idle.connections = 20
+    cut(cluster, stopped, idle)
+    stopped.startOver()
+    cluster.until(() => lineageOf(stopped) === lineageOf(busy), 'the node follows the removed side')
+    meet(cluster)
+    expectUndisturbed(idle)
+    expect(lineageOf(stopped)).toBe(lineageOf(idle))
   })
 
   test('a removed side of an older version, which sends no member list, is not joined', () => {
