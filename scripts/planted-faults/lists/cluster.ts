@@ -61,7 +61,7 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
   {
     name: 'cluster/side-joins-the-nodes-that-it-removed',
     file: 'packages/cluster/src/partition/partition-merge.ts',
-    original: 'done(theirs && listsRemovedNode(host, theirs))',
+    original: 'done(theirs && isRemovedSide(host, theirs))',
     faulty: 'done(theirs && false)',
     test: 'packages/cluster/src/partition/removed-side.test.ts',
   },

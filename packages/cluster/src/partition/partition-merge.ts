@@ -92,8 +92,8 @@ export class PartitionMerge {
   }
 
   /**
-   * Reports whether this side has removed the peer's side: no member is reachable in that lineage, and that lineage
-   * lists a removed node. Reports undefined if the peer does not respond.
+   * Reports whether this side has removed the peer's side: no member is reachable in that lineage, and
+   * `isRemovedSide` holds. Reports undefined if the peer does not respond.
    */
   #checkRemoved(peer: NodeId, done: (isRemoved: boolean | undefined) => void): void {
     const host = this.#host
@@ -103,7 +103,7 @@ export class PartitionMerge {
       return
     }
     host.query(peer, { name: SIDE, decode: decodeSideAnswer, timeoutMs: ASK_TIMEOUT_MS }, (theirs) => {
-      done(theirs && listsRemovedNode(host, theirs))
+      done(theirs && isRemovedSide(host, theirs))
     })
   }
 
@@ -344,7 +344,11 @@ export class PartitionMerge {
       if (name < firstName) firstName = name
     }
     const leader = host.hasLeader() && !this.isYielding ? ((node.leader ?? null) as NodeId | null) : null
-    const members = Array.from(host.metadata.members(), ({ id }) => ({ id, joined: host.metadata.recentJoinOf(id) }))
+    const members = Array.from(host.metadata.members(), ({ id, running }) => ({
+      id,
+      running,
+      joined: host.metadata.recentJoinOf(id),
+    }))
     return { lineage, leader, connections, nodes, firstName, members }
   }
 }
@@ -354,15 +358,19 @@ function figuresOf({ members: _members, ...figures }: SideAnswer): SideAnswer {
 }
 
 /**
- * Whether the other side lists a node that this side has removed: a non-member whose join this side has applied. A join
- * that is no longer recorded had reached all members. An older version sends no list, so the safe answer is true.
+ * Whether the other side runs a node that this side has removed, or lists one and no member that this side is missing.
+ * A removed node is a non-member whose join this side has applied; a join that is no longer recorded had reached all
+ * members. An older version sends no list, so the safe answer is true.
  */
-function listsRemovedNode({ metadata }: ClusterHost, { members }: SideAnswer): boolean {
+function isRemovedSide(host: ClusterHost, { members }: SideAnswer): boolean {
   if (members === undefined) return true
-  return members.some(({ id, joined }) => {
+  const { metadata } = host
+  const removed = members.filter(({ id, joined }) => {
     if (metadata.member(id) !== undefined) return false
     return joined === undefined || (joined.index <= metadata.appliedIndex && metadata.includes(joined))
   })
+  const listsMissingMember = members.some(({ id }) => metadata.member(id) !== undefined && !isOnThisSide(host, id))
+  return listsMissingMember ? removed.some(({ running }) => running !== false) : removed.length > 0
 }
 
 function isOnThisSide(host: ClusterHost, id: NodeId): boolean {

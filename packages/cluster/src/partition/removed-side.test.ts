@@ -158,6 +158,26 @@ describe.each(['higher', 'lower'])('the side with more clients has the %s lineag
     expect(lineageOf(stopped)).toBe(lineageOf(idle))
   })
 
+  test('removing a stopped node does not prevent joining a side on which only an unknown node runs', () => {
+    const { cluster, busy, idle, stopped } = twoSidesAndStoppedNode()
+    const added = addNode(cluster, busy, idle)
+    added.connections = 9
+    forget(cluster, idle, stopped)
+    busy.stop()
+    meet(cluster)
+    expect(lineageOf(idle)).toBe(lineageOf(added))
+  })
+
+  test('a removed side is not joined while its removed node is stopped', () => {
+    const { cluster, busy, idle } = twoSides()
+    const added = addNode(cluster, busy, idle)
+    added.connections = 9
+    forget(cluster, idle, busy)
+    busy.stop()
+    meet(cluster)
+    expectUndisturbed(idle, added)
+  })
+
   test('a removed side of an older version, which sends no member list, is not joined', () => {
     const { cluster, busy, idle } = twoSides()
     const side = { lineage: lineageOf(busy), leader: busy.id, connections: 9, nodes: 1, firstName: busy.name }

@@ -33,7 +33,11 @@ export interface SideAnswer {
   readonly nodes: number
   readonly firstName: NodeName
   /** All members, and where the recent ones joined. Older versions omit them. */
-  readonly members?: readonly { readonly id: NodeId; readonly joined: PlaceInHistory | undefined }[]
+  readonly members?: readonly {
+    readonly id: NodeId
+    readonly running?: boolean
+    readonly joined: PlaceInHistory | undefined
+  }[]
 }
 
 export interface YieldQuestion {
