@@ -59,6 +59,7 @@ export class TestNode {
   service: MetadataService
   readonly events: MetadataEvent['kind'][] = []
   readonly loggedErrors: string[] = []
+  readonly loggedWarnings: string[] = []
   readonly failures: Error[] = []
   readonly #cluster: TestCluster
 
@@ -217,7 +218,12 @@ export class TestNode {
 
   #newService(forced?: MetadataServiceOptions['forced']): MetadataService {
     const { time, network, settings, handling, rebuild } = this.#cluster
-    const log: Log = { ...SILENT_LOG, error: (text) => this.loggedErrors.push(text), scope: () => log }
+    const log: Log = {
+      ...SILENT_LOG,
+      warn: (text) => this.loggedWarnings.push(text),
+      error: (text) => this.loggedErrors.push(text),
+      scope: () => log,
+    }
     const isRam = this.role === 'ram'
     const options: MetadataServiceOptions = {
       self: this.self,

@@ -61,8 +61,8 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
   {
     name: 'cluster/side-joins-the-nodes-that-it-removed',
     file: 'packages/cluster/src/partition/partition-merge.ts',
-    original: 'done(theirs && isRemovedSide(host, theirs))',
-    faulty: 'done(theirs && false)',
+    original: 'theirs && isRemovedSide(host, theirs)',
+    faulty: 'theirs && false',
     test: 'packages/cluster/src/partition/removed-side.test.ts',
   },
   {

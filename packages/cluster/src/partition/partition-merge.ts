@@ -70,6 +70,8 @@ export class PartitionMerge {
   #awaitsComparisonSinceMs: number | undefined = undefined
   /** The lineage that lost the comparison but refused to yield, because it has removed this side. */
   #removedBy: Lineage | undefined = undefined
+  /** The lineages that this node has refused to join, so that each is logged once. */
+  readonly #refused = new Set<Lineage>()
   #isAsking = false
   #isOver = false
 
@@ -103,7 +105,14 @@ export class PartitionMerge {
       return
     }
     host.query(peer, { name: SIDE, decode: decodeSideAnswer, timeoutMs: ASK_TIMEOUT_MS }, (theirs) => {
-      done(theirs && isRemovedSide(host, theirs))
+      const isRemoved = theirs && isRemovedSide(host, theirs)
+      if (theirs !== undefined && isRemoved && !this.#refused.has(theirs.lineage)) {
+        this.#refused.add(theirs.lineage)
+        host.log.warn('this side of a partition has removed the other side: refusing to rejoin it', {
+          theirs: figuresOf(theirs),
+        })
+      }
+      done(isRemoved)
     })
   }
 

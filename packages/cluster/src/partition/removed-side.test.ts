@@ -178,6 +178,11 @@ describe.each(['higher', 'lower'])('the side with more clients has the %s lineag
     expectUndisturbed(idle, added)
   })
 
+  test('a side that refuses to rejoin logs once', () => {
+    const { idle } = separated()
+    expect(idle.loggedWarnings.filter((text) => text.includes('refusing to rejoin'))).toHaveLength(1)
+  })
+
   test('a removed side of an older version, which sends no member list, is not joined', () => {
     const { cluster, busy, idle } = twoSides()
     const side = { lineage: lineageOf(busy), leader: busy.id, connections: 9, nodes: 1, firstName: busy.name }
