@@ -21,7 +21,7 @@
 import { fail, type Lineage, type NodeId, type Result } from '@warren/kernel'
 import { type Command, drawLineage, FEATURE_FLAG_NAMES, FOUNDING_LINEAGE, type Metadata } from '@warren/model'
 import { type LineageStart, MetadataReplica } from './consensus/metadata-replica.ts'
-import { whyNotForced } from './consensus/recovered-node.ts'
+import { newContactsOf, whyNotForced } from './consensus/recovered-node.ts'
 import { type ClusterHost, makeClusterHost } from './host/cluster-host.ts'
 import type { Alarm, OwnVitals, Peer, PeerVitals } from './interfaces/control.ts'
 import {
@@ -184,13 +184,13 @@ export class MetadataService implements MetadataAccess {
    * start, or with the reason why it cannot. After a refusal, the caller must call `stop`.
    */
   start(timeoutMs: number, done: (started: Result<undefined, StartRefusal>) => void): void {
-    const { random, forced } = this.#options
+    const { random, forced, contacts, recovery } = this.#options
     this.#state = 'started'
     this.#watch.start()
     this.#replica.start()
     if (forced !== undefined) this.#force(drawLineage(random), forced.forget)
     this.#ticker.start()
-    this.#startUp = new StartUp(this.#host, timeoutMs, (started) => {
+    this.#startUp = new StartUp(this.#host, newContactsOf(recovery, contacts), timeoutMs, (started) => {
       this.#startUp = undefined
       if (started.ok) {
         this.#standing.caughtUp()

@@ -9,6 +9,7 @@ export class MemoryDiskStore implements RaftStore {
   readonly #time: ManualTime
   #durable: RaftRecovery = BLANK_RECOVERY
   #epoch = 0
+  syncMs = SYNC_MS
   persists = 0
   snapshots = 0
   failNext = false
@@ -58,7 +59,7 @@ export class MemoryDiskStore implements RaftStore {
     const epoch = this.#epoch
     const error = this.failNext ? new Error('the disk failed') : undefined
     this.failNext = false
-    this.#time.after(SYNC_MS, () => {
+    this.#time.after(this.syncMs, () => {
       if (epoch !== this.#epoch) return
       if (error === undefined) write()
       done(error)

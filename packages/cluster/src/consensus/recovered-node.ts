@@ -2,6 +2,7 @@
 import type { Lineage, NodeId, Random } from '@warren/kernel'
 import { decodeProposal, FORCED_LINEAGE_FLAG, FOUNDING_LINEAGE, Metadata } from '@warren/model'
 import { RaftNode } from '@warren/raft'
+import type { Peer } from '../interfaces/control.ts'
 import type { RaftRecovery } from '../interfaces/raft-store.ts'
 
 /** Creates the Raft node from the snapshot and the entries after it. */
@@ -34,6 +35,15 @@ export function lineagesOf({ entries }: RaftRecovery, metadata: Metadata): reado
     if (proposal.ok && proposal.value.command.kind === 'startLineage') lineages.push(proposal.value.command.lineage)
   }
   return lineages
+}
+
+/** The ids of the contacts that no stored configuration lists. */
+export function newContactsOf({ snapshot, entries }: RaftRecovery, contacts: readonly Peer[]): ReadonlySet<string> {
+  const ids = new Set<string>(contacts.map(({ id }) => id))
+  const configurations = entries.flatMap(({ configuration }) => configuration ?? [])
+  if (snapshot !== undefined) configurations.push(snapshot.configuration)
+  for (const { voters, learners } of configurations) for (const id of [...voters, ...learners]) ids.delete(id)
+  return ids
 }
 
 /** Why a start cannot be forced (force_boot, forget_cluster_node --offline), or undefined if it can. */

@@ -70,12 +70,21 @@ export function makeClusterHost({ replica, watch, ...parts }: HostParts) {
     canReach: (node: NodeId): boolean => node !== self.id && watch.isReachable(node),
     /** Whether the peer is reachable and follows another lineage. */
     isInOtherLineage: (node: NodeId): boolean => watch.vitals(node) !== undefined && !watch.isReachable(node),
-    /** Whether the peer is a non-member in another lineage, which cannot speak for this node's cluster. */
-    isInOtherCluster: (node: NodeId): boolean =>
-      replica.metadata.member(self.id) !== undefined &&
-      replica.metadata.member(node) === undefined &&
-      watch.vitals(node) !== undefined &&
-      !watch.isReachable(node),
+    /**
+     * Whether the peer is a non-member that is not known to follow this lineage, and so cannot speak for this cluster.
+     * The Raft configuration decides, because it reflects the whole log even before a starting node has replayed it.
+     */
+    isInOtherCluster(node: NodeId): boolean {
+      const { voters, learners } = replica.node.configuration
+      const members = [...voters, ...learners]
+      return members.includes(self.id) && !members.includes(node) && !watch.isReachable(node)
+    },
+    /** Whether the metadata lacks a membership change that this node will apply without any peer, as at a start. */
+    isApplyingMembers(): boolean {
+      const { configuration, configurationIndex, commitIndex } = replica.node
+      const isSoleVoter = replica.isWhole && configuration.voters.length === 1 && configuration.voters[0] === self.id
+      return replica.appliedIndex < configurationIndex && (isSoleVoter || commitIndex >= configurationIndex)
+    },
     /** The members that the peer reports as reachable. */
     reachableFrom: (node: NodeId): readonly NodeId[] => watch.vitals(node)?.reachableNodes ?? [],
     isMember: (): boolean => replica.metadata.member(self.id) !== undefined,

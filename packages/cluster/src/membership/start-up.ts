@@ -25,6 +25,8 @@ const ASK_TIMEOUT_MS = 5000
 export class StartUp {
   readonly #host: ClusterHost
   readonly #done: (started: Result<undefined, StartRefusal>) => void
+  /** Contacts that the local log has never listed, as after update_cluster_nodes. They may deny the membership too. */
+  readonly #newContacts: ReadonlySet<string>
   readonly #deadline: Timer
   #askAgain: Timer | undefined = undefined
   /** Peers whose address now belongs to a node that does not know this one, usually because the peer was reset. */
@@ -37,8 +39,14 @@ export class StartUp {
   #isCaughtUp = false
   #isOver = false
 
-  constructor(host: ClusterHost, timeoutMs: number, done: (started: Result<undefined, StartRefusal>) => void) {
+  constructor(
+    host: ClusterHost,
+    newContacts: ReadonlySet<string>,
+    timeoutMs: number,
+    done: (started: Result<undefined, StartRefusal>) => void,
+  ) {
     this.#host = host
+    this.#newContacts = newContacts
     this.#done = done
     this.#deadline = host.timers.after(timeoutMs, () => {
       this.#finish(fail({ kind: 'timeout', tried: host.peers().map((peer) => peer.name) }))
@@ -95,9 +103,10 @@ export class StartUp {
       this.#unanswered.clear()
       this.#host.learned(answer.value.members)
     }
-    if (answer.value.kind !== 'stranger' || this.#host.isInOtherCluster(peer.id)) return
+    if (answer.value.kind !== 'stranger') return
     // Only the member itself can speak for this cluster, unless all peers have been replaced.
     if (from.id !== peer.id) this.#replaced.add(peer.id)
+    if (this.#host.isInOtherCluster(peer.id) && !this.#newContacts.has(peer.id)) return
     const isLast = this.#host.peers().every(({ id }) => this.#replaced.has(id))
     if (from.id === peer.id || isLast) this.#finish(fail({ kind: 'inconsistentCluster', remote: from.name }))
   }

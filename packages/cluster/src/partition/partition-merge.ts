@@ -89,6 +89,7 @@ export class PartitionMerge {
       }
       // A node of this side forwards the request only after its own check.
       if (host.canReach(from)) respond(false)
+      else if (host.isApplyingMembers()) answer({ ok: false, error: 'a membership change is being applied' })
       else this.#checkRemoved(from, respond)
     })
   }
@@ -148,7 +149,7 @@ export class PartitionMerge {
     const host = this.#host
     this.#minoritySinceMs = reachesMajority(host) ? undefined : (this.#minoritySinceMs ?? nowMs)
     if (this.#yield !== undefined && nowMs >= this.#yield.untilMs) this.#yield = undefined
-    if (this.#isOver || this.#isAsking || nowMs < this.#roundAtMs) return
+    if (this.#isOver || this.#isAsking || nowMs < this.#roundAtMs || host.isApplyingMembers()) return
     this.#roundAtMs = nowMs + ROUND_MS
     if (this.#yield !== undefined) {
       const { to, untilMs } = this.#yield

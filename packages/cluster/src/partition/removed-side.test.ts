@@ -183,6 +183,32 @@ describe.each(['higher', 'lower'])('the side with more clients has the %s lineag
     expect(idle.loggedWarnings.filter((text) => text.includes('refusing to rejoin'))).toHaveLength(1)
   })
 
+  test('after a mutual removal, a follower ignores a denial that arrives before any heartbeat', () => {
+    const { cluster, busy, idle, stopped: follower } = twoSidesAndStoppedNode()
+    cut(cluster, follower, busy)
+    follower.startOver()
+    cluster.run(5000)
+    forget(cluster, idle, busy)
+    meet(cluster)
+    for (const node of [idle, follower]) forget(cluster, busy, node)
+    cluster.network.loses = (from) => from === busy.id
+    cut(cluster, follower, idle)
+    cluster.run(10_000)
+    expect(follower.partition).not.toContain('removed')
+  })
+
+  test.each([false, true])('a node starts although it replays a removal late (mutual: %s)', (isMutual) => {
+    const { cluster, busy, idle } = twoSides()
+    forget(cluster, idle, busy)
+    if (isMutual) forget(cluster, busy, idle)
+    idle.crash()
+    idle.contacts = [busy.peer]
+    idle.disk.syncMs = 800
+    idle.startOver()
+    meet(cluster)
+    expectUndisturbed(idle)
+  })
+
   test('a removed side of an older version, which sends no member list, is not joined', () => {
     const { cluster, busy, idle } = twoSides()
     const side = { lineage: lineageOf(busy), leader: busy.id, connections: 9, nodes: 1, firstName: busy.name }
@@ -216,4 +242,18 @@ test('a side that has removed only some nodes of the winning side joins it', () 
   const { forced, majority } = forceMinority(3)
   expect(lineageOf(forced)).toBe(lineageOf(majority[0]))
   expectUndisturbed(...majority)
+})
+
+test('a removed node is refused by a contact that joined a later lineage after the node stopped', () => {
+  const cluster = new TestCluster()
+  const [a, removed] = cluster.running('a', 'b')
+  removed.crash()
+  forget(cluster, a, removed)
+  const added = addNode(cluster, a, removed)
+  a.stop()
+  cluster.network.heal()
+  removed.contacts = [added.peer]
+  removed.startOver()
+  cluster.run(MEETING_MS)
+  expect(removed.partition).toContain('inconsistentCluster')
 })
