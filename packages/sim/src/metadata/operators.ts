@@ -52,8 +52,21 @@ export class Operators {
 
   /** Runs after the faults. A node is not stopped until it has finished forgetting others. */
   cleanUp(): void {
+    this.#retireSeparated()
     this.forgetTheDead()
     this.#world.schedule(FORGETTING_MS, () => this.#leaveAgain())
+  }
+
+  /** Retires the nodes that a forced start removed and that serve as a separate cluster (decision 0018). */
+  #retireSeparated(): void {
+    const ready = this.#members().filter(({ isReady }) => isReady)
+    const remaining = ready.filter(({ id }) => !this.#cutLoose.has(id))
+    if (remaining.length === 0) return
+    for (const node of ready.filter(({ id }) => this.#cutLoose.has(id))) {
+      if (remaining.some((other) => other.lists(node.id) || other.lineage === node.lineage)) continue
+      this.#world.note(node.name, 'is retired as a separate cluster')
+      node.retire()
+    }
   }
 
   #leaveAgain(): void {
