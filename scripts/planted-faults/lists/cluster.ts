@@ -59,6 +59,13 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
     test: 'packages/broker/src/salvage/salvage-plan.test.ts',
   },
   {
+    name: 'cluster/changes-discarded-before-a-late-merge',
+    file: 'packages/cluster/src/membership/leader-duties.ts',
+    original: 'nowMs - this.#otherLineageAtMs < LATE_MERGE_MS',
+    faulty: 'false',
+    test: 'packages/cluster/src/partition/settling.test.ts',
+  },
+  {
     name: 'cluster/side-joins-the-nodes-that-it-removed',
     file: 'packages/cluster/src/partition/partition-merge.ts',
     original: 'theirs && isRemovedSide(host, theirs)',

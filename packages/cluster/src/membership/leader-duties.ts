@@ -18,6 +18,11 @@ const HANDING_MS = 3000
 /** Changed definitions are settled at this interval, or as soon as there are `SETTLE_COUNT` of them. */
 const SETTLE_MS = 10_000
 const SETTLE_COUNT = 1000
+/**
+ * A node that joined the losing side of a partition is not a member yet, and may merge its changes after all members
+ * have. No change is settled for this long after a peer was in another lineage, which is enough for that node to restart.
+ */
+const LATE_MERGE_MS = 60_000
 
 export class LeaderDuties {
   readonly #host: ClusterHost
@@ -27,6 +32,7 @@ export class LeaderDuties {
   readonly #reachableByOthers = new Map<NodeId, { readonly sinceMs: number; isHanding: boolean }>()
 
   #settledAtMs = 0
+  #otherLineageAtMs = Number.NEGATIVE_INFINITY
   #isSettling = false
   /** The changes up to `upTo` were announced as shared by an entry at or before `index`, and are discarded next. */
   #announced: { readonly upTo: number; readonly index: number } | undefined = undefined
@@ -37,6 +43,9 @@ export class LeaderDuties {
 
   tick(): void {
     const { node, self, metadata } = this.#host
+    // A follower records this too, because it may become the leader.
+    if (this.#host.peers().some(({ id }) => this.#host.isInOtherLineage(id)))
+      this.#otherLineageAtMs = this.#host.clock.nowMs()
     if (node.role !== 'leader') {
       this.#reachableByOthers.clear()
       return
@@ -64,6 +73,7 @@ export class LeaderDuties {
     const { count, since } = metadata.recentChanges
     if (count === 0 || this.#isSettling) return
     const nowMs = clock.nowMs()
+    if (nowMs - this.#otherLineageAtMs < LATE_MERGE_MS) return
     const announced = this.#announced
     if (announced === undefined && count < SETTLE_COUNT && nowMs - this.#settledAtMs < SETTLE_MS) return
     const sharedUpTo = this.#sharedIndex()
