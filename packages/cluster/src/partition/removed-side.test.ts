@@ -164,8 +164,9 @@ describe.each(['higher', 'lower'])('the side with more clients has the %s lineag
     added.connections = 9
     forget(cluster, idle, stopped)
     busy.stop()
+    const winner = lineageOf(added)
     meet(cluster)
-    expect(lineageOf(idle)).toBe(lineageOf(added))
+    expect([lineageOf(idle), lineageOf(added)]).toEqual([winner, winner])
   })
 
   test('a removed side is not joined while its removed node is stopped', () => {
@@ -191,6 +192,7 @@ describe.each(['higher', 'lower'])('the side with more clients has the %s lineag
     forget(cluster, idle, busy)
     meet(cluster)
     for (const node of [idle, follower]) forget(cluster, busy, node)
+    expect(idle.service.metadata.member(follower.id)?.running).toBe(true)
     cluster.network.loses = (from) => from === busy.id
     cut(cluster, follower, idle)
     cluster.run(10_000)
