@@ -61,7 +61,7 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
   {
     name: 'cluster/changes-discarded-before-a-late-merge',
     file: 'packages/cluster/src/membership/leader-duties.ts',
-    original: 'nowMs - this.#otherLineageAtMs < LATE_MERGE_MS',
+    original: 'nowMs - this.#mergingAtMs < LATE_MERGE_MS',
     faulty: 'false',
     test: 'packages/cluster/src/partition/settling.test.ts',
   },

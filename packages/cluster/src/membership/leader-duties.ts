@@ -20,7 +20,7 @@ const SETTLE_MS = 10_000
 const SETTLE_COUNT = 1000
 /**
  * A node that joined the losing side of a partition is not a member yet, and may merge its changes after all members
- * have. No change is settled for this long after a peer was in another lineage, which is enough for that node to restart.
+ * have. No change is settled for this long after the last member has returned, which is enough for that node to restart.
  */
 const LATE_MERGE_MS = 60_000
 
@@ -32,7 +32,8 @@ export class LeaderDuties {
   readonly #reachableByOthers = new Map<NodeId, { readonly sinceMs: number; isHanding: boolean }>()
 
   #settledAtMs = 0
-  #otherLineageAtMs = Number.NEGATIVE_INFINITY
+  /** When a member was last in another lineage, or had yet to return from one. */
+  #mergingAtMs = Number.NEGATIVE_INFINITY
   #isSettling = false
   /** The changes up to `upTo` were announced as shared by an entry at or before `index`, and are discarded next. */
   #announced: { readonly upTo: number; readonly index: number } | undefined = undefined
@@ -43,9 +44,7 @@ export class LeaderDuties {
 
   tick(): void {
     const { node, self, metadata } = this.#host
-    // A follower records this too, because it may become the leader.
-    if (this.#host.peers().some(({ id }) => this.#host.isInOtherLineage(id)))
-      this.#otherLineageAtMs = this.#host.clock.nowMs()
+    this.#watchMerge()
     if (node.role !== 'leader') {
       this.#reachableByOthers.clear()
       return
@@ -73,7 +72,7 @@ export class LeaderDuties {
     const { count, since } = metadata.recentChanges
     if (count === 0 || this.#isSettling) return
     const nowMs = clock.nowMs()
-    if (nowMs - this.#otherLineageAtMs < LATE_MERGE_MS) return
+    if (nowMs - this.#mergingAtMs < LATE_MERGE_MS) return
     const announced = this.#announced
     if (announced === undefined && count < SETTLE_COUNT && nowMs - this.#settledAtMs < SETTLE_MS) return
     const sharedUpTo = this.#sharedIndex()
@@ -86,6 +85,16 @@ export class LeaderDuties {
       this.#announced = isAnnounced ? { upTo: sharedUpTo, index: this.#host.metadata.appliedIndex } : undefined
       this.#isSettling = false
     })
+  }
+
+  /** Runs on a follower too, because it may become the leader. */
+  #watchMerge(): void {
+    const { metadata, clock, isInOtherLineage } = this.#host
+    const nowMs = clock.nowMs()
+    const isMerging = nowMs < this.#mergingAtMs + LATE_MERGE_MS
+    for (const { id, running } of metadata.members()) {
+      if (isInOtherLineage(id) || (isMerging && !running)) this.#mergingAtMs = nowMs
+    }
   }
 
   /** The last committed index that all disc members have, or 0 while any member is down or unreachable. */

@@ -70,23 +70,30 @@ test('an idle cluster proposes nothing once the changes are discarded', () => {
   expect(a.service.status().lastIndex).toBe(lastIndex)
 })
 
-test('a deleted user stays deleted if a node that only the losing side knew merges after all members', () => {
-  const cluster = new TestCluster()
-  const [a, b] = cluster.running('a', 'b')
-  const lineageOf = ({ service }) => service.status().lineage
-  a.connections = 9
-  a.commit({ kind: 'addUser', name: 'u', passwordHash: 'old', tags: [] })
-  cluster.network.cut(a.id, b.id)
-  cluster.network.cut(b.id, a.id)
-  cluster.until(() => lineageOf(a) !== 0 && lineageOf(b) !== 0, 'both continue alone')
-  a.commit({ kind: 'deleteUser', name: 'u' })
-  const lateNode = Metadata.restore(b.service.metadata.snapshot())
-  cluster.network.heal()
-  cluster.run(30_000)
-  expect(lineageOf(b)).toBe(lineageOf(a))
-  const winner = Metadata.restore(a.service.metadata.snapshot())
-  merge(lateNode, winner)
-  expect(winner.user('u')).toBeUndefined()
-  cluster.run(45_000)
-  expect(a.service.metadata.recentChanges.count).toBe(0)
-})
+test.each([0, 70_000])(
+  'a node that merges after all members restores no deleted user (one is down for %i ms)',
+  (downMs) => {
+    const cluster = new TestCluster()
+    const [a, b] = cluster.running('a', 'b')
+    const lineageOf = ({ service }) => service.status().lineage
+    a.connections = 9
+    a.commit({ kind: 'addUser', name: 'u', passwordHash: 'old', tags: [] })
+    cluster.network.cut(a.id, b.id)
+    cluster.network.cut(b.id, a.id)
+    cluster.until(() => lineageOf(a) !== 0 && lineageOf(b) !== 0, 'both continue alone')
+    a.commit({ kind: 'deleteUser', name: 'u' })
+    const lateNode = Metadata.restore(b.service.metadata.snapshot())
+    cluster.network.heal()
+    cluster.until(() => lineageOf(b) === lineageOf(a), 'the losing side yields')
+    b.crash()
+    cluster.run(downMs)
+    b.startOver()
+    cluster.run(30_000)
+    expect(lineageOf(b)).toBe(lineageOf(a))
+    const winner = Metadata.restore(a.service.metadata.snapshot())
+    merge(lateNode, winner)
+    expect(winner.user('u')).toBeUndefined()
+    cluster.run(45_000)
+    expect(a.service.metadata.recentChanges.count).toBe(0)
+  },
+)
