@@ -25,6 +25,21 @@ const EXHAUSTIVE = [
   'packages/sim/src/**/*-crash.test.ts',
   'test/sim/**/*.test.ts',
 ]
+/** The longest of the other unit test files. With them, `npm test` takes more than four minutes on a slow machine. */
+const LONG = [
+  'packages/amqp/src/{channel/delivering/holders,connection/hostile-input}.test.ts',
+  'packages/broker/src/queues/{local/pump/sliced-work,notes/dead-letter-notes}.test.ts',
+  'packages/cluster/src/partition/removed-side.test.ts',
+  'packages/config/src/config-fuzz.test.ts',
+  'packages/ctl/src/output/terminal-safe.test.ts',
+  'packages/model/src/apply/succession.test.ts',
+  'packages/mqtt/src/cluster.test.ts',
+  'packages/platform/src/heap/young-generation.test.ts',
+  'packages/rpc/src/{peer-endpoint,tls/tls-endpoint}.test.ts',
+  'packages/server/src/{embedded/start-broker,settings/configured-limits}.test.ts',
+  'packages/sim/src/disk/failed-write.test.ts',
+  'packages/storage/src/messages/damage/{damaged-messages,lost-header}.test.ts',
+]
 /** These freeze and kill a peer process, and wait in real time until the transport notices. */
 const PEER_PROCESSES = ['packages/rpc/src/**/*-process.test.ts']
 const PROCESSES = ['test/cluster/**/*.test.ts', 'test/conformance/**/*.test.ts', ...PEER_PROCESSES]
@@ -42,14 +57,14 @@ const FAST_PROJECTS = [
   project('unit', {
     ...SHARED,
     include: UNIT,
-    exclude: [...MOCKING, ...EXHAUSTIVE, ...PEER_PROCESSES],
+    exclude: [...MOCKING, ...EXHAUSTIVE, ...LONG, ...PEER_PROCESSES],
     testTimeout: 30_000,
   }),
   project('mocking', { include: MOCKING, testTimeout: 30_000 }),
   project('essential', { ...WITH_NODES, include: ESSENTIAL }),
 ]
 const SLOW_PROJECTS = [
-  project('exhaustive', { ...SHARED, include: EXHAUSTIVE, testTimeout: 120_000 }),
+  project('exhaustive', { ...SHARED, include: [...EXHAUSTIVE, ...LONG], testTimeout: 120_000 }),
   project('browser', { ...WITH_NODES, include: ['test/browser/**/*.test.ts'] }),
   project('processes', { ...WITH_NODES, include: PROCESSES, exclude: ESSENTIAL }),
 ]
