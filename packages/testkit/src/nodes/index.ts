@@ -1,3 +1,4 @@
+export * from './free-ports.ts'
 export * from './local-node.ts'
 export * from './perf-run.ts'
 export * from './process-cluster.ts'
