@@ -1,22 +1,42 @@
 // Finds local ports for the nodes and servers that tests and scripts start.
 import { readFileSync } from 'node:fs'
-import { connect, createServer } from 'node:net'
+import { connect, createServer, type Server } from 'node:net'
 import { DEFAULT_CLUSTER_PORT } from '@warren/rpc/client'
 
 const FIRST_PORT = 10_000
 /** The start of the ephemeral ports. An outgoing connection must not take the port of a node that is restarting. */
 const FIRST_OUTGOING_PORT = firstOutgoingPort()
 const PORT_COUNT = (FIRST_OUTGOING_PORT > FIRST_PORT + 1000 ? FIRST_OUTGOING_PORT : 32_000) - FIRST_PORT
-/** Concurrent test processes start their search at different ports. */
-const PORTS_PER_PROCESS = 128
-let nextPort = (process.pid * PORTS_PER_PROCESS) % PORT_COUNT
+/** One block is enough for most test files. */
+const BLOCK_PORTS = 64
+const BLOCK_COUNT = Math.floor(PORT_COUNT / BLOCK_PORTS)
 
-/** Returns a free local port, a different one on each call. */
+/** The ports of this process's blocks that it has not returned yet. */
+const reserved: number[] = []
+let nextBlock = process.pid % BLOCK_COUNT
+
+/**
+ * Returns a free local port that no other call returns, in any process, while this process runs. A port therefore stays
+ * free while its node starts or restarts.
+ */
 export async function freePort(): Promise<number> {
-  for (let tries = 0; tries < PORT_COUNT; tries += 1) {
-    const port = FIRST_PORT + nextPort
-    nextPort = (nextPort + 1) % PORT_COUNT
-    if (await canListen(port)) return port
+  for (;;) {
+    const port = reserved.shift()
+    if (port === undefined) await reserveBlock()
+    else if (await canListen(port)) return port
+  }
+}
+
+/** A process reserves a block by listening on its first port until the process exits. */
+async function reserveBlock(): Promise<void> {
+  for (let tries = 0; tries < BLOCK_COUNT; tries += 1) {
+    const first = FIRST_PORT + nextBlock * BLOCK_PORTS
+    nextBlock = (nextBlock + 1) % BLOCK_COUNT
+    const server = await listen(first)
+    if (server === undefined) continue
+    server.unref()
+    for (let port = first + 1; port < first + BLOCK_PORTS; port += 1) reserved.push(port)
+    return
   }
   throw new Error(`no port from ${FIRST_PORT} to ${FIRST_PORT + PORT_COUNT - 1} is free`)
 }
@@ -44,11 +64,18 @@ function firstOutgoingPort(): number {
   }
 }
 
-function canListen(port: number): Promise<boolean> {
+async function canListen(port: number): Promise<boolean> {
+  const server = await listen(port)
+  await server?.[Symbol.asyncDispose]()
+  return server !== undefined
+}
+
+/** Returns undefined if the port is in use. */
+function listen(port: number): Promise<Server | undefined> {
   return new Promise((answer) => {
-    const server = createServer()
-    server.once('error', () => answer(false))
-    server.listen(port, '127.0.0.1', () => server.close(() => answer(true)))
+    const server = createServer((socket) => socket.destroy())
+    server.once('error', () => answer(undefined))
+    server.listen(port, '127.0.0.1', () => answer(server))
   })
 }
 
