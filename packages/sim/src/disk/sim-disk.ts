@@ -281,7 +281,7 @@ class SimFile implements DiskFile {
     // The bytes may reach the disk at any time from now on, and are taken at the end: they must not change meanwhile.
     if (!this.#disk.isHeld) return
     const written = Buffer.concat(buffers)
-    const before = Buffer.alloc(written.length)
+    const before = Buffer.allocUnsafe(written.length).fill(0) // Unlike `alloc`, this uses the buffer pool.
     this.#inode.read(before, offset)
     const write = { inode: this.#inode, offset, before }
     this.#disk.began(write)

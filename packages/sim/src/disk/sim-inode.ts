@@ -191,9 +191,9 @@ export class SimInode {
   }
 
   #copy(sector: number): Buffer {
-    const copy = Buffer.alloc(this.#sectorBytes)
-    this.#contents.copy(copy, 0, sector * this.#sectorBytes, (sector + 1) * this.#sectorBytes)
-    return copy
+    const copy = Buffer.allocUnsafe(this.#sectorBytes) // Unlike `alloc`, this takes small buffers from a pool.
+    const copied = this.#contents.copy(copy, 0, sector * this.#sectorBytes, (sector + 1) * this.#sectorBytes)
+    return copied < copy.length ? copy.fill(0, copied) : copy
   }
 
   #revert(sector: number, before: Buffer): void {
