@@ -16,9 +16,12 @@ const isSlow = process.argv[2] === '--slow'
 if (isSlow) process.env['WARREN_TESTS'] = 'slow'
 const colors = `--colors=${process.stdout.isTTY ? 'force' : 'off'}`
 
+/** Parallel type checkers repeat much of each other's work, and the other steps already keep the cores busy. */
+const TSC_FLAGS = ['--singleThreaded']
+
 const CHECKS: readonly Step[] = [
-  { name: 'types', command: bin('tsc'), args: ['-p', '.'] },
-  { name: 'types of the console', command: bin('tsc'), args: ['-p', 'packages/console'] },
+  { name: 'types', command: bin('tsc'), args: ['-p', '.', ...TSC_FLAGS] },
+  { name: 'types of the console', command: bin('tsc'), args: ['-p', 'packages/console', ...TSC_FLAGS] },
   { name: 'format and lint', command: bin('biome'), args: ['ci', '--error-on-warnings', colors, '.'] },
   { name: 'layers', command: node, args: ['scripts/check-layers.ts'] },
   { name: 'style', command: node, args: ['scripts/check-style.ts'] },
