@@ -4,7 +4,8 @@ import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { type BrowserContext, chromium, type Page } from 'playwright-core'
 
-const NAMES = ['chromium', 'chromium-browser', 'google-chrome', 'google-chrome-stable']
+/** In order of preference. The headless shell has the same engine without the browser's UI, and takes less CPU time. */
+const NAMES = ['chromium-headless-shell', 'chromium', 'chromium-browser', 'google-chrome', 'google-chrome-stable']
 /** These flags stop Chromium from contacting any external service. */
 const ARGUMENTS = [
   ...['--headless', '--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking'],
@@ -17,7 +18,7 @@ export function chromiumPath(): string | undefined {
   const named = process.env['WARREN_CHROMIUM']
   if (named !== undefined && named !== '') return named
   const folders = (process.env['PATH'] ?? '').split(delimiter)
-  return folders.flatMap((folder) => NAMES.map((name) => join(folder, name))).find(existsSync)
+  return NAMES.flatMap((name) => folders.map((folder) => join(folder, name))).find(existsSync)
 }
 
 export interface Look {
