@@ -1,7 +1,8 @@
 // `npm run bench -- [BENCHMARK] [OPTIONS]`: runs one benchmark, by default `messages`. `npm run bench -- list` lists them.
-import { execFileSync, spawnSync } from 'node:child_process'
-import { copyFileSync, existsSync, mkdirSync } from 'node:fs'
+import { spawnSync } from 'node:child_process'
+import { existsSync } from 'node:fs'
 import { delimiter, join, resolve } from 'node:path'
+import { useBundle } from '@warren/testkit/nodes'
 import { stop } from '../command-line.ts'
 
 const REFERENCE_RELEASE = '4.2.5'
@@ -41,18 +42,9 @@ else {
   const needsPeer = !process.argv.some((word) => /^--(?:alone|against|watched|arguments|help)\b/.test(word))
   if (['messages', 'protocols', 'streams'].includes(name) && needsPeer && !process.env['COMPARED_RABBITMQ'])
     selectReferenceRelease()
-  if (name === 'stream-scale' && !process.argv.includes('--help')) process.env['WARREN_BUNDLE'] ??= buildBundle()
+  // Installed nodes run from the bundle, which starts faster and takes less memory than the sources.
+  if (name === 'stream-scale' && !process.argv.includes('--help')) useBundle({ isAsShipped: true })
   await import(benchmark[0])
-}
-
-/** Installed nodes run from the bundle, which starts faster and takes less memory than the sources. */
-function buildBundle(): string {
-  const root = resolve(import.meta.dirname, '../..')
-  const folder = join(root, 'node_modules/.cache/bench') // The bundle finds its dependencies from here.
-  mkdirSync(folder, { recursive: true })
-  copyFileSync(join(root, 'package.json'), join(folder, 'package.json'))
-  execFileSync(process.execPath, [join(root, 'scripts/package/build.js'), join(folder, 'dist')], { stdio: 'inherit' })
-  return join(folder, 'dist')
 }
 
 /** Installs the reference release from conda-forge on first use. Without micromamba, Debian's RabbitMQ is the peer. */

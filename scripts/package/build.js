@@ -8,6 +8,8 @@ import { buildConsole } from '../../packages/console/build-console.js'
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))))
 /** The tests pass their own folder. */
 const dist = process.argv[2] ?? join(root, 'dist')
+/** The tests bundle the npm dependencies too. The package does not, so that its users can update them. */
+const withDependencies = process.argv[3] === '--with-dependencies'
 const PROGRAMS = { warren: 'server', ctl: 'ctl', 'warren-perf': 'perf' }
 /** The oldest Node that must run the bundle. */
 const TARGET = 'node20'
@@ -22,6 +24,10 @@ if (bundler !== undefined) {
   await buildConsole(join(dist, 'site'))
 }
 
+function isDependency(name, importer, isResolved) {
+  return !isResolved && importer !== undefined && !name.startsWith('.') && !name.startsWith('@warren/')
+}
+
 async function build({ rolldown }) {
   const sources = Object.entries(PROGRAMS).map(([name, folder]) => [
     name,
@@ -30,8 +36,7 @@ async function build({ rolldown }) {
   const bundle = await rolldown({
     input: { ...Object.fromEntries(sources), index: join(root, 'packages/server/src/index.ts') },
     platform: 'node',
-    external: (name, importer, isResolved) =>
-      !isResolved && importer !== undefined && !name.startsWith('.') && !name.startsWith('@warren/'),
+    external: withDependencies ? [] : isDependency,
     transform: { target: TARGET },
   })
   rmSync(dist, { recursive: true, force: true })

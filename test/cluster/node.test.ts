@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process'
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { connect, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
-import { join, resolve } from 'node:path'
+import { join } from 'node:path'
 import { open } from '@warren/testkit/clients'
 import {
   clusterStatus,
@@ -13,10 +13,10 @@ import {
   residentMib,
   startCluster,
   until,
-} from '@warren/testkit/nodes'
+, programFile } from '@warren/testkit/nodes'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 
-const MAIN = resolve(import.meta.dirname, '../../packages/server/src/main.ts')
+const MAIN = programFile('warren')
 let folder = ''
 
 beforeEach(() => {

@@ -6,7 +6,7 @@ import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { delimiter, dirname, join, resolve } from 'node:path'
 import type { CodeBlock } from '../markdown/index.ts'
-import { freePort, type LocalNode, type ProcessCluster, startCluster, until } from '../nodes/index.ts'
+import { freePort, type LocalNode, launcherFile, type ProcessCluster, startCluster, until } from '../nodes/index.ts'
 import { missingLine } from './shown-output.ts'
 
 const ROOT = resolve(import.meta.dirname, '../../../..')
@@ -236,6 +236,8 @@ export class ManualShell {
     for (const { node } of this.#machines) mkdirSync(`${node.options.folder}.backups`)
     for (const name of ['packages', 'deploy', 'node_modules', 'package.json', 'scripts'])
       symlinkSync(join(ROOT, name), join(this.#folder, name))
+    for (const name of ['ctl', 'warren', 'warren-perf'] as const)
+      symlinkSync(launcherFile(name), join(this.#folder, 'bin', name))
     writeFileSync(join(this.#folder, 'bin/systemctl'), SYSTEMCTL, { mode: 0o755 })
   }
 }

@@ -6,13 +6,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import { executeControl, type Json, readTlsFiles, type TlsFiles } from '@warren/rpc/client'
 import { freePort } from './free-ports.ts'
+import { programFile } from './programs.ts'
 
-/** A folder with the bundled programs, which start faster than the sources. The tests set it. */
-const BUNDLE = process.env['WARREN_BUNDLE']
-const MAIN = BUNDLE ? join(BUNDLE, 'warren.js') : resolve(import.meta.dirname, '../../../server/src/main.ts')
 /** This module ends a node when the script that started it is killed. */
 const END_WITH_STARTER = resolve(import.meta.dirname, '../../../../scripts/end-with-starter.js')
-const CTL = BUNDLE ? join(BUNDLE, 'ctl.js') : resolve(import.meta.dirname, '../../../ctl/src/main.ts')
 const READY_MS = 60_000
 const STOP_MS = 20_000
 const EXIT_MS = 60_000
@@ -103,7 +100,7 @@ export class LocalNode {
       ...[
         '--import',
         pathToFileURL(END_WITH_STARTER).href,
-        this.options.programs?.server ?? MAIN,
+        this.options.programs?.server ?? programFile('warren'),
         '--name',
         name,
         '--data-dir',
@@ -160,7 +157,7 @@ export class LocalNode {
   spawnCtl(...args: readonly string[]): ChildProcessWithoutNullStreams {
     const { cookieFile, clusterPort, name } = this.options
     const node = ['-n', `${name}:${clusterPort}`, '--cookie-file', cookieFile, ...this.#tlsFlags('--tls')]
-    const [program, rest] = this.#commandLine([this.options.programs?.ctl ?? CTL, ...node, ...args])
+    const [program, rest] = this.#commandLine([this.options.programs?.ctl ?? programFile('ctl'), ...node, ...args])
     return spawn(program, rest, { env: this.#environment })
   }
 

@@ -1,8 +1,6 @@
 // Runs warren-perf in its own process and returns its summary.
 import { spawn } from 'node:child_process'
-import { resolve } from 'node:path'
-
-const PERF = resolve(import.meta.dirname, '../../../perf/src/main.ts')
+import { programFile } from './programs.ts'
 
 /** The fields of the last `--json` line that are compared. */
 export interface PerfSummary {
@@ -23,7 +21,8 @@ interface PerfRun {
 /** `authority` is the file of the CA certificate for `amqps`. */
 export function runPerf(flags: readonly string[], authority?: string): PerfRun {
   const env = authority === undefined ? process.env : { ...process.env, NODE_EXTRA_CA_CERTS: authority }
-  const child = spawn(process.execPath, [PERF, '--json', ...flags], { env, stdio: ['ignore', 'pipe', 'inherit'] })
+  const args = [programFile('warren-perf'), '--json', ...flags]
+  const child = spawn(process.execPath, args, { env, stdio: ['ignore', 'pipe', 'inherit'] })
   let output = ''
   child.stdout.on('data', (chunk: Buffer) => {
     output += chunk.toString()

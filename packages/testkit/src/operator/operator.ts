@@ -1,9 +1,7 @@
 // Runs ctl as an operator does with `npx ctl`, which finds the node and its cookie by the node's name.
 import { spawn } from 'node:child_process'
-import { resolve } from 'node:path'
-import type { LocalNode } from '../nodes/index.ts'
+import { type LocalNode, launcherFile } from '../nodes/index.ts'
 
-const CTL = resolve(import.meta.dirname, '../../../ctl/bin/ctl.js')
 /** A command that takes longer is killed and reported. */
 const COMMAND_MS = 90_000
 
@@ -51,7 +49,7 @@ function run(
   node: LocalNode,
   args: readonly string[],
 ): Promise<{ readonly exitCode: number; readonly text: string; readonly problems: string }> {
-  const child = spawn(process.execPath, [CTL, '-n', node.name, ...args], {
+  const child = spawn(process.execPath, [launcherFile('ctl'), '-n', node.name, ...args], {
     stdio: ['ignore', 'pipe', 'pipe'],
     timeout: COMMAND_MS,
     killSignal: 'SIGKILL',

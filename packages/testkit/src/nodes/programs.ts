@@ -1,0 +1,38 @@
+// Selects the files from which Warren's programs start: the sources, or a bundle that starts in less CPU time.
+import { execFileSync } from 'node:child_process'
+import { copyFileSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+
+const ROOT = resolve(import.meta.dirname, '../../../..')
+const PACKAGES = { warren: 'server', ctl: 'ctl', 'warren-perf': 'perf' } as const
+
+/** The entry point of a program: in the folder that `WARREN_BUNDLE` names, or else in the sources. */
+export function programFile(name: keyof typeof PACKAGES): string {
+  const bundle = process.env['WARREN_BUNDLE']
+  return bundle ? join(bundle, `${name}.js`) : join(ROOT, 'packages', PACKAGES[name], 'src/main.ts')
+}
+
+/** The command that `npx` runs. It chooses a version of Node and then loads `programFile(name)`. */
+export function launcherFile(name: keyof typeof PACKAGES): string {
+  return join(process.env['WARREN_BUNDLE'] || join(ROOT, 'packages', PACKAGES[name]), 'bin', `${name}.js`)
+}
+
+/**
+ * Builds a bundle for this process and its children, unless `WARREN_BUNDLE` is set. The bundle also contains the npm
+ * dependencies, which saves a third of a node's start. `isAsShipped` leaves them in node_modules, as the package does.
+ */
+export function useBundle({ isAsShipped = false }: { readonly isAsShipped?: boolean } = {}): void {
+  if (process.env['WARREN_BUNDLE'] !== undefined) return
+  const cache = join(ROOT, 'node_modules', '.cache') // A bundle finds its dependencies from this folder.
+  mkdirSync(cache, { recursive: true })
+  const folder = mkdtempSync(join(cache, 'bundle-'))
+  process.once('exit', () => rmSync(folder, { recursive: true, force: true }))
+  copyFileSync(join(ROOT, 'package.json'), join(folder, 'package.json'))
+  symlinkSync(join(ROOT, 'scripts'), join(folder, 'scripts')) // The launchers import these scripts.
+  const dist = join(folder, 'dist')
+  const flags = isAsShipped ? [] : ['--with-dependencies']
+  execFileSync(process.execPath, [join(ROOT, 'scripts/package/build.js'), dist, ...flags], { stdio: 'inherit' })
+  process.env['WARREN_BUNDLE'] = dist
+  // Node writes its compile cache when a process exits normally, but most nodes of a test are killed.
+  execFileSync(process.execPath, [programFile('warren'), '--version'])
+}
