@@ -1,4 +1,5 @@
 import { resolve } from 'node:path'
+import { heapFlags } from '@warren/testkit/nodes'
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config'
 import { NoSkipsReporter } from './suite/no-skips-reporter.ts'
 
@@ -48,10 +49,13 @@ const ESSENTIAL = [
   ...['classic', 'kill', 'mirrored', 'stored-data', 'tls'].map((name) => `test/cluster/${name}.test.ts`),
   ...['clients', 'http/http', 'tls/external'].map((name) => `test/conformance/${name}.test.ts`),
 ]
+/** The longest file. Projects start in alphabetical order; within `processes` it would start last and finish alone. */
+const MANUAL = ['test/cluster/docs.test.ts']
 
-/** Node loads these files itself, once per worker. That is several times faster than Vite's transform for each file. */
-const SHARED: TestOptions = { isolate: false, experimental: { viteModuleRunner: false } }
-const WITH_NODES: TestOptions = { globalSetup: ['test/suite/build-bundle.ts'], testTimeout: 180_000 }
+/** Node loads the files itself, with its compile cache. That is several times faster than Vite's transform. */
+const NATIVE: TestOptions = { experimental: { viteModuleRunner: false }, execArgv: heapFlags() }
+const SHARED: TestOptions = { ...NATIVE, isolate: false }
+const WITH_NODES: TestOptions = { ...NATIVE, globalSetup: ['test/suite/build-bundle.ts'], testTimeout: 180_000 }
 
 const FAST_PROJECTS = [
   project('unit', {
@@ -60,13 +64,14 @@ const FAST_PROJECTS = [
     exclude: [...MOCKING, ...EXHAUSTIVE, ...LONG, ...PEER_PROCESSES],
     testTimeout: 30_000,
   }),
-  project('mocking', { include: MOCKING, testTimeout: 30_000 }),
+  project('mocking', { ...NATIVE, include: MOCKING, testTimeout: 30_000 }),
   project('essential', { ...WITH_NODES, include: ESSENTIAL }),
 ]
 const SLOW_PROJECTS = [
   project('exhaustive', { ...SHARED, include: [...EXHAUSTIVE, ...LONG], testTimeout: 120_000 }),
   project('browser', { ...WITH_NODES, include: ['test/browser/**/*.test.ts'] }),
-  project('processes', { ...WITH_NODES, include: PROCESSES, exclude: ESSENTIAL }),
+  project('manual', { ...WITH_NODES, include: MANUAL }),
+  project('processes', { ...WITH_NODES, include: PROCESSES, exclude: [...ESSENTIAL, ...MANUAL] }),
 ]
 
 /** `WARREN_TESTS` selects the suite: `slow`, `all`, or the fast tests when it is unset. */
@@ -75,7 +80,8 @@ const suite = process.env['WARREN_TESTS']
 export default defineConfig({
   root,
   test: {
-    maxWorkers: 2,
+    // Tests with real processes wait for about half of their time, so the slow suite runs two files on each of two cores.
+    maxWorkers: suite === 'slow' ? 4 : 2,
     reporters: ['default', new NoSkipsReporter()],
     projects: [...(suite === 'slow' ? [] : FAST_PROJECTS), ...(suite === undefined ? [] : SLOW_PROJECTS)],
   },

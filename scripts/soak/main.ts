@@ -3,6 +3,7 @@
 import { join } from 'node:path'
 import { runAwkwardInputs } from '@warren/testkit/awkward'
 import { chaos } from '@warren/testkit/chaos'
+import { heapFlags } from '@warren/testkit/nodes'
 import { moveQueues, pagedKills } from '@warren/testkit/workloads'
 import { cutZones } from '@warren/testkit/zones'
 import { stop, wholeNumber } from '../command-line.ts'
@@ -47,7 +48,11 @@ const RUNS: Readonly<Record<string, Run>> = {
       process.exit((await runPlantedFaults(args)) ? 0 : 1)
     },
   },
-  sim: program('packages/sim/src/main.ts', 'the simulator over many seeds'),
+  sim: {
+    syntax: '[OPTION...]',
+    purpose: 'the simulator over many seeds',
+    start: (args) => runOnNode24([...heapFlags(), join(root, 'packages/sim/src/main.ts'), ...args]),
+  },
   partitions: program('scripts/partitions/main.ts', 'network partitions of real processes (Linux, root)'),
   zones: {
     syntax: '',

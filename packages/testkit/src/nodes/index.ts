@@ -1,4 +1,5 @@
 export * from './free-ports.ts'
+export * from './heap-flags.ts'
 export * from './local-node.ts'
 export * from './perf-run.ts'
 export * from './process-cluster.ts'

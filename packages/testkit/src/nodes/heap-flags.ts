@@ -1,0 +1,18 @@
+import { execFileSync } from 'node:child_process'
+
+/**
+ * Each in-process node reserves 33 MiB of message pages, and by default V8 runs a full collection after every 64 MiB of
+ * such memory. With these flags, a test that starts many clusters takes less than half the CPU time.
+ */
+const FLAGS = [
+  '--external-memory-accounted-in-global-limit',
+  '--initial-old-space-size=512',
+  '--min-semi-space-size=32',
+  '--single-threaded-gc',
+]
+
+/** The V8 flags for test workers and the simulator. Node refuses an unknown flag, so those that V8 lacks are omitted. */
+export function heapFlags(): string[] {
+  const known = new Set(execFileSync(process.execPath, ['--v8-options'], { encoding: 'utf8' }).split(/\s+/))
+  return FLAGS.filter((flag) => known.has(flag.replace(/=.*/, '')))
+}
