@@ -1,6 +1,6 @@
 /** Nodes, and the cluster as a whole. */
 
-import { type Json, type Metadata, type QueueRecord, routingProperties } from '@warren/model'
+import { type Json, type Metadata, needsMajority, type QueueRecord, routingProperties } from '@warren/model'
 import {
   actionErrorText,
   clusterFacts,
@@ -330,7 +330,7 @@ const FEATURES: readonly DeprecatedFeature[] = [
   {
     name: 'classic_queue_mirroring',
     description: 'Classic queues that a policy mirrors',
-    isUsed: anyQueue(({ settings }) => settings.type === 'classic' && settings.mirroring !== undefined),
+    isUsed: anyQueue((queue) => !needsMajority(queue) && queue.settings.mirroring !== undefined),
   },
   {
     name: 'global_qos',

@@ -115,7 +115,7 @@ export function synchronisedMirrors({ mirrors, syncSet }: QueueRecord): readonly
 
 /** True only for a classic queue. The replicas of a quorum queue are called members. */
 export function isMirrored({ mirrors, settings }: QueueRecord): boolean {
-  return settings.type === 'classic' && (settings.mirroring !== undefined || mirrors.length > 0)
+  return !needsMajority({ settings }) && (settings.mirroring !== undefined || mirrors.length > 0)
 }
 
 /** The replicas of a quorum queue or a stream, leader first; undefined for a classic queue. */

@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseJson, withoutPort } from '@warren/kernel'
-import type { QueueRecord } from '@warren/model'
+import { isStream, type QueueRecord } from '@warren/model'
 import {
   type ActionError,
   type ActionInput,
@@ -131,7 +131,7 @@ const SYNC_IDLE_MS = 2000
  */
 async function syncQueue(context: AppContext): Promise<ControlReply> {
   const record = await queueOrNotFound(context)
-  if (record.mirrors.length === 0 || record.settings.type === 'stream') return refused('not_mirrored')
+  if (record.mirrors.length === 0 || isStream(record)) return refused('not_mirrored')
   const { app, node } = context
   let asked: QueueRecord | undefined
   let syncingAtMs = 0

@@ -1,7 +1,7 @@
 /** The quorum queue commands of rabbitmq-queues. */
 
 import { withoutPort } from '@warren/kernel'
-import type { QueueRecord } from '@warren/model'
+import { isStream, needsMajority, type QueueRecord } from '@warren/model'
 import {
   type ActionError,
   type ActionOutput,
@@ -146,13 +146,12 @@ async function reclaimMemory(context: AppContext): Promise<ControlReply> {
 
 async function quorumQueue(context: AppContext, otherwise: string, missing?: string): Promise<QueueRecord> {
   const record = await replicatedQueue(context, otherwise, missing)
-  if (record.settings.type === 'stream')
-    throw new CommandRefusal(refused('This operation is not applicable to streams'))
+  if (isStream(record)) throw new CommandRefusal(refused('This operation is not applicable to streams'))
   return record
 }
 
 async function replicatedQueue(context: AppContext, otherwise: string, missing = 'not_found'): Promise<QueueRecord> {
   const record = await queueArgument(context, refused(missing))
-  if (record.settings.type === 'classic') throw new CommandRefusal(refused(otherwise))
+  if (!needsMajority(record)) throw new CommandRefusal(refused(otherwise))
   return record
 }

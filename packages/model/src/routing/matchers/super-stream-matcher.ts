@@ -5,6 +5,7 @@
  */
 import { type FieldValue, fieldInteger, tableLookup } from '@warren/codec'
 import type { QueueName } from '@warren/kernel'
+import { isStream } from '../../schema/queue-types.ts'
 import type { ExchangeRecord } from '../../schema/record.ts'
 import type { BindingNode, Matcher, QueueNode, RouteVisitor } from '../graph/node.ts'
 import { DirectMatcher } from './direct-matcher.ts'
@@ -92,7 +93,7 @@ function keyBytes(value: FieldValue | undefined): Uint8Array | undefined {
 function orderedPartitions(bindings: readonly BindingNode[]): readonly BindingNode[] {
   const nameOf = ({ record }: BindingNode): string => `${record.destination.name}\0${record.routingKey}`
   const sorted = bindings
-    .filter(({ target }) => target.kind === 'queue' && target.record.settings.type === 'stream')
+    .filter(({ target }) => target.kind === 'queue' && isStream(target.record))
     .sort((one, other) => orderOf(one) - orderOf(other) || (nameOf(one) < nameOf(other) ? -1 : 1))
   const seen = new Set<unknown>()
   const distinct = sorted.filter(({ target }) => !seen.has(target) && seen.add(target))
