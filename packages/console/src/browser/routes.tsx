@@ -1,4 +1,6 @@
 /** Maps URLs to pages. The URLs of RabbitMQ's management UI open the equivalent page. */
+
+import type { ObjectName } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { LimitsPage } from './pages/access/limits/limits.tsx'
 import { PermissionsPage } from './pages/access/permissions/permissions-page.tsx'
@@ -25,7 +27,6 @@ import { QueuePage } from './pages/queues/queue-page.tsx'
 import { QueuesPage } from './pages/queues/queues-page.tsx'
 import { StreamsPage, SuperStreamPage } from './pages/streams/streams-page.tsx'
 import { Notice } from './parts/notice.tsx'
-import type { ObjectName } from './state/api-types.ts'
 
 interface Shown {
   readonly title: string

@@ -18,6 +18,7 @@ import {
   type Row,
   sessionsOf,
 } from '@warren/operations'
+import type { Rate, Traffic } from '@warren/operations/types'
 import { hasTag } from '../access/caller.ts'
 import { accepted } from '../endpoint/action-endpoint.ts'
 import { type Call, parameter } from '../endpoint/call.ts'
@@ -267,12 +268,12 @@ async function listApplications(call: Call): Promise<Reply> {
 }
 
 /** Sums the rates of the connections that have two samples. The rate is unknown if none has. */
-function traffic({ growthOf, query }: Call, { connections }: Application): JsonObject {
+function traffic({ growthOf, query }: Call, { connections }: Application): Traffic {
   const rates = connections.map((row) => {
     const bytes = { recv_oct: Number(row['recv_oct']), send_oct: Number(row['send_oct']) }
     return growthOf(`connection ${String(row['pid'])}`, bytes).rates
   })
-  const sum = (counter: string): JsonObject => {
+  const sum = (counter: string): Rate => {
     const known = rates.flatMap((one) => one[counter] ?? [])
     return { rate: known.length === 0 ? unknownRate(query) : known.reduce((total, rate) => total + rate) }
   }

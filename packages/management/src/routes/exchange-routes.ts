@@ -1,8 +1,9 @@
 /** Exchanges and bindings. */
 import { exactInteger, tableToPlain } from '@warren/codec'
 import type { ExchangeName, QueueName } from '@warren/kernel'
-import type { BindingRecord, ExchangeRecord, Json } from '@warren/model'
+import type { BindingRecord, ExchangeRecord } from '@warren/model'
 import { EXCHANGE_COLUMNS, gatherRows } from '@warren/operations'
+import type { Exchange } from '@warren/operations/types'
 import { z } from 'zod'
 import { flag, tableOf } from '../endpoint/body-fields.ts'
 import { type Call, parameter } from '../endpoint/call.ts'
@@ -80,9 +81,9 @@ export const EXCHANGE_ROUTES: Resources = {
   '/bindings/:vhost/e/:source/:kind/:destination/:props': OF_BINDING,
 }
 
-function exchangeJson(exchange: ExchangeRecord): JsonObject {
+function exchangeJson(exchange: ExchangeRecord): Exchange {
   return {
-    arguments: tableToPlain(exchange.arguments, exactInteger) as Json,
+    arguments: tableToPlain(exchange.arguments, exactInteger) as JsonObject,
     auto_delete: exchange.autoDelete,
     durable: exchange.durable,
     internal: exchange.internal,

@@ -19,6 +19,7 @@ import {
   runOnNode,
   setClusterName,
 } from '@warren/operations'
+import type { Overview } from '@warren/operations/types'
 import { z } from 'zod'
 import { hasTag, maySee } from '../access/caller.ts'
 import { accepted, actionEndpoint } from '../endpoint/action-endpoint.ts'
@@ -188,7 +189,7 @@ async function overview(call: Call): Promise<Reply> {
     statistics_db_event_queue: 0,
     is_op_policy_updating_enabled: !call.restrictions.refusesOperatorPolicyChanges,
     ...(isMonitor ? await portsJson(call) : {}),
-  })
+  } satisfies Overview & JsonObject)
 }
 
 /** Without the monitoring tag, only the caller's own are counted. */
@@ -209,7 +210,7 @@ async function visibleNumbers(
   return { lengths, messages: sumOf(numbers.map(queueCounters)), consumers }
 }
 
-async function portsJson(call: Call): Promise<JsonObject> {
+async function portsJson(call: Call): Promise<Overview & JsonObject> {
   const snapshots = [...(await snapshotsByName(call)).values()]
   const listeners = snapshots.flatMap((one) => one.listeners.map((listener) => listenerJson(listener, one.name)))
   const contexts = snapshots.flatMap((one) => contextsJson(one.listeners, one.name))

@@ -20,6 +20,7 @@ import {
   updateUser,
   userDefinition,
 } from '@warren/operations'
+import type { LastLogin, Permissions, UserPermission, VhostPermissions } from '@warren/operations/types'
 import { z } from 'zod'
 import { hasTag } from '../access/caller.ts'
 import { actionEndpoint, perform } from '../endpoint/action-endpoint.ts'
@@ -111,19 +112,19 @@ export const USER_ROUTES: Resources = {
     GET: strictEndpoint('management', 'Get your permissions on a queue', async (call) => {
       const own = await permissionsOn(call, 'queue', parameter(call, 'name'))
       // Publishing to a queue by name uses the default exchange.
-      return json({ ...own, publish: (await permissionsOn(call, 'exchange', '')).write })
+      return json({ ...own, publish: (await permissionsOn(call, 'exchange', '')).write } satisfies Permissions)
     }),
   },
   '/exchanges/:vhost/:name/rights': {
     GET: strictEndpoint('management', 'Get your permissions on an exchange', async (call) => {
       const own = await permissionsOn(call, 'exchange', exchangeName(parameter(call, 'name')))
-      return json({ ...own, publish: own.write })
+      return json({ ...own, publish: own.write } satisfies Permissions)
     }),
   },
 }
 
 /** Each user's last login on any running node; null if there was none since the nodes started. */
-async function lastLogins(call: Call): Promise<(user: UserRecord) => JsonObject> {
+async function lastLogins(call: Call): Promise<(user: UserRecord) => LastLogin> {
   const { rows } = await gatherRows(call, { what: 'logins', columns: Object.keys(LOGIN_COLUMNS) })
   const last = new Map<string, number>()
   for (const { user, at } of rows) last.set(String(user), Math.max(Number(at), last.get(String(user)) ?? 0))
@@ -186,7 +187,7 @@ async function deleteUsers(call: Call, body: JsonObject): Promise<Reply> {
   return NO_CONTENT
 }
 
-function permissionJson({ user, vhost, configure, write, read }: PermissionRecord): JsonObject {
+function permissionJson({ user, vhost, configure, write, read }: PermissionRecord): UserPermission {
   return { user, vhost, configure, write, read }
 }
 
@@ -259,7 +260,7 @@ function vhostPermissions(call: Call): Reply {
   const known = hasTag(call.caller, 'monitoring')
     ? Array.from(call.app.metadata.vhosts(), ({ name }) => name)
     : [...open]
-  return json(known.map((vhost) => ({ vhost, look: open.has(vhost), ...permissionsIn(call, vhost) })))
+  return json(known.map((vhost): VhostPermissions => ({ vhost, look: open.has(vhost), ...permissionsIn(call, vhost) })))
 }
 
 /** The two patterns that allow nothing (RabbitMQ: Access Control). */

@@ -15,6 +15,7 @@ import {
   updateVhost,
   vhostFacts,
 } from '@warren/operations'
+import type { Vhost } from '@warren/operations/types'
 import { z } from 'zod'
 import { hasTag } from '../access/caller.ts'
 import { actionEndpoint, perform } from '../endpoint/action-endpoint.ts'
@@ -75,7 +76,7 @@ function vhostOf(call: Call): VhostRecord {
   return existing(call.app.metadata.vhost(parameter(call, 'name') as VhostName)) // Looked up only.
 }
 
-async function vhostsJson(call: Call, names: readonly VhostName[]): Promise<JsonObject[]> {
+async function vhostsJson(call: Call, names: readonly VhostName[]): Promise<Vhost[]> {
   const { app, query } = call
   const members = membersOf(call)
   const cluster_state = Object.fromEntries(

@@ -1,7 +1,8 @@
 /** The JSON of a binding, and the key that identifies it in paths. */
 import { createHash } from 'node:crypto'
 import { exactInteger, tableToPlain } from '@warren/codec'
-import type { BindingRecord, Json, QueueRecord } from '@warren/model'
+import type { BindingRecord, QueueRecord } from '@warren/model'
+import type { Binding } from '@warren/operations/types'
 import type { JsonObject } from '../http/request-body.ts'
 
 const HASH_BYTES = 4
@@ -43,20 +44,20 @@ function unquoted(text: string): string {
   }
 }
 
-export function bindingJson(binding: BindingRecord): JsonObject {
+export function bindingJson(binding: BindingRecord): Binding {
   return {
     source: binding.source,
     vhost: binding.vhost,
     destination: binding.destination.name,
     destination_type: binding.destination.kind,
     routing_key: binding.routingKey,
-    arguments: tableToPlain(binding.arguments, exactInteger) as Json,
+    arguments: tableToPlain(binding.arguments, exactInteger) as JsonObject,
     properties_key: propertiesKey(binding),
   }
 }
 
 /** Every queue is bound to the default exchange by its name. */
-export function defaultBindingJson({ vhost, name }: QueueRecord): JsonObject {
+export function defaultBindingJson({ vhost, name }: QueueRecord): Binding {
   const routing = { routing_key: name, arguments: {}, properties_key: quoted(name) }
   return { source: '', vhost, destination: name, destination_type: 'queue', ...routing }
 }

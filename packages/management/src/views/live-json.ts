@@ -3,6 +3,7 @@ import type { QueueConsumerFacts } from '@warren/broker'
 import { exactInteger, tableToPlain } from '@warren/codec'
 import type { Json, QueueRecord } from '@warren/model'
 import { isJsonObject, type Members, parseProcessId, type Row } from '@warren/operations'
+import type { Consumer } from '@warren/operations/types'
 import type { JsonObject } from '../http/request-body.ts'
 import { hasActivity } from './queue-json.ts'
 import type { Counters, GrowthOf } from './rates.ts'
@@ -135,7 +136,11 @@ function consumerStatistics(row: Row, growthOf: GrowthOf): JsonObject {
 }
 
 /** A consumer as the queue's leader reports it. */
-export function queueConsumerJson(consumer: QueueConsumerFacts, queue: QueueRecord, members: Members): JsonObject {
+export function queueConsumerJson(
+  consumer: QueueConsumerFacts,
+  queue: QueueRecord,
+  members: Members,
+): Consumer & JsonObject {
   const nodeId = consumer.connectionId.split(':')[0]
   const node = [...members.values()].find(({ id }) => id === nodeId)?.name ?? ''
   return {
@@ -151,7 +156,7 @@ export function queueConsumerJson(consumer: QueueConsumerFacts, queue: QueueReco
   }
 }
 
-function channelDetails(name: string, node: string, user: Json): JsonObject {
+function channelDetails<User extends Json>(name: string, node: string, user: User) {
   return { ...channelEnds(name), name, node, user }
 }
 

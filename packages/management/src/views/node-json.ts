@@ -12,6 +12,7 @@ import {
   type Place,
   snapshotsOf,
 } from '@warren/operations'
+import type { Listener, Node } from '@warren/operations/types'
 import type { JsonObject } from '../http/request-body.ts'
 import type { Counters, GrowthOf } from './rates.ts'
 
@@ -33,7 +34,10 @@ export const EXCHANGE_TYPES: Json = [
   { name: 'x-random', description: 'Randomly picks a binding (queue) to route via (to).', enabled: true },
 ]
 
-export function listenerJson({ interface: address, port, protocol }: ListenerSnapshot, node: string): JsonObject {
+export function listenerJson(
+  { interface: address, port, protocol }: ListenerSnapshot,
+  node: string,
+): Listener & JsonObject {
   return {
     node,
     protocol,
@@ -76,7 +80,7 @@ interface NodeFacts {
   readonly partitions: readonly string[]
 }
 
-export function nodeJson({ member, snapshot, totals, partitions }: NodeFacts, growthOf: GrowthOf): JsonObject {
+export function nodeJson({ member, snapshot, totals, partitions }: NodeFacts, growthOf: GrowthOf): Node & JsonObject {
   const known = { name: member.name, type: member.role }
   if (snapshot === undefined) return { ...known, running: false }
   const { disk, fileDescriptors, memory } = snapshot
@@ -123,7 +127,7 @@ export function nodeJson({ member, snapshot, totals, partitions }: NodeFacts, gr
 }
 
 /** Node.js takes the place of Erlang. */
-export function versionsJson({ rabbitmqVersion, runtimeVersion }: NodeSnapshot): JsonObject {
+export function versionsJson({ rabbitmqVersion, runtimeVersion }: NodeSnapshot) {
   return {
     rabbitmq_version: rabbitmqVersion,
     erlang_version: runtimeVersion.replace(/^v/, ''),

@@ -1,6 +1,6 @@
 /** The JSON of a queue. */
 import { exactInteger, tableToPlain } from '@warren/codec'
-import type { Json, QueueRecord } from '@warren/model'
+import type { QueueRecord } from '@warren/model'
 import {
   consumerCapacity,
   contentPlaces,
@@ -13,13 +13,14 @@ import {
   type StatisticsJson,
   synchronisedMirrors,
 } from '@warren/operations'
+import type { Queue } from '@warren/operations/types'
 import type { JsonObject } from '../http/request-body.ts'
 import type { Counters, GrowthOf } from './rates.ts'
 
 /** The fields that come from the metadata. */
-function queueBasics({ record, members }: Pick<QueueView, 'record' | 'members'>): Record<string, Json> {
+function queueBasics({ record, members }: Pick<QueueView, 'record' | 'members'>): Queue & JsonObject {
   return {
-    arguments: tableToPlain(record.arguments, exactInteger) as Json,
+    arguments: tableToPlain(record.arguments, exactInteger) as JsonObject,
     auto_delete: record.autoDelete,
     durable: record.durable,
     exclusive: record.exclusiveOwner !== undefined,
@@ -34,28 +35,28 @@ function queueBasics({ record, members }: Pick<QueueView, 'record' | 'members'>)
 }
 
 /** Only quorum queues have these fields. */
-function memberFields(record: QueueRecord, members: QueueView['members']): JsonObject {
+function memberFields(record: QueueRecord, members: QueueView['members']): Partial<Queue> & JsonObject {
   const replicas = quorumMembers(record)
   if (replicas === undefined) return {}
-  const names = (nodes: QueueRecord['mirrors']): Json => nodes.map((node) => members.get(node)?.name ?? node)
+  const names = (nodes: QueueRecord['mirrors']) => nodes.map((node) => members.get(node)?.name ?? node)
   const online = replicas.filter((node) => members.get(node)?.running === true)
   return { leader: members.get(record.leader)?.name ?? record.leader, members: names(replicas), online: names(online) }
 }
 
 /** With `disable_stats=true`. */
-export function queueWithoutStatistics(view: QueueView): JsonObject {
+export function queueWithoutStatistics(view: QueueView): Queue {
   return { ...queueBasics(view), ...policyFields(view), state: view.isDown ? 'down' : 'live' }
 }
 
-function policyFields({ record, definition }: QueueView): JsonObject {
+function policyFields({ record, definition }: QueueView): Partial<Queue> {
   return {
-    effective_policy_definition: (definition ?? {}) as Json, // Parsed from JSON.
+    effective_policy_definition: (definition ?? {}) as JsonObject, // Parsed from JSON.
     operator_policy: record.operatorPolicy ?? null,
     policy: record.policy ?? null,
   }
 }
 
-export function queueJson(view: QueueView, growthOf: GrowthOf): JsonObject {
+export function queueJson(view: QueueView, growthOf: GrowthOf): Queue & JsonObject {
   const basics = queueBasics(view)
   const { record, statistics } = view
   const state = queueState(view)
@@ -87,14 +88,14 @@ function streamFields({ statistics, members }: QueueView): JsonObject {
   }
 }
 
-function mirrorFields({ record, members }: QueueView): JsonObject {
+function mirrorFields({ record, members }: QueueView): Partial<Queue> {
   if (!isMirrored(record)) return {}
-  const names = (nodes: QueueRecord['mirrors']): Json =>
+  const names = (nodes: QueueRecord['mirrors']) =>
     nodes.filter((node) => members.get(node)?.running === true).map((node) => members.get(node)?.name ?? node)
   return { slave_nodes: names(record.mirrors), synchronised_slave_nodes: names(synchronisedMirrors(record)) }
 }
 
-function numbers(record: QueueRecord, statistics: StatisticsJson, growthOf: GrowthOf): JsonObject {
+function numbers(record: QueueRecord, statistics: StatisticsJson, growthOf: GrowthOf): Partial<Queue> & JsonObject {
   const { messagesReady, messageBytesReady, messageBytesUnacknowledged } = statistics
 
   const messageBytes = messageBytesReady + messageBytesUnacknowledged
@@ -128,12 +129,12 @@ function numbers(record: QueueRecord, statistics: StatisticsJson, growthOf: Grow
 }
 
 /** Specific to Warren, for queues with deduplication. */
-function deduplicationFields({ duplicates, idsRemembered }: StatisticsJson): JsonObject {
+function deduplicationFields({ duplicates, idsRemembered }: StatisticsJson): Partial<Queue> {
   if (duplicates === undefined || idsRemembered === undefined) return {}
   return { messages_deduplicated: duplicates, deduplication_ids: idsRemembered }
 }
 
-function contents({ messagesPersistent, messageBytesPersistent }: StatisticsJson): JsonObject {
+function contents({ messagesPersistent, messageBytesPersistent }: StatisticsJson): Partial<Queue> {
   if (messagesPersistent === undefined || messageBytesPersistent === undefined) return {}
   return { messages_persistent: messagesPersistent, message_bytes_persistent: messageBytesPersistent }
 }

@@ -5,7 +5,7 @@
  * Memory is bounded per subject: samples older than ten minutes are thinned, and a run of unchanged samples is stored
  * as its first and last.
  */
-import type { Json } from '@warren/model'
+import type { Counted, Rate } from '@warren/operations/types'
 import { badRequest } from '../http/http-error.ts'
 
 export const INTERVAL_MS = 5_000
@@ -172,9 +172,9 @@ class Growth {
   }
 
   /** Each counter `X` with its `X_details`. `first` supplies rates until there are two samples. Throws HttpError for an invalid range. */
-  details(counters: Counters, group: HistoryGroup, first: Counters = {}): Record<string, Json> {
+  details(counters: Counters, group: HistoryGroup, first: Counters = {}): Counted {
     const range = rangeOf(this.#facts.query, group)
-    const fields: Record<string, Json> = {}
+    const fields: Record<string, number | Rate> = {}
     for (const [name, count] of Object.entries(counters)) {
       const grown = this.rates[name]
       // A message counter falls when it restarts: a consumer tag is reused, or a queue gets another leader.
@@ -187,7 +187,7 @@ class Growth {
   }
 
   /** Newest first, at whole steps of the clock, interpolated between the recorded samples. */
-  #history(name: string, { ageMs, stepMs }: Range): { readonly [name: string]: Json } {
+  #history(name: string, { ageMs, stepMs }: Range) {
     const { subject, counters, nowMs } = this.#facts
     const column = subject.names.indexOf(name) + 1
     const points = subject.samples

@@ -140,7 +140,7 @@ export function sortedUsers(metadata: Metadata): readonly UserRecord[] {
   return [...metadata.users()].sort((left, right) => (left.name < right.name ? -1 : 1))
 }
 
-export function userDefinition(metadata: Metadata, { name, passwordHash, tags }: UserRecord): JsonObject {
+export function userDefinition(metadata: Metadata, { name, passwordHash, tags }: UserRecord) {
   const hashing_algorithm = `rabbit_password_hashing_${hashingAlgorithm(passwordHash)}`
   const limits = limitsOf(metadata, { kind: 'user', name })
   return { name, password_hash: passwordHash, hashing_algorithm, tags, limits }
@@ -179,8 +179,9 @@ export function parameterDefinition(parameter: ParameterRecord): JsonObject {
   return { value: parseTrustedJson(shownParameterValue(parameter)) as Json, vhost, component, name }
 }
 
-export function policyDefinition({ vhost, name, pattern, applyTo, definition, priority }: PolicyRecord): JsonObject {
-  return { vhost, name, pattern, 'apply-to': applyTo, definition: definition as Json, priority } // Parsed from JSON.
+export function policyDefinition({ vhost, name, pattern, applyTo, definition, priority }: PolicyRecord) {
+  // The definition was parsed from JSON.
+  return { vhost, name, pattern, 'apply-to': applyTo, definition: definition as JsonObject, priority }
 }
 
 export function operatorPolicyDefinition({

@@ -22,7 +22,8 @@ export const APPLICATION_COLUMNS = [
   ...['user', 'vhost', 'user_provided_name', 'client', 'state', 'channels', 'peer_host'],
 ] as const
 
-type ApplicationFacts = {
+export type ApplicationFacts = {
+  /** Empty for unnamed clients. */
   readonly name: string
   readonly user: string
   readonly vhosts: readonly string[]

@@ -59,7 +59,7 @@ function decide(metadata: Metadata, question: z.output<typeof QUESTION>): Permis
   return { allowed, by: { kind: 'topic_permission', pattern: topic[action] } }
 }
 
-type MatchedObjects = {
+export type MatchedObjects = {
   readonly queues: readonly string[]
   readonly exchanges: readonly string[]
   readonly total: number

@@ -1,6 +1,6 @@
 /** The layout around every page: menu, cluster name, alarms and preferences. */
 import { computed, type Signal, signal } from '@preact/signals'
-import type { Finding } from '@warren/operations/types'
+import type { Alarm, Finding, Node } from '@warren/operations/types'
 import type { ComponentChildren, JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { Options } from '../parts/choice.tsx'
@@ -11,17 +11,7 @@ import { Notice } from '../parts/notice.tsx'
 import { At } from '../parts/time.tsx'
 import { address } from '../state/address-bar.ts'
 import { ApiError, apiPath, callApi, withQuery } from '../state/api.ts'
-import type { Node } from '../state/api-types.ts'
-import {
-  type Alarm,
-  alarms,
-  clusterColour,
-  clusterHue,
-  clusterName,
-  isColour,
-  nodes,
-  vhosts,
-} from '../state/cluster.ts'
+import { alarms, clusterColour, clusterHue, clusterName, isColour, nodes, vhosts } from '../state/cluster.ts'
 import { lastResponse, useLive } from '../state/live.ts'
 import { useVhostPermissions } from '../state/permissions.ts'
 import { isMonitor, signOut, user } from '../state/session.ts'

@@ -3,7 +3,7 @@
  */
 
 import { signal } from '@preact/signals'
-import type { FoundObject } from '@warren/operations/types'
+import type { FoundObject, Queue } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { confirmDelete, confirmPurge } from '../pages/queues/queue-confirmations.ts'
@@ -11,7 +11,6 @@ import { Icon } from '../parts/icon.tsx'
 import { Name } from '../parts/name.tsx'
 import { go } from '../state/address-bar.ts'
 import { apiPath, callApi } from '../state/api.ts'
-import type { Queue } from '../state/api-types.ts'
 import { mayAccess } from '../state/permissions.ts'
 import { theme } from '../state/settings.ts'
 import { hashOf } from '../text/address.ts'

@@ -1,7 +1,7 @@
 /** Cluster state shared by all pages: name, colour, nodes, alarms and visible vhosts. */
 import { computed, signal } from '@preact/signals'
+import type { Alarm, Node } from '@warren/operations/types'
 import { visibleText } from '../text/visible-text.ts'
-import type { Node } from './api-types.ts'
 
 export const clusterName = signal('')
 export const vhosts = signal<readonly string[]>([])
@@ -10,14 +10,6 @@ export const nodes = signal<readonly Node[]>([])
 
 export const hasVhosts = computed(() => vhosts.value.length > 1)
 export const hasNodes = computed(() => nodes.value.length !== 1)
-
-/** A resource alarm that blocks publishers. */
-export interface Alarm {
-  readonly node: string
-  readonly resource: string
-  /** Unix time in milliseconds. */
-  readonly since?: number | null
-}
 
 /** Derived from `nodes`, so it is empty for users without the monitoring tag. */
 export const alarms = computed(() => nodes.value.flatMap(alarmsOf))

@@ -1,17 +1,10 @@
 /** The signed-in user's permissions, used to hide actions that would be refused. */
 import { signal } from '@preact/signals'
+import type { Permissions, VhostPermissions } from '@warren/operations/types'
 import { useEffect } from 'preact/hooks'
 import { apiPath } from './api.ts'
 import { vhosts } from './cluster.ts'
 import { useLive } from './live.ts'
-
-export interface Permissions {
-  readonly configure: boolean
-  readonly write: boolean
-  readonly read: boolean
-  /** Whether the user can publish a message to the object. */
-  readonly publish: boolean
-}
 
 const NONE: Permissions = { configure: false, write: false, read: false, publish: false }
 const ALL: Permissions = { configure: true, write: true, read: true, publish: true }
@@ -26,7 +19,6 @@ export function usePermissions(what: 'queues' | 'exchanges', vhost: string, name
 }
 
 export type Access = 'configure' | 'write' | 'read'
-type VhostPermissions = { readonly vhost: string; readonly look: boolean } & Readonly<Record<Access, boolean>>
 
 /** Undefined while loading, in which case all actions are offered. */
 const vhostPermissions = signal<readonly VhostPermissions[] | undefined>(undefined)

@@ -1,8 +1,9 @@
 /** Looks up the internal queue that stores messages for a queue or exchange. */
 
+import type { Queue } from '@warren/operations/types'
 import { type StorageQueue, storageQueueName } from '../text/storage-queue-name.ts'
 import { apiPath, callApi, withQuery } from './api.ts'
-import type { Page, Queue } from './api-types.ts'
+import type { Page } from './api-types.ts'
 import { useLive } from './live.ts'
 
 /** The name filter matches substrings, but the exact name sorts before the names that extend it. */

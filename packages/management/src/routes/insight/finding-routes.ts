@@ -9,6 +9,7 @@ import {
   muteFinding,
   publishersOf,
 } from '@warren/operations'
+import type { Alarm } from '@warren/operations/types'
 import { hasTag, maySee } from '../../access/caller.ts'
 import { perform, strictActionEndpoint } from '../../endpoint/action-endpoint.ts'
 import type { Call } from '../../endpoint/call.ts'
@@ -61,7 +62,7 @@ export const FINDING_ROUTES: Resources = {
 /** Every user may list alarms, because they block all publishers. The figures behind them need the monitoring tag. */
 async function alarms(call: Call): Promise<Reply> {
   const found = await clusterAlarms(call)
-  return list(found.alarms.map(({ node, resource, sinceMs = null }) => ({ node, resource, since: sinceMs })))
+  return list(found.alarms.map(({ node, resource, sinceMs = null }): Alarm => ({ node, resource, since: sinceMs })))
 }
 
 async function listFindings(call: Call): Promise<Reply> {

@@ -10,6 +10,7 @@ import {
   runOnAllNodes,
   SHOVEL,
 } from '@warren/operations'
+import type { FederationLink, ShovelJson } from '@warren/operations/types'
 import { actionEndpoint } from '../../endpoint/action-endpoint.ts'
 import { type Call, parameter } from '../../endpoint/call.ts'
 import { endpoint, type Items, listEndpoint, type Resource, type Resources } from '../../endpoint/endpoint.ts'
@@ -72,7 +73,7 @@ async function restart(call: Call): Promise<Reply> {
 }
 
 /** Fields that do not apply are omitted, as in RabbitMQ. */
-function shovelJson(shovel: ListedShovel): JsonObject {
+function shovelJson(shovel: ListedShovel): ShovelJson {
   const { node, vhost, name, type, state } = shovel
   const facts = {
     node,
@@ -120,7 +121,7 @@ async function restartLink(call: Call): Promise<Reply> {
   return NO_CONTENT
 }
 
-function linkJson(link: ListedLink): JsonObject {
+function linkJson(link: ListedLink): FederationLink & JsonObject {
   const { node, kind, name, upstreamName, vhost, upstream, id, state, uri } = link
   return {
     node,

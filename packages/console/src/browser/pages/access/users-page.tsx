@@ -1,6 +1,6 @@
 /** The user list, a user’s page, and the form that adds or edits a user. */
 
-import type { PermissionAnswer } from '@warren/operations/types'
+import type { PermissionAnswer, TopicPermission, UserRecord } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { confirmAction, deleteStep } from '../../parts/confirmation.tsx'
@@ -16,7 +16,7 @@ import { PageHead } from '../../parts/page-head.tsx'
 import { At } from '../../parts/time.tsx'
 import { go } from '../../state/address-bar.ts'
 import { apiPath, callApi } from '../../state/api.ts'
-import type { Permission, TopicPermission, UserRecord } from '../../state/api-types.ts'
+import type { Permission } from '../../state/api-types.ts'
 import { vhosts } from '../../state/cluster.ts'
 import { useLive } from '../../state/live.ts'
 import { usePreview } from '../../state/preview.ts'

@@ -1,4 +1,6 @@
 /** The vhost list, a vhost’s page, and the form that adds or edits a vhost. */
+
+import type { Vhost } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { Count, PerSecond } from '../../parts/amount.tsx'
@@ -13,7 +15,7 @@ import { LoadState } from '../../parts/notice.tsx'
 import { PageHead } from '../../parts/page-head.tsx'
 import { go } from '../../state/address-bar.ts'
 import { apiPath, callApi, withQuery } from '../../state/api.ts'
-import { type Page, type Permission, rateOrZero, UNKNOWN_RATES, type Vhost } from '../../state/api-types.ts'
+import { type Page, type Permission, rateOrZero, UNKNOWN_RATES } from '../../state/api-types.ts'
 import { useLive } from '../../state/live.ts'
 import { isAdministrator } from '../../state/session.ts'
 import { hashOf } from '../../text/address.ts'

@@ -1,4 +1,6 @@
 /** The connection list and a connection’s page. */
+
+import type { Counted } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { Chart } from '../../parts/chart/chart.tsx'
 import { historyQuery, RangeChoice, rangeOf, rateSeries } from '../../parts/chart/history.tsx'
@@ -23,7 +25,7 @@ import { PageHead } from '../../parts/page-head.tsx'
 import { At } from '../../parts/time.tsx'
 import { changeQuery, go } from '../../state/address-bar.ts'
 import { apiPath, withQuery } from '../../state/api.ts'
-import type { Channel, Connection, Counted } from '../../state/api-types.ts'
+import type { Channel, Connection } from '../../state/api-types.ts'
 import { useLive } from '../../state/live.ts'
 import { hashOf } from '../../text/address.ts'
 import { bytesText, countText, trafficText } from '../../text/amounts.ts'

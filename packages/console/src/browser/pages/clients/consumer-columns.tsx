@@ -1,10 +1,11 @@
+import type { Consumer } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { PerSecond } from '../../parts/amount.tsx'
 import { VhostChoice, vhostPath } from '../../parts/form/vhost-choice.tsx'
 import { type Column, countColumn, textColumn } from '../../parts/list/column.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
 import { ObjectLink, State } from '../../parts/name.tsx'
-import { type Consumer, rateOrZero } from '../../state/api-types.ts'
+import { rateOrZero } from '../../state/api-types.ts'
 import { hashOf } from '../../text/address.ts'
 import { countText } from '../../text/amounts.ts'
 

@@ -1,4 +1,6 @@
 /** The table of nodes with their resource usage, and a node’s page. */
+
+import type { Counted, Listener, Node, Overview } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { Count, PerSecond } from '../../parts/amount.tsx'
 import { Chart } from '../../parts/chart/chart.tsx'
@@ -10,14 +12,7 @@ import { ObjectLink, State, Tag } from '../../parts/name.tsx'
 import { Failure, Loading, LoadState, Notice } from '../../parts/notice.tsx'
 import { PageHead } from '../../parts/page-head.tsx'
 import { apiPath, withQuery } from '../../state/api.ts'
-import {
-  type Counted,
-  type Listener,
-  type Node,
-  type Overview,
-  rateOrZero,
-  UNKNOWN_RATES,
-} from '../../state/api-types.ts'
+import { rateOrZero, UNKNOWN_RATES } from '../../state/api-types.ts'
 import { useLive } from '../../state/live.ts'
 import { hashOf } from '../../text/address.ts'
 import { bytesText, countText, isKnown, trafficText, UNKNOWN } from '../../text/amounts.ts'

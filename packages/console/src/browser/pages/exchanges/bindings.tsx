@@ -1,4 +1,6 @@
 /** Lists, removes and adds the bindings of a queue or exchange. */
+
+import type { Binding } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { confirmAction, deleteStep } from '../../parts/confirmation.tsx'
@@ -12,7 +14,6 @@ import { Table } from '../../parts/list/table.tsx'
 import { Name, ObjectLink } from '../../parts/name.tsx'
 import { Failure, Loading } from '../../parts/notice.tsx'
 import { apiPath } from '../../state/api.ts'
-import type { Binding } from '../../state/api-types.ts'
 import type { Live } from '../../state/live.ts'
 import { exchangePart, hashOf } from '../../text/address.ts'
 

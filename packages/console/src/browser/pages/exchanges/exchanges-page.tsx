@@ -1,6 +1,6 @@
 /** The exchange list, an exchange’s page, and the actions on an exchange. */
 
-import type { TransactionList } from '@warren/operations/types'
+import type { Binding, Exchange, ObjectName, Permissions, TransactionList } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { Chart } from '../../parts/chart/chart.tsx'
@@ -19,9 +19,8 @@ import { Loading, LoadState } from '../../parts/notice.tsx'
 import { openTab, PageHead, Tabs } from '../../parts/page-head.tsx'
 import { address, go } from '../../state/address-bar.ts'
 import { apiPath, callApi, withQuery } from '../../state/api.ts'
-import type { Binding, Exchange, ObjectName } from '../../state/api-types.ts'
 import { useLive } from '../../state/live.ts'
-import { mayAccess, type Permissions, usePermissions } from '../../state/permissions.ts'
+import { mayAccess, usePermissions } from '../../state/permissions.ts'
 import { useStorageQueue } from '../../state/storage-queue.ts'
 import { DEFAULT_EXCHANGE, exchangePart, hashOf } from '../../text/address.ts'
 import { counted, countText, rateText } from '../../text/amounts.ts'

@@ -1,5 +1,12 @@
 /** Shows findings on the overview and on a queue’s page. */
-import type { ActionInput, DamagedRow, ListedFinding as Finding, muteFinding } from '@warren/operations/types'
+import type {
+  ActionInput,
+  DamagedRow,
+  ListedFinding as Finding,
+  muteFinding,
+  ObjectName,
+  Queue,
+} from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { ActionButton } from '../../parts/action-button.tsx'
 import { confirmAction, deleteStep } from '../../parts/confirmation.tsx'
@@ -11,7 +18,6 @@ import { Name, ObjectLink } from '../../parts/name.tsx'
 import { Notice } from '../../parts/notice.tsx'
 import { At } from '../../parts/time.tsx'
 import { apiPath, withQuery } from '../../state/api.ts'
-import type { ObjectName, Queue } from '../../state/api-types.ts'
 import { useLive } from '../../state/live.ts'
 import { isMonitor, isPolicymaker } from '../../state/session.ts'
 import { hashOf } from '../../text/address.ts'

@@ -1,3 +1,4 @@
+import type { FederationLink } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { ActionButton } from '../../parts/action-button.tsx'
 import { VhostChoice, vhostPath } from '../../parts/form/vhost-choice.tsx'
@@ -8,20 +9,6 @@ import { apiPath } from '../../state/api.ts'
 import { isPolicymaker } from '../../state/session.ts'
 import { exchangePart, hashOf } from '../../text/address.ts'
 import { LinkTabs } from './link-tabs.tsx'
-
-interface FederationLink {
-  readonly id: string
-  readonly vhost: string
-  readonly node: string
-  readonly type: 'exchange' | 'queue'
-  readonly exchange?: string
-  readonly queue?: string
-  readonly upstream: string
-  readonly uri: string
-  /** For example `starting`, `running` or `error`. */
-  readonly status: string
-  readonly error?: string
-}
 
 const nameOf = ({ exchange, queue }: FederationLink): string => exchange ?? queue ?? ''
 

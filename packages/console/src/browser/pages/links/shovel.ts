@@ -1,24 +1,11 @@
 /** Shovel status types and descriptions of a shovel's source and destination. */
 
+import type { ObjectName, ShovelJson } from '@warren/operations/types'
 import type { KnownArgument } from '../../parts/form/argument-values.ts'
-import type { ObjectName, Table } from '../../state/api-types.ts'
+import type { Table } from '../../state/api-types.ts'
 
-export interface Shovel extends ObjectName {
-  readonly node?: string
-  /** `starting`, `running`, or `terminated` while the shovel waits to reconnect. */
-  readonly state?: string
-  readonly blocked_status?: string
-  /** The error that stopped the shovel. */
-  readonly reason?: string
-  /** In UTC. */
-  readonly timestamp?: string
-  readonly src_uri?: string
-  readonly src_queue?: string
-  readonly src_exchange?: string
-  readonly dest_uri?: string
-  readonly dest_queue?: string
-  readonly dest_exchange?: string
-}
+/** The pages assume a vhost, although a static shovel has none. */
+export type Shovel = ShovelJson & ObjectName
 
 /** Describes a source or destination. A URI without a host means this cluster. */
 export function endText(uri = '', queue: string | undefined, exchange: string | undefined): string {

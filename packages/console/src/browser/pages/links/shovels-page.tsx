@@ -1,4 +1,6 @@
 /** The shovel list, a shovel’s page, and the form that adds or edits a shovel. */
+
+import type { ObjectName } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { ActionButton } from '../../parts/action-button.tsx'
@@ -17,7 +19,7 @@ import { PageHead } from '../../parts/page-head.tsx'
 import { At } from '../../parts/time.tsx'
 import { go } from '../../state/address-bar.ts'
 import { apiPath } from '../../state/api.ts'
-import type { ObjectName, Table } from '../../state/api-types.ts'
+import type { Table } from '../../state/api-types.ts'
 import { useLive } from '../../state/live.ts'
 import { isPolicymaker } from '../../state/session.ts'
 import { hashOf } from '../../text/address.ts'
@@ -81,7 +83,7 @@ export function ShovelPage({ vhost, name }: ObjectName): JSX.Element {
       <LoadState value={shovel} error={error} what={`shovel ${name}`} name={name} />
       {shovel === undefined ? null : (
         <>
-          {shovel.reason === undefined ? null : (
+          {typeof shovel.reason !== 'string' ? null : (
             <Notice tone="bad" title="The shovel is not running and will retry automatically.">
               <Name text={shovel.reason} />
             </Notice>

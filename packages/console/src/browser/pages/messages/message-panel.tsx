@@ -1,4 +1,6 @@
 /** The details of one message: origin, headers and body. The panel has a shareable URL. */
+
+import type { Queue } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import { Arguments, Facts } from '../../parts/facts.tsx'
@@ -8,7 +10,6 @@ import { Failure, Loading, Notice } from '../../parts/notice.tsx'
 import { At } from '../../parts/time.tsx'
 import { go } from '../../state/address-bar.ts'
 import { ApiError, apiPath, callApi, fetchBytes, withQuery } from '../../state/api.ts'
-import type { Queue } from '../../state/api-types.ts'
 import { exchangePart, hashOf } from '../../text/address.ts'
 import { bytesText, counted } from '../../text/amounts.ts'
 import { exactText, indentedJson } from '../../text/exact-json.ts'

@@ -1,4 +1,6 @@
 /** The message browser. Browsing does not consume or delay messages, or mark them as redelivered. */
+
+import type { Queue } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { AddressChoice } from '../../parts/choice.tsx'
@@ -12,7 +14,6 @@ import { Failure, Loading, Notice } from '../../parts/notice.tsx'
 import { At } from '../../parts/time.tsx'
 import { address, changeQuery } from '../../state/address-bar.ts'
 import { ApiError, apiPath, callApi, reasonOf } from '../../state/api.ts'
-import type { Queue } from '../../state/api-types.ts'
 import { hashOf } from '../../text/address.ts'
 import { bytesText, counted, countText } from '../../text/amounts.ts'
 import { fileName } from '../../text/csv.ts'

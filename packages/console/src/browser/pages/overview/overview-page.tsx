@@ -1,4 +1,6 @@
 /** The overview of the cluster or one vhost, with findings first. */
+
+import type { Listener, Overview } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { PerSecond } from '../../parts/amount.tsx'
 import { Chart } from '../../parts/chart/chart.tsx'
@@ -19,7 +21,7 @@ import { ObjectLink } from '../../parts/name.tsx'
 import { Failure, Loading } from '../../parts/notice.tsx'
 import { address } from '../../state/address-bar.ts'
 import { withQuery } from '../../state/api.ts'
-import { type Listener, type Overview, rateOrZero, UNKNOWN_RATES } from '../../state/api-types.ts'
+import { rateOrZero, UNKNOWN_RATES } from '../../state/api-types.ts'
 import { useLive } from '../../state/live.ts'
 import { isMonitor } from '../../state/session.ts'
 import { hashOf } from '../../text/address.ts'

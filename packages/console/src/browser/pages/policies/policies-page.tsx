@@ -1,4 +1,6 @@
 /** The policy list and a policy’s page. */
+
+import type { ObjectName, Policy, Queue } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { Arguments, Facts, Section } from '../../parts/facts.tsx'
 import { FormLink, openForm } from '../../parts/form/form.tsx'
@@ -10,7 +12,6 @@ import { Loading, LoadState } from '../../parts/notice.tsx'
 import { PageHead } from '../../parts/page-head.tsx'
 import { address, go } from '../../state/address-bar.ts'
 import { apiPath, withQuery } from '../../state/api.ts'
-import type { ObjectName, Policy, Queue } from '../../state/api-types.ts'
 import { useLive } from '../../state/live.ts'
 import { isAdministrator, isPolicymaker } from '../../state/session.ts'
 import { hashOf } from '../../text/address.ts'

@@ -1,6 +1,6 @@
 /** Adds, edits and deletes a policy, with a preview of its effect on each queue and exchange. */
 
-import type { PolicyEffects } from '@warren/operations/types'
+import type { Policy, PolicyEffects } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { confirmAction, deleteStep } from '../../parts/confirmation.tsx'
@@ -12,7 +12,6 @@ import { useVhost, VhostField } from '../../parts/form/vhost-choice.tsx'
 import { Name } from '../../parts/name.tsx'
 import { Notice } from '../../parts/notice.tsx'
 import { apiPath, callApi } from '../../state/api.ts'
-import type { Policy } from '../../state/api-types.ts'
 import { usePreview } from '../../state/preview.ts'
 import { counted } from '../../text/amounts.ts'
 import { exactText } from '../../text/exact-json.ts'

@@ -1,5 +1,5 @@
 /** Counts the messages that purging or deleting queues would destroy. */
-import type { Queue } from '../../state/api-types.ts'
+import type { Queue } from '@warren/operations/types'
 import { counted } from '../../text/amounts.ts'
 
 /** Returns undefined if a queue's length is unknown, because its leader did not respond. */

@@ -1,8 +1,9 @@
 /** Confirmations for purging and deleting queues. */
+
+import type { Queue } from '@warren/operations/types'
 import { confirmAction } from '../../parts/confirmation.tsx'
 import { go } from '../../state/address-bar.ts'
 import { apiPath, callApi, withQuery } from '../../state/api.ts'
-import type { Queue } from '../../state/api-types.ts'
 import { countStored } from '../../state/storage-queue.ts'
 import { hashOf } from '../../text/address.ts'
 import { counted } from '../../text/amounts.ts'

@@ -1,4 +1,6 @@
 /** A queue’s page: its actions, and the tabs for its state, dropped messages, bindings and dead-letter routes. */
+
+import type { Binding, Counted, ObjectName, Permissions, Queue } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { ActionButton } from '../../parts/action-button.tsx'
 import { Chart } from '../../parts/chart/chart.tsx'
@@ -17,9 +19,9 @@ import { Name, ObjectLink, State } from '../../parts/name.tsx'
 import { Loading, LoadState } from '../../parts/notice.tsx'
 import { openTab, PageHead, Tabs } from '../../parts/page-head.tsx'
 import { apiPath, withQuery } from '../../state/api.ts'
-import { type Binding, type Counted, type ObjectName, type Queue, UNKNOWN_RATES } from '../../state/api-types.ts'
+import { UNKNOWN_RATES } from '../../state/api-types.ts'
 import { useLive } from '../../state/live.ts'
-import { type Permissions, usePermissions } from '../../state/permissions.ts'
+import { usePermissions } from '../../state/permissions.ts'
 import { isAdministrator } from '../../state/session.ts'
 import { useStorageQueue } from '../../state/storage-queue.ts'
 import { exchangePart, hashOf } from '../../text/address.ts'

@@ -1,4 +1,6 @@
 /** The queue list, the cells that a queue’s page shares with it, and the form that adds a queue. */
+
+import type { ObjectName, Queue } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { PerSecond } from '../../parts/amount.tsx'
@@ -20,7 +22,7 @@ import { ListPage } from '../../parts/list/list-page.tsx'
 import { State, Tag } from '../../parts/name.tsx'
 import { address, go } from '../../state/address-bar.ts'
 import { apiPath } from '../../state/api.ts'
-import { type ObjectName, type Queue, rateOrZero } from '../../state/api-types.ts'
+import { rateOrZero } from '../../state/api-types.ts'
 import { nodes } from '../../state/cluster.ts'
 import { mayAccess } from '../../state/permissions.ts'
 import { hashOf } from '../../text/address.ts'

@@ -1,4 +1,6 @@
 /** Super streams with their partitions, and the lag of all consumer groups. A single stream has the page of a queue. */
+
+import type { ObjectName, Queue } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { confirmAction, deleteStep } from '../../parts/confirmation.tsx'
@@ -24,7 +26,6 @@ import { LoadState } from '../../parts/notice.tsx'
 import { PageHead } from '../../parts/page-head.tsx'
 import { go } from '../../state/address-bar.ts'
 import { apiPath } from '../../state/api.ts'
-import type { ObjectName, Queue } from '../../state/api-types.ts'
 import { useLive } from '../../state/live.ts'
 import { mayAccess, usePermissions } from '../../state/permissions.ts'
 import { hashOf } from '../../text/address.ts'

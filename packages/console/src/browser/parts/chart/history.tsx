@@ -1,7 +1,8 @@
 /** Chooses the time range of the charts, and converts the API's samples to chart series. */
+
+import type { Counted, Rate } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { address } from '../../state/address-bar.ts'
-import type { Counted, Rate } from '../../state/api-types.ts'
 import { durationText } from '../../text/times.ts'
 import { AddressChoice } from '../choice.tsx'
 import { type Point, ratesOf, type Series } from './scale.ts'

@@ -1,6 +1,8 @@
 /** Column definitions for tables. */
+
+import type { Counted, Rate } from '@warren/operations/types'
 import type { ComponentChildren } from 'preact'
-import { type Connection, type Counted, type Rate, rateOrZero, UNKNOWN_RATES } from '../../state/api-types.ts'
+import { type Connection, rateOrZero, UNKNOWN_RATES } from '../../state/api-types.ts'
 import { hasNodes, hasVhosts } from '../../state/cluster.ts'
 import { isKnown, trafficText } from '../../text/amounts.ts'
 import type { Cell } from '../../text/csv.ts'

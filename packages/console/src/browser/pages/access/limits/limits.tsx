@@ -1,4 +1,6 @@
 /** The limits of one vhost or user, and the page of all configured limits, highest usage first. */
+
+import type { UserRecord } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { Meter } from '../../../parts/facts.tsx'
@@ -9,7 +11,6 @@ import { Table } from '../../../parts/list/table.tsx'
 import { Name, ObjectLink } from '../../../parts/name.tsx'
 import { Loading, LoadState, Notice } from '../../../parts/notice.tsx'
 import { apiPath, callApi, reasonOf } from '../../../state/api.ts'
-import type { UserRecord } from '../../../state/api-types.ts'
 import { vhosts } from '../../../state/cluster.ts'
 import { refreshAll, useLive } from '../../../state/live.ts'
 import { isAdministrator } from '../../../state/session.ts'

@@ -1,9 +1,11 @@
 /** The permission matrix, with one row per user and one column per vhost. */
+
+import type { UserRecord } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { type Column, textColumn } from '../../../parts/list/column.tsx'
 import { ListPage } from '../../../parts/list/list-page.tsx'
 import { Code, ObjectLink, Tag } from '../../../parts/name.tsx'
-import type { Permission, UserRecord } from '../../../state/api-types.ts'
+import type { Permission } from '../../../state/api-types.ts'
 import { vhosts } from '../../../state/cluster.ts'
 import { useLive } from '../../../state/live.ts'
 import { hashOf } from '../../../text/address.ts'

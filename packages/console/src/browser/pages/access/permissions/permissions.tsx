@@ -1,4 +1,6 @@
 /** Tables and forms for permissions and topic permissions. */
+
+import type { MatchedObjects, TopicPermission } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { confirmAction, deleteStep } from '../../../parts/confirmation.tsx'
@@ -11,7 +13,7 @@ import { Code, Name, ObjectLink } from '../../../parts/name.tsx'
 import { Notice } from '../../../parts/notice.tsx'
 import { address } from '../../../state/address-bar.ts'
 import { apiPath } from '../../../state/api.ts'
-import type { Permission, TopicPermission } from '../../../state/api-types.ts'
+import type { Permission } from '../../../state/api-types.ts'
 import { vhosts } from '../../../state/cluster.ts'
 import type { Access } from '../../../state/permissions.ts'
 import { usePreview } from '../../../state/preview.ts'
@@ -212,12 +214,6 @@ export function TopicForm({ user }: { readonly user: string }): JSX.Element {
   )
 }
 
-interface Matched {
-  readonly queues: readonly string[]
-  readonly exchanges: readonly string[]
-  readonly total: number
-}
-
 const TITLES: Readonly<Record<Access, string>> = {
   configure: 'Configure',
   write: 'Write',
@@ -232,7 +228,7 @@ interface MatchesProps {
 
 /** Previews the queues and exchanges that permission patterns match. */
 function Matches({ vhost, patterns }: MatchesProps): JSX.Element | null {
-  const { value, error } = usePreview<Readonly<Record<Access, Matched>>>('api/permission-preview', {
+  const { value, error } = usePreview<Readonly<Record<Access, MatchedObjects>>>('api/permission-preview', {
     vhost,
     ...patterns,
   })

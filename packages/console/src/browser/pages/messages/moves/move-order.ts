@@ -1,6 +1,6 @@
 /** Converts the move form into an API request and a `ctl` command. */
 
-import type { ObjectName } from '../../../state/api-types.ts'
+import type { ObjectName } from '@warren/operations/types'
 import { foundBy, isSearch, type MessageFilter, searchFlags } from '../../../text/message-filter.ts'
 import { type CtlOptions, ctlWords } from '../../../text/shell.ts'
 

@@ -1,5 +1,5 @@
 /** A queue's consumers and publishers. */
-import type { Holder } from '@warren/operations/types'
+import type { Consumer, Holder, Permissions, Queue, Rate } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { Count, PerSecond } from '../../../parts/amount.tsx'
 import { CommandLines, ownCurlLine } from '../../../parts/command-lines.tsx'
@@ -8,16 +8,8 @@ import { type Column, columnsQuery, numberColumn } from '../../../parts/list/col
 import { Table } from '../../../parts/list/table.tsx'
 import { Name, ObjectLink } from '../../../parts/name.tsx'
 import { apiPath, withQuery } from '../../../state/api.ts'
-import {
-  type Connection,
-  type Consumer,
-  type Page,
-  type Queue,
-  type Rate,
-  UNKNOWN_RATES,
-} from '../../../state/api-types.ts'
+import { type Connection, type Page, UNKNOWN_RATES } from '../../../state/api-types.ts'
 import { useLive } from '../../../state/live.ts'
-import type { Permissions } from '../../../state/permissions.ts'
 import { DEFAULT_EXCHANGE, hashOf } from '../../../text/address.ts'
 import { durationText } from '../../../text/times.ts'
 import { libraryOf } from '../../clients/connections-page.tsx'

@@ -1,4 +1,6 @@
 /** Forms that change an existing queue: its name, type or arguments, its retry delays, and spreading by key. */
+
+import type { Policy, Queue } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { ArgumentEditor } from '../../../parts/form/argument-editor.tsx'
@@ -8,7 +10,6 @@ import { Form, FormLink, openForm, Panel } from '../../../parts/form/form.tsx'
 import { Notice } from '../../../parts/notice.tsx'
 import { go } from '../../../state/address-bar.ts'
 import { apiPath } from '../../../state/api.ts'
-import type { Policy, Queue } from '../../../state/api-types.ts'
 import { useLive } from '../../../state/live.ts'
 import { hashOf } from '../../../text/address.ts'
 import { counted } from '../../../text/amounts.ts'

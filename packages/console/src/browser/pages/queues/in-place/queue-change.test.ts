@@ -1,5 +1,5 @@
+import type { Policy, Queue } from '@warren/operations/types'
 import { expect, test } from 'vitest'
-import type { Policy, Queue } from '../../../state/api-types.ts'
 import { type Draft, queueChange } from './queue-change.ts'
 
 const queue = { vhost: '/', name: 'orders', durable: true, messages_ready: 10, arguments: { 'x-max-priority': 5 } }

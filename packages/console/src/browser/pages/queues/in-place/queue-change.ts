@@ -1,7 +1,8 @@
 /** Builds a queue change request. Only changed fields are sent, so that concurrent changes are preserved. */
 
+import type { Policy, Queue } from '@warren/operations/types'
 import { type ArgumentRow, argumentTable } from '../../../parts/form/argument-values.ts'
-import type { Policy, Queue, Table } from '../../../state/api-types.ts'
+import type { Table } from '../../../state/api-types.ts'
 import { bytesText, counted, isKnown } from '../../../text/amounts.ts'
 import { exactText } from '../../../text/exact-json.ts'
 import { ctlWords } from '../../../text/shell.ts'

@@ -1,6 +1,6 @@
 /** Resolves a queue setting from its arguments and policies. `key` is the policy key, without `x-`. */
 
-import type { Queue } from '../../../state/api-types.ts'
+import type { Queue } from '@warren/operations/types'
 import { isKnown } from '../../../text/amounts.ts'
 
 type Ruled = Pick<Queue, 'arguments' | 'effective_policy_definition'>
