@@ -1,8 +1,11 @@
 // Shovels and federation between two vhosts, and migration planning.
 
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { chromiumPath, signIn, type Visit, visit } from '@warren/testkit/browser'
 import { until } from '@warren/testkit/nodes'
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { type ConsoleCluster, startConsole } from './support/console-cluster.ts'
 
 describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
@@ -90,5 +93,24 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await page.getByRole('alert').waitFor()
     expect(await page.getByRole('alert').textContent()).not.toContain('hunter-2')
     expect(await console.api('GET', 'migration?if-any=true')).toBeNull()
+  })
+
+  test('a static shovel is listed without a link, because it has no vhost and no page', async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'warren-test-'))
+    onTestFinished(() => rmSync(folder, { recursive: true }))
+    writeFileSync(join(folder, 'rabbitmq.conf'), '')
+    writeFileSync(
+      join(folder, 'advanced.config'),
+      `[{rabbitmq_shovel, [{shovels, [{mover, [
+        {source, [{uris, ["amqp://"]}, {queue, <<"orders">>}]}, {destination, [{uris, ["amqp://"]}]}]}]}]}].`,
+    )
+    const { cluster, bases } = await startConsole(1, ['--config', join(folder, 'rabbitmq.conf')])
+    onTestFinished(() => cluster.close())
+    const { page, close } = await visit(bases[0])
+    onTestFinished(close)
+    await signIn(page, bases[0], { hash: '#/shovels' })
+    const row = page.getByRole('row', { name: /^mover/ })
+    await row.waitFor()
+    expect(await row.getByRole('link').count()).toBe(0)
   })
 })

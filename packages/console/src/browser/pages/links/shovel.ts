@@ -4,8 +4,8 @@ import type { ObjectName, ShovelJson } from '@warren/operations/types'
 import type { KnownArgument } from '../../parts/form/argument-values.ts'
 import type { Table } from '../../state/api-types.ts'
 
-/** The pages assume a vhost, although a static shovel has none. */
-export type Shovel = ShovelJson & ObjectName
+/** A static shovel has no vhost, and therefore no page. */
+export type Shovel = ShovelJson & Pick<ObjectName, 'name'>
 
 /** Describes a source or destination. A URI without a host means this cluster. */
 export function endText(uri = '', queue: string | undefined, exchange: string | undefined): string {

@@ -29,7 +29,7 @@ import { LinkTabs } from './link-tabs.tsx'
 import { ACK_MODE, fromText, linkTimeMs, type Parameter, type Shovel, toText, withNumericCount } from './shovel.ts'
 
 const ALL: readonly Column<Shovel>[] = [
-  nameColumn(({ vhost, name }) => hashOf(['shovels', vhost, name]), { fields: [] }),
+  nameColumn(({ vhost, name }) => (vhost === undefined ? undefined : hashOf(['shovels', vhost, name])), { fields: [] }),
   plainColumn('vhost', 'Vhost'),
   stateColumn({ fields: [], cell: (shovel) => <ShovelState shovel={shovel} /> }),
   { id: 'from', title: 'Source', cell: (shovel) => <Name text={fromText(shovel)} />, text: fromText },

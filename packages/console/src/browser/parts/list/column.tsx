@@ -53,12 +53,15 @@ export function textColumn<Row>(id: keyof Row & string, title: string, more: Par
   return { id, title, fields: [id], sort: id, cell: (row) => <Name text={text(row)} />, text, ...more }
 }
 
-/** The row header, which links to the object's page. */
+/** The row header, which links to the object's page if it has one. */
 export function nameColumn<Row extends { readonly name: string }>(
-  hrefOf: (row: Row) => string,
+  hrefOf: (row: Row) => string | undefined,
   more: Partial<Column<Row>> = {},
 ): Column<Row> {
-  const cell = (row: Row) => <ObjectLink to={hrefOf(row)} name={row.name} />
+  const cell = (row: Row) => {
+    const to = hrefOf(row)
+    return to === undefined ? <Name text={row.name} /> : <ObjectLink to={to} name={row.name} />
+  }
   return textColumn<Row>('name', 'Name', { isHead: true, cell, ...more })
 }
 
