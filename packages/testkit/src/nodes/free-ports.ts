@@ -1,6 +1,7 @@
 // Finds local ports for the nodes and servers that tests and scripts start.
+import { createSocket } from 'node:dgram'
 import { readFileSync } from 'node:fs'
-import { connect, createServer, type Server } from 'node:net'
+import { connect, createServer } from 'node:net'
 import { DEFAULT_CLUSTER_PORT } from '@warren/rpc/client'
 
 const FIRST_PORT = 10_000
@@ -17,7 +18,7 @@ let nextBlock = process.pid % BLOCK_COUNT
 
 /**
  * Returns a free local port that no other call returns, in any process, while this process runs. A port therefore stays
- * free while its node starts or restarts.
+ * free while its node starts or restarts. Throws once the running processes have reserved all `PORT_COUNT` ports.
  */
 export async function freePort(): Promise<number> {
   for (;;) {
@@ -27,18 +28,26 @@ export async function freePort(): Promise<number> {
   }
 }
 
-/** A process reserves a block by listening on its first port until the process exits. */
 async function reserveBlock(): Promise<void> {
   for (let tries = 0; tries < BLOCK_COUNT; tries += 1) {
     const first = FIRST_PORT + nextBlock * BLOCK_PORTS
     nextBlock = (nextBlock + 1) % BLOCK_COUNT
-    const server = await listen(first)
-    if (server === undefined) continue
-    server.unref()
-    for (let port = first + 1; port < first + BLOCK_PORTS; port += 1) reserved.push(port)
+    const ports = Array.from({ length: BLOCK_PORTS }, (_, index) => first + index)
+    // `npm start` takes the default inter-node ports without a reservation.
+    if (ports.includes(DEFAULT_CLUSTER_PORT) || !(await tryLock(first))) continue
+    reserved.push(...ports)
     return
   }
   throw new Error(`no port from ${FIRST_PORT} to ${FIRST_PORT + PORT_COUNT - 1} is free`)
+}
+
+/** The lock of a block is a UDP socket on its first port. It leaves the TCP port free, and ends with the process. */
+function tryLock(port: number): Promise<boolean> {
+  return new Promise((answer) => {
+    const socket = createSocket('udp4').unref()
+    socket.once('error', () => socket.close(() => answer(false)))
+    socket.bind(port, '127.0.0.1', () => answer(true))
+  })
 }
 
 const MANAGEMENT_PORT = 15_672 // RabbitMQ's default.
@@ -64,18 +73,11 @@ function firstOutgoingPort(): number {
   }
 }
 
-async function canListen(port: number): Promise<boolean> {
-  const server = await listen(port)
-  await server?.[Symbol.asyncDispose]()
-  return server !== undefined
-}
-
-/** Returns undefined if the port is in use. */
-function listen(port: number): Promise<Server | undefined> {
+function canListen(port: number): Promise<boolean> {
   return new Promise((answer) => {
-    const server = createServer((socket) => socket.destroy())
-    server.once('error', () => answer(undefined))
-    server.listen(port, '127.0.0.1', () => answer(server))
+    const server = createServer()
+    server.once('error', () => answer(false))
+    server.listen(port, '127.0.0.1', () => server.close(() => answer(true)))
   })
 }
 
