@@ -49,7 +49,7 @@ const ESSENTIAL = [
   ...['classic', 'kill', 'mirrored', 'stored-data', 'tls'].map((name) => `test/cluster/${name}.test.ts`),
   ...['clients', 'http/http', 'tls/external'].map((name) => `test/conformance/${name}.test.ts`),
 ]
-/** The longest file. Projects start in alphabetical order; within `processes` it would start last and finish alone. */
+/** The longest file must not start last, so it has a project whose name sorts before `processes`. */
 const MANUAL = ['test/cluster/docs.test.ts']
 
 /** Node loads the files itself, with its compile cache. That is several times faster than Vite's transform. */
@@ -80,7 +80,7 @@ const suite = process.env['WARREN_TESTS']
 export default defineConfig({
   root,
   test: {
-    // Tests with real processes wait for about half of their time, so the slow suite runs two files on each of two cores.
+    // Tests with real processes often wait, so the slow suite runs two files on each of two cores.
     maxWorkers: suite === 'slow' ? 4 : 2,
     reporters: ['default', new NoSkipsReporter()],
     projects: [...(suite === 'slow' ? [] : FAST_PROJECTS), ...(suite === undefined ? [] : SLOW_PROJECTS)],

@@ -10,10 +10,11 @@ import {
   freePort,
   LocalNode,
   type LocalNodeOptions,
+  programFile,
   residentMib,
   startCluster,
   until,
-, programFile } from '@warren/testkit/nodes'
+} from '@warren/testkit/nodes'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 
 const MAIN = programFile('warren')

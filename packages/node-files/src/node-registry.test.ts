@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, rm, stat, symlink, utimes, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { tmpdir, userInfo } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { findNode } from '../../rpc/src/client/find-node.ts'
@@ -24,6 +24,7 @@ let open: Registration[]
 let missing: string[]
 
 beforeEach(async () => {
+  expect(userInfo, 'the mock of node:os').toThrow()
   parent = await mkdtemp(join(tmpdir(), 'warren-registry-test-'))
   directory = join(parent, 'nodes')
   open = []

@@ -11,6 +11,7 @@ import { Client as StompClient } from '@stomp/stompjs'
 import type { BrokerNode } from '@warren/server'
 import { Authority } from '@warren/testkit/certificates'
 import { apiClient } from '@warren/testkit/http'
+import { buildBundle } from '@warren/testkit/nodes'
 import { connect } from 'amqplib'
 import mqtt from 'mqtt'
 import rhea from 'rhea'
@@ -57,6 +58,14 @@ function nodeBinaries(): string[] {
   return isSupported && version !== process.versions.node ? [process.execPath, npmNode] : [process.execPath]
 }
 
+// The dependencies must work on the older Node as they are installed, without the bundler's translation.
+let dist: string
+beforeAll(() => {
+  const bundle = buildBundle({ isAsShipped: true })
+  dist = bundle.dist
+  return bundle.remove
+})
+
 describe.each(nodeBinaries())('%s', (node) => {
   let child: ChildProcess
   let nodes: BrokerNode[]
@@ -64,7 +73,7 @@ describe.each(nodeBinaries())('%s', (node) => {
 
   // The clients use the first node, and the second leads the queues, so the messages also cross a lane.
   beforeAll(async () => {
-    const bundle = pathToFileURL(join(process.env['WARREN_BUNDLE'], 'index.js')).href
+    const bundle = pathToFileURL(join(dist, 'index.js')).href
     const protocols = ['mqtt', 'web-amqp', 'web-mqtt', 'web-stomp']
     const directory = join(authority.folder, randomBytes(4).toString('hex'))
     const options = JSON.stringify({ nodes: 2, http: true, directory, protocols, settings: settings() })

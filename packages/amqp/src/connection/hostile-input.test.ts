@@ -1,6 +1,7 @@
 /** Whatever a client sends: `receive` does not throw, the node stays, and the other connections do not notice. */
 import { ByteWriter, encodeMethodFrame, type Method } from '@warren/codec'
 import { SeededRandom } from '@warren/kernel'
+import { collectGarbage } from '@warren/platform'
 import { expect, test } from 'vitest'
 import { BrokerCluster } from '../../test-support/broker-cluster.ts'
 import {
@@ -194,6 +195,7 @@ test('channels that only begin messages take little memory', async () => {
   const client = await cluster.open()
   // The frames are built once, so that the test's own garbage is not measured.
   const begun = publishFrames(1, 'q', Buffer.alloc(100_000)).subarray(0, 60)
+  collectGarbage() // Freeing the garbage of earlier tests must not hide an allocation.
   const before = process.memoryUsage().arrayBuffers
   const writer = new ByteWriter()
   for (let channel = 1; channel <= 2_000; channel += 1) {

@@ -1,4 +1,5 @@
 import { tmpdir } from 'node:os'
+import { collectGarbage } from '@warren/platform'
 import { SEGMENT_BYTES } from '@warren/storage'
 import { afterEach, expect, test, vi } from 'vitest'
 import { diskFreeLimitBytes, memoryLimitBytes, type ResourceLimits, ResourceMonitor } from './resource-monitor.ts'
@@ -42,6 +43,7 @@ test('more memory than the watermark allows raises the alarm once', async () => 
 })
 
 test('the memory of messages that have gone is given back, which ends the alarm', async () => {
+  collectGarbage() // Freeing the garbage of earlier tests must not end the alarm.
   let messages = Array.from({ length: 256 }, () => Buffer.alloc(1_048_576, 1))
   const memoryAbsolute = process.memoryUsage.rss() - 128 * 1_048_576
   expect(messages).toHaveLength(256)

@@ -236,8 +236,7 @@ export class ManualShell {
     for (const { node } of this.#machines) mkdirSync(`${node.options.folder}.backups`)
     for (const name of ['packages', 'deploy', 'node_modules', 'package.json', 'scripts'])
       symlinkSync(join(ROOT, name), join(this.#folder, name))
-    for (const name of ['ctl', 'warren', 'warren-perf'] as const)
-      symlinkSync(launcherFile(name), join(this.#folder, 'bin', name))
+    for (const name of ['ctl', 'warren'] as const) symlinkSync(launcherFile(name), join(this.#folder, 'bin', name))
     writeFileSync(join(this.#folder, 'bin/systemctl'), SYSTEMCTL, { mode: 0o755 })
   }
 }

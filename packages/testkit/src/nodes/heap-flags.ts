@@ -11,7 +11,7 @@ const FLAGS = [
   '--single-threaded-gc',
 ]
 
-/** The V8 flags for test workers and the simulator. Node refuses an unknown flag, so those that V8 lacks are omitted. */
+/** The V8 flags for test workers and the simulator. Flags that V8 lacks are omitted: Node would not start. */
 export function heapFlags(): string[] {
   const known = new Set(execFileSync(process.execPath, ['--v8-options'], { encoding: 'utf8' }).split(/\s+/))
   return FLAGS.filter((flag) => known.has(flag.replace(/=.*/, '')))

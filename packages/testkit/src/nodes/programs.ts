@@ -6,6 +6,11 @@ import { join, resolve } from 'node:path'
 const ROOT = resolve(import.meta.dirname, '../../../..')
 const PACKAGES = { warren: 'server', ctl: 'ctl', 'warren-perf': 'perf' } as const
 
+interface BundleOptions {
+  /** Leaves the npm dependencies out, as the package does. Bundling them saves a third of a node's start time. */
+  readonly isAsShipped?: boolean
+}
+
 /** The entry point of a program: in the folder that `WARREN_BUNDLE` names, or else in the sources. */
 export function programFile(name: keyof typeof PACKAGES): string {
   const bundle = process.env['WARREN_BUNDLE']
@@ -18,21 +23,26 @@ export function launcherFile(name: keyof typeof PACKAGES): string {
 }
 
 /**
- * Builds a bundle for this process and its children, unless `WARREN_BUNDLE` is set. The bundle also contains the npm
- * dependencies, which saves a third of a node's start. `isAsShipped` leaves them in node_modules, as the package does.
+ * Builds a bundle for this process and its children, unless `WARREN_BUNDLE` is set. An empty value selects the sources.
  */
-export function useBundle({ isAsShipped = false }: { readonly isAsShipped?: boolean } = {}): void {
+export function useBundle(options: BundleOptions = {}): void {
   if (process.env['WARREN_BUNDLE'] !== undefined) return
+  const { dist, remove } = buildBundle(options)
+  process.once('exit', remove)
+  process.env['WARREN_BUNDLE'] = dist
+  // This run fills the compile cache. Node writes it only at a normal exit, and most nodes of a test are killed.
+  execFileSync(process.execPath, [programFile('warren'), '--version'])
+}
+
+/** Builds the programs in the temporary folder `dist`. */
+export function buildBundle({ isAsShipped }: BundleOptions): { readonly dist: string; readonly remove: () => void } {
   const cache = join(ROOT, 'node_modules', '.cache') // A bundle finds its dependencies from this folder.
   mkdirSync(cache, { recursive: true })
   const folder = mkdtempSync(join(cache, 'bundle-'))
-  process.once('exit', () => rmSync(folder, { recursive: true, force: true }))
   copyFileSync(join(ROOT, 'package.json'), join(folder, 'package.json'))
   symlinkSync(join(ROOT, 'scripts'), join(folder, 'scripts')) // The launchers import these scripts.
   const dist = join(folder, 'dist')
   const flags = isAsShipped ? [] : ['--with-dependencies']
   execFileSync(process.execPath, [join(ROOT, 'scripts/package/build.js'), dist, ...flags], { stdio: 'inherit' })
-  process.env['WARREN_BUNDLE'] = dist
-  // Node writes its compile cache when a process exits normally, but most nodes of a test are killed.
-  execFileSync(process.execPath, [programFile('warren'), '--version'])
+  return { dist, remove: () => rmSync(folder, { recursive: true, force: true }) }
 }
