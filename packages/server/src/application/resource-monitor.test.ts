@@ -68,6 +68,18 @@ test('memory that is free again and stays with the process raises no alarm until
   expect(alarms).toEqual([1, 0, 0, 1])
 })
 
+test('freeing buffers that were never resident does not end the alarm while the heap exceeds the watermark', () => {
+  const { memoryUsage } = process
+  const usage = { rss: 100, heapTotal: 60, heapUsed: 50, external: 500, arrayBuffers: 0 }
+  process.memoryUsage = Object.assign(() => usage, { rss: () => usage.rss })
+  const monitor = new ResourceMonitor({ limits: { ...PLENTY, memoryAbsolute: 0 }, broker: DEAF, stores: NO_MESSAGES })
+  usage.external = 10
+  void monitor.sample()
+  monitor.stop()
+  process.memoryUsage = memoryUsage
+  expect(monitor.alarms).toEqual(['memory'])
+})
+
 test('less free disk than the limit raises the alarm once', async () => {
   expect((await alarmsUnder({ diskFreeBytesMin: Number.MAX_SAFE_INTEGER })).raised).toEqual(['disk true'])
 })

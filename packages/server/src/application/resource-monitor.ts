@@ -122,7 +122,9 @@ export class ResourceMonitor {
     }
     this.#usedBytesMax = Math.max(this.#usedBytesMax, usedBytes())
     this.#collectGarbage()
-    return residentBytes() - (this.#usedBytesMax - usedBytes()) > limit
+    const freedBytes = this.#usedBytesMax - usedBytes()
+    // A freed buffer may never have been resident, so the difference can even be negative. The heap is a lower bound.
+    return Math.max(residentBytes() - freedBytes, memoryUsage().heapUsed) > limit
   }
 
   /**
