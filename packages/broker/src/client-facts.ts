@@ -146,7 +146,7 @@ export interface HeldDelivery {
   readonly consumerTag: string
   readonly user: string
   /** A lower bound. The true time may be up to a minute longer. */
-  readonly heldMs: number
+  readonly unackedMs: number
 }
 
 /** A consumer as its channel knows it. Only the queue's leader knows whether it is the active one. */

@@ -213,7 +213,7 @@ export interface Streams {
   /** Calls `listener` after each deletion of a stream that has a handle, until the returned function is called. */
   onDeleted(listener: (stream: Stream) => void): () => void
   /** The streams that this node leads, with their size on disk. They count against the limits of vhosts and users. */
-  led(): readonly { readonly record: QueueRecord; readonly heldBytes: number }[]
+  led(): readonly { readonly record: QueueRecord; readonly storedBytes: number }[]
   /** The problems of this node's replicas that need an operator. */
   damage(): readonly StreamDamageFacts[]
 }

@@ -33,9 +33,9 @@ export function useCookie(given: GivenCookie, warn: (text: string) => void): Res
   if (!cookie.ok) return cookie
   const found = readCookie(file)
   if (found !== undefined && isFileNamed) return found
-  const kept = found ?? writeCookie(file, cookie.value.toString())
-  if (!kept.ok) warn(kept.error)
-  else if (kept.value !== undefined && !cookie.value.equals(kept.value))
+  const stored = found ?? writeCookie(file, cookie.value.toString())
+  if (!stored.ok) warn(stored.error)
+  else if (stored.value !== undefined && !cookie.value.equals(stored.value))
     warn(`Cookie file ${file} contains a different cookie`)
   return cookie
 }

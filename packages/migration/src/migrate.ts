@@ -238,20 +238,20 @@ async function cleanUp(place: Place, record: MigrationRecord): Promise<Result<re
 }
 
 async function cleanUpWarren({ app }: Place): Promise<readonly string[]> {
-  const kept: string[] = []
+  const failures: string[] = []
   for (const { vhost, name } of sectionOf(ownDefinitions(app.metadata), 'exchanges').filter(isMigrationObject)) {
     // The names come from the metadata.
     const place = { vhost: String(vhost) as VhostName, name: String(name) as ExchangeName }
     const outcome = await app.propose({ kind: 'deleteExchange', ...place, ifUnused: false })
-    if (!outcome.ok) kept.push(`exchange "${place.name}" was not deleted from Warren: ${outcome.error.kind}`)
+    if (!outcome.ok) failures.push(`exchange "${place.name}" was not deleted from Warren: ${outcome.error.kind}`)
   }
   for (const { name: vhost } of app.metadata.vhosts()) {
     const queue = app.metadata.queue(vhost, UNROUTED as QueueName)
     const deleted = queue && (await app.deleteQueue(queue, { ifUnused: false, ifEmpty: true }))
     if (deleted?.ok === false)
-      kept.push(`queue "${UNROUTED}" in vhost "${vhost}" was not deleted from Warren: it may hold messages`)
+      failures.push(`queue "${UNROUTED}" in vhost "${vhost}" was not deleted from Warren: it may hold messages`)
   }
-  return kept
+  return failures
 }
 
 /**

@@ -243,8 +243,8 @@ function planReturn(metadata: Metadata, theirs: JsonObject, overview: RabbitmqOv
   const own = withoutMigrationObjects(ownDefinitions(metadata))
   const { document, differences } = returnedDefinitions(newDefinitions(own, theirs), overview)
   const skipped = differences.filter(({ kind, isLeftOut }) => kind === 'queue' && isLeftOut)
-  const stays = new Set(skipped.map(({ vhost, name }) => keyOf(vhost, name)))
-  const carried = lastingQueues(metadata).filter(({ vhost, name }) => !stays.has(keyOf(vhost, name)))
+  const skippedKeys = new Set(skipped.map(({ vhost, name }) => keyOf(vhost, name)))
+  const carried = lastingQueues(metadata).filter(({ vhost, name }) => !skippedKeys.has(keyOf(vhost, name)))
   const warnings = carried.flatMap((queue) => {
     const { vhost, name, settings } = queue
     const lost = lostFeatures(queue, overview)
@@ -292,12 +292,12 @@ function queueKinds(
   original: JsonObject,
   live: readonly RabbitmqQueue[],
 ): readonly PlannedKind[] {
-  const kept = new Map(sectionOf(document, 'queues').map((one) => [keyOf(one['vhost'], one['name']), one]))
+  const imported = new Map(sectionOf(document, 'queues').map((one) => [keyOf(one['vhost'], one['name']), one]))
   const defined = new Set(sectionOf(original, 'queues').map((one) => keyOf(one['vhost'], one['name'])))
   const kinds = new Map<string, { count: number; messages: number; becomes: string }>()
   for (const queue of live) {
     const key = keyOf(queue.vhost, queue.name)
-    const [what, becomes] = kindOf(queue, kept.get(key), defined.has(key))
+    const [what, becomes] = kindOf(queue, imported.get(key), defined.has(key))
     const kind = kinds.get(what) ?? { count: 0, messages: 0, becomes }
     kinds.set(what, { ...kind, count: kind.count + 1, messages: kind.messages + queue.messages })
   }
@@ -306,12 +306,12 @@ function queueKinds(
 
 function kindOf(
   { type, isMirrored }: RabbitmqQueue,
-  kept: JsonObject | undefined,
+  imported: JsonObject | undefined,
   isDefined: boolean,
 ): readonly [what: string, becomes: string] {
   if (!isDefined) return ['exclusive queues', 'declared again by their clients']
-  if (kept === undefined) return [`unsupported ${type} queues`, 'skipped, see below']
-  if (kept['auto_delete'] === true) return ['auto-delete queues', GONE_WITH_CONSUMERS]
+  if (imported === undefined) return [`unsupported ${type} queues`, 'skipped, see below']
+  if (imported['auto_delete'] === true) return ['auto-delete queues', GONE_WITH_CONSUMERS]
   if (type === 'stream') return ['streams', 'streams']
   if (type === 'quorum') return ['quorum queues', 'quorum queues']
   if (isMirrored) return ['mirrored classic queues', 'mirrored queues, by the same policy']

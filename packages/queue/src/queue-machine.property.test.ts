@@ -371,14 +371,14 @@ class Pair {
     const { machine, model } = this
     const held = new Set([...model.waiting, ...model.unacked, ...model.leaving].map((message) => message.index))
     for (let index = 1; index <= model.lastIndex + 1; index += 1) {
-      expect(machine.held.has(index as LogIndex)).toBe(held.has(index))
+      expect(machine.stored.has(index as LogIndex)).toBe(held.has(index))
     }
     const told: number[][] = []
-    machine.held.forEachMessage((...facts) => told.push(facts))
+    machine.stored.forEachMessage((...facts) => told.push(facts))
     expect(told.map(([index]) => index)).toEqual([...held].sort((a, b) => a - b))
     for (const [index, position, meta] of told) {
-      expect(machine.held.find(index as LogIndex)).toBe(true)
-      expect([position, meta]).toEqual([machine.held.foundPosition, machine.held.foundMeta])
+      expect(machine.stored.find(index as LogIndex)).toBe(true)
+      expect([position, meta]).toEqual([machine.stored.foundPosition, machine.stored.foundMeta])
     }
   }
 }

@@ -60,7 +60,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     acknowledged: 0,
   }
   /** All messages, in every state. */
-  readonly held: StoredMessages
+  readonly stored: StoredMessages
   /** The ended messages that wait for dead-lettering. */
   readonly endings: Endings
   readonly returns: Returns
@@ -118,16 +118,22 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     this.#roster = new ConsumerRoster<Request>(options.singleActiveConsumer, options.isQuorum === true)
     this.#ready = ready
     this.reach = new DeliveryReach(levels)
-    this.held = new StoredMessages(ready, this.#unacked, this.endings)
-    this.delayed = new DelayedMessages({ ready, endings: this.endings, held: this.held, groups, returns: this.returns })
+    this.stored = new StoredMessages(ready, this.#unacked, this.endings)
+    this.delayed = new DelayedMessages({
+      ready,
+      endings: this.endings,
+      stored: this.stored,
+      groups,
+      returns: this.returns,
+    })
     this.#drops = new Drops(ready, this.delayed, this.endings)
   }
 
   get readyCount(): number {
-    return this.#ready.size + (this.held.unloaded?.size ?? 0)
+    return this.#ready.size + (this.stored.unloaded?.size ?? 0)
   }
   get readyBytes(): number {
-    return this.#ready.bytes + (this.held.unloaded?.bytes ?? 0)
+    return this.#ready.bytes + (this.stored.unloaded?.bytes ?? 0)
   }
   get unackedCount(): number {
     return this.#unacked.table.size
@@ -163,7 +169,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   }
   /** True if the contents of the next message must be loaded first. */
   get isFirstPagedOut(): boolean {
-    return this.#contents.hasPagedOut && this.#ready.size > 0 && this.held.isNextPagedOut(this.#contents)
+    return this.#contents.hasPagedOut && this.#ready.size > 0 && this.stored.isNextPagedOut(this.#contents)
   }
   /** The number of ready messages that have not been delivered since the queue was opened. */
   get freshCount(): number {
@@ -201,7 +207,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   /** Switches to another delivery order. Consumers keep their unacked messages. See `moveMessages` for the cost. */
   reorder(options: OrderOptions, priorityOf: PriorityOf): void {
     const { groups, levels, ready } = chooseOrder(options, this.#contents)
-    this.held.load()
+    this.stored.load()
     moveMessages(this.#ready, ready, priorityOf)
     this.#isSettling = options.singleActiveConsumer || (this.groups !== undefined && groups === undefined)
     this.#setOrder(ready, groups)
@@ -217,18 +223,18 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   }
 
   /**
-   * Takes over the messages of the log or a replica, unloaded (M12). `held.load` passes them to `adoptAll`, which must
+   * Takes over the messages of the log or a replica, unloaded (M12). `stored.load` passes them to `adoptAll`, which must
    * call `adopt` for each. Call before any `enqueue`.
    */
   inherit(messages: MessageFeed, lastIndex: LogIndex, adoptAll: (batch: PositionBatch) => void): void {
-    if (messages.size > 0) this.held.unloaded = new UnloadedMessages(messages, adoptAll)
+    if (messages.size > 0) this.stored.unloaded = new UnloadedMessages(messages, adoptAll)
     this.skipTo(lastIndex)
   }
 
   /** Adds an inherited message. Call in index order. `meta` carries the redelivered flag. */
   adopt(index: LogIndex, position: Position, meta: number, priority = 0, deadlineMs = NO_DEADLINE): void {
     assert(
-      index > this.#adoptedIndex && (index > this.#lastIndex || this.held.unloaded !== undefined),
+      index > this.#adoptedIndex && (index > this.#lastIndex || this.stored.unloaded !== undefined),
       'messages are adopted in ascending order, before new ones',
     )
     this.#adoptedIndex = index
@@ -267,7 +273,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     }
     const meta = messageMeta(bodyBytes, flags)
     const deadlineMs = this.#deadline(ttlMs, arrivedMs)
-    const { unloaded } = this.held
+    const { unloaded } = this.stored
     if (unloaded === undefined) this.#ready.push(this.#lastIndex, position, meta, priority, deadlineMs)
     else unloaded.push(this.#lastIndex, position, meta, priority, deadlineMs)
   }
@@ -371,7 +377,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
    */
   pull(index: LogIndex): boolean {
     const ready = this.#ready
-    this.held.loadMessage(index)
+    this.stored.loadMessage(index)
     this.delayed.wakeOne(index)
     if (!ready.pull(index)) return false
     this.#unacked.add(index, ready.takenPosition, ready.takenMeta, ready.takenPriority, ready.takenDeadlineMs)
@@ -384,7 +390,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
    */
   claim(index: LogIndex): boolean {
     if (this.pull(index)) return true
-    if (!this.#roster.isSingleActive || this.held.has(index)) return false
+    if (!this.#roster.isSingleActive || this.stored.has(index)) return false
     this.#absent ??= new Set()
     this.#absent.add(index)
     return true
@@ -395,8 +401,8 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
    */
   lose(index: LogIndex): boolean {
     this.delayed.wakeOne(index)
-    if (!this.held.takeOut(index)) return false
-    this.endings.end(index, this.held.foundPosition, this.held.foundMeta, 'damaged')
+    if (!this.stored.takeOut(index)) return false
+    this.endings.end(index, this.stored.foundPosition, this.stored.foundMeta, 'damaged')
     return true
   }
 
@@ -428,11 +434,11 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
    * holds it, or if the queue no longer dead-letters and would drop it.
    */
   restoreEnding(index: LogIndex, ending: DeadEnding): boolean {
-    const { endings, held } = this
+    const { endings, stored } = this
     if (!endings.isDeadLettering) return false
     this.delayed.wakeOne(index)
-    const isFound = endings.table.has(index) ? held.find(index) : held.takeOut(index)
-    if (isFound) endings.restore(index, held.foundPosition, held.foundMeta, ending)
+    const isFound = endings.table.has(index) ? stored.find(index) : stored.takeOut(index)
+    if (isFound) endings.restore(index, stored.foundPosition, stored.foundMeta, ending)
     return isFound
   }
 
@@ -445,7 +451,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
 
   /** Empties a closed queue (see `StoredMessages.clear`). The removed messages need no settle records. */
   clear(isLeavingToo: boolean, readyMax = Number.POSITIVE_INFINITY): boolean {
-    return this.held.clear(isLeavingToo, readyMax, (index, at) => this.#host.gone(index, at, false, 'deleted'))
+    return this.stored.clear(isLeavingToo, readyMax, (index, at) => this.#host.gone(index, at, false, 'deleted'))
   }
 
   /**
@@ -453,7 +459,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
    * so a late settlement or request cannot change them.
    */
   takeReady(): MessageFeed {
-    this.held.load()
+    this.stored.load()
     const taken = new MessageFeed(new OrderSource(this.#ready))
     this.#setOrder(new ArrivalOrder(), undefined)
     return taken
@@ -468,7 +474,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     this.#ready = ready
     this.groups = groups
     this.endings.groups = groups
-    this.held.ready = ready
+    this.stored.ready = ready
     this.delayed.setOrder(ready, groups)
     this.#drops.ready = ready
   }

@@ -149,7 +149,7 @@ test('a learner that is away is promoted however much it lacks, for the others d
   for (let i = 0; i < 300; i += 1) group.propose('a', 'x')
   group.deliverAll()
   const promoted = group.call('a', (node) =>
-    node.proposeConfiguration({ kind: 'promoteVoter', peer: 'c', isAway: true }, bytesOf('why')),
+    node.proposeConfiguration({ kind: 'promoteVoter', peer: 'c', isStopped: true }, bytesOf('why')),
   )
   expect(promoted.ok).toBe(true)
   group.deliverAll()

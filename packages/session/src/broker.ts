@@ -259,7 +259,7 @@ export class Broker {
   /** The unacknowledged deliveries of this node's clients from one queue. O(unacknowledged). */
   forEachUnacked(uid: QueueUid, take: (delivery: HeldDelivery) => void): void {
     const nowMs = this.#context.clock.nowMs()
-    for (const channel of this.#channels()) channel.listHeld(uid, nowMs, take)
+    for (const channel of this.#channels()) channel.listUnacked(uid, nowMs, take)
   }
 
   /** This node's share of the limited resources of vhosts and users. O(owners + queues in use). */

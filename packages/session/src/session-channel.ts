@@ -57,12 +57,12 @@ export type SessionChannel = Omit<
   | 'claim'
   | 'checkTimeout'
   | 'checkRevocation'
-  | 'heldSources'
+  | 'unackedSources'
   | 'groupsLost'
   | 'facts'
   | 'consumerFacts'
   | 'streamFacts'
-  | 'listHeld'
+  | 'listUnacked'
   | 'addTo'
   | 'countRoute'
 >
@@ -325,8 +325,8 @@ export class OpenChannel {
       claims.push({ connectionId: host.ownerId, channelName, consumerTag, indexes })
   }
 
-  heldSources(): readonly HeldSource[] {
-    return this.#deliveries.heldSources()
+  unackedSources(): readonly HeldSource[] {
+    return this.#deliveries.unackedSources()
   }
 
   groupsLost(queue: QueueRecord): void {
@@ -417,12 +417,12 @@ export class OpenChannel {
   }
 
   /** The unacknowledged deliveries from one queue, oldest first. O(unacknowledged). */
-  listHeld(uid: QueueUid, nowMs: number, take: (delivery: HeldDelivery) => void): void {
+  listUnacked(uid: QueueUid, nowMs: number, take: (delivery: HeldDelivery) => void): void {
     const { host, name: channelName } = this.#scope
     this.#deliveries.findUnacked((tag, queue, index, consumer) => {
       if (queue.record.uid !== uid) return
       const consumerTag = consumer?.options.tag ?? ''
-      take({ index, channelName, consumerTag, user: host.user, heldMs: this.#timeout.heldMs(tag, nowMs) })
+      take({ index, channelName, consumerTag, user: host.user, unackedMs: this.#timeout.unackedMs(tag, nowMs) })
     })
   }
 

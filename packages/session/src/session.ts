@@ -27,7 +27,7 @@ export type Session = Pick<
   | 'admitChannel'
   | 'holdsPublishes'
   | 'holdBytes'
-  | 'heldBytes'
+  | 'bufferedBytes'
   | 'checkContent'
   | 'hasQueue'
 >
@@ -60,7 +60,7 @@ export class OpenSession implements ChannelHost {
   readonly #broker: BrokerContext
   readonly #host: SessionHost
   #ownsQueues = false
-  #heldBytes = 0
+  #bufferedBytes = 0
   /** The wall time at which an alarm blocked the connection. */
   #blockedAtMs: number | undefined = undefined
   /** Publishes that were read completely before the block, at most one per channel. */
@@ -92,8 +92,8 @@ export class OpenSession implements ChannelHost {
     return sinceMs === undefined ? undefined : { sinceMs, reason: this.#broker.alarms.reason ?? '' }
   }
 
-  get heldBytes(): number {
-    return this.#heldBytes
+  get bufferedBytes(): number {
+    return this.#bufferedBytes
   }
 
   /** Checks the node's and the user's channel limits. The user's limit is cluster-wide, so the input may be held. */
@@ -173,9 +173,9 @@ export class OpenSession implements ChannelHost {
 
   /** Accounts for the memory of incomplete messages and open transactions. Returns an error above the limit. */
   holdBytes(change: number): SessionError | undefined {
-    this.#heldBytes += change
+    this.#bufferedBytes += change
     const max = this.#broker.config.unfinishedBytesMax
-    return change > 0 && this.#heldBytes > max ? { kind: 'bufferLimit', max } : undefined
+    return change > 0 && this.#bufferedBytes > max ? { kind: 'bufferLimit', max } : undefined
   }
 
   /** Counts a publish against the rate limits, and stops reading while one is exceeded. */

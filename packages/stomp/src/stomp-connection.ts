@@ -139,9 +139,9 @@ class StompConnection implements ProtocolConnection, ConnectionSink, SessionHost
 
   tick(nowMs: number, stallMs: number): boolean {
     const { output } = this
-    const seen = { nowMs, stallMs, isReadingHeld: this.#client.reading.isHeld }
-    const incoming = this.#incoming.check({ ...seen, hasReceived: this.#hasReceived, hasSent: true })
-    const outgoing = this.#outgoing.check({ ...seen, hasReceived: true, hasSent: output.hasSent })
+    const observed = { nowMs, stallMs, isReadingPaused: this.#client.reading.isPaused }
+    const incoming = this.#incoming.check({ ...observed, hasReceived: this.#hasReceived, hasSent: true })
+    const outgoing = this.#outgoing.check({ ...observed, hasReceived: true, hasSent: output.hasSent })
     this.#hasReceived = false
     output.hasSent = false
     if (incoming === 'nothing') {

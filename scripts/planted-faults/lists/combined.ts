@@ -19,8 +19,8 @@ export const COMBINED_FAULTS: readonly PlantedFault[] = [
   {
     name: 'combined/group-holder-without-a-consumer-stays-open',
     file: 'packages/session/src/session-channel.ts',
-    original: 'this.#deliveries.heldSources()',
-    faulty: 'this.#deliveries.heldSources().filter(({ isRetired }) => !isRetired)',
+    original: 'this.#deliveries.unackedSources()',
+    faulty: 'this.#deliveries.unackedSources().filter(({ isRetired }) => !isRetired)',
     test: 'packages/amqp/src/channel/delivering/holders.test.ts',
   },
   {

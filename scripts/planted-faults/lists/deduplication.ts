@@ -5,7 +5,7 @@ export const DEDUPLICATION_FAULTS: readonly PlantedFault[] = [
   {
     name: 'deduplication/mirror-stores-an-id-before-its-message',
     file: 'packages/broker/src/queues/mirror/replica.ts',
-    original: 'this.#withheldIds.withhold(notes, alive.without(held))',
+    original: 'this.#withheldIds.withhold(notes, alive.without(stored))',
     faulty: 'notes',
     test: 'packages/broker/src/queues/deduplication/failover.test.ts',
   },

@@ -80,7 +80,7 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   {
     name: 'mirror/keeps-messages-that-the-leader-lacks',
     file: 'packages/broker/src/queues/mirror/replica.ts',
-    original: 'this.settle(held.without(alive))',
+    original: 'this.settle(stored.without(alive))',
     faulty: '',
     test: 'packages/broker/src/queues/mirror/transcript.test.ts',
   },
@@ -241,8 +241,8 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   {
     name: 'mirror/slices-demotion-drops-unloaded-messages',
     file: 'packages/queue/src/queue-machine.ts',
-    original: 'this.held.load()\n    const taken',
-    faulty: 'this.held.unloaded = undefined\n    const taken',
+    original: 'this.stored.load()\n    const taken',
+    faulty: 'this.stored.unloaded = undefined\n    const taken',
     test: 'packages/broker/src/queues/mirror/sliced-moves.test.ts',
   },
   {

@@ -34,8 +34,8 @@ export const STORAGE_FAULTS: readonly PlantedFault[] = [
   {
     name: 'storage/compaction-revives-settled-messages',
     file: 'packages/storage/src/messages/upkeep/compaction.ts',
-    original: 'if (isSettled === undefined || !isSettled(uid, index)) this.#kept',
-    faulty: 'this.#kept',
+    original: 'if (isSettled === undefined || !isSettled(uid, index)) this.#liveTargets',
+    faulty: 'this.#liveTargets',
     test: 'packages/storage/src/messages/message-log.test.ts',
   },
   {

@@ -112,6 +112,6 @@ export class HttpRun {
 
   #left(): number {
     const queues = [...this.#https.values()].flatMap(({ broker }) => [...broker.directory.localQueues()])
-    return queues.reduce((sum, queue) => sum + queue.heldRuns().total, 0)
+    return queues.reduce((sum, queue) => sum + queue.storedRuns().total, 0)
   }
 }

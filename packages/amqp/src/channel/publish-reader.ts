@@ -22,17 +22,17 @@ import type { Publisher, Session } from '@warren/session'
 import { toAmqpError } from '@warren/session'
 
 /** Every channel may keep an assembly buffer of this size between messages. */
-const CHANNEL_KEPT_BYTES_MAX = 65_536
+const CHANNEL_CACHED_BYTES_MAX = 65_536
 /** Larger buffers are kept while all channels of the connection together stay below this. */
-const CONNECTION_KEPT_BYTES_MAX = 4_194_304
+const CONNECTION_CACHED_BYTES_MAX = 4_194_304
 
 export class PublishReader {
   readonly #session: Session
   readonly #publisher: Publisher
   readonly #buffers: ContentBuffers
   readonly #assembler: ContentAssembler
-  /** Assembly memory above `CHANNEL_KEPT_BYTES_MAX`, as reported to the session. */
-  #heldBytes = 0
+  /** Assembly memory above `CHANNEL_CACHED_BYTES_MAX`, as reported to the session. */
+  #bufferedBytes = 0
 
   constructor(session: Session, publisher: Publisher, buffers: ContentBuffers) {
     this.#buffers = buffers
@@ -84,7 +84,7 @@ export class PublishReader {
     if (isBorrowed) this.#accountForAssembly()
     this.#publisher.publish(buffer, 0, contentBitsOffset(buffer, 0), length)
     if (isBorrowed) this.#buffers.unpin(buffer)
-    else if (buffer.length > CHANNEL_KEPT_BYTES_MAX && this.#session.heldBytes > CONNECTION_KEPT_BYTES_MAX)
+    else if (buffer.length > CHANNEL_CACHED_BYTES_MAX && this.#session.bufferedBytes > CONNECTION_CACHED_BYTES_MAX)
       this.abandon()
   }
 
@@ -95,10 +95,10 @@ export class PublishReader {
   }
 
   #accountForAssembly(): void {
-    const held = Math.max(0, this.#assembler.buffer.length - CHANNEL_KEPT_BYTES_MAX)
-    if (held === this.#heldBytes) return
-    const error = this.#session.holdBytes(held - this.#heldBytes)
-    this.#heldBytes = held
+    const excessBytes = Math.max(0, this.#assembler.buffer.length - CHANNEL_CACHED_BYTES_MAX)
+    if (excessBytes === this.#bufferedBytes) return
+    const error = this.#session.holdBytes(excessBytes - this.#bufferedBytes)
+    this.#bufferedBytes = excessBytes
     if (error !== undefined) throw toAmqpError(error)
   }
 }

@@ -135,7 +135,7 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
       stallMs,
       hasReceived: this.#intake.hasReceived,
       hasSent: this.output.hasSent,
-      isReadingHeld: this.#client.reading.isHeld,
+      isReadingPaused: this.#client.reading.isPaused,
     })
     this.#intake.hasReceived = false
     this.output.hasSent = false

@@ -48,10 +48,10 @@ export class HeaderJoiner {
       names.add(Buffer.from(entry.name).toString('latin1'))
     }
     if (carried === undefined) return
-    const kept = carried.headers.filter(
+    const preserved = carried.headers.filter(
       ({ name }) => !names.has(name) && !(this.#hasOffset && name === 'x-stream-offset'),
     )
-    for (const { name, start, end } of kept) {
+    for (const { name, start, end } of preserved) {
       writer.range(carried.buffer, start, end)
       names.add(name)
     }

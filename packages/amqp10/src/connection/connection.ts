@@ -205,13 +205,13 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
 
   tick(nowMs: number, stallMs: number): boolean {
     const { output } = this
-    const isReadingHeld = this.client.reading.isHeld
+    const isReadingPaused = this.client.reading.isPaused
     const outcome = this.#liveness.check({
       nowMs,
       stallMs,
       hasReceived: this.#hasReceived,
       hasSent: true,
-      isReadingHeld,
+      isReadingPaused,
     })
     this.#hasReceived = false
     if (output.hasSent) this.#sentAtMs = nowMs

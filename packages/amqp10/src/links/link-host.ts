@@ -11,7 +11,7 @@ import { Disposition, Flow, Transfer } from '../frames/delivery-frames.ts'
 import type { FrameWriter, LinkFlow } from '../frames/frame-writer.ts'
 
 /** A buffer that has grown beyond this is not kept for the next message. */
-const KEPT_BYTES_MAX = 1_048_576
+const CACHED_BYTES_MAX = 1_048_576
 
 export interface Amqp10Config {
   /** Per connection. */
@@ -39,13 +39,13 @@ export class Workspace {
   #message = new ByteWriter()
 
   emptyContent(): ByteWriter {
-    if (this.#content.buffer.length > KEPT_BYTES_MAX) this.#content = new ByteWriter()
+    if (this.#content.buffer.length > CACHED_BYTES_MAX) this.#content = new ByteWriter()
     this.#content.reset()
     return this.#content
   }
 
   emptyMessage(): ByteWriter {
-    if (this.#message.buffer.length > KEPT_BYTES_MAX) this.#message = new ByteWriter()
+    if (this.#message.buffer.length > CACHED_BYTES_MAX) this.#message = new ByteWriter()
     this.#message.reset()
     return this.#message
   }

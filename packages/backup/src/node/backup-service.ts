@@ -158,10 +158,10 @@ export class BackupService {
   }
 
   #renewed(backup: string): NodeSnapshot | undefined {
-    const held = this.#snapshots.get(backup)
-    held?.lease.cancel()
-    if (held !== undefined) held.lease = this.#lease(backup)
-    return held?.snapshot
+    const leased = this.#snapshots.get(backup)
+    leased?.lease.cancel()
+    if (leased !== undefined) leased.lease = this.#lease(backup)
+    return leased?.snapshot
   }
 
   #lease(backup: string): Timer {
@@ -169,10 +169,10 @@ export class BackupService {
   }
 
   #close(backup: string): void {
-    const held = this.#snapshots.get(backup)
+    const leased = this.#snapshots.get(backup)
     this.#snapshots.delete(backup)
-    held?.lease.cancel()
-    if (!this.dependencies.broker.isStopped) held?.snapshot.close() // A stopped node has closed its message log.
+    leased?.lease.cancel()
+    if (!this.dependencies.broker.isStopped) leased?.snapshot.close() // A stopped node has closed its message log.
   }
 
   #streamLeader(uid: QueueUid): ReturnType<StreamDirectory['leaderService']> {

@@ -51,9 +51,9 @@ export class QueueRestore {
   }
 
   get target(): RestoreTarget {
-    const { machine, heldBytes, notes } = this.#queue
+    const { machine, storedBytes, notes } = this.#queue
     const messages = machine.readyCount + machine.unackedCount + machine.delayed.size + machine.endings.table.size
-    return { messages, bytes: heldBytes, isClaimed: notes.get(this.#key) !== undefined }
+    return { messages, bytes: storedBytes, isClaimed: notes.get(this.#key) !== undefined }
   }
 
   /** Reserves the queue, so that a repeated restore continues in it. False if the outcome is unknown. */
@@ -171,8 +171,8 @@ export class QueueRestore {
     // Without a dead-letter target the message would be dropped, so it stays ready.
     if (ending !== undefined && machine.endings.isDeadLettering) {
       const reason = ending === 'unknown' ? this.#likelyEnding(index, returns) : ending
-      if (machine.held.takeOut(index))
-        machine.endings.end(index, machine.held.foundPosition, machine.held.foundMeta, reason)
+      if (machine.stored.takeOut(index))
+        machine.endings.end(index, machine.stored.foundPosition, machine.stored.foundMeta, reason)
       queue.pump.mark()
     } else if (delayMs > 0) machine.restoreDelay(index, clock.nowMs() + delayMs, delay?.group ?? 0)
   }
@@ -180,7 +180,7 @@ export class QueueRestore {
   #likelyEnding(index: LogIndex, returns: number): DeadEnding {
     const { machine } = this.#queue
     if (returns > (machine.returns.max ?? returns)) return 'deliveryLimit'
-    const deadlineMs = machine.held.peek(index)?.deadlineMs ?? Number.POSITIVE_INFINITY
+    const deadlineMs = machine.stored.peek(index)?.deadlineMs ?? Number.POSITIVE_INFINITY
     return deadlineMs <= this.#dependencies.clock.nowMs() ? 'expired' : 'rejected'
   }
 }

@@ -112,7 +112,7 @@ export class QueueSnapshot {
     // A queue that leaves this node deletes its notes before it releases its messages.
     if (isTransactionQueue(queue.record.name)) this.#released.readPlans(queue, this.#last)
     let ready = machine.readyCount + machine.unackedCount + machine.delayed.size
-    let readyBytes = queue.heldBytes
+    let readyBytes = queue.storedBytes
     const messages = ready + machine.endings.table.size + this.#retained.size
     this.#retained.forEach((index, position) => {
       const ending = this.#endings.get(index)
@@ -186,9 +186,9 @@ export class QueueSnapshot {
 
   #indexesAfter({ queue, notes }: Sealed, after: number): readonly LogIndex[] {
     const max = this.#entriesPerPage
-    const held = queue.machine.held.near(after + 1, false, max)
+    const stored = queue.machine.stored.near(after + 1, false, max)
     const others = [...this.#retained.near(after + 1, false, max), ...notes.idIndexes(after + 1, max)]
-    const all = others.length === 0 ? held : [...new Set([...held, ...others])].sort((a, b) => a - b).slice(0, max)
+    const all = others.length === 0 ? stored : [...new Set([...stored, ...others])].sort((a, b) => a - b).slice(0, max)
     return all.filter((index) => index <= this.#last) as LogIndex[] // The queue has assigned them.
   }
 
@@ -212,8 +212,9 @@ export class QueueSnapshot {
 
   #write(writer: ByteWriter, sealed: Sealed, index: LogIndex, at: Position, details: EntryDetails | undefined): void {
     const { queue, wallMs, notes, eras } = sealed
-    const { held } = queue.machine
-    const isRedelivered = !held.find(index) || (held.foundMeta & MESSAGE_REDELIVERED) !== 0 || notes.wasDelivered(index)
+    const { stored } = queue.machine
+    const isRedelivered =
+      !stored.find(index) || (stored.foundMeta & MESSAGE_REDELIVERED) !== 0 || notes.wasDelivered(index)
     this.#messageLog.locate(at)
     const { buffer, recordStart, contentEnd } = this.#messageLog.located
     const message = this.#message

@@ -41,13 +41,13 @@ const WAIT_MS_MAX = 100
 /** This node's usage of one limit. */
 interface Taken {
   readonly place: Place
-  held: number
+  granted: number
   /** The pending requests, in arrival order. */
   readonly asking: LimitSlot[]
 }
 
 /** Another node's usage of a limit: granted slots and pending requests. */
-type Counts = readonly [held: number, asking: number]
+type Counts = readonly [granted: number, asking: number]
 type Answer = { readonly isBefore: boolean; readonly counts: MemberAnswer['list'] }
 
 export class ConnectionLimiter {
@@ -65,14 +65,14 @@ export class ConnectionLimiter {
   }
 
   /** The number of slots granted on this node, by place. */
-  held(): Iterable<{ readonly place: Place; readonly held: number }> {
+  granted(): Iterable<{ readonly place: Place; readonly granted: number }> {
     return this.#taken.values()
   }
 
   /** For `LimitSlot`. */
   enterFreely({ places }: LimitSlot): boolean {
     if (this.#limited(places).length > 0) return false
-    for (const place of places) this.#at(place).held += 1
+    for (const place of places) this.#at(place).granted += 1
     return true
   }
 
@@ -86,9 +86,9 @@ export class ConnectionLimiter {
   release(slot: LimitSlot): void {
     for (const place of slot.places) {
       const taken = this.#at(place)
-      if (slot.isHeld) taken.held -= 1
+      if (slot.isGranted) taken.granted -= 1
       else withdraw(taken, slot)
-      if (taken.held === 0 && taken.asking.length === 0) this.#taken.delete(keyOf(place))
+      if (taken.granted === 0 && taken.asking.length === 0) this.#taken.delete(keyOf(place))
     }
   }
 
@@ -121,8 +121,8 @@ export class ConnectionLimiter {
   ): (FullPlace & { readonly isForGood: boolean }) | undefined {
     let first: (FullPlace & { readonly isForGood: boolean }) | undefined
     limited.forEach((place, i) => {
-      const { held, asking } = this.#at(place)
-      let inside = held
+      const { granted, asking } = this.#at(place)
+      let inside = granted
       let before = asking.indexOf(slot)
       for (const { isBefore, counts } of answers) {
         const [theirs = 0, theirAsking = 0] = counts[i] ?? []
@@ -141,9 +141,9 @@ export class ConnectionLimiter {
     for (const place of slot.places) {
       const taken = this.#at(place)
       withdraw(taken, slot)
-      taken.held += 1
+      taken.granted += 1
     }
-    slot.isHeld = true
+    slot.isGranted = true
   }
 
   /** L1 */
@@ -151,7 +151,7 @@ export class ConnectionLimiter {
     const taken = this.#taken.get(key)
     if (taken === undefined) return [0, 0]
     if (isBefore) for (const slot of taken.asking) slot.isOvertaken = true
-    return [taken.held, taken.asking.length]
+    return [taken.granted, taken.asking.length]
   }
 
   #askOthers(places: readonly Place[], done: (answers: readonly Answer[]) => void): void {
@@ -173,7 +173,7 @@ export class ConnectionLimiter {
     const key = keyOf(place)
     let taken = this.#taken.get(key)
     if (taken === undefined) {
-      taken = { place, held: 0, asking: [] }
+      taken = { place, granted: 0, asking: [] }
       this.#taken.set(key, taken)
     }
     return taken
@@ -193,7 +193,7 @@ function withdraw({ asking }: Taken, slot: LimitSlot): void {
 export class LimitSlot {
   readonly places: readonly Place[]
   /** For the limiter: the slot has been granted. */
-  isHeld = false
+  isGranted = false
   /** For the limiter: a node that goes first has asked since this slot's question was sent. */
   isOvertaken = false
   readonly #connectionLimiter: ConnectionLimiter
@@ -210,8 +210,8 @@ export class LimitSlot {
 
   /** Grants the slot if no limit applies. If this returns false, the caller must use `enter`. */
   enterFreely(): boolean {
-    this.isHeld = this.#connectionLimiter.enterFreely(this)
-    return this.isHeld
+    this.isGranted = this.#connectionLimiter.enterFreely(this)
+    return this.isGranted
   }
 
   /**

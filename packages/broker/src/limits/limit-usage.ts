@@ -33,12 +33,12 @@ export function limitUsage({ connectionLimiter, meters, queues }: UsageSources):
     }
     return usage
   }
-  for (const { place, held } of connectionLimiter.held()) usageOf(place)[place.what] = held
+  for (const { place, granted } of connectionLimiter.granted()) usageOf(place)[place.what] = granted
   for (const { owner, used } of meters.used()) Object.assign(usageOf(owner), used)
-  for (const { record, heldBytes } of queues) {
-    if (heldBytes === 0) continue
-    usageOf({ kind: 'vhost', name: record.vhost }).lengthBytes += heldBytes
-    if (record.declaredBy !== undefined) usageOf({ kind: 'user', name: record.declaredBy }).lengthBytes += heldBytes
+  for (const { record, storedBytes } of queues) {
+    if (storedBytes === 0) continue
+    usageOf({ kind: 'vhost', name: record.vhost }).lengthBytes += storedBytes
+    if (record.declaredBy !== undefined) usageOf({ kind: 'user', name: record.declaredBy }).lengthBytes += storedBytes
   }
   return [...found.vhost.values(), ...found.user.values()]
 }

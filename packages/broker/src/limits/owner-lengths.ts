@@ -16,7 +16,7 @@ import { isSet, type LimitOwner, type LimitTable } from './limit-table.ts'
 export interface HoldingQueue {
   readonly record: QueueRecord
   /** The body bytes of ready, delayed and unacknowledged messages. */
-  readonly heldBytes: number
+  readonly storedBytes: number
 }
 
 interface OwnerLengthsOptions {
@@ -90,8 +90,8 @@ class OwnerLengths {
   #count(name: string): number {
     const isOfVhost = this.#options.kind === 'vhost'
     let bytes = 0
-    for (const { record, heldBytes } of this.#options.queues())
-      if ((isOfVhost ? record.vhost : record.declaredBy) === name) bytes += heldBytes
+    for (const { record, storedBytes } of this.#options.queues())
+      if ((isOfVhost ? record.vhost : record.declaredBy) === name) bytes += storedBytes
     return bytes
   }
 

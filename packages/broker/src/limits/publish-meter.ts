@@ -23,13 +23,13 @@ export class PublishMeter {
   messages = 0
   bytes = 0
   /** Whether the gate has been shut since this was last reset. */
-  hasHeld = false
+  hasThrottled = false
   readonly #clock: Clock
   readonly #timers: Timers
   #rates: MeterRates
   #messagesLeft: number
   #bytesLeft: number
-  #filledAtMs: number
+  #refilledAtMs: number
 
   constructor(rates: MeterRates, clock: Clock, timers: Timers) {
     this.#clock = clock
@@ -37,7 +37,7 @@ export class PublishMeter {
     this.#rates = rates
     this.#messagesLeft = burst(rates.messagesPerSecond)
     this.#bytesLeft = burst(rates.bytesPerSecond)
-    this.#filledAtMs = clock.nowMs()
+    this.#refilledAtMs = clock.nowMs()
   }
 
   /** Sets this node's share of the cluster-wide rates. */
@@ -60,7 +60,7 @@ export class PublishMeter {
     const waitMs = this.#fill()
     if (waitMs < PAUSE_MS_MIN) return undefined
     this.gate.shut()
-    this.hasHeld = true
+    this.hasThrottled = true
     this.#openAfter(waitMs)
     return this.gate
   }
@@ -77,10 +77,10 @@ export class PublishMeter {
   #fill(): number {
     const { messagesPerSecond, bytesPerSecond } = this.#rates
     const nowMs = this.#clock.nowMs()
-    const seconds = (nowMs - this.#filledAtMs) / 1000
-    this.#filledAtMs = nowMs
-    this.#messagesLeft = filled(this.#messagesLeft, messagesPerSecond, seconds)
-    this.#bytesLeft = filled(this.#bytesLeft, bytesPerSecond, seconds)
+    const seconds = (nowMs - this.#refilledAtMs) / 1000
+    this.#refilledAtMs = nowMs
+    this.#messagesLeft = refilled(this.#messagesLeft, messagesPerSecond, seconds)
+    this.#bytesLeft = refilled(this.#bytesLeft, bytesPerSecond, seconds)
     return Math.max(missingMs(this.#messagesLeft, messagesPerSecond), missingMs(this.#bytesLeft, bytesPerSecond))
   }
 }
@@ -89,7 +89,7 @@ function burst(perSecond: number): number {
   return Math.max(1, perSecond * BURST_SECONDS)
 }
 
-function filled(left: number, perSecond: number, seconds: number): number {
+function refilled(left: number, perSecond: number, seconds: number): number {
   if (perSecond === Number.POSITIVE_INFINITY) return Number.POSITIVE_INFINITY
   return Math.min(burst(perSecond), left + perSecond * seconds)
 }

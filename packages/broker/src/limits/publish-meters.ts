@@ -37,7 +37,7 @@ interface Metered {
   bytes: number
   /** The usage in the second before the last sample. */
   used: MeterRates
-  hasHeldBack: boolean
+  wasThrottled: boolean
 }
 
 export class PublishMeters {
@@ -51,8 +51,8 @@ export class PublishMeters {
     answerMembers(options.metadata, REQUEST, (key) => {
       const metered = this.#metered.get(key)
       if (metered === undefined) return [0, 0, 0]
-      const { used, hasHeldBack } = metered
-      return [used.messagesPerSecond, used.bytesPerSecond, hasHeldBack ? 1 : 0]
+      const { used, wasThrottled } = metered
+      return [used.messagesPerSecond, used.bytesPerSecond, wasThrottled ? 1 : 0]
     })
   }
 
@@ -100,7 +100,7 @@ export class PublishMeters {
     if (known !== undefined) return known.meter
     const meter = new PublishMeter(limits, this.#options.clock, this.#options.timers)
     const used = { messagesPerSecond: 0, bytesPerSecond: 0 }
-    this.#metered.set(key, { owner, meter, limits, messages: 0, bytes: 0, used, hasHeldBack: false })
+    this.#metered.set(key, { owner, meter, limits, messages: 0, bytes: 0, used, wasThrottled: false })
     this.#shareLater()
     return meter
   }
@@ -135,16 +135,16 @@ export class PublishMeters {
     if (metered === undefined || limits === undefined) return
     let messages = 0
     let bytes = 0
-    let held = 1
+    let throttledNodes = 1
     for (const { list } of answers) {
-      const [theirMessages = 0, theirBytes = 0, isHeld = 0] = list[at] ?? []
-      if (isHeld === 1) held += 1
+      const [theirMessages = 0, theirBytes = 0, isThrottled = 0] = list[at] ?? []
+      if (isThrottled === 1) throttledNodes += 1
       else {
         messages += theirMessages
         bytes += theirBytes
       }
     }
-    const share = (rate: number, used: number): number => Math.max((rate - used) / held, rate * SHARE_MIN)
+    const share = (rate: number, used: number): number => Math.max((rate - used) / throttledNodes, rate * SHARE_MIN)
     metered.meter.setRates({
       messagesPerSecond: share(limits.messagesPerSecond, messages),
       bytesPerSecond: share(limits.bytesPerSecond, bytes),
@@ -159,7 +159,7 @@ function sample(metered: Metered): boolean {
   metered.used = { messagesPerSecond: meter.messages - metered.messages, bytesPerSecond: meter.bytes - metered.bytes }
   metered.messages = meter.messages
   metered.bytes = meter.bytes
-  metered.hasHeldBack = meter.hasHeld
-  meter.hasHeld = false
-  return wasActive || metered.used.messagesPerSecond > 0 || metered.hasHeldBack
+  metered.wasThrottled = meter.hasThrottled
+  meter.hasThrottled = false
+  return wasActive || metered.used.messagesPerSecond > 0 || metered.wasThrottled
 }

@@ -12,7 +12,7 @@ const DEFAULT_EXCHANGE = '' as ExchangeName
 interface HistoryQueue {
   readonly record: QueueRecord
   deliverNow(): void
-  forEachHeld(after: number, take: (index: number, position: Position) => void): void
+  forEachStored(after: number, take: (index: number, position: Position) => void): void
 }
 
 export class BindingHistory {
@@ -35,7 +35,7 @@ export class BindingHistory {
     if (history === undefined || destination.name === history.record.name) return
     const positions: Position[] = []
     history.deliverNow() // Enforces the history's length limit first.
-    history.forEachHeld(0, (_, position) => positions.push(position))
+    history.forEachStored(0, (_, position) => positions.push(position))
     for (const position of positions) this.#dependencies.messageLog.retain(position, 1)
     this.#copy(positions, [], (contents) => {
       for (const content of contents) this.#publish(vhost, destination, content)

@@ -222,9 +222,9 @@ export class InternalPublisher<Message extends OutgoingMessage = OutgoingMessage
       const unrouted = this.#unrouted
       this.#unrouted = []
       if (error === undefined) this.#freshUntilMs = this.#options.clock.nowMs() + FRESH_MS
-      for (const { message: again, content: kept } of unrouted) {
-        this.#pendingBytes -= kept.length
-        if (error === undefined) this.publish(again, kept, 0, kept.length)
+      for (const { message: again, content: savedContent } of unrouted) {
+        this.#pendingBytes -= savedContent.length
+        if (error === undefined) this.publish(again, savedContent, 0, savedContent.length)
         else again.ended(false)
       }
       this.#notifyIfWritable()

@@ -163,7 +163,7 @@ test('each message waits for a mirror as long as any other, however long ago one
     positionOf: (index: number) => index,
     note: () => {},
     mirrors: { holdersOf: () => holder },
-    machine: { held: { peek: () => undefined } },
+    machine: { stored: { peek: () => undefined } },
     lose: (index: number) => lost.push(index) > 0,
   }
   const messageLog = { damage: { onFound: (_: readonly unknown[], _occasion: string) => {} } }

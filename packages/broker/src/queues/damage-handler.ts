@@ -87,7 +87,7 @@ export class DamageHandler {
   #search(unknown: ReadonlyMap<number, DamagedMessage>, queues: Map<LocalQueue, Found[]>): void {
     const positions = new Set(unknown.keys())
     for (const queue of positions.size === 0 ? [] : this.#options.localQueues()) {
-      for (const index of queue.machine.held.indexesAt(positions)) {
+      for (const index of queue.machine.stored.indexesAt(positions)) {
         const message = unknown.get(queue.positionOf(index) ?? 0)
         if (message !== undefined) add(queues, queue, { index, message })
       }
@@ -114,7 +114,7 @@ export class DamageHandler {
   /** Whether a mirror may have the message. If one does, this proposes it as the leader. */
   #mayRecoverFromMirror(queue: LocalQueue, index: LogIndex): boolean {
     const { uid, epoch, mirrors } = queue
-    if (mirrors === undefined || queue.machine.held.peek(index)?.state === 'unacked') return false
+    if (mirrors === undefined || queue.machine.stored.peek(index)?.state === 'unacked') return false
     const holders = mirrors.holdersOf(index)
     if (holders === 'untold') return this.#waitedMs(uid, epoch, index) < PATIENCE_MS
     const { metadata } = this.#options.metadata

@@ -43,7 +43,7 @@ export interface HeldSource {
 export interface DeliveryHolder {
   /** Adds its unacknowledged deliveries from that queue to `claims`, and settles them through `queue` from now on. */
   claim(queue: QueueHandle, claims: Claim[]): void
-  heldSources(): readonly HeldSource[]
+  unackedSources(): readonly HeldSource[]
   /** Closes the holder, because the leader of `queue` is about to reassign its message groups (C4). */
   groupsLost(queue: QueueRecord): void
 }

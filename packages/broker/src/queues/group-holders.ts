@@ -45,7 +45,7 @@ export class GroupHolders {
     const { nodeId } = this.#options
     for (const holder of this.#holders) {
       const queue = holder
-        .heldSources()
+        .unackedSources()
         .map((source) => this.#groupedQueue(source))
         .find((record) => record !== undefined && (record.leader !== nodeId || record.mirrors.length > 0))
       if (queue !== undefined) holder.groupsLost(queue)
@@ -54,7 +54,7 @@ export class GroupHolders {
 
   #check(holder: DeliveryHolder, before: ReadonlyMap<QueueUid, number> | undefined): void {
     const { clock, handleOf } = this.#options
-    for (const source of holder.heldSources()) {
+    for (const source of holder.unackedSources()) {
       const record = this.#groupedQueue(source)
       if (record === undefined || (!source.isMoved && source.queue.isSameAs(handleOf(record)))) continue
       const nowMs = clock.nowMs()

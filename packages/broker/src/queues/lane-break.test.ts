@@ -321,7 +321,7 @@ test.each(Object.keys(BREAKS))(
       for (let i = 0; i < 6; i += 1) expect(left, where).toContain(`b${i}`)
       const [statistics, done] = answer<QueueStatistics>()
       owned.statistics(done)
-      const heldByClient = server?.heldCount ?? 0
+      const heldByClient = server?.unackedCount ?? 0
       expect(statistics.value?.messagesUnacknowledged, where).toBe(heldByClient)
       expect(cluster.node('b').messageLog.liveMessages, where).toBe(heldByClient)
     }

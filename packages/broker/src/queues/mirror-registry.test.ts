@@ -32,6 +32,6 @@ test('a stream that opens before the former leader is demoted leaves no extra me
   await cluster.quiet()
 
   expect(cluster.record(B, uid).syncSet).toEqual([B, A])
-  expect(cluster.node(B).directory.localQueue(uid)?.heldRuns().total).toBe(1)
+  expect(cluster.node(B).directory.localQueue(uid)?.storedRuns().total).toBe(1)
   expect(former.directory.replica(uid)?.size).toBe(1)
 })

@@ -263,10 +263,10 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     this.#answer(replica, KIND_MIRROR_FILL_ACK, undefined)
   }
 
-  reportHeld(replica: Replica, held: IndexRuns): void {
+  reportStored(replica: Replica, stored: IndexRuns): void {
     const lane = replica.leader === undefined ? undefined : this.#lane(replica.leader)
     if (lane === undefined) return
-    writeMirrorRuns(lane.writer, KIND_MIRROR_HAVE, replica, held, replica.session)
+    writeMirrorRuns(lane.writer, KIND_MIRROR_HAVE, replica, stored, replica.session)
     lane.mark()
   }
 

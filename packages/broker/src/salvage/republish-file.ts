@@ -112,11 +112,11 @@ class Attempt implements GateWaiter {
       if (message === undefined) return undefined
       offset = message.nextOffset
       if (this.#window.isDone(message.offset)) continue
-      const isHeld = held.has(message.index)
-      const stuck = isHeld ? await this.#skip(message) : await this.#send(message)
+      const isStored = held.has(message.index)
+      const stuck = isStored ? await this.#skip(message) : await this.#send(message)
       if (stuck !== undefined) return stuck
-      lot += isHeld ? SKIPPED_SHARE : 1
-      lotBytes += isHeld ? 0 : offset - message.offset
+      lot += isStored ? SKIPPED_SHARE : 1
+      lotBytes += isStored ? 0 : offset - message.offset
       if (lot < LOT && lotBytes < LOT_BYTES) continue
       lot = 0
       lotBytes = 0

@@ -27,7 +27,7 @@ export interface SalvagePlan {
 }
 
 const NOTHING = Number.POSITIVE_INFINITY
-const STAYS: SalvagePlan = { keepFrom: NOTHING, dropFrom: NOTHING, comparedBelow: 0 }
+const NO_SALVAGE: SalvagePlan = { keepFrom: NOTHING, dropFrom: NOTHING, comparedBelow: 0 }
 
 /** What is known of the two sides. */
 export interface Sides extends Pick<LostHistory, 'isComplete' | 'running'> {
@@ -54,9 +54,9 @@ export function planSalvage(
   // The queue stays on this node. No other node has its messages, unless one led it meanwhile.
   const { epoch: shared } = commonEpoch(lost ?? found, found)
   const isOwn = epochs.every((begun) => begun.epoch <= shared || begun.leader === self)
-  if (leadsOn && isOwn && (lost === undefined || lost.leader === self)) return STAYS
+  if (leadsOn && isOwn && (lost === undefined || lost.leader === self)) return NO_SALVAGE
   if (lost === undefined) {
-    if (isComplete && leader === self) return STAYS
+    if (isComplete && leader === self) return NO_SALVAGE
     if (isComplete) return { keepFrom: NOTHING, dropFrom: 0, comparedBelow: 0 }
     return { keepFrom: 0, dropFrom: 2 * EPOCH_INDEXES, comparedBelow: 2 * EPOCH_INDEXES }
   }
@@ -66,8 +66,8 @@ export function planSalvage(
   // The current leader keeps its messages only if it is really running on the winning side (S2).
   if (leader === self || running.includes(leader) || !isThere(leader)) later.push(leader, ...eligible)
   const mayLack = successor === 'unknown' || isAnyPromoted
-  const keptFrom = mayLack ? 0 : Math.min(end, ...later.map((node) => firstLackedBy(node, lost)))
-  return { keepFrom: leadsOn ? end : keptFrom, dropFrom: end, comparedBelow: end }
+  const salvageFrom = mayLack ? 0 : Math.min(end, ...later.map((node) => firstLackedBy(node, lost)))
+  return { keepFrom: leadsOn ? end : salvageFrom, dropFrom: end, comparedBelow: end }
 }
 
 /** The first index of a confirmed message that the node may lack. */

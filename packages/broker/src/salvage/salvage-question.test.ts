@@ -2,7 +2,7 @@ import type { LogIndex, NodeId, QueueUid } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import type { Runs } from './salvage-file-facts.ts'
 import type { SalvagePeers, SalvagePort } from './salvage-port.ts'
-import { answerHeld, askHeld, askPublished, parseQuestion } from './salvage-question.ts'
+import { answerStored, askPublished, askStored, parseQuestion } from './salvage-question.ts'
 
 const UID = 9 as QueueUid
 const NODE = 'one' as NodeId
@@ -29,7 +29,7 @@ function peersOf(port: SalvagePort): SalvagePeers & { asked: number } {
       peers.asked += 1
       const question = parseQuestion(json(asked))
       if (question?.kind !== 'held') return undefined
-      return new Promise((resolve) => answerHeld(question, port, (answer) => resolve(json(answer))))
+      return new Promise((resolve) => answerStored(question, port, (answer) => resolve(json(answer))))
     },
   }
   return peers
@@ -41,7 +41,7 @@ function answering(payload: Uint8Array | undefined): SalvagePeers {
 }
 
 function ask(peers: SalvagePeers, runs: Runs): Promise<Runs | undefined> {
-  return askHeld(peers, NODE, { lineage: 3, uid: UID, runs })
+  return askStored(peers, NODE, { lineage: 3, uid: UID, runs })
 }
 
 test('those that the queue holds are named', async () => {

@@ -22,7 +22,7 @@ type SalvageQuestion =
   | { readonly kind: 'held'; readonly lineage: number; readonly uid: QueueUid; readonly runs: Runs }
   | { readonly kind: 'published'; readonly lineage: number; readonly of: number; readonly uid: QueueUid }
 
-interface HeldAnswer {
+interface StoredAnswer {
   /** Null if the node does not lead the queue, or stopped leading before the messages were safe. */
   readonly held: Runs | null
 }
@@ -49,16 +49,16 @@ export function parseQuestion(payload: Uint8Array): SalvageQuestion | undefined 
 /**
  * Answers only once the sync set has all current messages, so that a reported message survives the loss of the leader.
  */
-export function answerHeld(
+export function answerStored(
   { uid, runs }: SalvageQuestion & { readonly kind: 'held' },
   port: SalvagePort,
-  answer: (held: HeldAnswer) => void,
+  answer: (held: StoredAnswer) => void,
 ): void {
-  port.whenSafe(uid, (isSafe) => answer({ held: isSafe ? heldOf(uid, runs, port) : null }))
+  port.whenSafe(uid, (isSafe) => answer({ held: isSafe ? storedOf(uid, runs, port) : null }))
 }
 
 /** Asks the leader, piece by piece, which of `runs` the queue has. Undefined if a piece gets no answer. */
-export async function askHeld(
+export async function askStored(
   peers: SalvagePeers,
   leader: NodeId,
   { lineage, uid, runs }: { readonly lineage: number; readonly uid: QueueUid; readonly runs: Runs },
@@ -66,7 +66,7 @@ export async function askHeld(
   const held: (readonly [number, number])[] = []
   for (const piece of pieces(runs)) {
     const question: SalvageQuestion = { kind: 'held', lineage, uid, runs: piece }
-    const answer = parseHeld(await peers.ask(leader, question), piece)
+    const answer = parseStored(await peers.ask(leader, question), piece)
     if (answer === undefined) return undefined
     for (const run of answer) {
       const last = held.at(-1)
@@ -97,19 +97,19 @@ export function toIndexRuns(runs: Runs): IndexRuns {
 }
 
 /** Undefined unless the answer is a subset of `asked`. */
-function parseHeld(payload: Uint8Array | undefined, asked: Runs): Runs | undefined {
+function parseStored(payload: Uint8Array | undefined, asked: Runs): Runs | undefined {
   const { held } = payload === undefined ? {} : (parseObject(payload) ?? {})
   if (!isRuns(held)) return undefined
   return toIndexRuns(held).without(toIndexRuns(asked)).size === 0 ? held : undefined
 }
 
-function heldOf(uid: QueueUid, runs: Runs, port: SalvagePort): Runs | null {
+function storedOf(uid: QueueUid, runs: Runs, port: SalvagePort): Runs | null {
   const held: number[] = []
   for (const [first, count] of runs) {
     for (let index = first; index < first + count; index += 1) {
-      const isHeld = port.holds(uid, index as LogIndex)
-      if (isHeld === undefined) return null
-      if (isHeld) held.push(index)
+      const isStored = port.holds(uid, index as LogIndex)
+      if (isStored === undefined) return null
+      if (isStored) held.push(index)
     }
   }
   const { firsts, counts } = IndexRuns.of(held)

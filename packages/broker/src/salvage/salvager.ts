@@ -18,7 +18,7 @@ import { type PublishOutcome, republishFile } from './republish-file.ts'
 import { DamagedSalvageFileError } from './salvage-file.ts'
 import type { SalvageFileFacts } from './salvage-file-facts.ts'
 import type { SalvagePeers, SalvagePort } from './salvage-port.ts'
-import { answerHeld, askHeld, askPublished, type PublishedAnswer, parseQuestion } from './salvage-question.ts'
+import { answerStored, askPublished, askStored, type PublishedAnswer, parseQuestion } from './salvage-question.ts'
 import type { SalvageEntry, SalvageStore } from './salvage-store.ts'
 import { SalvageWindow } from './salvage-window.ts'
 
@@ -155,7 +155,7 @@ export class Salvager implements SalvagePeers {
     const tell = (json: object): void => answer(ok(Buffer.from(JSON.stringify(json))))
     if (question === undefined) answer(fail('not a question'))
     else if (question.lineage !== this.#lineage) answer(fail('this node follows another history'))
-    else if (question.kind === 'held') answerHeld(question, this.#options.port, tell)
+    else if (question.kind === 'held') answerStored(question, this.#options.port, tell)
     else tell({ published: this.#published(question.of, question.uid, from) } satisfies PublishedAnswer)
   }
 
@@ -170,16 +170,16 @@ export class Salvager implements SalvagePeers {
   }
 
   #add(entry: SalvageEntry): void {
-    const isKept = this.#options.mode === 'keep'
+    const isKeepMode = this.#options.mode === 'keep'
     const tracked: TrackedFile = {
       entry,
       window: new SalvageWindow(entry.facts.offset),
       published: 0,
       waitMs: WAIT_MS_MIN,
       isDamaged: false,
-      state: isKept ? 'kept' : 'waiting',
-      reason: isKept ? 'as configured' : '',
-      dueAtMs: isKept ? Number.POSITIVE_INFINITY : Number.NEGATIVE_INFINITY,
+      state: isKeepMode ? 'kept' : 'waiting',
+      reason: isKeepMode ? 'as configured' : '',
+      dueAtMs: isKeepMode ? Number.POSITIVE_INFINITY : Number.NEGATIVE_INFINITY,
     }
     this.#tracked.add(tracked)
     const key = keyOf(entry.facts.vhost, entry.facts.queue)
@@ -321,7 +321,7 @@ export class Salvager implements SalvagePeers {
     const { entry } = tracked
     const { compared, comparedIn, uid, held } = entry.facts
     if (held !== undefined || compared.length === 0 || queue.uid !== uid || comparedIn !== this.#lineage) return true
-    const found = await askHeld(this, queue.leader, { lineage: this.#lineage, uid, runs: compared })
+    const found = await askStored(this, queue.leader, { lineage: this.#lineage, uid, runs: compared })
     if (found === undefined || this.#isStopped) return false
     tracked.entry = { ...entry, facts: { ...entry.facts, held: found } }
     await this.#options.store.write(tracked.entry)

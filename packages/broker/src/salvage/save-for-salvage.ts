@@ -165,8 +165,8 @@ async function dropFromLog(
   for (const { uid, from } of dropped) {
     const queue = recovered.get(uid)
     if (queue === undefined) continue
-    const kept = drop(messageLog, uid, queue, from)
-    if (metadata.queueByUid(uid) !== undefined) recovered.set(uid, kept)
+    const remaining = drop(messageLog, uid, queue, from)
+    if (metadata.queueByUid(uid) !== undefined) recovered.set(uid, remaining)
     else {
       messageLog.releaseQueue(uid)
       recovered.delete(uid)

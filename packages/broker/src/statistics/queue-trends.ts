@@ -58,7 +58,7 @@ interface Entry {
   ackedMs: number
   /** The time of the last sample before the current burst. */
   calmMs: number | undefined
-  lastConsumer: { readonly seenMs: number; readonly channelName: string; readonly user: string } | undefined
+  lastConsumer: { readonly observedAtMs: number; readonly channelName: string; readonly user: string } | undefined
 }
 
 const STILL = {
@@ -97,7 +97,7 @@ export class QueueTrends {
       deserted:
         last === undefined || numbers.consumers > 0
           ? undefined
-          : { forMs: nowMs - last.seenMs, channelName: last.channelName, user: last.user },
+          : { forMs: nowMs - last.observedAtMs, channelName: last.channelName, user: last.user },
     }
   }
 
@@ -174,7 +174,8 @@ export class QueueTrends {
     if (entry.numbers.consumers === 0) return
     queue.consumers((consumers) => {
       const last = consumers.value?.at(-1)
-      if (last !== undefined) entry.lastConsumer = { seenMs: nowMs, channelName: last.channelName, user: last.user }
+      if (last !== undefined)
+        entry.lastConsumer = { observedAtMs: nowMs, channelName: last.channelName, user: last.user }
     })
   }
 }

@@ -95,7 +95,7 @@ export class StreamDirectory implements StreamPlugin {
 
   led(): readonly HoldingQueue[] {
     return [...this.#hosted.values()].flatMap(({ replica: { record, log } }) =>
-      record?.leader === this.#node.nodeId ? { record, heldBytes: log?.diskBytes ?? 0 } : [],
+      record?.leader === this.#node.nodeId ? { record, storedBytes: log?.diskBytes ?? 0 } : [],
     )
   }
 

@@ -26,9 +26,9 @@ export function readTraceContext(headers: FieldTable): TraceContext | undefined 
   if (version === 'ff' || (version === '00' && more !== undefined)) return undefined
   if (ZEROS.test(traceId) || ZEROS.test(spanId)) return undefined
   const state = tableLookup(headers, STATE)
-  const isKept = state?.type === 'longstr' && state.value.length <= STATE_CHARACTERS_MAX
+  const isPropagated = state?.type === 'longstr' && state.value.length <= STATE_CHARACTERS_MAX
   const isSampled = (Number.parseInt(flags, 16) & SAMPLED) !== 0
-  return { traceId, spanId, isSampled, state: isKept ? state.value : '' }
+  return { traceId, spanId, isSampled, state: isPropagated ? state.value : '' }
 }
 
 /**

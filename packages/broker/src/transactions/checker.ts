@@ -16,7 +16,7 @@ const CHECK_COUNT = 'x-check-count'
 const CHECKS_AT_ONCE = 256
 
 export class Checker {
-  readonly #held: TransactionMessages
+  readonly #stored: TransactionMessages
   readonly #table: TransactionTable
   readonly #counts: TransactionCounts
   readonly #deadLetter: (id: string) => void
@@ -26,38 +26,38 @@ export class Checker {
   #hasWarned = false
 
   constructor(
-    held: TransactionMessages,
+    stored: TransactionMessages,
     table: TransactionTable,
     counts: TransactionCounts,
     deadLetter: (id: string) => void,
   ) {
-    this.#held = held
+    this.#stored = stored
     this.#table = table
     this.#counts = counts
     this.#deadLetter = deadLetter
     this.#publisher = new InternalPublisher({
-      ...held.dependencies,
-      onCapacity: () => held.later(() => this.checkDue()),
+      ...stored.dependencies,
+      onCapacity: () => stored.later(() => this.checkDue()),
     })
   }
 
   checkDue(): void {
     if (this.#isBusy || !this.#publisher.hasCapacity()) return
-    const held = this.#held
-    const due = this.#table.takeDue(held.dependencies.clock.wallMs(), CHECKS_AT_ONCE)
+    const stored = this.#stored
+    const due = this.#table.takeDue(stored.dependencies.clock.wallMs(), CHECKS_AT_ONCE)
     if (due.length === 0) return
     this.#isBusy = true
     const checkOne = (transaction: PendingTransaction, message: PeekedMessage | undefined): boolean => {
       if (message === undefined || !this.#table.pending.has(transaction.id)) return true
-      if (transaction.checks < held.settings.checksMax) this.#ask(transaction, message)
-      else if (held.route(message, 'dead-letter').length > 0) this.#deadLetter(transaction.id)
+      if (transaction.checks < stored.settings.checksMax) this.#ask(transaction, message)
+      else if (stored.route(message, 'dead-letter').length > 0) this.#deadLetter(transaction.id)
       return true
     }
     const goOn = (): void => {
       this.#isBusy = false
       this.checkDue()
     }
-    held.readEach(due, firstOf, checkOne, () => held.later(goOn))
+    stored.readEach(due, firstOf, checkOne, () => stored.later(goOn))
   }
 
   close(): void {
@@ -66,7 +66,7 @@ export class Checker {
 
   /** The check is a copy of the transaction's first message, with its exchange and routing key. */
   #ask(transaction: PendingTransaction, message: PeekedMessage): void {
-    const { queue, settings } = this.#held
+    const { queue, settings } = this.#stored
     const headers = headersOf(message).filter(({ name }) => name !== CHECK_COUNT)
     headers.push({ name: CHECK_COUNT, value: { type: 'long', value: transaction.checks + 1 } })
     const content = this.#content
@@ -96,7 +96,7 @@ export class Checker {
       transaction.checks += 1
       this.#counts.checks += 1
     } else if (!this.#hasWarned) {
-      this.#held.warn('check queue is missing, full or unavailable', { queue: this.#held.settings.checkQueue })
+      this.#stored.warn('check queue is missing, full or unavailable', { queue: this.#stored.settings.checkQueue })
     }
     this.#hasWarned = !isAccepted
   }

@@ -39,7 +39,7 @@ export interface TransactionSummary {
 }
 
 export class ExchangeTransactions implements TransactionJudge {
-  readonly held: TransactionMessages
+  readonly stored: TransactionMessages
   readonly table: TransactionTable
   /** Until the table is complete, every publish is refused. */
   isLoaded = false
@@ -49,19 +49,19 @@ export class ExchangeTransactions implements TransactionJudge {
   #admitted: TransactionHeaders | undefined = undefined
   #isOwnDecision = false
 
-  constructor(held: TransactionMessages, counts: TransactionCounts) {
-    this.held = held
-    this.table = new TransactionTable(held.settings)
+  constructor(stored: TransactionMessages, counts: TransactionCounts) {
+    this.stored = stored
+    this.table = new TransactionTable(stored.settings)
     this.#counts = counts
-    this.#releaser = new Releaser(held, this.table, counts)
-    this.#checker = new Checker(held, this.table, counts, (id) => held.later(() => this.#deadLetter(id)))
+    this.#releaser = new Releaser(stored, this.table, counts)
+    this.#checker = new Checker(stored, this.table, counts, (id) => stored.later(() => this.#deadLetter(id)))
     this.#load(0)
   }
 
   get summary(): TransactionSummary {
     const { pending } = this.table
     const oldestSinceMs = pending.values().next().value?.sinceMs
-    const { settings, dependencies } = this.held
+    const { settings, dependencies } = this.stored
     const ageMs = oldestSinceMs === undefined ? 0 : dependencies.clock.wallMs() - oldestSinceMs
     const isOverdue = ageMs > settings.checkAfterMs + settings.checkIntervalMs
     const { backlog, isBlocked } = this.#releaser
@@ -96,7 +96,7 @@ export class ExchangeTransactions implements TransactionJudge {
   /** Applies an entry of a backup that is about to be written. Returns false if it has no effect, and must not be. */
   restore(message: MessageRef, index: LogIndex): boolean {
     const read = readTransactionHeaders(headerLookup(message), message.bodyBytes, 'stored')
-    const atMs = message.arrivalAt(this.held.dependencies.clock.wallMs())
+    const atMs = message.arrivalAt(this.stored.dependencies.clock.wallMs())
     if (!read.ok || !this.table.apply(read.value, index, atMs)) return false
     if (this.table.decided.length > 0) this.#releaser.wake()
     return true
@@ -104,7 +104,7 @@ export class ExchangeTransactions implements TransactionJudge {
 
   /** Publishes a decision as a client would. `done` receives whether it was confirmed. */
   decide(id: string, outcome: TransactionOutcome, done: (isConfirmed: boolean) => void): void {
-    const { queue, exchange, dependencies } = this.held
+    const { queue, exchange, dependencies } = this.stored
     const headers = [
       { name: TRANSACTION_ID, value: longstr(id) },
       { name: TRANSACTION_OUTCOME, value: longstr(outcome) },
@@ -125,40 +125,41 @@ export class ExchangeTransactions implements TransactionJudge {
   }
 
   close(): void {
-    this.held.stop()
+    this.stored.stop()
     this.#checker.close()
     const { pending, backlog } = this.summary
-    const isDeleted = this.held.queue.closedWith?.kind === 'notFound'
+    const isDeleted = this.stored.queue.closedWith?.kind === 'notFound'
     if (isDeleted && pending + backlog > 0)
-      this.held.warn('exchange deleted with its transactions', { pending, backlog })
+      this.stored.warn('exchange deleted with its transactions', { pending, backlog })
   }
 
   #originOf({ isDeadLetter, source, contentStart }: MessageRef): TransactionOrigin {
     if (this.#isOwnDecision || isDeadLetter) return 'stored' // `DeadLetterWriter` has validated a client's headers.
-    return transactionOrigin(this.held.queue.record.name, contentExchange(source, contentStart))
+    return transactionOrigin(this.stored.queue.record.name, contentExchange(source, contentStart))
   }
 
   #deadLetter(id: string): void {
     this.decide(id, 'dead-letter', (isConfirmed) => {
-      if (isConfirmed) this.held.warn('transaction dead-lettered: its checks were not answered', { id })
+      if (isConfirmed) this.stored.warn('transaction dead-lettered: its checks were not answered', { id })
     })
   }
 
   #load(from: number): void {
-    const { held } = this
-    const indexes = held.queue.peek().near(from, false, LOADED_AT_ONCE)
+    const { stored } = this
+    const indexes = stored.queue.peek().near(from, false, LOADED_AT_ONCE)
     const loadOne = (index: LogIndex, message: PeekedMessage | undefined): boolean => {
       if (message === undefined) return true
       const bodyBytes = contentBodyBytes(message.source, message.contentStart)
       const read = readTransactionHeaders(headerLookup(message), bodyBytes, 'stored')
-      if (read.ok && !this.table.apply(read.value, index, message.arrivedMs)) held.later(() => held.queue.remove(index))
+      if (read.ok && !this.table.apply(read.value, index, message.arrivedMs))
+        stored.later(() => stored.queue.remove(index))
       return true
     }
     const loaded = (): void => {
       this.isLoaded = indexes.length < LOADED_AT_ONCE
       if (this.isLoaded) this.#releaser.resume()
-      else held.later(() => this.#load((indexes.at(-1) ?? 0) + 1))
+      else stored.later(() => this.#load((indexes.at(-1) ?? 0) + 1))
     }
-    held.readEach(indexes, (index) => index, loadOne, loaded)
+    stored.readEach(indexes, (index) => index, loadOne, loaded)
   }
 }

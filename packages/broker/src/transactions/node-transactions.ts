@@ -34,7 +34,7 @@ export class NodeTransactions {
   /** Undefined unless this node leads the queue, and the queue belongs to a transactional exchange. */
   of(uid: QueueUid): ExchangeTransactions | undefined {
     const known = this.#exchanges.get(uid)
-    if (known?.held.isClosed === false) return known
+    if (known?.stored.isClosed === false) return known
     known?.close()
     this.#exchanges.delete(uid)
     const { directory, metadata } = this.#dependencies
@@ -43,8 +43,8 @@ export class NodeTransactions {
     const name = servedResource(queue.record.name)?.name as ExchangeName // Only looked up.
     const exchange = metadata.metadata.exchange(queue.record.vhost, name)
     if (exchange === undefined) return undefined
-    const held = new TransactionMessages(queue, name, transactionSettings(exchange.arguments), this.#dependencies)
-    const transactions = new ExchangeTransactions(held, this.#counts)
+    const stored = new TransactionMessages(queue, name, transactionSettings(exchange.arguments), this.#dependencies)
+    const transactions = new ExchangeTransactions(stored, this.#counts)
     this.#exchanges.set(uid, transactions)
     return transactions
   }

@@ -33,7 +33,7 @@ export interface TransactionCounts {
 }
 
 export class Releaser {
-  readonly #held: TransactionMessages
+  readonly #stored: TransactionMessages
   readonly #table: TransactionTable
   readonly #counts: TransactionCounts
   readonly #writer: ReleaseWriter
@@ -49,11 +49,11 @@ export class Releaser {
   #isBusy = false
   #hasWarned = false
 
-  constructor(held: TransactionMessages, table: TransactionTable, counts: TransactionCounts) {
-    this.#held = held
+  constructor(stored: TransactionMessages, table: TransactionTable, counts: TransactionCounts) {
+    this.#stored = stored
     this.#table = table
     this.#counts = counts
-    this.#writer = new ReleaseWriter(held)
+    this.#writer = new ReleaseWriter(stored)
   }
 
   /** The number of decided messages that are still in the queue. */
@@ -67,7 +67,7 @@ export class Releaser {
 
   /** Continues the plans of earlier leaders (R2). The table must be complete. */
   resume(): void {
-    const { queue } = this.#held
+    const { queue } = this.#stored
     const decided = new Map(this.#table.decided.map((message) => [message.index, message]))
     for (const note of queue.notes.startingWith(PLAN_NOTE)) {
       const { plan, text } = restorePlan(note, decided, (index) => queue.holds(index))
@@ -98,38 +98,38 @@ export class Releaser {
 
   #beginRound(): void {
     this.#isBusy = true
-    this.#held.later(() => {
-      if (isBelowMinimum(this.#held.queue.record)) this.#isBusy = false
+    this.#stored.later(() => {
+      if (isBelowMinimum(this.#stored.queue.record)) this.#isBusy = false
       else this.#route(this.#table.decided.slice(0, ROUND_MESSAGES_MAX), false)
     })
   }
 
   /** The metadata may be behind, so a message is unroutable only after a barrier that followed its decision (`isFresh`). */
   #route(messages: readonly DecidedMessage[], isFresh: boolean): void {
-    const held = this.#held
+    const stored = this.#stored
     const routes: (readonly QueueUid[] | undefined)[] = []
     let targetCount = 0
     const routeOne = ({ decision: { outcome } }: DecidedMessage, read: PeekedMessage | undefined): boolean => {
       const isDropped = read === undefined || outcome === 'rollback'
-      const targets = isDropped ? undefined : held.route(read, outcome).map(({ uid }) => uid)
+      const targets = isDropped ? undefined : stored.route(read, outcome).map(({ uid }) => uid)
       routes.push(targets)
       targetCount += targets?.length ?? 0
       return targetCount < ROUND_TARGETS_MAX
     }
     const routed = (): void => {
       if (isFresh || routes.every((targets) => targets?.length !== 0)) this.#plan(messages, routes)
-      else held.dependencies.metadata.barrier((error) => held.later(() => afterBarrier(error === undefined)))
+      else stored.dependencies.metadata.barrier((error) => stored.later(() => afterBarrier(error === undefined)))
     }
     const afterBarrier = (isCurrent: boolean): void => {
       if (isCurrent) this.#route(messages, true)
       else this.#isBusy = false
     }
-    held.readEach(messages, ({ index }) => index, routeOne, routed)
+    stored.readEach(messages, ({ index }) => index, routeOne, routed)
   }
 
   /** `routes` has the targets of the first messages; undefined for one that is to be discarded. */
   #plan(messages: readonly DecidedMessage[], routes: readonly (readonly QueueUid[] | undefined)[]): void {
-    const { queue, dependencies } = this.#held
+    const { queue, dependencies } = this.#stored
     const first = Math.max(Number(queue.notes.get(SEQUENCE_NOTE) ?? 1), queue.epoch * EPOCH_INDEXES) // R4
     const plan = new ReleasePlan(first, dependencies.metadata.metadata.lineage)
     this.#table.decided.splice(0, routes.length)
@@ -146,7 +146,7 @@ export class Releaser {
     }
     const [finished, removed] = [this.#finished.splice(0), this.#removed.splice(0)]
     dependencies.directory.noteSafely(queue, [SEQUENCE_NOTE, String(first + plan.left)], (isSafe) =>
-      this.#held.later(() => this.#endRound(isSafe, finished, removed)),
+      this.#stored.later(() => this.#endRound(isSafe, finished, removed)),
     )
   }
 
@@ -157,7 +157,7 @@ export class Releaser {
       this.#removed = removed.concat(this.#removed)
       return
     }
-    for (const { key } of finished) this.#held.queue.note(key, '') // R3
+    for (const { key } of finished) this.#stored.queue.note(key, '') // R3
     for (const decision of removed) decision.open -= 1
     for (const { messages } of this.#unsent.splice(0)) for (const message of messages) this.#dispatch(message)
     for (const feed of this.#feeds.values()) feed.send()
@@ -170,7 +170,7 @@ export class Releaser {
     for (const uid of message.targets) {
       let feed = this.#feeds.get(uid)
       if (feed === undefined) {
-        feed = new TargetFeed(uid, this.#held, this.#writer, (delivered) => {
+        feed = new TargetFeed(uid, this.#stored, this.#writer, (delivered) => {
           delivered.unconfirmed -= 1
           if (delivered.unconfirmed === 0) this.#remove(delivered)
         })
@@ -181,7 +181,7 @@ export class Releaser {
   }
 
   #remove({ index, decision, plan }: PlannedMessage): void {
-    this.#held.remove(index)
+    this.#stored.remove(index)
     this.#removed.push(decision)
     this.#planned -= 1
     plan.left -= 1
@@ -189,7 +189,7 @@ export class Releaser {
   }
 
   #forgetDecisions(): void {
-    const { queue, dependencies } = this.#held
+    const { queue, dependencies } = this.#stored
     this.#table.forget(dependencies.clock.wallMs(), (index) => queue.remove(index))
   }
 
@@ -197,6 +197,9 @@ export class Releaser {
     if (outcome === 'commit') this.#counts.unroutable += 1
     if (this.#hasWarned) return
     this.#hasWarned = true
-    this.#held.warn('transactional message is unroutable', { outcome, action: outcome === 'commit' ? 'drop' : 'keep' })
+    this.#stored.warn('transactional message is unroutable', {
+      outcome,
+      action: outcome === 'commit' ? 'drop' : 'keep',
+    })
   }
 }

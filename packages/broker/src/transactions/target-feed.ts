@@ -25,17 +25,17 @@ export const TRANSACTION_PUBLISHER = 'amq.transactions.'
 
 /** Prepares messages for their targets. The feeds of an exchange share one, because it keeps its buffers. */
 export class ReleaseWriter {
-  readonly #held: TransactionMessages
+  readonly #stored: TransactionMessages
   readonly #message = new MessageRef()
   readonly #deadLetter = new ByteWriter()
   readonly #content = new ByteWriter()
 
-  constructor(held: TransactionMessages) {
-    this.#held = held
+  constructor(stored: TransactionMessages) {
+    this.#stored = stored
   }
 
   send(target: QueueHandle, planned: PlannedMessage, read: PeekedMessage, floor: number, tracker: SinglePublish): void {
-    const { queue, dependencies } = this.#held
+    const { queue, dependencies } = this.#stored
     const content = this.#contentOf(planned, read)
     const { source, start, end, hiddenKeys } = content
     const message = this.#message
@@ -78,7 +78,7 @@ export class ReleaseWriter {
     const { source, contentStart: start, contentEnd: end } = read
     const hiddenKeys = hiddenKeysOf(read)
     if (decision.outcome === 'commit') return { source, start, end, hiddenKeys }
-    const { queue, settings } = this.#held
+    const { queue, settings } = this.#stored
     const facts = {
       queue: queue.record.name,
       ending: 'expired',
@@ -99,7 +99,7 @@ export class TargetFeed {
   /** The target has not accepted all of the last batch. */
   hasFailed = false
   readonly #uid: QueueUid
-  readonly #held: TransactionMessages
+  readonly #stored: TransactionMessages
   readonly #writer: ReleaseWriter
   readonly #delivered: (message: PlannedMessage) => void
   /** The unconfirmed messages, in the order of their sequences. */
@@ -108,12 +108,12 @@ export class TargetFeed {
 
   constructor(
     uid: QueueUid,
-    held: TransactionMessages,
+    stored: TransactionMessages,
     writer: ReleaseWriter,
     delivered: (message: PlannedMessage) => void,
   ) {
     this.#uid = uid
-    this.#held = held
+    this.#stored = stored
     this.#writer = writer
     this.#delivered = delivered
   }
@@ -133,21 +133,21 @@ export class TargetFeed {
 
   send(): void {
     if (this.#state !== 'idle' || this.isEmpty) return
-    const { metadata } = this.#held.dependencies.metadata
+    const { metadata } = this.#stored.dependencies.metadata
     const record = metadata.queueByUid(this.#uid)
     if (record !== undefined) this.#sendBatch(record)
     else if (!metadata.mayComeYet(this.#uid)) for (const message of this.#waiting.splice(0)) this.#delivered(message)
   }
 
   #sendBatch(record: QueueRecord): void {
-    const held = this.#held
+    const stored = this.#stored
     const batch = this.#waiting.slice(0, BATCH_MAX)
     const floor = batch[0]?.sequence ?? 0 // F1
     const confirmed = new Set<PlannedMessage>()
     let [unanswered, bytes, hasFailed] = [1, 0, false]
     const answered = (): void => {
       unanswered -= 1
-      if (unanswered === 0) held.later(() => this.#endBatch(batch, confirmed, hasFailed))
+      if (unanswered === 0) stored.later(() => this.#endBatch(batch, confirmed, hasFailed))
     }
     const sendOne = (planned: PlannedMessage, read: PeekedMessage | undefined): boolean => {
       if (hasFailed) return false // F2
@@ -162,11 +162,11 @@ export class TargetFeed {
         else hasFailed = true
         answered()
       })
-      this.#writer.send(held.dependencies.directory.get(record), planned, read, floor, tracker)
+      this.#writer.send(stored.dependencies.directory.get(record), planned, read, floor, tracker)
       return bytes < BATCH_BYTES_MAX
     }
     this.#state = 'sending'
-    held.readEach(batch, ({ index }) => index, sendOne, answered)
+    stored.readEach(batch, ({ index }) => index, sendOne, answered)
   }
 
   #endBatch(batch: readonly PlannedMessage[], confirmed: ReadonlySet<PlannedMessage>, hasFailed: boolean): void {

@@ -90,10 +90,10 @@ export class ReadBarrier {
 }
 
 function unexpired(waiters: readonly Waiter[], nowMs: number, expired: Waiter[]): Waiter[] {
-  const kept: Waiter[] = []
+  const remaining: Waiter[] = []
   for (const waiter of waiters) {
-    if (nowMs < waiter.deadlineMs) kept.push(waiter)
+    if (nowMs < waiter.deadlineMs) remaining.push(waiter)
     else expired.push(waiter)
   }
-  return kept
+  return remaining
 }

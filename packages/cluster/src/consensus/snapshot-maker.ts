@@ -33,7 +33,7 @@ type Making = {
 }
 
 // Entries retained before a snapshot, so that a briefly disconnected peer can catch up from the log.
-const ENTRIES_KEPT = 500
+const TRAILING_ENTRIES = 500
 // Limits the replay after a restart to about a second. One small entry can change thousands of mirrored queues.
 const CHANGES_MAX = 250_000
 // While the log is being replayed after a restart, a snapshot would soon be outdated.
@@ -137,7 +137,7 @@ export class SnapshotMaker {
       made()
     }
     if (!making.isForLog) return
-    const upTo = making.index - ENTRIES_KEPT
+    const upTo = making.index - TRAILING_ENTRIES
     this.#isStoring = true
     store.compact(
       snapshot,

@@ -112,7 +112,7 @@ export class LeaderDuties {
   #restoreVote(): void {
     const { node, metadata, log, isStopping } = this.#host
     const peer = voterToRestore(node.configuration, metadata.members(), isStopping)
-    if (peer === undefined || !this.#host.changeVoters({ kind: 'promoteVoter', peer, isAway: true })) return
+    if (peer === undefined || !this.#host.changeVoters({ kind: 'promoteVoter', peer, isStopped: true })) return
     log.info('stopped disc node restored as a voter', { node: metadata.member(peer)?.name })
   }
 

@@ -124,8 +124,8 @@ export class MembershipCoordinator {
       const runs = (other: NodeId) => this.#host.runs(other)
       if (!hasQuorumWithout(node.configuration, id, runs)) {
         // Demote a stopped voter first. It can be promoted again later.
-        const away = demotionsBeforeStop(node.configuration, id, runs).find((voter) => voter !== id)
-        if (away !== undefined) this.#host.changeVoters({ kind: 'demoteVoter', peer: away })
+        const stoppedVoter = demotionsBeforeStop(node.configuration, id, runs).find((voter) => voter !== id)
+        if (stoppedVoter !== undefined) this.#host.changeVoters({ kind: 'demoteVoter', peer: stoppedVoter })
         return 'again'
       }
       const isAppended = this.#host.proposeConfiguration(

@@ -62,13 +62,13 @@ export function voterToRestore(
   isStopping: (node: NodeId, incarnation: number) => boolean,
 ): NodeId | undefined {
   if (configuration.voters.length % 2 === 1) return undefined
-  let away: NodeId | undefined
+  let stoppedLearner: NodeId | undefined
   for (const { id, role, running, incarnation } of members) {
     if (running && isStopping(id, incarnation)) return undefined
     // A node that has joined but never started (incarnation 0) may never start.
-    if (!running && role === 'disc' && incarnation > 0 && configuration.learners.includes(id)) away ??= id
+    if (!running && role === 'disc' && incarnation > 0 && configuration.learners.includes(id)) stoppedLearner ??= id
   }
-  return away
+  return stoppedLearner
 }
 
 /**

@@ -15,14 +15,14 @@ const CONFIRMING_TICKS = 2
 export class IsolationDetector {
   readonly #self: NodeId
   readonly #detector: FailureDetector
-  readonly #silentMs: number
+  readonly #timeoutMs: number
   readonly #listeners = new Set<() => void>()
   #isolatedTicks = 0
 
   constructor(self: NodeId, detector: FailureDetector, heartbeatMs: number) {
     this.#self = self
     this.#detector = detector
-    this.#silentMs = heartbeatMs * MISSED_HEARTBEATS
+    this.#timeoutMs = heartbeatMs * MISSED_HEARTBEATS
   }
 
   listen(listener: () => void): Unsubscribe {
@@ -35,7 +35,7 @@ export class IsolationDetector {
     const isMajority = (nodes: readonly NodeId[]): boolean => nodes.length * 2 > voters.length
     // A node whose process has ended has to restart before it votes, so the full failure detection time applies.
     const late = others.filter(
-      (node) => !detector.hasHeartbeatSince(node, nowMs - this.#silentMs) && !detector.isGone(node, 0),
+      (node) => !detector.hasHeartbeatSince(node, nowMs - this.#timeoutMs) && !detector.isGone(node, 0),
     )
     const suspected = others.filter((node) => detector.isSuspected(node))
     const isIsolated = !hasLease && (isMajority(late) || isMajority(suspected))

@@ -67,10 +67,12 @@ export class QuorumLossAdvice {
   #tell(survivor: Candidate | undefined): void {
     const { self, node, metadata, log } = this.#host
     const voters = survivor?.voters ?? (node.configuration.voters as readonly NodeId[])
-    const silent = voters.filter((id) => id !== self.id && !this.#host.canReach(id))
-    const needed = Math.floor(voters.length / 2) + 1 - (voters.length - silent.length)
-    const names = silent.map((id) => metadata.member(id)?.name ?? id)
-    const others = silent.filter((id) => this.#host.isOfOtherVersion(id)).map((id) => metadata.member(id)?.name ?? id)
+    const unreachable = voters.filter((id) => id !== self.id && !this.#host.canReach(id))
+    const needed = Math.floor(voters.length / 2) + 1 - (voters.length - unreachable.length)
+    const names = unreachable.map((id) => metadata.member(id)?.name ?? id)
+    const others = unreachable
+      .filter((id) => this.#host.isOfOtherVersion(id))
+      .map((id) => metadata.member(id)?.name ?? id)
     const help = others.length > 0 ? sameVersionText(others) : quorumLossAdviceText(names, needed, survivor?.name)
     const text = needed > 0 ? help : undefined
     if (text !== undefined && text !== this.#text)

@@ -5,7 +5,7 @@ import { FailureDetector } from './failure-detector.ts'
 const hare = 'hare' as NodeId
 
 function watching(): FailureDetector {
-  const detector = new FailureDetector({ silentMsMax: 100 })
+  const detector = new FailureDetector({ timeoutMs: 100 })
   detector.step({ kind: 'watch', node: hare }, 0)
   return detector
 }

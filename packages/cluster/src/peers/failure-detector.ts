@@ -27,12 +27,12 @@ type Peer = {
 }
 
 export class FailureDetector {
-  readonly #silentMsMax: number
+  readonly #timeoutMs: number
   readonly #peers = new Map<NodeId, Peer>()
   #tickAtMs: number | undefined = undefined
 
-  constructor(options: { silentMsMax: number }) {
-    this.#silentMsMax = options.silentMsMax
+  constructor(options: { timeoutMs: number }) {
+    this.#timeoutMs = options.timeoutMs
   }
 
   step(input: PeerInput, nowMs: number): readonly PeerEffect[] {
@@ -122,14 +122,14 @@ export class FailureDetector {
     // waiting in the sockets.
     const sleptMs = this.#tickAtMs === undefined ? 0 : nowMs - this.#tickAtMs
     this.#tickAtMs = nowMs
-    if (sleptMs > this.#silentMsMax / 2) {
+    if (sleptMs > this.#timeoutMs / 2) {
       for (const peer of this.#peers.values()) peer.lastHeartbeatMs = Math.min(nowMs, peer.lastHeartbeatMs + sleptMs)
       return []
     }
     const effects: PeerEffect[] = []
     for (const [node, peer] of this.#peers) {
       const silentMs = nowMs - peer.lastHeartbeatMs
-      if (peer.state === 'suspected' || silentMs <= this.#silentMsMax) continue
+      if (peer.state === 'suspected' || silentMs <= this.#timeoutMs) continue
       peer.state = 'suspected'
       effects.push({ kind: 'peerSuspected', node, silentMs })
     }

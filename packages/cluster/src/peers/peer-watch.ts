@@ -67,7 +67,7 @@ export class PeerWatch {
     const { self, contacts, lanes, clock, timers, heartbeatMs } = options
     this.#options = options
     this.#book = new PeerBook(self.id, contacts)
-    this.detector = new FailureDetector({ silentMsMax: heartbeatMs * MISSED_HEARTBEATS_MAX })
+    this.detector = new FailureDetector({ timeoutMs: heartbeatMs * MISSED_HEARTBEATS_MAX })
     const isConnected = (node: NodeId) => this.#book.isConnected(node)
     this.requests = new PeerRequests({ self: self.id, lanes, clock, timers, isConnected })
   }

@@ -83,15 +83,15 @@ export class ByteWriter {
    * properties may contain such text, so an assertion here could be triggered by a client.
    */
   shortstr(text: string): void {
-    let kept = text
+    let truncated = text
     let bytes = Buffer.byteLength(text)
     if (bytes > SHORTSTR_BYTES_MAX) {
-      kept = cutText(text, SHORTSTR_BYTES_MAX)
-      bytes = Buffer.byteLength(kept)
+      truncated = cutText(text, SHORTSTR_BYTES_MAX)
+      bytes = Buffer.byteLength(truncated)
     }
     const at = this.reserve(1 + bytes)
     this.buffer[at] = bytes
-    writeText(this.buffer, at + 1, kept, bytes)
+    writeText(this.buffer, at + 1, truncated, bytes)
   }
 
   longstr(text: string): void {

@@ -15,7 +15,7 @@ import { PropertyScan } from './property-scan.ts'
 
 const NO_BYTES = Buffer.alloc(0)
 const FIRST_BYTES = 16384 // The announced size is not trusted: beyond this, the buffer grows as data arrives.
-const KEPT_BYTES_MAX = 1048576 // A buffer larger than this is not kept for the next message.
+const CACHED_BYTES_MAX = 1048576 // A buffer larger than this is not kept for the next message.
 const BASIC_PUBLISH_METHOD = 40
 /** A larger content has a page of its own in the message log, which can be the buffer that it was assembled in. */
 const OWN_BUFFER_BYTES_MAX = 65536
@@ -65,7 +65,7 @@ export class ContentAssembler {
 
   /** Copies exchange, routing key and publish bits: `source` from `exchangeOffset` to `bitsOffset` inclusive. */
   begin(source: Buffer, exchangeOffset: number, bitsOffset: number): void {
-    if (this.buffer.length > KEPT_BYTES_MAX) this.buffer = NO_BYTES
+    if (this.buffer.length > CACHED_BYTES_MAX) this.buffer = NO_BYTES
     this.length = 0
     this.#totalBytes = 0
     this.#receivedBytes = 0

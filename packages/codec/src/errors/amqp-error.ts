@@ -3,7 +3,7 @@ import { cutText } from '../bytes/byte-writer.ts'
 import { type ErrorScope, type ReplyCode, replyName, replyScope } from './reply-code.ts'
 
 const REPLY_TEXT_BYTES_MAX = 255 // A short string.
-const REPLY_TEXT_BYTES_KEPT = 252 // RabbitMQ keeps this many and appends three dots.
+const TRUNCATED_REPLY_TEXT_BYTES = 252 // RabbitMQ keeps this many and appends three dots.
 
 interface AmqpErrorOptions {
   /** Defaults to the scope that the protocol defines for the code. */
@@ -58,5 +58,5 @@ export class AmqpError extends Error {
 export function replyText(code: ReplyCode, explanation?: string): string {
   const text = explanation === undefined ? replyName(code) : `${replyName(code)} - ${explanation}`
   if (Buffer.byteLength(text) <= REPLY_TEXT_BYTES_MAX) return text
-  return `${cutText(text, REPLY_TEXT_BYTES_KEPT)}...`
+  return `${cutText(text, TRUNCATED_REPLY_TEXT_BYTES)}...`
 }

@@ -136,9 +136,9 @@ async function listConsumers(context: AppContext): Promise<Listed> {
 }
 
 function only(row: Row, columns: readonly string[]): Row {
-  const kept: Record<string, Json> = {}
-  for (const column of columns) kept[column] = row[column] ?? null
-  return kept
+  const selected: Record<string, Json> = {}
+  for (const column of columns) selected[column] = row[column] ?? null
+  return selected
 }
 
 const EXCHANGE_COLUMNS: Columns<ExchangeRecord> = {

@@ -117,7 +117,7 @@ export function clusterStatusText(facts: Facts, style: TextStyle): string {
         'Network Partitions',
         orNone(partitions(facts).map(([node, others]) => `Node ${node} cannot communicate with ${others.join(', ')}`)),
       ],
-      ...keptAside(facts),
+      ...salvageSection(facts),
       ...failureDomainSection(facts),
       ['Listeners', listenerLines(facts)],
       ['Feature flags', featureFlagLines(facts)],
@@ -143,9 +143,9 @@ export function clusterStatusTerm(facts: Facts): string {
 }
 
 /** RabbitMQ does not have this section. It is shown only if messages were saved after a partition. */
-function keptAside(facts: Facts): (readonly [string, readonly string[]])[] {
-  const lines = byNode(facts, 'kept_aside').flatMap(([node, kept]) =>
-    (Array.isArray(kept) ? kept : []).filter(isFacts).map((each) => {
+function salvageSection(facts: Facts): (readonly [string, readonly string[]])[] {
+  const lines = byNode(facts, 'kept_aside').flatMap(([node, reports]) =>
+    (Array.isArray(reports) ? reports : []).filter(isFacts).map((each) => {
       const [vhost, queue, file] = ['vhost', 'queue', 'file'].map((name) => factText(each, name))
       const [messages, state, reason] = ['messages', 'state', 'reason'].map((name) => factText(each, name))
       const why = reason === '' ? state : `${state} (${reason})`

@@ -83,8 +83,8 @@ function changeOf({ spec, options, arguments: names }: Invocation, { plugins, is
     names.includes(plugin.name) || (options['all'] === true && (isRunning || plugin !== EVENT_EXCHANGE_PLUGIN))
   const selected = OPTIONAL_PLUGINS.filter(isSelected).map(({ name }) => name)
   if (spec.name === 'disable') return { enable: [], disable: [...new Set([...selected, ...withDependents(selected)])] }
-  const kept = withDependencies(selected)
-  const others = PROTOCOL_PLUGINS.filter((plugin) => plugins.includes(plugin) && !kept.includes(plugin.name))
+  const required = withDependencies(selected)
+  const others = PROTOCOL_PLUGINS.filter((plugin) => plugins.includes(plugin) && !required.includes(plugin.name))
   return { enable: selected, disable: spec.name === 'set' ? others.map(({ name }) => name) : [] }
 }
 

@@ -176,13 +176,13 @@ export function parseInput<Value>(schema: z.ZodType<Value>, value: unknown, path
 }
 
 function checkQuery(query: URLSearchParams, shape: QueryShape): void {
-  const seen = new Set<string>()
+  const visited = new Set<string>()
   for (const [name, value] of query) {
     const key = Object.hasOwn(shape, name) ? name : `${name.slice(0, name.indexOf('.') + 1)}*`
     const schema = shape[key]
     if (schema === undefined) throw badRequest(`unknown query parameter ${quoted([name])}`)
-    if (seen.has(name)) throw badRequest(`query parameter ${quoted([name])} is given more than once`)
-    seen.add(name)
+    if (visited.has(name)) throw badRequest(`query parameter ${quoted([name])} is given more than once`)
+    visited.add(name)
     const issue = schema.safeParse(value).error?.issues[0]
     if (issue !== undefined) throw badRequest(`invalid query parameter ${quoted([name])}: ${problemOf(issue)}`)
   }

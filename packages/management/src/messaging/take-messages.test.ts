@@ -5,7 +5,7 @@ import type { AppControl } from '@warren/operations'
 import { expect, test } from 'vitest'
 import { BrokerCluster } from '../../../amqp/test-support/broker-cluster.ts'
 import { HttpSession } from './http-session.ts'
-import { HeldBatch, takeMessages } from './take-messages.ts'
+import { takeMessages, UnackedBatch } from './take-messages.ts'
 
 const COUNT = 1_000
 
@@ -48,7 +48,7 @@ test('a batch that holds a message group cannot be settled once its node has los
   const taken = takeMessages(session, { queue: 'q', count: 1, waitMs: 0, isAutoDelete: () => false, gone })
   await nextTurn()
   await cluster.quiet()
-  const batch = new HeldBatch('guest', session, await taken)
+  const batch = new UnackedBatch('guest', session, await taken)
 
   cluster.network.break('a', 'c')
   await cluster.pass(16_000)

@@ -121,7 +121,7 @@ function read(tag: number, redelivered: boolean, source: Buffer, start: number, 
   }
 }
 
-export class HeldBatch implements TakenBatch {
+export class UnackedBatch implements TakenBatch {
   readonly user: string
   readonly #session: HttpSession
   readonly #left: Set<number>

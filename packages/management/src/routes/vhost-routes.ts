@@ -61,10 +61,10 @@ export const VHOST_ROUTES: Resources = {
 
 /** With the monitoring tag, all vhosts are listed, including those without permissions (RabbitMQ). */
 async function listVhosts(call: Call): Promise<Items> {
-  const seen = hasTag(call.caller, 'monitoring')
+  const visible = hasTag(call.caller, 'monitoring')
     ? [...call.app.metadata.vhosts()].map(({ name }) => name)
     : vhostsOf(call)
-  return vhostsJson(call, seen)
+  return vhostsJson(call, visible)
 }
 
 async function showVhost(call: Call): Promise<Reply> {

@@ -128,20 +128,20 @@ function hasSameValues(sample: Sample, other: Sample | undefined): boolean {
 
 /** Drops expired samples, and old ones whose neighbours are within one step. One expired sample stays to interpolate from. */
 function thin({ samples, retentionMs }: Subject, nowMs: number): void {
-  let kept = 0
+  let retainedCount = 0
   for (let index = 0; index < samples.length - 1; index += 1) {
     const [sample, next] = [samples[index] as Sample, samples[index + 1] as Sample] // Within bounds.
     const ageMs = nowMs - sample[0]
     if (ageMs <= RECENT_MS) {
-      samples.splice(kept, index - kept)
+      samples.splice(retainedCount, index - retainedCount)
       return
     }
-    const gapMs = kept === 0 ? Number.POSITIVE_INFINITY : next[0] - (samples[kept - 1] as Sample)[0]
+    const gapMs = retainedCount === 0 ? Number.POSITIVE_INFINITY : next[0] - (samples[retainedCount - 1] as Sample)[0]
     if (nowMs - next[0] > retentionMs || gapMs <= (ageMs > HOUR_MS ? DAY_STEP_MS : HOUR_STEP_MS)) continue
-    samples[kept] = sample
-    kept += 1
+    samples[retainedCount] = sample
+    retainedCount += 1
   }
-  samples.splice(kept, samples.length - 1 - kept)
+  samples.splice(retainedCount, samples.length - 1 - retainedCount)
 }
 
 interface GrowthFacts {

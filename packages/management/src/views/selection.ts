@@ -91,8 +91,10 @@ export function isWanted(query: URLSearchParams, fields: RegExp): boolean {
 
 function columnsOf(paths: readonly (readonly string[])[]): Columns {
   const inner = grouped(paths, ([name]) => name ?? '')
-  const rests = [...inner].map(([name, own]) => [name, own.map((path) => path.slice(1))] as const)
-  return new Map(rests.map(([name, own]) => [name, own.some((rest) => rest.length === 0) ? undefined : columnsOf(own)]))
+  const subpaths = [...inner].map(([name, own]) => [name, own.map((path) => path.slice(1))] as const)
+  return new Map(
+    subpaths.map(([name, own]) => [name, own.some((rest) => rest.length === 0) ? undefined : columnsOf(own)]),
+  )
 }
 
 /** `b.c` gives an empty `b` if there is no `c`. */
@@ -101,8 +103,8 @@ function picked(value: Json | undefined, columns: Columns | undefined): Json | u
   if (Array.isArray(value)) return (value as readonly Json[]).map((one) => picked(one, columns) ?? {})
   if (!isObject(value)) return undefined
   const own = [...columns].filter(([name]) => Object.hasOwn(value, name))
-  const kept = own.map(([name, inner]) => [name, picked(value[name], inner)] as const)
-  return Object.fromEntries(kept.filter((entry): entry is [string, Json] => entry[1] !== undefined))
+  const selected = own.map(([name, inner]) => [name, picked(value[name], inner)] as const)
+  return Object.fromEntries(selected.filter((entry): entry is [string, Json] => entry[1] !== undefined))
 }
 
 /** Erlang's term order, applied to JSON: absent values, numbers, atoms, objects, arrays, strings. */

@@ -65,9 +65,9 @@ function returnedQueue(queue: JsonObject, version: string, differences: Differen
     const { vhost, name } = queue
     differences.push({ kind: 'queue', vhost: String(vhost), name: String(name), isLeftOut: false, means })
   }
-  const kept = Object.fromEntries(given.filter((entry) => !isRefused(entry)))
+  const accepted = Object.fromEntries(given.filter((entry) => !isRefused(entry)))
   // Without a type the queue would get the default type of its vhost or node on RabbitMQ.
-  return { ...queue, arguments: isRelease4(version) ? { ...kept, 'x-queue-type': typeOf(queue) } : kept }
+  return { ...queue, arguments: isRelease4(version) ? { ...accepted, 'x-queue-type': typeOf(queue) } : accepted }
 }
 
 /** Features that the queue has on Warren, by argument or policy, and that this RabbitMQ lacks. */

@@ -139,13 +139,13 @@ async function seek(place: Place, record: QueueRecord, samples: CarriedSum['samp
   const answer = await search(place, record, { samples, isThorough: false })
   if (answer === null) return NOTHING
   const left = samples.filter((_sample, index) => answer[index] !== true)
-  const seen = { sought: samples.length, found: samples.length - left.length, missing: 0 }
-  if (left.length === 0 || !(await isUntouched(place, record))) return seen
+  const counts = { sought: samples.length, found: samples.length - left.length, missing: 0 }
+  if (left.length === 0 || !(await isUntouched(place, record))) return counts
   const again = await search(place, record, { samples: left, isThorough: true })
   // A client may have started consuming meanwhile.
-  if (again === null || !(await isUntouched(place, record))) return seen
+  if (again === null || !(await isUntouched(place, record))) return counts
   const late = again.filter((isThere) => isThere === true).length
-  return { ...seen, found: seen.found + late, missing: again.filter((isThere) => isThere === false).length }
+  return { ...counts, found: counts.found + late, missing: again.filter((isThere) => isThere === false).length }
 }
 
 /** Whether the queue holds exactly the messages published since its leader opened it, with none delivered. */

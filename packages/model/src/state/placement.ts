@@ -107,8 +107,8 @@ export function placeGroup(state: MetadataState, queue: QueueRecord, index: numb
   if (isDown && !state.featureFlags.has(PORTABLE_QUEUE_CHANGES.name)) return queue
   const count = Math.max(Math.max(mirroring.size, mirroring.target) - 1, isDown ? queue.mirrors.length : 0) // P1
   const settled = withoutMove(queue)
-  const kept = isDown ? grownGroup(state, settled, count + 1) : exactly(state, settled, count)
-  return withMirrors(settled, fillWithAnyMember(state, settled, kept, count), index)
+  const remaining = isDown ? grownGroup(state, settled, count + 1) : exactly(state, settled, count)
+  return withMirrors(settled, fillWithAnyMember(state, settled, remaining, count), index)
 }
 
 /** Removes all mirrors, unless the queue is down (P1). */
@@ -181,12 +181,12 @@ function mirrorsOf(state: MetadataState, queue: QueueRecord, places: MirrorPlace
   const moving = queue.move === undefined ? 0 : 1
   if (places.mode === 'exactly') return exactly(state, queue, places.count - 1 + moving)
   if (places.mode === 'group') return grownGroup(state, queue, places.target)
-  const kept = queue.mirrors.filter((node) => isWanted(state, node, places))
+  const remaining = queue.mirrors.filter((node) => isWanted(state, node, places))
   for (const id of state.members.keys()) {
-    if (id === queue.leader || kept.includes(id)) continue
-    if (state.takesReplicas(id) && isWanted(state, id, places)) kept.push(id)
+    if (id === queue.leader || remaining.includes(id)) continue
+    if (state.takesReplicas(id) && isWanted(state, id, places)) remaining.push(id)
   }
-  return kept
+  return remaining
 }
 
 /** P2, P3, P9 */
@@ -194,11 +194,11 @@ function exactly(state: MetadataState, queue: QueueRecord, count: number): reado
   const up = queue.mirrors.filter((node) => state.isRunning(node))
   const inSync = up.filter((node) => queue.syncSet.includes(node))
   const lagging = up.filter((node) => !queue.syncSet.includes(node))
-  const kept = up.length <= count ? up : fill(state, queue, fill(state, queue, [], inSync, count), lagging, count)
-  const running = kept.length < count ? fill(state, queue, kept, freeNodes(state, queue), count) : kept
+  const remaining = up.length <= count ? up : fill(state, queue, fill(state, queue, [], inSync, count), lagging, count)
+  const running = remaining.length < count ? fill(state, queue, remaining, freeNodes(state, queue), count) : remaining
   const down = queue.mirrors.filter((node) => !up.includes(node) && state.members.has(node))
   const chosen = fill(state, queue, running, down, count)
-  return [...queue.mirrors.filter((node) => chosen.includes(node)), ...running.slice(kept.length)]
+  return [...queue.mirrors.filter((node) => chosen.includes(node)), ...running.slice(remaining.length)]
 }
 
 /** P8 */
@@ -209,8 +209,8 @@ function newGroup(state: MetadataState, queue: QueueRecord, { size, target }: Qu
 
 /** Returns the mirrors of a group that has grown to `target` replicas, as far as nodes are free. */
 export function grownGroup(state: MetadataState, queue: QueueRecord, target: number): readonly NodeId[] {
-  const kept = queue.mirrors.filter((node) => state.members.has(node))
-  return kept.length + 1 >= target ? kept : fill(state, queue, kept, freeNodes(state, queue), target - 1)
+  const remaining = queue.mirrors.filter((node) => state.members.has(node))
+  return remaining.length + 1 >= target ? remaining : fill(state, queue, remaining, freeNodes(state, queue), target - 1)
 }
 
 /** Extends `mirrors` to `count` with the best spread candidates (P9). A replica that is moving away does not count. */

@@ -79,8 +79,8 @@ export class MetadataState {
   /** See `Metadata.apart`. */
   apart(): readonly NodeId[] {
     const { apart = [] } = this.lineages.at(-1) ?? {}
-    const isAway = apart.filter(({ node, incarnation }) => this.members.get(node)?.incarnation === incarnation)
-    return isAway.map(({ node }) => node)
+    const stillApart = apart.filter(({ node, incarnation }) => this.members.get(node)?.incarnation === incarnation)
+    return stillApart.map(({ node }) => node)
   }
 
   exchange(vhost: VhostName, name: ExchangeName): ExchangeRecord | undefined {

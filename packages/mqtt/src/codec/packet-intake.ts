@@ -33,7 +33,7 @@ export class PacketIntake {
     this.packetBytesMax = packetBytesMax
   }
 
-  get isHeld(): boolean {
+  get isPaused(): boolean {
     return this.#holds > 0
   }
 
@@ -121,12 +121,12 @@ export class PacketIntake {
     const old = this.#pending
     let pending = old
     if (pending === undefined || this.#end + end - start > pending.length) {
-      const keptBytes = this.pendingBytes
-      pending = Buffer.allocUnsafe(keptBytes * 2 + end - start)
+      const remainingBytes = this.pendingBytes
+      pending = Buffer.allocUnsafe(remainingBytes * 2 + end - start)
       old?.copy(pending, 0, this.#start, this.#end)
       this.#pending = pending
       this.#start = 0
-      this.#end = keptBytes
+      this.#end = remainingBytes
     }
     this.#end += chunk.copy(pending, this.#end, start, end)
   }

@@ -113,7 +113,7 @@ class Connection implements ProtocolConnection, ConnectionSink, PacketHandler, C
     this.output.close()
     this.#connection.reading.releaseAll()
     const isServed = this.#state === 'opening' || this.#state === 'running'
-    if (isServed && this.#intake.isHeld && this.#session?.isBlocked !== true)
+    if (isServed && this.#intake.isPaused && this.#session?.isBlocked !== true)
       this.#endWithin(this.#broker.services.config.closeTimeoutMs)
     else this.#leave(error)
   }
@@ -190,7 +190,7 @@ class Connection implements ProtocolConnection, ConnectionSink, PacketHandler, C
 
   resumeInput(): void {
     this.#intake.resume()
-    if (this.#isTransportClosed && !this.#intake.isHeld) this.#leave(undefined)
+    if (this.#isTransportClosed && !this.#intake.isPaused) this.#leave(undefined)
   }
 
   blocked(): void {
@@ -198,13 +198,13 @@ class Connection implements ProtocolConnection, ConnectionSink, PacketHandler, C
   }
 
   tick(nowMs: number, stallMs: number): boolean {
-    const isReadingHeld = this.#connection.reading.isHeld
+    const isReadingPaused = this.#connection.reading.isPaused
     const outcome = this.#liveness.check({
       nowMs,
       stallMs,
       hasReceived: this.#hasReceived,
       hasSent: true,
-      isReadingHeld,
+      isReadingPaused,
     })
     this.#hasReceived = false
     if (outcome === 'peerDead')

@@ -183,9 +183,9 @@ export const findHolders = defineAction({
   run({ app }, { uid, indexes }) {
     const wanted = new Set(indexes)
     const found: [index: number, MessageHolder][] = []
-    app.clients.forEachUnacked(uid, ({ index, channelName, consumerTag, user, heldMs }) => {
+    app.clients.forEachUnacked(uid, ({ index, channelName, consumerTag, user, unackedMs }) => {
       if (wanted.has(index))
-        found.push([index, { channel: channelName, consumer_tag: consumerTag, user, held_ms: Math.round(heldMs) }])
+        found.push([index, { channel: channelName, consumer_tag: consumerTag, user, held_ms: Math.round(unackedMs) }])
     })
     return ok(found)
   },

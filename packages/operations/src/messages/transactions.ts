@@ -118,7 +118,7 @@ export const decideOnLeader = defineQueueAction({
   runsOn: 'queueLeader',
   async run({ app }, { id, outcome }, uid): Promise<Outcome<string | null>> {
     const transactions = loaded(app, uid)
-    if (transactions === undefined || isBelowMinimum(transactions.held.queue.record)) return unavailable(NOT_READY)
+    if (transactions === undefined || isBelowMinimum(transactions.stored.queue.record)) return unavailable(NOT_READY)
     const { table } = transactions
     if (table.judge({ id, outcome }) === 'refused') return ok(table.decisions.get(id)?.outcome ?? null)
     const isConfirmed = await inTime<boolean>(transactions, (done) => transactions.decide(id, outcome, done))
@@ -160,7 +160,7 @@ function readMessages(
 ): Promise<readonly MessageView[] | undefined> {
   const items: MessageView[] = []
   return inTime(transactions, (done) =>
-    transactions.held.readEach(
+    transactions.stored.readEach(
       indexes,
       (index) => index,
       (_index, message) => {
@@ -174,11 +174,11 @@ function readMessages(
 
 /** Undefined if `start` has no result in time. */
 function inTime<Value>(
-  { held }: ExchangeTransactions,
+  { stored }: ExchangeTransactions,
   start: (done: (value: Value) => void) => void,
 ): Promise<Value | undefined> {
   return new Promise((resolve) => {
-    const timer = held.dependencies.timers.after(WAIT_MS_MAX, () => resolve(undefined))
+    const timer = stored.dependencies.timers.after(WAIT_MS_MAX, () => resolve(undefined))
     start((value) => {
       timer.cancel()
       resolve(value)

@@ -19,19 +19,19 @@ export type Holder = MessageHolder & { readonly messages: number }
 
 /** This node's consumers, those with the most messages first. O(unacknowledged messages). */
 function localHolders(app: AppControl, uid: QueueUid): readonly Holder[] {
-  const held = new Map<string, { -readonly [Field in keyof Holder]: Holder[Field] }>()
+  const byConsumer = new Map<string, { -readonly [Field in keyof Holder]: Holder[Field] }>()
   let last: { -readonly [Field in keyof Holder]: Holder[Field] } | undefined
-  app.clients.forEachUnacked(uid, ({ channelName, consumerTag, user, heldMs }) => {
+  app.clients.forEachUnacked(uid, ({ channelName, consumerTag, user, unackedMs }) => {
     // Deliveries are reported channel by channel, and most channels have one consumer.
     if (last?.channel !== channelName || last.consumer_tag !== consumerTag) {
       const key = JSON.stringify([channelName, consumerTag])
-      last = held.get(key) ?? { channel: channelName, consumer_tag: consumerTag, user, messages: 0, held_ms: 0 }
-      held.set(key, last)
+      last = byConsumer.get(key) ?? { channel: channelName, consumer_tag: consumerTag, user, messages: 0, held_ms: 0 }
+      byConsumer.set(key, last)
     }
     last.messages += 1
-    last.held_ms = Math.max(last.held_ms, Math.round(heldMs))
+    last.held_ms = Math.max(last.held_ms, Math.round(unackedMs))
   })
-  return mostFirst([...held.values()]).slice(0, HOLDERS_MAX)
+  return mostFirst([...byConsumer.values()]).slice(0, HOLDERS_MAX)
 }
 
 export const heldByConsumer = defineAction({

@@ -16,8 +16,8 @@ export const deleteQueue = defineQueueAction({
   runsOn: 'thisNode',
   async run({ app }, options, queue) {
     if (isHoldingQueue(queue.name)) {
-      const held = isTransactionQueue(queue.name) ? 'transactions' : 'scheduled messages'
-      return refusal('rejected', `This queue holds the ${held} of an exchange, and is deleted with that exchange`)
+      const contents = isTransactionQueue(queue.name) ? 'transactions' : 'scheduled messages'
+      return refusal('rejected', `This queue holds the ${contents} of an exchange, and is deleted with that exchange`)
     }
     const outcome = await app.deleteQueue(queue, options)
     return outcome.ok ? outcome : queueRefusal(app, queue, outcome.error)

@@ -34,10 +34,10 @@ export class Histogram {
   /** The smallest recorded value, to the precision of its bucket, that at least `percent` of all do not exceed. */
   percentileUs(percent: number): number {
     const rank = Math.max(1, Math.ceil((percent / 100) * this.#count))
-    let seen = 0
+    let cumulative = 0
     for (let bucket = 0; bucket < BUCKETS; bucket += 1) {
-      seen += this.#counts[bucket] as number // Within bounds.
-      if (seen >= rank) return Math.min(upperEdge(bucket), this.#max)
+      cumulative += this.#counts[bucket] as number // Within bounds.
+      if (cumulative >= rank) return Math.min(upperEdge(bucket), this.#max)
     }
     return 0
   }

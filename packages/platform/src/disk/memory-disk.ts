@@ -64,9 +64,9 @@ export class MemoryDisk implements Disk {
   }
 
   /** Removes all subdirectories, and all files except the named ones. */
-  clear(kept: readonly string[] = []): void {
+  clear(preserved: readonly string[] = []): void {
     this.#directories.clear()
-    for (const name of this.#files.keys()) if (!kept.includes(name)) this.#files.delete(name)
+    for (const name of this.#files.keys()) if (!preserved.includes(name)) this.#files.delete(name)
   }
 
   async listDirectories(): Promise<readonly string[]> {

@@ -202,10 +202,10 @@ class RecentLines {
 
   /** `line` includes its line break. */
   add(line: string): void {
-    const kept = line.trimEnd().slice(0, LENGTH_MAX)
-    this.#lines[this.#at] = kept
+    const truncated = line.trimEnd().slice(0, LENGTH_MAX)
+    this.#lines[this.#at] = truncated
     this.#at = (this.#at + 1) % LINES_MAX
-    for (const listener of this.#listeners) listener(kept)
+    for (const listener of this.#listeners) listener(truncated)
   }
 
   /** The most recent lines, oldest first. */

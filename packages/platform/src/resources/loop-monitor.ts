@@ -13,7 +13,7 @@ import type { Log } from '@warren/kernel'
  */
 const PERIOD_MS = { busy: 10, idle: 20 }
 const SECOND_MS = 1000
-const SECONDS_KEPT = 60
+const WINDOW_SECONDS = 60
 /** Stalls of this length are logged: no turn of a healthy node takes this long. */
 const STALL_MS = 100
 
@@ -53,7 +53,7 @@ export class LoopMonitor {
   /** Includes the current second. */
   read(): LoopDelays {
     this.#sample()
-    const seconds = [...this.#seconds, this.#longest].slice(-SECONDS_KEPT)
+    const seconds = [...this.#seconds, this.#longest].slice(-WINDOW_SECONDS)
     return {
       maxMsBySecond: seconds.map(({ delayMs }) => Math.round(delayMs)),
       maxCpuMsBySecond: seconds.map(({ cpuMs }) => Math.round(cpuMs)),
@@ -70,7 +70,7 @@ export class LoopMonitor {
     const longest = this.#longest
     this.#longest = NOTHING
     this.#seconds.push(longest)
-    if (this.#seconds.length > SECONDS_KEPT) this.#seconds.shift()
+    if (this.#seconds.length > WINDOW_SECONDS) this.#seconds.shift()
     const { delayMs, cpuMs } = longest
     if (delayMs < STALL_MS) return
     this.#log.warn('event loop stalled', { delayMs: Math.round(delayMs), cpuMs: Math.round(cpuMs) })

@@ -20,7 +20,7 @@ async function arrived(): Promise<readonly [client: Socket, accepted: Socket]> {
 /** Which of the two is called first. */
 function outcomeOf(accepted: Socket, timeoutMs: number): Promise<'spoken' | 'silent'> {
   return new Promise((done) => {
-    awaitHello(accepted, timeoutMs, { spoken: () => done('spoken'), silent: () => done('silent') })
+    awaitHello(accepted, timeoutMs, { onHello: () => done('spoken'), onClose: () => done('silent') })
   })
 }
 

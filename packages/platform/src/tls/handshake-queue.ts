@@ -6,21 +6,21 @@
 import type { Socket } from 'node:net'
 
 /**
- * Waits for the client's first bytes and leaves them unread. `silent` means that it disconnected or timed out without
+ * Waits for the client's first bytes and leaves them unread. `onClose` means that it disconnected or timed out without
  * sending any.
  */
 export function awaitHello(
   socket: Socket,
   timeoutMs: number,
-  { spoken, silent }: { readonly spoken: () => void; readonly silent: () => void },
+  { onHello, onClose }: { readonly onHello: () => void; readonly onClose: () => void },
 ): void {
   const expire = (): void => void socket.destroy()
-  socket.once('close', silent)
+  socket.once('close', onClose)
   socket.once('data', (chunk: Buffer) => {
-    socket.off('close', silent).off('timeout', expire).setTimeout(0)
+    socket.off('close', onClose).off('timeout', expire).setTimeout(0)
     socket.pause()
     socket.unshift(chunk)
-    spoken()
+    onHello()
   })
   socket.once('timeout', expire).setTimeout(timeoutMs)
   socket.resume()

@@ -13,10 +13,10 @@ export function systemAuthorities(): readonly string[] {
 
 /** The number of CAs between a peer's certificate and the trusted root: what the `depth` option limits. */
 export function intermediateCount(certificate: DetailedPeerCertificate): number {
-  const seen = new Set<string>()
+  const visited = new Set<string>()
   // A root is its own issuer.
-  for (let each = certificate; each !== undefined && !seen.has(each.fingerprint256); each = each.issuerCertificate) {
-    seen.add(each.fingerprint256)
+  for (let each = certificate; each !== undefined && !visited.has(each.fingerprint256); each = each.issuerCertificate) {
+    visited.add(each.fingerprint256)
   }
-  return Math.max(0, seen.size - 2)
+  return Math.max(0, visited.size - 2)
 }

@@ -19,7 +19,7 @@ const WAKES_MAX = 4096
 interface Dependencies {
   readonly ready: ReadyOrder
   readonly endings: Endings
-  readonly held: StoredMessages
+  readonly stored: StoredMessages
   readonly groups: GroupOrder | undefined
   readonly returns: Returns
 }
@@ -67,7 +67,7 @@ export class DelayedMessages {
   add(index: number, from: ReturnableMessages, untilMs: number, group: number): void {
     if (this.#tables === undefined) {
       this.#tables = new DelayTables()
-      this.#dependencies.held.include(this, this.#tables.messages.table)
+      this.#dependencies.stored.include(this, this.#tables.messages.table)
     }
     const { table, takenPriority, takenDeadlineMs } = from
     const meta = (table.takenMeta | MESSAGE_REDELIVERED) >>> 0

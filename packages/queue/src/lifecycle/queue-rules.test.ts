@@ -178,14 +178,14 @@ test('what is to be dead-lettered is held until its letter is safe', () => {
   publish(3)
   machine.get(0)
   settle(1, 'discard')
-  expect([machine.readyCount, machine.unackedCount, machine.held.has(1 as LogIndex)]).toEqual([2, 0, true])
+  expect([machine.readyCount, machine.unackedCount, machine.stored.has(1 as LogIndex)]).toEqual([2, 0, true])
   const { endings } = machine
   expect([endings.next(), endings.nextIndex, endings.nextEnding, endings.next()]).toEqual([true, 1, 'rejected', false])
   endings.again(1 as LogIndex, 'rejected', endings.nextTurn)
   expect([endings.next(), endings.nextIndex]).toEqual([true, 1])
   endings.leave(1 as LogIndex, 'rejected')
   machine.purge()
-  expect([log, machine.held.first()]).toEqual([['1 rejected', '2 purged', '3 purged'], undefined])
+  expect([log, machine.stored.first()]).toEqual([['1 rejected', '2 purged', '3 purged'], undefined])
 })
 
 test('what comes back rests longer each time, and those behind it do not wait', () => {
@@ -217,7 +217,7 @@ test('only what has failed rests, or only what was given back, where the rule sa
     settle(1, 'requeue')
     settle(2, 'release')
     expect([type, machine.delayed.size]).toEqual([type, 1])
-    expect(machine.held.peek((type === 'failed' ? 1 : 2) as LogIndex)).toMatchObject({
+    expect(machine.stored.peek((type === 'failed' ? 1 : 2) as LogIndex)).toMatchObject({
       state: 'delayed',
       delayedUntilMs: 100,
     })

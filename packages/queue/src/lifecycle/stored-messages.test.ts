@@ -22,14 +22,14 @@ function machineWith(count: number, priorityMax?: number): QueueMachine<Consumer
 test.each([undefined, 2])(
   'a look from anywhere, up or down, finds what a walk finds (priorities up to %s)',
   (priorityMax) => {
-    const { held } = machineWith(20_000, priorityMax)
+    const { stored } = machineWith(20_000, priorityMax)
     const all: number[] = []
-    held.forEachMessage((index) => all.push(index))
+    stored.forEachMessage((index) => all.push(index))
     for (const from of [0, 1, 5, 4095, 4096, 4097, 9_000, 19_999, 20_000, 30_000, Number.POSITIVE_INFINITY]) {
       for (const max of [1, 10, 500]) {
-        expect(held.near(from, false, max)).toEqual(all.filter((index) => index >= from).slice(0, max))
+        expect(stored.near(from, false, max)).toEqual(all.filter((index) => index >= from).slice(0, max))
         const below = all.filter((index) => index <= from)
-        expect(held.near(from, true, max)).toEqual(below.reverse().slice(0, max))
+        expect(stored.near(from, true, max)).toEqual(below.reverse().slice(0, max))
       }
     }
   },
@@ -40,7 +40,7 @@ test('a look tells where a message is, and changes nothing', () => {
   machine.enqueue(10 as Position, 1, 0)
   machine.enqueue(11 as Position, 1, 0)
   machine.get(0)
-  const peek = (index: number) => machine.held.peek(index as LogIndex)
+  const peek = (index: number) => machine.stored.peek(index as LogIndex)
   expect(peek(1)).toEqual({
     state: 'unacked',
     position: 10,

@@ -19,15 +19,15 @@ import type { ReturnableMessages } from './returnable-messages.ts'
 import type { UnloadedMessages } from './unloaded-messages.ts'
 
 /** `leaving`: ended and being dead-lettered. `delayed`: requeued and waiting for its retry delay. */
-type HeldState = 'ready' | 'unacked' | 'leaving' | 'delayed'
-const OTHER_STATES = ['unacked', 'leaving', 'delayed'] as const satisfies readonly HeldState[]
+type StoredState = 'ready' | 'unacked' | 'leaving' | 'delayed'
+const OTHER_STATES = ['unacked', 'leaving', 'delayed'] as const satisfies readonly StoredState[]
 
 const SCAN_BATCH_SIZE = 4096
 /** The messages that are loaded at a time in search of one. */
 const LOAD_AHEAD = 64
 
 export interface StoredMessage {
-  readonly state: HeldState
+  readonly state: StoredState
   readonly position: Position
   /** The flag with which the message was delivered, or will be. */
   readonly isRedelivered: boolean

@@ -139,7 +139,7 @@ export class MirrorProgress {
   }
 
   /** While draining, skips the oldest missing messages that have left the queue. Returns true when none remain. */
-  drain(isHeld: (index: number) => boolean): boolean {
+  drain(isStored: (index: number) => boolean): boolean {
     if (this.#phase !== 'draining') return false
     for (;;) {
       const [run, offset] = [this.#fillRun, this.#fillOffset]
@@ -148,7 +148,7 @@ export class MirrorProgress {
         this.#phase = 'filling'
         return true
       }
-      if (!isHeld(index)) continue
+      if (!isStored(index)) continue
       this.#fillRun = run
       this.#fillOffset = offset
       return false

@@ -223,11 +223,11 @@ function check(queue: GroupedQueue, groups: readonly number[], taken: ReadonlySe
   const seen = new Set<number>()
   for (let index = 1; index <= groups.length; index += 1) {
     const key = groups[index - 1] as number
-    const state = machine.held.peek(index as LogIndex)?.state
+    const state = machine.stored.peek(index as LogIndex)?.state
     if (state === undefined || state === 'leaving' || (key !== 0 && seen.has(key))) continue
     const isOut = [...held.keys(), ...taken].some((other) => groups[other - 1] === key)
     const isPaused = groups.some(
-      (other, at) => other === key && machine.held.peek((at + 1) as LogIndex)?.state === 'delayed',
+      (other, at) => other === key && machine.stored.peek((at + 1) as LogIndex)?.state === 'delayed',
     )
     if (state !== 'ready') continue
     seen.add(key)

@@ -59,7 +59,7 @@ export class Leadership {
     if (log.configurationIndex > log.commitIndex) return fail({ kind: 'changeInProgress' })
     const changed = changeConfiguration(log.configuration, change)
     if (!changed.ok) return changed
-    if (change.kind === 'promoteVoter' && change.isAway !== true) {
+    if (change.kind === 'promoteVoter' && change.isStopped !== true) {
       const entriesBehind = log.lastIndex - (this.replication.peers.get(change.peer)?.matchIndex ?? 0)
       if (entriesBehind > PROMOTION_GAP_MAX) return fail({ kind: 'learnerBehind', peer: change.peer, entriesBehind })
     }

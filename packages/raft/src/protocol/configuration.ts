@@ -12,8 +12,8 @@ export type Configuration = {
 /** A change affects one server, so the majorities of consecutive configurations overlap without a joint phase. */
 export type ConfigurationChange =
   | { readonly kind: 'addLearner'; readonly peer: PeerId }
-  /** `isAway` skips the catch-up check, for a stopped peer when the running voters remain a majority. */
-  | { readonly kind: 'promoteVoter'; readonly peer: PeerId; readonly isAway?: boolean }
+  /** `isStopped` skips the catch-up check, for a stopped peer when the running voters remain a majority. */
+  | { readonly kind: 'promoteVoter'; readonly peer: PeerId; readonly isStopped?: boolean }
   | { readonly kind: 'demoteVoter'; readonly peer: PeerId }
   | { readonly kind: 'remove'; readonly peer: PeerId }
 

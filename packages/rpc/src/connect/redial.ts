@@ -104,7 +104,7 @@ export class Redial {
   }
 
   /** Tries another address. The handshake verifies that the node there is the expected peer. */
-  async #lookElsewhere(): Promise<void> {
+  async #tryOtherAddress(): Promise<void> {
     const { elsewhere, dialOptions } = this.#options
     if (elsewhere === undefined || this.#search !== undefined) return
     const search: { dialing: Dialing | undefined } = { dialing: undefined }
@@ -177,7 +177,7 @@ export class Redial {
     if (this.#wrongNodes === 0 || this.#wrongNodes >= WRONG_NODE_ATTEMPTS) this.#logOnce(error)
     this.#options.listener.onFailed(reasonOf(error))
     this.#failures += 1
-    if (this.#failures >= FAILURES_BEFORE_SEARCH) void this.#lookElsewhere()
+    if (this.#failures >= FAILURES_BEFORE_SEARCH) void this.#tryOtherAddress()
     this.#again()
   }
 

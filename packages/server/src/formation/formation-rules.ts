@@ -45,13 +45,13 @@ export function nextStep(facts: FormationFacts): FormationStep {
   const first = [...peers.keys(), ...(isListed ? [self] : [])].sort()[0]
   if (first === undefined) return wait('peer discovery to return a node')
   if (first !== self) return wait(`${first}, the first configured peer, to form the cluster`)
-  const silent = [...peers].flatMap(([name, peer]) => (peer.kind === 'silent' ? [{ name, ...peer }] : []))
-  const unreadable = silent.filter((peer) => peer.responds)
+  const unreachable = [...peers].flatMap(([name, peer]) => (peer.kind === 'silent' ? [{ name, ...peer }] : []))
+  const unreadable = unreachable.filter((peer) => peer.responds)
   if (unreadable.length > 0) return wait(`peers with an incompatible cookie or protocol: ${namesOf(unreadable)}`)
-  const isSettled = silent.length === 0 && !(mayGrow && peers.size === 0)
-  if (isSettled || attempt >= retryLimit) return { kind: 'found', without: silent.map(({ name }) => name) }
-  if (silent.length === 0) return wait('peer discovery to return more nodes')
-  return wait(`unreachable peers, which may already have a cluster: ${namesOf(silent)}`)
+  const isSettled = unreachable.length === 0 && !(mayGrow && peers.size === 0)
+  if (isSettled || attempt >= retryLimit) return { kind: 'found', without: unreachable.map(({ name }) => name) }
+  if (unreachable.length === 0) return wait('peer discovery to return more nodes')
+  return wait(`unreachable peers, which may already have a cluster: ${namesOf(unreachable)}`)
 }
 
 function wait(text: string): FormationStep {

@@ -65,7 +65,7 @@ export async function probePeer({ cookie, tls, self }: ProbeOptions, peer: NodeN
     timeoutMs: PROBE_MS,
     onRow: () => undefined,
   })
-  if (!answer.ok) return silent(answer.error)
+  if (!answer.ok) return unreachable(answer.error)
   const facts = (answer.value ?? {}) as { readonly [name: string]: Json } // This command returns an object.
   if (facts['name'] !== name) {
     return { kind: 'silent', reason: `the port belongs to ${String(facts['name'])}`, responds: false }
@@ -74,7 +74,7 @@ export async function probePeer({ cookie, tls, self }: ProbeOptions, peer: NodeN
   return { kind: 'member', address: { host, clusterPort: port }, isRunning: facts['running'] === true }
 }
 
-function silent(failure: ControlFailure): PeerState {
+function unreachable(failure: ControlFailure): PeerState {
   switch (failure.kind) {
     case 'cookieMismatch':
       return { kind: 'silent', reason: 'cookie mismatch', responds: true }

@@ -40,7 +40,7 @@ export class SocketTransport implements Transport {
   #isPaused = false
   #readBytes = 0
   #isThrottled = false
-  #isHeld = false
+  #awaitsFence = false
   /** The bytes from `writeAll` that the socket has not sent yet. */
   #gatheredBytes = 0
   /** The calls that have passed the fence and wait, in order, until those bytes are sent. */
@@ -117,12 +117,12 @@ export class SocketTransport implements Transport {
 
   /** Stops reading until the fence opens. Chunks that are already in flight still arrive. */
   holdReading(): void {
-    this.#isHeld = true
+    this.#awaitsFence = true
     this.#socket.pause()
   }
 
   releaseReading(): void {
-    this.#isHeld = false
+    this.#awaitsFence = false
     this.#readAgain()
   }
 
@@ -144,7 +144,7 @@ export class SocketTransport implements Transport {
   }
 
   #readAgain(): void {
-    if (!this.#isPaused && !this.#isThrottled && !this.#isHeld && !this.#socket.destroyed) this.#socket.resume()
+    if (!this.#isPaused && !this.#isThrottled && !this.#awaitsFence && !this.#socket.destroyed) this.#socket.resume()
   }
 
   end(): void {

@@ -294,11 +294,11 @@ export class TcpListener {
       connection?.receive(chunk, bytes)
       return
     }
-    const held = Buffer.from(chunk.subarray(0, bytes)) // The shared buffer is filled again after this call.
+    const copy = Buffer.from(chunk.subarray(0, bytes)) // The shared buffer is filled again after this call.
     transport?.holdReading()
     const goOn = () => transport?.releaseReading()
     fence.waitWithInput(() => {
-      connection?.receive(held, held.length)
+      connection?.receive(copy, copy.length)
       goOn()
     }, goOn)
   }

@@ -59,11 +59,11 @@ export class TlsAcceptor {
       this.#handshakes.add(accepted)
       return
     }
-    const silent = (): void => {
+    const onClose = (): void => {
       const { peerHost, peerPort } = acceptedClient.endpoints
       this.#log.debug('connection closed before a byte was sent', { address: `${peerHost}:${peerPort}` })
     }
-    awaitHello(accepted, this.#handshakeMs, { spoken: () => this.#handshakes.add(accepted), silent })
+    awaitHello(accepted, this.#handshakeMs, { onHello: () => this.#handshakes.add(accepted), onClose })
   }
 
   /** Handshakes in progress still complete. */

@@ -9,7 +9,7 @@ import type { IdentityFiles } from '../membership/identity-store.ts'
 
 /** In the data directory. A detached node has no terminal to log to. */
 export const DETACHED_LOG_FILE = 'warren.log'
-const KEPT_FILES: readonly string[] = [IDENTITY_FILE, DETACHED_LOG_FILE, PLUGINS_FILE]
+const PRESERVED_FILES: readonly string[] = [IDENTITY_FILE, DETACHED_LOG_FILE, PLUGINS_FILE]
 
 /** Each removal is synced before it resolves, because the identity file then records it as done. */
 export function removals(
@@ -17,14 +17,14 @@ export function removals(
   disk: NodeDisk,
   pidFile?: string,
 ): Pick<IdentityFiles, 'wipe' | 'forgetRaft'> {
-  const isKept = (name: string): boolean =>
-    name.startsWith(LOCK_FILE) || KEPT_FILES.includes(name) || join(directory, name) === pidFile
+  const isPreserved = (name: string): boolean =>
+    name.startsWith(LOCK_FILE) || PRESERVED_FILES.includes(name) || join(directory, name) === pidFile
   const remove = async (names: readonly string[]): Promise<void> => {
     for (const name of names) await rm(join(directory, name), { recursive: true, force: true })
     await disk.syncDirectory()
   }
   return {
-    wipe: async () => remove((await readdir(directory)).filter((name) => !isKept(name))),
+    wipe: async () => remove((await readdir(directory)).filter((name) => !isPreserved(name))),
     forgetRaft: () => remove(['raft']),
   }
 }

@@ -19,14 +19,14 @@ test('the lock of the data directory is not overwritten when it is named as the 
   const lockFile = join(dataDirectory, LOCK_FILE)
   const holder = JSON.stringify({ pid: process.pid, token: 'token' })
   writeFileSync(lockFile, holder)
-  writePidFile(lockFile, { dataDirectory, isKept: true, log: SILENT_LOG })
+  writePidFile(lockFile, { dataDirectory, keepsFile: true, log: SILENT_LOG })
   expect(readFileSync(lockFile, 'utf8')).toBe(holder)
 })
 
 test('a PID file in the data directory survives a reset', async () => {
   const dataDirectory = temporaryDirectory()
   const pidFile = join(dataDirectory, 'rabbit.pid')
-  writePidFile(pidFile, { dataDirectory, isKept: true, log: SILENT_LOG })
+  writePidFile(pidFile, { dataDirectory, keepsFile: true, log: SILENT_LOG })
   writeFileSync(join(dataDirectory, 'data'), '')
   await removals(dataDirectory, await NodeDisk.open(dataDirectory, SILENT_LOG), pidFile).wipe()
   expect(readdirSync(dataDirectory)).toEqual(['rabbit.pid'])

@@ -7,12 +7,12 @@ import { errorWithAdvice } from '@warren/platform'
 
 interface PidFileOptions {
   readonly dataDirectory: string
-  readonly isKept: boolean
+  readonly keepsFile: boolean
   readonly log: Log
 }
 
 /** As in RabbitMQ, a file that cannot be written is a warning and does not stop the node. */
-export function writePidFile(path: string, { dataDirectory, isKept, log }: PidFileOptions): void {
+export function writePidFile(path: string, { dataDirectory, keepsFile, log }: PidFileOptions): void {
   const pid = String(process.pid)
   try {
     mkdirSync(dirname(path), { recursive: true })
@@ -23,7 +23,7 @@ export function writePidFile(path: string, { dataDirectory, isKept, log }: PidFi
     log.warn('PID file not written', { path, reason: errorWithAdvice(error) })
     return
   }
-  if (isKept) return
+  if (keepsFile) return
   process.once('exit', () => {
     try {
       // A successor may already have written its own process id.

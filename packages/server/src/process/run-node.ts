@@ -75,7 +75,7 @@ async function start(config: Config, log: Log, names: NodeNames, logControl: Log
   const tls = readTls(config, log)
   const lock = await takeDirectory(config)
   if (config.pidFile !== undefined)
-    writePidFile(config.pidFile, { dataDirectory: config.dataDirectory, isKept: config.keepsPidFile, log })
+    writePidFile(config.pidFile, { dataDirectory: config.dataDirectory, keepsFile: config.keepsPidFile, log })
   const disk = await NodeDisk.open(config.dataDirectory, log)
   await applyRename(config.dataDirectory, disk, config.nodeName, log)
   if (!config.isNodeNamed) await renameWithMachine(disk, config.nodeName, log)

@@ -57,7 +57,7 @@ export class Deliveries {
   /** The consumers' unacknowledged deliveries, which the global prefetch limits. */
   #consumed = 0
   /** A consumer was refused because of the global prefetch; the next settlement wakes all, whatever their queue. */
-  #isHeldBack = false
+  #isPrefetchBlocked = false
   /** The source that is woken first. It rotates, so that no queue is always last. */
   #firstWoken = 0
 
@@ -114,22 +114,22 @@ export class Deliveries {
 
   /** The unacknowledged indexes of that queue, by consumer tag. They are settled through `queue` from now on. */
   claim(queue: QueueHandle): ReadonlyMap<string, readonly LogIndex[]> {
-    const held = new Map<string, LogIndex[]>()
-    for (const source of this.heldSources()) {
+    const indexesByTag = new Map<string, LogIndex[]>()
+    for (const source of this.unackedSources()) {
       if (source.queue.record.uid !== queue.record.uid) continue
       source.queue = queue
       source.isMoved = false
-      held.set(source.consumer?.options.tag ?? '', [])
+      indexesByTag.set(source.consumer?.options.tag ?? '', [])
     }
-    if (held.size === 0) return held
+    if (indexesByTag.size === 0) return indexesByTag
     this.findUnacked((_tag, from, index, consumer) => {
-      if (from === queue) held.get(consumer?.options.tag ?? '')?.push(index)
+      if (from === queue) indexesByTag.get(consumer?.options.tag ?? '')?.push(index)
     })
-    return held
+    return indexesByTag
   }
 
   /** The sources that have unacknowledged deliveries. */
-  heldSources(): readonly DeliverySource[] {
+  unackedSources(): readonly DeliverySource[] {
     return this.#sources.filter((source): source is DeliverySource => source !== undefined && source.unacked > 0)
   }
 
@@ -152,7 +152,7 @@ export class Deliveries {
     if (options.prefetch > 0 && !options.noAck && consumer.unacked >= options.prefetch) return false
     // At the global limit even consumers without acknowledgements get nothing, although they do not count (RabbitMQ).
     if (this.#globalPrefetch > 0 && this.#consumed >= this.#globalPrefetch) {
-      this.#isHeldBack = true
+      this.#isPrefetchBlocked = true
       return false
     }
     return this.#output.hasCapacity()
@@ -232,7 +232,7 @@ export class Deliveries {
     }
     this.#settleAt(place, outcome)
     unacked.trim()
-    if (this.#isHeldBack) this.#wakeAll()
+    if (this.#isPrefetchBlocked) this.#wakeAll()
   }
 
   /** A stream's messages never change. */
@@ -289,7 +289,7 @@ export class Deliveries {
     this.#sources[unacked.sourceAt(place)]?.queue.deliverNow()
     this.#settleAt(unacked.find(last), outcome)
     unacked.trim()
-    if (this.#isHeldBack) this.#wakeAll()
+    if (this.#isPrefetchBlocked) this.#wakeAll()
   }
 
   #deliverPending(): void {
@@ -301,7 +301,7 @@ export class Deliveries {
       if (this.#unacked.sourceAt(place) >= 0) this.#settleAt(place, outcome)
     }
     this.#unacked.trim()
-    if (this.#isHeldBack) this.#wakeAll()
+    if (this.#isPrefetchBlocked) this.#wakeAll()
   }
 
   #settleAt(place: number, outcome: SettleOutcome): void {
@@ -323,13 +323,13 @@ export class Deliveries {
     if (consumer !== undefined) {
       consumer.unacked -= 1
       this.#consumed -= 1
-      if (!this.#isHeldBack) consumer.creditReturned()
+      if (!this.#isPrefetchBlocked) consumer.creditReturned()
     }
     if (source.isRetired && source.unacked === 0) this.#sources[slot] = undefined
   }
 
   #wakeAll(): void {
-    this.#isHeldBack = false
+    this.#isPrefetchBlocked = false
     const sources = this.#sources
     const { length } = sources
     if (length === 0) return

@@ -40,7 +40,7 @@ export class DeliveryTimeout {
   }
 
   /** The minimum age of the delivery; it may be up to a minute older. */
-  heldMs(tag: number, nowMs: number): number {
+  unackedMs(tag: number, nowMs: number): number {
     const note = this.#notes.find(({ lastTag }) => lastTag >= tag)
     return note === undefined ? 0 : nowMs - note.atMs
   }

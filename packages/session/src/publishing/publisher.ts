@@ -228,10 +228,16 @@ export class ChannelPublisher implements Publisher {
     this.#message.begin(message.source, message.start, message.end, isPersistent, bodyBytes, priority, ttlMs)
     if (message.hiddenKeys.length > 0) this.#message.hideKeys(message.hiddenKeys)
     this.#routedCorrection += targets.length - route.targets.length
-    const held = this.isScheduling && targets.length > 0 ? scheduled(this.#scope, message) : undefined
-    const { trace, delayMs } = held ?? message
+    const deferred = this.isScheduling && targets.length > 0 ? scheduled(this.#scope, message) : undefined
+    const { trace, delayMs } = deferred ?? message
     const confirms = trace === undefined ? this.#confirms : trace.before(this.#confirms)
-    this.#send(held?.targets ?? targets, contentBitsOffset(message.source, message.start), delayMs, confirms, isReply)
+    this.#send(
+      deferred?.targets ?? targets,
+      contentBitsOffset(message.source, message.start),
+      delayMs,
+      confirms,
+      isReply,
+    )
     trace?.handedOn()
   }
 

@@ -20,18 +20,18 @@ import type { Deliveries } from '../consuming/deliveries.ts'
 import { Refusal } from '../node/session-error.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
 
-interface HeldPublish {
+interface BufferedPublish {
   readonly targets: readonly QueueHandle[]
   readonly isMandatory: boolean
   /** A copy of the record, or a large message that is pinned in the memory that received it. */
-  readonly held: Buffer | MessageRef
+  readonly buffered: Buffer | MessageRef
   /** Counted from the commit; `NO_TTL` if no exchange delays the message. */
   readonly delayMs: number
   /** The transaction also settles the message with the same deduplication id in each of `targets`. */
   readonly isReplacement?: true
 }
 
-interface HeldSettlement {
+interface BufferedSettlement {
   readonly tag: number
   readonly outcome: SettleOutcome
 }
@@ -39,11 +39,11 @@ interface HeldSettlement {
 export class Transaction {
   readonly #scope: ChannelScope
   readonly #deliveries: Deliveries
-  #publishes: HeldPublish[] = []
-  #settlements: HeldSettlement[] = []
+  #publishes: BufferedPublish[] = []
+  #settlements: BufferedSettlement[] = []
   #annotations: [tag: number, annotations: Buffer][] = []
   readonly #settledTags = new Set<number>()
-  #heldBytes = 0
+  #bufferedBytes = 0
   #isRefused = false
   readonly #settlesLast: boolean
 
@@ -63,8 +63,8 @@ export class Transaction {
   }
 
   publish(targets: readonly QueueHandle[], isMandatory: boolean, message: MessageRef, delayMs: number): void {
-    this.#publishes.push({ targets, isMandatory, held: this.#hold(message), delayMs })
-    this.#heldBytes += message.recordBytes
+    this.#publishes.push({ targets, isMandatory, buffered: this.#hold(message), delayMs })
+    this.#bufferedBytes += message.recordBytes
     const error = this.#scope.host.holdBytes(message.recordBytes)
     if (error === undefined) return
     this.refuse()
@@ -82,9 +82,9 @@ export class Transaction {
     return record
   }
 
-  #unpin(publishes: readonly HeldPublish[]): void {
+  #unpin(publishes: readonly BufferedPublish[]): void {
     const { buffers } = this.#scope.broker.directory.messageLog
-    for (const { held } of publishes) if (held instanceof MessageRef) buffers.unpin(held.source)
+    for (const { buffered } of publishes) if (buffered instanceof MessageRef) buffers.unpin(buffered.source)
   }
 
   /** A publish was not accepted, so the commit has to fail. */
@@ -111,7 +111,8 @@ export class Transaction {
 
   /** `done` is called when all parts have settled. A refused publish is an error. */
   commit(done: () => void): void {
-    const isLost = ({ isMandatory, targets }: HeldPublish): boolean => isMandatory && isNoneUp(this.#current(targets))
+    const isLost = ({ isMandatory, targets }: BufferedPublish): boolean =>
+      isMandatory && isNoneUp(this.#current(targets))
     if (this.#isRefused || (this.#settlesLast && this.#publishes.some(isLost))) {
       this.rollback()
       throw new Refusal({ kind: 'partialCommit' })
@@ -125,7 +126,7 @@ export class Transaction {
     const parts = new CommitParts(publishes.length)
     const message = new MessageRef()
     publishes.forEach((publish, index) => {
-      readHeld(publish, message)
+      readBuffered(publish, message)
       if (publish.isReplacement) message.markAsReplacement()
       const targets = this.#current(publish.targets)
       if (publish.isMandatory && isNoneUp(targets)) {
@@ -165,7 +166,7 @@ export class Transaction {
    * A commit publishes before it settles, so a deduplicating queue still has the id of a message that the transaction
    * removes. A publish with that id is split off for that queue and marked, or the queue would lose both messages.
    */
-  #withReplacements(): readonly HeldPublish[] {
+  #withReplacements(): readonly BufferedPublish[] {
     const removed = new Set<string>()
     for (const { tag, outcome } of this.#settlements) {
       const delivered = outcome === 'ack' || outcome === 'discard' ? this.#deliveries.idOf(tag) : undefined
@@ -173,8 +174,8 @@ export class Transaction {
     }
     if (removed.size === 0) return this.#publishes
     const message = new MessageRef()
-    return this.#publishes.flatMap((publish): readonly HeldPublish[] => {
-      readHeld(publish, message)
+    return this.#publishes.flatMap((publish): readonly BufferedPublish[] => {
+      readBuffered(publish, message)
       const id = contentMessageId(message.source, message.contentStart)
       const replaced = publish.targets.filter(({ record }) => id !== undefined && removed.delete(`${record.uid} ${id}`))
       if (replaced.length === 0) return [publish]
@@ -201,22 +202,22 @@ export class Transaction {
   }
 
   /** Starts the next transaction. Returns the publishes of this one, which the caller must unpin. */
-  #reset(): readonly HeldPublish[] {
+  #reset(): readonly BufferedPublish[] {
     const publishes = this.#publishes
     this.#publishes = []
     this.#settlements = []
     this.#annotations = []
     this.#settledTags.clear()
     this.#isRefused = false
-    this.#scope.host.holdBytes(-this.#heldBytes)
-    this.#heldBytes = 0
+    this.#scope.host.holdBytes(-this.#bufferedBytes)
+    this.#bufferedBytes = 0
     return publishes
   }
 }
 
-function readHeld({ held }: HeldPublish, message: MessageRef): void {
-  if (held instanceof MessageRef) message.copyFrom(held)
-  else message.read(held, 0, held.length)
+function readBuffered({ buffered }: BufferedPublish, message: MessageRef): void {
+  if (buffered instanceof MessageRef) message.copyFrom(buffered)
+  else message.read(buffered, 0, buffered.length)
 }
 
 /** Counts the parts of all publishes of one commit. */

@@ -14,7 +14,7 @@ interface LivenessInput {
   readonly hasReceived: boolean
   readonly hasSent: boolean
   /** The broker is not reading, so missing heartbeats mean nothing. */
-  readonly isReadingHeld: boolean
+  readonly isReadingPaused: boolean
 }
 
 export class Liveness {
@@ -42,7 +42,7 @@ export class Liveness {
 
   check(input: LivenessInput): LivenessOutcome {
     const { nowMs, stallMs } = input
-    if (input.hasReceived || input.isReadingHeld) this.#receivedAtMs = nowMs
+    if (input.hasReceived || input.isReadingPaused) this.#receivedAtMs = nowMs
     else this.#receivedAtMs += stallMs
     if (input.hasSent) this.#sentAtMs = nowMs
     if (this.#deadlineAtMs !== undefined && nowMs >= this.#deadlineAtMs) return 'deadlinePassed'

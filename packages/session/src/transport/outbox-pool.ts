@@ -9,8 +9,8 @@ import type { BufferPool } from '@warren/storage'
 export const OUTPUT_BYTES_SMALL = 4_096
 /** About as much as a socket accepts in one write without blocking. */
 export const OUTPUT_BYTES_LARGE = 131_072
-const KEPT_SMALL_MAX = 1_024
-const KEPT_LARGE_MAX = 64
+const POOLED_SMALL_MAX = 1_024
+const POOLED_LARGE_MAX = 64
 
 export class OutboxPool {
   /** Protects the stored messages from which sockets send without a copy. */
@@ -23,16 +23,16 @@ export class OutboxPool {
   }
 
   take(isLarge: boolean): Buffer {
-    const kept = (isLarge ? this.#large : this.#small).pop()
-    return kept ?? Buffer.allocUnsafeSlow(isLarge ? OUTPUT_BYTES_LARGE : OUTPUT_BYTES_SMALL)
+    const pooled = (isLarge ? this.#large : this.#small).pop()
+    return pooled ?? Buffer.allocUnsafeSlow(isLarge ? OUTPUT_BYTES_LARGE : OUTPUT_BYTES_SMALL)
   }
 
   /** Buffers of other sizes, and any beyond the pool's limits, are left to the garbage collector. */
   giveBack(buffer: Buffer): void {
     if (buffer.length === OUTPUT_BYTES_SMALL) {
-      if (this.#small.length < KEPT_SMALL_MAX) this.#small.push(buffer)
+      if (this.#small.length < POOLED_SMALL_MAX) this.#small.push(buffer)
     } else if (buffer.length === OUTPUT_BYTES_LARGE) {
-      if (this.#large.length < KEPT_LARGE_MAX) this.#large.push(buffer)
+      if (this.#large.length < POOLED_LARGE_MAX) this.#large.push(buffer)
     }
   }
 }

@@ -171,19 +171,19 @@ export class Outbox implements Backpressure, TurnMember {
 
   #ensureCapacity(bytes: number): void {
     const old = this.buffer
-    const kept = this.offset
-    if (kept > 0 && (old.length >= OUTPUT_BYTES_LARGE || this.#gathered !== undefined)) {
+    const bufferedBytes = this.offset
+    if (bufferedBytes > 0 && (old.length >= OUTPUT_BYTES_LARGE || this.#gathered !== undefined)) {
       this.flush()
-    } else if (kept > 0) {
+    } else if (bufferedBytes > 0) {
       // A small buffer overflows into a large one, so that the turn still ends in one write.
-      const larger = this.#take(kept + bytes, true)
-      old.copy(larger, 0, 0, kept)
+      const larger = this.#take(bufferedBytes + bytes, true)
+      old.copy(larger, 0, 0, bufferedBytes)
       this.#pool.giveBack(old)
       this.buffer = larger
       return
     }
     if (this.buffer.length > 0) this.#pool.giveBack(this.buffer)
-    this.buffer = this.#take(bytes, kept > 0 || this.#lastBytes > OUTPUT_BYTES_SMALL)
+    this.buffer = this.#take(bytes, bufferedBytes > 0 || this.#lastBytes > OUTPUT_BYTES_SMALL)
   }
 
   #take(bytes: number, isLarge: boolean): Buffer {

@@ -16,7 +16,7 @@ export class Reading {
     this.#transport = transport
   }
 
-  get isHeld(): boolean {
+  get isPaused(): boolean {
     return this.#holds > 0
   }
 
@@ -56,10 +56,10 @@ export class Reading {
   /** Ends all holds and ignores future ones. */
   releaseAll(): void {
     this.#leaveGates()
-    const wasHeld = this.#holds > 0
+    const wasPaused = this.#holds > 0
     this.#isFree = true
     this.#holds = 0
-    if (wasHeld) this.#transport.resumeReading()
+    if (wasPaused) this.#transport.resumeReading()
   }
 
   #leaveGates(): void {

@@ -27,7 +27,7 @@ import { type BodySample, Tally } from './tally.ts'
 /** The owner of a wary carrier (C5). The source must have a prefetch count of 1, and the mode must be `on-confirm`. */
 export interface WaryOwner {
   /** The destination closed the channel because of a message, which is held until `goOn`. */
-  held(reason: string): void
+  stalled(reason: string): void
   /**
    * Called once, when the requeued messages and a first delivery have been confirmed. The prefetch may then be raised.
    */
@@ -137,7 +137,7 @@ export class Carrier {
     this.#stopAfter(DRAIN_STEPS)
   }
 
-  /** Resumes after `held`, on a new connection in confirm mode. */
+  /** Resumes after `stalled`, on a new connection in confirm mode. */
   goOn(destination: ClientConnection): void {
     if (destination.frameBytesMax < this.#destination.frameBytesMax)
       this.#end('destination: frame_max is lower than on the previous connection')
@@ -238,7 +238,7 @@ export class Carrier {
     this.#isBlocked = false
     this.#repeats.restart(this.#lastTag)
     this.#open = new OpenTags()
-    wary.held(reason)
+    wary.stalled(reason)
   }
 
   /** Requeued messages are at the head of the queue, so a first delivery means that they have all passed. */

@@ -7,40 +7,40 @@ import { FRAME_HEAD_BYTES, FRAME_OVERHEAD_BYTES, readU32 } from '@warren/codec'
 /** JSON, because the message is searched for on the node that leads its queue. */
 export type BodySample = { readonly atMs: number; readonly bytes: number; readonly hash: number }
 
-const KEPT = 16
+const SAMPLES_MAX = 16
 /** Only this much of a large body is hashed. */
 const HASHED_BYTES_MAX = 65_536
 const FNV_START = 0x811c9dc5
 const FNV_FACTOR = 0x01000193
 
 class BodySamples {
-  #seen = 0
+  #messageCount = 0
   #next = 1
   #taken = 0
   /** Empty until the first sample, because most links never take one. */
-  readonly #kept: BodySample[] = []
+  readonly #samples: BodySample[] = []
 
   /** Whether to sample the next message. The gaps grow, so that the cost becomes negligible. */
   isDue(): boolean {
-    this.#seen += 1
-    return this.#seen === this.#next
+    this.#messageCount += 1
+    return this.#messageCount === this.#next
   }
 
   /** `header` and `end` delimit the message's frames. */
   take(source: Buffer, header: number, end: number, atMs: number): BodySample {
-    this.#next += 1 + (this.#seen >> 3)
+    this.#next += 1 + (this.#messageCount >> 3)
     const body = header + FRAME_OVERHEAD_BYTES + readU32(source, header + 3)
     return { atMs, ...fingerprint(source, body, end) }
   }
 
   /** Records the sample of a message that the destination has confirmed. */
   keep(sample: BodySample): void {
-    this.#kept[this.#taken % KEPT] = sample
+    this.#samples[this.#taken % SAMPLES_MAX] = sample
     this.#taken += 1
   }
 
   list(): readonly BodySample[] {
-    return [...this.#kept]
+    return [...this.#samples]
   }
 }
 

@@ -38,8 +38,8 @@ export interface QueueCounts {
 
 /** The counts of a queue that must exist. */
 export async function findQueue(connection: ClientConnection, queue: string): Promise<QueueCounts> {
-  const look = { ...QUEUE, queue, passive: true, durable: false, arguments: [] } as const
-  const answer = await connection.ask(look, 'queue.declare-ok')
+  const passiveDeclare = { ...QUEUE, queue, passive: true, durable: false, arguments: [] } as const
+  const answer = await connection.ask(passiveDeclare, 'queue.declare-ok')
   if (answer.kind !== 'queue.declare-ok') return { ready: 0, consumers: 0 }
   return { ready: answer.messageCount, consumers: answer.consumerCount }
 }

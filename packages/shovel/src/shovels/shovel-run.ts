@@ -134,7 +134,7 @@ export class ShovelRun {
 
   #waryOwner(source: ClientConnection, widen: () => Promise<void>): WaryOwner {
     return {
-      held: (reason) => {
+      stalled: (reason) => {
         this.#pause = this.#parts.timers.after(this.#settings.reconnectMs, () => this.#watch(this.#reconnect(source)))
         this.#owner.waiting(reason)
       },

@@ -140,7 +140,7 @@ export type CarriedReport = {
   readonly links: readonly CarriedCounts[]
 }
 
-interface Kept extends ShovelIdentity {
+interface ShovelTally extends ShovelIdentity {
   readonly isInward: boolean
   readonly tally: Tally
 }
@@ -151,7 +151,7 @@ interface Kept extends ShovelIdentity {
  */
 class Tallies {
   readonly #sinceMs: number
-  readonly #kept = new Map<string, Kept>()
+  readonly #tallies = new Map<string, ShovelTally>()
 
   constructor(nowMs: number) {
     this.#sinceMs = nowMs
@@ -160,18 +160,18 @@ class Tallies {
   of({ vhost, name }: ShovelIdentity, { destination }: ShovelSettings): Tally {
     const isInward = destination.addresses.every(isInnerAddress)
     const key = `${vhost}\0${name}\0${isInward}`
-    const kept = this.#kept.get(key) ?? { vhost, name, isInward, tally: new Tally() }
-    this.#kept.set(key, kept)
-    return kept.tally
+    const entry = this.#tallies.get(key) ?? { vhost, name, isInward, tally: new Tally() }
+    this.#tallies.set(key, entry)
+    return entry.tally
   }
 
   /** Drops the counts of shovels that are no longer defined. */
   keep(isDefined: (vhost: string, name: string) => boolean): void {
-    for (const [key, { vhost, name }] of this.#kept) if (!isDefined(vhost, name)) this.#kept.delete(key)
+    for (const [key, { vhost, name }] of this.#tallies) if (!isDefined(vhost, name)) this.#tallies.delete(key)
   }
 
   report(): CarriedReport {
-    const links = Array.from(this.#kept.values(), ({ vhost, name, isInward, tally }) => {
+    const links = Array.from(this.#tallies.values(), ({ vhost, name, isInward, tally }) => {
       const { confirmed, again, uncertain, open, samples } = tally
       return { vhost, name, isInward, confirmed, again, uncertain, open, samples: samples.list() }
     })

@@ -208,7 +208,7 @@ export class BackupRun {
     const pending = truth.queue(VHOST, transactionQueueName(EXCHANGE as ExchangeName))
     const queue = waiting && this.#hosts.get(waiting.leader)?.sim.broker.directory.localQueue(waiting.uid)
     const transactions = pending && this.#hosts.get(pending.leader)?.sim.broker.transactions.of(pending.uid)
-    const isDrained = queue !== undefined && queue.machine.held.first() === undefined
+    const isDrained = queue !== undefined && queue.machine.stored.first() === undefined
     return isDrained && transactions?.isLoaded === true && transactions.summary.backlog === 0
   }
 

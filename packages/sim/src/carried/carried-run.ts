@@ -116,6 +116,6 @@ export class CarriedRun {
     const directories = [...this.#cluster.nodes.values()].flatMap(({ application }) => application?.directory ?? [])
     return directories
       .flatMap((each) => [...each.localQueues()])
-      .reduce((sum, queue) => sum + queue.heldRuns().total, 0)
+      .reduce((sum, queue) => sum + queue.storedRuns().total, 0)
   }
 }

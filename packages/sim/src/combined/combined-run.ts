@@ -144,7 +144,7 @@ export class CombinedRun {
       const { id, broker } = host
       if (unansweredCount > 0) left.push(`${unansweredCount} publishes on ${id} are unanswered`)
       for (const queue of broker.directory.localQueues()) {
-        const { total } = queue.heldRuns()
+        const { total } = queue.storedRuns()
         if (total > 0) left.push(`${queue.record.name} on ${id} holds ${total}`)
       }
     }

@@ -196,8 +196,8 @@ export class StompSession implements ChannelSink {
     tempQueue: string | undefined,
     transaction: Transaction | undefined,
   ): void {
-    const kept = { ...frame, body: Buffer.from(frame.body) }
-    this.#steps.add(() => this.#encode(kept, destination, tempQueue, transaction))
+    const copy = { ...frame, body: Buffer.from(frame.body) }
+    this.#steps.add(() => this.#encode(copy, destination, tempQueue, transaction))
   }
 
   /** Unlike RabbitMQ, declares again a queue that was deleted, and accepts an existing one unless headers describe it. */

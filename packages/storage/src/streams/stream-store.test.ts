@@ -388,6 +388,6 @@ test('a reader that has caught up holds no chunks, which would slow down the rep
   reader.read(log.endIndex)
   await settled()
   reader.read(log.endIndex).release()
-  expect(reader.heldBytes).toBeGreaterThan(0)
-  expect([reader.read(log.endIndex), reader.heldBytes]).toEqual([undefined, 0])
+  expect(reader.bufferedBytes).toBeGreaterThan(0)
+  expect([reader.read(log.endIndex), reader.bufferedBytes]).toEqual([undefined, 0])
 })

@@ -42,7 +42,7 @@ export class StreamStore {
 
   get memoryBytes(): number {
     const { unsyncedBytes, cache, buffers, chunkBuffers } = this.#shared
-    return unsyncedBytes + cache.bytes + buffers.heldBytes + buffers.spareBytes + chunkBuffers.spareBytes
+    return unsyncedBytes + cache.bytes + buffers.bufferedBytes + buffers.spareBytes + chunkBuffers.spareBytes
   }
 
   get diskBytes(): number {

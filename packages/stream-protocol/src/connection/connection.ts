@@ -132,7 +132,7 @@ class Connection implements ProtocolConnection, ConnectionSink, FrameSink, Hands
       stallMs,
       hasReceived: this.#hasReceived,
       hasSent: output.hasSent,
-      isReadingHeld: this.client.reading.isHeld && !this.#awaitsOutput,
+      isReadingPaused: this.client.reading.isPaused && !this.#awaitsOutput,
     })
     if (!this.#hasReceived) this.#splitter.trim()
     this.#hasReceived = false

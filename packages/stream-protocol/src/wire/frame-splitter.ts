@@ -104,12 +104,12 @@ export class FrameSplitter {
   #keep(chunk: Buffer, start: number, end: number): void {
     if (start === end || this.#isStopped) return
     if (this.#end + end - start > this.#pending.length) {
-      const kept = this.#end - this.#start
-      const larger = Buffer.allocUnsafe(2 * (kept + end - start))
+      const remainingBytes = this.#end - this.#start
+      const larger = Buffer.allocUnsafe(2 * (remainingBytes + end - start))
       this.#pending.copy(larger, 0, this.#start, this.#end)
       this.#pending = larger
       this.#start = 0
-      this.#end = kept
+      this.#end = remainingBytes
     }
     this.#end += chunk.copy(this.#pending, this.#end, start, end)
   }

@@ -125,8 +125,8 @@ export class Deduplication {
     for (const { ids, settings } of this.#takers) {
       const ttlMs = this.#ttlMs ?? settings.ttlMs ?? (settings.idsMax === undefined ? 0 : FOR_EVER)
       const untilMs = ttlMs === 0 ? 0 : wallMs + ttlMs
-      const seen = { id: this.#id, index: this.#queue.nextIndex, untilMs, isTransient: this.#isTransient }
-      ids.take(seen, isSpent ? Math.min(ids.size, settings.idsMax ?? ids.size) : settings.idsMax, wallMs)
+      const entry = { id: this.#id, index: this.#queue.nextIndex, untilMs, isTransient: this.#isTransient }
+      ids.take(entry, isSpent ? Math.min(ids.size, settings.idsMax ?? ids.size) : settings.idsMax, wallMs)
     }
     this.refused()
   }

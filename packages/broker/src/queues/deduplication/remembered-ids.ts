@@ -25,7 +25,7 @@ export const FOR_EVER = Number.POSITIVE_INFINITY
 /** Each new id checks this many of the oldest for expiry. With more than one, the number of ids can shrink. */
 const EXPIRY_CHECKS = 2
 /** The keys of this many slots are kept, because a new string must be flattened and hashed at each use. */
-const KEPT_KEYS_MAX = 4_096
+const CACHED_KEYS_MAX = 4_096
 
 const TRANSIENT = '~'
 const SURE = '+'
@@ -58,7 +58,7 @@ export class RememberedIds {
   readonly #queue: RememberingQueue
   readonly #scope: string
   /** An id counts for as long as its message is in the queue, even after its expiry time. */
-  readonly #isWhileHeld: boolean
+  readonly #isWhileStored: boolean
   readonly #slots = new Map<string, number>()
   /** Slots, the oldest id first. */
   readonly #order = new NumberRing()
@@ -72,10 +72,10 @@ export class RememberedIds {
   #voidCount = 0
 
   /** The ids of different scopes are independent. */
-  constructor(queue: RememberingQueue, scope: string, isWhileHeld: boolean) {
+  constructor(queue: RememberingQueue, scope: string, isWhileStored: boolean) {
     this.#queue = queue
     this.#scope = scope
-    this.#isWhileHeld = isWhileHeld
+    this.#isWhileStored = isWhileStored
   }
 
   get size(): number {
@@ -85,7 +85,7 @@ export class RememberedIds {
   /** Restores the ids from this scope's notes when the queue is opened, and deletes the void ones (S1, S2). */
   recall(notes: readonly IdNote[], { lastIndex, isRestart }: OpenedState): void {
     const slots = new Set<number>()
-    this.#voidTo = this.#isWhileHeld ? Number(this.#queue.notes.get(VOID) ?? 0) : 0
+    this.#voidTo = this.#isWhileStored ? Number(this.#queue.notes.get(VOID) ?? 0) : 0
     for (const { slot, text } of notes.toSorted(
       (one, other) => parseIdNote(one.text).index - parseIdNote(other.text).index,
     )) {
@@ -188,7 +188,7 @@ export class RememberedIds {
 
   #isStanding(slot: number, nowMs: number): boolean {
     const { untilMs, index } = parseIdNote(this.#textOf(slot))
-    return (untilMs > nowMs && index > this.#voidTo) || (this.#isWhileHeld && this.#queue.holds(index))
+    return (untilMs > nowMs && index > this.#voidTo) || (this.#isWhileStored && this.#queue.holds(index))
   }
 
   #textOf(slot: number): string {
@@ -197,7 +197,7 @@ export class RememberedIds {
 
   #key(slot: number): string {
     const key = this.#keys[slot] ?? `${PREFIX}${slot} ${this.#scope}`
-    if (slot === this.#keys.length && slot < KEPT_KEYS_MAX) this.#keys.push(key)
+    if (slot === this.#keys.length && slot < CACHED_KEYS_MAX) this.#keys.push(key)
     return key
   }
 }

@@ -123,9 +123,9 @@ export class ConsumerRegistry {
   resumeHolders(): void {
     const claimed = this.#claimed
     if (claimed !== undefined) {
-      const held = grouped(claimed.keys(), (index) => claimed.get(index))
+      const claimsByConsumer = grouped(claimed.keys(), (index) => claimed.get(index))
       for (const consumer of this.#machine.consumers()) {
-        const indexes = held.get(keyOf(consumer.request.options))
+        const indexes = claimsByConsumer.get(keyOf(consumer.request.options))
         if (indexes === undefined) continue
         this.#machine.resume(consumer, indexes)
         for (const index of indexes) claimed.delete(index)

@@ -60,7 +60,7 @@ export class Inheritance {
     const take = adoptWith({ machine, eras: this.eras, hasPriorities, expires, messageLog, time, delivered })
     const from = recovered === undefined ? replica?.handOver() : fromLog(recovered)
     if (from !== undefined) machine.inherit(from.messages, from.lastIndex, take)
-    machine.held.load(turn.sliceMessages)
+    machine.stored.load(turn.sliceMessages)
     recallRestores(machine, notes, replica !== undefined || record.mirrors.length > 0)
     recallReturns(machine, notes, time)
     if (watermark === undefined) machine.reach.coverAll(machine.lastIndex)

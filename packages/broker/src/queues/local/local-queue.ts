@@ -166,7 +166,7 @@ export class LocalQueue implements QueueOperations {
   get readyCount(): number {
     return this.machine.readyCount
   }
-  get heldBytes(): number {
+  get storedBytes(): number {
     return this.machine.readyBytes + this.machine.delayed.bytes + this.machine.unackedBytes
   }
   get waits(): MessageWaits {
@@ -199,31 +199,31 @@ export class LocalQueue implements QueueOperations {
   }
 
   /** The indexes of all messages in the queue. */
-  heldRuns(): IndexRuns {
-    return this.machine.held.runs()
+  storedRuns(): IndexRuns {
+    return this.machine.stored.runs()
   }
 
   /** Visits the messages above index `after` in ascending order. `meta` is as in message-meta.ts. O(log n) for each. */
-  forEachHeld(after: number, take: (index: LogIndex, position: Position, meta: number) => void): void {
-    const { held } = this.machine
-    const { firsts, counts } = held.runs()
+  forEachStored(after: number, take: (index: LogIndex, position: Position, meta: number) => void): void {
+    const { stored } = this.machine
+    const { firsts, counts } = stored.runs()
     for (const [run, first] of firsts.entries()) {
       const end = first + (counts[run] as number) // Both arrays have the same length.
       for (let index = Math.max(first, after + 1); index < end; index += 1) {
-        if (held.find(index as LogIndex)) take(index as LogIndex, held.foundPosition, held.foundMeta)
+        if (stored.find(index as LogIndex)) take(index as LogIndex, stored.foundPosition, stored.foundMeta)
       }
     }
   }
 
   positionOf(index: LogIndex): Position | undefined {
-    const { held } = this.machine
-    return held.find(index) ? held.foundPosition : undefined
+    const { stored } = this.machine
+    return stored.find(index) ? stored.foundPosition : undefined
   }
 
   /** Another node leads the queue now. Its messages pass to `replica`, and its consumers are cancelled. */
   demote(replica: Replica): void {
     replica.inherit(this.notes, this.lastIndex, this.#host.takeReady())
-    this.machine.held.forEachMessage((index, position, meta) => replica.hold(index, position, meta))
+    this.machine.stored.forEachMessage((index, position, meta) => replica.hold(index, position, meta))
     this.close('leaderDown', true)
   }
 
@@ -238,7 +238,7 @@ export class LocalQueue implements QueueOperations {
 
   /** Whether the message is ready or unacknowledged. */
   holds(index: LogIndex): boolean {
-    return this.machine.held.has(index)
+    return this.machine.stored.has(index)
   }
 
   /** Hot. Whether the queue accepts the message. Called before anything is written. */

@@ -38,7 +38,7 @@ export class MessagePeek {
 
   /** Up to `max` indexes, starting at `from`, in ascending order or (`isBackwards`) descending order. */
   near(from: number, isBackwards: boolean, max: number): readonly LogIndex[] {
-    return this.#machine.held.near(from, isBackwards, max)
+    return this.#machine.stored.near(from, isBackwards, max)
   }
 
   /** Copies up to `max` ready messages in the order of their arrival, starting at index `from`. */
@@ -66,8 +66,8 @@ export class MessagePeek {
 
   /** Calls `take` once, after a disk read if necessary. It gets undefined if the message is gone or damaged. */
   read(index: LogIndex, take: (message: PeekedMessage | undefined) => void): void {
-    const { held, returns } = this.#machine
-    const found = held.peek(index)
+    const { stored, returns } = this.#machine
+    const found = stored.peek(index)
     if (found === undefined || this.#messageLog.damage.has(found.position)) {
       take(undefined)
       return

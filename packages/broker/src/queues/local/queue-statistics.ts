@@ -68,12 +68,12 @@ export const IDLE_STATISTICS: QueueStatistics & QueueContents & QueueWaits = {
 
 /** As expensive as `inLog`. */
 export function contentsOf(machine: QueueMachine<LocalRequest>, messageLog: MessageLog): QueueContents {
-  const { messages, bytes } = machine.held.inLog()
+  const { messages, bytes } = machine.stored.inLog()
   const counts = { messagesPersistent: messages, messageBytesPersistent: bytes, diskWrites: machine.counts.logged }
-  const first = machine.held.first()
-  if (first === undefined || !machine.held.find(first)) return counts
-  if (!messageLog.isInMemory(machine.held.foundPosition)) return counts
-  messageLog.locate(machine.held.foundPosition)
+  const first = machine.stored.first()
+  if (first === undefined || !machine.stored.find(first)) return counts
+  if (!messageLog.isInMemory(machine.stored.foundPosition)) return counts
+  messageLog.locate(machine.stored.foundPosition)
   const { buffer, contentStart } = messageLog.located
   const properties = readContentProperties(buffer, contentStart)
   const timestamp = properties.ok ? properties.value.timestamp : undefined

@@ -121,7 +121,7 @@ export class MirrorLeader {
     if (progress === undefined || lane === undefined || this.#isClosed) return
     this.#writeSettled() // Settled messages are absent from `alive`, and must not be reported again.
     progress.opened(this.#queue.lastIndex)
-    const alive = this.#queue.heldRuns()
+    const alive = this.#queue.storedRuns()
     this.#lastSession += 1
     this.#sessions.set(node, this.#lastSession)
     const { mirrorsChangedAt } = this.#queue.record
@@ -235,7 +235,7 @@ export class MirrorLeader {
     // mirror is synchronised, and a new mirror only if the policy says so.
     const isAutomatic = isSyncedAutomatically(this.#queue.record)
     const shouldSync = this.#isAwaited(node) || (progress?.isWanted ?? (have.total > 0 || isAutomatic))
-    progress?.compared(this.#queue.heldRuns().without(have), shouldSync)
+    progress?.compared(this.#queue.storedRuns().without(have), shouldSync)
     this.#host.mark()
   }
 

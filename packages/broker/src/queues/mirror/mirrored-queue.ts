@@ -22,7 +22,7 @@ export interface MirroredQueue {
   readonly epoch: Epoch
   readonly lastIndex: LogIndex
   readonly notes: QueueNotes
-  heldRuns(): IndexRuns
+  storedRuns(): IndexRuns
   holds(index: LogIndex): boolean
   /** The message's position in the log. Undefined if it has left the queue. */
   positionOf(index: LogIndex): Position | undefined

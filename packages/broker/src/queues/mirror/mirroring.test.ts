@@ -203,7 +203,7 @@ describe('a mirrored queue', () => {
     for (const { uid, leader } of cluster.node('b').metadata.metadata.queues(vhost)) {
       expect(leader).toBe('b')
       const { directory } = cluster.node('a').broker
-      const held = cluster.node('b').broker.directory.localQueue(uid)?.heldRuns()
+      const held = cluster.node('b').broker.directory.localQueue(uid)?.storedRuns()
       expect(directory.replica(uid)?.size).toBe(held?.total)
     }
   })

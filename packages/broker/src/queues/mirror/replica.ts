@@ -54,7 +54,7 @@ export interface ReplicaHost {
   acknowledge(replica: Replica, index: number): void
   acknowledgeFill(replica: Replica): void
   /** Reports the messages that are here, when they are fewer than the leader believes. */
-  reportHeld(replica: Replica, held: IndexRuns): void
+  reportStored(replica: Replica, stored: IndexRuns): void
   /** Has `durable` called after every log sync, for as long as the replica `isAwaitingSync`. */
   awaitSync(replica: Replica): void
 }
@@ -184,8 +184,8 @@ export class Replica implements TurnMember {
     this.session = session
     const aheadMs = wallMs - opened.wallMs
     this.#aheadMs = Math.abs(aheadMs) < AHEAD_MS_MIN ? 0 : Math.round(aheadMs)
-    const held = this.#runs()
-    const storable = this.#withheldIds.withhold(notes, alive.without(held)) // R5
+    const stored = this.#runs()
+    const storable = this.#withheldIds.withhold(notes, alive.without(stored)) // R5
     this.notes.takeAll(
       storable.filter(([key]) => key !== DELIVERED_NOTE).map((note) => inMirrorTime(note, this.#aheadMs)),
     )
@@ -204,7 +204,7 @@ export class Replica implements TurnMember {
     this.#marked = 0
     this.#fillSequence = undefined
     this.#messagesSequence = this.#host.messageLog.appendedSequence // Earlier messages may not be synced yet.
-    this.settle(held.without(alive))
+    this.settle(stored.without(alive))
     // Log the settlements before any new message. A resent publish has another index at the new leader, and recovery
     // must not find both copies.
     this.#logSettled()
@@ -214,7 +214,7 @@ export class Replica implements TurnMember {
 
   /** Asks the leader to resend the messages that are damaged on this node's disk. They stay until they are replaced. */
   reportDamaged(): void {
-    if (this.#leader !== undefined) this.#host.reportHeld(this, this.#wholeRuns())
+    if (this.#leader !== undefined) this.#host.reportStored(this, this.#wholeRuns())
   }
 
   /** Applies a new or changed note. An `index` above 0 is acknowledged as a message's index would be. */
@@ -288,7 +288,7 @@ export class Replica implements TurnMember {
 
   /** Hot. As `settle`, for the `count` indexes from `first`. */
   settleRun(first: number, count: number): void {
-    if (count > this.size + ABSENT_INDEXES_MAX) this.#dropHeld(first, count)
+    if (count > this.size + ABSENT_INDEXES_MAX) this.#dropStored(first, count)
     else for (let index = first; index < first + count; index += 1) this.#drop(index)
   }
 
@@ -425,9 +425,9 @@ export class Replica implements TurnMember {
   }
 
   /** Takes time in proportion to the messages that are here, not to the length of the run. */
-  #dropHeld(first: number, count: number): void {
-    const held = this.#runs()
-    this.settle(held.without(held.without(new IndexRuns(Float64Array.of(first), Float64Array.of(count)))))
+  #dropStored(first: number, count: number): void {
+    const stored = this.#runs()
+    this.settle(stored.without(stored.without(new IndexRuns(Float64Array.of(first), Float64Array.of(count)))))
   }
 
   #drop(index: number): void {

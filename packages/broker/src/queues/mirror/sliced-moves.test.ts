@@ -28,7 +28,7 @@ async function filled(more = {}) {
 }
 
 function isLoading(cluster: QueueCluster, node: string, uid: QueueUid): boolean {
-  return present(cluster.node(node).directory.localQueue(uid)).machine.held.unloaded !== undefined
+  return present(cluster.node(node).directory.localQueue(uid)).machine.stored.unloaded !== undefined
 }
 
 test('a publish between two slices follows the backlog, and a get waits for both', async () => {
@@ -79,9 +79,9 @@ test('the mirrors keep the messages that the new leader has not loaded yet', asy
 
 test('a leader lists its unloaded messages among those that its mirrors must keep', async () => {
   const { cluster, uid, move } = await filled()
-  const held = present(cluster.node('a').directory.localQueue(uid)).heldRuns()
+  const held = present(cluster.node('a').directory.localQueue(uid)).storedRuns()
   move('b')
-  const listed = present(cluster.node('b').directory.localQueue(uid)).heldRuns()
+  const listed = present(cluster.node('b').directory.localQueue(uid)).storedRuns()
   expect(isLoading(cluster, 'b', uid)).toBe(true)
   expect([listed.total, held.without(listed).total]).toEqual([12, 0])
 })
@@ -89,7 +89,7 @@ test('a leader lists its unloaded messages among those that its mirrors must kee
 test('a replica drops the messages that are settled before it has loaded them (R6)', async () => {
   const { cluster, uid, move, live } = await filled()
   const { directory } = cluster.node('a')
-  const held = present(directory.localQueue(uid)).heldRuns()
+  const held = present(directory.localQueue(uid)).storedRuns()
   move('b')
   const replica = present(directory.replica(uid))
   expect(replica.size).toBe(12)

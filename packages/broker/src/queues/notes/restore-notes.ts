@@ -37,7 +37,7 @@ export function recallRestores(machine: QueueMachine<LocalRequest>, notes: Queue
     const last = first + count - 1
     // A mirror that reconnects gets new messages before the missing ones, so an index beyond the batch proves nothing.
     const isProof = machine.lastIndex <= last || !isReplicated
-    const reached = isProof ? Math.min(machine.lastIndex, last) : (machine.held.near(last, true, 1)[0] ?? 0)
+    const reached = isProof ? Math.min(machine.lastIndex, last) : (machine.stored.near(last, true, 1)[0] ?? 0)
     notes.set(key, progressText({ done, first, count: Math.max(0, reached - first + 1) }))
   }
 }

@@ -38,7 +38,7 @@ export function recallReturns(machine: QueueMachine<LocalRequest>, notes: QueueN
   const { nowMs, wallMs } = time
   for (const [key, text] of notes.startingWith(RETURNS_NOTE)) {
     const index = Number(key.slice(RETURNS_NOTE.length)) as LogIndex
-    if (!machine.held.has(index)) {
+    if (!machine.stored.has(index)) {
       notes.set(key, '')
       continue
     }

@@ -45,7 +45,7 @@ export function handOn(
   const resendBuffer = resendBuffers.of(record)
   const message = new MessageRef()
   const isRestored = unsafelyRestored(queue.notes)
-  queue.forEachHeld(mirrors.safe, (index, position, meta) => {
+  queue.forEachStored(mirrors.safe, (index, position, meta) => {
     if (messageLog.isNumbered(position) || isRestored(index)) return
     const { tracker, seqNo = 0 } = waiting.get(index) ?? {}
     waiting.delete(index)

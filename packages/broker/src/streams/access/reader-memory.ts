@@ -5,7 +5,7 @@
 import type { Timers } from '@warren/kernel'
 
 /** Enough for dozens of replays at full speed. With more, the slowest ones read some chunks twice. */
-const HELD_BYTES_MAX = 32 * 1024 * 1024
+const BUFFERED_BYTES_MAX = 32 * 1024 * 1024
 /** The most recent readers keep their chunks whatever their size, so that huge messages make progress. */
 const READERS_MIN = 4
 /** A reader that has not read for this many ticks gives up its chunks, also those that it shares with the log's tail. */
@@ -20,7 +20,7 @@ export class ReaderMemory {
   readonly #timers: Timers
   /** In the order of their last reads, oldest first. */
   readonly #readers = new Map<HoldingReader, { readonly bytes: number; readonly tick: number }>()
-  #heldBytes = 0
+  #bufferedBytes = 0
   #tick = 0
   #isTrimDue = false
 
@@ -32,14 +32,14 @@ export class ReaderMemory {
   record(reader: HoldingReader, bytes: number): void {
     this.forget(reader)
     this.#readers.set(reader, { bytes, tick: this.#tick })
-    this.#heldBytes += bytes
-    if (this.#heldBytes <= HELD_BYTES_MAX || this.#isTrimDue) return
+    this.#bufferedBytes += bytes
+    if (this.#bufferedBytes <= BUFFERED_BYTES_MAX || this.#isTrimDue) return
     this.#isTrimDue = true
     this.#timers.soon(() => this.#trim())
   }
 
   forget(reader: HoldingReader): void {
-    this.#heldBytes -= this.#readers.get(reader)?.bytes ?? 0
+    this.#bufferedBytes -= this.#readers.get(reader)?.bytes ?? 0
     this.#readers.delete(reader)
   }
 
@@ -55,7 +55,7 @@ export class ReaderMemory {
     this.#isTrimDue = false
     const holders = [...this.#readers].filter(([, { bytes }]) => bytes > 0)
     for (const [reader] of holders.slice(0, -READERS_MIN)) {
-      if (this.#heldBytes > HELD_BYTES_MAX) reader.releaseChunks()
+      if (this.#bufferedBytes > BUFFERED_BYTES_MAX) reader.releaseChunks()
     }
   }
 }

@@ -55,7 +55,7 @@ export class StreamChunkReader implements ChunkReader, HoldingReader {
       return undefined
     }
     // A fetched batch is followed by another of about its size.
-    this.#memory.record(this, this.#cursor?.heldBytes ?? 2 * batch.bytes.length)
+    this.#memory.record(this, this.#cursor?.bufferedBytes ?? 2 * batch.bytes.length)
     const isRepeated = this.#hasRead && chunkFirstOffset(batch.bytes) < offset
     this.#hasRead = true
     return isRepeated ? this.#from(offset, batch) : batch
@@ -65,7 +65,7 @@ export class StreamChunkReader implements ChunkReader, HoldingReader {
   readonly wake = (): void => {
     if (!this.#isWaiting || this.#isClosed) return
     this.#isWaiting = false
-    const loadedBytes = this.#cursor?.heldBytes ?? this.#fetched?.length ?? 0
+    const loadedBytes = this.#cursor?.bufferedBytes ?? this.#fetched?.length ?? 0
     if (loadedBytes > 0) this.#memory.record(this, loadedBytes)
     this.#listener.readable()
   }

@@ -271,15 +271,15 @@ export class GroupCoordinator implements StreamCoordinator {
       this.#reconcile(group, true)
       return {}
     }
-    const isHeld = store.state(group).holder !== undefined
+    const hasHolder = store.state(group).holder !== undefined
     if (request.kind === 'delete') {
-      if (isHeld || this.#members.has(group)) return { refusal: 'inUse' }
+      if (hasHolder || this.#members.has(group)) return { refusal: 'inUse' }
       store.delete(group)
       return {}
     }
     if (request.kind === 'rewind') {
       if (!store.admit(group, undefined)) return { refusal: 'tooManyGroups' }
-      store.write(group, { isRewound: isHeld || undefined }, request.position)
+      store.write(group, { isRewound: hasHolder || undefined }, request.position)
       this.#reconcile(group)
     } else if (request.start !== undefined && store.position(group) === undefined) {
       if (!store.admit(group, request.user)) return { refusal: 'tooManyGroups' }

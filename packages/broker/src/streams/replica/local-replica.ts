@@ -140,8 +140,8 @@ export class LocalReplica {
     if (common >= log.endIndex && !isOutdated) return
     // A leader lacks committed chunks only if it has lost data. Below its first index, it may just not know their epochs.
     const isLost = common < log.commitIndex && common >= leader.firstIndex
-    const isKept = isLost || this.#node.diverged.isMarked(this.uid)
-    if (isKept && this.record !== undefined) await this.save(this.record, common)
+    const shouldSalvage = isLost || this.#node.diverged.isMarked(this.uid)
+    if (shouldSalvage && this.record !== undefined) await this.save(this.record, common)
     // Damage may hide an epoch that the leader has too, and then the removed chunks may be confirmed.
     if (log.isStateIncomplete) await log.markUnverified()
     if (!isWanted()) return

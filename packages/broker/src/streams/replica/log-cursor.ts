@@ -21,8 +21,8 @@ export class LogCursor {
     return this.#nextOffset
   }
 
-  get heldBytes(): number {
-    return this.#reader?.heldBytes ?? 0
+  get bufferedBytes(): number {
+    return this.#reader?.bufferedBytes ?? 0
   }
 
   /** A batch has at least one message. */

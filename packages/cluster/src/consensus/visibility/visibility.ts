@@ -70,7 +70,7 @@ const INTERNAL_COMMANDS: ReadonlySet<Command['kind']> = new Set([
 export class Visibility {
   readonly #options: VisibilityOptions
   readonly #replica: LocalReplica
-  readonly #held = new PendingAnswers()
+  readonly #deferred = new PendingAnswers()
   #leaseUntilMs = Number.NEGATIVE_INFINITY
   #visibleIndex = 0
   #reportedAtMs = Number.NEGATIVE_INFINITY
@@ -97,7 +97,7 @@ export class Visibility {
     if (!isInternal) this.#isReportDue = true
     if (answer === undefined) return
     if (isInternal || !this.#isOn) answer.done()
-    else this.#held.add(index, answer.deadlineMs, answer.done)
+    else this.#deferred.add(index, answer.deadlineMs, answer.done)
   }
 
   /** Calls `done` without an error once the current state of the local replica is visible on every node. */
@@ -110,7 +110,7 @@ export class Visibility {
         done()
         return
       }
-      this.#held.add(appliedIndex, clock.nowMs() + deadlineMs, done)
+      this.#deferred.add(appliedIndex, clock.nowMs() + deadlineMs, done)
       if (this.#stopText === undefined) this.#report()
       else this.failAll(this.#stopText)
     })
@@ -172,10 +172,10 @@ export class Visibility {
   }
 
   tick(nowMs: number): void {
-    this.#held.tick(nowMs)
+    this.#deferred.tick(nowMs)
     const renewalMs = this.#options.leaseMs / RENEWALS
     if (this.#leading === undefined) {
-      const isUrgent = this.#held.from > 0 || nowMs >= this.#leaseUntilMs
+      const isUrgent = this.#deferred.from > 0 || nowMs >= this.#leaseUntilMs
       if (isUrgent || nowMs - this.#reportedAtMs >= renewalMs) this.#report()
       return
     }
@@ -186,7 +186,7 @@ export class Visibility {
   }
 
   failAll(text: string): void {
-    this.#held.failAll(text)
+    this.#deferred.failAll(text)
   }
 
   /** Fails the waiting callers and all later ones. */
@@ -220,7 +220,7 @@ export class Visibility {
     if (leader === undefined || leader === self.id) return
     const stampMs = clock.nowMs()
     this.#reportedAtMs = stampMs
-    const { from: awaitedFrom, to: awaitedTo } = this.#held
+    const { from: awaitedFrom, to: awaitedTo } = this.#deferred
     const { incarnation } = self
     tell(leader, { kind: 'applied', lineage, incarnation, index, awaitedFrom, awaitedTo, stampMs })
   }
@@ -274,7 +274,7 @@ export class Visibility {
 
   #markVisible(index: number): void {
     this.#visibleIndex = Math.max(this.#visibleIndex, index)
-    this.#held.seen(index)
+    this.#deferred.release(index)
   }
 
   /**
@@ -295,48 +295,48 @@ export class Visibility {
 /** Called once, without an error if the change is visible everywhere. */
 type VisibleDone = (error?: Unavailable) => void
 
-type Held = { readonly index: number; readonly deadlineMs: number; readonly done: VisibleDone }
+type DeferredAnswer = { readonly index: number; readonly deadlineMs: number; readonly done: VisibleDone }
 
 /** Responses that wait until their change is visible on every node, in log order. */
 class PendingAnswers {
-  #held: Held[] = []
+  #deferred: DeferredAnswer[] = []
 
   /** The lowest and the highest index that is awaited, or 0 if there is none. */
   get from(): number {
-    return this.#held[0]?.index ?? 0
+    return this.#deferred[0]?.index ?? 0
   }
 
   get to(): number {
-    return this.#held.at(-1)?.index ?? 0
+    return this.#deferred.at(-1)?.index ?? 0
   }
 
   /** `index` must be the last applied index, which keeps the list in order. */
   add(index: number, deadlineMs: number, done: VisibleDone): void {
-    this.#held.push({ index, deadlineMs, done })
+    this.#deferred.push({ index, deadlineMs, done })
   }
 
-  seen(index: number): void {
+  release(index: number): void {
     if (this.from === 0 || this.from > index) return
-    const first = this.#held.findIndex((held) => held.index > index)
-    const seen = this.#held
-    this.#held = first < 0 ? [] : seen.splice(first)
-    for (const { done } of seen) done() // A callback may add another response.
+    const first = this.#deferred.findIndex((deferred) => deferred.index > index)
+    const visible = this.#deferred
+    this.#deferred = first < 0 ? [] : visible.splice(first)
+    for (const { done } of visible) done() // A callback may add another response.
   }
 
   tick(nowMs: number): void {
-    const late = this.#held.filter(({ deadlineMs }) => deadlineMs <= nowMs)
+    const late = this.#deferred.filter(({ deadlineMs }) => deadlineMs <= nowMs)
     if (late.length === 0) return
-    this.#held = this.#held.filter(({ deadlineMs }) => deadlineMs > nowMs)
+    this.#deferred = this.#deferred.filter(({ deadlineMs }) => deadlineMs > nowMs)
     fail(late, 'the change was committed, but some nodes have not confirmed that they applied it')
   }
 
   failAll(text: string): void {
-    const held = this.#held
-    this.#held = []
-    fail(held, text)
+    const deferred = this.#deferred
+    this.#deferred = []
+    fail(deferred, text)
   }
 }
 
-function fail(held: readonly Held[], text: string): void {
-  for (const { done } of held) done({ kind: 'unavailable', text })
+function fail(deferred: readonly DeferredAnswer[], text: string): void {
+  for (const { done } of deferred) done({ kind: 'unavailable', text })
 }

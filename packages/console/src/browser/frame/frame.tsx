@@ -182,7 +182,7 @@ const NODE_FIELDS = 'name,type,running,mem_alarm,disk_free_alarm,partitions'
 
 function useClusterState(): void {
   const named = useLive<{ readonly name: string; readonly colour?: string }>('api/cluster-name', false).value
-  const seen = useVhostPermissions()
+  const loadedPermissions = useVhostPermissions()
   const members = useLive<readonly Node[]>(isMonitor.value ? `api/nodes?columns=${NODE_FIELDS}` : undefined).value
   useEffect(() => {
     if (named === undefined) return
@@ -190,11 +190,11 @@ function useClusterState(): void {
     clusterColour.value = isColour(named.colour) ? named.colour : undefined
   }, [named])
   useEffect(() => {
-    if (seen === undefined) return
-    if (vhosts.value.length === 0 && seen.some(({ vhost }) => vhost === '/')) void checkProxy()
-    hasNoVhost.value = seen.length === 0
-    vhosts.value = seen.map(({ vhost }) => vhost)
-  }, [seen])
+    if (loadedPermissions === undefined) return
+    if (vhosts.value.length === 0 && loadedPermissions.some(({ vhost }) => vhost === '/')) void checkProxy()
+    hasNoVhost.value = loadedPermissions.length === 0
+    vhosts.value = loadedPermissions.map(({ vhost }) => vhost)
+  }, [loadedPermissions])
   useEffect(() => {
     nodes.value = members ?? []
   }, [members])

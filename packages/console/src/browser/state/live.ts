@@ -9,14 +9,14 @@ import { refresh } from './settings.ts'
 export interface Live<Value> {
   /** The last successful response. */
   readonly value: Value | undefined
-  readonly seenAtMs: number
+  readonly fetchedAtMs: number
   /** The path that `value` came from. */
   readonly path: string
   /** Set if the last request failed. */
   readonly error: ApiError | undefined
 }
 
-const NOTHING = { value: undefined, seenAtMs: 0, path: '', error: undefined } as const
+const NOTHING = { value: undefined, fetchedAtMs: 0, path: '', error: undefined } as const
 const changes = signal(0)
 /** When the last response arrived, and whether the node has stopped responding. */
 export const lastResponse = signal<{ readonly atMs: number; readonly isLost: boolean }>({
@@ -51,24 +51,24 @@ class Watch<Value> {
   #isStale = false
   #failures = 0
   /** The value of `changes` at the last request. */
-  #seenChanges = changes.peek()
+  #observedChanges = changes.peek()
 
   constructor(path: string, isLive: boolean, tell: (change: (before: Live<Value>) => Live<Value>) => void) {
     this.#path = path
     this.#isLive = isLive
     this.#tell = tell
-    const seen = (): void => {
-      if (!document.hidden && this.#timer === undefined) this.#look()
+    const onVisibilityChange = (): void => {
+      if (!document.hidden && this.#timer === undefined) this.#poll()
     }
-    document.addEventListener('visibilitychange', seen)
+    document.addEventListener('visibilitychange', onVisibilityChange)
     // Runs immediately, after every change, and when the refresh interval changes.
     const unwatch = effect(() => {
       void [changes.value, refresh.value, isOver.value]
-      this.#look()
+      this.#poll()
     })
     this.#stop = () => {
       unwatch()
-      document.removeEventListener('visibilitychange', seen)
+      document.removeEventListener('visibilitychange', onVisibilityChange)
     }
   }
 
@@ -79,7 +79,7 @@ class Watch<Value> {
   }
 
   /** Only one request is in flight. A refresh requested meanwhile runs after it. */
-  #look(): void {
+  #poll(): void {
     if (this.#isAsking) this.#isStale = true
     else if (!isOver.peek()) void this.#callApi()
   }
@@ -94,7 +94,7 @@ class Watch<Value> {
       const value = await callApi<Value>(this.#path, { signal: this.#abort.signal, headers: this.#age() })
       this.#failures = 0
       lastResponse.value = { atMs: Date.now(), isLost: false }
-      this.#tell(() => ({ value, seenAtMs: Date.now(), path: this.#path, error: undefined }))
+      this.#tell(() => ({ value, fetchedAtMs: Date.now(), path: this.#path, error: undefined }))
     } catch (error) {
       if (this.#abort.signal.aborted) return
       const failure = error instanceof ApiError ? error : new ApiError(0, String(error))
@@ -109,8 +109,8 @@ class Watch<Value> {
 
   /** Accepts a response that the node cached for other viewers, except after a change. */
   #age(): Readonly<Record<string, string>> {
-    const isChanged = this.#seenChanges !== changes.peek()
-    this.#seenChanges = changes.peek()
+    const isChanged = this.#observedChanges !== changes.peek()
+    this.#observedChanges = changes.peek()
     const seconds = Math.floor(Number(refresh.peek())) - 1
     return isChanged || !(seconds > 0) ? {} : { 'cache-control': `max-age=${seconds}` }
   }
@@ -122,7 +122,7 @@ class Watch<Value> {
     if (pause === undefined) return
     this.#timer = setTimeout(() => {
       this.#timer = undefined
-      if (!document.hidden) this.#look()
+      if (!document.hidden) this.#poll()
     }, pause)
   }
 }

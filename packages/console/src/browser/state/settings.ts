@@ -2,7 +2,7 @@
 import { effect, type Signal, signal } from '@preact/signals'
 
 /** Falls back to `preset` if the browser blocks storage. */
-function kept<Value extends string>(name: string, preset: Value, allowed: readonly Value[]): Signal<Value> {
+function storedSetting<Value extends string>(name: string, preset: Value, allowed: readonly Value[]): Signal<Value> {
   const found = read(name)
   const choice = signal<Value>(allowed.find((value) => value === found) ?? preset)
   effect(() => write(name, choice.value))
@@ -28,10 +28,10 @@ function write(name: string, value: string): void {
 export const THEMES = ['system', 'light', 'dark'] as const
 export const REFRESHES = ['2', '5', '10', '30', 'off'] as const
 
-export const theme = kept('theme', 'system', THEMES)
+export const theme = storedSetting('theme', 'system', THEMES)
 /** The refresh interval in seconds. */
-export const refresh = kept('refresh', '5', REFRESHES)
-export const zone = kept('zone', 'local', ['local', 'utc'])
+export const refresh = storedSetting('refresh', '5', REFRESHES)
+export const zone = storedSetting('zone', 'local', ['local', 'utc'])
 
 effect(() => {
   document.documentElement.dataset['theme'] = theme.value

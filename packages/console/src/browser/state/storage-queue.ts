@@ -11,18 +11,18 @@ const SOUGHT_MAX = 20
 
 /** Returns null if the storage queue does not exist, and undefined while loading. */
 export function useStorageQueue(vhost: string, storage: StorageQueue | undefined): Queue | null | undefined {
-  const path = storage === undefined ? undefined : keptPath(vhost, storage)
+  const path = storage === undefined ? undefined : storageQueuePath(vhost, storage)
   const { value, path: answered } = useLive<Page<Queue>>(path)
-  return storage === undefined || value === undefined || answered !== path ? undefined : keptIn(value, storage)
+  return storage === undefined || value === undefined || answered !== path ? undefined : storageQueueIn(value, storage)
 }
 
 /** Counts the stored messages. Rejects with ApiError. */
 export async function countStored(vhost: string, storage: StorageQueue): Promise<number> {
-  return keptIn(await callApi<Page<Queue>>(keptPath(vhost, storage)), storage)?.messages ?? 0
+  return storageQueueIn(await callApi<Page<Queue>>(storageQueuePath(vhost, storage)), storage)?.messages ?? 0
 }
 
 /** Queries the list, because fetching a missing queue would log a 404 in the browser. */
-function keptPath(vhost: string, storage: StorageQueue): string {
+function storageQueuePath(vhost: string, storage: StorageQueue): string {
   const query = {
     page: 1,
     page_size: SOUGHT_MAX,
@@ -32,6 +32,6 @@ function keptPath(vhost: string, storage: StorageQueue): string {
   return withQuery(apiPath('queues', vhost), query)
 }
 
-function keptIn({ items }: Page<Queue>, storage: StorageQueue): Queue | null {
+function storageQueueIn({ items }: Page<Queue>, storage: StorageQueue): Queue | null {
   return items.find(({ name }) => name === storageQueueName(storage)) ?? null
 }

@@ -84,7 +84,7 @@ async function clusterStatus(context: AppContext): Promise<ControlReply> {
     listeners: byNode(snapshots, (node) => node.listeners.map((listener) => listenerFact(listener, node.name))),
     maintenance_status: Object.fromEntries(running.map((member) => [member.name, maintenanceText(member)])),
     partitions: Object.fromEntries(app.partitions().map(({ node, cannotReach }) => [node, cannotReach])),
-    ...keptAside(snapshots),
+    ...salvageFacts(snapshots),
     ram_nodes: namesOf(members.filter((member) => member.role === 'ram')),
     running_nodes: namesOf(running),
     versions: byNode(snapshots, versionFacts),
@@ -135,9 +135,9 @@ function maintenanceText({ isDraining }: MemberRecord): string {
 }
 
 /** RabbitMQ does not have this field. It is present only if messages were saved after a partition. */
-function keptAside(snapshots: readonly NodeSnapshot[]): Record<string, Json> {
-  const kept = snapshots.filter((node) => node.keptAside.length > 0)
-  return kept.length === 0 ? {} : { kept_aside: byNode(kept, (node) => node.keptAside) }
+function salvageFacts(snapshots: readonly NodeSnapshot[]): Record<string, Json> {
+  const withSalvage = snapshots.filter((node) => node.keptAside.length > 0)
+  return withSalvage.length === 0 ? {} : { kept_aside: byNode(withSalvage, (node) => node.keptAside) }
 }
 
 function namesOf(members: readonly MemberRecord[]): string[] {

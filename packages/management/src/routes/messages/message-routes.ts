@@ -38,7 +38,7 @@ import {
   openSession,
 } from '../../messaging/http-session.ts'
 import { publishBatch } from '../../messaging/publish-batch.ts'
-import { getMessage, HeldBatch, type Received, takeMessages } from '../../messaging/take-messages.ts'
+import { getMessage, type Received, takeMessages, UnackedBatch } from '../../messaging/take-messages.ts'
 
 const ACK_MODES = z.enum(['ack_requeue_true', 'ack_requeue_false', 'reject_requeue_true', 'reject_requeue_false'])
 const PUBLISH_BODY = z.object({
@@ -309,7 +309,7 @@ async function takeBatch(call: Call, body: z.infer<typeof TAKE_BODY>): Promise<R
       session.close()
       return json({ token: null, messages: [] })
     }
-    const token = app.taken.add(node.name, new HeldBatch(caller.user.name, session, messages), returnMs)
+    const token = app.taken.add(node.name, new UnackedBatch(caller.user.name, session, messages), returnMs)
     const shown = messages.map((message) => ({
       tag: message.tag,
       ...messageJson(message, 'auto', Number.POSITIVE_INFINITY),

@@ -11,7 +11,7 @@ const DEPTH_MAX = 100
 const QUANTIFIER = /^\{(\d{1,5})(,)?(\d{1,5})?\}/
 /** Non-capturing groups, named groups and `(?|`, which only renumbers groups. */
 const PLAIN_GROUP = /^(?::|\||P?<[A-Za-z_]\w*>|'[A-Za-z_]\w*')/
-const LOOK = /^(<?)([=!])/
+const LOOK_AROUND = /^(<?)([=!])/
 const OPTIONS = /^([imsxUJ]*)(?:-([imsxUJ]*))?([:)])/
 const QUOTED = /^\\Q([\s\S]*?)(?:\\E|$)/
 const BLANKS = /^(?:\s|#.*)+/
@@ -141,13 +141,13 @@ class Parser {
     const reader = this.#reader
     if (reader.isAt('*')) throw reader.error('this kind of group is not supported')
     if (!reader.skip('?')) return this.#groupBody(this.#options)
-    const look = reader.skipMatch(LOOK)
-    if (look !== undefined) {
+    const lookAround = reader.skipMatch(LOOK_AROUND)
+    if (lookAround !== undefined) {
       return {
         kind: 'look',
         item: this.#groupBody(this.#options),
-        isBehind: look[1] === '<',
-        isNegative: look[2] === '!',
+        isBehind: lookAround[1] === '<',
+        isNegative: lookAround[2] === '!',
       }
     }
     if (reader.skipMatch(PLAIN_GROUP) !== undefined) return this.#groupBody(this.#options)

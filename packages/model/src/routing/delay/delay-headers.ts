@@ -51,8 +51,8 @@ export function headersAfterDelay(headers: FieldTable): FieldTable {
 }
 
 /** Returns the headers by which a message is routed after its delay. */
-export function routedHeaders(kept: FieldTable): FieldTable {
-  return kept.filter(({ name }) => name !== DELIVER_AT)
+export function routedHeaders(stored: FieldTable): FieldTable {
+  return stored.filter(({ name }) => name !== DELIVER_AT)
 }
 
 function negative(value: FieldValue): FieldValue {

@@ -95,8 +95,8 @@ function orderedPartitions(bindings: readonly BindingNode[]): readonly BindingNo
   const sorted = bindings
     .filter(({ target }) => target.kind === 'queue' && isStream(target.record))
     .sort((one, other) => orderOf(one) - orderOf(other) || (nameOf(one) < nameOf(other) ? -1 : 1))
-  const seen = new Set<unknown>()
-  const distinct = sorted.filter(({ target }) => !seen.has(target) && seen.add(target))
+  const visited = new Set<unknown>()
+  const distinct = sorted.filter(({ target }) => !visited.has(target) && visited.add(target))
   // Counting alone would not do: deleting one partition would hide all added ones, with their unread messages.
   const lastOrder = distinct.map(orderOf).findLast((order) => order !== Number.MAX_VALUE) ?? 0
   const total = Math.max(distinct.length, lastOrder + 1)

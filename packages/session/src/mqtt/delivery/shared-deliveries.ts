@@ -21,7 +21,7 @@ export class SharedDeliveries implements DeliveryHolder {
     claims.push({ connectionId: session.ownerId, channelName: session.name, consumerTag: CONSUMER_TAG, indexes })
   }
 
-  heldSources(): readonly HeldSource[] {
+  unackedSources(): readonly HeldSource[] {
     return Array.from(this.#client.outbound.flights.sharedQueues(), (queue) => ({ queue, isMoved: false }))
   }
 

@@ -53,7 +53,7 @@ export class Drain {
       }
       const local = this.#local(queue, leader)
       this.#takeFrom(queue, local, share)
-      left += local.heldRuns().total
+      left += local.storedRuns().total
     }
     return left
   }
@@ -64,7 +64,7 @@ export class Drain {
     for (const [queue, leader] of this.#queues()) {
       const local = this.#local(queue, leader)
       const { endings } = local.machine
-      local.forEachHeld(0, (index) => {
+      local.forEachStored(0, (index) => {
         left.push(`${queue.name} ${queue.byIndex.get(index)}${endings.table.has(index) ? ' (leaving)' : ''}`)
       })
     }
@@ -97,7 +97,7 @@ export class Drain {
   #checkMirrors(queue: QueueLedger, leader: MirrorNode): void {
     const { world, nodes } = this.#options
     const held: LogIndex[] = []
-    this.#local(queue, leader).forEachHeld(0, (index) => held.push(index))
+    this.#local(queue, leader).forEachStored(0, (index) => held.push(index))
     for (const { id, application } of nodes.values()) {
       if (queue.record.mirrors.includes(id) || application?.directory.replica(queue.uid) === undefined) continue
       world.fail(`${id} keeps a replica of queue ${queue.name}, and is no mirror of it`)
@@ -119,7 +119,7 @@ export class Drain {
     const { world, ledger, jumpedMs } = this.#options
     const local = this.#local(queue, leader)
     const { endings } = local.machine
-    local.forEachHeld(0, (index) => {
+    local.forEachStored(0, (index) => {
       const { copy, expiresByMs } = ledger.entry(queue.uid, queue.byIndex.get(index) ?? '')
       if (endings.table.has(index) || expiresByMs + LATE_MS + jumpedMs() > world.nowMs) return
       world.fail(`${copy} is in queue ${queue.name} still, and its time was over at ${expiresByMs} ms`)

@@ -102,7 +102,7 @@ export class MirrorChecker {
     const { lastIndex, record } = queue
     const known = this.#scanned.get(queue)
     if (known === undefined) {
-      queue.forEachHeld(0, (index) => this.#look(node, queue, index))
+      queue.forEachStored(0, (index) => this.#look(node, queue, index))
       this.#scanned.set(queue, { lastIndex, record })
       return
     }

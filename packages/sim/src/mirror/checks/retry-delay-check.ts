@@ -27,7 +27,7 @@ export class RetryDelayCheck {
     if (queue.kind !== 'local' || retry === undefined || (outcome !== 'requeue' && outcome !== 'release')) return
     if (retry.type !== 'all' && (retry.type === 'failed') !== (outcome === 'requeue')) return
     const { machine } = queue
-    if (machine.held.peek(index)?.state !== 'unacked') return
+    if (machine.stored.peek(index)?.state !== 'unacked') return
     const before = machine.returns.of(index)
     const { firstMs, longestMs, multiplier } = retry
     let pauseMs = firstMs

@@ -150,13 +150,13 @@ function isAscending(numbers: Float64Array): boolean {
 
 /** Moves the distinct values to the front and returns their number. */
 function distinct(sorted: Float64Array): number {
-  let kept = 0
+  let count = 0
   for (let i = 0; i < sorted.length; i += 1) {
-    if (kept > 0 && sorted[i] === sorted[kept - 1]) continue
-    sorted[kept] = sorted[i] as number // kept <= i < length.
-    kept += 1
+    if (count > 0 && sorted[i] === sorted[count - 1]) continue
+    sorted[count] = sorted[i] as number // count <= i < length.
+    count += 1
   }
-  return kept
+  return count
 }
 
 /** Binary search. The value must be present. */

@@ -95,7 +95,7 @@ async function loadSegment(
   let liveBytes = 0
   let pausesAt = STEP_BYTES
   let shared: Page | undefined
-  const filled = (page: Page | undefined): void => {
+  const finishPage = (page: Page | undefined): void => {
     if (page !== undefined && !page.place.isEmpty && pages.usedBytes > memoryBytes) pages.pageOut(page)
   }
   for (let i = 0; i < locations.length; i += 1) {
@@ -108,7 +108,7 @@ async function loadSegment(
       page = pages.takeSingle(entryBytes, segment)
     } else {
       if (shared === undefined || shared.used + entryBytes > shared.buffer.length) {
-        filled(shared)
+        finishPage(shared)
         shared = sharedBytes >= pages.pageBytes ? pages.take(segment) : pages.takeExact(sharedBytes, segment)
       }
       page = shared
@@ -126,12 +126,12 @@ async function loadSegment(
     bodies[i] = bodyOf(page.buffer, headAt(page.view, page.used))
     page.used += entryBytes
     liveBytes += entryBytes
-    if (page !== shared) filled(page)
+    if (page !== shared) finishPage(page)
     if (liveBytes < pausesAt) continue
     pausesAt = liveBytes + STEP_BYTES
     await pause()
   }
-  filled(shared)
+  finishPage(shared)
   segment.liveMessages = locations.length
   segment.liveBytes = liveBytes
   return liveBytes

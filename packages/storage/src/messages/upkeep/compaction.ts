@@ -76,7 +76,7 @@ export class Compaction {
   /** Iterates over all pages, continuing at each step. */
   #cursor: MapIterator<Page> | undefined = undefined
   /** The entry offsets of the targets that the current copy keeps. */
-  readonly #kept: number[] = []
+  readonly #liveTargets: number[] = []
   /** The id of the append segment at the last call of `maintain`. */
   #freshId = 0
   /** The id of the append segment one call earlier. Older segments get no slack. */
@@ -166,15 +166,15 @@ export class Compaction {
 
   #reappendMessage(page: Page, at: number): number {
     const { blocks } = this.#options
-    const kept = this.#unsettledTargets(page, at)
+    const liveTargets = this.#unsettledTargets(page, at)
     const targets = page.view.getUint16(at + ENTRY_COUNT)
-    const bytes = page.view.getUint32(at) - (targets - kept.length) * TARGET_BYTES
-    const segment = kept.length > 0 ? blocks.reserve(bytes) : undefined
+    const bytes = page.view.getUint32(at) - (targets - liveTargets.length) * TARGET_BYTES
+    const segment = liveTargets.length > 0 ? blocks.reserve(bytes) : undefined
     // A huge entry that keeps its targets stays in the same memory, where only its checksum changes.
-    const isInPlace = page.isHuge && kept.length === targets
+    const isInPlace = page.isHuge && liveTargets.length === targets
     const to = isInPlace ? this.#memory.pages.takeSameMemory(page, segment) : this.#memory.pageFor(segment, bytes)
     const start = to.used
-    this.#copy(page, at, to, kept)
+    this.#copy(page, at, to, liveTargets)
     this.#memory.move(page, at, to, start, bytes)
     if (segment === undefined) return 0
     if (!to.isHuge) sealEntry(to.view, start, start + bytes, segment.owner.seed)
@@ -187,14 +187,14 @@ export class Compaction {
   #unsettledTargets(page: Page, at: number): readonly number[] {
     const { view } = page
     const isSettled = page.isShared(at) ? this.#options.isSettled() : undefined
-    this.#kept.length = 0
+    this.#liveTargets.length = 0
     for (let i = view.getUint16(at + ENTRY_COUNT); i > 0; i -= 1) {
       const target = MESSAGE_TARGETS + (i - 1) * TARGET_BYTES
       const uid = getNumber(view, at + target) as QueueUid
       const index = getNumber(view, at + target + 12) as LogIndex
-      if (isSettled === undefined || !isSettled(uid, index)) this.#kept.unshift(target)
+      if (isSettled === undefined || !isSettled(uid, index)) this.#liveTargets.unshift(target)
     }
-    return this.#kept
+    return this.#liveTargets
   }
 
   /** Copies the entry to `to.used` with only these targets, and advances `to.used`. */

@@ -40,11 +40,11 @@ class LoadedRun {
     this.run = run
     this.#target = target
     this.#buffers = buffers
-    buffers.heldBytes += this.heldBytes
+    buffers.bufferedBytes += this.bufferedBytes
   }
 
   /** A chunk that does not fit the target has a buffer of its own. */
-  get heldBytes(): number {
+  get bufferedBytes(): number {
     return Math.max(this.#target.length, this.run.bytes.length)
   }
 
@@ -59,7 +59,7 @@ class LoadedRun {
   }
 
   drop(): void {
-    this.#buffers.heldBytes -= this.heldBytes
+    this.#buffers.bufferedBytes -= this.bufferedBytes
     this.#release()
   }
 
@@ -105,8 +105,8 @@ export class LogReader implements StreamReader {
     return this.#isWaiting
   }
 
-  get heldBytes(): number {
-    return this.#runs.reduce((bytes, loaded) => bytes + loaded.heldBytes, 0)
+  get bufferedBytes(): number {
+    return this.#runs.reduce((bytes, loaded) => bytes + loaded.bufferedBytes, 0)
   }
 
   read(limitIndex: number, bytesMax = Number.POSITIVE_INFINITY): ChunkBatch | undefined {

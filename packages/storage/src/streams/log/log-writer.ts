@@ -140,7 +140,7 @@ export class LogWriter {
     const directory = this.#directory
     if (index < (directory.segments[0]?.start.index ?? 0)) return this.reset(new StreamState())
     const isPast = (boundary: Boundary): boolean => boundary.index > index
-    const kept = this.tail.unsynced().filter((chunk) => chunkEndIndex(chunk) <= index)
+    const remaining = this.tail.unsynced().filter((chunk) => chunkEndIndex(chunk) <= index)
     if (this.#isRollDue) await this.roll()
     if (index < this.durable.index || (this.#hasDebris && directory.segments.length > 0)) {
       while (isPast(this.#last().start)) await this.#removeLast()
@@ -153,7 +153,7 @@ export class LogWriter {
       }
       this.durable = state
     }
-    this.#restartTail(kept)
+    this.#restartTail(remaining)
   }
 
   /** Removes every segment, newest first, so that a crash leaves a prefix of the log. */

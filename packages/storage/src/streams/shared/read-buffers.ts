@@ -1,7 +1,7 @@
 /** A reader starts with reads of this size and grows them, so that a short look at a stream stays cheap. */
 const SMALL_READ_BYTES = 64 * 1024
 /** Once readers hold this much, all reads are small and nobody reads ahead. A reader holds at most two buffers. */
-const HELD_BYTES_MAX = 32 * 1024 * 1024
+const BUFFERED_BYTES_MAX = 32 * 1024 * 1024
 const SPARE_BUFFERS_MAX = 8
 
 /** Buffers for reading streams. Full-sized ones are reused: a fresh one costs a page fault per OS page. */
@@ -9,7 +9,7 @@ export class ReadBuffers {
   readonly fullBytes: number
   readonly smallBytes: number
   /** The bytes that readers have read and not yet handed out. */
-  heldBytes = 0
+  bufferedBytes = 0
   readonly #spares: Buffer[] = []
 
   constructor(fullBytes: number) {
@@ -22,7 +22,7 @@ export class ReadBuffers {
   }
 
   get isExhausted(): boolean {
-    return this.heldBytes > HELD_BYTES_MAX
+    return this.bufferedBytes > BUFFERED_BYTES_MAX
   }
 
   /** The size of a reader's next read. */

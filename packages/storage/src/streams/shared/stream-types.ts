@@ -98,7 +98,7 @@ export interface StreamReader {
   /** Whether a `read` waits for the disk, so that the callback will follow. */
   readonly isLoading: boolean
   /** The memory of the chunks that the reader has read from disk. */
-  readonly heldBytes: number
+  readonly bufferedBytes: number
   skipDamage(): void
   close(): void
 }

@@ -39,10 +39,10 @@ export class ContentFetcher {
     const handedOut = counts.delivered + counts.got
     if (readyCount === 0) return
     if (handedOut < this.#aheadAt) return
-    const { held } = this.#machine
+    const { stored } = this.#machine
     const { paging } = this.#messageLog
     const readsBefore = paging.readCount
-    const step = paging.fetchAhead(this, readyBytes / readyCount, (places) => held.positionAhead(places))
+    const step = paging.fetchAhead(this, readyBytes / readyCount, (places) => stored.positionAhead(places))
     this.diskReads += paging.readCount - readsBefore
     this.#aheadAt = handedOut + step
   }
@@ -69,7 +69,7 @@ export class ContentFetcher {
     this.#isFetching = true
     const { paging } = this.#messageLog
     const readsBefore = paging.readCount
-    this.#messageLog.fetch(this.#machine.held.nextPosition, this.#arrived)
+    this.#messageLog.fetch(this.#machine.stored.nextPosition, this.#arrived)
     this.diskReads += paging.readCount - readsBefore
   }
 

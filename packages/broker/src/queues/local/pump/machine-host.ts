@@ -140,14 +140,14 @@ export class MachineHost implements QueueHost<LocalRequest> {
   /** As `QueueMachine.takeReady`. A running backup must retain each message first, which takes O(n) in one turn. */
   takeReady(): MessageFeed {
     for (const listener of this.#dependencies.departureListeners) {
-      this.machine.held.forEachMessage((index, position) => listener(this.#queue, index, position, 'deleted'))
+      this.machine.stored.forEachMessage((index, position) => listener(this.#queue, index, position, 'deleted'))
     }
     return this.machine.takeReady()
   }
 
   close(end: QueueEnd): void {
     // The queue may return to this node, and must not recover its present messages from the log then.
-    if (end === 'moved') this.settled.writeAll(this.machine.held.runs())
+    if (end === 'moved') this.settled.writeAll(this.machine.stored.runs())
     if (end !== 'deleted') this.settled.write()
     this.end = end
     this.traces?.close(end)

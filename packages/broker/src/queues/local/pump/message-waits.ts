@@ -66,7 +66,7 @@ export class MessageWaits {
 
   /** Undefined when no message waits. */
   oldestMs(): number | undefined {
-    const first = this.#machine.held.firstReady()
+    const first = this.#machine.stored.firstReady()
     if (first === undefined) return undefined
     const { messageLog } = this.#dependencies
     messageLog.readHead(first)
@@ -74,13 +74,13 @@ export class MessageWaits {
   }
 
   #pagedOut(): number {
-    const { readyCount, held } = this.#machine
+    const { readyCount, stored } = this.#machine
     const { messageLog } = this.#dependencies
     const samples = messageLog.hasPagedOut ? Math.min(SAMPLES_MAX, readyCount) : 0
     let pagedOut = 0
     for (let i = 0; i < samples; i += 1) {
       // Requeued messages have no place in the ring, so the first ready message stands in for them.
-      const position = held.positionAhead(Math.floor(((i + 0.5) * readyCount) / samples)) ?? held.firstReady()
+      const position = stored.positionAhead(Math.floor(((i + 0.5) * readyCount) / samples)) ?? stored.firstReady()
       if (position !== undefined && messageLog.paging.isPagedOut(position)) pagedOut += 1
     }
     return pagedOut === 0 ? 0 : Math.round((readyCount * pagedOut) / samples)

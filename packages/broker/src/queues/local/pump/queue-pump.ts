@@ -92,18 +92,18 @@ export class QueuePump implements TurnMember {
    * target, a slice per turn. Deliveries and requests wait for that.
    */
   loadInSlices(): void {
-    const { held } = this.#machine
+    const { stored } = this.#machine
     const { turn } = this.#dependencies
     if (this.#queue.notes.startingWith(DEAD_NOTE).length > 0) {
       this.#deadLetterNotes = new DeadLetterNotes(this.#queue)
       this.#deadLetterNotes.recall()
     }
-    if (held.unloaded === undefined && !this.#replayDeadLetters()) return
+    if (stored.unloaded === undefined && !this.#replayDeadLetters()) return
     this.sliced.block()
     const slice = (): boolean => {
       if (this.#host.end !== undefined || this.#isStopped) return false
-      held.load(turn.sliceMessages)
-      if (held.unloaded !== undefined || this.#replayDeadLetters()) return true
+      stored.load(turn.sliceMessages)
+      if (stored.unloaded !== undefined || this.#replayDeadLetters()) return true
       this.sliced.unblock()
       this.mark()
       return false

@@ -37,7 +37,7 @@ export interface WindowExcess {
 interface PeerConsumerOptions {
   readonly record: ConsumeRecord
   readonly lane: PeerLane
-  readonly held: UnackedMessages
+  readonly unacked: UnackedMessages
   readonly excess: WindowExcess
   readonly mark: () => void
   readonly onCancelled: (consumer: PeerConsumer, reason: CancelReason) => void
@@ -45,7 +45,7 @@ interface PeerConsumerOptions {
 
 export class PeerConsumer implements ConsumerSink {
   readonly id: number
-  readonly held: UnackedMessages
+  readonly unacked: UnackedMessages
   readonly isCreditedWhenSettled: boolean
   readonly acceptsFront = true
   /** Set once the queue has accepted the consumer. */
@@ -68,7 +68,7 @@ export class PeerConsumer implements ConsumerSink {
   constructor(options: PeerConsumerOptions) {
     const { record } = options
     this.id = record.consumerId
-    this.held = options.held
+    this.unacked = options.unacked
     this.isCreditedWhenSettled = !record.usesCredit && !isCreditedWhenTaken(record.noAck, record.prefetch)
     this.#messages = record.usesCredit ? 0 : record.prefetch || WINDOW_MESSAGES
     this.#readsTtl = record.readsTtl === true
@@ -109,9 +109,9 @@ export class PeerConsumer implements ConsumerSink {
     this.#messages -= 1
     this.#bytes -= bytes
     if (this.#bytes < 0) this.#excess.bytes += Math.min(bytes, -this.#bytes)
-    this.held.add(index, this.id)
+    this.unacked.add(index, this.id)
     // If the peer mirrors the queue and has received the message on this lane, only the index is sent.
-    const isThere = isAsStored && this.held.queue.mirrors?.isAt(this.#lane.peer, index) === true
+    const isThere = isAsStored && this.unacked.queue.mirrors?.isAt(this.#lane.peer, index) === true
     this.#isFromReplica = isThere && bytes >= LARGE_BYTES_MIN
     const writer = this.#lane.writer
     const hasTtl = ttlLeftMs !== NO_TTL && this.#readsTtl

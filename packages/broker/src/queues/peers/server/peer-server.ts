@@ -97,7 +97,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
   readonly #excess: WindowExcess = { bytes: 0 }
   /** Cancelled consumers whose successor waits for the peer's second cancel. */
   readonly #handingOver = new Map<number, LocalConsumer>()
-  readonly #held = new Map<QueueUid, UnackedMessages>()
+  readonly #unacked = new Map<QueueUid, UnackedMessages>()
   readonly #done = new SettleRanges()
   readonly #failed = new SettleRanges()
   readonly #answers: PeerReplies
@@ -121,8 +121,8 @@ export class PeerServer implements ConfirmParts, GateWaiter {
   get consumerCount(): number {
     return this.#consumers.size
   }
-  get heldCount(): number {
-    return Array.from(this.#held.values()).reduce((count, held) => count + held.count, 0)
+  get unackedCount(): number {
+    return Array.from(this.#unacked.values()).reduce((count, unacked) => count + unacked.count, 0)
   }
 
   /** Handles one record from the peer. Returns false if it must be parked (I4). */
@@ -175,12 +175,12 @@ export class PeerServer implements ConfirmParts, GateWaiter {
 
   /** The queue was deleted or has a new leader. Its consumers have been cancelled. */
   queueClosed(uid: QueueUid): void {
-    this.#held.delete(uid)
+    this.#unacked.delete(uid)
   }
 
   /** The peer's clients hold the message from an earlier leader or session, and will settle it in this session. */
   hold(queue: LocalQueue, index: LogIndex): void {
-    this.#heldOf(queue).add(index, 0)
+    this.#unackedOf(queue).add(index, 0)
   }
 
   /** The session has ended (I3). */
@@ -192,9 +192,9 @@ export class PeerServer implements ConfirmParts, GateWaiter {
     this.#consumers.clear()
     for (const consumer of consumers) consumer.handle?.lost()
     for (const handle of this.#handingOver.values()) handle.handOver()
-    for (const held of this.#held.values())
-      this.#served.claims.sessionEnded(held.queue, this.#lane.peer, held.takeAll())
-    this.#held.clear()
+    for (const unacked of this.#unacked.values())
+      this.#served.claims.sessionEnded(unacked.queue, this.#lane.peer, unacked.takeAll())
+    this.#unacked.clear()
   }
 
   #publish(buffer: Buffer, start: number, end: number): boolean {
@@ -239,8 +239,8 @@ export class PeerServer implements ConfirmParts, GateWaiter {
   }
 
   #settle(buffer: Buffer, start: number, end: number): void {
-    const held = this.#held.get(readU64(buffer, start) as QueueUid)
-    if (held !== undefined) takeSettles(held, buffer, start + UID_BYTES, end, this.#creditSettled)
+    const unacked = this.#unacked.get(readU64(buffer, start) as QueueUid)
+    if (unacked !== undefined) takeSettles(unacked, buffer, start + UID_BYTES, end, this.#creditSettled)
   }
 
   readonly #creditSettled = (consumerId: number, messages: number): void => {
@@ -320,7 +320,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
   #get(id: number, queue: LocalQueue): void {
     const answer = (result: Result<GotMessage | undefined, QueueError>): void => {
       this.#answers.got(id, queue.uid, result.ok ? undefined : result.error, result.ok ? result.value : undefined)
-      if (result.ok && result.value !== undefined) this.#heldOf(queue).add(result.value.index, 0)
+      if (result.ok && result.value !== undefined) this.#unackedOf(queue).add(result.value.index, 0)
     }
     queue.get(false, answer, () => !this.#isClosed)
   }
@@ -330,7 +330,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
     const consumer = new PeerConsumer({
       record,
       lane: this.#lane,
-      held: this.#heldOf(queue),
+      unacked: this.#unackedOf(queue),
       excess: this.#excess,
       mark: this.#mark,
       onCancelled: (gone, reason) => this.#consumerCancelled(gone, reason),
@@ -381,10 +381,10 @@ export class PeerServer implements ConfirmParts, GateWaiter {
     this.#mark()
   }
 
-  #heldOf(queue: LocalQueue): UnackedMessages {
-    const held = this.#held.get(queue.uid) ?? new UnackedMessages(queue)
-    this.#held.set(queue.uid, held)
-    return held
+  #unackedOf(queue: LocalQueue): UnackedMessages {
+    const unacked = this.#unacked.get(queue.uid) ?? new UnackedMessages(queue)
+    this.#unacked.set(queue.uid, unacked)
+    return unacked
   }
 
   #sendFlow(isStopped: 0 | 1): void {

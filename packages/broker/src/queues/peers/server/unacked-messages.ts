@@ -45,7 +45,7 @@ const RANGE_LENGTH_MAX = 16_777_216
  * consumer.
  */
 export function takeSettles(
-  held: UnackedMessages,
+  unacked: UnackedMessages,
   buffer: Buffer,
   start: number,
   end: number,
@@ -53,12 +53,12 @@ export function takeSettles(
 ): void {
   const known = outcomeOf(buffer[start] as number) // `isWellFormed` has checked the length.
   if (known === undefined) return
-  if (known === 'requeue') held.queue.deliverNow()
+  if (known === 'requeue') unacked.queue.deliverNow()
   const ranges = start + 1 + RANGES_HEADER_BYTES
   const rangesEnd = ranges + readU32(buffer, start + 1) * RANGE_BYTES
   const outcome = rangesEnd < end ? 'release' : known
   // A consumer that has died may return a million messages. The queue requeues those in slices, one per turn.
-  const count = outcome === 'requeue' ? Math.min(countIn(buffer, ranges, rangesEnd), held.count) : 0
+  const count = outcome === 'requeue' ? Math.min(countIn(buffer, ranges, rangesEnd), unacked.count) : 0
   const returned = count > RETURNED_MAX ? new Float64Array(count) : undefined
   let taken = 0
   let creditedId = 0
@@ -67,9 +67,9 @@ export function takeSettles(
     const first = readU64(buffer, at)
     const length = lengthAt(buffer, at)
     for (let index = first; index < first + length; index += 1) {
-      const consumerId = held.take(index as LogIndex)
+      const consumerId = unacked.take(index as LogIndex)
       if (consumerId < 0) continue
-      if (returned === undefined) held.queue.settle(index as LogIndex, outcome)
+      if (returned === undefined) unacked.queue.settle(index as LogIndex, outcome)
       else returned[taken] = index
       if (consumerId !== creditedId) {
         credit(creditedId, taken - credited)
@@ -79,7 +79,7 @@ export function takeSettles(
       taken += 1
     }
   }
-  if (returned !== undefined) held.queue.takeBack(returned.subarray(0, taken))
+  if (returned !== undefined) unacked.queue.takeBack(returned.subarray(0, taken))
   credit(creditedId, taken - credited)
 }
 

@@ -207,12 +207,12 @@ function memberColumns({ metadata_leader: leader }: ClusterFacts): readonly Colu
   ]
 }
 
-type Kept = SalvageReport & { readonly node: string }
+type NodeSalvageReport = SalvageReport & { readonly node: string }
 
 /** Must match the reason that the node reports. */
 const NO_QUEUE = 'there is no such queue'
 
-const COLUMNS: readonly Column<Kept>[] = [
+const COLUMNS: readonly Column<NodeSalvageReport>[] = [
   {
     id: 'queue',
     title: 'Queue',
@@ -222,11 +222,15 @@ const COLUMNS: readonly Column<Kept>[] = [
   },
   { id: 'node', title: 'Node', cell: ({ node }) => <Name text={node} /> },
   numberColumn('messages', 'Messages', ({ messages }) => countText(messages), { isMain: true }),
-  { id: 'way', title: 'Republishing', isMain: true, cell: (kept) => <RepublishStatus kept={kept} /> },
+  { id: 'way', title: 'Republishing', isMain: true, cell: (salvaged) => <RepublishStatus salvaged={salvaged} /> },
   { id: 'file', title: 'File', cell: ({ file }) => <Name text={file} /> },
 ]
 
-function RepublishStatus({ kept: { state, reason, vhost, queue } }: { readonly kept: Kept }): JSX.Element {
+function RepublishStatus({
+  salvaged: { state, reason, vhost, queue },
+}: {
+  readonly salvaged: NodeSalvageReport
+}): JSX.Element {
   if (state === 'publishing') return <>In progress.</>
   if (state === 'kept') return <>Manual, because cluster_partition_handling.autoheal.salvage is set to keep.</>
   if (reason !== NO_QUEUE || queue === '')
@@ -244,11 +248,13 @@ function RepublishStatus({ kept: { state, reason, vhost, queue } }: { readonly k
 
 /** Messages saved from the losing side of a partition, and the state of their republishing. */
 function SavedMessages({ members }: { readonly members: readonly ClusterMember[] }): JSX.Element | null {
-  const kept = members.flatMap(({ name: node, state }) => (state?.kept_aside ?? []).map((one) => ({ ...one, node })))
-  if (kept.length === 0) return null
+  const salvaged = members.flatMap(({ name: node, state }) =>
+    (state?.kept_aside ?? []).map((one) => ({ ...one, node })),
+  )
+  if (salvaged.length === 0) return null
   return (
     <Section title="Messages saved for republishing after a partition">
-      <Table label="Saved messages" columns={COLUMNS} rows={kept} keyOf={({ node, file }) => `${node} ${file}`} />
+      <Table label="Saved messages" columns={COLUMNS} rows={salvaged} keyOf={({ node, file }) => `${node} ${file}`} />
     </Section>
   )
 }

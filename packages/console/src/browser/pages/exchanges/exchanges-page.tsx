@@ -196,8 +196,8 @@ export function ExchangePage({ vhost, name }: ObjectName): JSX.Element {
   const isDefault = name === DEFAULT_EXCHANGE
   const permissions = usePermissions('exchanges', vhost, exchange === undefined ? undefined : name)
   const storage = exchange === undefined ? undefined : storageOfExchange(exchange)
-  const kept = useStorageQueue(vhost, storage)
-  const waiting = kept?.messages ?? 0
+  const storageQueue = useStorageQueue(vhost, storage)
+  const waiting = storageQueue?.messages ?? 0
   return (
     <>
       <PageHead
@@ -226,12 +226,12 @@ export function ExchangePage({ vhost, name }: ObjectName): JSX.Element {
             <TransactionalExchange exchange={exchange} permissions={permissions} />
           ) : storage?.kind !== 'delayed' || openTab([STATE, DELAYED]) === STATE.id ? (
             <ExchangeState exchange={exchange} permissions={permissions} />
-          ) : kept === undefined ? (
+          ) : storageQueue === undefined ? (
             <Loading />
-          ) : kept === null ? (
+          ) : storageQueue === null ? (
             <div class="empty">No delayed messages.</div>
           ) : (
-            <MessagesTab queue={kept} />
+            <MessagesTab queue={storageQueue} />
           )}
         </>
       )}
@@ -290,15 +290,18 @@ function storageOfExchange({ name, type }: Exchange): StorageQueue | undefined {
 
 function Settings({ exchange }: { readonly exchange: Exchange }): JSX.Element {
   const storage = storageOfExchange(exchange)
-  const kept = storage === undefined ? undefined : storageQueueName(storage)
+  const storageQueue = storage === undefined ? undefined : storageQueueName(storage)
   return (
     <Facts
       facts={[
         ['Arguments', <Arguments key="a" table={exchange.arguments} />],
         ['Policy', exchange.policy ?? 'none'],
-        kept === undefined
+        storageQueue === undefined
           ? undefined
-          : ['Storage queue', <ObjectLink key="k" to={hashOf(['queues', exchange.vhost, kept])} name={kept} />],
+          : [
+              'Storage queue',
+              <ObjectLink key="k" to={hashOf(['queues', exchange.vhost, storageQueue])} name={storageQueue} />,
+            ],
       ]}
     />
   )

@@ -42,8 +42,8 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
             ? `The last consumer was ${String(last['user'])}, on ${String(last['channel'])}.`
             : 'No consumer has connected recently. Check that the application is running and uses this queue name.',
         },
-  stuck: ({ messages_unacknowledged: held, holders }) => ({
-    title: `consumers are stuck with ${counted(number(held), 'message')} unacknowledged`,
+  stuck: ({ messages_unacknowledged: unacked, holders }) => ({
+    title: `consumers are stuck with ${counted(number(unacked), 'message')} unacknowledged`,
     advice: `${holderText(holders)}If the client is hung, close its connection to requeue the messages.`,
   }),
   old_transaction: ({ exchange, pending }) => ({

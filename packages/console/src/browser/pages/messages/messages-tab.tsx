@@ -36,16 +36,16 @@ export function MessagesTab({ queue }: { readonly queue: Queue }): JSX.Element {
   const purposes = usePurposes(queue)
   const purpose = purposes.find(({ kind }) => kind === openForm())
   const open = query['message']
-  const isSeen = found.seenAtMs > 0
+  const isFetched = found.fetchedAtMs > 0
   return (
     <>
       <Search wanted={wanted} isStream={queue.type === 'stream'} onAgain={found.again} />
       {found.error === undefined ? null : <Failure error={found.error} what="messages" />}
       <div class="bar-line">
         <p class="quiet" aria-live="polite">
-          {isSeen ? (
+          {isFetched ? (
             <>
-              {summary(found, wanted, queue)} <At ms={found.seenAtMs} />
+              {summary(found, wanted, queue)} <At ms={found.fetchedAtMs} />
             </>
           ) : null}
         </p>
@@ -60,12 +60,12 @@ export function MessagesTab({ queue }: { readonly queue: Queue }): JSX.Element {
           {found.items.length === 0 ? null : <SaveButton key={JSON.stringify(wanted)} queue={queue} wanted={wanted} />}
         </div>
       </div>
-      {isSeen ? (
+      {isFetched ? (
         <List queue={queue} found={found} wanted={wanted} picked={picked} select={select} />
       ) : found.error === undefined ? (
         <Loading />
       ) : null}
-      {purpose === undefined || (!isSeen && found.error === undefined) ? null : (
+      {purpose === undefined || (!isFetched && found.error === undefined) ? null : (
         <MoveForm
           key={purpose.kind}
           queue={queue}
@@ -252,7 +252,7 @@ interface Found {
   readonly isEnd: boolean
   readonly isBusy: boolean
   readonly error: ApiError | undefined
-  readonly seenAtMs: number
+  readonly fetchedAtMs: number
   /** Loads the next page. */
   more(): void
   again(): void
@@ -268,7 +268,7 @@ const NOTHING = {
   isEnd: false,
   isBusy: true,
   error: undefined,
-  seenAtMs: 0,
+  fetchedAtMs: 0,
 } as const
 
 /** Pages through a queue's messages. The broker scans a limited number per request. */
@@ -278,7 +278,7 @@ function useMessages({ vhost, name }: { vhost: string; name: string }, wanted: M
   const [turn, setTurn] = useState(0)
   // Numbers the searches, so that a late response to an earlier search is ignored.
   const search = useRef(0)
-  const look = async (from: string, before: Pick<Found, 'items' | 'count' | 'scanned'>): Promise<void> => {
+  const fetchPage = async (from: string, before: Pick<Found, 'items' | 'count' | 'scanned'>): Promise<void> => {
     const own = search.current
     const isGone = (): boolean => search.current !== own
     const query = {
@@ -299,7 +299,7 @@ function useMessages({ vhost, name }: { vhost: string; name: string }, wanted: M
         isEnd: page.end,
         isBusy: false,
         error: undefined,
-        seenAtMs: Date.now(),
+        fetchedAtMs: Date.now(),
       })
     } catch (error) {
       if (isGone()) return
@@ -309,7 +309,7 @@ function useMessages({ vhost, name }: { vhost: string; name: string }, wanted: M
   }
   useEffect(() => {
     setFound((last) => ({ ...last, isBusy: true }))
-    void look(wanted.from, NOTHING)
+    void fetchPage(wanted.from, NOTHING)
     return () => {
       search.current += 1
     }
@@ -318,7 +318,7 @@ function useMessages({ vhost, name }: { vhost: string; name: string }, wanted: M
     ...found,
     more: () => {
       setFound((last) => ({ ...last, isBusy: true }))
-      void look(String(found.next ?? ''), found)
+      void fetchPage(String(found.next ?? ''), found)
     },
     again: () => setTurn((count) => count + 1),
   }

@@ -23,7 +23,7 @@ function purging({ vhost, name }: Asked): () => Promise<unknown> {
 
 /** Fetches the bindings first, so that the confirmation shows current counts. */
 export async function confirmDelete({ vhost, name }: Asked): Promise<void> {
-  const [queue, bindings, kept] = await Promise.all([
+  const [queue, bindings, droppedCount] = await Promise.all([
     callApi<Queue>(apiPath('queues', vhost, name)),
     callApi<readonly unknown[]>(apiPath('queues', vhost, name, 'bindings'), { query: { columns: 'source' } }),
     countStored(vhost, { kind: 'dropped', owner: name }),
@@ -34,12 +34,12 @@ export async function confirmDelete({ vhost, name }: Asked): Promise<void> {
     vhost,
     lines: [
       messages === 0 ? 'The queue is empty' : `${lostText(messages)} will be lost`,
-      ...(kept > 0 ? [`${counted(kept, 'message')} retained after being dropped will be lost`] : []),
+      ...(droppedCount > 0 ? [`${counted(droppedCount, 'message')} retained after being dropped will be lost`] : []),
       ...(consumers > 0 ? [`${counted(consumers, 'consumer')} will be cancelled`] : []),
       ...(queue.consumers === 0 ? ['The queue has no consumers'] : []),
       ...(bindings.length > 1 ? [`${counted(bindings.length - 1, 'binding')} will be deleted`] : []),
     ],
-    typed: messages !== 0 || kept + consumers > 0 ? name : undefined,
+    typed: messages !== 0 || droppedCount + consumers > 0 ? name : undefined,
     button: `Delete queue ${name}`,
     steps: [{ name, run: deletion(queue) }],
     onDone: (failed) => {

@@ -83,10 +83,11 @@ interface QueueProps {
 function Parts({ queue, permissions }: QueueProps): JSX.Element {
   const { vhost, name } = queue
   const storage = parseStorageQueue(name)
-  const kept = useStorageQueue(vhost, storage === undefined ? { kind: 'dropped', owner: name } : undefined)
+  const droppedQueue = useStorageQueue(vhost, storage === undefined ? { kind: 'dropped', owner: name } : undefined)
   const tab = openTab([...TABS, ...(storage === undefined ? [DROPPED] : [])])
-  const hasDropped = tab === 'dropped' || (storage === undefined && (keepsDropped(queue) || (kept?.messages ?? 0) > 0))
-  const count = kept?.messages ? ` (${countText(kept.messages)})` : ''
+  const hasDropped =
+    tab === 'dropped' || (storage === undefined && (keepsDropped(queue) || (droppedQueue?.messages ?? 0) > 0))
+  const count = droppedQueue?.messages ? ` (${countText(droppedQueue.messages)})` : ''
   return (
     <>
       {storage === undefined ? null : <StorageQueueNote vhost={vhost} storage={storage} />}
@@ -99,7 +100,7 @@ function Parts({ queue, permissions }: QueueProps): JSX.Element {
         <HttpClients queue={queue} permissions={permissions} />
       ) : null}
       {tab === 'routes' ? <QueueRoutes queue={queue} mayUnbind={permissions.write} /> : null}
-      {tab === 'dropped' ? <DroppedTab queue={queue} kept={kept} /> : null}
+      {tab === 'dropped' ? <DroppedTab queue={queue} droppedQueue={droppedQueue} /> : null}
     </>
   )
 }
@@ -171,15 +172,15 @@ function keepsDropped(queue: Queue): boolean {
 interface DroppedProps {
   readonly queue: Queue
   /** The storage queue; see `useStorageQueue`. */
-  readonly kept: Queue | null | undefined
+  readonly droppedQueue: Queue | null | undefined
 }
 
-function DroppedTab({ queue, kept }: DroppedProps): JSX.Element {
-  if (kept === undefined) return <Loading />
+function DroppedTab({ queue, droppedQueue }: DroppedProps): JSX.Element {
+  if (droppedQueue === undefined) return <Loading />
   return (
     <>
       <p class="lead quiet">{ruleText(queue)}</p>
-      {kept === null ? <div class="empty">No dropped messages.</div> : <MessagesTab queue={kept} />}
+      {droppedQueue === null ? <div class="empty">No dropped messages.</div> : <MessagesTab queue={droppedQueue} />}
     </>
   )
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { hasSameOrder, inPlace } from './held-rows.ts'
+import { hasSameOrder, inPlace } from './frozen-rows.ts'
 
 test('frozen rows keep their order while values change, and deleted rows stay until released', () => {
   const before = ['a', 'b', 'c'].map((name) => ({ name, ready: 1 }))

@@ -13,7 +13,7 @@ import { save } from '../download.ts'
 import { Icon } from '../icon.tsx'
 import { Failure, Loading, Notice } from '../notice.tsx'
 import { type Column, columnsQuery, relevantColumns, shownColumns } from './column.tsx'
-import { useHeldRows } from './held-rows.ts'
+import { useFrozenRows } from './frozen-rows.ts'
 import { filterLocally, pageLocally, type Selection, selectionOf, selectionQuery } from './selection.ts'
 import { Table } from './table.tsx'
 
@@ -49,7 +49,7 @@ export function ListPage<Row>(props: ListPageProps<Row>): JSX.Element {
   const shown = shownColumns(columns, chosen)
   const wanted = selectionOf(address.value.query, props.sort)
   const { live, page, error } = usePage(props, shown, wanted)
-  const { rows, isOld, release, watch } = useHeldRows(page?.items ?? [], keyOf, JSON.stringify([live.path, wanted]))
+  const { rows, isOld, release, watch } = useFrozenRows(page?.items ?? [], keyOf, JSON.stringify([live.path, wanted]))
   const picked = rows.filter((row) => selected.has(keyOf(row)))
   return (
     <>
@@ -106,7 +106,7 @@ export function ListPage<Row>(props: ListPageProps<Row>): JSX.Element {
               watch={watch}
               selected={selected}
               columns={shown}
-              atMs={live.seenAtMs}
+              atMs={live.fetchedAtMs}
               sort={wanted.sort}
               onSort={(sort) => changeQuery({ sort, page: undefined }, true)}
               onSelect={bulk === undefined ? undefined : select}

@@ -61,8 +61,8 @@ export function MoveForm(props: MoveProps): JSX.Element {
   })
   const action = `${draft.isCopy ? 'Copy' : purpose.verb} messages${purpose.kind === 'send' ? ' now' : ''}`
   // The title distinguishes dropped and delayed messages from the queue's own messages.
-  const kept = parseStorageQueue(queue.name)?.kind
-  const title = `${purpose.verb} ${kept === 'dropped' || kept === 'delayed' ? `${kept} ` : ''}messages of ${purpose.owner}`
+  const storageKind = parseStorageQueue(queue.name)?.kind
+  const title = `${purpose.verb} ${storageKind === 'dropped' || storageKind === 'delayed' ? `${storageKind} ` : ''}messages of ${purpose.owner}`
   if (job !== undefined)
     return (
       <Panel title={title}>

@@ -19,7 +19,7 @@ export function QueueClients({ queue }: { readonly queue: Queue }): JSX.Element 
   const consumers = queue.consumer_details ?? []
   const connectionOf = useConnections(queue.vhost)
   const ofConsumer = ({ channel_details: channel }: Consumer) => connectionOf(channel?.connection_name)
-  const heldBy = useHolders(queue)
+  const holderOf = useHolders(queue)
   const countedOf = useCounters(queue)
   return (
     <>
@@ -30,7 +30,7 @@ export function QueueClients({ queue }: { readonly queue: Queue }): JSX.Element 
             consumerName(ofConsumer),
             ...CONSUMER_COLUMNS.filter(({ id }) => !['queue', 'tag', 'held'].includes(id) && !id.endsWith('-rate')),
             ...consumerRates(countedOf),
-            ...held(heldBy),
+            ...unackedColumns(holderOf),
             library(ofConsumer),
           ]}
           rows={consumers}
@@ -51,24 +51,24 @@ function useCounters({ vhost, name }: Queue): (consumer: Consumer) => Consumer |
   return (consumer) => byKey.get(consumerKey(consumer))
 }
 
-type HeldBy = (consumer: Consumer) => Holder | undefined
+type HolderLookup = (consumer: Consumer) => Holder | undefined
 
 /** Looks up each consumer's unacknowledged messages. */
-function useHolders({ vhost, name }: Queue): HeldBy {
+function useHolders({ vhost, name }: Queue): HolderLookup {
   const holders = useLive<readonly Holder[]>(apiPath('queues', vhost, name, 'holders')).value ?? []
   const byConsumer = new Map(holders.map((holder) => [JSON.stringify([holder.channel, holder.consumer_tag]), holder]))
   return (consumer) => byConsumer.get(consumerKey(consumer))
 }
 
-function held(heldBy: HeldBy): readonly Column<Consumer>[] {
+function unackedColumns(holderOf: HolderLookup): readonly Column<Consumer>[] {
   return [
-    numberColumn('held', 'Unacked', (consumer) => <Count of={heldBy(consumer)?.messages ?? 0} />, { isMain: true }),
+    numberColumn('held', 'Unacked', (consumer) => <Count of={holderOf(consumer)?.messages ?? 0} />, { isMain: true }),
     {
       id: 'oldest',
       title: 'Oldest unacked',
       isNumber: true,
       cell: (consumer) => {
-        const holder = heldBy(consumer)
+        const holder = holderOf(consumer)
         return holder === undefined ? '–' : durationText(holder.held_ms)
       },
     },

@@ -1,7 +1,7 @@
 /** Freezes the row order while the pointer, the focus or a text selection is in the table. */
 import { useRef, useState } from 'preact/hooks'
 
-interface HeldRows<Row> {
+interface FrozenRows<Row> {
   readonly rows: readonly Row[]
   /** Whether the latest rows differ from the displayed ones in order or membership. */
   readonly isOld: boolean
@@ -11,12 +11,13 @@ interface HeldRows<Row> {
 }
 
 /** `view` identifies the requested page, filter and sort order. A change of view is shown immediately. */
-export function useHeldRows<Row>(fresh: readonly Row[], keyOf: (row: Row) => string, view: string): HeldRows<Row> {
+export function useFrozenRows<Row>(fresh: readonly Row[], keyOf: (row: Row) => string, view: string): FrozenRows<Row> {
   const [isPointed, setPointed] = useState(false)
   const [, redraw] = useState(0)
   const shown = useRef<{ view: string; rows: readonly Row[] }>({ view, rows: fresh })
-  const isHeld = (isPointed || hasMark() || hasFocus()) && shown.current.view === view && shown.current.rows.length > 0
-  const rows = isHeld ? inPlace(shown.current.rows, fresh, keyOf) : fresh
+  const isFrozen =
+    (isPointed || hasMark() || hasFocus()) && shown.current.view === view && shown.current.rows.length > 0
+  const rows = isFrozen ? inPlace(shown.current.rows, fresh, keyOf) : fresh
   shown.current = { view, rows }
   const isOld = rows !== fresh && !hasSameOrder(rows, fresh, keyOf)
   return {
