@@ -119,7 +119,7 @@ async function end(interruptedCode: number): Promise<void> {
   checks.that('every node stopped cleanly', unclean.length === 0, unclean.join(', '))
   if (checks.failed.length === 0) rmSync(folder, { recursive: true, force: true })
   else console.error(`${checks.failed.length} did not hold (logs in ${folder}):\n  ${checks.failed.join('\n  ')}`)
-  say(`${checks.held} claims held, ${checks.failed.length} did not`)
+  say(`${checks.passed} claims held, ${checks.failed.length} did not`)
   const isInterrupted = interruptedCode !== 0 && !options.keep
   process.exit(checks.failed.length > 0 ? 1 : isInterrupted ? interruptedCode : 0)
 }

@@ -38,7 +38,7 @@ test('nodes join by hand through any member, disc and ram, and all of them agree
   await checkForms(scene)
   await checkLists(scene, ['list_queues', 'list_bindings'])
   expect(scene.checks.failed).toEqual([])
-  expect(scene.checks.held).toBe(6)
+  expect(scene.checks.passed).toBe(6)
 })
 
 test('a ram node becomes a disc node and a ram node again', async () => {

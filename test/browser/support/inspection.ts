@@ -17,7 +17,7 @@ const SMALL = { width: 360, colorScheme: 'dark' } as const
 const TOO_WIDE = `Math.max(document.documentElement.scrollWidth - innerWidth,
   ...[...document.querySelectorAll('.panel, dialog[open]')].map((one) => one.scrollWidth - one.clientWidth))`
 
-type Look = { readonly width: number; readonly colorScheme: 'light' | 'dark' }
+type Appearance = { readonly width: number; readonly colorScheme: 'light' | 'dark' }
 type Finding = { readonly id: string; readonly impact: string; readonly nodes: readonly { readonly html: string }[] }
 
 /** Checks a small dark screen and then a large light one, which stays selected. */
@@ -36,7 +36,7 @@ export async function faultsOf(page: Page, name: string): Promise<readonly strin
   return faults
 }
 
-async function show(page: Page, { width, colorScheme }: Look): Promise<void> {
+async function show(page: Page, { width, colorScheme }: Appearance): Promise<void> {
   await page.setViewportSize({ width, height: HEIGHT })
   await page.emulateMedia({ colorScheme })
   await page.evaluate('new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(drawn)))')

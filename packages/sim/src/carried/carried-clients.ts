@@ -91,8 +91,8 @@ export class CarriedClients implements ConfirmParts {
     const message = new MessageRef()
     takeContent(message, writer.buffer, 0, writer.length)
     const { directory } = this.#application
-    const keptMs = delayMs === undefined ? NO_TTL : directory.dispatcher.delayFor(headers)
-    publishDelayed(directory.dispatcher, [directory.get(record)], message, keptMs, this, this.#sequence)
+    const effectiveDelayMs = delayMs === undefined ? NO_TTL : directory.dispatcher.delayFor(headers)
+    publishDelayed(directory.dispatcher, [directory.get(record)], message, effectiveDelayMs, this, this.#sequence)
   }
 
   #subscribe(): void {
@@ -150,7 +150,7 @@ export class CarriedClients implements ConfirmParts {
     const done = (outcome: MoveOutcome): void => {
       world.note('move', id, to, outcome)
       if (outcome === 'moved' && to === FULL) world.fail(`${id} is let go, although ${FULL} takes nothing`)
-      if (outcome === 'absent' && to === DUE && id !== '') ledger.stays(id)
+      if (outcome === 'absent' && to === DUE && id !== '') ledger.notMoved(id)
       if (outcome === 'moved' && to === 'nowhere') ledger.deleted(id)
       else if (outcome === 'moved' || outcome === 'refused') ledger.counts[outcome] += 1
     }

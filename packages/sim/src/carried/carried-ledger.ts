@@ -55,7 +55,7 @@ export class CarriedLedger {
   }
 
   /** The move did not take the message out of its queue. */
-  stays(id: string): void {
+  notMoved(id: string): void {
     this.#messages.get(id).movers -= 1
   }
 

@@ -15,7 +15,7 @@ const STALLED_MS = 15
 
 type Direction = { readonly batches: Uint8Array[]; bytes: number; isFull: boolean; isPumping: boolean }
 type End = { readonly port: LanePort; isUp: boolean; life: number; out: Direction }
-type Session = { readonly a: End; readonly b: End; silentSinceMs: number | undefined }
+type Session = { readonly a: End; readonly b: End; unreachableSinceMs: number | undefined }
 
 export class LaneFabric {
   /** A lane is full with this many bytes in flight. */
@@ -136,27 +136,27 @@ export class LaneFabric {
   /** Connects the two nodes whenever possible, and breaks the lane to an unreachable one. */
   #watch(a: LanePort, b: LanePort): void {
     const name = nameOf(a.node, b.node)
-    const look = (): void => {
-      this.#look(name, a, b)
-      this.#world.schedule(this.#world.between(this.reconnectMs / 3, this.reconnectMs), look)
+    const poll = (): void => {
+      this.#poll(name, a, b)
+      this.#world.schedule(this.#world.between(this.reconnectMs / 3, this.reconnectMs), poll)
     }
-    this.#world.schedule(this.#world.between(0, 5), look)
+    this.#world.schedule(this.#world.between(0, 5), poll)
   }
 
-  #look(name: string, a: LanePort, b: LanePort): void {
+  #poll(name: string, a: LanePort, b: LanePort): void {
     const { process: left } = a
     const { process: right } = b
     const isCut = this.#network.isCut(left.name, right.name) || this.#network.isCut(right.name, left.name)
     const isUnreachable = isCut || !left.isAlive || !right.isAlive || left.isStopped || right.isStopped
     const session = this.#sessions.get(name)
     if (session !== undefined && isUnreachable) {
-      session.silentSinceMs ??= this.#world.nowMs + this.#world.between(0, SILENCE_MS_MAX / 2)
-      if (this.#world.nowMs - session.silentSinceMs < SILENCE_MS_MAX / 2) return
+      session.unreachableSinceMs ??= this.#world.nowMs + this.#world.between(0, SILENCE_MS_MAX / 2)
+      if (this.#world.nowMs - session.unreachableSinceMs < SILENCE_MS_MAX / 2) return
       this.#lose(session.a)
       this.#lose(session.b)
       return
     }
-    if (session !== undefined) session.silentSinceMs = undefined
+    if (session !== undefined) session.unreachableSinceMs = undefined
     if (isUnreachable || (session?.a.isUp === true && session.b.isUp)) return
     if (a.listener === undefined || b.listener === undefined) return
     this.#connect(name, session, a, b)
@@ -167,7 +167,7 @@ export class LaneFabric {
       this.#lose(before.a)
       this.#lose(before.b)
     }
-    const session: Session = { a: endOf(a), b: endOf(b), silentSinceMs: undefined }
+    const session: Session = { a: endOf(a), b: endOf(b), unreachableSinceMs: undefined }
     this.#sessions.set(name, session)
     a.join(session.a, b.node)
     b.join(session.b, a.node)

@@ -31,7 +31,7 @@ export class MirrorCluster {
   /** Runs after each event. */
   check: () => void = () => {}
   readonly #world: World
-  readonly #silentSince = new Map<NodeId, number>()
+  readonly #unreachableSince = new Map<NodeId, number>()
   #joined = 0
 
   constructor(world: World) {
@@ -68,12 +68,13 @@ export class MirrorCluster {
     const attached = [...this.nodes.values()].filter((node) => this.#isAttached(node))
     for (const node of this.nodes.values()) {
       const record = this.consensus.truth.member(node.id)
-      if (attached.includes(node)) this.#silentSince.delete(node.id)
-      else if (!this.#silentSince.has(node.id)) this.#silentSince.set(node.id, this.#world.nowMs)
-      const silentMs = this.#world.nowMs - (this.#silentSince.get(node.id) ?? this.#world.nowMs)
+      if (attached.includes(node)) this.#unreachableSince.delete(node.id)
+      else if (!this.#unreachableSince.has(node.id)) this.#unreachableSince.set(node.id, this.#world.nowMs)
+      const unreachableMs = this.#world.nowMs - (this.#unreachableSince.get(node.id) ?? this.#world.nowMs)
       const isWrong = !this.isHealed && this.#world.chance(WRONG_DETECTION)
-      const isRefused = !node.process.isAlive && this.#world.chance(silentMs === 0 ? 0.5 : EXIT_DETECTION)
-      if (record?.running !== true || attached.length === 0 || !(silentMs > detectMs || isWrong || isRefused)) continue
+      const isRefused = !node.process.isAlive && this.#world.chance(unreachableMs === 0 ? 0.5 : EXIT_DETECTION)
+      if (record?.running !== true || attached.length === 0 || !(unreachableMs > detectMs || isWrong || isRefused))
+        continue
       this.consensus.decide({ kind: 'nodeDown', node: node.id, incarnation: record.incarnation as Incarnation })
     }
     this.#world.schedule(DETECT_INTERVAL_MS, () => this.detect(detectMs))

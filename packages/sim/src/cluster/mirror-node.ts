@@ -392,14 +392,14 @@ export class MirrorNode {
   }
 
   #watchOwnRecord(replica: ConsensusReplica): void {
-    const look = (): void => {
+    const check = (): void => {
       if (this.#replica === replica && !this.#isRunning(replica)) this.process.soon(() => this.#restart())
     }
     replica.onEvents((events) => {
-      if (events.some(({ kind }) => kind === 'nodeDown' || kind === 'nodeUp')) look()
+      if (events.some(({ kind }) => kind === 'nodeDown' || kind === 'nodeUp')) check()
     })
-    replica.onRestored(look)
-    look()
+    replica.onRestored(check)
+    check()
   }
 
   #isRunning(replica: ConsensusReplica): boolean {

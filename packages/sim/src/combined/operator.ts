@@ -127,9 +127,9 @@ export class Operator {
       world.note('move', publish.name, plan.name, queue.name)
       publish.isMoved = true
       ledger.counts.moved += 1
-      const kept = headers.value.filter(({ name }) => name !== 'x-moved')
+      const remaining = headers.value.filter(({ name }) => name !== 'x-moved')
       const moved = plainToTable({ 'x-moved': [{ queue: plan.name }] })
-      return { exchange: '' as ExchangeName, routingKey: queue.name, extraKeys: [], headers: [...kept, ...moved] }
+      return { exchange: '' as ExchangeName, routingKey: queue.name, extraKeys: [], headers: [...remaining, ...moved] }
     }
     for (const index of local.peek().near(0, false, MOVED_AT_ONCE)) {
       if (local.mover.hasCapacity()) local.mover.move({ index, isCopy: false, targetOf, done: () => {} })

@@ -32,7 +32,7 @@ export class Subscription {
   readonly plan: QueuePlan | undefined
   readonly prefetch: number
   readonly sinceMs: number
-  readonly held = new Set<Delivery>()
+  readonly unacked = new Set<Delivery>()
   readonly received = new Set<Publish>()
   readonly lastOfStream = new Map<string, Publish>()
   lowestPriority = Number.POSITIVE_INFINITY
@@ -82,9 +82,9 @@ export class OrderChecker {
 
   delivered(delivery: Delivery): void {
     const { subscription, publish } = delivery
-    const { tag, plan, held, prefetch } = subscription
+    const { tag, plan, unacked, prefetch } = subscription
     this.#subscriptions.add(subscription)
-    if (prefetch > 0 && held.size >= prefetch) {
+    if (prefetch > 0 && unacked.size >= prefetch) {
       this.#world.fail(`O4: ${tag} received ${publish.name} beyond its prefetch limit of ${prefetch}`)
     }
     if (plan !== undefined) this.#checkGroup(delivery, plan)
@@ -92,13 +92,13 @@ export class OrderChecker {
       if (publish.message.queue === plan) this.#checkOriginal(delivery, plan)
       else this.#checkDeadLetterOrder(delivery, plan)
     }
-    held.add(delivery)
+    unacked.add(delivery)
     subscription.received.add(publish)
     if (subscription.isCancelled) this.cancelled(subscription)
   }
 
   settled(delivery: Delivery, outcome: Outcome): void {
-    delivery.subscription.held.delete(delivery)
+    delivery.subscription.unacked.delete(delivery)
     const history = this.#historyOf(delivery)
     if (history === undefined) return
     if (outcome === 'requeue') history.requeue = { deliveredMs: delivery.atMs, atMs: this.#world.nowMs }
@@ -109,7 +109,7 @@ export class OrderChecker {
   cancelled(subscription: Subscription): void {
     subscription.isCancelled = true
     if (subscription.plan?.ordering === 'groups') return
-    for (const delivery of subscription.held) {
+    for (const delivery of subscription.unacked) {
       const history = this.#historyOf(delivery)
       if (history !== undefined) history.isAbandoned = true
     }
@@ -174,9 +174,9 @@ export class OrderChecker {
     for (const other of this.#subscriptions) {
       if (other === subscription || other.plan !== plan || (other.isCancelled && plan.ordering === 'spread')) continue
       this.counts.groupChecks += 1
-      for (const held of other.held) {
-        if (held.publish.message.group !== group) continue
-        const conflict = `${other.tag} holds ${held.publish.name} of the same group`
+      for (const unacked of other.unacked) {
+        if (unacked.publish.message.group !== group) continue
+        const conflict = `${other.tag} holds ${unacked.publish.name} of the same group`
         this.#world.fail(`O3: ${subscription.tag} received ${publish.name} from ${plan.name} while ${conflict}`)
       }
     }

@@ -50,16 +50,16 @@ export class SimDirectory {
   }
 
   crash(mode: CrashMode, random: Random): void {
-    const kept = new Map<string, SimInode>()
+    const surviving = new Map<string, SimInode>()
     for (const name of new Set([...this.#names.keys(), ...this.#durableNames.keys()])) {
       const now = this.#names.get(name)
       const durable = this.#durableNames.get(name)
-      const isKept = now === durable || mode === 'allKept' || (mode !== 'allLost' && random.next() < 0.5)
-      const inode = isKept ? now : durable
-      if (inode !== undefined) kept.set(name, inode)
+      const survives = now === durable || mode === 'allKept' || (mode !== 'allLost' && random.next() < 0.5)
+      const inode = survives ? now : durable
+      if (inode !== undefined) surviving.set(name, inode)
     }
-    this.#names = kept
-    this.#durableNames = new Map(kept)
-    for (const inode of kept.values()) inode.crash(mode, random)
+    this.#names = surviving
+    this.#durableNames = new Map(surviving)
+    for (const inode of surviving.values()) inode.crash(mode, random)
   }
 }

@@ -49,7 +49,7 @@ export class SimDisk implements Disk {
   readonly #subdirectories = new Map<string, SimDisk>()
   readonly #writes = new Set<WriteUnderWay>()
   #parent: SimDisk | undefined = undefined
-  #isHeld = true
+  #isAttached = true
 
   /** `directory` is the state that a previous disk left; see `crash`. */
   constructor(options: SimDiskOptions, directory = new SimDirectory()) {
@@ -61,8 +61,8 @@ export class SimDisk implements Disk {
   }
 
   /** Whether the process that uses this object is alive. */
-  get isHeld(): boolean {
-    return this.#isHeld
+  get isAttached(): boolean {
+    return this.#isAttached
   }
 
   /**
@@ -131,7 +131,7 @@ export class SimDisk implements Disk {
 
   async open(name: string, mode: 'create' | 'existing'): Promise<DiskFile> {
     await this.perform(mode === 'create' ? 'make' : 'names', name)
-    if (!this.#isHeld) return never()
+    if (!this.#isAttached) return never()
     const known = this.#directory.get(name)
     if (mode === 'existing' && known === undefined) throw new Error(`${name}: no such file`)
     const inode = known ?? new SimInode(this.sectorBytes)
@@ -150,14 +150,14 @@ export class SimDisk implements Disk {
     await this.perform('make', name)
     await this.perform('write', name)
     await this.perform('sync', name)
-    if (!this.#isHeld) return never()
+    if (!this.#isAttached) return never()
     this.#directory.set(name, inode)
     await this.syncDirectory()
   }
 
   async remove(name: string): Promise<void> {
     await this.#names(name)
-    if (!this.#isHeld) return never()
+    if (!this.#isAttached) return never()
     if (!this.#directory.remove(name)) throw new Error(`${name}: no such file`)
   }
 
@@ -171,7 +171,7 @@ export class SimDisk implements Disk {
   /** The name of a subdirectory is durable at once. */
   async rename(name: string, newName: string): Promise<void> {
     await this.#names(name)
-    if (!this.#isHeld) return never()
+    if (!this.#isAttached) return never()
     const inode = this.#directory.get(name)
     const subdirectory = this.#subdirectories.get(name)
     if (inode !== undefined) this.#directory.set(newName, inode)
@@ -189,14 +189,14 @@ export class SimDisk implements Disk {
   async removeDirectory(name: string): Promise<void> {
     const subdirectory = this.#subdirectories.get(name)
     for (const file of (await subdirectory?.list()) ?? []) await subdirectory?.remove(file)
-    if (!this.#isHeld) return never()
+    if (!this.#isAttached) return never()
     this.#subdirectories.delete(name)
   }
 
   async syncDirectory(): Promise<void> {
     const names = this.#directory.beginSync()
     await this.perform('sync', '.')
-    if (!this.#isHeld) return never()
+    if (!this.#isAttached) return never()
     this.#directory.completeSync(names)
   }
 
@@ -211,7 +211,7 @@ export class SimDisk implements Disk {
   waitForSpace(): Promise<void> {
     return new Promise((resolve) => {
       this.#timers.after(DISK_FULL_MS, () => {
-        if (this.#isHeld) resolve()
+        if (this.#isAttached) resolve()
       })
     })
   }
@@ -228,7 +228,7 @@ export class SimDisk implements Disk {
   /** Calls back after a delay, unless the process ends first. */
   later(operation: SimDiskOperation, file: string, done: DiskDone): void {
     this.#timers.after(this.random.next() * this.#delayMsMax + this.#inheritedDelayMs(), () => {
-      if (this.#isHeld) done(this.fault(operation, file))
+      if (this.#isAttached) done(this.fault(operation, file))
     })
   }
 
@@ -243,7 +243,7 @@ export class SimDisk implements Disk {
   }
 
   #successor(of: (subdirectory: SimDisk) => SimDisk): SimDisk {
-    this.#isHeld = false
+    this.#isAttached = false
     const next = this.#sameKind(this.#directory)
     next.fault = this.fault
     for (const [name, subdirectory] of this.#subdirectories) next.#addSubdirectory(name, of(subdirectory))
@@ -279,7 +279,7 @@ class SimFile implements DiskFile {
 
   write(buffers: readonly Uint8Array[], offset: number, done: DiskDone): void {
     // The bytes may reach the disk at any time from now on, and are taken at the end: they must not change meanwhile.
-    if (!this.#disk.isHeld) return
+    if (!this.#disk.isAttached) return
     const written = Buffer.concat(buffers)
     const before = Buffer.allocUnsafe(written.length).fill(0) // Unlike `alloc`, this uses the buffer pool.
     this.#inode.read(before, offset)
@@ -306,7 +306,7 @@ class SimFile implements DiskFile {
 
   async read(target: Uint8Array, offset: number): Promise<number> {
     await this.#disk.perform('read', this.name)
-    if (!this.#disk.isHeld) return never()
+    if (!this.#disk.isAttached) return never()
     return this.#inode.read(target, offset)
   }
 
@@ -316,7 +316,7 @@ class SimFile implements DiskFile {
   }
 
   async preallocate(bytes: number): Promise<void> {
-    if (!this.#disk.isHeld) return never()
+    if (!this.#disk.isAttached) return never()
     // A power loss may keep only half of it. The order does not matter, because the file holds only zeroes.
     const before = this.#inode.bytes
     this.#inode.resize(Math.max(before, Math.floor(bytes / 2)))
@@ -326,12 +326,12 @@ class SimFile implements DiskFile {
       if (error instanceof DiskFullError) this.#inode.resize(before)
       throw error
     }
-    if (!this.#disk.isHeld) return never()
+    if (!this.#disk.isAttached) return never()
     this.#inode.extendDurably(bytes)
   }
 
   async truncate(bytes: number): Promise<void> {
-    if (!this.#disk.isHeld) return never()
+    if (!this.#disk.isAttached) return never()
     this.#inode.resize(bytes)
     await new Promise<void>((resolve, reject) =>
       this.sync((error) => (error === undefined ? resolve() : reject(error))),

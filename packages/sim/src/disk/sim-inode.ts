@@ -148,11 +148,11 @@ export class SimInode {
     let keepsPrefix = random.below(this.#dirty.size + 1)
     for (const [sector, dirty] of this.#dirty) {
       keepsPrefix -= 1
-      const isKept =
+      const survives =
         mode === 'allKept' ||
         (mode === 'prefixKept' && keepsPrefix >= 0) ||
         (mode === 'sectorsKept' && random.next() < 0.5)
-      if (!isKept) this.#revert(sector, dirty.before)
+      if (!survives) this.#revert(sector, dirty.before)
     }
     for (const [sector, before] of this.#abandoned) this.#revert(sector, before)
     const keepsLength = mode === 'allKept' || (mode !== 'allLost' && random.next() < 0.5)

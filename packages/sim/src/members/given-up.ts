@@ -9,7 +9,7 @@ import type { World } from '../world/world.ts'
 import { DiskImage } from './disk-contents.ts'
 import type { MemberQueues } from './member-queues.ts'
 
-interface LastSeen {
+interface LastState {
   readonly disk: DiskImage
   readonly others: readonly DiskImage[]
   readonly queues: readonly QueueRecord[]
@@ -22,7 +22,7 @@ export class GivenUpDisks {
   readonly #world: World
   readonly #all: () => readonly MemberQueues[]
   /** The last state of each node that is down or discarded. */
-  readonly #seen = new Map<NodeId, LastSeen>()
+  readonly #lastStates = new Map<NodeId, LastState>()
   readonly #given = new Set<NodeId>()
   /** The nodes whose reset or forget has no response yet. */
   readonly #asked = new Set<NodeId>()
@@ -48,13 +48,13 @@ export class GivenUpDisks {
     const { id, process } = node
     const { life } = process
     this.#world.schedule(PROPAGATION_MS, () => {
-      if (process.life === life && node.id === id && !this.#seen.has(id)) this.#look([node])
+      if (process.life === life && node.id === id && !this.#lastStates.has(id)) this.#recordStates([node])
     })
   }
 
   /** Records nodes that are discarded together. */
   note(gone: readonly MemberQueues[]): void {
-    this.#look(gone.filter(({ id }) => !this.#seen.has(id)))
+    this.#recordStates(gone.filter(({ id }) => !this.#lastStates.has(id)))
     for (const { id } of gone) {
       this.#given.add(id)
       this.#asked.delete(id)
@@ -80,7 +80,7 @@ export class GivenUpDisks {
 
   /** The node serves clients, as a member or in a history of its own in which it was not removed. */
   serves(id: NodeId): void {
-    this.#seen.delete(id)
+    this.#lastStates.delete(id)
     if (this.#asked.delete(id)) this.#given.delete(id)
   }
 
@@ -88,10 +88,11 @@ export class GivenUpDisks {
   async survivors(message: string, queue: string): Promise<string | undefined> {
     const had = new Map<NodeId, readonly NodeId[]>()
     for (const id of this.#given) {
-      const seen = this.#seen.get(id)
-      if (seen === undefined || (await seen.disk.placeOf(message)) === undefined) continue
+      const lastState = this.#lastStates.get(id)
+      if (lastState === undefined || (await lastState.disk.placeOf(message)) === undefined) continue
       const elsewhere: NodeId[] = []
-      for (const other of seen.others) if (await isCountedOn(seen, other, message, queue)) elsewhere.push(other.node)
+      for (const other of lastState.others)
+        if (await isCountedOn(lastState, other, message, queue)) elsewhere.push(other.node)
       had.set(id, elsewhere)
     }
     for (const elsewhere of had.values()) if (elsewhere.every((node) => had.has(node))) return undefined
@@ -99,7 +100,7 @@ export class GivenUpDisks {
     return places.length === 0 ? 'on no disk that was given up' : places.join(', ')
   }
 
-  #look(nodes: readonly MemberQueues[]): void {
+  #recordStates(nodes: readonly MemberQueues[]): void {
     if (nodes.length === 0) return
     const all = this.#all()
     this.#metadata =
@@ -107,12 +108,13 @@ export class GivenUpDisks {
     const queues = [...(this.#metadata?.queues() ?? [])]
     const others = all.filter((node) => !nodes.includes(node) && !this.#given.has(node.id))
     const images = others.map(({ id, disk }) => new DiskImage(id, disk))
-    for (const { id, disk } of nodes) this.#seen.set(id, { disk: new DiskImage(id, disk), others: images, queues })
+    for (const { id, disk } of nodes)
+      this.#lastStates.set(id, { disk: new DiskImage(id, disk), others: images, queues })
   }
 }
 
 /** Salvaged messages are republished regardless of the queue's fate. */
-async function isCountedOn({ queues }: LastSeen, disk: DiskImage, message: string, name: string): Promise<boolean> {
+async function isCountedOn({ queues }: LastState, disk: DiskImage, message: string, name: string): Promise<boolean> {
   const place = await disk.placeOf(message)
   const queue = queues.find((record) => record.name === name)
   if (place !== 'log' || queue === undefined) return place !== undefined

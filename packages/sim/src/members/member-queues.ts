@@ -174,7 +174,7 @@ export class MemberQueues implements BesideMetadata, ClientHome {
       onFailure: (error) => world.abort(error),
     })
     if (start !== this.#starts) return
-    const kept = await saveForSalvage({
+    const remaining = await saveForSalvage({
       disk,
       crc32: checksum,
       self: id,
@@ -192,7 +192,7 @@ export class MemberQueues implements BesideMetadata, ClientHome {
       metadata: service,
       lanes: this.#lanes,
       messageLog,
-      recovered: kept,
+      recovered: remaining,
       turn: new Turn(process),
       clock: process,
       timers: process,

@@ -198,9 +198,9 @@ export class MembersRun {
 
   /** Lets salvaged messages return to their queues, declaring missing ones, and then drains all queues. */
   async #drain(): Promise<void> {
-    const kept = this.#members().flatMap((node) => this.#queuesOf(node).salvager?.facts() ?? [])
+    const salvaged = this.#members().flatMap((node) => this.#queuesOf(node).salvager?.facts() ?? [])
     const [node] = this.#members()
-    const missing = new Set(kept.map(({ queue }) => queue as QueueName))
+    const missing = new Set(salvaged.map(({ queue }) => queue as QueueName))
     for (const { name } of node?.service?.metadata.queues() ?? []) missing.delete(name)
     if (missing.has('' as QueueName)) this.#world.fail('salvaged messages belong to a queue whose name is unknown')
     await this.#declare([...missing])
@@ -251,8 +251,8 @@ export class MembersRun {
   #describe(): string {
     const lines = this.#nodes.map((node) => {
       const { name, role, membership, process, service, isReady, lineage } = node
-      const kept = this.#queuesOf(node).salvager?.facts() ?? []
-      const waits = kept.map(({ queue, messages, reason }) => `${queue} ${messages} ${reason}`)
+      const salvaged = this.#queuesOf(node).salvager?.facts() ?? []
+      const waits = salvaged.map(({ queue, messages, reason }) => `${queue} ${messages} ${reason}`)
       const queues = [...(service?.metadata.queues(VHOST) ?? [])].map((queue) => {
         return `${queue.name} ${queue.state} ${queue.leader} [${queue.syncSet}] parted [${queue.parted}]`
       })

@@ -312,7 +312,7 @@ export class MetadataNode implements FaultTarget, WatchedNode {
           done()
         })
       },
-      stays: () => {
+      remainsMember: () => {
         process.crash()
         this.restart()
       },

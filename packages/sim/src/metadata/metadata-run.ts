@@ -136,7 +136,7 @@ export class MetadataRun {
       unavailable: this.#workload.unavailable,
       barriers: this.#workload.barriers,
       reads: this.#reads.checked,
-      heldReads: this.#reads.held,
+      heldReads: this.#reads.deferred,
       terms: this.#safety.terms,
       lineages: this.#safety.tree.size,
       forced: this.#operators.forced,

@@ -22,7 +22,7 @@ export class MetadataWorkload {
   readonly #safety: ClusterSafety
   readonly #nodes: () => readonly MetadataNode[]
   /** Users added once: confirmed, and not deleted by anyone. */
-  readonly #kept = new Map<string, Confirmed>()
+  readonly #liveUsers = new Map<string, Confirmed>()
   /** Users whose addition and deletion were both confirmed. A late retry must not bring them back. */
   readonly #dead = new Map<string, Confirmed>()
   /** Queues whose one rename was confirmed, by their first name. */
@@ -61,14 +61,14 @@ export class MetadataWorkload {
 
   /** Returns a check for the changes confirmed so far. It must pass on any replica that has caught up. */
   expectations(isWhole = false): (node: MetadataNode, metadata: Metadata) => void {
-    const kept = [...this.#kept]
+    const liveUsers = [...this.#liveUsers]
     const dead = [...this.#dead]
     const renamed = [...this.#renamed]
     return (node, metadata) => {
       const { name } = node
       const lineage = this.#safety.lineageOf(node)
       const isOf = (change: Confirmed) => isWhole || this.#safety.tree.includes(lineage, change.lineage, change.index)
-      for (const [user, added] of kept) {
+      for (const [user, added] of liveUsers) {
         if (metadata.user(user as UserName) !== undefined || !isOf(added)) continue
         this.#world.fail(`${name} lost the user ${user}, confirmed at ${added.lineage}:${added.index}`)
       }
@@ -126,7 +126,7 @@ export class MetadataWorkload {
     this.#propose(node, { kind: 'addUser', name, passwordHash: '', tags: [] }, (added) => {
       if (!added.ok) return
       if (this.#world.chance(0.5)) {
-        this.#kept.set(name, this.#whereConfirmed(node))
+        this.#liveUsers.set(name, this.#whereConfirmed(node))
         return
       }
       const other = this.#world.pick(this.#nodes()) ?? node

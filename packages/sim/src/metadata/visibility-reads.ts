@@ -21,7 +21,7 @@ export class VisibilityReads {
   /** The number of reads that had to show all changes. */
   checked = 0
   /** The number of reads that the node delayed. */
-  held = 0
+  deferred = 0
 
   constructor(options: VisibilityReadsOptions) {
     this.#options = options
@@ -42,7 +42,7 @@ export class VisibilityReads {
     const service = node?.service
     if (node === undefined || service === undefined) return
     const nowMs = node.process.nowMs()
-    if (!service.mayServe(nowMs)) this.held += 1
+    if (!service.mayServe(nowMs)) this.deferred += 1
     if (!service.metadata.featureFlags.has(VISIBLE_CHANGES_FLAG) || !service.isCurrent(nowMs)) return
     this.checked += 1
     answered()(node, service.metadata)

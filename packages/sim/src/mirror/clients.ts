@@ -15,7 +15,7 @@ import type { World } from '../world/world.ts'
 import { GROUP_HEADER, type Groups, groupIn } from './checks/groups.ts'
 import { type HandOuts, levelOf } from './checks/hand-outs.ts'
 import type { Ledger } from './checks/ledger.ts'
-import { bodyOf, copyOf, isLetter } from './checks/message-copy.ts'
+import { bodyOf, copyOf, isDeadLetter } from './checks/message-copy.ts'
 import type { MirrorChecker } from './checks/mirror-checker.ts'
 import type { Entry } from './checks/queue-ledger.ts'
 import type { RetryDelayCheck } from './checks/retry-delay-check.ts'
@@ -190,7 +190,7 @@ export class SimConsumer {
   readonly record: QueueRecord
   readonly wishes: ConsumerWishes
   /** The number of unacked messages. */
-  held = 0
+  unacked = 0
   readonly node: MirrorNode
   readonly application: Application
   readonly dependencies: ClientDependencies
@@ -284,8 +284,8 @@ class Subscription implements ConsumerSink {
   }
 
   hasCredit(): boolean {
-    const { wishes, held } = this.#consumer
-    return !this.#isOver && (wishes.noAck || wishes.prefetch === 0 || held < wishes.prefetch)
+    const { wishes, unacked } = this.#consumer
+    return !this.#isOver && (wishes.noAck || wishes.prefetch === 0 || unacked < wishes.prefetch)
   }
 
   creditAvailable(): void {
@@ -308,7 +308,7 @@ class Subscription implements ConsumerSink {
       entry.isAcknowledged = true
       return
     }
-    this.#consumer.held += 1
+    this.#consumer.unacked += 1
     node.process.after(world.between(0, HOLD_MS_MAX), () => this.#settle(index, entry))
   }
 
@@ -323,7 +323,7 @@ class Subscription implements ConsumerSink {
     const { application, node, dependencies, name, record, isGone, subscription } = this.#consumer
     if (node.application !== application) return
     const { world, retryDelays } = dependencies
-    this.#consumer.held -= 1
+    this.#consumer.unacked -= 1
     const choice = world.random.below(10)
     const back = choice === 8 && !isGone ? 'release' : 'requeue'
     const outcome = choice < 7 && !isGone ? 'ack' : choice < 8 && !isGone ? 'discard' : back
@@ -346,7 +346,7 @@ class Subscription implements ConsumerSink {
   #checkOrder(entry: Entry, redelivered: boolean, group: string): void {
     const { wishes, record, node, dependencies, name } = this.#consumer
     const id = entry.copy
-    if (redelivered || !wishes.isAlone || isLetter(id)) return
+    if (redelivered || !wishes.isAlone || isDeadLetter(id)) return
     // A stale leader loses its consumers to the new one, and their unacked messages come back.
     if (node.metadata?.queueByUid(record.uid)?.epoch !== dependencies.ledger.queue(record.uid).record.epoch) return
     const at = id.lastIndexOf(':')

@@ -31,7 +31,7 @@ const RECOVERY_MS_MAX = 60_000
 /** Within this time after the last client, a former mirror has released its copy. */
 const QUIET_MS = 7_000
 /** A refused dead-lettered message is retried after a second. */
-const LETTER_MS = 1_100
+const DEAD_LETTER_RETRY_MS = 1_100
 /** The limit on drains without progress. A dead-lettered message may have to wait for the previous one. */
 const DRAINS_MAX = 12
 const SYNC_MS = 400
@@ -145,7 +145,7 @@ export class MirrorRun {
       if (world.chance(0.9)) this.#workload.setPolicy(queue)
       this.#workload.declare(queue, options)
     }
-    this.#workload.bindLetters(this.#queues.slice(0, 2))
+    this.#workload.bindDeadLetterQueues(this.#queues.slice(0, 2))
     this.#workload.begin()
     this.#faults.begin()
     this.#rot?.begin()
@@ -163,10 +163,10 @@ export class MirrorRun {
     this.#drain.checkRest()
     await this.#empty()
     await this.#cluster.until('unused queues have expired', RECOVERY_MS_MAX, () => this.#haveExpired())
-    const { confirmed, letters, failed, delivered, excused } = this.#ledger
+    const { confirmed, deadLetters, failed, delivered, excused } = this.#ledger
     const { crashes, stops, cuts } = this.#faults
     const { published } = this.#workload
-    const clients = { published, confirmed, letters, failed, delivered, excused }
+    const clients = { published, confirmed, letters: deadLetters, failed, delivered, excused }
     const counts = {
       ...clients,
       ...this.#endings.counts,
@@ -295,7 +295,7 @@ export class MirrorRun {
       inVain = left < least ? 0 : inVain + 1
       least = Math.min(least, left)
       if (inVain > DRAINS_MAX) this.#drain.failForLeft()
-      await this.#cluster.pass(LETTER_MS)
+      await this.#cluster.pass(DEAD_LETTER_RETRY_MS)
     }
     this.#drain.checkOwed()
   }

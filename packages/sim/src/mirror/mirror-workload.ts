@@ -6,7 +6,7 @@ import type { Application, MirrorNode } from '../cluster/mirror-node.ts'
 import type { ModelledConsensus } from '../cluster/modelled-consensus.ts'
 import type { World } from '../world/world.ts'
 import { type ClientDependencies, getOne, purge, SimConsumer, SimPublisher } from './clients.ts'
-import { LETTERS_EXCHANGE, type RandomRules } from './random-rules.ts'
+import { DEAD_LETTER_EXCHANGE, type RandomRules } from './random-rules.ts'
 
 const VHOST = '/' as VhostName
 const PUBLISH_MS_MAX = 60
@@ -86,8 +86,8 @@ export class MirrorWorkload {
   }
 
   /** Binds these queues to the dead-letter exchange. */
-  bindLetters(queues: readonly string[]): void {
-    const exchange = { vhost: VHOST, name: LETTERS_EXCHANGE as ExchangeName, type: 'fanout', durable: true }
+  bindDeadLetterQueues(queues: readonly string[]): void {
+    const exchange = { vhost: VHOST, name: DEAD_LETTER_EXCHANGE as ExchangeName, type: 'fanout', durable: true }
     const options = { autoDelete: false, internal: false, arguments: EMPTY_TABLE }
     this.#consensus.decide({ kind: 'declareExchange', ...exchange, ...options })
     for (const name of queues) {

@@ -4,7 +4,7 @@ import type { World } from '../world/world.ts'
 import { GROUP_HEADER } from './checks/groups.ts'
 
 /** This exchange routes dead-lettered messages to several queues. */
-export const LETTERS_EXCHANGE = 'letters'
+export const DEAD_LETTER_EXCHANGE = 'letters'
 /** This is longer than any run, so such a message must never expire. */
 const LONG_TTL_MS = 600_000
 /** This is more than any run drops, so all dropped messages must be retained. */
@@ -88,7 +88,7 @@ export class RandomRules {
       rules['retain-dropped-bytes'] = RETAINED_BYTES
     if (this.#world.chance(chance * 2)) {
       const isOne = this.#world.chance(0.7)
-      rules['dead-letter-exchange'] = isOne ? '' : LETTERS_EXCHANGE
+      rules['dead-letter-exchange'] = isOne ? '' : DEAD_LETTER_EXCHANGE
       // The route may form a cycle, lead to the queue itself, or lead to a missing queue.
       rules['dead-letter-routing-key'] = this.#world.pick([...this.#queues, ...this.#queues, queue, 'nowhere']) ?? ''
     }

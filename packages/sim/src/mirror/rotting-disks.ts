@@ -41,25 +41,25 @@ export class RottingDisks {
   #strike(): void {
     const queue = this.#world.pick([...this.#ledger.queues.values()].filter(({ isDeleted }) => !isDeleted))
     if (queue === undefined) return
-    const held = [...queue.byIndex.keys()].filter((index) =>
+    const stored = [...queue.byIndex.keys()].filter((index) =>
       this.#nodes().some((node) => placeOn(node, queue.uid, index)),
     )
-    const index = this.#world.pick(held)
+    const index = this.#world.pick(stored)
     if (index === undefined) return
     const holders = this.#nodes().filter((node) => placeOn(node, queue.uid, index) !== undefined)
     const hit = this.#world.chance(0.3) ? holders : holders.slice(this.#world.random.below(holders.length)).slice(0, 1)
     for (const node of hit) this.#rotBehind(node, queue.uid, index, POLLS_MAX)
   }
 
-  #rotBehind(node: MirrorNode, uid: QueueUid, index: number, looks: number): void {
+  #rotBehind(node: MirrorNode, uid: QueueUid, index: number, polls: number): void {
     const { application } = node
     const appended = application?.messageLog.appendedSequence ?? 0
-    const look = (left: number): void => {
+    const poll = (left: number): void => {
       if (left === 0 || this.#isOver || node.application !== application || application === undefined) return
       if (application.messageLog.durableSequence > appended) this.#rot(node, uid, index)
-      else this.#world.schedule(POLL_INTERVAL_MS, () => look(left - 1))
+      else this.#world.schedule(POLL_INTERVAL_MS, () => poll(left - 1))
     }
-    look(looks)
+    poll(polls)
   }
 
   #rot(node: MirrorNode, uid: QueueUid, index: number): void {

@@ -89,9 +89,9 @@ export class RaftDisk {
   /** A power loss keeps a random prefix of the unsynced records. */
   crash(): void {
     for (const write of this.#unsynced) {
-      const kept = this.#world.random.below(write.changes.length + 1)
-      for (const change of write.changes.slice(0, kept)) change()
-      if (kept < write.changes.length) break
+      const survivingCount = this.#world.random.below(write.changes.length + 1)
+      for (const change of write.changes.slice(0, survivingCount)) change()
+      if (survivingCount < write.changes.length) break
     }
     this.#unsynced = []
   }

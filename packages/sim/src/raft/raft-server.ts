@@ -260,10 +260,10 @@ export class RaftServer implements FaultTarget {
     if (index - (this.disk.snapshot?.index ?? 0) < this.#snapshotEvery || node.appliedIndex !== index) return
     const snapshot = node.snapshotAt(index, this.machine.snapshot())
     if (snapshot === undefined) return
-    const kept = this.#world.random.below(this.#snapshotEvery)
+    const trailingEntries = this.#world.random.below(this.#snapshotEvery)
     this.disk.compact(snapshot, (error) => {
       if (error !== undefined) this.#diskFailed()
-      else node.compact(Math.max(index - kept, 0))
+      else node.compact(Math.max(index - trailingEntries, 0))
     })
   }
 

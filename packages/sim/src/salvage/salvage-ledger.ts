@@ -97,11 +97,11 @@ export class SalvageLedger {
   /** Checks rule 3 for the first occurrence of each message that has not been delivered before. */
   checkOrder(queue: string, messages: Iterable<Given>): void {
     const last = new Map<string, number>()
-    const seen = new Set<string>()
+    const delivered = new Set<string>()
     for (const { id, epoch } of messages) {
       const { isConfirmed, isSettled, isRefused, side } = this.#messages.get(keyOf(queue, id))
-      if (seen.has(id) || isSettled || isRefused || !isConfirmed) continue
-      seen.add(id)
+      if (delivered.has(id) || isSettled || isRefused || !isConfirmed) continue
+      delivered.add(id)
       const [publisher = '', number] = id.split(':')
       const key = `${publisher} ${side} ${epoch}`
       const before = last.get(key) ?? 0

@@ -33,7 +33,7 @@ const SERVE_MS_MAX = 60_000
 /** Every node applies a committed entry within this time. */
 const APPLIED_MS = 100
 /** Clients keep running this long after the last fault. */
-const CLIENTS_STAY_MS = 5_000
+const CLIENTS_LINGER_MS = 5_000
 /** A multiple of the longest pause between two attempts to republish. */
 const SALVAGE_MS_MAX = 2_400_000
 
@@ -59,7 +59,7 @@ export class SalvageRun {
   #isBlocked = false
   #clients = 0
   #crashes = 0
-  #kept = 0
+  #salvaged = 0
 
   constructor(seed: number, traceEvents?: number) {
     const world = new World(seed, traceEvents)
@@ -86,7 +86,7 @@ export class SalvageRun {
     for (let round = 0; round < rounds; round += 1) await this.#partition()
     await this.#calm()
     const startMs = world.nowMs
-    world.schedule(CLIENTS_STAY_MS, () => {
+    world.schedule(CLIENTS_LINGER_MS, () => {
       this.#isOver = true
     })
     await this.#until('all salvaged messages are republished', SALVAGE_MS_MAX, () => this.#isAllPublished())
@@ -95,7 +95,7 @@ export class SalvageRun {
     await world.runSettled(world.nowMs + 2_000)
     await this.#drain()
     const { published, confirmed, failed, given, again } = this.#ledger
-    const counts = { published, confirmed, failed, given, again, kept: this.#kept, crashes: this.#crashes }
+    const counts = { published, confirmed, failed, given, again, kept: this.#salvaged, crashes: this.#crashes }
     return { seed: world.seed, events: world.ran, rounds, ...counts, recoveryMs: salvageMs }
   }
 
@@ -183,7 +183,7 @@ export class SalvageRun {
       log: this.#logOf(node),
     })
     if (node.application !== application) return void salvager.stop()
-    for (const { messages } of salvager.facts()) this.#kept += messages
+    for (const { messages } of salvager.facts()) this.#salvaged += messages
     this.#salvagers.set(id, salvager)
   }
 

@@ -23,7 +23,7 @@ export class Sides {
   #sides: Side[]
   readonly #world: World
   readonly #nodes: ReadonlyMap<NodeId, MirrorNode>
-  readonly #silentSince = new Map<NodeId, number>()
+  readonly #unreachableSince = new Map<NodeId, number>()
   #named = 0
   #lineages = 0
 
@@ -68,10 +68,10 @@ export class Sides {
     }))
     const [left, right] = this.#sides as [Side, Side] // There are two sides.
     // At most one side has a majority and keeps the history.
-    const staysWith = this.#world.chance(0.6) && others.size >= part.size ? left : undefined
+    const majoritySide = this.#world.chance(0.6) && others.size >= part.size ? left : undefined
     for (const side of [left, right]) {
       this.#world.schedule(this.#world.between(100, 900), () => {
-        if (side === staysWith) side.isGoing = true
+        if (side === majoritySide) side.isGoing = true
         else this.#goAlone(side, length)
       })
     }
@@ -91,18 +91,18 @@ export class Sides {
   comesOver(node: MirrorNode, winner: Side): void {
     this.of(node.id).nodes.delete(node.id)
     winner.nodes.add(node.id)
-    this.#silentSince.delete(node.id)
+    this.#unreachableSince.delete(node.id)
     this.#follow(node, winner)
     if (this.#sides.every((side) => side === winner || side.nodes.size === 0)) this.#sides = [winner]
   }
 
   /** Each side declares the nodes down that it cannot reach. */
   detect(): void {
-    for (const side of this.#sides) if (side.isGoing) this.#look(side)
+    for (const side of this.#sides) if (side.isGoing) this.#detectOn(side)
     this.#world.schedule(DETECT_INTERVAL_MS, () => this.detect())
   }
 
-  #look(side: Side): void {
+  #detectOn(side: Side): void {
     const { nowMs } = this.#world
     const isAnyUp = [...side.nodes].some((id) => this.#nodes.get(id)?.isHealthy === true)
     if (!isAnyUp) return
@@ -110,9 +110,9 @@ export class Sides {
       const node = this.#nodes.get(member.id)
       const isReachable = side.nodes.has(member.id) && node !== undefined && this.isAttached(node)
       const key = `${side.name} ${member.id}` as NodeId // One for each side.
-      if (isReachable) this.#silentSince.delete(key)
-      else if (!this.#silentSince.has(key)) this.#silentSince.set(key, nowMs)
-      if (isReachable || !member.running || nowMs - (this.#silentSince.get(key) ?? nowMs) < DETECT_MS) continue
+      if (isReachable) this.#unreachableSince.delete(key)
+      else if (!this.#unreachableSince.has(key)) this.#unreachableSince.set(key, nowMs)
+      if (isReachable || !member.running || nowMs - (this.#unreachableSince.get(key) ?? nowMs) < DETECT_MS) continue
       side.consensus.decide({ kind: 'nodeDown', node: member.id, incarnation: member.incarnation as Incarnation })
     }
   }

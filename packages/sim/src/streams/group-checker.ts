@@ -48,8 +48,8 @@ export class GroupChecker {
     if (history.messages[offset]?.id !== id) this.#world.fail(`S1: ${member.name} got ${id} at ${place}`)
     this.#checkAlone(member, partition, place)
     if (!partition.members.has(member)) this.counts.handovers += 1
-    const held = partition.members.get(member) ?? { received: new Set(), unsettled: new Set() }
-    partition.members.set(member, held)
+    const deliveries = partition.members.get(member) ?? { received: new Set(), unsettled: new Set() }
+    partition.members.set(member, deliveries)
     for (let earlier = this.#settledOffset(history); earlier < offset; earlier += 1) {
       if (!this.#hasPassed(member, history, earlier))
         this.#world.fail(`G1: ${member.name} got ${place} before ${earlier}`)
@@ -59,8 +59,8 @@ export class GroupChecker {
     if (stored !== undefined && !this.#hasPassed(member, stored.history, stored.offset)) {
       this.#world.fail(`G3: ${member.name} got ${id} at ${place} before ${previous}`)
     }
-    held.received.add(offset)
-    held.unsettled.add(offset)
+    deliveries.received.add(offset)
+    deliveries.unsettled.add(offset)
   }
 
   settled(member: Member, history: StreamHistory, offset: number, outcome: 'ack' | 'requeue'): void {

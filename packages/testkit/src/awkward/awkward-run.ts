@@ -206,10 +206,10 @@ type Exported = Record<string, readonly Record<string, string>[]>
 /** The definitions that a restart keeps. */
 async function exported(cluster: ApiCluster, via: number): Promise<Exported> {
   const document = (await cluster.ask(via, '/definitions')).value as Exported
-  const isKept = (object: Record<string, unknown>): boolean =>
+  const isDurable = (object: Record<string, unknown>): boolean =>
     object['durable'] !== false && object['auto_delete'] !== true
-  const queues = (document['queues'] ?? []).filter(isKept)
-  const exchanges = (document['exchanges'] ?? []).filter(isKept)
+  const queues = (document['queues'] ?? []).filter(isDurable)
+  const exchanges = (document['exchanges'] ?? []).filter(isDurable)
   const has = (objects: typeof queues, vhost: unknown, name: unknown): boolean =>
     objects.some((object) => object['vhost'] === vhost && object['name'] === name)
   const bindings = (document['bindings'] ?? []).filter(

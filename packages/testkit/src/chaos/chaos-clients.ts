@@ -245,18 +245,18 @@ export class ChaosConsumer implements ChaosClient {
     const queue = queues[random.below(queues.length)] as string // Within bounds.
     const prefetch = [1, 5, 50, 300, 0][random.below(5)] as number // Within bounds.
     if (prefetch > 0) await this.state.wait('basic.qos', session.channel.prefetch(prefetch))
-    const held: UnackedMessages = new Map()
+    const unacked: UnackedMessages = new Map()
     for (let turns = 1 + random.below(3); turns > 0 && !this.state.isStopping && !session.isBroken; turns -= 1) {
-      if (!this.#isOrdered && random.below(6) === 0) await this.#get(session, queue, held)
-      else await this.#consume(session, queue, prefetch, held)
+      if (!this.#isOrdered && random.below(6) === 0) await this.#get(session, queue, unacked)
+      else await this.#consume(session, queue, prefetch, unacked)
     }
     if (!this.#isOrdered && random.below(4) === 0) session.tearOff()
   }
 
   /** Sends a series of basic.get. */
-  async #get(session: Session, queue: string, held: UnackedMessages): Promise<void> {
+  async #get(session: Session, queue: string, unacked: UnackedMessages): Promise<void> {
     const { ledger, random } = this.#options
-    const settling = new Settling({ session, life: this.#begin(queue), ledger, random, held })
+    const settling = new Settling({ session, life: this.#begin(queue), ledger, random, unacked })
     settling.isActive = false // No cancel reports when a fetched message is requeued, so a barrier would prove nothing.
     for (let left = random.below(200); left > 0 && !session.isBroken && !this.state.isStopping; left -= 1) {
       const got = await this.state.wait('basic.get', Promise.race([session.channel.get(queue), session.broken]))
@@ -273,11 +273,11 @@ export class ChaosConsumer implements ChaosClient {
   }
 
   /** Runs one consumer from basic.consume until it ends for any reason. */
-  async #consume(session: Session, queue: string, prefetch: number, held: UnackedMessages): Promise<void> {
+  async #consume(session: Session, queue: string, prefetch: number, unacked: UnackedMessages): Promise<void> {
     const { ledger, random } = this.#options
     const life = this.#begin(queue)
     const { name } = life
-    const settling = new Settling({ session, life, ledger, random, held })
+    const settling = new Settling({ session, life, ledger, random, unacked })
     const { channel } = session
     const consumed = channel.consume(queue, (raw) => settling.take(raw), { consumerTag: name })
     await this.state.wait('basic.consume', Promise.race([consumed, session.broken]))
@@ -301,7 +301,7 @@ interface SettlingOptions {
   readonly life: ConsumerLife
   readonly ledger: ChaosLedger
   readonly random: SeededRandom
-  readonly held: UnackedMessages
+  readonly unacked: UnackedMessages
 }
 
 /** Settles the unacked messages of one consumer. */
@@ -311,7 +311,7 @@ class Settling {
   readonly #life: ConsumerLife
   readonly #ledger: ChaosLedger
   readonly #random: SeededRandom
-  readonly #held: UnackedMessages
+  readonly #unacked: UnackedMessages
   /** Settled since the last barrier. */
   #settled: LedgerMessage[] = []
   readonly #publishing: number
@@ -321,7 +321,7 @@ class Settling {
     this.#life = options.life
     this.#ledger = options.ledger
     this.#random = options.random
-    this.#held = options.held
+    this.#unacked = options.unacked
     this.#publishing = options.ledger.beginLife()
   }
 
@@ -332,7 +332,7 @@ class Settling {
     }
     const message = this.#ledger.delivered(raw.content, raw.fields.redelivered, this.#life)
     if (message === undefined || this.#session.isBroken) return
-    this.#held.set(raw.fields.deliveryTag, { message, raw, consumer: this.#life })
+    this.#unacked.set(raw.fields.deliveryTag, { message, raw, consumer: this.#life })
     const dice = this.#random.below(100)
     if (dice < 60) this.#settle(raw.fields.deliveryTag)
     else if (dice < 70) this.#settleUpTo(raw.fields.deliveryTag)
@@ -340,7 +340,7 @@ class Settling {
   }
 
   ackAll(): void {
-    for (const tag of [...this.#held.keys()]) this.#settle(tag)
+    for (const tag of [...this.#unacked.keys()]) this.#settle(tag)
   }
 
   /**
@@ -368,24 +368,24 @@ class Settling {
   }
 
   #settle(tag: number): void {
-    const held = this.#held.get(tag)
-    if (held === undefined || this.#session.isBroken) return
-    this.#held.delete(tag)
+    const unacked = this.#unacked.get(tag)
+    if (unacked === undefined || this.#session.isBroken) return
+    this.#unacked.delete(tag)
     const dice = this.#life.isOrdered ? 100 : this.#random.below(100)
     const wasSent = this.#session.try((channel) => {
-      if (dice < 6) channel.nack(held.raw, false, true)
-      else if (dice < 9) channel.reject(held.raw, false)
-      else channel.ack(held.raw)
+      if (dice < 6) channel.nack(unacked.raw, false, true)
+      else if (dice < 9) channel.reject(unacked.raw, false)
+      else channel.ack(unacked.raw)
     })
-    if (wasSent && dice >= 6) this.#settledNow(held)
+    if (wasSent && dice >= 6) this.#settledNow(unacked)
   }
 
   #settleUpTo(tag: number): void {
-    const held = this.#held.get(tag)
-    if (held === undefined || !this.#session.try((channel) => channel.ack(held.raw, true))) return
-    for (const [earlierTag, earlier] of this.#held) {
+    const unacked = this.#unacked.get(tag)
+    if (unacked === undefined || !this.#session.try((channel) => channel.ack(unacked.raw, true))) return
+    for (const [earlierTag, earlier] of this.#unacked) {
       if (earlierTag > tag) continue
-      this.#held.delete(earlierTag)
+      this.#unacked.delete(earlierTag)
       this.#settledNow(earlier)
     }
   }

@@ -89,7 +89,7 @@ class Chaos {
     await this.#declare()
     for (const node of this.#cluster.nodes) this.#upSinceMs.set(node, performance.now())
     const runs = this.#startClients()
-    const watch = setInterval(() => this.#lookForStuck(), 1_000)
+    const watch = setInterval(() => this.#checkForStuck(), 1_000)
     try {
       for (let round = 1; round <= this.#rounds; round += 1) await this.#round(round)
       await this.#bringBack()
@@ -164,16 +164,16 @@ class Chaos {
     this.#log(`round ${round}: ${fault} ${names}; ${JSON.stringify(this.#ledger.totals)}`)
     const faults = victims.map(async (victim) => {
       const own = fault === 'storm' ? (STORM[random.below(STORM.length)] as Fault) : fault // Within bounds.
-      const awayMs = random.below(2_000)
+      const downtimeMs = random.below(2_000)
       if (fault === 'storm') await pause(random.below(1_000))
-      await this.#fault(own, victim, awayMs)
+      await this.#fault(own, victim, downtimeMs)
     })
     await Promise.all(faults)
     // Half of the time the next fault comes while the nodes are still starting.
     if (random.below(2) === 0) await Promise.all(victims.map((victim) => this.#ready(victim)))
   }
 
-  async #fault(fault: Fault, victim: LocalNode, awayMs: number): Promise<void> {
+  async #fault(fault: Fault, victim: LocalNode, downtimeMs: number): Promise<void> {
     if (!victim.isRunning) {
       this.#ledger.violation(`${victim.name} ended by itself`)
       victim.start()
@@ -183,25 +183,25 @@ class Chaos {
     switch (fault) {
       case 'freeze':
         victim.signal('SIGSTOP')
-        await pause(1_000 + 1.5 * awayMs)
+        await pause(1_000 + 1.5 * downtimeMs)
         victim.signal('SIGCONT')
         break
       case 'stop_app':
         await victim.ready(READY_MS)
         if ((await victim.control('stop_app', [], STUCK_MS)) === undefined)
           this.#ledger.violation(`stop_app failed on ${victim.name}`)
-        await pause(awayMs)
+        await pause(downtimeMs)
         if ((await victim.control('start_app', [], READY_MS)) === undefined)
           this.#ledger.violation(`start_app failed on ${victim.name}`)
         break
       case 'terminate':
         await this.#terminate(victim)
-        await pause(awayMs)
+        await pause(downtimeMs)
         victim.start()
         break
       default:
         await victim.kill()
-        await pause(awayMs)
+        await pause(downtimeMs)
         victim.start()
     }
     void this.#ready(victim)
@@ -236,7 +236,7 @@ class Chaos {
     await Promise.all(this.#cluster.nodes.map((node) => this.#ready(node)))
   }
 
-  #lookForStuck(): void {
+  #checkForStuck(): void {
     const nowMs = performance.now()
     for (const { name, state } of this.#clients) {
       const upSinceMs = this.#upSinceMs.get(state.node)

@@ -6,7 +6,7 @@ const PREFETCH = 100
 
 export class OrderedConsumer {
   /** The numbers that were delivered. */
-  readonly seen = new Set<number>()
+  readonly delivered = new Set<number>()
   /** Numbers that were first delivered after a higher one. */
   readonly late: number[] = []
   /** Numbers that were delivered again without the `redelivered` flag. */
@@ -44,15 +44,15 @@ export class OrderedConsumer {
 
   /** Counts the `numbers` that have not been delivered. */
   missing(numbers: ReadonlySet<number>): number {
-    return [...numbers].filter((number) => !this.seen.has(number)).length
+    return [...numbers].filter((number) => !this.delivered.has(number)).length
   }
 
   #take(number: number, redelivered: boolean): void {
-    if (this.seen.has(number)) {
+    if (this.delivered.has(number)) {
       if (!redelivered) this.unmarked.push(number)
       return
     }
-    this.seen.add(number)
+    this.delivered.add(number)
     if (number < this.#highest) this.late.push(number)
     else this.#highest = number
   }

@@ -68,7 +68,7 @@ async function listen(server: Server): Promise<number> {
 
 /** Forwards whole frames until one is refused. */
 function guard(client: Socket, broker: Socket, refusals: string[]): void {
-  let held = Buffer.alloc(0)
+  let buffered = Buffer.alloc(0)
   let isGreeted = false
   let isTuned = false
   const refuse = (channel: number, code: number, text: string): void => {
@@ -84,16 +84,20 @@ function guard(client: Socket, broker: Socket, refusals: string[]): void {
     broker.destroy()
   }
   client.on('data', (data: Buffer) => {
-    held = Buffer.concat([held, data])
-    if (!isGreeted && held.length >= HEADER_BYTES) {
-      broker.write(held.subarray(0, HEADER_BYTES))
-      held = held.subarray(HEADER_BYTES)
+    buffered = Buffer.concat([buffered, data])
+    if (!isGreeted && buffered.length >= HEADER_BYTES) {
+      broker.write(buffered.subarray(0, HEADER_BYTES))
+      buffered = buffered.subarray(HEADER_BYTES)
       isGreeted = true
     }
-    while (isGreeted && held.length >= FRAME_OVERHEAD && held.length >= FRAME_OVERHEAD + held.readUInt32BE(3)) {
-      const bytes = FRAME_OVERHEAD + held.readUInt32BE(3)
-      const frame = held.subarray(0, bytes)
-      held = held.subarray(bytes)
+    while (
+      isGreeted &&
+      buffered.length >= FRAME_OVERHEAD &&
+      buffered.length >= FRAME_OVERHEAD + buffered.readUInt32BE(3)
+    ) {
+      const bytes = FRAME_OVERHEAD + buffered.readUInt32BE(3)
+      const frame = buffered.subarray(0, bytes)
+      buffered = buffered.subarray(bytes)
       const problem = !isTuned && bytes > FRAME_BYTES_MIN ? ([501, 'FRAME_ERROR - too large'] as const) : faultOf(frame)
       if (problem !== undefined) return refuse(0, ...problem)
       isTuned ||= methodOf(frame)?.kind === 'connection.tune-ok'

@@ -4,8 +4,8 @@ import { type Disk, type DiskDone, type DiskFile, DiskFullError, UnreadableError
 export class MemoryDisk implements Disk {
   readonly files = new Map<string, Buffer>()
   readonly #subdirectories = new Map<string, MemoryDisk>()
-  #isHeld = false
-  #held: (() => void)[] = []
+  #isPaused = false
+  #deferred: (() => void)[] = []
   failNext: { readonly kind: 'write' | 'sync' | 'preallocate'; readonly error: Error } | undefined = undefined
   /** Whether the medium fails to read from `offset` to `end` of a file. */
   isUnreadable: (name: string, offset: number, end: number) => boolean = () => false
@@ -39,23 +39,23 @@ export class MemoryDisk implements Disk {
 
   /** From now on writes and syncs wait for `step` or `proceed`. */
   hold(): void {
-    this.#isHeld = true
+    this.#isPaused = true
   }
 
   /** Completes the oldest delayed write or sync. */
   step(): void {
-    this.#held.shift()?.()
+    this.#deferred.shift()?.()
   }
 
   proceed(): void {
-    this.#isHeld = false
-    for (let next = this.#held.shift(); next !== undefined; next = this.#held.shift()) next()
+    this.#isPaused = false
+    for (let next = this.#deferred.shift(); next !== undefined; next = this.#deferred.shift()) next()
   }
 
   complete(done: DiskDone, kind: 'write' | 'sync'): void {
     const failure = this.failNext?.kind === kind ? this.failNext.error : undefined
     if (failure !== undefined) this.failNext = undefined
-    if (this.#isHeld) this.#held.push(() => done(failure))
+    if (this.#isPaused) this.#deferred.push(() => done(failure))
     else void Promise.resolve().then(() => done(failure))
   }
 

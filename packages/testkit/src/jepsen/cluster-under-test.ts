@@ -36,7 +36,7 @@ export interface ClusterUnderTest {
   attend(): Promise<string | undefined>
   places(queue: string): Promise<QueuePlaces | undefined>
   /** The bodies of the messages that nodes have saved for republishing, as searchable text. */
-  keptAside(): string
+  salvagedBodies(): string
   /** Unexpected errors in the nodes' logs. */
   logViolations(): readonly string[]
   keepLogs(folder: string): void

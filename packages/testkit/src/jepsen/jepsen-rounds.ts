@@ -105,7 +105,7 @@ export async function jepsenRounds(options: JepsenOptions): Promise<JepsenResult
   try {
     const run = new JepsenRun(cluster, options)
     const rounds = await run.run()
-    const counts = run.ledger.counts(cluster.keptAside())
+    const counts = run.ledger.counts(cluster.salvagedBodies())
     const ofRounds = rounds.flatMap(({ round, violations }) => violations.map((text) => `round ${round}: ${text}`))
     const violations = [...ofRounds, ...wrongs(counts), ...cluster.logViolations()]
     if (violations.length > 0 || options.keepsLogs === true) {

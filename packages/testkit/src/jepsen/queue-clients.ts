@@ -79,11 +79,11 @@ export class Enqueuer implements QueueClient {
     while (!this.#state.isStopping && !session.isBroken) {
       for (let burst = isPiling ? BURST : 1; burst > 0 && this.#outstanding.size < WINDOW; burst -= 1)
         this.#enqueue(session, life, returned)
-      this.#tearOffIfSilent(session)
+      this.#disconnectIfUnresponsive(session)
       await pause(random.below(BETWEEN_ENQUEUES_MS))
     }
     while (this.#outstanding.size > 0 && !session.isBroken) {
-      this.#tearOffIfSilent(session)
+      this.#disconnectIfUnresponsive(session)
       await pause(RETRY_MS / 10)
     }
   }
@@ -108,7 +108,7 @@ export class Enqueuer implements QueueClient {
     )
   }
 
-  #tearOffIfSilent(session: Session): void {
+  #disconnectIfUnresponsive(session: Session): void {
     for (const sinceMs of this.#outstanding.values()) {
       if (performance.now() - sinceMs > OPERATION_MS) session.tearOff()
       return
@@ -141,14 +141,14 @@ export class Dequeuer implements QueueClient {
   /** Consumes all queues on one channel for a while or until it is cancelled, and acknowledges its messages. */
   async #consume(session: Session): Promise<void> {
     const { queues, random } = this.#options
-    const held = new Map<ConsumeMessage, Enqueued>()
+    const unacked = new Map<ConsumeMessage, Enqueued>()
     let isActive = true
     await answered('basic.qos', session, session.channel.prefetch(PREFETCH))
     for (const queue of queues) {
       const stream: Stream = new Map()
       const take = (raw: ConsumeMessage | null): void => {
         if (raw === null) isActive = false
-        else this.#hold(session, queue, raw, stream, held)
+        else this.#hold(session, queue, raw, stream, unacked)
       }
       await answered('basic.consume', session, session.channel.consume(queue, take, { consumerTag: queue }))
     }
@@ -157,22 +157,22 @@ export class Dequeuer implements QueueClient {
       await pause(RETRY_MS / 4)
     for (const queue of queues)
       if (!session.isBroken) await answered('basic.cancel', session, session.channel.cancel(queue))
-    for (const [raw, message] of held) this.#ack(session, raw, message, held)
+    for (const [raw, message] of unacked) this.#ack(session, raw, message, unacked)
   }
 
-  #hold(session: Session, queue: string, raw: ConsumeMessage, stream: Stream, held: Map<ConsumeMessage, Enqueued>) {
+  #hold(session: Session, queue: string, raw: ConsumeMessage, stream: Stream, unacked: Map<ConsumeMessage, Enqueued>) {
     const { ledger, random, service, isPiling } = this.#options
     const message = ledger.delivered(queue, raw.content, raw.fields.redelivered, stream)
     if (message === undefined || session.isBroken) return
     service.dequeues.get(queue)?.add()
-    held.set(raw, message)
+    unacked.set(raw, message)
     const laterMs = random.below(isPiling ? ACK_MUCH_LATER_MS : ACK_LATER_MS)
-    if (!isPiling && random.below(2) === 0) this.#ack(session, raw, message, held)
-    else setTimeout(() => this.#ack(session, raw, message, held), laterMs)
+    if (!isPiling && random.below(2) === 0) this.#ack(session, raw, message, unacked)
+    else setTimeout(() => this.#ack(session, raw, message, unacked), laterMs)
   }
 
-  #ack(session: Session, raw: ConsumeMessage, message: Enqueued, held: Map<ConsumeMessage, Enqueued>): void {
-    if (!held.delete(raw)) return
+  #ack(session: Session, raw: ConsumeMessage, message: Enqueued, unacked: Map<ConsumeMessage, Enqueued>): void {
+    if (!unacked.delete(raw)) return
     if (session.try((channel) => channel.ack(raw))) this.#options.ledger.dequeued(message)
   }
 

@@ -121,7 +121,7 @@ export class RabbitmqUnderTest implements ClusterUnderTest {
     return Promise.resolve(undefined)
   }
 
-  keptAside(): string {
+  salvagedBodies(): string {
     return ''
   }
 

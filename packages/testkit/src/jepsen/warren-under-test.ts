@@ -84,7 +84,7 @@ export class WarrenUnderTest implements ClusterUnderTest {
     return undefined
   }
 
-  keptAside(): string {
+  salvagedBodies(): string {
     return this.nodes.map(({ options }) => readSalvageFiles(join(options.folder, 'kept-aside'))).join('\n')
   }
 

@@ -50,7 +50,7 @@ export class PartitionLoad {
     for (const queue of this.#ordered)
       this.#clients.push(new ChaosConsumer(of(`consumer of ${queue}`, this.#nodes, [queue]), true))
     this.#runs = [...this.#clients, ...this.probes].map((client) => client.run())
-    this.#watch = setInterval(() => this.#lookForStuck(), WATCH_MS)
+    this.#watch = setInterval(() => this.#checkForStuck(), WATCH_MS)
   }
 
   get queues(): readonly string[] {
@@ -83,7 +83,7 @@ export class PartitionLoad {
     await connection.close()
   }
 
-  #lookForStuck(): void {
+  #checkForStuck(): void {
     const nowMs = performance.now()
     for (const { name, state } of this.#clients) {
       if (state.sinceMs === undefined || nowMs - state.sinceMs < STUCK_MS) continue

@@ -5,21 +5,21 @@ const POLL_MS = 50
 
 export class Checks {
   readonly failed: string[] = []
-  #held = 0
+  #passed = 0
   readonly #say: Say
 
   constructor(say: Say) {
     this.#say = say
   }
 
-  get held(): number {
-    return this.#held
+  get passed(): number {
+    return this.#passed
   }
 
   /** `found` is printed if the claim does not hold. */
   that(claim: string, holds: boolean, found = ''): void {
     this.#say(`  ${holds ? 'ok    ' : 'FAILED'} ${claim}${holds || found === '' ? '' : `: ${found}`}`)
-    if (holds) this.#held += 1
+    if (holds) this.#passed += 1
     else this.failed.push(found === '' ? claim : `${claim}: ${found}`)
   }
 }

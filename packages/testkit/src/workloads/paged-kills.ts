@@ -118,7 +118,7 @@ async function takeAll(
   const all: number[] = []
   const acknowledged: number[] = []
   const share = messageCount > BACKLOG_MAX ? 0.8 : 0.2
-  const kept: ConsumeMessage['fields'][] = []
+  const unacked: ConsumeMessage['fields'][] = []
   if (messageCount > 0) {
     await new Promise<void>((resolve, reject) => {
       connection.once('close', () => reject(new Error(`${name}: the connection closed after ${all.length} messages`)))
@@ -127,13 +127,13 @@ async function takeAll(
         all.push(numberOf(message))
         if (random.next() < share) {
           acknowledged.push(numberOf(message))
-          kept.push(message.fields)
+          unacked.push(message.fields)
         }
         if (all.length === messageCount) resolve()
       })
     })
   }
-  for (const fields of kept) channel.ack({ fields } as Parameters<typeof channel.ack>[0])
+  for (const fields of unacked) channel.ack({ fields } as Parameters<typeof channel.ack>[0])
   // Once a later persistent publish is confirmed, the acks are on disk too.
   await channel.assertQueue('barrier', { durable: true })
   channel.sendToQueue('barrier', Buffer.from('barrier'), { persistent: true })

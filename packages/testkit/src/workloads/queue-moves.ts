@@ -140,7 +140,7 @@ class QueueMoves {
         await this.#manages('revive')
         return move
       default:
-        return this.#away(move)
+        return this.#takeNodeDown(move)
     }
   }
 
@@ -174,7 +174,7 @@ class QueueMoves {
   }
 
   /** The node may hold the only copy of a queue, so the queues get mirrors first, as an operator would arrange. */
-  async #away(move: 'stop' | 'kill' | 'freeze'): Promise<string> {
+  async #takeNodeDown(move: 'stop' | 'kill' | 'freeze'): Promise<string> {
     await this.#policy('{"ha-mode":"all"}')
     await until('it may be stopped', async () => {
       const checks = ['check_if_node_is_mirror_sync_critical', 'check_if_node_is_quorum_critical']

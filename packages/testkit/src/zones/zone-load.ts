@@ -10,7 +10,7 @@ const PACE_MS = 200
 const RETRY_MS = 250
 const CONNECT_MS = 2_000
 const BODY_BYTES = 500
-const KEPT_ONE_IN = 4
+const UNACKED_ONE_IN = 4
 const STREAM_PREFETCH = 1_000
 const DRAIN_MS = 20_000
 
@@ -114,7 +114,7 @@ export class ZoneLoad {
     const entry = this.ledger.get(idOf(message))
     entry.deliveredVia.add(node)
     // A stream must keep every message.
-    if (!isStream && Math.floor(entry.publishedMs) % KEPT_ONE_IN === 0) return
+    if (!isStream && Math.floor(entry.publishedMs) % UNACKED_ONE_IN === 0) return
     if (session.try((channel) => channel.ack(message)) && !isStream) entry.isSettled = true
   }
 }

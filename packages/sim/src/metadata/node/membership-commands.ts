@@ -27,7 +27,7 @@ interface CommandedNode {
   joined(identity: Identity): void
   /** Wipes the node's data and gives it this identity. */
   becomes(identity: Identity, isMember: boolean, done: () => void): void
-  stays(): void
+  remainsMember(): void
 }
 
 export class MembershipCommands {
@@ -75,7 +75,7 @@ export class MembershipCommands {
       if (answer.ok) {
         this.#node.left()
         left()
-      } else this.#node.stays()
+      } else this.#node.remainsMember()
     })
   }
 

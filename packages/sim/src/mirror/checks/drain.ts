@@ -9,7 +9,7 @@ import type { World } from '../../world/world.ts'
 import { levelOf } from './hand-outs.ts'
 import type { Ledger } from './ledger.ts'
 import type { Losses } from './losses.ts'
-import { copyOf, isLetter } from './message-copy.ts'
+import { copyOf, isDeadLetter } from './message-copy.ts'
 import type { QueueLedger } from './queue-ledger.ts'
 
 /** A TTL may be exceeded by a mirror's delay in learning the leader's time, and by clock jumps. */
@@ -74,7 +74,7 @@ export class Drain {
   /** Call this after all queues are empty. */
   checkOwed(): void {
     const { world, ledger, losses } = this.#options
-    for (const [queue, leader] of this.#queues()) losses.checkKept(queue, this.#local(queue, leader))
+    for (const [queue, leader] of this.#queues()) losses.checkDamageReported(queue, this.#local(queue, leader))
     for (const { name, owed } of ledger.queues.values()) {
       for (const { copy, indexes } of owed.values()) {
         world.fail(`queue ${name} has lost ${copy} (${indexes.join(' ')}), which was confirmed`)
@@ -96,8 +96,8 @@ export class Drain {
 
   #checkMirrors(queue: QueueLedger, leader: MirrorNode): void {
     const { world, nodes } = this.#options
-    const held: LogIndex[] = []
-    this.#local(queue, leader).forEachStored(0, (index) => held.push(index))
+    const stored: LogIndex[] = []
+    this.#local(queue, leader).forEachStored(0, (index) => stored.push(index))
     for (const { id, application } of nodes.values()) {
       if (queue.record.mirrors.includes(id) || application?.directory.replica(queue.uid) === undefined) continue
       world.fail(`${id} keeps a replica of queue ${queue.name}, and is no mirror of it`)
@@ -107,11 +107,11 @@ export class Drain {
       const directory = nodes.get(id)?.application?.directory
       if (id === queue.record.leader || directory === undefined) continue
       const replica = directory.replica(queue.uid) ?? world.fail(`${id} holds nothing of queue ${queue.name}`)
-      const surplus = replica.size - held.length
+      const surplus = replica.size - stored.length
       if (surplus < 0 || surplus > justGone) {
-        world.fail(`${id} holds ${replica.size} messages of queue ${queue.name}, its leader ${held.length}`)
+        world.fail(`${id} holds ${replica.size} messages of queue ${queue.name}, its leader ${stored.length}`)
       }
-      for (const index of held) if (!replica.holds(index)) world.fail(`${id} lacks ${index} of ${queue.name}`)
+      for (const index of stored) if (!replica.holds(index)) world.fail(`${id} lacks ${index} of ${queue.name}`)
     }
   }
 
@@ -145,8 +145,8 @@ export class Drain {
         if (result.value === undefined) return // The remaining messages have expired.
         const { index, source, contentStart, contentEnd } = result.value
         const copy = copyOf(source, contentStart, contentEnd)
-        const entry = ledger.seen(queue.uid, index, copy)
-        const ends = (isLetter(copy) ? [index] : entry.indexes).map((each) => queue.ends.get(each))
+        const entry = ledger.observed(queue.uid, index, copy)
+        const ends = (isDeadLetter(copy) ? [index] : entry.indexes).map((each) => queue.ends.get(each))
         const end = ends.find((each) => each !== undefined)
         if (end !== undefined) world.fail(`${copy} is in queue ${queue.name} again, ${end.ending} at ${end.atMs} ms`)
         const level = levelOf(local, entry)
@@ -161,9 +161,9 @@ export class Drain {
           lastLevel = level
           last = index
         }
-        if (found.has(copy) && !isLetter(copy)) world.fail(`queue ${queue.name} has ${copy} twice`)
+        if (found.has(copy) && !isDeadLetter(copy)) world.fail(`queue ${queue.name} has ${copy} twice`)
         found.add(copy)
-        if (!isLetter(copy) && !isBack) order.check(copy, level)
+        if (!isDeadLetter(copy) && !isBack) order.check(copy, level)
         entry.isAcknowledged = true
       })
     }

@@ -19,7 +19,7 @@ import type { MirrorNode } from '../../cluster/mirror-node.ts'
 import type { World } from '../../world/world.ts'
 import type { Ledger } from './ledger.ts'
 import type { Losses } from './losses.ts'
-import { goesRound, letterOf } from './message-copy.ts'
+import { deadLetterOf, goesRound } from './message-copy.ts'
 import type { MirrorChecker } from './mirror-checker.ts'
 import type { Entry, QueueLedger } from './queue-ledger.ts'
 
@@ -77,7 +77,7 @@ export class Endings {
   ): void {
     this.counts[ending] += 1
     const queue = this.#ledger.queue(local.uid)
-    if (!this.#checker.hasLookedAt(local, index)) this.#checker.look(node, messageLog, local, index, position)
+    if (!this.#checker.hasObserved(local, index)) this.#checker.observe(node, messageLog, local, index, position)
     const copy =
       queue.byIndex.get(index) ?? this.#world.fail(`queue ${queue.name} has let go ${index}, which it had not`)
     this.#world.note('gone', node.id, queue.name, copy, index, ending)
@@ -94,7 +94,7 @@ export class Endings {
     if (isLeading && node.application !== undefined)
       queue.ends.set(index, { epoch: local.epoch, life, atMs: this.#world.nowMs, ending })
     if (isDead(ending) && (local.record.settings.deadLetterExchange !== undefined || isRetaining(local.record))) {
-      this.#checkLetters(node, queue, local.record, entry, ending)
+      this.#checkDeadLetters(node, queue, local.record, entry, ending)
     }
   }
 
@@ -107,7 +107,12 @@ export class Endings {
     this.#world.fail(`queue ${name} has expired, and was used at ${usedMs} ms`)
   }
 
-  #checkOnce(queue: QueueLedger, { copy, letters, holders, indexes }: Entry, index: LogIndex, ending: Ending): void {
+  #checkOnce(
+    queue: QueueLedger,
+    { copy, deadLetters, holders, indexes }: Entry,
+    index: LogIndex,
+    ending: Ending,
+  ): void {
     const before = queue.ends.get(index)
     if (before !== undefined) {
       this.#world.fail(
@@ -116,9 +121,9 @@ export class Endings {
     }
     if (holders > 1 || indexes.length > 1) return // The dead-lettered message may stem from another ending.
     if (ending === 'damaged') return // Corruption found during dead-lettering may be reported twice.
-    for (const letter of letters) {
-      const isTold = isDead(ending) && letter === letterOf(copy, { queue: queue.name, ending })
-      if (!isTold) this.#world.fail(`queue ${queue.name}: ${copy} has ended ${ending}, and as ${letter}`)
+    for (const deadLetter of deadLetters) {
+      const isTold = isDead(ending) && deadLetter === deadLetterOf(copy, { queue: queue.name, ending })
+      if (!isTold) this.#world.fail(`queue ${queue.name}: ${copy} has ended ${ending}, and as ${deadLetter}`)
     }
   }
 
@@ -154,9 +159,9 @@ export class Endings {
   }
 
   /** The original was removed, so the dead-lettered message must be safe in each target queue. */
-  #checkLetters(node: MirrorNode, queue: QueueLedger, record: QueueRecord, entry: Entry, ending: DeadEnding): void {
+  #checkDeadLetters(node: MirrorNode, queue: QueueLedger, record: QueueRecord, entry: Entry, ending: DeadEnding): void {
     const { vhost, name, settings } = record
-    const letter = letterOf(entry.copy, { queue: name, ending })
+    const deadLetter = deadLetterOf(entry.copy, { queue: name, ending })
     const targets: QueueRecord[] = []
     const exchange = settings.deadLetterExchange ?? ('' as ExchangeName)
     const key = isRetaining(record) ? droppedQueueName(name) : (settings.deadLetterRoutingKey ?? '')
@@ -164,25 +169,25 @@ export class Endings {
     this.#checker.scan()
     for (const { uid } of targets) {
       const target = this.#ledger.queue(uid)
-      if (target.isDeleted || goesRound(letter, target.name)) continue
+      if (target.isDeleted || goesRound(deadLetter, target.name)) continue
       const isStopping = node.application === undefined // The queues of this node have not been scanned since.
-      if (target.entries.has(letter) || (isStopping && target.record.leader === node.id)) {
-        this.#ledger.confirm(uid, letter)
-        if (!isStopping) this.#checker.checkMessage(uid, letter)
+      if (target.entries.has(deadLetter) || (isStopping && target.record.leader === node.id)) {
+        this.#ledger.confirm(uid, deadLetter)
+        if (!isStopping) this.#checker.checkMessage(uid, deadLetter)
       } else if (this.#hasAlwaysGone(queue, target, entry)) {
-        this.#world.fail(`queue ${name} has let go ${entry.copy}, and ${letter} is not in queue ${target.name}`)
+        this.#world.fail(`queue ${name} has let go ${entry.copy}, and ${deadLetter} is not in queue ${target.name}`)
       }
     }
   }
 
   /** Whether the dead-letter route has been the same on all nodes for as long as the message has existed. */
   #hasAlwaysGone(queue: QueueLedger, target: QueueLedger, { takenMs, bytes }: Entry): boolean {
-    if (bytes > target.letterBytesMax) return false
+    if (bytes > target.deadLetterBytesMax) return false
     const { queues } = this.#ledger
     // The writer may still route to a deleted queue of the same name, with which the message is then dropped.
     const isRecreated = [...queues.values()].some((other) => other !== target && other.name === target.name)
     const declaredMs = target.declaredMs + (isRecreated ? KNOWN_MS : DECLARED_MS)
-    return queue.lettersSinceMs + KNOWN_MS < takenMs && declaredMs < takenMs
+    return queue.deadLettersSinceMs + KNOWN_MS < takenMs && declaredMs < takenMs
   }
 }
 
@@ -195,9 +200,9 @@ function isDead(ending: Ending): ending is DeadEnding {
  */
 function isOverfull(queue: QueueLedger, { record, machine }: PumpedQueue): boolean {
   const { messagesMax, messageBytesMax, deadLetterExchange, overflow } = record.settings
-  const hasLetters =
-    deadLetterExchange !== undefined || isRetaining(record) || queue.lettersSinceMs !== Number.NEGATIVE_INFINITY
-  const isExact = messagesMax !== undefined && messageBytesMax === undefined && !hasLetters
+  const hasDeadLetters =
+    deadLetterExchange !== undefined || isRetaining(record) || queue.deadLettersSinceMs !== Number.NEGATIVE_INFINITY
+  const isExact = messagesMax !== undefined && messageBytesMax === undefined && !hasDeadLetters
   return isExact && overflow === 'drop-head'
     ? machine.readyCount + machine.delayed.size >= messagesMax
     : queue.hasHadLengthLimit

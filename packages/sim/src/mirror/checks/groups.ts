@@ -10,7 +10,7 @@ import type { World } from '../../world/world.ts'
 /** The header by which some queues group messages. */
 export const GROUP_HEADER = 'group'
 
-interface Held {
+interface UnackedMessage {
   readonly group: string
   readonly holder: string
 }
@@ -18,7 +18,7 @@ interface Held {
 export class Groups {
   readonly #world: World
   /** The unacked messages of each leadership, by index. */
-  readonly #held = new WeakMap<QueueHandle, Map<LogIndex, Held>>()
+  readonly #unacked = new WeakMap<QueueHandle, Map<LogIndex, UnackedMessage>>()
 
   constructor(world: World) {
     this.#world = world
@@ -27,19 +27,21 @@ export class Groups {
   /** Records a delivery to `holder`, which has the message until `settling`. */
   given(queue: QueueHandle, index: LogIndex, group: string, holder: string): void {
     if (queue.kind !== 'local' || group === '') return
-    const held = this.#held.get(queue) ?? new Map<LogIndex, Held>()
-    this.#held.set(queue, held)
-    for (const [other, { group: known, holder: before }] of queue.record.settings.groupKey === undefined ? [] : held) {
+    const unacked = this.#unacked.get(queue) ?? new Map<LogIndex, UnackedMessage>()
+    this.#unacked.set(queue, unacked)
+    for (const [other, { group: known, holder: before }] of queue.record.settings.groupKey === undefined
+      ? []
+      : unacked) {
       if (known !== group || before === holder) continue
       this.#world.fail(
         `queue ${queue.record.name} gives ${holder} ${index} of group ${group}, and ${before} has ${other}`,
       )
     }
-    held.set(index, { group, holder })
+    unacked.set(index, { group, holder })
   }
 
   settling(queue: QueueHandle, index: LogIndex): void {
-    this.#held.get(queue)?.delete(index)
+    this.#unacked.get(queue)?.delete(index)
   }
 }
 

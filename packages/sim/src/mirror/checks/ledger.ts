@@ -8,7 +8,7 @@
 import type { NodeId, QueueUid } from '@warren/kernel'
 import { completeReplicas, type QueueRecord } from '@warren/model'
 import type { World } from '../../world/world.ts'
-import { deathOf, isLetter } from './message-copy.ts'
+import { deathOf, isDeadLetter } from './message-copy.ts'
 import { type Entry, type MessageFacts, QueueLedger } from './queue-ledger.ts'
 
 /** A leader that fails within this time may lose its record of removing a message. */
@@ -23,7 +23,7 @@ interface CommittedBy {
 export class Ledger {
   readonly queues = new Map<QueueUid, QueueLedger>()
   confirmed = 0
-  letters = 0
+  deadLetters = 0
   failed = 0
   delivered = 0
   excused = 0
@@ -105,13 +105,13 @@ export class Ledger {
   /** Finds a copy that was published to the queue, or dead-lettered to it from another queue. */
   entry(uid: QueueUid, copy: string): Entry {
     const queue = this.queue(uid)
-    const entry = queue.entries.get(copy) ?? this.#addLetter(queue, copy)
+    const entry = queue.entries.get(copy) ?? this.#addDeadLetter(queue, copy)
     return entry ?? this.#world.fail(`queue ${queue.name} has ${copy}, which was never published to it`)
   }
 
   /** The possible originals of a dead-lettered message. Names repeat only after a redeclaration or a leader change. */
-  toldOf(letter: string): readonly { readonly queue: QueueLedger; readonly entry: Entry }[] {
-    const death = deathOf(letter)
+  toldOf(deadLetter: string): readonly { readonly queue: QueueLedger; readonly entry: Entry }[] {
+    const death = deathOf(deadLetter)
     const found: { readonly queue: QueueLedger; readonly entry: Entry }[] = []
     for (const queue of this.queues.values()) {
       if (queue.name !== death.queue) continue
@@ -127,19 +127,20 @@ export class Ledger {
   confirm(uid: QueueUid, copy: string): void {
     const queue = this.queue(uid)
     const entry = this.entry(uid, copy)
-    if (isLetter(copy)) this.letters += 1
+    if (isDeadLetter(copy)) this.deadLetters += 1
     else this.confirmed += 1
     // The message was lost unconfirmed, but its dead-lettered copy came back with the id, so this publish is a
     // duplicate.
-    if (this.isRepeating && !isLetter(copy) && hasReturned(queue, entry)) return
+    if (this.isRepeating && !isDeadLetter(copy) && hasReturned(queue, entry)) return
     entry.isConfirmed = true
     // One of several queues may have enqueued it long before the confirm.
-    const isKept = (entry.isPersistent && !entry.isExcused) || (queue.intact.size > 0 && entry.losses === queue.losses)
-    if (!entry.mayBeGone && !queue.isDeleted && isKept) queue.owed.set(copy, entry)
+    const mustSurvive =
+      (entry.isPersistent && !entry.isExcused) || (queue.intact.size > 0 && entry.losses === queue.losses)
+    if (!entry.mayBeGone && !queue.isDeleted && mustSurvive) queue.owed.set(copy, entry)
   }
 
   /** A leader has the copy under that index, or has delivered it. */
-  seen(uid: QueueUid, index: number, copy: string): Entry {
+  observed(uid: QueueUid, index: number, copy: string): Entry {
     const queue = this.queue(uid)
     const entry = this.entry(uid, copy)
     const known = queue.byIndex.get(index)
@@ -159,9 +160,10 @@ export class Ledger {
    * dead-lettered twice counts as two. With `mayForget`, the delivery may not be recorded durably.
    */
   given(uid: QueueUid, index: number, copy: string, redelivered: boolean, mayForget: boolean): Entry {
-    const entry = this.seen(uid, index, copy)
+    const entry = this.observed(uid, index, copy)
     this.delivered += 1
-    const hasBeenGiven = entry.givenAsNew === index || (entry.givenFrom < index && !isLetter(copy) && !this.isRepeating)
+    const hasBeenGiven =
+      entry.givenAsNew === index || (entry.givenFrom < index && !isDeadLetter(copy) && !this.isRepeating)
     if (!redelivered && hasBeenGiven) {
       this.#world.fail(`queue ${this.queue(uid).name}: ${copy} is given out again, as new`)
     }
@@ -190,8 +192,8 @@ export class Ledger {
   }
 
   /** Returns undefined if the original was in no queue. */
-  #addLetter(queue: QueueLedger, copy: string): Entry | undefined {
-    if (!isLetter(copy)) return undefined
+  #addDeadLetter(queue: QueueLedger, copy: string): Entry | undefined {
+    if (!isDeadLetter(copy)) return undefined
     const told = this.toldOf(copy)[0]?.entry ?? this.#toldJustNow(copy)
     if (told === undefined) return undefined
     // A dead-lettered message has no TTL of its own.
@@ -200,12 +202,12 @@ export class Ledger {
   }
 
   /** The original may itself be a dead-lettered message that came and went between two scans. */
-  #toldJustNow(letter: string): Entry | undefined {
-    const { queue: name, copies } = deathOf(letter)
+  #toldJustNow(deadLetter: string): Entry | undefined {
+    const { queue: name, copies } = deathOf(deadLetter)
     const queue = [...this.queues.values()].findLast((each) => each.name === name)
     if (queue === undefined) return undefined
     for (const copy of copies) {
-      const entry = this.#addLetter(queue, copy)
+      const entry = this.#addDeadLetter(queue, copy)
       if (entry !== undefined) return entry
     }
     return undefined
@@ -221,7 +223,7 @@ export class Ledger {
       isSentPersistent: facts.isPersistent,
       isPersistent: queue.keepsAll || (facts.isPersistent && queue.isDurable),
       indexes: [],
-      letters: new Set<string>(),
+      deadLetters: new Set<string>(),
       holders: 0,
       takenAt: Number.POSITIVE_INFINITY,
       takenMs: bornMs,

@@ -57,7 +57,7 @@ export class Losses {
   }
 
   /** Runs at the end, for each queue with its leader. */
-  checkKept(queue: QueueLedger, local: LocalQueue): void {
+  checkDamageReported(queue: QueueLedger, local: LocalQueue): void {
     for (const [index, { ending }] of queue.ends) {
       if (ending === 'damaged' && !isTold(local, index)) this.#failUntold(queue, index)
     }

@@ -26,7 +26,7 @@ export function copyOf(source: Buffer, start: number, end: number): string {
   return deaths?.type === 'array' ? [id, ...deaths.value.map(deathText)].join(' ') : id
 }
 
-export function isLetter(copy: string): boolean {
+export function isDeadLetter(copy: string): boolean {
   return copy.includes(' ')
 }
 
@@ -36,7 +36,7 @@ export function originOf(copy: string): string {
 }
 
 /** The name of the copy that results from this death. */
-export function letterOf(copy: string, { queue, ending }: Death): string {
+export function deadLetterOf(copy: string, { queue, ending }: Death): string {
   const [id, ...deaths] = copy.split(' ')
   const death = `${queue}.${REASONS[ending]}.`
   const known = deaths.find((each) => each.startsWith(death))
@@ -47,8 +47,8 @@ export function letterOf(copy: string, { queue, ending }: Death): string {
 /**
  * The latest death of a copy, and its possible originals. A repeated death may have moved to the front from anywhere.
  */
-export function deathOf(letter: string): Death & { readonly copies: readonly string[] } {
-  const [id, newest = '', ...others] = letter.split(' ')
+export function deathOf(deadLetter: string): Death & { readonly copies: readonly string[] } {
+  const [id, newest = '', ...others] = deadLetter.split(' ')
   const [queue = '', reason, count] = newest.split('.')
   const ending = (Object.keys(REASONS) as DeadEnding[]).find((each) => REASONS[each] === reason) ?? 'rejected'
   if (count === '1') return { queue, ending, copies: [[id, ...others].join(' ')] }
@@ -58,8 +58,8 @@ export function deathOf(letter: string): Death & { readonly copies: readonly str
 }
 
 /** Whether the message would return to a queue without a rejection in between. RabbitMQ drops such a cycle. */
-export function goesRound(letter: string, queue: string): boolean {
-  for (const death of letter.split(' ').slice(1)) {
+export function goesRound(deadLetter: string, queue: string): boolean {
+  for (const death of deadLetter.split(' ').slice(1)) {
     const [name, reason] = death.split('.')
     if (reason === REASONS.rejected) return false
     if (name === queue) return true

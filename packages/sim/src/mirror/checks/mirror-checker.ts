@@ -7,7 +7,7 @@ import type { MirrorNode } from '../../cluster/mirror-node.ts'
 import type { World } from '../../world/world.ts'
 import { copyAt } from './contents.ts'
 import type { Ledger } from './ledger.ts'
-import { isLetter } from './message-copy.ts'
+import { isDeadLetter } from './message-copy.ts'
 import type { Entry, QueueLedger } from './queue-ledger.ts'
 
 /** A queue on a node that leads it or believes that it does. */
@@ -23,7 +23,7 @@ export class MirrorChecker {
   /** The index under which each leader has or had a message. */
   readonly #taken = new WeakMap<LeadingQueue, Map<string, number>>()
   /** Dead-lettered messages that a leader has enqueued. They are checked once the event is complete. */
-  readonly #letters: { readonly queue: QueueLedger; readonly letter: Entry }[] = []
+  readonly #deadLetters: { readonly queue: QueueLedger; readonly deadLetter: Entry }[] = []
   /** The last message of each publisher at each leader. */
   readonly #last = new WeakMap<LeadingQueue, Map<string, number>>()
 
@@ -41,7 +41,8 @@ export class MirrorChecker {
       if (application === undefined) continue
       for (const queue of application.directory.localQueues()) this.#scanQueue(node, queue)
     }
-    for (let letter = this.#letters.pop(); letter !== undefined; letter = this.#letters.pop()) this.#checkLetter(letter)
+    for (let deadLetter = this.#deadLetters.pop(); deadLetter !== undefined; deadLetter = this.#deadLetters.pop())
+      this.#checkDeadLetter(deadLetter)
   }
 
   /** All owed messages of all queues. O(messages x replicas). */
@@ -78,7 +79,7 @@ export class MirrorChecker {
     // A stopping node enqueued this dead-lettered message, perhaps again. Its index is known once that node leads
     // again.
     const isOpen = (directory?.localQueue(queue.uid) ?? directory?.replica(queue.uid)) !== undefined
-    if (isLetter(id) && (indexes.length === 0 || !isOpen)) return
+    if (isDeadLetter(id) && (indexes.length === 0 || !isOpen)) return
     if (indexes.some((index) => directory?.holds(queue.uid, index as LogIndex) === true)) return
     const { leader, epoch, syncSet } = queue.record
     this.#world.fail(
@@ -102,23 +103,23 @@ export class MirrorChecker {
     const { lastIndex, record } = queue
     const known = this.#scanned.get(queue)
     if (known === undefined) {
-      queue.forEachStored(0, (index) => this.#look(node, queue, index))
+      queue.forEachStored(0, (index) => this.#observe(node, queue, index))
       this.#scanned.set(queue, { lastIndex, record })
       return
     }
     if (known.lastIndex !== lastIndex) {
       const from = Math.max(known.lastIndex + 1, lastIndex - 4096)
       known.lastIndex = lastIndex
-      for (let index = from; index <= lastIndex; index += 1) this.#look(node, queue, index)
+      for (let index = from; index <= lastIndex; index += 1) this.#observe(node, queue, index)
     }
     known.record = record
   }
 
-  #look(node: MirrorNode, queue: LocalQueue, index: number): void {
+  #observe(node: MirrorNode, queue: LocalQueue, index: number): void {
     const position = queue.positionOf(index as LogIndex)
     if (position === undefined || node.application === undefined) return
-    const copy = this.look(node, node.application.messageLog, queue, index, position)
-    if (copy !== undefined && !isLetter(copy)) this.#checkOrder(node.id, queue, copy)
+    const copy = this.observe(node, node.application.messageLog, queue, index, position)
+    if (copy !== undefined && !isDeadLetter(copy)) this.#checkOrder(node.id, queue, copy)
   }
 
   /** A full disk cannot record deliveries, and deliveries do not wait for it (delivery-notes.ts, D5). */
@@ -128,7 +129,7 @@ export class MirrorChecker {
   }
 
   /** Whether that leader was seen to have the message. */
-  hasLookedAt(queue: LeadingQueue, index: number): boolean {
+  hasObserved(queue: LeadingQueue, index: number): boolean {
     const copy = this.#ledger.queue(queue.uid).byIndex.get(index)
     return copy !== undefined && this.#taken.get(queue)?.has(copy) === true
   }
@@ -136,7 +137,7 @@ export class MirrorChecker {
   /**
    * Records that the leader has the message or is about to remove it. Returns the message if it is new at this leader.
    */
-  look(
+  observe(
     { id: node, disk }: MirrorNode,
     messageLog: MessageLog,
     queue: LeadingQueue,
@@ -151,8 +152,8 @@ export class MirrorChecker {
     // A leader that has not yet learned of its replacement, or of the queue's deletion, may enqueue anything.
     const isLeading = queue.epoch === known.record.epoch && !known.isDeleted
     const isNew = !known.taken.has(index)
-    if (isLetter(copy)) {
-      if (isNew && isLeading) this.#letters.push({ queue: known, letter: entry })
+    if (isDeadLetter(copy)) {
+      if (isNew && isLeading) this.#deadLetters.push({ queue: known, deadLetter: entry })
     } else {
       // An operator may have discarded the message together with its deduplication id.
       if (entry.isConfirmed && isLeading && isNew && !entry.isExcused) {
@@ -162,7 +163,7 @@ export class MirrorChecker {
         this.#world.fail(`${node} has taken ${copy} into queue ${queue.uid} twice, at ${before} and ${index}`)
       }
     }
-    this.#ledger.seen(queue.uid, index, copy)
+    this.#ledger.observed(queue.uid, index, copy)
     known.taken.add(index)
     if (taken.has(copy) && before === index) return undefined
     taken.set(copy, index)
@@ -192,17 +193,17 @@ export class MirrorChecker {
    * Bounds the duplicates of at-least-once dead-lettering. Each leader that had a message may dead-letter it once, and
    * again whenever the target may have failed to confirm because its leader changed or its leader's lanes broke.
    */
-  #checkLetter({ queue, letter }: { readonly queue: QueueLedger; readonly letter: Entry }): void {
-    const told = this.#ledger.toldOf(letter.copy)
+  #checkDeadLetter({ queue, deadLetter }: { readonly queue: QueueLedger; readonly deadLetter: Entry }): void {
+    const told = this.#ledger.toldOf(deadLetter.copy)
     const writers = told.reduce((count, { entry }) => count + Math.max(entry.holders, 1), 0)
-    letter.takings += 1
-    if (letter.takings > writers + queue.disturbances - letter.disturbances) {
+    deadLetter.takings += 1
+    if (deadLetter.takings > writers + queue.disturbances - deadLetter.disturbances) {
       this.#world.fail(
-        `queue ${queue.name} has taken the letter ${letter.copy} ${letter.takings} times from ${writers}`,
+        `queue ${queue.name} has taken the letter ${deadLetter.copy} ${deadLetter.takings} times from ${writers}`,
       )
     }
     const [only] = told
-    if (told.length === 1) only?.entry.letters.add(letter.copy) // With several candidates, this may be the wrong one.
+    if (told.length === 1) only?.entry.deadLetters.add(deadLetter.copy) // With several candidates, this may be the wrong one.
   }
 
   /** Checks that each leader enqueues each publisher's messages in publish order, from its first scan on. */

@@ -23,7 +23,7 @@ export interface Entry extends MessageFacts {
   /** Its indexes at leaders. There are several if a later leader lacked it and enqueued it again. */
   readonly indexes: number[]
   /** The names of the dead-lettered messages that stem from it. */
-  readonly letters: Set<string>
+  readonly deadLetters: Set<string>
   /** The number of leaders that have had it, counting each start of a node separately. */
   holders: number
   /** The event in which it was first seen, and the time of that event. */
@@ -85,7 +85,7 @@ export class QueueLedger {
   /** How often publishes may have stayed unanswered, because the leader changed or one of its lanes broke. */
   disturbances = 0
   /** Larger dead-lettered messages may have been dropped, because they would not fit even into the empty queue. */
-  letterBytesMax = Number.POSITIVE_INFINITY
+  deadLetterBytesMax = Number.POSITIVE_INFINITY
   /** The last use by a client, from which the queue's expiry counts. */
   usedMs: number
   /** The shortest TTL that the queue has ever had. */
@@ -97,7 +97,7 @@ export class QueueLedger {
   /** The time at which the current leader took over. */
   ledSinceMs: number
   /** The time at which a policy last changed the dead-letter route. */
-  lettersSinceMs = Number.NEGATIVE_INFINITY
+  deadLettersSinceMs = Number.NEGATIVE_INFINITY
   record: QueueRecord
 
   constructor(record: QueueRecord, nowMs: number) {
@@ -121,7 +121,7 @@ export class QueueLedger {
     const { deadLetterExchange, deadLetterRoutingKey } = record.settings
     const isSame =
       deadLetterExchange === before.settings.deadLetterExchange && isRetaining(record) === isRetaining(before)
-    if (!isSame || deadLetterRoutingKey !== before.settings.deadLetterRoutingKey) this.lettersSinceMs = nowMs
+    if (!isSame || deadLetterRoutingKey !== before.settings.deadLetterRoutingKey) this.deadLettersSinceMs = nowMs
     this.record = record
     this.keepsAll &&= record.settings.type === 'quorum'
     this.#noteRules(record)
@@ -131,7 +131,7 @@ export class QueueLedger {
     this.hasHadLengthLimit ||= settings.messagesMax !== undefined || settings.messageBytesMax !== undefined
     if (settings.overflow !== 'drop-head') {
       const bytesMax = settings.messagesMax === 0 ? -1 : (settings.messageBytesMax ?? Number.POSITIVE_INFINITY)
-      this.letterBytesMax = Math.min(this.letterBytesMax, bytesMax)
+      this.deadLetterBytesMax = Math.min(this.deadLetterBytesMax, bytesMax)
     }
     this.shortestTtlMs = Math.min(this.shortestTtlMs, settings.messageTtlMs ?? Number.POSITIVE_INFINITY)
     this.hasHadDeliveryLimit ||= settings.deliveryLimit !== undefined
