@@ -59,7 +59,7 @@ test('if the packaged Node cannot run, the launcher uses a recent system Node or
 })
 
 /** `program.js` writes the signals that it receives to the file `heard`. */
-async function started(): Promise<{ launcher: ChildProcess; program: number; heard: () => string }> {
+async function started(): Promise<{ launcher: ChildProcess; program: number; output: () => string }> {
   packaged('99.0.0', `#!/bin/sh\n${THIS}\n`)
   const program = `
     import { appendFileSync } from 'node:fs'
@@ -71,7 +71,7 @@ async function started(): Promise<{ launcher: ChildProcess; program: number; hea
   writeFileSync(join(root, 'program.js'), program)
   const launcher = spawn(process.execPath, [join(root, 'bin.js')], { stdio: ['ignore', 'pipe', 'inherit'] })
   const [line] = (await once(launcher.stdout, 'data')) as [Buffer]
-  return { launcher, program: Number(line), heard: () => readFileSync(join(root, 'heard'), 'utf8') }
+  return { launcher, program: Number(line), output: () => readFileSync(join(root, 'heard'), 'utf8') }
 }
 
 async function ended(processId: number): Promise<void> {
@@ -86,21 +86,21 @@ async function ended(processId: number): Promise<void> {
 }
 
 test('a signal to the launcher reaches the program, and its exit code comes back', async () => {
-  const { launcher, heard } = await started()
+  const { launcher, output } = await started()
   const exit = once(launcher, 'exit')
   launcher.kill('SIGTSTP')
   for (const signal of ['SIGHUP', 'SIGINT'] as const) {
     launcher.kill(signal)
-    await expect.poll(heard).toContain(signal)
+    await expect.poll(output).toContain(signal)
   }
   launcher.kill('SIGTERM')
   expect(await exit).toEqual([7, null])
-  expect(heard()).toBe('SIGHUP SIGINT SIGTERM ')
+  expect(output()).toBe('SIGHUP SIGINT SIGTERM ')
 })
 
 test('a program whose launcher was killed ends as on SIGTERM', async () => {
-  const { launcher, program, heard } = await started()
+  const { launcher, program, output } = await started()
   launcher.kill('SIGKILL')
   await ended(program)
-  expect(heard()).toBe('SIGTERM ')
+  expect(output()).toBe('SIGTERM ')
 })

@@ -26,10 +26,11 @@ export interface ProbeReport {
 
 const PAUSE_MS = 1
 const TIMEOUT_MS = 60_000
-const STRANGERS_PER_ADDRESS = 1_000
+const UNAUTHENTICATED_PER_ADDRESS = 1_000
 
 process.once('message', (order: CrowdOrder) => {
-  const began = order.kind === 'probe' ? probe(order) : order.kind === 'clients' ? clients(order) : strangers(order)
+  const began =
+    order.kind === 'probe' ? probe(order) : order.kind === 'clients' ? clients(order) : connectUnauthenticated(order)
   began.catch((error: unknown) => {
     console.error(error)
     process.exit(1)
@@ -74,11 +75,15 @@ async function clients({ uri, authority, count }: CrowdOrder & { readonly kind: 
 }
 
 /** Opens the connections as fast as possible, and resolves once each was accepted or closed. */
-async function strangers({ port, count, first }: CrowdOrder & { readonly kind: 'strangers' }): Promise<void> {
+async function connectUnauthenticated({
+  port,
+  count,
+  first,
+}: CrowdOrder & { readonly kind: 'strangers' }): Promise<void> {
   const startMs = performance.now()
   let [opened, closed] = [0, 0]
   const arrived = Array.from({ length: count }, (_, i) => {
-    const localAddress = `127.0.1.${first + Math.floor(i / STRANGERS_PER_ADDRESS)}`
+    const localAddress = `127.0.1.${first + Math.floor(i / UNAUTHENTICATED_PER_ADDRESS)}`
     const socket = connectTcp({ port, host: '127.0.0.1', localAddress })
     return new Promise<void>((done) => {
       socket.on('connect', () => {

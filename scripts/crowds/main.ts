@@ -21,7 +21,7 @@ const LOW = 5
 const CALM_MS = 5_000
 const TLS_PROCESSES = 4
 /** This stays below the limit on open files of a process. */
-const STRANGERS_PER_PROCESS = 12_500
+const UNAUTHENTICATED_PER_PROCESS = 12_500
 /** Memory is sampled until after the handshake timeout. */
 const MEMORY_SAMPLES = 12
 
@@ -52,7 +52,7 @@ try {
   await phase('no other clients', () => sleep(CALM_MS))
   await phase(`${tls} clients log in over TLS`, () => crowd(clientOrders(`amqps://guest:guest@localhost:${port}`)))
   await phase('no other clients', () => sleep(CALM_MS))
-  await phase(`${strangers} connect and send nothing`, () => crowd(strangerOrders(node.options.amqpPort)))
+  await phase(`${strangers} connect and send nothing`, () => crowd(unauthenticatedOrders(node.options.amqpPort)))
   probe.kill() // The node is idle from here on.
   await memoryAfter(node)
 } finally {
@@ -71,13 +71,13 @@ function clientOrders(uri: string): readonly CrowdOrder[] {
   }))
 }
 
-function strangerOrders(amqpPort: number): readonly CrowdOrder[] {
+function unauthenticatedOrders(amqpPort: number): readonly CrowdOrder[] {
   const orders: CrowdOrder[] = []
-  for (let left = strangers; left > 0; left -= STRANGERS_PER_PROCESS)
+  for (let left = strangers; left > 0; left -= UNAUTHENTICATED_PER_PROCESS)
     orders.push({
       kind: 'strangers',
       port: amqpPort,
-      count: Math.min(left, STRANGERS_PER_PROCESS),
+      count: Math.min(left, UNAUTHENTICATED_PER_PROCESS),
       first: orders.length * 13 + 2,
     })
   return orders

@@ -141,22 +141,22 @@ test('SIGTERM closes clients with 320 and ends with 0; what was persistent is th
 
 test('a node with another cookie is refused, and both sides say why', async () => {
   writeFileSync(join(folder, 'other-cookie'), 'ANOTHERCOOKIE', { mode: 0o600 })
-  const [one, stranger] = [
+  const [one, nonMember] = [
     await node('one@localhost'),
     await node('stranger@localhost', { cookieFile: join(folder, 'other-cookie') }),
   ]
-  for (const each of [one, stranger]) each.start()
-  await Promise.all([one.ready(), stranger.ready()])
-  await stranger.mustCtl('stop_app')
-  const joined = await stranger.ctl('join_cluster', `${one.name}:${one.options.clusterPort}`)
+  for (const each of [one, nonMember]) each.start()
+  await Promise.all([one.ready(), nonMember.ready()])
+  await nonMember.mustCtl('stop_app')
+  const joined = await nonMember.ctl('join_cluster', `${one.name}:${one.options.clusterPort}`)
   expect(joined.exitCode).toBe(69)
   expect(joined.stderr).toContain('cookie')
   await until('the refusing side has logged it', () => /rejected.*cookie/.test(readFileSync(one.logFile, 'utf8')))
   await until('the refused side has logged it', () =>
-    /could not join.*cookieMismatch/.test(readFileSync(stranger.logFile, 'utf8')),
+    /could not join.*cookieMismatch/.test(readFileSync(nonMember.logFile, 'utf8')),
   )
-  expect(readFileSync(one.logFile, 'utf8') + readFileSync(stranger.logFile, 'utf8')).not.toContain('ONECOOKIE')
-  await Promise.all([one.stop(), stranger.stop()])
+  expect(readFileSync(one.logFile, 'utf8') + readFileSync(nonMember.logFile, 'utf8')).not.toContain('ONECOOKIE')
+  await Promise.all([one.stop(), nonMember.stop()])
 })
 
 test('a whole cluster that was killed comes back, in any order, with its metadata and messages', async () => {

@@ -13,11 +13,11 @@ const DYING = 3_000
 const WAIT_MS = 90_000
 /** `ha.` is mirrored. */
 const KINDS = ['alone', 'ha']
-const TO_LETTERS = { 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'letters' }
+const DEAD_LETTERING = { 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'letters' }
 
 let cluster: ProcessCluster
 /** By their text, when the first one came. */
-const letters = new Map<string, number>()
+const deadLetters = new Map<string, number>()
 let publishedMs = 0
 let killedMs = 0
 let startedMs = 0
@@ -28,18 +28,18 @@ beforeAll(async () => {
   await first.mustCtl('set_policy', 'ha', '^ha\\.', '{"ha-mode":"all","ha-sync-mode":"automatic"}')
   const atFirst = await (await open(first.uri)).createConfirmChannel()
   await atFirst.assertQueue('letters')
-  await atFirst.consume('letters', (letter) => took(letter?.content.toString() ?? 'cancelled'), { noAck: true })
+  await atFirst.consume('letters', (deadLetter) => took(deadLetter?.content.toString() ?? 'cancelled'), { noAck: true })
   const atLeader = await (await open(leader.uri)).createConfirmChannel()
   for (const kind of KINDS) {
-    await atLeader.assertQueue(`${kind}.waiting`, { arguments: TO_LETTERS })
-    await atLeader.assertQueue(`${kind}.dying`, { arguments: { ...TO_LETTERS, 'x-message-ttl': DYING_MS } })
+    await atLeader.assertQueue(`${kind}.waiting`, { arguments: DEAD_LETTERING })
+    await atLeader.assertQueue(`${kind}.dying`, { arguments: { ...DEAD_LETTERING, 'x-message-ttl': DYING_MS } })
   }
   publishedMs = performance.now()
   for (const kind of KINDS) await publish(atFirst, `${kind}.waiting`, [`${kind} waits`], String(TTL_MS))
   await until('half of the time is over', () => performance.now() > publishedMs + TTL_MS / 2, TTL_MS)
   for (const kind of KINDS) await publish(atFirst, `${kind}.dying`, dyingOf(kind))
   for (const kind of KINDS) await atLeader.assertQueue(`${kind}.unused`, { arguments: { 'x-expires': EXPIRES_MS } })
-  await until('the first letters have come', () => KINDS.every((kind) => letters.has(`${kind} 0`)))
+  await until('the first letters have come', () => KINDS.every((kind) => deadLetters.has(`${kind} 0`)))
   killedMs = performance.now()
   await leader.kill()
   startedMs = performance.now()
@@ -49,7 +49,7 @@ beforeAll(async () => {
 afterAll(() => cluster?.close())
 
 function took(text: string): void {
-  if (!letters.has(text)) letters.set(text, performance.now())
+  if (!deadLetters.has(text)) deadLetters.set(text, performance.now())
 }
 
 function dyingOf(kind: string): readonly string[] {
@@ -75,8 +75,8 @@ async function isListed(via: LocalNode, queue: string): Promise<boolean> {
 }
 
 test.for(KINDS)('a time to live goes on where it was: %s', async (kind) => {
-  await until('the message has expired', () => letters.has(`${kind} waits`), WAIT_MS)
-  const expiredMs = letters.get(`${kind} waits`) ?? 0
+  await until('the message has expired', () => deadLetters.has(`${kind} waits`), WAIT_MS)
+  const expiredMs = deadLetters.get(`${kind} waits`) ?? 0
   expect(expiredMs).toBeGreaterThan(publishedMs + TTL_MS - 5) // What clocks round.
   expect(expiredMs, 'it has not begun anew').toBeLessThan(killedMs + TTL_MS)
 })
@@ -88,6 +88,6 @@ test.for(KINDS)('a queue that nobody uses goes, and has its whole time at whoeve
 })
 
 test.for(KINDS)('the dead letters of a leader that was killed arrive: %s', async (kind) => {
-  const missing = (): readonly string[] => dyingOf(kind).filter((text) => !letters.has(text))
+  const missing = (): readonly string[] => dyingOf(kind).filter((text) => !deadLetters.has(text))
   await until('all letters have come', () => missing().length === 0, WAIT_MS)
 })

@@ -100,7 +100,7 @@ test('update_cluster_nodes takes the members from one that runs, as long as this
     `unable to perform an operation on node '${THREE}'`,
   )
   await first.mustCtl('forget_cluster_node', TWO)
-  const stranger = await second.ctl('update_cluster_nodes', seed)
-  expect(stranger.exitCode).toBe(69)
-  expect(stranger.stderr).toContain('The nodes provided do not have this node as part of the cluster.')
+  const refused = await second.ctl('update_cluster_nodes', seed)
+  expect(refused.exitCode).toBe(69)
+  expect(refused.stderr).toContain('The nodes provided do not have this node as part of the cluster.')
 })

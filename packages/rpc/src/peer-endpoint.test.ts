@@ -207,14 +207,14 @@ test('a host that no URL could have is dialled like any other', async () => {
 
 test('dialling something that is no node of ours neither hangs nor throws', async () => {
   const a = await node('a')
-  const stranger = createServer((socket) => socket.end('220 mail.example.org ESMTP\r\n'))
-  await new Promise<void>((resolve) => stranger.listen(0, '127.0.0.1', resolve))
-  const address = stranger.address()
+  const smtpServer = createServer((socket) => socket.end('220 mail.example.org ESMTP\r\n'))
+  await new Promise<void>((resolve) => smtpServer.listen(0, '127.0.0.1', resolve))
+  const address = smtpServer.address()
   const port = typeof address === 'object' && address !== null ? address.port : 0
   a.endpoint.control.setPeers([{ ...a.peer, id: 'id-x' as NodeId, clusterPort: port }])
   await until(() => a.control.events.length > 0, 'an attempt')
   expect(a.control.events[0]).toMatch(/^disconnected id-x (unreachable|rejected)$/)
-  stranger.close()
+  smtpServer.close()
 })
 
 function ask(from: TestNode, to: TestNode, name: string, timeoutMs = 3000) {

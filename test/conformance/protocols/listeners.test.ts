@@ -106,10 +106,10 @@ test('a WebSocket message has a size limit, and a smaller one before the login',
   await send(3_000_000).closed()
   expect(client.closeCode).toBe(1009)
   const early = await openWebSocket(urls['web-stomp'])
-  const stranger = new StompSocket(early)
+  const unauthenticated = new StompSocket(early)
   early.send(Buffer.alloc(1_000_000), { fin: false })
-  await stranger.closed()
-  expect(stranger.closeCode).toBe(1006)
+  await unauthenticated.closed()
+  expect(unauthenticated.closeCode).toBe(1006)
 })
 
 test('a WebSocket client that does not read stops its deliveries, and then receives them all', async () => {

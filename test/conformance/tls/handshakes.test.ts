@@ -92,7 +92,7 @@ test('a client certificate with an empty subject is accepted', async () => {
   socket.destroy()
 })
 
-const STRANGERS: readonly (readonly [string, RegExp, () => ConnectionOptions])[] = [
+const REFUSED_CLIENTS: readonly (readonly [string, RegExp, () => ConnectionOptions])[] = [
   ['shows no certificate', /the client sent no certificate/, () => ({})],
   ['shows one of another authority', /not issued by a CA in cacertfile/, () => shown(foreign, 'client')],
   ['shows one that expired', /client's certificate has expired/, () => shown(undefined, 'expired', EXPIRED)],
@@ -114,7 +114,7 @@ const STRANGERS: readonly (readonly [string, RegExp, () => ConnectionOptions])[]
   ],
 ]
 
-test.each(STRANGERS)('a client that %s is turned away, and a line says why', async (_, line, options) => {
+test.each(REFUSED_CLIENTS)('a client that %s is turned away, and a line says why', async (_, line, options) => {
   const before = refusals().length
   expect(await greeting(dial(options()))).toBeUndefined()
   await until('the log says so', () => refusals().length > before)

@@ -69,11 +69,11 @@ test('what was read in one go with a publish waits behind it, on all channels', 
 
 test('a message that comes in pieces is not read to its end', async () => {
   const { broker, client, bodies } = await open()
-  const octets = publishFrames(1, 'q', Buffer.alloc(100_000, 'x'), { frameMax: 50_000 })
-  client.bytes(octets.subarray(0, 60_000))
+  const bytes = publishFrames(1, 'q', Buffer.alloc(100_000, 'x'), { frameMax: 50_000 })
+  client.bytes(bytes.subarray(0, 60_000))
   broker.setAlarm('memory', true)
   expect(await client.kinds()).toEqual([])
-  client.bytes(octets.subarray(60_000))
+  client.bytes(bytes.subarray(60_000))
   expect([await client.kinds(), client.transport.isPaused]).toEqual([['connection.blocked'], true])
   expect(await bodies()).toEqual([])
   broker.setAlarm('memory', false)

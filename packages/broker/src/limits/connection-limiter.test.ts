@@ -41,21 +41,21 @@ test.each(Array.from({ length: 50 }, (_, seed) => seed + 1))(
     const asking = new Set<LimitSlot>()
     let refused = 0
     const arrive = (): void => {
-      const stay = limiters[random.below(3)]?.arrive([PLACE])
-      if (stay === undefined || stay.enterFreely()) throw new Error('there is a limit')
-      asking.add(stay)
-      stay.enter((full) => {
-        asking.delete(stay)
-        if (full === undefined) inside.add(stay)
+      const slot = limiters[random.below(3)]?.arrive([PLACE])
+      if (slot === undefined || slot.enterFreely()) throw new Error('there is a limit')
+      asking.add(slot)
+      slot.enter((full) => {
+        asking.delete(slot)
+        if (full === undefined) inside.add(slot)
         else refused += 1
         expect(inside.size).toBeLessThanOrEqual(MAX)
       })
     }
     const leave = (from: Set<LimitSlot>): void => {
-      const stay = [...from][random.below(from.size)]
-      if (stay === undefined) return
-      from.delete(stay)
-      stay.leave()
+      const slot = [...from][random.below(from.size)]
+      if (slot === undefined) return
+      from.delete(slot)
+      slot.leave()
     }
     for (let i = 0; i < 400; i += 1) {
       const what = random.below(10)

@@ -170,8 +170,8 @@ describe('property scan', () => {
   test('random octets never throw', () => {
     const scan = new PropertyScan()
     fc.assert(
-      fc.property(fc.uint8Array({ maxLength: 60 }), (octets) => {
-        scan.scan(Buffer.from(octets), 0, octets.length)
+      fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
+        scan.scan(Buffer.from(bytes), 0, bytes.length)
       }),
       { numRuns: 2000 },
     )

@@ -15,9 +15,9 @@ test('the header of 0-9-1 is accepted however it is cut, and what follows it is 
 })
 
 test('the old spelling of 0-9-1 is accepted, other versions and protocols are refused', () => {
-  const outcome = (octets: readonly number[]): string => {
+  const outcome = (bytes: readonly number[]): string => {
     const reader = new ProtocolHeaderReader()
-    reader.feed(Buffer.concat([Buffer.from('AMQP'), Buffer.from(octets)]), 8)
+    reader.feed(Buffer.concat([Buffer.from('AMQP'), Buffer.from(bytes)]), 8)
     return reader.outcome
   }
   expect(outcome([1, 1, 0, 9])).toBe('accepted')

@@ -42,8 +42,8 @@ test('the parts of a publish are where the codec put them', () => {
 
 test('a publish whose strings run over its end is refused', () => {
   fc.assert(
-    fc.property(fc.uint8Array({ maxLength: 40 }), (octets) => {
-      const bytes = Buffer.from(octets)
+    fc.property(fc.uint8Array({ maxLength: 40 }), (rawBytes) => {
+      const bytes = Buffer.from(rawBytes)
       const bits = publishBitsOffset(bytes, 0, bytes.length)
       expect(bits === -1 || bits === bytes.length - 1).toBe(true)
     }),

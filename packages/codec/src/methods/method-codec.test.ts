@@ -14,7 +14,7 @@ import {
   methodNumber,
 } from './method-codec.ts'
 
-const OCTETS = fc.uint8Array({ maxLength: 200 })
+const BYTES = fc.uint8Array({ maxLength: 200 })
 
 function encoded(method: Method): Buffer {
   const writer = new ByteWriter(4)
@@ -48,7 +48,7 @@ test('every method is encoded as it is decoded', () => {
 
 test('octets that decode are the octets that the method encodes to', () => {
   fc.assert(
-    fc.property(fc.constantFrom(...KINDS), OCTETS, (kind, rest) => {
+    fc.property(fc.constantFrom(...KINDS), BYTES, (kind, rest) => {
       const bytes = Buffer.concat([Buffer.alloc(4), rest])
       bytes.writeUInt32BE(METHOD_IDS[kind])
       const decoded = decodeMethod(bytes, 0, bytes.length)
@@ -64,8 +64,8 @@ test('octets that decode are the octets that the method encodes to', () => {
 
 test('random octets never throw', () => {
   fc.assert(
-    fc.property(OCTETS, (octets) => {
-      decodeMethod(Buffer.from(octets), 0, octets.length)
+    fc.property(BYTES, (bytes) => {
+      decodeMethod(Buffer.from(bytes), 0, bytes.length)
     }),
     { numRuns: 2000 },
   )

@@ -22,8 +22,8 @@ test.each<[string, number[], string, string]>([
   ['no method', [], '0/0', 'FRAME_ERROR - type 1, all octets = <<>>: unknown_frame'],
   ['half a method', [0, 60], '0/0', 'FRAME_ERROR - type 1, all octets = <<0,60>>: unknown_frame'],
   ['a foreign number', [0, 70, 0, 10], '70/10', 'COMMAND_INVALID - unknown method 70/10'],
-])('%s is told like RabbitMQ does', (_case, octets, numbers, text) => {
-  const bytes = Buffer.from(octets)
+])('%s is told like RabbitMQ does', (_case, rawBytes, numbers, text) => {
+  const bytes = Buffer.from(rawBytes)
   const decoded = decodeMethod(bytes, 0, bytes.length)
   if (decoded.ok) throw new Error('it decodes')
   const error = undecodableMethod(decoded.error, bytes, 0, bytes.length)

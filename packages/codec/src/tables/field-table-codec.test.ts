@@ -13,8 +13,8 @@ function encoded(table: FieldTable): Buffer {
 }
 
 /** A table with one entry called `k`, whose tag and octets are given. */
-function raw(tag: string, octets: readonly number[]): Buffer {
-  const entry = Buffer.from([1, 0x6b, tag.charCodeAt(0), ...octets])
+function raw(tag: string, bytes: readonly number[]): Buffer {
+  const entry = Buffer.from([1, 0x6b, tag.charCodeAt(0), ...bytes])
   return Buffer.concat([Buffer.from([0, 0, 0, entry.length]), entry])
 }
 
@@ -43,9 +43,9 @@ test('a table cut at any octet is an error, never an exception', () => {
 
 test('random octets never throw', () => {
   fc.assert(
-    fc.property(fc.uint8Array({ maxLength: 100 }), (octets) => {
-      decodeTable(Buffer.from(octets), 0, octets.length)
-      decodeTableBody(Buffer.from(octets), 0, octets.length)
+    fc.property(fc.uint8Array({ maxLength: 100 }), (bytes) => {
+      decodeTable(Buffer.from(bytes), 0, bytes.length)
+      decodeTableBody(Buffer.from(bytes), 0, bytes.length)
     }),
     { numRuns: 3000 },
   )

@@ -77,7 +77,7 @@ class Run {
   /** The current contents of the queues. */
   #now: State = new Map()
   #released = new Set<number>()
-  readonly #resting = new Set<number>()
+  readonly #paused = new Set<number>()
   #reported = 0
   #failures = 0
   #nextUid = 1
@@ -243,7 +243,7 @@ class Run {
   }
 
   #append(log: MessageLog): void {
-    const uids = [...this.#now.keys()].filter((uid) => !this.#resting.has(uid))
+    const uids = [...this.#now.keys()].filter((uid) => !this.#paused.has(uid))
     if (uids.length < 2 || (uids.length < 6 && this.#random.next() < 0.1)) {
       this.#now.set(this.#nextUid, { lastIndex: 0, messages: new Map(), notes: new Map() })
       uids.push(this.#nextUid)
@@ -295,8 +295,8 @@ class Run {
   #rest(log: MessageLog): void {
     const uid = this.#pick([...this.#now.keys()])
     const queue = this.#now.get(uid)
-    if (queue === undefined || this.#resting.has(uid)) return
-    this.#resting.add(uid)
+    if (queue === undefined || this.#paused.has(uid)) return
+    this.#paused.add(uid)
     if (queue.messages.size > 0) this.#settleRange(log, uid, 1, queue.lastIndex)
   }
 

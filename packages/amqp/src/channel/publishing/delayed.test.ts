@@ -142,9 +142,9 @@ test('dead letters are delayed too, as often as they come: a retry with a pause'
   const { cluster, client } = await open('fanout')
   const reader = await cluster.open()
   await reader.channel(1)
-  const letters = { durable: true, arguments: [{ name: 'x-dead-letter-exchange', value: longstr('retry') }] }
+  const deadLettering = { durable: true, arguments: [{ name: 'x-dead-letter-exchange', value: longstr('retry') }] }
   await reader.call(1, delayed('retry', 'fanout'))
-  await reader.call(1, queueDeclare('jobs', letters))
+  await reader.call(1, queueDeclare('jobs', deadLettering))
   await reader.call(1, bindOf('jobs', 'retry', ''))
   const get: Method = { kind: 'basic.get', queue: 'jobs', noAck: false }
   client.publish(1, 'jobs', 'job', { properties: { headers: delay(MS) } })

@@ -9,12 +9,12 @@ type Publish = Parameters<QueueCluster['publish']>[3]
 async function open(declared: PlainTable, nodes: readonly string[] = ['a']) {
   const cluster = await QueueCluster.open(...nodes)
   const uid = await cluster.declare('q', 'a', { arguments: declared })
-  const letters = await cluster.declare('d', 'a')
+  const deadLetterQueue = await cluster.declare('d', 'a')
   const handleOf = (of: QueueUid) => cluster.handle('a', of)
   return {
     cluster,
     uid,
-    letters,
+    deadLetterQueue,
     publish(text: string, options: Publish = {}): void {
       const properties = { deliveryMode: 2, ...options.properties }
       cluster.publish('a', [handleOf(uid)], text, { ...options, properties })
@@ -35,7 +35,7 @@ async function open(declared: PlainTable, nodes: readonly string[] = ['a']) {
     /** The deaths of the first dead letter, which is taken. */
     async death(): Promise<unknown> {
       let headers: PlainTable = {}
-      handleOf(letters).get(true, (result) => {
+      handleOf(deadLetterQueue).get(true, (result) => {
         if (!result.ok || result.value === undefined) return
         const read = readContentHeaders(result.value.source, result.value.contentStart)
         if (read.ok) headers = tableToPlain(read.value)
@@ -71,7 +71,7 @@ test('a time to live beyond 2^31 ms is one', async () => {
 })
 
 test('an expired message is at its dead letter exchange, and only there', async () => {
-  const { cluster, publish, after, drain, death, letters } = await open({ 'x-message-ttl': 50, ...TO_D })
+  const { cluster, publish, after, drain, death, deadLetterQueue } = await open({ 'x-message-ttl': 50, ...TO_D })
   publish('one', { exchange: 'x', routingKey: 'k' })
   await after(50)
   expect(cluster.node('a').messageLog.liveMessages).toBe(1)
@@ -79,11 +79,11 @@ test('an expired message is at its dead letter exchange, and only there', async 
   expect(await death()).toMatchObject([
     { queue: 'q', reason: 'expired', count: 1, exchange: 'x', 'routing-keys': ['k'] },
   ])
-  expect(await drain(letters)).toEqual([])
+  expect(await drain(deadLetterQueue)).toEqual([])
 })
 
 test('a rejected message is held until its dead letter is on disk', async () => {
-  const { cluster, uid, publish, letters, drain } = await open(TO_D)
+  const { cluster, uid, publish, deadLetterQueue, drain } = await open(TO_D)
   const { disk, messageLog } = cluster.node('a')
   publish('one')
   await cluster.quiet()
@@ -96,11 +96,11 @@ test('a rejected message is held until its dead letter is on disk', async () => 
   disk.proceed()
   await cluster.quiet()
   expect([messageLog.liveMessages, cluster.node('a').directory.holds(uid, index)]).toEqual([1, false])
-  expect(await drain(letters)).toEqual(['one'])
+  expect(await drain(deadLetterQueue)).toEqual(['one'])
 })
 
 test('a dead letter that its queue refuses is written again until that has room', async () => {
-  const { cluster, uid, publish, after, letters } = await open(TO_D)
+  const { cluster, uid, publish, after, deadLetterQueue } = await open(TO_D)
   const refusing = { 'max-length': 1, overflow: 'reject-publish' }
   cluster.shared.commit({
     kind: 'setPolicy',
@@ -117,9 +117,9 @@ test('a dead letter that its queue refuses is written again until that has room'
   for (const { index } of [await cluster.take(queue), await cluster.take(queue)]) queue.settle(index, 'discard')
   await after(5000)
   expect(cluster.node('a').messageLog.liveMessages).toBe(2)
-  const taken = [(await cluster.take(cluster.handle('a', letters), true)).text]
+  const taken = [(await cluster.take(cluster.handle('a', deadLetterQueue), true)).text]
   await after(1000)
-  taken.push((await cluster.take(cluster.handle('a', letters), true)).text)
+  taken.push((await cluster.take(cluster.handle('a', deadLetterQueue), true)).text)
   expect(taken).toEqual(['one', 'two'])
   await after(1000)
   expect(cluster.node('a').messageLog.liveMessages).toBe(0)
@@ -149,17 +149,20 @@ test('a full queue refuses what is published, if it is told to', async () => {
 
 test('what a full queue refuses may have a dead letter all the same', async () => {
   const declared = { 'x-max-length': 1, 'x-overflow': 'reject-publish-dlx', ...TO_D }
-  const { cluster, publish, drain, letters } = await open(declared)
+  const { cluster, publish, drain, deadLetterQueue } = await open(declared)
   const tracker = new TestTracker()
   for (const text of ['one', 'two']) publish(text, { tracker })
   await cluster.quiet()
-  expect([tracker.state, await drain(), await drain(letters)]).toEqual(['an', ['one'], ['two']])
+  expect([tracker.state, await drain(), await drain(deadLetterQueue)]).toEqual(['an', ['one'], ['two']])
 })
 
 test('a dead letter that a full queue refuses goes on from there, once', async () => {
   for (const leader of ['a', 'b']) {
     const toFull = { 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'full' }
-    const { cluster, publish, after, drain, letters } = await open({ 'x-message-ttl': 10, ...toFull }, ['a', 'b'])
+    const { cluster, publish, after, drain, deadLetterQueue } = await open({ 'x-message-ttl': 10, ...toFull }, [
+      'a',
+      'b',
+    ])
     const refusing = { 'x-max-length': 1, 'x-overflow': 'reject-publish-dlx', ...TO_D }
     const full = await cluster.declare('full', leader, { arguments: refusing })
     for (const text of ['one', 'two', 'three']) publish(text)
@@ -167,7 +170,7 @@ test('a dead letter that a full queue refuses goes on from there, once', async (
     const there: string[] = []
     cluster.handle(leader, full).get(true, (result) => there.push(result.ok && result.value ? 'one' : 'none'))
     await after(1000)
-    expect([there, await drain(letters), await drain()], `the full queue is on ${leader}`).toEqual([
+    expect([there, await drain(deadLetterQueue), await drain()], `the full queue is on ${leader}`).toEqual([
       ['one'],
       ['two', 'three'],
       [],
@@ -232,7 +235,7 @@ test('a policy counts at once, and of two numbers the smaller one', async () => 
 })
 
 test('the dead letters of a deleted queue still arrive', async () => {
-  const { cluster, uid, publish, drain, letters } = await open(TO_D)
+  const { cluster, uid, publish, drain, deadLetterQueue } = await open(TO_D)
   const { disk } = cluster.node('a')
   for (const text of ['one', 'two']) publish(text)
   await cluster.quiet()
@@ -244,7 +247,7 @@ test('the dead letters of a deleted queue still arrive', async () => {
   await cluster.quiet()
   disk.proceed()
   await cluster.quiet()
-  expect(await drain(letters)).toEqual(['one'])
+  expect(await drain(deadLetterQueue)).toEqual(['one'])
 })
 
 /** The node is down for so long; then it has what its log has. */
@@ -318,7 +321,7 @@ test('a message past its delivery limit that waits for its dead-letter queue is 
 })
 
 test('a dead letter goes by keys that nobody is shown, after a restart too', async () => {
-  const { cluster, uid, publish, letters, drain, death } = await open({ 'x-dead-letter-exchange': '' })
+  const { cluster, uid, publish, deadLetterQueue, drain, death } = await open({ 'x-dead-letter-exchange': '' })
   const hiddenKeys = ['d']
   for (const text of ['one', 'two']) publish(text, { routingKey: 'q', hiddenKeys })
   const queue = cluster.handle('a', uid)
@@ -329,7 +332,7 @@ test('a dead letter goes by keys that nobody is shown, after a restart too', asy
   const again = cluster.handle('a', uid)
   again.settle((await cluster.take(again)).index, 'discard')
   await cluster.quiet()
-  expect(await drain(letters)).toEqual(['two'])
+  expect(await drain(deadLetterQueue)).toEqual(['two'])
 })
 
 async function after5(cluster: QueueCluster): Promise<void> {

@@ -158,7 +158,7 @@ test('a queue does not expire before its dead letters are where they must be', a
     'x-dead-letter-routing-key': 'd',
   }
   const { cluster, uid, after, isThere } = await expiring(['a', 'b'], declared)
-  const letters = await cluster.declare('d', 'b')
+  const deadLetterQueue = await cluster.declare('d', 'b')
   cluster.network.break('a' as NodeId, 'b' as NodeId)
   await cluster.quiet()
   cluster.publish('a', [cluster.handle('a', uid)], 'one')
@@ -166,5 +166,5 @@ test('a queue does not expire before its dead letters are where they must be', a
   expect(isThere()).toBe(true)
   cluster.network.connect('a' as NodeId, 'b' as NodeId)
   for (let second = 1; second <= 4; second += 1) await after(1000)
-  expect([isThere(), (await cluster.take(cluster.handle('b', letters))).text]).toEqual([false, 'one'])
+  expect([isThere(), (await cluster.take(cluster.handle('b', deadLetterQueue))).text]).toEqual([false, 'one'])
 })

@@ -142,8 +142,8 @@ describe('a mirrored queue', () => {
 
   test('a dead letter goes by the keys of BCC after a failover', async () => {
     const cluster = await BrokerCluster.open(['a', 'b', 'c'])
-    const letters = plainToTable({ 'x-dead-letter-exchange': '' })
-    await cluster.commit({ ...QUEUE, arguments: letters, leader: 'a' as NodeId, mirrors: ['b' as NodeId] })
+    const deadLettering = plainToTable({ 'x-dead-letter-exchange': '' })
+    await cluster.commit({ ...QUEUE, arguments: deadLettering, leader: 'a' as NodeId, mirrors: ['b' as NodeId] })
     await cluster.commit({ ...QUEUE, name: 'd' as QueueName, arguments: [], leader: 'c' as NodeId, mirrors: [] })
     const client = await clientOf(cluster, 'c')
     const headers = plainToTable({ BCC: ['d'] })

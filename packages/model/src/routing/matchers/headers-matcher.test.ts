@@ -76,7 +76,11 @@ describe('values', () => {
   })
 
   test('strings that are no UTF-8 are compared by their bytes', () => {
-    const bytes = (octet: number): FieldValue => ({ type: 'longstr', value: '\ufffd', bytes: Uint8Array.of(octet) })
+    const bytes = (byteValue: number): FieldValue => ({
+      type: 'longstr',
+      value: '\ufffd',
+      bytes: Uint8Array.of(byteValue),
+    })
     expect(routes(bytes(0xff), bytes(0xff))).toBe(true)
     expect(routes(bytes(0xff), bytes(0xfe))).toBe(false)
     expect(routes(bytes(0xff), { type: 'binary', value: Uint8Array.of(0xff) })).toBe(true)

@@ -18,7 +18,7 @@ import {
 import type { Case } from '../../script.ts'
 import { drain, expire, filled, publish, publishWith, SHORT_MS } from './filled-queue.ts'
 
-const LETTERS = { 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'd' }
+const DEAD_LETTERING = { 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'd' }
 const TO_FANOUT = { 'x-dead-letter-exchange': 'amq.fanout' }
 
 /** Takes the first message, says no to it, and shows what came to the queue d. */
@@ -51,13 +51,13 @@ async function withFanout(a: Actor, declared: Parameters<typeof declareQueue>[2]
 const reasons: readonly Case[] = [
   acts('rejected', async (a) => {
     await a.calls(declareQueue('d'))
-    await filled(a, LETTERS, '1', '2')
+    await filled(a, DEAD_LETTERING, '1', '2')
     await rejectFirst(a)
     await drain(a)
   }),
   acts('rejected, several at once', async (a) => {
     await a.calls(declareQueue('d'))
-    await filled(a, LETTERS, '1', '2', '3')
+    await filled(a, DEAD_LETTERING, '1', '2', '3')
     await a.calls(get('q'), get('q'), get('q'))
     a.send(1, nack(2, { multiple: true, requeue: false }))
     await a.quiet()
@@ -65,25 +65,25 @@ const reasons: readonly Case[] = [
   }),
   acts('expired', async (a) => {
     await a.calls(declareQueue('d'))
-    await filled(a, { 'x-message-ttl': SHORT_MS, ...LETTERS }, '1')
+    await filled(a, { 'x-message-ttl': SHORT_MS, ...DEAD_LETTERING }, '1')
     await expire()
     await drain(a, 'd')
   }),
   acts('expired by its own time, which it loses', async (a) => {
-    await a.calls(declareQueue('d'), declareQueue('q', {}, LETTERS))
+    await a.calls(declareQueue('d'), declareQueue('q', {}, DEAD_LETTERING))
     publishWith(a, { expiration: String(SHORT_MS), messageId: 'id', deliveryMode: 2 }, '1')
     await expire()
     await drain(a, 'd')
   }),
   acts('dropped by a full queue', async (a) => {
     await a.calls(declareQueue('d'))
-    await filled(a, { 'x-max-length': 1, ...LETTERS }, '1', '2')
+    await filled(a, { 'x-max-length': 1, ...DEAD_LETTERING }, '1', '2')
     await a.quiet()
     await drain(a, 'd')
   }),
   acts('purged and deleted messages have none', async (a) => {
     await a.calls(declareQueue('d'))
-    await filled(a, LETTERS, '1')
+    await filled(a, DEAD_LETTERING, '1')
     await a.calls(purgeQueue('q'))
     publish(a, '2')
     await a.calls(deleteQueue('q'))
@@ -131,7 +131,7 @@ const addresses: readonly Case[] = [
     await rejectTwice(a)
   }),
   acts('a key of its own takes the place of all of them', async (a) => {
-    await a.calls(declareQueue('d'), declareQueue('q', {}, LETTERS), declareQueue('cc'))
+    await a.calls(declareQueue('d'), declareQueue('q', {}, DEAD_LETTERING), declareQueue('cc'))
     publishWith(a, { headers: table({ CC: array('cc') }) }, '1')
     await rejectFirst(a)
     await drain(a, 'cc')
@@ -188,7 +188,7 @@ const addresses: readonly Case[] = [
 /** A client that has sent these headers itself. */
 function forged(name: string, value: string | number | FieldValue): Case {
   return acts(name, async (a) => {
-    await a.calls(declareQueue('d'), declareQueue('q', {}, LETTERS))
+    await a.calls(declareQueue('d'), declareQueue('q', {}, DEAD_LETTERING))
     publishWith(a, { headers: table({ 'x-death': value, 'x-first-death-queue': 'mine', own: 1 }) }, '1')
     await rejectFirst(a)
   })

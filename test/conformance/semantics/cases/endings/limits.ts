@@ -130,8 +130,8 @@ const refusing: readonly Case[] = [
     await drain(a)
   }),
   acts('what is refused may have a dead letter', async (a) => {
-    const letters = { 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'd' }
-    const declared = { 'x-max-length': 1, 'x-overflow': 'reject-publish-dlx', ...letters }
+    const deadLettering = { 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'd' }
+    const declared = { 'x-max-length': 1, 'x-overflow': 'reject-publish-dlx', ...deadLettering }
     await a.calls(declareQueue('d'), declareQueue('q', {}, declared), selectConfirms())
     publish(a, '1', '2')
     await a.confirms(1, 1, 2)

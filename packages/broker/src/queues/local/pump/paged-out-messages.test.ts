@@ -92,8 +92,8 @@ test('priorities, times to live and dead letters are right after a start that le
   cluster.time.advance(60_000)
   await cluster.quiet()
   expect(await cluster.texts(queue, 1)).toEqual([''])
-  const letters = await cluster.texts(cluster.handle('a', dead), COUNT - 90, true)
-  expect([...letters].sort()).toEqual(byPriority.slice(90).sort())
+  const deadLetters = await cluster.texts(cluster.handle('a', dead), COUNT - 90, true)
+  expect([...deadLetters].sort()).toEqual(byPriority.slice(90).sort())
 })
 
 test('a mirror is filled from the disk, and its own consumers read what it has there', async () => {
