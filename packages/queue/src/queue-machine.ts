@@ -223,8 +223,8 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   }
 
   /**
-   * Takes over the messages of the log or a replica, unloaded (M12). `stored.load` passes them to `adoptAll`, which must
-   * call `adopt` for each. Call before any `enqueue`.
+   * Takes over the messages of the log or a replica, unloaded (M12). `stored.load` passes them to `adoptAll`, which
+   * must call `adopt` for each. Call before any `enqueue`.
    */
   inherit(messages: MessageFeed, lastIndex: LogIndex, adoptAll: (batch: PositionBatch) => void): void {
     if (messages.size > 0) this.stored.unloaded = new UnloadedMessages(messages, adoptAll)

@@ -203,7 +203,8 @@ export class MirrorChecker {
       )
     }
     const [only] = told
-    if (told.length === 1) only?.entry.deadLetters.add(deadLetter.copy) // With several candidates, this may be the wrong one.
+    // With several candidates, this may be the wrong one.
+    if (told.length === 1) only?.entry.deadLetters.add(deadLetter.copy)
   }
 
   /** Checks that each leader enqueues each publisher's messages in publish order, from its first scan on. */
