@@ -138,7 +138,7 @@ export interface ExchangeCount {
 }
 
 /** An unacknowledged delivery. */
-export interface HeldDelivery {
+export interface UnackedDelivery {
   /** The message's index in its queue. */
   readonly index: number
   readonly channelName: string

@@ -51,7 +51,7 @@ export type {
   SettleOutcome,
 } from './queue-operations.ts'
 export { contentMessageId } from './queues/deduplication/message-id.ts'
-export type { DeliveryHolder, HeldSource } from './queues/delivery-claims.ts'
+export type { DeliveryHolder, UnackedSource } from './queues/delivery-claims.ts'
 export type { DeduplicationFacts } from './queues/local/admission.ts'
 export type { LocalQueue } from './queues/local/local-queue.ts'
 export type { MessageMover, MoveOutcome, MoveTarget } from './queues/local/message-mover.ts'

@@ -6,7 +6,6 @@ import {
   type ConnectionFacts,
   type Credentials,
   type ExchangeCount,
-  type HeldDelivery,
   type LoginError,
   limitUsage,
   loginErrorText,
@@ -18,6 +17,7 @@ import {
   type StreamClientFacts,
   type StreamGroups,
   type Turn,
+  type UnackedDelivery,
 } from '@warren/broker'
 import type { MetadataAccess } from '@warren/cluster'
 import type { Decompress } from '@warren/codec'
@@ -257,7 +257,7 @@ export class Broker {
   }
 
   /** The unacknowledged deliveries of this node's clients from one queue. O(unacknowledged). */
-  forEachUnacked(uid: QueueUid, take: (delivery: HeldDelivery) => void): void {
+  forEachUnacked(uid: QueueUid, take: (delivery: UnackedDelivery) => void): void {
     const nowMs = this.#context.clock.nowMs()
     for (const channel of this.#channels()) channel.listUnacked(uid, nowMs, take)
   }

@@ -11,11 +11,11 @@ import type {
   ChannelConsumerFacts,
   ChannelFacts,
   Claim,
-  HeldDelivery,
-  HeldSource,
   QueueHandle,
   SettleOutcome,
   StreamClientFacts,
+  UnackedDelivery,
+  UnackedSource,
 } from '@warren/broker'
 import type { QueueUid } from '@warren/kernel'
 import type { BindingRecord, QueueRecord } from '@warren/model'
@@ -325,7 +325,7 @@ export class OpenChannel {
       claims.push({ connectionId: host.ownerId, channelName, consumerTag, indexes })
   }
 
-  unackedSources(): readonly HeldSource[] {
+  unackedSources(): readonly UnackedSource[] {
     return this.#deliveries.unackedSources()
   }
 
@@ -417,7 +417,7 @@ export class OpenChannel {
   }
 
   /** The unacknowledged deliveries from one queue, oldest first. O(unacknowledged). */
-  listUnacked(uid: QueueUid, nowMs: number, take: (delivery: HeldDelivery) => void): void {
+  listUnacked(uid: QueueUid, nowMs: number, take: (delivery: UnackedDelivery) => void): void {
     const { host, name: channelName } = this.#scope
     this.#deliveries.findUnacked((tag, queue, index, consumer) => {
       if (queue.record.uid !== uid) return

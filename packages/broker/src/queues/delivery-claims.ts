@@ -33,7 +33,7 @@ const CLAIM_WAIT_MS = 20_000
 const POLL_MS = 50
 
 /** The handle through which a holder settles some of its unacknowledged deliveries. */
-export interface HeldSource {
+export interface UnackedSource {
   readonly queue: QueueHandle
   /** The deliveries came through an earlier handle, and have not been claimed since. */
   readonly isMoved: boolean
@@ -43,7 +43,7 @@ export interface HeldSource {
 export interface DeliveryHolder {
   /** Adds its unacknowledged deliveries from that queue to `claims`, and settles them through `queue` from now on. */
   claim(queue: QueueHandle, claims: Claim[]): void
-  unackedSources(): readonly HeldSource[]
+  unackedSources(): readonly UnackedSource[]
   /** Closes the holder, because the leader of `queue` is about to reassign its message groups (C4). */
   groupsLost(queue: QueueRecord): void
 }

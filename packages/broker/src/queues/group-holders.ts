@@ -6,7 +6,7 @@
 import type { MetadataAccess } from '@warren/cluster'
 import type { Clock, NodeId, QueueUid } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
-import type { DeliveryHolder, HeldSource } from './delivery-claims.ts'
+import type { DeliveryHolder, UnackedSource } from './delivery-claims.ts'
 import type { QueueHandle } from './message-dispatcher.ts'
 
 /** Even with two ticks of delay, this is less than the 20 s for which a leader waits for claims. */
@@ -70,7 +70,7 @@ export class GroupHolders {
   }
 
   /** Reads the metadata, because the handle of a former leader keeps an outdated record. */
-  #groupedQueue({ queue }: HeldSource): QueueRecord | undefined {
+  #groupedQueue({ queue }: UnackedSource): QueueRecord | undefined {
     const record = this.#options.metadata.metadata.queueByUid(queue.record.uid)
     return record?.settings.groupKey === undefined ? undefined : record
   }

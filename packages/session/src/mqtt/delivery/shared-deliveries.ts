@@ -2,7 +2,7 @@
  * The unacknowledged deliveries of one MQTT connection from shared subscriptions, whose queues can have message groups
  * through a policy. A session's own queue needs no claims, because it has only one consumer.
  */
-import type { Claim, DeliveryHolder, HeldSource, QueueHandle } from '@warren/broker'
+import type { Claim, DeliveryHolder, QueueHandle, UnackedSource } from '@warren/broker'
 import type { QueueRecord } from '@warren/model'
 import { CONSUMER_TAG, type SourceClient } from './queue-source.ts'
 
@@ -21,7 +21,7 @@ export class SharedDeliveries implements DeliveryHolder {
     claims.push({ connectionId: session.ownerId, channelName: session.name, consumerTag: CONSUMER_TAG, indexes })
   }
 
-  unackedSources(): readonly HeldSource[] {
+  unackedSources(): readonly UnackedSource[] {
     return Array.from(this.#client.outbound.flights.sharedQueues(), (queue) => ({ queue, isMoved: false }))
   }
 
