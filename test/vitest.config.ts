@@ -56,6 +56,11 @@ const MANUAL = ['test/cluster/docs.test.ts']
 const NATIVE: TestOptions = { experimental: { viteModuleRunner: false }, execArgv: heapFlags() }
 const SHARED: TestOptions = { ...NATIVE, isolate: false }
 const WITH_NODES: TestOptions = { ...NATIVE, globalSetup: ['test/suite/build-bundle.ts'], testTimeout: 180_000 }
+/**
+ * These tests often wait, so three files share two cores. A fourth gains nothing: running nodes and their clients use
+ * CPU time for as long as a test lasts. Vitest needs a separate group for another number of workers.
+ */
+const OFTEN_WAITING: TestOptions = { ...WITH_NODES, maxWorkers: 3, sequence: { groupOrder: 1 } }
 
 const FAST_PROJECTS = [
   project('unit', {
@@ -70,8 +75,8 @@ const FAST_PROJECTS = [
 const SLOW_PROJECTS = [
   project('exhaustive', { ...SHARED, include: [...EXHAUSTIVE, ...LONG], testTimeout: 120_000 }),
   project('browser', { ...WITH_NODES, include: ['test/browser/**/*.test.ts'] }),
-  project('manual', { ...WITH_NODES, include: MANUAL }),
-  project('processes', { ...WITH_NODES, include: PROCESSES, exclude: [...ESSENTIAL, ...MANUAL] }),
+  project('manual', { ...OFTEN_WAITING, include: MANUAL }),
+  project('processes', { ...OFTEN_WAITING, include: PROCESSES, exclude: [...ESSENTIAL, ...MANUAL] }),
 ]
 
 /** `WARREN_TESTS` selects the suite: `slow`, `all`, or the fast tests when it is unset. */
@@ -80,8 +85,7 @@ const suite = process.env['WARREN_TESTS']
 export default defineConfig({
   root,
   test: {
-    // Tests with real processes often wait, so the slow suite runs two files on each of two cores.
-    maxWorkers: suite === 'slow' ? 4 : 2,
+    maxWorkers: 2,
     reporters: ['default', new NoSkipsReporter()],
     projects: [...(suite === 'slow' ? [] : FAST_PROJECTS), ...(suite === undefined ? [] : SLOW_PROJECTS)],
   },
