@@ -36,6 +36,7 @@ export async function runPlantedFaults(args: readonly string[]): Promise<boolean
       baselines.set(fault.test, failing)
       if (failing[0] !== undefined) {
         console.log(`ERROR  ${fault.name}: ${fault.test} fails without the fault: ${failing[0].test}`)
+        console.log(`       ${failing[0].errors[0]?.message}`)
         continue
       }
       if (report(fault, await failingTestsWith(fault, vitest, copy))) caught += 1

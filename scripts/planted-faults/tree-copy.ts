@@ -9,7 +9,9 @@ const WORKSPACE_SCOPE = '@warren'
 /** Returns the directory of the copy. Dependencies are linked, and workspace packages resolve inside the copy. */
 export function copyTree(root: string): string {
   const copy = realpathSync(mkdtempSync(join(tmpdir(), 'warren-planted-')))
-  for (const name of COPIED) cpSync(join(root, name), join(copy, name), { recursive: true })
+  // No fault's test needs the built console, and a concurrent build replaces that folder.
+  const filter = (path: string): boolean => !path.startsWith(join(root, 'packages/console/site'))
+  for (const name of COPIED) cpSync(join(root, name), join(copy, name), { recursive: true, filter })
   const modules = join(copy, 'node_modules')
   mkdirSync(join(modules, WORKSPACE_SCOPE), { recursive: true })
   for (const name of readdirSync(join(root, 'node_modules'))) {
