@@ -68,16 +68,19 @@ test('memory that is free again and stays with the process raises no alarm until
   expect(alarms).toEqual([1, 0, 0, 1])
 })
 
-test('freeing buffers that were never resident does not end the alarm while the heap exceeds the watermark', () => {
+test.each([
+  [40, ['memory']],
+  [55, []],
+])('after untouched buffers are freed, the heap is compared with a watermark of %i', (memoryAbsolute, alarms) => {
   const { memoryUsage } = process
   const usage = { rss: 100, heapTotal: 60, heapUsed: 50, external: 500, arrayBuffers: 0 }
   process.memoryUsage = Object.assign(() => usage, { rss: () => usage.rss })
-  const monitor = new ResourceMonitor({ limits: { ...PLENTY, memoryAbsolute: 0 }, broker: DEAF, stores: NO_MESSAGES })
+  const monitor = new ResourceMonitor({ limits: { ...PLENTY, memoryAbsolute }, broker: DEAF, stores: NO_MESSAGES })
   usage.external = 10
   void monitor.sample()
   monitor.stop()
   process.memoryUsage = memoryUsage
-  expect(monitor.alarms).toEqual(['memory'])
+  expect(monitor.alarms).toEqual(alarms)
 })
 
 test('less free disk than the limit raises the alarm once', async () => {
