@@ -45,7 +45,7 @@ export class RecurringRun<Facts, Begun extends Run> {
 
   constructor(options: RecurringOptions<Facts, Begun>) {
     this.#options = options
-    this.#begin()
+    this.restart()
   }
 
   get life(): Life<Facts> {
@@ -64,6 +64,7 @@ export class RecurringRun<Facts, Begun extends Run> {
 
   restart(): void {
     this.stop()
+    this.#become({ kind: 'starting' })
     this.#begin()
   }
 
@@ -73,8 +74,8 @@ export class RecurringRun<Facts, Begun extends Run> {
     this.#run = undefined
   }
 
+  /** The last failure stays visible during a retry. Otherwise a periodic status check could miss it every time. */
   #begin(): void {
-    this.#become({ kind: 'starting' })
     this.#run = this.#options.begin({
       running: (facts) => this.#become({ kind: 'running', facts }),
       waiting: (reason) => this.#become({ kind: 'terminated', reason }),
