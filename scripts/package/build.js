@@ -13,6 +13,12 @@ const withDependencies = process.argv[3] === '--with-dependencies'
 const PROGRAMS = { warren: 'server', ctl: 'ctl', 'warren-perf': 'perf' }
 /** The oldest Node that must run the bundle. */
 const TARGET = 'node20'
+/** Importing `node:http` also loads Node's WebSocket client, which slows every start. Requiring it does not. */
+const REQUIRE_HTTP = {
+  name: 'require-http',
+  resolveId: { filter: { id: /^node:http$/ }, handler: () => '\0http.cjs' },
+  load: { filter: { id: /^\0http\.cjs$/ }, handler: () => "module.exports = require('http')" },
+}
 
 const bundler = await import('rolldown').catch((error) => {
   if (process.env.npm_command === 'pack') throw error
@@ -38,9 +44,12 @@ async function build({ rolldown }) {
     platform: 'node',
     external: withDependencies ? [] : isDependency,
     transform: { target: TARGET },
+    plugins: withDependencies ? [REQUIRE_HTTP] : [],
   })
   rmSync(dist, { recursive: true, force: true })
-  await bundle.write({ dir: dist, format: 'esm', sourcemap: true, chunkFileNames: 'shared/[name].js' })
+  // V8 stores a source with two bytes per character if any character, even in a comment, is outside Latin-1.
+  const text = withDependencies ? { charset: 'ascii', comments: false } : {}
+  await bundle.write({ dir: dist, format: 'esm', sourcemap: true, chunkFileNames: 'shared/[name].js', ...text })
   await bundle.close()
   mkdirSync(join(dist, 'bin'))
   // The HTTP API serves this file from the folder of its own code.
