@@ -55,7 +55,13 @@ const MANUAL = ['test/cluster/docs.test.ts']
 /** Node loads the files itself, with its compile cache. That is several times faster than Vite's transform. */
 const NATIVE: TestOptions = { experimental: { viteModuleRunner: false }, execArgv: heapFlags() }
 const SHARED: TestOptions = { ...NATIVE, isolate: false }
-const WITH_NODES: TestOptions = { ...NATIVE, globalSetup: ['test/suite/build-bundle.ts'], testTimeout: 180_000 }
+const WITH_NODES: TestOptions = {
+  ...SHARED,
+  globalSetup: ['test/suite/build-bundle.ts'],
+  testTimeout: 180_000,
+  // The tests use their own CAs, and every node and ctl process would parse this file.
+  env: { NODE_EXTRA_CA_CERTS: '' },
+}
 /**
  * These tests often wait, so three files share two cores. A fourth gains nothing: running nodes and their clients use
  * CPU time for as long as a test lasts. Vitest needs a separate group for another number of workers.

@@ -4,7 +4,7 @@ import { open } from '@warren/testkit/clients'
 import { type LocalNode, type ProcessCluster, startCluster, until } from '@warren/testkit/nodes'
 import { SpanReceiver } from '@warren/testkit/services'
 import type { ConsumeMessage } from 'amqplib'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 
 const TRACE = '4bf92f3577b34da6a3ce929d0e0e4736'
 const PARENT = '00f067aa0ba902b7'
@@ -15,11 +15,12 @@ let cluster: ProcessCluster
 
 beforeAll(async () => {
   receiver = await SpanReceiver.open()
-  process.env['OTEL_EXPORTER_OTLP_ENDPOINT'] = receiver.address
-  process.env['OTEL_RESOURCE_ATTRIBUTES'] = 'deployment.environment.name=test%20bench'
+  vi.stubEnv('OTEL_EXPORTER_OTLP_ENDPOINT', receiver.address)
+  vi.stubEnv('OTEL_RESOURCE_ATTRIBUTES', 'deployment.environment.name=test%20bench')
   cluster = await startCluster(3, { joined: true, flags: ['--metrics-port', '0'] })
 })
 afterAll(async () => {
+  vi.unstubAllEnvs()
   await cluster.close()
   receiver.close()
 })

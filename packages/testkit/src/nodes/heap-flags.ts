@@ -8,11 +8,12 @@ const FLAGS = [
   '--external-memory-accounted-in-global-limit',
   '--initial-old-space-size=512',
   '--min-semi-space-size=32',
+  '--no-memory-reducer',
   '--single-threaded-gc',
 ]
 
 /** The V8 flags for test workers and the simulator. Flags that V8 lacks are omitted: Node would not start. */
 export function heapFlags(): string[] {
   const known = new Set(execFileSync(process.execPath, ['--v8-options'], { encoding: 'utf8' }).split(/\s+/))
-  return FLAGS.filter((flag) => known.has(flag.replace(/=.*/, '')))
+  return FLAGS.filter((flag) => known.has(flag.replace(/^--no-/, '--').replace(/=.*/, '')))
 }
