@@ -59,7 +59,7 @@ const WITH_NODES: TestOptions = {
   ...SHARED,
   globalSetup: ['test/suite/build-bundle.ts'],
   testTimeout: 180_000,
-  // The tests use their own CAs, and every node and ctl process would parse this file.
+  // The tests use their own CAs, and every node and ctl process would parse the CA bundle that this variable names.
   env: { NODE_EXTRA_CA_CERTS: '' },
 }
 /**

@@ -51,8 +51,9 @@ test.each(['mirror', 'consumer'])('a slow %s costs its leader no memory, and oth
       await sleep(10)
     }
   })()
-  const { totals } = await load.done
-  isOver = true
+  const { totals } = await load.done.finally(() => {
+    isOver = true
+  })
   await Promise.all([gasping, confirming])
   reader?.stop()
   await readerEnded

@@ -6,7 +6,7 @@ import { AMQPClient } from '@cloudamqp/amqp-client'
 import { open } from '@warren/testkit/clients'
 import { type ProcessCluster, startCluster } from '@warren/testkit/nodes'
 import { Connection } from 'rabbitmq-client'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 
 const COUNT = 100
 const PYTHON = '/usr/bin/python3'
@@ -65,6 +65,7 @@ test('@cloudamqp/amqp-client declares on node 1, publishes on node 2 and consume
 
 test('rabbitmq-client declares on node 1, publishes on node 2 and consumes on node 3', async () => {
   const [first, second, third] = [new Connection(uri(1)), new Connection(uri(2)), new Connection(uri(3))]
+  for (const connection of [first, second, third]) onTestFinished(() => connection.unsafeDestroy())
   await first.queueDeclare({ queue: 'rabbitmq-client', durable: true })
   const publisher = second.createPublisher({ confirm: true })
   for (let i = 0; i < COUNT; i += 1) await publisher.send({ routingKey: 'rabbitmq-client', durable: true }, `m${i}`)

@@ -101,6 +101,7 @@ class Chaos {
       })
     } finally {
       clearInterval(watch)
+      for (const { state } of this.#clients) state.isStopping = true // After an error, they would reconnect forever.
     }
     await this.#settleAll()
     this.#ledger.checkLoss()

@@ -164,15 +164,9 @@ class JepsenRun {
     const clients = this.#clients(isPiling)
     const runs = clients.map((client) => client.run())
     const violations: string[] = []
-    if ((await this.#serves(SERVES_MS)) === undefined) violations.push('the load does not get going')
-    await pause(this.#random.below(CALM_MS))
-    const faults = [await this.#fault(round)]
-    if (this.#random.below(SECOND_ONE_IN) === 0) {
-      await pause(this.#random.below(BETWEEN_FAULTS_MS))
-      faults.push(await this.#fault(round))
-    }
-    const recovery = await this.#recover(violations)
-    for (const client of clients) client.stop()
+    const outcome = await this.#injectAndRecover(round, violations).finally(() => {
+      for (const client of clients) client.stop()
+    })
     await Promise.all(runs)
     await pause(SETTLED_MS)
     const { nodes } = this.#cluster
@@ -183,13 +177,26 @@ class JepsenRun {
     return {
       round,
       isPiling,
-      faults,
-      ...recovery,
+      ...outcome,
       violations,
       drainMs: endMs - drainMs,
       lost: this.ledger.judge(),
       waitShare: (processorWaitMs() - start.waitMs) / (endMs - start.ms),
     }
+  }
+
+  async #injectAndRecover(
+    round: number,
+    violations: string[],
+  ): Promise<Pick<JepsenRound, 'faults' | 'wholeMs' | 'servesMs' | 'attended'>> {
+    if ((await this.#serves(SERVES_MS)) === undefined) violations.push('the load does not get going')
+    await pause(this.#random.below(CALM_MS))
+    const faults = [await this.#fault(round)]
+    if (this.#random.below(SECOND_ONE_IN) === 0) {
+      await pause(this.#random.below(BETWEEN_FAULTS_MS))
+      faults.push(await this.#fault(round))
+    }
+    return { faults, ...(await this.#recover(violations)) }
   }
 
   async #recover(violations: string[]): Promise<Pick<JepsenRound, 'wholeMs' | 'servesMs' | 'attended'>> {

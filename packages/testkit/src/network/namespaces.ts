@@ -45,13 +45,16 @@ export class Namespaces {
   readonly count: number
   /** The third byte of both subnets. */
   readonly #third: number
-  readonly #name = `${PREFIX}${process.pid}-`
-  readonly #link = `w${process.pid}-`
+  readonly #name: string
+  readonly #link: string
   readonly #onExit = (): void => this.removeNow()
 
   private constructor(count: number) {
     this.count = count
     this.#third = freeSubnet()
+    // The subnet distinguishes the instances of one process. A link name has at most 15 characters.
+    this.#name = `${PREFIX}${process.pid}-${this.#third}-`
+    this.#link = `w${process.pid}-${this.#third}`
   }
 
   /** Namespaces 1 to `count`, in which the hosts `hostName(1)` .. resolve to the addresses of the cluster's subnet. */

@@ -8,7 +8,6 @@ const FIRST_PORT = 10_000
 /** The start of the ephemeral ports. An outgoing connection must not take the port of a node that is restarting. */
 const FIRST_OUTGOING_PORT = firstOutgoingPort()
 const PORT_COUNT = (FIRST_OUTGOING_PORT > FIRST_PORT + 1000 ? FIRST_OUTGOING_PORT : 32_000) - FIRST_PORT
-/** One block is enough for most test files. */
 const BLOCK_PORTS = 64
 const BLOCK_COUNT = Math.floor(PORT_COUNT / BLOCK_PORTS)
 

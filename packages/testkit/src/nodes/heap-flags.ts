@@ -8,7 +8,7 @@ const FLAGS = [
   '--external-memory-accounted-in-global-limit',
   '--initial-old-space-size=512',
   '--min-semi-space-size=32',
-  '--no-memory-reducer',
+  '--no-memory-reducer', // It runs full collections whenever a worker waits.
   '--single-threaded-gc',
 ]
 
