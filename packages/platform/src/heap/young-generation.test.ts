@@ -4,9 +4,15 @@ import { expect, test } from 'vitest'
 const MODULE = new URL('./young-generation.ts', import.meta.url).href
 
 /**
- * Returns the MiB of a semi-space before the call, after it, and after many more objects have survived. It starts a
- * process, because the size and the flag apply to the whole heap.
+ * Runs a program in its own process, because the size and the flags apply to the whole heap, and parses its output.
+ * Incremental marking is off: V8 lets the young generation exceed its capacity until the marking ends.
  */
+function run(program, ...flags) {
+  const args = [...flags, '--no-incremental-marking', '--max-semi-space-size=32', '--input-type=module']
+  return JSON.parse(execFileSync(process.execPath, [...args, '--eval', program], { encoding: 'utf8' }))
+}
+
+/** Returns the MiB of a semi-space before the call, after it, and after many more objects have survived. */
 function sizesAfterKeeping(objects) {
   const program = `
     import { getHeapSpaceStatistics } from 'node:v8'
@@ -23,8 +29,7 @@ function sizesAfterKeeping(objects) {
     allocateAndMeasure(0)
     allocateAndMeasure(1_000_000)
     console.log(JSON.stringify(sizes))`
-  const flags = ['--max-semi-space-size=32', '--input-type=module', '--eval', program]
-  return JSON.parse(execFileSync(process.execPath, flags, { encoding: 'utf8' }))
+  return run(program)
 }
 
 test('a small young generation does not grow, however many objects survive', () => {
@@ -59,6 +64,5 @@ test('a young generation that V8 has shrunk returns to its size only when the pr
     limitYoungGeneration()
     gc({ type: 'major', flavor: 'last-resort' })
     console.log(JSON.stringify([0.9, 0.01, 0.9, 0.9, 0.9].map(sizeAfterSample)))`
-  const flags = ['--expose-gc', '--max-semi-space-size=32', '--input-type=module', '--eval', program]
-  expect(JSON.parse(execFileSync(process.execPath, flags, { encoding: 'utf8' }))).toEqual([1, 1, 1, 8, 8])
+  expect(run(program, '--expose-gc')).toEqual([1, 1, 1, 8, 8])
 })
