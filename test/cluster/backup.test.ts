@@ -117,6 +117,7 @@ test('a backup of three nodes is restored into one, for clients of every protoco
   sender.send({ body: 'scheduled', message_annotations: { 'x-opt-delivery-delay': HOUR_MS }, durable: true })
   await once(sender, 'accepted', soon())
   const device = await mqtt.connectAsync(`mqtt://127.0.0.1:${source.node(1).port('mqtt')}`, { ...SESSION }, false)
+  onTestFinished(() => void device.end(true))
   await device.subscribeAsync('commands/#', { qos: 1 })
   await device.endAsync()
   const controller = await mqtt.connectAsync(
@@ -124,6 +125,7 @@ test('a backup of three nodes is restored into one, for clients of every protoco
     { protocolVersion: 5 },
     false,
   )
+  onTestFinished(() => void controller.end(true))
   await controller.publishAsync('commands/reboot', 'now', { qos: 1 })
   await controller.publishAsync('config/interval', '60', { qos: 1, retain: true })
   await controller.endAsync()

@@ -48,7 +48,7 @@ async function readUntilKilled(queue: string, prefetch: number, acks: number): P
   })
   await until('the leader is killed', () => isOver)
   const { stream } = connection.connection as unknown as { readonly stream: Socket }
-  stream.destroy()
+  stream.destroy(new Error('dropped by the test')) // Without an error, amqplib would keep its heartbeat timers.
   await leader.kill() // Waits for its end.
   return seen
 }
