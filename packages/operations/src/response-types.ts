@@ -162,7 +162,7 @@ export type UserRecord = Readonly<ReturnType<typeof userDefinition>> & LastLogin
 
 export type ShovelJson = Partial<ObjectName> & {
   readonly node?: string
-  /** `starting`, `running`, or `terminated` from a failure until the shovel has reconnected. */
+  /** `starting`, `running`, or `terminated` from a failure until the shovel reconnects or is restarted. */
   readonly state?: string
   readonly blocked_status?: string
   /** The error that stopped the shovel. */
