@@ -101,7 +101,8 @@ class Chaos {
       })
     } finally {
       clearInterval(watch)
-      for (const { state } of this.#clients) state.isStopping = true // After an error, they would reconnect forever.
+      // After an error, the clients would reconnect forever.
+      for (const { state } of this.#clients) state.isStopping = true
     }
     await this.#settleAll()
     this.#ledger.checkLoss()

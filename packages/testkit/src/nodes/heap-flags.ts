@@ -8,7 +8,7 @@ const FLAGS = [
   '--external-memory-accounted-in-global-limit',
   '--initial-old-space-size=512',
   '--min-semi-space-size=32',
-  '--no-memory-reducer', // It runs full collections whenever a worker waits.
+  '--no-memory-reducer', // V8's memory reducer runs full collections whenever a worker waits.
   '--single-threaded-gc',
 ]
 
