@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type ProcessCluster, residentMib, runPerf, startCluster, until } from '@warren/testkit/nodes'
 import { connect } from 'amqplib'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 
 const folder = mkdtempSync(join(tmpdir(), 'warren-slow-peer-'))
 let cluster: ProcessCluster
@@ -39,6 +39,7 @@ test.each(['mirror', 'consumer'])('a slow %s costs its leader no memory, and oth
   const load = runPerf(['--uri', leader.uri, ...queue, '--consumers', '0', ...LOAD])
   const reader =
     role === 'consumer' ? runPerf(['--uri', peer.uri, ...queue, '--publishers', '0', '--auto-ack']) : undefined
+  onTestFinished(() => reader?.stop())
   const readerEnded = reader?.done.catch(() => undefined) // Its node may have been taken for dead.
   let isOver = false
   const gasping = gasp(() => isOver)
