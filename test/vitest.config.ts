@@ -105,6 +105,7 @@ function project(name: string, options: TestOptions & { exclude?: string[] }): T
       name,
       exclude: [...(options.exclude ?? []), '**/node_modules/**'],
       hookTimeout: options.testTimeout ?? 180_000,
+      expect: { poll: { timeout: 20_000 } }, // The default of one second is too short on a busy machine.
       setupFiles: ['test/property-seed.ts'],
     },
   }

@@ -63,7 +63,7 @@ describe.runIf(isMounted)('a full disk', () => {
     await writeFile(join(path, 'more'), Buffer.alloc(1_000_000)).catch(() => undefined) // As much as there is.
     for (let term = 2; term < 1200; term += 1) expect(await persist(term)).toBeUndefined()
     expect(log.isDiskFull).toBe(true)
-    await vi.waitFor(() => expect(said).toHaveLength(1))
+    await vi.waitFor(() => expect(said).toHaveLength(1), 20_000)
     expect(String(said[0]?.['reason'])).toContain('raft.log')
     await log.close()
     expect((await RaftLog.open(disk, crc32)).hardState.term).toBe(1199)

@@ -2,8 +2,7 @@ import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { closeSync, constants, mkdtempSync, openSync, readSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { text } from 'node:stream/consumers'
-import { setTimeout as sleep } from 'node:timers/promises'
+import { finished } from 'node:stream/promises'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 
 const LINES = 50_000 // Of some 60 bytes: more than a pipe holds and what may wait in memory.
@@ -52,10 +51,14 @@ test('a socket that nobody reads does not hold up the process; what was dropped 
   const child = start('pipe') // Node makes a pair of sockets.
   await isNotHeldUp(child)
   if (child.stdout === null) throw new Error('no standard output')
-  const log = text(child.stdout)
-  await sleep(500) // Until the reader has caught up.
+  let log = ''
+  child.stdout.setEncoding('utf8').on('data', (chunk) => {
+    log += chunk
+  })
+  await vi.waitFor(() => expect(log).toContain('dropped'), 20_000)
   child.stdin?.write('end')
-  check(await log)
+  await finished(child.stdout)
+  check(log)
 }, 60_000)
 
 test('nor does a pipe that nobody reads, as the shell makes one', async () => {

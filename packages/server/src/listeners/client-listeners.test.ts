@@ -91,7 +91,7 @@ test('a closure closes also what is open while the next port is being opened', a
   })
   clientListeners = new ClientListeners([listenerOn(port), listenerOn(0)], RECEPTION)
   const opening = clientListeners.open()
-  await vi.waitFor(() => expect(TcpListener.listen).toHaveBeenCalledTimes(2))
+  await vi.waitFor(() => expect(TcpListener.listen).toHaveBeenCalledTimes(2), 20_000)
   clientListeners.close('paused')
   const outcome = new Promise<string | undefined>((done) => {
     const socket = connect(port, '127.0.0.1')

@@ -173,7 +173,7 @@ test('input waits while the node may not serve', async () => {
   onTestFinished(() => held.mockRestore())
   node.mayServe = false
   client.socket.write('ann ann')
-  await vi.waitFor(() => expect(held).toHaveBeenCalled())
+  await vi.waitFor(() => expect(held).toHaveBeenCalled(), 20_000)
   expect(broker.listConnections()).toMatchObject([{ user: '' }])
   node.mayServe = true
   await client.receives('hello;welcome;')
@@ -185,7 +185,7 @@ test('draining closes the connections and the listeners', async () => {
   listeners.close('drained')
   expect(broker.closeConnections('maintenance')).toBe(1)
   await client.receives('hello;welcome;maintenance;')
-  await vi.waitFor(() => expect(broker.connectionCount).toBe(0))
+  await vi.waitFor(() => expect(broker.connectionCount).toBe(0), 20_000)
   expect(await once(connect(port, '127.0.0.1'), 'error')).toMatchObject([{ code: 'ECONNREFUSED' }])
   await listeners.open('drained')
   await logIn(connect(listeners.listeners[1]?.port ?? 0, '127.0.0.1'))

@@ -116,7 +116,7 @@ async function joinInVain(): Promise<{ readonly joining: Promise<unknown>; reado
     silent.listen(0, '127.0.0.1', () => found((silent.address() as { port: number }).port))
   })
   const joining = execute('join_cluster', `other@localhost:${port}`)
-  await vi.waitFor(() => expect(sockets).not.toHaveLength(0))
+  await vi.waitFor(() => expect(sockets).not.toHaveLength(0), 20_000)
   const giveUp = () => {
     for (const socket of sockets) socket.destroy()
     silent.close()

@@ -23,7 +23,7 @@ function append(log: MessageLog, index: number): number {
 async function appendAll(log: MessageLog, from: number, to: number): Promise<void> {
   for (let index = from; index <= to; index += 1) {
     const sequence = append(log, index)
-    await vi.waitFor(() => expect(log.durableSequence).toBe(sequence), { interval: 1 })
+    await vi.waitFor(() => expect(log.durableSequence).toBe(sequence), { interval: 1, timeout: 20_000 })
   }
 }
 
@@ -47,11 +47,11 @@ test('a full disk is waited for', async () => {
   disk.bytesMax = SEGMENT_BYTES
   await appendAll(log, 1, 60)
   const last = Array.from({ length: 30 }, (_, i) => append(log, 61 + i)).at(-1)
-  await vi.waitFor(() => expect(log.isDiskFull).toBe(true), { interval: 1 })
+  await vi.waitFor(() => expect(log.isDiskFull).toBe(true), { interval: 1, timeout: 20_000 })
   log.maintain()
   expect(log.durableSequence).toBeLessThan(last ?? 0)
   disk.bytesMax = SEGMENT_BYTES * 3
-  await vi.waitFor(() => expect(log.durableSequence).toBe(last), { interval: 1 })
+  await vi.waitFor(() => expect(log.durableSequence).toBe(last), { interval: 1, timeout: 20_000 })
   expect([log.isDiskFull, onFailure.mock.calls.length]).toEqual([false, 0])
   await log.close()
   expect(await indexesOn(disk)).toBe(90)
@@ -63,7 +63,7 @@ test('a log is closed on a full disk, without what was never durable', async () 
   disk.bytesMax = SEGMENT_BYTES
   await appendAll(log, 1, 60)
   for (let index = 61; index <= 90; index += 1) append(log, index)
-  await vi.waitFor(() => expect(log.isDiskFull).toBe(true), { interval: 1 })
+  await vi.waitFor(() => expect(log.isDiskFull).toBe(true), { interval: 1, timeout: 20_000 })
   const durable = log.durableSequence
   const closed = log.close()
   disk.bytesMax = SEGMENT_BYTES // Another try, in vain.

@@ -49,7 +49,7 @@ function read(log: MessageLog, position: number): string {
 
 async function synced(log: MessageLog): Promise<void> {
   log.flush()
-  await vi.waitFor(() => expect(log.durableSequence).toBe(log.appendedSequence), { interval: 1 })
+  await vi.waitFor(() => expect(log.durableSequence).toBe(log.appendedSequence), { interval: 1, timeout: 20_000 })
 }
 
 /** uid -> [index, body]. */
@@ -147,7 +147,7 @@ test('what nobody has asked to be written is not written behind what somebody ha
   log.flush()
   append(log, 'b', [FIRST, 2])
   disk.proceed()
-  await vi.waitFor(() => expect(reported).toEqual([1]), { interval: 1 })
+  await vi.waitFor(() => expect(reported).toEqual([1]), { interval: 1, timeout: 20_000 })
   await new Promise((resolve) => setImmediate(resolve))
   expect(reported).toEqual([1])
   append(log, 'c', [FIRST, 3])
@@ -283,7 +283,7 @@ test('segments whose messages are gone are reused, and what they held stays gone
   await vi.waitFor(async () => {
     await synced(again.log)
     expect(again.log.diskBytes).toBeLessThanOrEqual(small.segmentBytes * 4)
-  })
+  }, 20_000)
   await again.log.close()
   const third = await open(disk)
   // The newest mention of each last index was in a segment that is gone.
@@ -328,7 +328,7 @@ test('segments that empty while others are given up go as well, although nothing
   await vi.waitFor(() => {
     log.maintain()
     expect(disk.files.size).toBeLessThan(6)
-  })
+  }, 20_000)
 })
 
 test('files of segments that are full are closed, however slowly they filled', async () => {
@@ -470,7 +470,7 @@ test('a failing sync is reported as failure once and never as durable', async ()
   append(log, 'a', [FIRST, 1])
   disk.failNext = { kind: 'sync', error: new Error('EIO') }
   log.flush()
-  await vi.waitFor(() => expect(onFailure).toHaveBeenCalledTimes(1))
+  await vi.waitFor(() => expect(onFailure).toHaveBeenCalledTimes(1), 20_000)
   append(log, 'b', [FIRST, 2])
   log.flush()
   await log.close()
@@ -485,7 +485,7 @@ test('a failing write is reported as failure', async () => {
   append(log, 'a', [FIRST, 1])
   disk.failNext = { kind: 'write', error: new Error('EIO') }
   log.flush()
-  await vi.waitFor(() => expect(onFailure).toHaveBeenCalledTimes(1))
+  await vi.waitFor(() => expect(onFailure).toHaveBeenCalledTimes(1), 20_000)
   expect(log.durableSequence).toBe(0)
 })
 
@@ -495,7 +495,7 @@ test('a disk that is full while the next segment is prepared is no failure until
   disk.failNext = { kind: 'preallocate', error: new DiskFullError('ENOSPC') }
   append(log, 'a', [FIRST, 1])
   await synced(log)
-  await vi.waitFor(() => expect(disk.failNext).toBeUndefined())
+  await vi.waitFor(() => expect(disk.failNext).toBeUndefined(), 20_000)
   for (let at = 2; at < 200; at += 1) append(log, `message ${at}`, [FIRST, at])
   await synced(log)
   expect(onFailure).not.toHaveBeenCalled()

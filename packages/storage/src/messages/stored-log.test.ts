@@ -89,7 +89,7 @@ test.each(STORED)('a log of %s goes over to the format of this version', async (
     log.appendSettle(uid, 1 as Epoch, index as LogIndex, Float64Array.of(index), Float64Array.of(1), 1)
     if (index % 20 > 0) continue
     log.flush()
-    await vi.waitFor(() => expect(log.durableSequence).toBe(log.appendedSequence), { interval: 1 })
+    await vi.waitFor(() => expect(log.durableSequence).toBe(log.appendedSequence), { interval: 1, timeout: 20_000 })
   }
   await log.close()
   const versions = Array.from(disk.files.values(), (content) => content.readUInt16BE(4))

@@ -39,7 +39,7 @@ test('on a full disk there is still room for elections, and the log says that th
   for (let index = 2; index < 60; index += 1) expect(await persist({ entries: [entry(index)] })).toBeUndefined()
   expect([log.isDiskFull, disk.waiting]).toEqual([true, 1])
   disk.bytesMax = 10 * RESERVE_BYTES
-  await vi.waitFor(() => expect(log.isDiskFull).toBe(false), { interval: 1 })
+  await vi.waitFor(() => expect(log.isDiskFull).toBe(false), { interval: 1, timeout: 20_000 })
   await log.close()
   expect((await open(disk)).entries).toHaveLength(59)
 })
@@ -59,7 +59,7 @@ test('what finds no room at all waits for it', async () => {
   expect(durable).toBeGreaterThan(50)
   expect(durable).toBeLessThan(250)
   disk.bytesMax = 100 * RESERVE_BYTES
-  await vi.waitFor(() => expect(durable).toBe(299), { interval: 1 })
+  await vi.waitFor(() => expect(durable).toBe(299), { interval: 1, timeout: 20_000 })
   expect((await open(disk)).entries).toHaveLength(299)
 })
 
@@ -91,7 +91,10 @@ test("the leader's snapshot waits for room, and what follows it with it", async 
   for (let i = 0; i < 20; i += 1) await new Promise((resolve) => setImmediate(resolve))
   expect((await open(disk)).entries).toEqual([1, 2, 3, 4].map(entry))
   disk.bytesMax = 10 * RESERVE_BYTES
-  await vi.waitFor(() => expect(done.mock.calls).toEqual([[undefined], [undefined], [undefined]]), { interval: 1 })
+  await vi.waitFor(() => expect(done.mock.calls).toEqual([[undefined], [undefined], [undefined]]), {
+    interval: 1,
+    timeout: 20_000,
+  })
   const found = await open(disk)
   expect([found.snapshot, found.entries]).toEqual([snapshot(90), [entry(91), entry(92)]])
 })

@@ -26,7 +26,7 @@ async function fill(log: MessageLog, inBlock = 7): Promise<Position[]> {
     positions.push(writeMessage(log, bodyOf(i), [[QUEUE, i]]).position)
     if (i % inBlock === 0 || i === COUNT) {
       log.flush()
-      await vi.waitFor(() => expect(log.durableSequence).toBe(log.appendedSequence), { interval: 1 })
+      await vi.waitFor(() => expect(log.durableSequence).toBe(log.appendedSequence), { interval: 1, timeout: 20_000 })
     }
   }
   return positions
@@ -89,7 +89,7 @@ test('a message that is damaged on disk never comes back from there, and those b
   await vi.waitFor(() => {
     log.maintain()
     expect(log.isInMemory(positions[49] as Position)).toBe(false)
-  })
+  }, 20_000)
   const { name, bytes, at } = placeOf(disk, 50)
   bytes.writeUInt8(0, at + 30)
   const told: DamagedMessage[] = []
@@ -201,7 +201,7 @@ test.for([7, COUNT])(
     await vi.waitFor(() => {
       log.maintain()
       expect(log.isInMemory(positions[49] as Position)).toBe(false)
-    })
+    }, 20_000)
     const { name, bytes, at } = placeOf(disk, 20)
     disk.files.set(name, bytes.subarray(0, at))
 

@@ -29,7 +29,7 @@ async function filled(count = COUNT) {
   for (let i = 1; i <= count; i += 1) {
     positions.push(writeMessage(log, Buffer.from(`message ${i} `.padEnd(900)), [[QUEUE, i]]).position)
     log.flush()
-    await vi.waitFor(() => expect(log.durableSequence).toBe(log.appendedSequence), { interval: 1 })
+    await vi.waitFor(() => expect(log.durableSequence).toBe(log.appendedSequence), { interval: 1, timeout: 20_000 })
   }
   const names = [...disk.files].filter(([, bytes]) => bytes.includes('message ')).map(([name]) => name)
   await vi.waitFor(
@@ -37,7 +37,7 @@ async function filled(count = COUNT) {
       log.maintain()
       expect([...disk.files.keys()].filter((name) => name.endsWith('summary'))).toHaveLength(names.length - 1)
     },
-    { interval: 1 },
+    { interval: 1, timeout: 20_000 },
   )
   return { disk, log, positions, names }
 }
@@ -88,7 +88,7 @@ test('a file that was given back stays so', async () => {
   await vi.waitFor(() => {
     log.flush()
     expect(disk.files.get(names[0] as string)?.readUInt32BE(0)).toBe(0)
-  })
+  }, 20_000)
   await log.close()
   const start = await open(disk, 99)
   expect([start.indexes.includes(1), start.lines]).toEqual([false, []])

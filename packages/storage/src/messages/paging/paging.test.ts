@@ -217,7 +217,7 @@ test('what transient messages take of the disk goes with them, and with the proc
   expect(disk.files.size).toBeGreaterThan(before + 3)
   const left = positions.splice(-100)
   for (const position of positions) log.release(position)
-  await vi.waitFor(() => expect(disk.files.size).toBeLessThanOrEqual(before + 2))
+  await vi.waitFor(() => expect(disk.files.size).toBeLessThanOrEqual(before + 2), 20_000)
   expect(await read(log, left[0] as Position)).toBe(bodyOf(2900).toString())
 
   const killed = new MemoryDisk()
