@@ -18,6 +18,8 @@ vi.mock('node:os', async (original) => ({
 }))
 
 const NO_SUCH_PID = 2 ** 22 + 1 // Beyond the largest that Linux gives out.
+/** Polling advances the fake timers, and must not reach the next check, which is due after five seconds. */
+const BEFORE_NEXT_CHECK = { timeout: 4000 }
 let parent = ''
 let directory = ''
 let open: Registration[]
@@ -129,7 +131,9 @@ test('a name that was lost for a while and taken by another node is told', async
   await rm(directory, { recursive: true })
   await register({ ...hare, pid: process.ppid, started: await startOf(process.ppid) })
   vi.advanceTimersByTime(5000)
-  await expect.poll(() => missing).toEqual([`another node has registered the same name: process ${process.ppid}`])
+  await expect
+    .poll(() => missing, BEFORE_NEXT_CHECK)
+    .toEqual([`another node has registered the same name: process ${process.ppid}`])
 })
 
 test('an old process does not take out the entry of its successor', async () => {
@@ -145,10 +149,10 @@ test('an entry that was cleared away is written again, and an old one is kept yo
   const file = join(directory, 'rabbit%40hare.json')
   await rm(directory, { recursive: true })
   vi.advanceTimersByTime(5000)
-  await expect.poll(() => findRegisteredNode(hare.name, directory)).toEqual(hare)
+  await expect.poll(() => findRegisteredNode(hare.name, directory), BEFORE_NEXT_CHECK).toEqual(hare)
   await utimes(file, 1, 1)
   vi.advanceTimersByTime(5000)
-  await expect.poll(async () => Date.now() - (await stat(file)).mtimeMs).toBeLessThan(60_000)
+  await expect.poll(async () => Date.now() - (await stat(file)).mtimeMs, BEFORE_NEXT_CHECK).toBeLessThan(60_000)
   expect(missing).toEqual([])
 })
 

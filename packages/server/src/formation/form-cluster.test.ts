@@ -87,9 +87,9 @@ test('a cluster with feature flags that we do not know ends the start', async ()
 test('it waits while the list cannot be had or the first is away, and stops when told', async () => {
   list = fail('no name server')
   const waiting = form('rabbit@c' as NodeName)
-  await vi.waitUntil(() => logged.length === 1, 20_000)
+  await vi.waitUntil(() => logged.length === 1, 10_000)
   list = ok([A, 'rabbit@c' as NodeName])
-  await vi.waitUntil(() => logged.length === 2, 20_000)
+  await vi.waitUntil(() => logged.length === 2, 10_000) // Shorter than the period at which the line is repeated.
   stop.abort()
   expect(await waiting).toEqual(fail({ kind: 'bootFailed', text: 'the start was stopped' }))
   expect(logged).toEqual([
