@@ -143,11 +143,11 @@ test('a key that is published later is found', async () => {
   )
 })
 
-test('rights end with the token, unless a new secret comes in time', async () => {
+test('permissions end with the token, unless a new secret comes in time', async () => {
   const next = await token({ scope: OWN })
   const renewed = await logIn({ scope: OWN, seconds: 6 })
   await renewed.updateSecret(Buffer.from(next), 'it ends')
-  const left = await logIn({ scope: OWN, seconds: 6 }) // When this token expires, so has the one that was replaced.
+  const left = await logIn({ scope: OWN, seconds: 6 }) // The replaced token expires no later than this token.
   const declares = (connection: ChannelModel) => refusal(connection, (channel) => channel.assertQueue('ann.later'))
   await until('the expired token is refused', async () => (await declares(left))?.includes('ACCESS_REFUSED') === true)
   expect(await declares(renewed)).toBeUndefined()

@@ -96,7 +96,7 @@ const CLIENTS: Record<string, (node: LocalNode, username?: string) => Promise<Cl
     const address = { host: '127.0.0.1', port: node.options.amqpPort, username, password: username }
     const connection = rhea.create_container({ id: 'rhea' }).connect({ ...address, reconnect: false })
     connection.on('disconnected', () => undefined).on('connection_error', () => undefined)
-    // Without an error, rhea would not notice and would keep its heartbeat timer.
+    // Unless the socket is destroyed with an error, rhea keeps its heartbeat timer.
     onTestFinished(() => void connection.socket?.destroy(new Error('the test has ended')))
     await once(connection, 'connection_open')
     return {

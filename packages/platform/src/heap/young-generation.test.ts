@@ -12,7 +12,7 @@ function run(program, ...flags) {
   return JSON.parse(execFileSync(process.execPath, [...args, '--eval', program], { encoding: 'utf8' }))
 }
 
-/** Returns the MiB of a semi-space before the call, after it, and after many more objects have survived. */
+/** Returns the MiB of a semi-space before and after `limitYoungGeneration()`, and after more objects have survived. */
 function sizesAfterKeeping(objects) {
   const program = `
     import { getHeapSpaceStatistics } from 'node:v8'
