@@ -18,7 +18,7 @@ vi.mock('node:os', async (original) => ({
 }))
 
 const NO_SUCH_PID = 2 ** 22 + 1 // Beyond the largest that Linux gives out.
-/** Polling advances the fake timers, and must not reach the next check, which is due after five seconds. */
+/** Polling advances the fake timers, and must not reach the next registry entry check, five seconds later. */
 const BEFORE_NEXT_CHECK = { timeout: 4000 }
 let parent = ''
 let directory = ''
@@ -151,7 +151,7 @@ test('an entry that was cleared away is written again, and an old one is kept yo
   vi.advanceTimersByTime(5000)
   await expect.poll(() => findRegisteredNode(hare.name, directory), BEFORE_NEXT_CHECK).toEqual(hare)
   await utimes(file, 1, 1)
-  vi.advanceTimersByTime(5000)
+  vi.advanceTimersToNextTimer()
   await expect.poll(async () => Date.now() - (await stat(file)).mtimeMs, BEFORE_NEXT_CHECK).toBeLessThan(60_000)
   expect(missing).toEqual([])
 })
