@@ -143,7 +143,7 @@ test('a key that is published later is found', async () => {
   )
 })
 
-test('permissions end with the token, unless a new secret comes in time', async () => {
+test('permissions expire with the token, unless the client updates the secret first', async () => {
   const next = await token({ scope: OWN })
   const renewed = await logIn({ scope: OWN, seconds: 6 })
   await renewed.updateSecret(Buffer.from(next), 'it ends')

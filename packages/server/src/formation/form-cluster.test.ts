@@ -89,7 +89,8 @@ test('it waits while the list cannot be had or the first is away, and stops when
   const waiting = form('rabbit@c' as NodeName)
   await vi.waitUntil(() => logged.length === 1, 10_000)
   list = ok([A, 'rabbit@c' as NodeName])
-  await vi.waitUntil(() => logged.length === 2, 10_000) // Shorter than the period at which the line is repeated.
+  // The timeout is shorter than `WAITING_LOG_MS`, after which the warning is logged again.
+  await vi.waitUntil(() => logged.length === 2, 10_000)
   stop.abort()
   expect(await waiting).toEqual(fail({ kind: 'bootFailed', text: 'the start was stopped' }))
   expect(logged).toEqual([
