@@ -99,6 +99,7 @@ export function assembleBroker(options: BrokerOptions, releaseOwner: BrokerConte
     directory,
     dispatcher: directory.dispatcher,
     turn,
+    account: directory.account,
     authenticator,
     failedLogins: new FailedLogins(),
     ...notifiers(options, directory),

@@ -9,6 +9,7 @@ import {
   type LoginError,
   limitUsage,
   loginErrorText,
+  type NodeMemory,
   type NodeTransactions,
   type OwnerUsage,
   type Principal,
@@ -62,6 +63,7 @@ export interface ProtocolConnection {
 export class Broker {
   readonly counters: BrokerCounters
   readonly turn: Turn
+  readonly memory: NodeMemory
   readonly directory: QueueDirectory
   readonly streamGroups: StreamGroups
   readonly decompress: Decompress | undefined
@@ -90,6 +92,7 @@ export class Broker {
     this.#connectionTimer = new ConnectionTimer(this.#connections, { clock, timers })
     this.counters = context.counters
     this.turn = context.turn
+    this.memory = context.account.node
     this.directory = context.directory
     this.streamGroups = context.streamGroups
     this.decompress = context.decompress
@@ -307,6 +310,11 @@ export class Broker {
     for (const { sink } of this.#connections.values()) sink.alarms?.changed()
     if (alarms.reason !== undefined) return
     for (const connection of this.#connections.values()) connection.session?.alarmsEnded()
+  }
+
+  /** Sizes the shares of the node's memory account. */
+  setWatermark(bytes: number): void {
+    this.memory.setWatermark(bytes)
   }
 
   /** True during a resource alarm. */

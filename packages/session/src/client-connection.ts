@@ -4,6 +4,7 @@
  * An unknown user, password, vhost or permission is looked up once more after a read barrier before it is refused.
  */
 import {
+  type Account,
   type Attempt,
   type ConnectionFacts,
   type Credentials,
@@ -44,6 +45,7 @@ export class OpenConnection implements SessionHost {
   readonly name: string
   readonly sink: ConnectionSink
   readonly reading: Reading
+  readonly account: Account
   readonly counters: ProtocolCounters
   /** The SASL mechanisms that this client may use. */
   readonly mechanisms: readonly string[]
@@ -79,6 +81,7 @@ export class OpenConnection implements SessionHost {
     this.serial = broker.nextSerial()
     this.name = nameOf(transport, broker, this.serial)
     this.reading = new Reading(transport)
+    this.account = broker.account.node.open()
     const hasTls = transport.facts.tls !== undefined
     this.mechanisms = broker.config.authMechanisms.filter((mechanism) => mechanism !== 'EXTERNAL' || hasTls)
   }
@@ -184,6 +187,7 @@ export class OpenConnection implements SessionHost {
   release(): void {
     this.close()
     this.reading.releaseAll()
+    this.account.close()
     this.#released()
   }
 

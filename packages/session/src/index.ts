@@ -1,4 +1,4 @@
-export type { BrowsedPage, GotMessage, OffsetSpec, SettleOutcome } from '@warren/broker'
+export type { Account, BrowsedPage, CacheHolder, GotMessage, OffsetSpec, SettleOutcome } from '@warren/broker'
 export { Broker, type Protocol, type ProtocolConnection } from './broker.ts'
 export type { BrokerOptions } from './broker-assembly.ts'
 export type { ClientConnection } from './client-connection.ts'

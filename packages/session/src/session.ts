@@ -4,7 +4,7 @@
  * An alarm blocks a connection at the first sign of a publish; one that only consumes is never blocked (RabbitMQ: Blocked
  * Connections). Nothing more is read, and input that was already read waits in order.
  */
-import type { ConnectionFacts, FlowGate, Principal, PublishMeter, RouteCache } from '@warren/broker'
+import type { Account, ConnectionFacts, FlowGate, Principal, PublishMeter, RouteCache } from '@warren/broker'
 import type { BasicProperties } from '@warren/codec'
 import type { QueueName, UserName, VhostName } from '@warren/kernel'
 import type { ConnectionSink } from './connection-sink.ts'
@@ -23,6 +23,7 @@ export type Session = Pick<
   OpenSession,
   | 'user'
   | 'vhost'
+  | 'account'
   | 'isBlocked'
   | 'admitChannel'
   | 'holdsPublishes'
@@ -40,6 +41,7 @@ export interface SessionHost {
   readonly name: string
   readonly sink: ConnectionSink
   readonly reading: Reading
+  readonly account: Account
   readonly counters: ProtocolCounters
   /** Holds the input until `start` calls back, then runs `action`, unless the connection has closed. */
   wait<Value>(start: (resume: (value: Value) => void) => void, action: (value: Value) => void): void
@@ -54,6 +56,7 @@ export class OpenSession implements ChannelHost {
   readonly vhost: VhostName
   routes: RouteCache
   readonly output: Backpressure
+  readonly account: Account
   readonly counters: ProtocolCounters
   readonly channels = new Set<OpenChannel>()
   isClosed = false
@@ -80,6 +83,7 @@ export class OpenSession implements ChannelHost {
     this.principal = principal
     this.vhost = vhost
     this.routes = broker.routesOf(vhost, principal)
+    this.account = host.account
     this.output = host.sink.output
   }
 

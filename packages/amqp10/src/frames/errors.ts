@@ -65,6 +65,7 @@ const BY_KIND: { readonly [Kind in SessionError['kind']]?: Condition } = {
   userChannelLimit: 'resource-limit-exceeded',
   nodeChannelLimit: 'resource-limit-exceeded',
   consumerLimit: 'resource-limit-exceeded',
+  memoryLimit: 'resource-limit-exceeded',
   bufferLimit: 'resource-limit-exceeded',
   messageTooLarge: 'link:message-size-exceeded',
   malformedContent: 'decode-error',

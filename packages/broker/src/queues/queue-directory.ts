@@ -13,6 +13,7 @@ import { isStream, type QueueRecord } from '@warren/model'
 import type { MessageLog, RecoveredQueues } from '@warren/storage'
 import { SinglePublish } from '../confirm-parts.ts'
 import { LimitTable } from '../limits/limit-table.ts'
+import { type Account, NodeMemory } from '../memory/account.ts'
 import type { PublishingDependencies } from '../publishing/internal-publisher.ts'
 import type { NodeCounts } from '../statistics/node-counts.ts'
 import type { Streams } from '../stream-operations.ts'
@@ -71,6 +72,8 @@ interface QueueDirectoryOptions {
 }
 
 export class QueueDirectory implements ServedQueues, LedQueues {
+  /** For the memory that outlives a connection. `account.node` has the node's totals. */
+  readonly account: Account
   readonly dispatcher: MessageDispatcher
   readonly claims: DeliveryClaims
   readonly groupHolders: GroupHolders
@@ -98,6 +101,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
   constructor(options: QueueDirectoryOptions) {
     const { recovered, ...settings } = options // The parts must not keep the recovered messages in memory.
     const { nodeId, metadata, messageLog, turn, clock } = options
+    this.account = new NodeMemory(options.timers).open()
     this.messageLog = messageLog
     this.turn = turn
     this.timers = options.timers
@@ -110,6 +114,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     // The parts refer to each other through these functions, which none of them calls during construction.
     const shared = {
       ...settings,
+      account: this.account,
       log: options.log.scope('queue'),
       limits: options.limits ?? new LimitTable(metadata),
       leadership: this.#leadership,

@@ -2,6 +2,7 @@
 import type { MetadataAccess } from '@warren/cluster'
 import { assert, type Clock, type Log, type NodeId, type Random, type Timers } from '@warren/kernel'
 import type { MetadataEvent } from '@warren/model'
+import type { Account } from '../memory/account.ts'
 import type { Streams } from '../stream-operations.ts'
 import type { Turn } from '../turn.ts'
 import type { LengthLimiter } from './local/admission.ts'
@@ -17,6 +18,7 @@ export interface StreamPluginHost {
   readonly leadership: OwnLeadership
   readonly dispatcher: Pick<MessageDispatcher, 'refusesConfirms'>
   readonly lengthLimits: LengthLimiter
+  readonly account: Account
   readonly turn: Turn
   readonly clock: Clock
   readonly timers: Timers

@@ -13,7 +13,7 @@ const PLENTY: ResourceLimits = {
   dataDirectory: tmpdir(),
 }
 
-const DEAF = { setAlarm: () => {} }
+const DEAF = { setWatermark: () => {}, setAlarm: () => {} }
 const NO_MESSAGES = { memoryBytes: 0, isDiskFull: false }
 
 async function alarmsUnder(limits: Partial<ResourceLimits>): Promise<{
@@ -23,7 +23,7 @@ async function alarmsUnder(limits: Partial<ResourceLimits>): Promise<{
   const raised: string[] = []
   const monitor = new ResourceMonitor({
     limits: { ...PLENTY, ...limits },
-    broker: { setAlarm: (kind, isRaised) => raised.push(`${kind} ${isRaised}`) },
+    broker: { setWatermark: () => {}, setAlarm: (kind, isRaised) => raised.push(`${kind} ${isRaised}`) },
     stores: NO_MESSAGES,
   })
   await monitor.sample()
@@ -108,7 +108,7 @@ test('an alarm of another node blocks as well, until it is over; it is not our o
   const others = new Set<'memory' | 'disk'>(['memory'])
   const monitor = new ResourceMonitor({
     limits: PLENTY,
-    broker: { setAlarm: (kind, isRaised) => raised.push(`${kind} ${isRaised}`) },
+    broker: { setWatermark: () => {}, setAlarm: (kind, isRaised) => raised.push(`${kind} ${isRaised}`) },
     stores: NO_MESSAGES,
     others: { alarms: () => others, tell: () => {} },
   })

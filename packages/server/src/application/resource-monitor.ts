@@ -40,7 +40,7 @@ interface OtherNodes {
 
 interface ResourceMonitorOptions {
   readonly limits: ResourceLimits
-  readonly broker: Pick<Broker, 'setAlarm'>
+  readonly broker: Pick<Broker, 'setAlarm' | 'setWatermark'>
   readonly stores: Stores
   readonly others?: OtherNodes
   readonly log?: Log
@@ -54,7 +54,7 @@ const NO_OTHERS: OtherNodes = { alarms: () => new Set(), tell: () => {} }
 
 export class ResourceMonitor {
   readonly #limits: ResourceLimits
-  readonly #broker: Pick<Broker, 'setAlarm'>
+  readonly #broker: Pick<Broker, 'setAlarm' | 'setWatermark'>
   readonly #timer: NodeJS.Timeout
   readonly #stores: Stores
   readonly #others: OtherNodes
@@ -102,6 +102,7 @@ export class ResourceMonitor {
 
   /** The disk may be slow to respond. It is not sampled again meanwhile, and memory alarms do not wait for it. */
   sample(): Promise<void> {
+    this.#broker.setWatermark(memoryLimitBytes(this.#limits))
     this.#set('memory', this.#isMemoryScarce())
     this.#blockAll()
     this.#asking ??= this.#askDisk()

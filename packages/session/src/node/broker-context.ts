@@ -1,6 +1,7 @@
 /** The state that the connections and channels of one node share. `Broker` creates it. */
 
 import type {
+  Account,
   AuthChain,
   Authenticator,
   ConnectionLimiter,
@@ -43,6 +44,8 @@ export interface BrokerContext {
   readonly directory: QueueDirectory
   readonly dispatcher: MessageDispatcher
   readonly turn: Turn
+  /** For the memory that outlives a connection. Each connection has an account of its own. */
+  readonly account: Account
   readonly authenticator: Authenticator
   readonly failedLogins: FailedLogins
   readonly noteLogin: NoteLogin

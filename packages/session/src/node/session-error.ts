@@ -1,4 +1,5 @@
 /** Every reason for which a session refuses a request or ends a channel. Each protocol maps them to its own codes. */
+import type { MemoryRefusal } from '@warren/broker'
 import type { DecodeError, FieldValue } from '@warren/codec'
 import { InvariantError } from '@warren/kernel'
 import type { DomainError, QueueRecord } from '@warren/model'
@@ -22,6 +23,7 @@ type ConnectionError =
   | { readonly kind: 'nodeChannelLimit'; readonly node: string; readonly max: number }
   /** Incomplete messages and open transactions of one connection exceed `unfinishedBytesMax`. */
   | { readonly kind: 'bufferLimit'; readonly max: number }
+  | MemoryRefusal
   /** An unexpected exception while serving this client. The connection has to close; the node continues. */
   | { readonly kind: 'internal'; readonly cause: unknown }
 

@@ -2,6 +2,7 @@
  * The table from a `SessionError` to its AMQP 0-9-1 reply code and RabbitMQ 3.10's text, from which the other protocols
  * derive theirs. The model has the table for its errors.
  */
+import { memoryRefusalText } from '@warren/broker'
 import { AmqpError, decodeErrorToAmqp, ReplyCode } from '@warren/codec'
 import { type DomainError, domainErrorText, entityText, type QueueRecord } from '@warren/model'
 import type { SessionError } from '../node/session-error.ts'
@@ -37,6 +38,7 @@ const REPLIES: { readonly [Kind in OwnError['kind']]: Reply<OwnError & { kind: K
     notAllowed,
     ({ node, max }) => `number of channels opened on node '${node}' has reached the maximum allowed limit of (${max})`,
   ],
+  memoryLimit: [ReplyCode.resourceError, memoryRefusalText],
   bufferLimit: [
     ReplyCode.resourceError,
     ({ max }) => `unfinished messages of a connection take more than ${max} bytes`,

@@ -8,7 +8,7 @@
  * R2 A queue leader that the cluster considers running but that does not respond is retried for a few seconds.
  * R3 A permission that an authentication backend has not been asked about is requested, and the request runs again.
  */
-import type { FlowGate, Principal, RouteCache } from '@warren/broker'
+import type { Account, FlowGate, Principal, RouteCache } from '@warren/broker'
 import type { ProposeOutcome } from '@warren/cluster'
 import { assert, type UserName, type VhostName } from '@warren/kernel'
 import type { Command, CommandOk } from '@warren/model'
@@ -62,6 +62,7 @@ export interface ChannelHost {
   readonly vhost: VhostName
   readonly routes: RouteCache
   readonly output: Backpressure
+  readonly account: Account
   readonly counters: ProtocolCounters
   readonly isClosed: boolean
   holdsPublishes(): boolean
