@@ -40,7 +40,9 @@ function install() {
   const flags = ['--no-save', '--include=dev', '--include=optional', '--no-audit', '--no-fund', '--loglevel=error']
   const preload = `--require ${JSON.stringify(join(root, 'scripts', 'package', 'report-node-24.cjs'))}`
   // npm must run on the machine's Node.js, not on the one in node_modules: Debian's npm finds its modules only there.
-  const path = (process.env.PATH ?? '').split(delimiter).filter((folder) => !folder.startsWith(join(root, 'node_modules')))
+  const path = (process.env.PATH ?? '')
+    .split(delimiter)
+    .filter((folder) => !folder.startsWith(join(root, 'node_modules')))
   const result = spawnSync('npm', ['install', ...flags], {
     cwd: root,
     env: { ...process.env, PATH: path.join(delimiter), NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} ${preload}` },

@@ -27,6 +27,7 @@ try {
   for (const file of execFileSync('git', ['ls-files', '-z'], { cwd: ROOT, encoding: 'utf8' }).split('\0')) {
     if (file !== '' && existsSync(join(ROOT, file))) cpSync(join(ROOT, file), join(clone, file))
   }
+  execFileSync('git', ['init', '--quiet'], { cwd: clone }) // The checks ask git which files are ignored.
   for (const version of versions) {
     const options = { cwd: clone, env: environmentWith(installNode(version)), timeout: COMMAND_MS }
     const actual = execFileSync('node', ['--version'], { ...options, encoding: 'utf8' }).trim()

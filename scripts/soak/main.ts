@@ -80,7 +80,11 @@ const RUNS: Readonly<Record<string, Run>> = {
   'compare-streams': program('test/compare/streams.ts', 'the stream protocol compared with an installed RabbitMQ'),
   frameworks: program('test/frameworks/main.ts', 'Celery, Symfony, NestJS and other frameworks'),
   installed: program('scripts/package/installed.ts', 'the package, installed outside the clone', ''),
-  'node-versions': program('scripts/package/node-versions.ts', 'a fresh clone on other versions of Node.js', '[VERSION...]'),
+  'node-versions': program(
+    'scripts/package/node-versions.ts',
+    'a fresh clone on other versions of Node.js',
+    '[VERSION...]',
+  ),
   containers: program('test/containers/main.ts', 'the files for Docker, Compose and Kubernetes', ''),
 }
 
