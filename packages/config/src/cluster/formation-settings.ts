@@ -81,7 +81,7 @@ export const FORMATION_SETTINGS = {
     key: 'cluster_formation.target_cluster_size_hint',
     type: wholeNumber(1, 1_000_000, 3),
     default: 1,
-    text: 'The number of nodes that the cluster is expected to have, for the health check `reached-target-cluster-size`. While fewer nodes are running, `load_definitions` skips queues and bindings, so that quorum queues and streams get all their replicas.',
+    text: 'The number of nodes that the cluster is expected to have, for the health check `reached-target-cluster-size`. Until that many nodes have joined a new cluster, `load_definitions` postpones queues and bindings, so that quorum queues and streams get all their replicas, and the node accepts no clients.',
   }),
   discoveryRetryLimit: single({
     key: 'cluster_formation.discovery_retry_limit',

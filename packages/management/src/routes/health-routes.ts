@@ -205,8 +205,9 @@ function probe(summary: string, failureOf: Check): Resource {
   }
 }
 
-/** Stopped, starting, paused by a partition, or in maintenance mode. */
+/** Stopped, starting, waiting for its definitions, paused by a partition, or in maintenance mode. */
 function notInService(node: NodeControl): JsonObject | undefined {
+  if (node.appState === 'running' && node.awaited !== undefined) return { reason: `this node is ${node.awaited}` }
   const isServing = node.appState === 'running' && node.app()?.metadata.member(node.id)?.isDraining !== true
   return isServing ? undefined : { reason: 'this rabbit node is not currently available to serve' }
 }

@@ -236,7 +236,7 @@ export interface NodeControl {
   readonly isBlank: boolean
   /** The other members, as last seen. */
   readonly otherMembers: readonly NodeName[]
-  /** Describes the nodes that the current start waits for, if any. */
+  /** Describes what the current start waits for, if anything. A running node that waits accepts no clients yet. */
   readonly awaited: string | undefined
   /** Undefined unless `appState` is `running` or `paused`. */
   app(): AppControl | undefined

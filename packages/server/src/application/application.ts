@@ -108,6 +108,8 @@ export interface Application {
   readonly shovels: NodeShovels
   readonly spans: SpanOutlet
   readonly clientListeners: ClientListeners
+  /** Opens the client listeners and runs the shovels. Rejects with a text for the operator if a port is in use. */
+  serve(): Promise<void>
   stop(): Promise<void>
 }
 
@@ -173,16 +175,19 @@ async function startSteps(
   await settled(metadata, broker, self)
   const fence = openFence(metadata, options)
   undo.push({ name: 'fence', run: async () => fence.stop() })
-  const clientListeners = await openListeners(options, broker, fence, undo)
+  const clientListeners = createListeners(options, broker, fence, undo)
   const partitions = new PartitionHandler({ metadata, broker, fence, clientListeners, log })
   undo.push({ name: 'partition handler', run: async () => partitions.stop() })
   const salvager = await startSalvage(options, metadata, broker)
   undo.push({ name: 'salvage', run: () => salvager.stop() })
   const shovels = startShovels({ metadata, broker, self: self.id, staticShovels: config.staticShovels, log })
   undo.push({ name: 'shovels', run: async () => shovels.stop() })
-  log.info('application started', { node: self.name, ...clientListeners.ports })
   const stop = (): Promise<void> => unwind(undo, log)
-  return ok({ metadata, broker, messageLog, clientListeners, resources, salvager, shovels, spans, stop })
+  const serve = async (): Promise<void> => {
+    await clientListeners.open('starting')
+    shovels.release()
+  }
+  return ok({ metadata, broker, messageLog, clientListeners, resources, salvager, shovels, spans, serve, stop })
 }
 
 async function openStreams(
@@ -405,13 +410,8 @@ async function unwind(undo: Undo[], log: Log): Promise<void> {
   }
 }
 
-/** Opens the client listeners, and keeps them in line with the enabled plugins. */
-async function openListeners(
-  options: ApplicationOptions,
-  broker: Broker,
-  fence: Fence,
-  undo: Undo[],
-): Promise<ClientListeners> {
+/** Creates the client listeners, closed, and keeps them in line with the enabled plugins. */
+function createListeners(options: ApplicationOptions, broker: Broker, fence: Fence, undo: Undo[]): ClientListeners {
   const { config, log, plugins } = options
   const table = new ListenerTable(config, options.certificates)
   const listeners = new ClientListeners(table.rows(plugins.listeners), {
@@ -434,6 +434,6 @@ async function openListeners(
     listeners.close('stopped')
   }
   undo.push({ name: 'listeners', run: close })
-  await listeners.open()
+  listeners.close('starting')
   return listeners
 }

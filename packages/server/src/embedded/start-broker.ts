@@ -4,6 +4,7 @@
  */
 import { randomBytes } from 'node:crypto'
 import { join, resolve } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { type Config, loadConfig } from '@warren/config'
 import { type Disk, fail, type Log, ok } from '@warren/kernel'
 import { LogControl, type LogSink, LoopMonitor, MemoryDisk, NodeDisk, NodeNames, openLog } from '@warren/platform'
@@ -19,6 +20,7 @@ const HOST = '127.0.0.1'
 const NODES_MAX = 16
 /** The host application owns standard output, so an embedded broker does not guard against a stalled reader. */
 const OUTPUT: LogSink = { write: (line) => process.stdout.write(line) }
+const SERVING_POLL_MS = 20
 const RAFT = 'raft'
 const URL_SCHEMES: Readonly<Record<BrokerProtocol, string>> = {
   mqtt: 'mqtt',
@@ -29,10 +31,12 @@ const URL_SCHEMES: Readonly<Record<BrokerProtocol, string>> = {
   'web-stomp': 'ws',
 }
 
-interface StartedNode extends BrokerNode {
+interface StartedNode {
   readonly index: number
   /** Includes the inter-node port, which joining nodes need. */
   readonly name: string
+  /** Waits until clients can connect. Call it once all nodes have started, because the definitions may need them. */
+  addresses(): Promise<BrokerNode>
   stop(): Promise<void>
 }
 
@@ -59,16 +63,16 @@ export async function startBroker(options: BrokerOptions = {}): Promise<Broker> 
     // Stopping in reverse order keeps a majority for as long as it is needed.
     for (let node = nodes.pop(); node !== undefined; node = nodes.pop()) await node.stop()
   }
+  const shown: BrokerNode[] = []
   try {
     // Existing members start together, because none of them serves before a majority runs.
     await allOf(places.filter(({ clusterPort }) => clusterPort !== 0).map(begin))
     for (const place of places) if (place.clusterPort === 0) await begin(place)
+    for (const node of nodes.toSorted((a, b) => a.index - b.index)) shown.push(await node.addresses())
   } catch (error) {
     await stop()
     throw error
   }
-  const inOrder = nodes.toSorted((a, b) => a.index - b.index)
-  const shown = inOrder.map(({ url, port, httpUrl, urls }): BrokerNode => ({ url, port, httpUrl, urls }))
   const [first] = shown
   if (first === undefined) throw new Error('no node was started')
   return { ...first, nodes: shown, stop }
@@ -125,7 +129,7 @@ async function startNode(
   cookie: Uint8Array,
   seed: string | undefined,
 ): Promise<StartedNode> {
-  const { name, directory, httpPort } = place
+  const { name, directory } = place
   const config = embeddedConfig(options, place)
   const names = new NodeNames()
   const logControl = new LogControl(config.logLevel)
@@ -145,18 +149,28 @@ async function startNode(
     await stop()
     throw error
   }
-  const { listeners } = node.runtime.snapshot()
+  const addresses = () => addressesOf(node, config, options, place)
+  return { index: place.index, name: `${name}:${node.clusterPort}`, addresses, stop }
+}
+
+async function addressesOf(
+  { runtime }: OpenNode,
+  config: Config,
+  options: BrokerOptions,
+  { httpPort }: Place,
+): Promise<BrokerNode> {
+  while (runtime.awaited !== undefined && config.targetClusterSize <= (options.nodes ?? 1)) await sleep(SERVING_POLL_MS)
+  if (runtime.awaited !== undefined) throw new Error(`${config.nodeName} is ${runtime.awaited}: start that many nodes`)
+  if (runtime.app() === undefined) throw new Error(`${config.nodeName} has stopped; the option log shows the reason`)
+  const { listeners } = runtime.snapshot()
   const portOf = (protocol: string): number => listeners.find((listener) => listener.protocol === protocol)?.port ?? 0
   const login = `${encodeURIComponent(config.defaultUser)}:${encodeURIComponent(config.defaultPassword)}`
   const host = options.host ?? HOST
   return {
-    index: place.index,
-    name: `${name}:${node.clusterPort}`,
     url: `amqp://${login}@${host}:${portOf('amqp')}`,
     port: portOf('amqp'),
     httpUrl: httpPort === 'none' ? undefined : `http://${host}:${portOf('http')}`,
     urls: protocolUrls(config, host, portOf),
-    stop,
   }
 }
 

@@ -34,12 +34,15 @@ export interface NodeShovels {
   readonly shovels: Shovels
   readonly federationLinks: FederationLinks
   readonly dialer: Dialer
+  /** No shovel or link runs before this call, because its destination may not have its bindings yet. */
+  release(): void
   stop(): void
 }
 
 /** Call this once the cluster knows the node as running. By then the nodes that ran its shovels have released them. */
 export function startShovels({ metadata, broker, self, staticShovels, log }: NodeShovelsOptions): NodeShovels {
-  const mayRun = (): boolean => !metadata.status().isPaused
+  let isReleased = false
+  const mayRun = (): boolean => isReleased && !metadata.status().isPaused
   const open = (address: BrokerAddress, owner: StreamOwner): ByteStream => {
     if (address.host !== undefined) return new SocketStream(address, owner)
     if (!mayRun()) throw new Error(CLOSED_BY_NODE)
@@ -88,7 +91,12 @@ export function startShovels({ metadata, broker, self, staticShovels, log }: Nod
     shovels,
     federationLinks,
     dialer,
+    release: () => {
+      isReleased = true
+      follow()
+    },
     stop: () => {
+      isReleased = false
       for (const end of unsubscribe) end()
       shovels.stop()
       federationLinks.stop()

@@ -1,8 +1,8 @@
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { SILENT_LOG } from '@warren/kernel'
-import { afterEach, beforeEach, expect, test } from 'vitest'
+import { fail, SILENT_LOG } from '@warren/kernel'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import type { Config } from '../../../config/src/load-config.ts'
 import { foundCluster } from '../../../control/test-support/fake-cluster.ts'
 import { FakeNode } from '../../../control/test-support/fake-node.ts'
@@ -17,8 +17,11 @@ beforeEach(() => {
 })
 afterEach(() => rmSync(folder, { recursive: true, force: true }))
 
-function load(): Promise<void> {
-  return applyConfiguredTopology(node, { definitionsFile: folder } as Config, SILENT_LOG)
+function load(signal = new AbortController().signal): Promise<unknown> {
+  return applyConfiguredTopology(
+    { node, app: node.running },
+    { config: { definitionsFile: folder } as Config, log: SILENT_LOG, signal },
+  )
 }
 
 test('the files of a Kubernetes volume are imported by name, whatever their extension and encoding', async () => {
@@ -37,4 +40,13 @@ test.each([
 ])('an error names the file, and the line or the object (%#)', async (content, text) => {
   writeFileSync(join(folder, 'bad.json'), content)
   await expect(load()).rejects.toThrow(text)
+})
+
+test('an import that loses the quorum is repeated, unless the node is stopping', async () => {
+  writeFileSync(join(folder, 'vhosts.json'), '{"vhosts":[{"name":"shop"}]}')
+  const noQuorum = fail({ kind: 'unavailable', text: 'no leader' } as const)
+  vi.spyOn(node.running, 'propose').mockResolvedValueOnce(noQuorum).mockResolvedValueOnce(noQuorum)
+  await expect(load(AbortSignal.abort())).rejects.toThrow('no leader')
+  await load()
+  expect([...node.running.metadata.vhosts()].map(({ name }) => name)).toContain('shop')
 })

@@ -1,82 +1,132 @@
-/** Creates what the configuration asks for after a start: the event exchange and the definitions (`load_definitions`). */
+/** Creates what the configuration asks for during a start: the event exchange and the definitions (`load_definitions`). */
 import { createHash } from 'node:crypto'
 import { readdir, readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { Config } from '@warren/config'
-import type { Log } from '@warren/kernel'
+import type { Log, QueueName, VhostName } from '@warren/kernel'
 import {
   type AppControl,
   actionErrorText,
   enableEventExchange,
   importDefinitions,
+  type JsonObject,
   type NodeControl,
   parseDefinitions,
   runAction,
+  sectionOf,
 } from '@warren/operations'
 
 /** The internal parameter that holds the hash of the last import. It is neither listed nor exported. */
 const IMPORTED = { component: 'imported-definitions', vhost: '', name: 'sha256' } as const
+const RETRY_MS = 1000
 
-/** Rejects with a text for the operator: a node must not run without the users and queues that it was given. */
-export async function applyConfiguredTopology(node: NodeControl, config: Config, log: Log): Promise<void> {
-  const app = node.app()
-  if (app === undefined) return
-  if (config.hasEventExchange) {
-    // First, because the definitions may bind queues to it.
-    const vhost = config.eventExchangeVhost ?? config.defaultVhost
-    const enabled = await runAction({ node, app }, enableEventExchange, { vhost })
-    if (!enabled.ok) log.warn('event exchange not enabled', { reason: actionErrorText(enabled.error) })
-  }
-  const { definitionsFile: path, skipsUnchangedDefinitions } = config
-  if (path === undefined) return
-  const files: DefinitionsFile[] = []
-  for (const file of await filesOf(path)) files.push({ file, bytes: await readFile(file) })
-  const value = JSON.stringify(
-    files.reduce((hash, { bytes }) => hash.update(bytes), createHash('sha256')).digest('hex'),
-  )
-  const imported = [...app.metadata.parameters()].find(({ component }) => component === IMPORTED.component)
-  if (skipsUnchangedDefinitions && imported?.value === value) {
-    log.info('definitions unchanged: import skipped', { path })
-    return
-  }
-  // As in RabbitMQ: a quorum queue or a stream that is declared before the other nodes have joined gets too few replicas.
-  const running = [...app.metadata.members()].filter((member) => member.running).length
-  const skipsQueues = running < config.targetClusterSize
-  await importFiles({ node, app }, { path, files, skipsQueues }, log)
-  if (skipsQueues) {
-    const sizes = { running, target: config.targetClusterSize }
-    log.warn('queues and bindings not imported: the node that completes the target cluster size imports them', sizes)
-    return
-  }
-  // If this fails, the next start only imports once more.
-  if (skipsUnchangedDefinitions || imported !== undefined)
-    await app.propose({ kind: 'setParameter', ...IMPORTED, value })
+interface Place {
+  readonly node: NodeControl
+  readonly app: AppControl
+}
+
+interface LoadOptions {
+  readonly config: Config
+  readonly log: Log
+  /** Ends an import that waits for a quorum. */
+  readonly signal: AbortSignal
+}
+
+/** The queues and bindings have been skipped. Apply the topology again once `isWaiting` returns false. */
+export interface PendingDefinitions {
+  isWaiting(): boolean
 }
 
 interface DefinitionsFile {
   readonly file: string
-  readonly bytes: Buffer
+  readonly document: JsonObject
 }
 
-async function importFiles(
-  place: { readonly node: NodeControl; readonly app: AppControl },
-  { path, files, skipsQueues }: { path: string; files: readonly DefinitionsFile[]; skipsQueues: boolean },
-  log: Log,
-): Promise<void> {
-  for (const { file, bytes } of files) {
-    const document = parseDefinitions(bytes)
-    if (!document.ok && file !== path && !file.endsWith('.json')) {
-      log.warn('file in the definitions folder skipped', { file, reason: document.error })
-      continue
-    }
-    if (!document.ok) throw new Error(`${file}: ${document.error}`)
-    const outcome = await importDefinitions(
-      place,
-      skipsQueues ? { ...document.value, queues: [], bindings: [] } : document.value,
+/** Rejects with a text for the operator: a node must not run without the users and queues that it was given. */
+export async function applyConfiguredTopology(
+  place: Place,
+  options: LoadOptions,
+): Promise<PendingDefinitions | undefined> {
+  const { app } = place
+  const { config, log } = options
+  if (config.hasEventExchange) {
+    // First, because the definitions may bind queues to it.
+    const vhost = config.eventExchangeVhost ?? config.defaultVhost
+    const enabled = await runAction(place, enableEventExchange, { vhost })
+    if (!enabled.ok) log.warn('event exchange not enabled', { reason: actionErrorText(enabled.error) })
+  }
+  const { definitionsFile: path, skipsUnchangedDefinitions, targetClusterSize } = config
+  if (path === undefined) return undefined
+  const { files, hash: value } = await readDefinitions(path, log)
+  const imported = [...app.metadata.parameters()].find(({ component }) => component === IMPORTED.component)
+  if (skipsUnchangedDefinitions && imported?.value === value) {
+    log.info('definitions unchanged: import skipped', { path })
+    return undefined
+  }
+  const queues = files.flatMap(({ document }) => sectionOf(document, 'queues'))
+  const isWaiting = (): boolean => isForming(app, queues, targetClusterSize)
+  if (isWaiting()) {
+    for (const { file, document } of files)
+      await importFile(place, { file, document: { ...document, queues: [], bindings: [] } }, options)
+    log.warn(
+      'cluster is below its target size: queues are not imported and clients are refused until more nodes join',
+      {
+        members: [...app.metadata.members()].length,
+        target: targetClusterSize,
+      },
     )
-    if (!outcome.ok) throw new Error(`${file}: ${outcome.error.text}`)
-    for (const warning of outcome.value.warnings) log.warn('definitions imported with a warning', { file, warning })
-    log.info('definitions imported', { file })
+    return { isWaiting }
+  }
+  for (const file of files) await importFile(place, file, options)
+  // If this fails, the next start only imports once more.
+  if (skipsUnchangedDefinitions || imported !== undefined)
+    await app.propose({ kind: 'setParameter', ...IMPORTED, value })
+  return undefined
+}
+
+/**
+ * A quorum queue or a stream that is declared before the other nodes have joined gets too few replicas. A member that
+ * is down gets its replicas, so a restart does not wait for it. If one of `queues` exists, the cluster has been
+ * complete before and has lost members, or an operator has imported the definitions.
+ */
+function isForming({ metadata }: AppControl, queues: readonly JsonObject[], targetSize: number): boolean {
+  // The names are only looked up.
+  const exists = ({ vhost, name }: JsonObject) => metadata.queue(vhost as VhostName, name as QueueName) !== undefined
+  return [...metadata.members()].length < targetSize && queues.length > 0 && !queues.some(exists)
+}
+
+async function readDefinitions(path: string, log: Log): Promise<{ files: readonly DefinitionsFile[]; hash: string }> {
+  const hash = createHash('sha256')
+  const files: DefinitionsFile[] = []
+  for (const file of await filesOf(path)) {
+    const bytes = await readFile(file)
+    hash.update(bytes)
+    const document = parseDefinitions(bytes)
+    if (document.ok) files.push({ file, document: document.value })
+    else if (file === path || file.endsWith('.json')) throw new Error(`${file}: ${document.error}`)
+    else log.warn('file in the definitions folder skipped', { file, reason: document.error })
+  }
+  return { files, hash: JSON.stringify(hash.digest('hex')) }
+}
+
+/** Like the rest of a start, the import waits for a quorum. */
+async function importFile(
+  place: Place,
+  { file, document }: DefinitionsFile,
+  { log, signal }: LoadOptions,
+): Promise<void> {
+  for (;;) {
+    const outcome = await importDefinitions(place, document)
+    if (outcome.ok) {
+      for (const warning of outcome.value.warnings) log.warn('definitions imported with a warning', { file, warning })
+      log.info('definitions imported', { file })
+      return
+    }
+    const { text, cause } = outcome.error
+    if (cause?.kind !== 'unavailable' || signal.aborted) throw new Error(`${file}: ${text}`)
+    log.warn('no metadata quorum: retrying the import of definitions', { file, reason: text })
+    await sleep(RETRY_MS, undefined, { signal })
   }
 }
 

@@ -3,13 +3,16 @@
  * and implements the node-level ctl commands. State changes (start, stop, reset, join) run one at a time.
  *
  *   stopped -> booting -> running -> stopping -> stopped
+ *
+ * No client is accepted before the configured definitions are loaded. The import is the last step of `booting`, except
+ * in a cluster that is still forming: there the node is `running` with closed listeners, so that the others can join.
  */
 import { EventEmitter, once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { MetadataService, PartitionEvent, Peer } from '@warren/cluster'
 import type { Config } from '@warren/config'
 import { CommandRefusal, wrongState } from '@warren/control'
-import { errorMessage, fail, type Log, type NodeId, type NodeName, ok, type Result } from '@warren/kernel'
+import { fail, type Log, type NodeId, type NodeName, ok, type Result } from '@warren/kernel'
 import type { MemberRole } from '@warren/model'
 import type {
   AppControl,
@@ -45,7 +48,8 @@ import { takeOwnName } from '../membership/rename.ts'
 import { type AppLife, awaitedBy, RunningApp } from '../operator/app-control.ts'
 import { nodeSnapshot } from '../operator/process-facts.ts'
 import type { RunningSettings } from '../operator/running-settings.ts'
-import { applyConfiguredTopology } from './load-definitions.ts'
+import { applyConfiguredTopology, type PendingDefinitions } from './load-definitions.ts'
+import { EXIT_UNAVAILABLE } from './start-error.ts'
 
 interface NodeRuntimeOptions extends IdentityFiles, Pick<ApplicationOptions, 'certificates' | 'noteLogin'> {
   readonly config: Config
@@ -69,6 +73,7 @@ interface NodeRuntimeOptions extends IdentityFiles, Pick<ApplicationOptions, 'ce
 
 const END_DELAY_MS = 50
 const START_AGAIN_MS = 1000
+const FORMED_POLL_MS = 100
 const RUNNING = 'running'
 
 export class NodeRuntime implements NodeControl {
@@ -84,7 +89,8 @@ export class NodeRuntime implements NodeControl {
   #last: Promise<unknown> = Promise.resolve()
   readonly #events = new EventEmitter().setMaxListeners(0)
   #hasFailed = false
-  #hasRun = false
+  /** The identity under which this process has loaded the definitions. A reset or a join changes the identity. */
+  #loadedAs: NodeId | undefined = undefined
   /** The number of stop requests so far. */
   #stops = 0
 
@@ -114,29 +120,16 @@ export class NodeRuntime implements NodeControl {
   }
 
   get awaited(): string | undefined {
-    return this.#state.kind === 'booting' ? awaitedBy(this.#state, this.#identity.now.contacts) : undefined
+    if (this.#state.kind === 'booting') return awaitedBy(this.#state, this.#identity.now.contacts)
+    if (this.#state.kind !== 'running' || this.#state.control.isServing) return undefined
+    return `waiting for ${this.#options.config.targetClusterSize} cluster members before loading the definitions`
   }
 
   app(): AppControl | undefined {
     return this.#state.kind === 'running' ? this.#state.control : undefined
   }
 
-  async startApp(): Promise<Result<void, StartRefusal>> {
-    // After a reset, the node is a new cluster that needs its configured definitions again.
-    const wasReset = this.#hasRun && this.isBlank
-    const started = await this.#startInTurn()
-    this.#hasRun ||= started.ok
-    if (!started.ok || !wasReset) return started
-    try {
-      await applyConfiguredTopology(this, this.#options.config, this.#options.log)
-      return started
-    } catch (error) {
-      await this.stopApp()
-      return fail({ kind: 'bootFailed', text: errorMessage(error) })
-    }
-  }
-
-  #startInTurn(): Promise<Result<void, StartRefusal>> {
+  startApp(): Promise<Result<void, StartRefusal>> {
     const stops = this.#stops
     return this.#inTurn(async () => {
       if (this.#state.kind === 'running') return ok(undefined)
@@ -159,13 +152,12 @@ export class NodeRuntime implements NodeControl {
   #stop(then?: () => Promise<void>): Promise<void> {
     this.#stops += 1
     // A start that waits for other nodes would block the queue indefinitely, so it is interrupted first.
-    if (this.#state.kind === 'booting') {
-      this.#state.stopAsked.abort()
-      this.#state.service?.stop(() => undefined)
-    }
+    if ('stopAsked' in this.#state) this.#state.stopAsked.abort()
+    if (this.#state.kind === 'booting') this.#state.service?.stop(() => undefined)
     return this.#inTurn(async () => {
       if (this.#state.kind === 'running') {
-        const { control } = this.#state
+        const { control, stopAsked } = this.#state
+        stopAsked.abort()
         this.#state = { kind: 'stopping' }
         await control.stop()
         await this.#identity.written()
@@ -253,6 +245,7 @@ export class NodeRuntime implements NodeControl {
     }
     const formed = await this.#membership.form(onWait, signal)
     if (!formed.ok) return this.#notStarted(formed.error, signal)
+    state.waitsFor = undefined
     const forced = await takeForcedStart(this.#identity.now, this.#forcedStartFiles())
     const identity = await this.#identity.boot()
     const { contacts, lineage, incarnation } = identity
@@ -293,10 +286,48 @@ export class NodeRuntime implements NodeControl {
     }
     const application = started.value
     const control = new RunningApp({ application, incarnation, self: this.id, answerPeer: this.#options.answerPeer })
-    this.#state = { kind: 'running', application, control }
+    let pending: PendingDefinitions | undefined
+    try {
+      state.waitsFor = 'the definitions to load'
+      pending = await this.#loadAndServe(control, signal)
+    } catch (error) {
+      await control.stop()
+      return this.#notStarted({ kind: 'bootFailed', text: errorWithAdvice(error) }, signal)
+    }
+    this.#state = { kind: 'running', application, control, stopAsked: state.stopAsked }
+    log.info('application started', { node: this.name, ...application.clientListeners.ports })
+    if (pending !== undefined) void this.#serveWhenFormed(this.#state, pending)
     this.#events.emit(RUNNING)
     takeOwnName(application.metadata, this.name, log)
     return ok(undefined)
+  }
+
+  /** Accepts clients, unless some definitions have to wait for more nodes. */
+  async #loadAndServe(app: RunningApp, signal: AbortSignal): Promise<PendingDefinitions | undefined> {
+    if (this.#loadedAs !== this.id) {
+      const pending = await applyConfiguredTopology({ node: this, app }, { ...this.#options, signal })
+      if (pending !== undefined) return pending
+      this.#loadedAs = this.id
+    }
+    await app.serve()
+    return undefined
+  }
+
+  async #serveWhenFormed(state: Extract<AppLife, { kind: 'running' }>, first: PendingDefinitions): Promise<void> {
+    const { log, onEnd } = this.#options
+    const { signal } = state.stopAsked
+    try {
+      for (let pending: PendingDefinitions | undefined = first; pending !== undefined; ) {
+        while (pending.isWaiting()) await sleep(FORMED_POLL_MS, undefined, { signal })
+        pending = await this.#loadAndServe(state.control, signal)
+      }
+      if (!signal.aborted) log.info('accepting client connections', state.application.clientListeners.ports)
+    } catch (error) {
+      if (signal.aborted) return
+      log.error('the start could not be completed: stopping the node', { reason: errorWithAdvice(error) })
+      await this.stopApp()
+      onEnd(EXIT_UNAVAILABLE)
+    }
   }
 
   #notStarted(refusal: StartRefusal, stopAsked: AbortSignal): Result<void, StartRefusal> {

@@ -19,7 +19,6 @@ import type { IdentityFiles } from '../membership/identity-store.ts'
 import { NodeCookie } from '../membership/node-cookie.ts'
 import { RunningSettings } from '../operator/running-settings.ts'
 import { openHttpPorts } from './http-ports.ts'
-import { applyConfiguredTopology } from './load-definitions.ts'
 import { NodeRuntime } from './node-runtime.ts'
 import { EXIT_UNAVAILABLE, StartError } from './start-error.ts'
 
@@ -39,7 +38,6 @@ interface NodeDependencies extends Pick<IdentityFiles, 'wipe' | 'forgetRaft'> {
 export interface OpenNode {
   readonly runtime: NodeRuntime
   readonly clusterPort: number
-  /** Also loads the definitions that the configuration names. */
   start(): Promise<Result<void, StartRefusal>>
   /** Closes the ports. The application must have stopped, unless its disk failed. */
   close(): Promise<void>
@@ -95,7 +93,6 @@ export async function openNode(dependencies: NodeDependencies): Promise<OpenNode
     start: async () => {
       const isFirstBoot = runtime.isBlank
       const started = await runtime.startApp()
-      if (started.ok) await applyConfiguredTopology(runtime, config, log)
       if (started.ok && isFirstBoot) parts.setupLink = invite(runtime, config, { listeners: otherListeners, log })
       return started
     },

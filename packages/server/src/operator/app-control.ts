@@ -60,6 +60,7 @@ export class RunningApp implements AppControl {
   /** When each peer became unreachable, if that was during this run. In milliseconds since 1970, for display only. */
   readonly #unreachableSinceMs = new Map<NodeId, number>()
   #isStopping = false
+  #isServing = false
 
   constructor({ application, incarnation, self, answerPeer }: RunningAppOptions) {
     this.incarnation = incarnation
@@ -89,6 +90,17 @@ export class RunningApp implements AppControl {
   /** True while partition handling refuses clients. */
   get isPaused(): boolean {
     return this.#application.metadata.status().isPaused
+  }
+
+  /** False while the node waits for its definitions, and accepts no client. */
+  get isServing(): boolean {
+    return this.#isServing
+  }
+
+  async serve(): Promise<void> {
+    if (this.#isStopping) return
+    await this.#application.serve()
+    this.#isServing = true
   }
 
   stop(): Promise<void> {
@@ -204,7 +216,7 @@ export class RunningApp implements AppControl {
   }
 
   get servingBroker(): AppControl['servingBroker'] {
-    return this.isPaused ? undefined : this.#application.broker
+    return this.isPaused || !this.#isServing ? undefined : this.#application.broker
   }
 
   get clients(): ClientControl {
@@ -323,10 +335,15 @@ export type AppLife =
       readonly kind: 'booting'
       service: MetadataService | undefined
       readonly stopAsked: AbortController
-      /** The reason why cluster formation is waiting. */
+      /** The reason why cluster formation is waiting, or the last step of the start. */
       waitsFor: string | undefined
     }
-  | { readonly kind: 'running'; readonly application: Application; readonly control: RunningApp }
+  | {
+      readonly kind: 'running'
+      readonly application: Application
+      readonly control: RunningApp
+      readonly stopAsked: AbortController
+    }
   | { readonly kind: 'stopping' }
 
 /** Describes why a start is waiting. Undefined if it is not waiting for other nodes. */
@@ -334,8 +351,7 @@ export function awaitedBy(
   { service, waitsFor }: Extract<AppLife, { kind: 'booting' }>,
   contacts: readonly Peer[],
 ): string | undefined {
-  if (service !== undefined) return awaited(service, contacts)
-  return waitsFor === undefined ? undefined : `waiting for ${waitsFor}`
+  return awaited(service, contacts) ?? (waitsFor === undefined ? undefined : `waiting for ${waitsFor}`)
 }
 
 function replicationOf({ lastIndex, mirrors, record }: LocalQueue): ReplicationFacts {

@@ -220,25 +220,3 @@ test('guest does not survive a failed first import, and unchanged definitions ar
   writeFileSync(file, JSON.stringify({ users, queues: [] }))
   expect(await usersAfterStart()).toEqual([{ name: 'admin' }, { name: 'former' }])
 })
-
-test('queues are imported once the target cluster size is reached, even from unchanged definitions', async () => {
-  const directory = mkdtempSync(join(tmpdir(), 'warren-definitions-'))
-  onTestFinished(() => rmSync(directory, { recursive: true }))
-  const file = join(directory, 'definitions.json')
-  const users = [{ name: 'admin', password: 'admin', tags: ['administrator'] }]
-  const queues = [{ vhost: '/', name: 'orders' }]
-  const bindings = [
-    { vhost: '/', source: 'amq.direct', destination: 'orders', destination_type: 'queue', routing_key: 'k' },
-  ]
-  writeFileSync(file, JSON.stringify({ users, vhosts: [{ name: '/' }], queues, bindings }))
-  const queuesWithTarget = async (size: number): Promise<unknown> => {
-    const hint = { 'cluster_formation.target_cluster_size_hint': size }
-    const settings = { load_definitions: file, 'definitions.skip_if_unchanged': true, ...hint }
-    const broker = await startBroker({ settings, directory: join(directory, 'data'), http: true })
-    const { body } = await api(broker, 'GET', 'definitions', undefined, 'admin:admin')
-    await broker.stop()
-    return body.queues.map(({ name }) => name)
-  }
-  expect(await queuesWithTarget(2)).toEqual([])
-  expect(await queuesWithTarget(1)).toEqual(['orders'])
-})

@@ -162,6 +162,7 @@ async function checkProtocolListener({ node }: AppContext, given: string): Promi
 }
 
 async function checkPortConnectivity({ node }: AppContext): Promise<ControlReply> {
+  if (node.awaited !== undefined) return refused(`Node ${node.name} accepts no clients yet: it is ${node.awaited}.`)
   const { listeners: all } = node.snapshot()
   const accepted = await Promise.all(all.map((listener) => node.connects(listener)))
   const failed = all.filter((_, i) => accepted[i] !== true)
