@@ -111,7 +111,7 @@ const LINKS: Record<string, Conversation> = {
       return steps(client, ...flows.map((flow) => () => client.flow(handle, ...flow)))
     },
   },
-  'outcomes on a classic queue': { play: outcomes },
+  'outcomes on a quorum queue': { play: outcomes, arguments: { 'x-queue-type': 'quorum' } },
   'a detach requeues, and settled messages are gone': {
     async play(client, queue, address) {
       await publish(client, address, '1', '2')
@@ -274,12 +274,11 @@ const MANAGEMENT: Record<string, Conversation> = {
 }
 
 const DIFFERENCES: Record<string, Conversation> = {
-  'outcomes on a quorum queue': {
+  'outcomes on a classic queue': {
     play: outcomes,
-    arguments: { 'x-queue-type': 'quorum' },
     warren: [
       [['message m'], ['message m'], ['message m'], []],
-      [0, 1, 2, 3].map((count) => ({ isFirst: count === 0, count })),
+      [0, 0, 1, 1].map((count, index) => ({ isFirst: index === 0, count })),
     ],
   },
   'a selector': {

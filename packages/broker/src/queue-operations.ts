@@ -2,6 +2,7 @@
 import type { FieldTable } from '@warren/codec'
 import type { LogIndex, Result } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
+import type { MachineOutcome } from '@warren/queue'
 
 /** Where a queue puts the messages of one consumer: a channel's consumer, or a peer's lane. */
 export interface ConsumerSink {
@@ -17,6 +18,8 @@ export interface ConsumerSink {
    * `isAsStored` is true if the queue has not changed the content, so that a mirror's copy is the same.
    * `ttlLeftMs` is what remains of the message's own TTL; absent or `NO_TTL` if it has none.
    * `front` replaces the content's address and header frame (`contentWithFront`), so that a large body is not copied.
+   * `failures` is the number of failed attempts of a redelivered message, for a consumer with `usesCredit`. It is absent
+   * if the leader is too old to send it.
    */
   deliver(
     index: LogIndex,
@@ -27,6 +30,7 @@ export interface ConsumerSink {
     isAsStored?: boolean,
     ttlLeftMs?: number,
     front?: Buffer,
+    failures?: number,
   ): void
   /** The broker has cancelled the consumer. Its unacknowledged messages stay with it, and settling them is harmless. */
   cancelled(reason: CancelReason): void
@@ -225,11 +229,7 @@ export interface QueueOperations {
   consumers(done: (result: Result<readonly ConsumerFacts[], QueueError>) => void): void
 }
 
-/**
- * `return` requeues a message that no client has received. `release` requeues a message without counting a failure
- * (`basic.nack` in RabbitMQ 4.3).
- */
-export type SettleOutcome = 'ack' | 'requeue' | 'release' | 'return' | 'discard'
+export type SettleOutcome = MachineOutcome
 
 /** A consumer as the machine knows it. */
 export interface LocalRequest {

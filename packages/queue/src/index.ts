@@ -2,6 +2,7 @@ export { type ConsumerRequest, type CreditSource, QueueConsumer } from './consum
 export { DueTimes } from './lifecycle/due-times.ts'
 export { type DeadEnding, type DeadMessage, type Ending, Endings, isDeadEnding } from './lifecycle/endings.ts'
 export type { QueueRules } from './lifecycle/queue-rules.ts'
+export { impliedOutcomes } from './lifecycle/returns.ts'
 export type { StoredMessage } from './lifecycle/stored-messages.ts'
 export { MessageFeed, type MessageSource, placeOf } from './messages/message-feed.ts'
 export { MESSAGE_LOGGED, MESSAGE_REDELIVERED, MESSAGE_TIMED, messageMeta, metaBytes } from './messages/message-meta.ts'

@@ -14,12 +14,13 @@ export interface QueueHost<Request extends ConsumerRequest<CreditSource>> extend
 /**
  * - `ack` and `discard` (a rejection without requeue) end the message.
  * - `requeue` makes it ready again, marked redelivered, possibly after a retry delay.
- * - `release` does the same for a message that its consumer gives back without a failure.
+ * - `release` does the same for `basic.nack`, which selects another type of retry delay.
+ * - `unprocessed` is a `release` of a message that the consumer has not acted on. It is no failed attempt (RETURNS-1).
  * - `return` requeues a message that never reached its consumer, without a delay and without counting towards the
  *   delivery limit. It is still marked redelivered, because another consumer may have received a later message and
  *   unmarked messages must arrive in order.
  */
-export type MachineOutcome = 'ack' | 'discard' | 'requeue' | 'return' | 'release'
+export type MachineOutcome = 'ack' | 'discard' | 'requeue' | 'return' | 'release' | 'unprocessed'
 
 export interface QueueMachineOptions<Request extends ConsumerRequest<CreditSource>> extends OrderOptions {
   readonly host: QueueHost<Request>

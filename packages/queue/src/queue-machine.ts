@@ -410,8 +410,8 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   settle(index: LogIndex, outcome: MachineOutcome, nowMs: number): boolean {
     if (!this.#unacked.take(index)) return this.#absent?.delete(index) === true
     const { takenPosition: position, takenMeta: meta } = this.#unacked.table
-    if (outcome === 'requeue' || outcome === 'release') {
-      const delayMs = this.returns.add(index, outcome === 'requeue')
+    if (outcome === 'requeue' || outcome === 'release' || outcome === 'unprocessed') {
+      const delayMs = this.returns.add(index, outcome)
       if (delayMs === TOO_OFTEN) this.endings.end(index, position, meta, 'deliveryLimit')
       else if (delayMs > 0) this.delayed.add(index, this.#unacked, nowMs + delayMs, NO_GROUP)
       else this.#giveBack(index, position, meta)

@@ -82,8 +82,22 @@ export const DEAD_LETTER_FAULTS: readonly PlantedFault[] = [
   {
     name: 'dead-letter/restarts-the-delivery-count-at-a-leader-change',
     file: 'packages/broker/src/queues/notes/return-notes.ts',
-    original: 'machine.returns.recall(index, returns)',
+    original: 'machine.returns.recall(index, returns, releases, outcomes)',
     faulty: '',
     test: 'packages/broker/src/queues/notes/dead-letter-notes.test.ts',
+  },
+  {
+    name: 'dead-letter/counts-a-release-as-a-failure',
+    file: 'packages/queue/src/lifecycle/returns.ts',
+    original: "const isRelease = outcome === 'unprocessed'",
+    faulty: 'const isRelease = false',
+    test: 'test/sim/mirror.test.ts',
+  },
+  {
+    name: 'dead-letter/forgets-that-a-released-message-was-delivered-again',
+    file: 'packages/queue/src/lifecycle/returns.ts',
+    original: 'isKnown ? Outcomes.pending : Outcomes.unknown',
+    faulty: 'isKnown ? Outcomes.known : Outcomes.unknown',
+    test: 'packages/amqp10/src/deliveries/delivery-count.test.ts',
   },
 ]

@@ -313,7 +313,7 @@ export class LinkSession implements LinkHost, ChannelSink {
     const isClosed = fields.flag(1)
     this.#links.delete(link.handle)
     this.attachBytes -= link.attach.bytes
-    link.detached(isClosed)
+    link.detached(isClosed, fields.value(2) !== undefined)
   }
 
   #link(handle: number): Link | undefined {

@@ -69,7 +69,7 @@ export class UnsettledDeliveries {
   }
 
   /** Requeues the deliveries of a link that has ended, in order. O(unsettled deliveries of the session). */
-  requeue(handle: number): void {
+  requeue(handle: number, outcome: SettleOutcome): void {
     const deliveries = this.#deliveries
     const tags: number[] = []
     for (let place = 0; place < deliveries.span; place += 1) {
@@ -82,7 +82,7 @@ export class UnsettledDeliveries {
       }
     }
     deliveries.trim()
-    for (const tag of tags) this.#channel.settle(tag, false, 'requeue')
+    for (const tag of tags) this.#channel.settle(tag, false, outcome)
   }
 
   /** Passes the outcomes of a transaction to the channel, whose transaction must be set. */
@@ -130,5 +130,5 @@ export class UnsettledDeliveries {
 function outcomeOf({ outcome, isUndeliverable, hasFailed }: DeliveryState): SettleOutcome {
   if (outcome === Code.accepted) return 'ack'
   if (outcome === Code.rejected || isUndeliverable) return 'discard'
-  return hasFailed ? 'requeue' : 'release'
+  return hasFailed ? 'requeue' : 'unprocessed'
 }

@@ -16,6 +16,8 @@ export interface Terminus {
   readonly capabilities: readonly string[]
   readonly distributionMode: string | undefined
   readonly filters: readonly MapEntry[]
+  /** The source's default outcome is `rejected`, or `modified` with a failed delivery. */
+  readonly failsByDefault: boolean
   readonly fields: Fields
 }
 
@@ -71,8 +73,13 @@ function readTerminus(fields: Fields, isSource: boolean): Terminus {
     capabilities: fields.symbols(isSource ? SOURCE_CAPABILITIES : TARGET_CAPABILITIES),
     distributionMode: isSource ? fields.text(6) : undefined,
     filters: isSource ? fields.map(7) : [],
+    failsByDefault: isSource && isFailure(fields.value(8)),
     fields,
   }
+}
+
+function isFailure(outcome: Value | undefined): boolean {
+  return fieldsOf(outcome, Code.modified)?.flag(0) ?? fieldsOf(outcome, Code.rejected) !== undefined
 }
 
 /** The terminus as the client sent it, with the address of a node that the broker has created. */

@@ -5,7 +5,7 @@
 
 import { stringValue, type Value } from '@warren/amqp10-codec'
 import type { Json } from '@warren/model'
-import type { SessionError } from '@warren/session'
+import type { SessionError, SettleOutcome } from '@warren/session'
 import type { Flow, Transfer } from '../frames/delivery-frames.ts'
 import { type Failure, failureOf } from '../frames/errors.ts'
 import { boolean, Code, errorValue, uint } from '../frames/performatives.ts'
@@ -37,6 +37,8 @@ export class Link {
   endpoint: Endpoint | undefined = undefined
   /** The link publishes to queues, so a resource alarm stops it. */
   isPublishing = false
+  /** The outcome of the deliveries that are unsettled when the link ends. Only an orderly detach releases them. */
+  unsettledOutcome: SettleOutcome = 'requeue'
   #isAnswered = false
   #isDetached = false
   readonly #cleanups: Cleanup[] = []
@@ -79,7 +81,9 @@ export class Link {
   }
 
   /** The client has detached. The answer follows the cleanup, so that the client can rely on its effects. */
-  detached(isClosed: boolean): void {
+  detached(isClosed: boolean, hasError: boolean): void {
+    const isOrderly = !hasError && !this.#isDetached
+    if (isOrderly && this.attach.terminus?.failsByDefault !== true) this.unsettledOutcome = 'unprocessed'
     this.cleanUp(isClosed && !this.#isDetached, () => this.#sendDetach(isClosed, undefined))
   }
 

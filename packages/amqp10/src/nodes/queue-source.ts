@@ -23,7 +23,6 @@ const FIRST_DELIVERY = { firstAcquirer: true, deliveryCount: 0 }
 interface ConsumeRequest {
   readonly queue: string
   readonly source: Value | undefined
-  readonly isJms: boolean
   readonly selection: StreamSelection
 }
 
@@ -32,21 +31,18 @@ export function consume(link: Link, request: ConsumeRequest): void {
   new QueueSource(link, request).subscribe()
 }
 
-/**
- * Hot. The result is valid until the next conversion. JMS derives `JMSRedelivered` from the delivery count, so its
- * consumers get at least 1 for a redelivery, also from a queue that does not count.
- */
+/** Hot. The result is valid until the next conversion. `failures` is undefined if the queue has not reported them. */
 export function toMessage(
   workspace: Workspace,
   redelivered: boolean,
-  isJms: boolean,
   source: Buffer,
   start: number,
   end: number,
+  failures?: number,
 ): ByteWriter {
   const message = workspace.emptyMessage()
   const fields = redelivered
-    ? { firstAcquirer: false, deliveryCount: Math.max(isJms ? 1 : 0, deliveryCountOf(source, start)) }
+    ? { firstAcquirer: false, deliveryCount: failures ?? Math.max(1, deliveryCountOf(source, start)) }
     : FIRST_DELIVERY
   workspace.toMessage.convert(source, start, end, message, fields)
   return message
@@ -89,7 +85,7 @@ class QueueSource implements MessageSource, DeliverySink {
       link.onRelease(() => channel.setCredit(consumerTag, 0))
       link.onEnd((done) => {
         // The next single active consumer starts with the cancel, and must receive the requeued messages first.
-        unsettled.requeue(link.handle)
+        unsettled.requeue(link.handle, link.unsettledOutcome)
         channel.cancel(consumerTag, done)
       })
       link.accept(source, this.#sender)
@@ -101,9 +97,17 @@ class QueueSource implements MessageSource, DeliverySink {
   }
 
   /** Hot. */
-  deliver(tag: number, redelivered: boolean, source: Buffer, start: number, end: number): void {
+  deliver(
+    tag: number,
+    redelivered: boolean,
+    source: Buffer,
+    start: number,
+    end: number,
+    _ttlMs: number,
+    failures?: number,
+  ): void {
     const { workspace } = this.#link.host.connection
-    this.#send(tag, toMessage(workspace, redelivered, this.#request.isJms, source, start, end))
+    this.#send(tag, toMessage(workspace, redelivered, source, start, end, failures))
   }
 
   /** Hot. The stream has checked that the entry is a message. */

@@ -8,14 +8,9 @@ import type { LinkHost } from '../links/link-host.ts'
 
 const FLAGS = { durable: false, exclusive: false, autoDelete: false, arguments: [] }
 const TOPIC_CAPABILITIES = ['topic', 'temporary-topic']
-const JMS_CAPABILITIES = [...TOPIC_CAPABILITIES, 'queue', 'temporary-queue']
 
 export function isTopic({ capabilities }: Terminus): boolean {
   return capabilities.some((capability) => TOPIC_CAPABILITIES.includes(capability))
-}
-
-export function isJms({ capabilities }: Terminus): boolean {
-  return capabilities.some((capability) => JMS_CAPABILITIES.includes(capability))
 }
 
 /** JMS marks no terminus of a queue as durable, but expects persistent messages to survive a restart. */

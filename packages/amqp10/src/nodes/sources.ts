@@ -7,15 +7,7 @@ import { BufferedSource } from '../links/buffered-source.ts'
 import type { Link } from '../links/link.ts'
 import { type Address, checkName, parseAddress, queueAddress } from './addresses.ts'
 import { consume, toMessage } from './queue-source.ts'
-import {
-  checkDynamic,
-  declareIfMissing,
-  declareTemporary,
-  deleteQueue,
-  isDurableQueue,
-  isJms,
-  isTopic,
-} from './queues.ts'
+import { checkDynamic, declareIfMissing, declareTemporary, deleteQueue, isDurableQueue, isTopic } from './queues.ts'
 import { readFilters } from './stream-filters.ts'
 
 const DEFAULT_OUTCOME = 8
@@ -53,7 +45,7 @@ export function attachWithoutSource(link: Link): void {
       symbolValue('never'),
     ])
     deleteWhenClosed(link, queue)
-    consume(link, { queue, source, isJms: true, selection: readFilters([], false) })
+    consume(link, { queue, source, selection: readFilters([], false) })
   })
 }
 
@@ -78,7 +70,7 @@ function isStream({ host }: Link, queue: string): boolean {
 
 function consumeFrom(link: Link, terminus: Terminus, queue: string, source: Value | undefined): void {
   const selection = readFilters(terminus.filters, isStream(link, queue))
-  consume(link, { queue, source, isJms: isJms(terminus), selection })
+  consume(link, { queue, source, selection })
 }
 
 /** Binds a queue to the exchange. The queue of a durable subscription stays until the client closes its link. */
@@ -133,9 +125,7 @@ function browse(link: Link, terminus: Terminus, queue: string): void {
     host.channel.browse(queue, next, max, (page) => {
       next = page.next
       for (const { redelivered, content } of page.messages) {
-        if (
-          !source.push(toMessage(host.connection.workspace, redelivered, isJms(terminus), content, 0, content.length))
-        )
+        if (!source.push(toMessage(host.connection.workspace, redelivered, content, 0, content.length)))
           throw new LinkError('resource-limit-exceeded', 'the browsed messages exceed the buffer of the connection')
       }
       done(!page.isLast)
@@ -154,7 +144,7 @@ function openReplies(link: Link, terminus: Terminus): void {
     throw new LinkError('precondition-failed', 'a link for direct replies must have the sender settle mode settled')
   const { channel, connection } = link.host
   const { name, close } = channel.openReplyAddress((content, start, end) => {
-    source.push(toMessage(connection.workspace, false, false, content, start, end))
+    source.push(toMessage(connection.workspace, false, content, start, end))
   })
   link.onRelease(close)
   const source = new BufferedSource(link, withAddress(Code.source, terminus, queueAddress(name)))

@@ -37,6 +37,7 @@ const OUTCOMES: Readonly<Record<MachineOutcome, string>> = {
   discard: 'rejected',
   requeue: 'requeued',
   release: 'requeued',
+  unprocessed: 'requeued',
   return: 'not delivered',
 }
 

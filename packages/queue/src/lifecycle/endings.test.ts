@@ -7,13 +7,13 @@ test('how often a message has come back is known until its dead letter is safe',
   const told: string[] = []
   const host = {
     gone: (index: LogIndex) => told.push(`${index} is gone`),
-    returned: (index: LogIndex, returns: number) => told.push(`${index} has come back ${returns} times`),
+    returned: (index: LogIndex) => told.push(`${index} has come back ${returns.of(index)} times`),
   }
   const returns = new Returns(host)
   returns.max = 0
   const endings = new Endings(host, returns, undefined)
   endings.isDeadLettering = true
-  returns.add(7, true)
+  returns.add(7, 'requeue')
   endings.end(7, 1, 0, 'deliveryLimit')
   expect(told).toEqual(['7 has come back 1 times'])
   endings.leave(7 as LogIndex, 'deliveryLimit')

@@ -11,9 +11,9 @@ export interface QueueRules {
   readonly isRefusing: boolean
   /** True if a rejected, expired or dropped message stays until its dead letter is safe. */
   readonly isDeadLettering: boolean
-  /** The delivery limit: how often a message may be requeued. If undefined, requeues are not counted. */
+  /** The delivery limit: how often a message may be requeued. If undefined, clients see no requeue count. */
   readonly returnsMax: number | undefined
-  /** The retry delays. They apply only if requeues are counted. */
+  /** The retry delays. They require `returnsMax`. */
   readonly retryDelays: RetryDelays | undefined
 }
 

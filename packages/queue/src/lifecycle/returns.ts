@@ -1,25 +1,42 @@
 /**
- * Counts the requeues of each message, if the queue's rules require it, and derives the delivery limit and retry delay.
+ * Counts the requeues of each message, and derives its delivery limit, its retry delay and its failed attempts.
+ *
+ * RETURNS-1 A release (the outcome `unprocessed`) neither counts towards the delivery limit nor is a failed attempt.
+ * RETURNS-2 A redelivered message has at least one failed attempt, unless every delivery is known to have been released.
+ * JMS derives `JMSRedelivered` from that number. It counts towards no limit, because the delivery may not have happened.
  */
 import { type LogIndex, NumberMap } from '@warren/kernel'
 import type { QueueRules } from './queue-rules.ts'
 import { type RetryDelays, retryDelayMs } from './queue-rules.ts'
 
 export interface ReturnsHost {
-  /** Reports a message's requeue count and retry delay, to be stored and replicated. A count of 0 clears the entry. */
-  returned(index: LogIndex, returns: number, delayMs: number): void
+  /** Reports that the message's counts or retry delay have changed, to be stored and replicated. */
+  returned(index: LogIndex, delayMs: number): void
 }
 
 /** The result of `add` for a message that has exceeded the delivery limit. */
 export const TOO_OFTEN = -1
 
+/**
+ * What is known about the outcomes of a message's deliveries. The numbers are stored.
+ * - `known`: all of them are counted.
+ * - `pending`: the message has no failed attempt, and was delivered again.
+ * - `unknown`: a delivery ended without a counted outcome, for example under an earlier leader.
+ */
+export const Outcomes = { known: 0, pending: 1, unknown: 2 } as const
+const OUTCOMES_RADIX = 4
+
 export class Returns {
-  /** The delivery limit. If undefined, requeues are not counted. */
+  /** The delivery limit. If undefined, clients see no requeue count. */
   max: number | undefined = undefined
+  /** True once a consumer needs the number of failed attempts. Requeues are then counted even without `max`. */
+  countsFailures = false
   #retryDelays: RetryDelays | undefined = undefined
   readonly #host: ReturnsHost
-  /** Has entries only for messages that were requeued. */
+  /** Has entries only for messages that were requeued or redelivered. */
   readonly #counts = new NumberMap()
+  /** Releases * `OUTCOMES_RADIX` + `Outcomes`, for those of `#counts` where that is not 0. */
+  readonly #details = new NumberMap()
 
   constructor(host: ReturnsHost) {
     this.#host = host
@@ -35,35 +52,88 @@ export class Returns {
     this.#retryDelays = retryDelays
   }
 
-  /** Returns the message's requeue count. */
-  of(index: LogIndex): number {
+  has(index: number): boolean {
+    return this.#counts.get(index) !== undefined
+  }
+
+  /** Returns the message's requeues that count towards the delivery limit. */
+  of(index: number): number {
     return this.#counts.get(index) ?? 0
   }
 
-  /** Restores a count from before a restart or from an earlier leader. */
-  recall(index: LogIndex, returns: number): void {
+  releasesOf(index: number): number {
+    return Math.floor((this.#details.get(index) ?? 0) / OUTCOMES_RADIX)
+  }
+
+  outcomesOf(index: number): number {
+    return (this.#details.get(index) ?? 0) % OUTCOMES_RADIX
+  }
+
+  /** Returns the failed attempts of a message that `redeliver` was called for. */
+  failuresOf(index: number): number {
+    return this.of(index) + (this.outcomesOf(index) === Outcomes.unknown ? 1 : 0)
+  }
+
+  /** Restores the counts from before a restart or from an earlier leader. */
+  recall(index: number, returns: number, releases = 0, outcomes: number = impliedOutcomes(returns)): void {
+    const details = releases * OUTCOMES_RADIX + outcomes
     this.#counts.set(index, returns)
+    if (details > 0) this.#details.set(index, details)
+    else this.#details.delete(index)
+  }
+
+  /** Records the delivery of a message that is marked as redelivered (RETURNS-2). */
+  redeliver(index: number): void {
+    if (!this.#isCounted(index) || this.failuresOf(index) > 0) return
+    const isKnown = this.has(index) && this.outcomesOf(index) === Outcomes.known
+    this.recall(index, 0, this.releasesOf(index), isKnown ? Outcomes.pending : Outcomes.unknown)
+    this.#host.returned(index as LogIndex, 0)
   }
 
   /** Counts a requeue. Returns the retry delay in milliseconds (0 for none), or `TOO_OFTEN`. */
-  add(index: number, isFailed: boolean): number {
-    if (this.max === undefined) return 0
-    const returns = (this.#counts.get(index) ?? 0) + 1
-    const isTooOften = returns > this.max
+  add(index: number, outcome: 'requeue' | 'release' | 'unprocessed'): number {
+    const isRelease = outcome === 'unprocessed'
+    if (this.max === undefined && !isRelease && !this.#isCounted(index)) return 0
+    const returns = this.of(index) + (isRelease ? 0 : 1)
+    const releases = this.releasesOf(index) + (isRelease ? 1 : 0)
+    const isTooOften = !isRelease && returns > (this.max ?? returns)
     const delayMs =
-      isTooOften || this.#retryDelays === undefined ? 0 : retryDelayMs(this.#retryDelays, returns, isFailed)
-    this.#counts.set(index, returns)
-    this.#host.returned(index as LogIndex, returns, delayMs)
+      isTooOften || this.#retryDelays === undefined
+        ? 0
+        : retryDelayMs(this.#retryDelays, isRelease ? returns + releases : returns, outcome === 'requeue')
+    this.#settled(index, returns, releases, delayMs)
     return isTooOften ? TOO_OFTEN : delayMs
+  }
+
+  /** Records that a delivery was taken back before it reached its consumer. */
+  undelivered(index: number): void {
+    if (this.#isCounted(index)) this.#settled(index, this.of(index), this.releasesOf(index), 0)
   }
 
   /** Records that the retry delay was ended early, so that the next leader does not restart it. */
   delayEndedEarly(index: number): void {
-    this.#host.returned(index as LogIndex, this.#counts.get(index) ?? 0, 0)
+    this.#host.returned(index as LogIndex, 0)
   }
 
-  /** Hot path. Clears the count of a message that has ended. */
+  /** Hot path. Clears the counts of a message that has ended. */
   forget(index: number): void {
-    if (this.#counts.size > 0 && this.#counts.delete(index)) this.#host.returned(index as LogIndex, 0, 0)
+    if (this.#counts.size === 0 || !this.#counts.delete(index)) return
+    this.#details.delete(index)
+    this.#host.returned(index as LogIndex, 0)
   }
+
+  #isCounted(index: number): boolean {
+    return this.countsFailures || this.has(index)
+  }
+
+  #settled(index: number, returns: number, releases: number, delayMs: number): void {
+    const outcomes = this.outcomesOf(index)
+    this.recall(index, returns, releases, outcomes === Outcomes.pending ? Outcomes.known : outcomes)
+    this.#host.returned(index as LogIndex, delayMs)
+  }
+}
+
+/** The outcomes of a message of which only the requeue count is stored. A count of 0 marks a possible delivery. */
+export function impliedOutcomes(returns: number): number {
+  return returns === 0 ? Outcomes.unknown : Outcomes.known
 }

@@ -11,9 +11,17 @@ import { LinkCredit } from './link-credit.ts'
 export interface DeliverySink {
   /**
    * Hot path. The content is valid only during the call (but see `STABLE_CONTENT_BYTES_MIN`). It may end
-   * with an extension. `ttlLeftMs` is what remains of its `expiration`, or `NO_TTL`.
+   * with an extension. `ttlLeftMs` is what remains of its `expiration`, or `NO_TTL`. `failures` is as in `ConsumerSink`.
    */
-  deliver(tag: number, redelivered: boolean, source: Buffer, start: number, end: number, ttlLeftMs: number): void
+  deliver(
+    tag: number,
+    redelivered: boolean,
+    source: Buffer,
+    start: number,
+    end: number,
+    ttlLeftMs: number,
+    failures?: number,
+  ): void
   /** Like `deliver`, for a large content whose address and header frame are replaced by `front`. */
   deliverWithFront?(tag: number, redelivered: boolean, front: Buffer, source: Buffer, start: number, end: number): void
   /**
@@ -108,6 +116,7 @@ export class Consumer implements ConsumerSink, EntrySink {
     _isAsStored?: boolean,
     ttlLeftMs: number = NO_TTL,
     front?: Buffer,
+    failures?: number,
   ): void {
     if (this.#isStopped) {
       // The message was in flight when the client cancelled.
@@ -117,7 +126,7 @@ export class Consumer implements ConsumerSink, EntrySink {
     const tag = this.#deliveries.nextTag(this.options.noAck ? undefined : this.source, index)
     if (redelivered) this.#deliveries.redelivered += 1
     this.credit?.use()
-    if (front === undefined) this.sink.deliver(tag, redelivered, source, contentStart, contentEnd, ttlLeftMs)
+    if (front === undefined) this.sink.deliver(tag, redelivered, source, contentStart, contentEnd, ttlLeftMs, failures)
     else this.sink.deliverWithFront?.(tag, redelivered, front, source, contentStart, contentEnd)
     if (!this.options.noAck) this.#deliveries.rememberId(tag, this.source.queue, source, contentStart)
     this.delivered += 1

@@ -216,7 +216,7 @@ export class Deliveries {
   /** Tag 0 with `isMultiple` settles all outstanding deliveries. */
   settle(tag: number, isMultiple: boolean, outcome: SettleOutcome): void {
     const unacked = this.#unacked
-    if (outcome === 'requeue' || outcome === 'release') {
+    if (outcome === 'requeue' || outcome === 'release' || outcome === 'unprocessed') {
       this.#requeue(tag, isMultiple, outcome)
       return
     }

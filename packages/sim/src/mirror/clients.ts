@@ -18,6 +18,7 @@ import type { Ledger } from './checks/ledger.ts'
 import { bodyOf, copyOf, isDeadLetter } from './checks/message-copy.ts'
 import type { MirrorChecker } from './checks/mirror-checker.ts'
 import type { Entry } from './checks/queue-ledger.ts'
+import { settleChecked } from './checks/release-check.ts'
 import type { RetryDelayCheck } from './checks/retry-delay-check.ts'
 
 const HOLD_MS_MAX = 120
@@ -325,7 +326,8 @@ class Subscription implements ConsumerSink {
     const { world, retryDelays } = dependencies
     this.#consumer.unacked -= 1
     const choice = world.random.below(10)
-    const back = choice === 8 && !isGone ? 'release' : 'requeue'
+    const release = index % 2 === 0 ? 'release' : 'unprocessed'
+    const back = choice === 8 && !isGone ? release : 'requeue'
     const outcome = choice < 7 && !isGone ? 'ack' : choice < 8 && !isGone ? 'discard' : back
     world.note('settle', name, entry.copy, index, outcome)
     if (outcome === 'ack') entry.isAcknowledged = true
@@ -337,7 +339,7 @@ class Subscription implements ConsumerSink {
     if (!isMoved || outcome !== back) {
       retryDelays.settling(handle, index, outcome, node.process.nowMs())
       dependencies.groups.settling(handle, index)
-      handle.settle(index, outcome)
+      settleChecked(world, handle, index, outcome)
     }
     subscription?.creditAvailable()
   }

@@ -63,6 +63,7 @@ export class ConsumerRegistry {
     const { sink, exclusive, priority } = options
     const added = this.#machine.addConsumer({ sink, noAck, exclusive, priority, options })
     if (!added.ok) return fail({ kind: added.error })
+    this.#machine.returns.countsFailures ||= options.usesCredit === true
     this.resumeHolders()
     return ok(this.#handleOf(added.value))
   }
@@ -100,7 +101,9 @@ export class ConsumerRegistry {
     this.#claimed?.delete(index)
     if (outcome === 'ack') return this.#machine.settle(index, outcome, 0)
     this.#host.traces?.settled(index, outcome)
-    return this.#machine.settle(index, outcome, this.#dependencies.clock.nowMs())
+    if (!this.#machine.settle(index, outcome, this.#dependencies.clock.nowMs())) return false
+    if (outcome === 'return' && this.#machine.stored.has(index)) this.#machine.returns.undelivered(index)
+    return true
   }
 
   /** As `QueueOperations.takeBack`. */

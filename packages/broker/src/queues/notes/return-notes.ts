@@ -1,6 +1,6 @@
 /** The notes that record how often a message has been requeued, and when its retry delay ends. */
 import type { LogIndex } from '@warren/kernel'
-import type { QueueMachine } from '@warren/queue'
+import { impliedOutcomes, type QueueMachine } from '@warren/queue'
 import type { LocalRequest } from '../../queue-operations.ts'
 import type { TurnTime } from '../../turn.ts'
 import type { Note, QueueNotes } from './queue-notes.ts'
@@ -12,17 +12,28 @@ export function returnsNote(index: LogIndex): string {
   return RETURNS_NOTE + index
 }
 
-/** The note's text: the count and, during a retry delay, its end (ms since 1970) and the message's group (0 for none). */
-export function returnsText(returns: number, untilMs: number, group: number): string {
-  return untilMs === 0 ? String(returns) : `${returns} ${Math.ceil(untilMs)} ${group}`
+/**
+ * The note's text: the count; during a retry delay, its end (ms since 1970) and the message's group (0 for none); and
+ * the releases and `Outcomes`, which older versions ignore. Trailing fields are omitted if they have their defaults.
+ */
+export function returnsText(
+  returns: number,
+  untilMs: number,
+  group: number,
+  releases = 0,
+  outcomes: number = impliedOutcomes(returns),
+): string {
+  const delayed = `${returns} ${Math.ceil(untilMs)} ${group}`
+  if (releases > 0 || outcomes !== impliedOutcomes(returns)) return `${delayed} ${releases} ${outcomes}`
+  return untilMs === 0 ? String(returns) : delayed
 }
 
 /** The leader's note for a mirror whose clock is `aheadMs` ahead: a retry delay ends at the same moment on both. */
 export function inMirrorTime(note: Note, aheadMs: number): Note {
   const [key, text] = note
   if (aheadMs === 0 || !key.startsWith(RETURNS_NOTE)) return note
-  const [returns = 0, untilMs = 0, group = 0] = text.split(' ').map(Number)
-  return untilMs === 0 ? note : [key, returnsText(returns, untilMs + aheadMs, group)]
+  const [returns = 0, untilMs = 0, group = 0, releases, outcomes] = text.split(' ').map(Number)
+  return untilMs === 0 ? note : [key, returnsText(returns, untilMs + aheadMs, group, releases, outcomes)]
 }
 
 /** The messages that were requeued, or that an earlier leader may have delivered. */
@@ -42,8 +53,8 @@ export function recallReturns(machine: QueueMachine<LocalRequest>, notes: QueueN
       notes.set(key, '')
       continue
     }
-    const [returns = 0, untilMs = 0, group = 0] = text.split(' ').map(Number)
-    machine.returns.recall(index, returns)
+    const [returns = 0, untilMs = 0, group = 0, releases, outcomes] = text.split(' ').map(Number)
+    machine.returns.recall(index, returns, releases, outcomes)
     // The message was waiting to be dead-lettered. Without a target it stays, because a policy may only just have
     // lowered the limit.
     if (returns > (machine.returns.max ?? returns) && machine.endings.isDeadLettering && machine.pull(index)) {

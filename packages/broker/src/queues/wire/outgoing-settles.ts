@@ -12,10 +12,11 @@ import {
   RANGE_BYTES,
   RANGES_HEADER_BYTES,
   RANGES_PER_RECORD_MAX,
+  REQUEUE_VARIANTS,
   UID_BYTES,
 } from './peer-codec.ts'
 
-const OUTCOMES: readonly MachineOutcome[] = ['ack', 'discard', 'requeue', 'return', 'release']
+const OUTCOMES: readonly MachineOutcome[] = ['ack', 'discard', 'requeue', 'return', 'release', 'unprocessed']
 
 export class OutgoingSettles {
   readonly uid: QueueUid
@@ -27,6 +28,7 @@ export class OutgoingSettles {
     requeue: new SettleRanges(),
     return: new SettleRanges(),
     release: new SettleRanges(),
+    unprocessed: new SettleRanges(),
   }
 
   constructor(uid: QueueUid) {
@@ -49,13 +51,13 @@ export class OutgoingSettles {
     for (let from = 0; from < ranges.size; from += RANGES_PER_RECORD_MAX) {
       const to = Math.min(from + RANGES_PER_RECORD_MAX, ranges.size)
       const rangesEnd = UID_BYTES + 1 + RANGES_HEADER_BYTES + (to - from) * RANGE_BYTES
-      const isRelease = outcome === 'release'
-      writer.begin(KIND_SETTLE, isRelease ? rangesEnd + 1 : rangesEnd)
+      const variant = REQUEUE_VARIANTS.indexOf(outcome)
+      writer.begin(KIND_SETTLE, variant > 0 ? rangesEnd + 1 : rangesEnd)
       const at = writer.offset
       writeU64(writer.buffer, at, this.uid)
       writer.buffer[at + UID_BYTES] = outcomeCode(outcome)
       writeRanges(ranges, from, to, writer.buffer, at + UID_BYTES + 1)
-      if (isRelease) writer.buffer[at + rangesEnd] = 1
+      if (variant > 0) writer.buffer[at + rangesEnd] = variant
       writer.end()
     }
     ranges.clear()

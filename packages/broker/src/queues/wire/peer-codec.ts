@@ -6,10 +6,11 @@
  *
  * To the leader of a queue, where request = u32 id | u64 uid:
  *   publish     u64 sequence, 0 for no answer | u16 count | count x u64 uid | head and content (message-head.ts)
- *   settle      u64 uid | u8 outcome | u32 count | count x (u64 first, u32 length) | u8 1 if a requeue is a release
+ *   settle      u64 uid | u8 outcome | u32 count | count x (u64 first, u32 length) | after a requeue, optionally
+ *               u8 1 for a release, 2 for an unprocessed message. Older nodes read both as a release.
  *   credit      u32 consumer | u32 messages | u32 bytes that the sink has taken
- *   consume     request | u32 consumer | u8 flags (bit 0 no_ack, bit 1 exclusive, bit 2 reads TTLs, bit 3 link credit)
- *               | i32 priority | u32 prefetch | names | arguments
+ *   consume     request | u32 consumer | u8 flags (bit 0 no_ack, bit 1 exclusive, bit 2 reads TTLs, bit 3 link credit,
+ *               bit 4 reads failures) | i32 priority | u32 prefetch | names | arguments
  *   withdraw    request | u32 consumer | u32 link credit to take back | u8 1: reply after the possible deliveries
  *   cancel      request | u32 consumer | optional u8 1: its successor waits for a second cancel. Older nodes ignore it.
  *   annotate    request | u64 index | u32 bytes | an AMQP 1.0 map. It precedes the message's settlement.
@@ -20,8 +21,9 @@
  * From the leader:
  *   settled     u8 failed | u32 count | count x (u64 first, u32 length) of publish sequences
  *   flow        u8 stopped: the log or a mirror is behind, so publishers must wait
- *   deliver     u32 consumer | u64 index | u8 flags (bit 0 redelivered, bit 1 use the receiver's replica, bit 2 TTL)
- *               | with bit 2 u64 remaining TTL | content, or with bit 1 its u32 length
+ *   deliver     u32 consumer | u64 index | u8 flags (bit 0 redelivered, bit 1 use the receiver's replica, bit 2 TTL,
+ *               bit 3 failures) | with bit 2 u64 remaining TTL | with bit 3 u32 failed attempts | content, or
+ *               with bit 1 its u32 length
  *   claims      request | u32 epoch. Older nodes reply that the leader is down. The reply has u32 count
  *               | count x (connection | channel | consumer tag | u32 n | n x u64 index).
  *   cancelled   u32 consumer | u8 1 if the queue has a new leader, 0 if it was deleted
@@ -81,7 +83,9 @@ export const DELIVER_HEADER_BYTES = 13
 export const DELIVER_REDELIVERED = 1
 export const DELIVER_FROM_REPLICA = 2
 export const DELIVER_HAS_TTL = 4
-export const DELIVER_TTL_BYTES = 8
+const DELIVER_TTL_BYTES = 8
+export const DELIVER_HAS_FAILURES = 8
+export const DELIVER_FAILURES_BYTES = 4
 export const RANGES_HEADER_BYTES = 4
 export const RANGE_BYTES = 12
 export const GOT_REPLY_HEADER_BYTES = 26
@@ -97,16 +101,25 @@ export function isForLeader(kind: number): boolean {
   return kind === KIND_PUBLISH || kind === KIND_SETTLE || kind === KIND_CREDIT || kind >= KIND_CONSUME
 }
 
-/** Indexed by outcome code. A release is sent as a requeue with a trailing flag. */
+/** Indexed by outcome code. A variant of a requeue is sent as a requeue with a trailing byte. */
 const OUTCOMES: readonly MachineOutcome[] = ['ack', 'discard', 'requeue', 'return']
 
+/** Indexed by that byte, which is omitted if it is 0. */
+export const REQUEUE_VARIANTS: readonly MachineOutcome[] = ['requeue', 'release', 'unprocessed']
+
 export function outcomeCode(outcome: MachineOutcome): number {
-  return OUTCOMES.indexOf(outcome === 'release' ? 'requeue' : outcome)
+  return OUTCOMES.indexOf(REQUEUE_VARIANTS.includes(outcome) ? 'requeue' : outcome)
 }
 
 /** Undefined for an unknown code. */
 export function outcomeOf(code: number): MachineOutcome | undefined {
   return OUTCOMES[code]
+}
+
+/** Hot. The size of the fields before a deliver record's content. */
+export function deliverHeaderBytes(flags: number): number {
+  const ttlBytes = (flags & DELIVER_HAS_TTL) === 0 ? 0 : DELIVER_TTL_BYTES
+  return DELIVER_HEADER_BYTES + ttlBytes + ((flags & DELIVER_HAS_FAILURES) === 0 ? 0 : DELIVER_FAILURES_BYTES)
 }
 
 export const STATUS_OK = 0
@@ -171,6 +184,8 @@ export interface ConsumeRecord {
   readonly usesCredit?: boolean
   /** Older nodes cannot read a deliver record with a TTL. */
   readonly readsTtl?: boolean
+  /** The consumer's node reads `DELIVER_HAS_FAILURES`. */
+  readonly readsFailures?: boolean
   readonly consumerTag: string
   readonly connectionId: string
   readonly channelName: string
@@ -182,6 +197,7 @@ const CONSUME_NO_ACK = 1
 const CONSUME_EXCLUSIVE = 2
 const CONSUME_READS_TTL = 4
 const CONSUME_USES_CREDIT = 8
+const CONSUME_READS_FAILURES = 16
 
 export function writeConsume(record: ConsumeRecord, writer: ByteWriter): void {
   writer.u32(record.consumerId)
@@ -196,7 +212,10 @@ export function readConsume(reader: ByteReader): ConsumeRecord {
 type ConsumerFields = Omit<ConsumeRecord, 'consumerId'>
 
 function writeConsumerFields(record: ConsumerFields, writer: ByteWriter): void {
-  const added = (record.readsTtl ? CONSUME_READS_TTL : 0) | (record.usesCredit ? CONSUME_USES_CREDIT : 0)
+  const added =
+    (record.readsTtl ? CONSUME_READS_TTL : 0) |
+    (record.usesCredit ? CONSUME_USES_CREDIT : 0) |
+    (record.readsFailures ? CONSUME_READS_FAILURES : 0)
   writer.u8((record.noAck ? CONSUME_NO_ACK : 0) | (record.exclusive ? CONSUME_EXCLUSIVE : 0) | added)
   writer.u32(record.priority >>> 0)
   writer.u32(record.prefetch)
@@ -214,6 +233,7 @@ function readConsumerFields(reader: ByteReader): ConsumerFields {
     exclusive: (flags & CONSUME_EXCLUSIVE) !== 0,
     ...((flags & CONSUME_READS_TTL) !== 0 && { readsTtl: true }),
     ...((flags & CONSUME_USES_CREDIT) !== 0 && { usesCredit: true }),
+    ...((flags & CONSUME_READS_FAILURES) !== 0 && { readsFailures: true }),
     priority: reader.i32(),
     prefetch: reader.u32(),
     consumerTag: reader.longstr(),

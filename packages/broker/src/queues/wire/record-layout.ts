@@ -34,7 +34,7 @@ export function isWellFormed(kind: number, buffer: Buffer, start: number, end: n
       return isMessage(buffer, start + peer.PUBLISH_HEADER_BYTES + readU16(buffer, start + 8) * peer.UID_BYTES, end)
     case peer.KIND_DELIVER: {
       const flags = start + peer.DELIVER_HEADER_BYTES - 1
-      const content = flags + 1 + (hasFlag(buffer, flags, peer.DELIVER_HAS_TTL) ? peer.DELIVER_TTL_BYTES : 0)
+      const content = start + peer.deliverHeaderBytes(buffer[flags] ?? 0)
       return hasFlag(buffer, flags, peer.DELIVER_FROM_REPLICA) ? content + 4 <= end : isContent(buffer, content, end)
     }
     case mirror.KIND_MIRROR_MESSAGE: {

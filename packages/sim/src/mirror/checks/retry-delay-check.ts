@@ -24,11 +24,12 @@ export class RetryDelayCheck {
   settling(queue: QueueHandle, index: LogIndex, outcome: SettleOutcome, nowMs: number): void {
     const { settings } = queue.record
     const { retry } = settings
-    if (queue.kind !== 'local' || retry === undefined || (outcome !== 'requeue' && outcome !== 'release')) return
+    if (queue.kind !== 'local' || retry === undefined || !['requeue', 'release', 'unprocessed'].includes(outcome))
+      return
     if (retry.type !== 'all' && (retry.type === 'failed') !== (outcome === 'requeue')) return
     const { machine } = queue
     if (machine.stored.peek(index)?.state !== 'unacked') return
-    const before = machine.returns.of(index)
+    const before = machine.returns.of(index) + (outcome === 'unprocessed' ? machine.returns.releasesOf(index) : 0)
     const { firstMs, longestMs, multiplier } = retry
     let pauseMs = firstMs
     for (let left = before; left > 0; left -= 1)

@@ -84,12 +84,13 @@ export class MachineHost implements QueueHost<LocalRequest> {
     const { located } = this.#dependencies.messageLog
     const { buffer, contentStart, contentEnd, front } = content
     const ttlLeftMs = this.waits.ttlLeftMs(located)
-    sink.deliver(index, redelivered, buffer, contentStart, contentEnd, content === located, ttlLeftMs, front)
+    const failures = redelivered ? this.machine.returns.failuresOf(index) : undefined
+    sink.deliver(index, redelivered, buffer, contentStart, contentEnd, content === located, ttlLeftMs, front, failures)
   }
 
   /**
    * Hot. The content as a client receives it, valid until the next call. It has the header `x-delivery-count` if the
-   * queue has counted a requeue, or if `alwaysCounts` is set.
+   * queue has counted a requeue, or if `alwaysCounts` is set. As in RabbitMQ 4.2, the header includes releases.
    */
   locate(
     index: LogIndex,
@@ -101,10 +102,12 @@ export class MachineHost implements QueueHost<LocalRequest> {
     const { messageLog } = this.#dependencies
     messageLog.locate(position)
     const { located } = messageLog
-    if (!redelivered) this.waits.ended(located)
-    const returns = redelivered ? this.machine.returns.of(index) : 0
+    const { returns } = this.machine
+    if (redelivered) returns.redeliver(index)
+    else this.waits.ended(located)
+    const count = redelivered && returns.max !== undefined ? returns.of(index) + returns.releasesOf(index) : 0
     const content = redelivered ? this.annotated(index, located) : located
-    return returns === 0 && !alwaysCounts ? content : withDeliveryCount(content, returns, acceptsFront)
+    return count === 0 && !alwaysCounts ? content : withDeliveryCount(content, count, acceptsFront)
   }
 
   /** The content with the annotations that consumers have added, or `stored` itself. */
@@ -130,11 +133,15 @@ export class MachineHost implements QueueHost<LocalRequest> {
     if (this.end !== 'demoted') messageLog.release(position)
   }
 
-  returned(index: LogIndex, returns: number, delayMs: number): void {
+  returned(index: LogIndex, delayMs: number): void {
     if (this.end !== undefined) return
     const untilMs = delayMs === 0 ? 0 : this.#dependencies.clock.wallMs() + delayMs
     const group = this.machine.groups?.keyOf(index) ?? 0
-    this.#queue.note(returnsNote(index), returns === 0 ? '' : returnsText(returns, untilMs, group))
+    const { returns } = this.machine
+    const text = returns.has(index)
+      ? returnsText(returns.of(index), untilMs, group, returns.releasesOf(index), returns.outcomesOf(index))
+      : ''
+    this.#queue.note(returnsNote(index), text)
   }
 
   /** As `QueueMachine.takeReady`. A running backup must retain each message first, which takes O(n) in one turn. */

@@ -216,7 +216,10 @@ export class PeerClient implements ConsumerPeer {
       },
     )
     const body = this.#begin(request, uid, REQUEST_TIMEOUT_MS)
-    writeConsume({ ...options, consumerId: consumer.id, readsTtl: true }, body)
+    writeConsume(
+      { ...options, consumerId: consumer.id, readsTtl: true, readsFailures: options.usesCredit === true },
+      body,
+    )
     this.#send(KIND_CONSUME)
   }
 

@@ -20,11 +20,13 @@ import type {
 } from '../../../queue-operations.ts'
 import type { OutgoingSettles } from '../../wire/outgoing-settles.ts'
 import {
+  DELIVER_FAILURES_BYTES,
   DELIVER_FROM_REPLICA,
+  DELIVER_HAS_FAILURES,
   DELIVER_HAS_TTL,
   DELIVER_HEADER_BYTES,
   DELIVER_REDELIVERED,
-  DELIVER_TTL_BYTES,
+  deliverHeaderBytes,
 } from '../../wire/peer-codec.ts'
 
 /** The most messages in transit to a consumer without a prefetch limit. */
@@ -69,6 +71,7 @@ export type ConsumeDone = (result: Result<ConsumerHandle, QueueError>) => void
 interface StashedMessage {
   readonly index: LogIndex
   readonly redelivered: boolean
+  readonly failures: number | undefined
   /** The content, or only its size if the message is paged out in this node's replica. A large one is pinned there. */
   readonly content: Buffer | number
   /** By this node's monotonic clock; `NO_TTL` if the message has no TTL of its own. */
@@ -130,9 +133,11 @@ export class RemoteConsumer implements ConsumerHandle {
     const isRedelivered = (flags & DELIVER_REDELIVERED) !== 0
     const hasTtl = (flags & DELIVER_HAS_TTL) !== 0
     const ttlLeftMs = hasTtl ? readU64(record, start + DELIVER_HEADER_BYTES) : NO_TTL
-    const contentStart = start + DELIVER_HEADER_BYTES + (hasTtl ? DELIVER_TTL_BYTES : 0)
+    const contentStart = start + deliverHeaderBytes(flags)
+    const hasFailures = (flags & DELIVER_HAS_FAILURES) !== 0
+    const failures = hasFailures ? readU32(record, contentStart - DELIVER_FAILURES_BYTES) : undefined
     if ((flags & DELIVER_FROM_REPLICA) === 0) {
-      this.deliver(index, isRedelivered, record, contentStart, end, isOwned, ttlLeftMs)
+      this.deliver(index, isRedelivered, record, contentStart, end, isOwned, ttlLeftMs, failures)
       return
     }
     if (this.#isGone) {
@@ -142,13 +147,17 @@ export class RemoteConsumer implements ConsumerHandle {
     const { replicas } = this.#client
     const bytes = readU32(record, contentStart)
     if (replicas.fetchIfPagedOut(this.settles.uid, index, this.#arrived)) {
-      this.#stash.push({ index, redelivered: isRedelivered, content: bytes, expiresAtMs: this.#expiry(ttlLeftMs) })
+      const expiresAtMs = this.#expiry(ttlLeftMs)
+      this.#stash.push({ index, redelivered: isRedelivered, failures, content: bytes, expiresAtMs })
       if (this.#isLeaving) this.leave() // As in `deliver`.
       return
     }
     const located = replicas.locate(this.settles.uid, index)
     if (located === undefined) this.#giveBack(index, bytes)
-    else this.deliver(index, isRedelivered, located.buffer, located.contentStart, located.contentEnd, false, ttlLeftMs)
+    else {
+      const { buffer, contentStart: from, contentEnd: to } = located
+      this.deliver(index, isRedelivered, buffer, from, to, false, ttlLeftMs, failures)
+    }
   }
 
   /** Hot. Passes a delivery to the sink, stashes it, or returns it. */
@@ -160,13 +169,14 @@ export class RemoteConsumer implements ConsumerHandle {
     end: number,
     isOwned: boolean,
     ttlLeftMs: number = NO_TTL,
+    failures?: number,
   ): void {
     if (this.#isGone) {
       this.#client.settle(this.settles, index, 'return')
       return
     }
     if (this.#stash.length === 0 && this.#sink.hasCredit()) {
-      this.#hand(index, redelivered, source, start, end, ttlLeftMs)
+      this.#hand(index, redelivered, source, start, end, ttlLeftMs, failures)
       return
     }
     if (this.#isLeaving) {
@@ -178,6 +188,7 @@ export class RemoteConsumer implements ConsumerHandle {
     this.#stash.push({
       index,
       redelivered,
+      failures,
       content: isOwned || this.#client.replicas.messageLog.buffers.pin(view) ? view : Buffer.from(view),
       expiresAtMs: this.#expiry(ttlLeftMs),
     })
@@ -218,15 +229,16 @@ export class RemoteConsumer implements ConsumerHandle {
   /** Passes stashed messages to the sink while it has credit. The sink may cancel the consumer meanwhile. */
   takeStash(): void {
     while (this.#stashHead < this.#stash.length && this.#sink.hasCredit()) {
-      const { index, redelivered, content, expiresAtMs } = this.#stash[this.#stashHead] as StashedMessage // Checked above.
+      const stashed = this.#stash[this.#stashHead] as StashedMessage // Checked above.
+      const { index, redelivered, failures, content, expiresAtMs } = stashed
       const isStored = typeof content === 'number'
       if (isStored && this.#client.replicas.fetchIfPagedOut(this.settles.uid, index, this.#arrived)) break
       this.#stashHead += 1
       const ttlLeftMs =
         expiresAtMs === NO_TTL ? NO_TTL : Math.max(0, Math.ceil(expiresAtMs - this.#client.clock.nowMs()))
-      if (isStored) this.#handStored(index, redelivered, content, ttlLeftMs)
+      if (isStored) this.#handStored(stashed, content, ttlLeftMs)
       else {
-        this.#hand(index, redelivered, content, 0, content.length, ttlLeftMs)
+        this.#hand(index, redelivered, content, 0, content.length, ttlLeftMs, failures)
         this.#client.replicas.messageLog.buffers.unpin(content)
       }
     }
@@ -304,10 +316,10 @@ export class RemoteConsumer implements ConsumerHandle {
     this.#client.sendCredit(this.id, excess.length, bytes)
   }
 
-  #handStored(index: LogIndex, redelivered: boolean, bytes: number, ttlLeftMs: number): void {
+  #handStored({ index, redelivered, failures }: StashedMessage, bytes: number, ttlLeftMs: number): void {
     const located = this.#client.replicas.locate(this.settles.uid, index)
     if (located === undefined) this.#giveBack(index, bytes)
-    else this.#hand(index, redelivered, located.buffer, located.contentStart, located.contentEnd, ttlLeftMs)
+    else this.#hand(index, redelivered, located.buffer, located.contentStart, located.contentEnd, ttlLeftMs, failures)
   }
 
   /** Returns a message, and its credit, that the leader wrongly expected in this node's replica. */
@@ -316,9 +328,17 @@ export class RemoteConsumer implements ConsumerHandle {
     this.#client.sendCredit(this.id, this.#isCreditedWhenTaken || this.#usesCredit ? 1 : 0, bytes)
   }
 
-  #hand(index: LogIndex, redelivered: boolean, source: Buffer, start: number, end: number, ttlLeftMs: number): void {
+  #hand(
+    index: LogIndex,
+    redelivered: boolean,
+    source: Buffer,
+    start: number,
+    end: number,
+    ttlLeftMs: number,
+    failures: number | undefined,
+  ): void {
     if (this.#usesCredit) this.#credit -= 1
-    this.#sink.deliver(index, redelivered, source, start, end, false, ttlLeftMs)
+    this.#sink.deliver(index, redelivered, source, start, end, false, ttlLeftMs, undefined, failures)
     if (this.#noAck) this.#client.settle(this.settles, index, 'ack')
     if (this.#isCreditedWhenTaken) this.#takenMessages += 1
     this.#takenBytes += end - start

@@ -9,11 +9,13 @@ import type { CancelReason, ConsumerSink } from '../../../queue-operations.ts'
 import type { LocalConsumer } from '../../local/consumer-registry.ts'
 import {
   type ConsumeRecord,
+  DELIVER_FAILURES_BYTES,
   DELIVER_FROM_REPLICA,
+  DELIVER_HAS_FAILURES,
   DELIVER_HAS_TTL,
   DELIVER_HEADER_BYTES,
   DELIVER_REDELIVERED,
-  DELIVER_TTL_BYTES,
+  deliverHeaderBytes,
   KIND_DELIVER,
 } from '../../wire/peer-codec.ts'
 import type { PeerLane } from '../../wire/peer-lane.ts'
@@ -55,6 +57,7 @@ export class PeerConsumer implements ConsumerSink {
   readonly #mark: () => void
   readonly #onCancelled: (consumer: PeerConsumer, reason: CancelReason) => void
   readonly #readsTtl: boolean
+  readonly #readsFailures: boolean
   /** Negative if link credit was withdrawn after it had been used. */
   #messages: number
   /** A drain that waits for byte credit or for the lane. */
@@ -72,6 +75,7 @@ export class PeerConsumer implements ConsumerSink {
     this.isCreditedWhenSettled = !record.usesCredit && !isCreditedWhenTaken(record.noAck, record.prefetch)
     this.#messages = record.usesCredit ? 0 : record.prefetch || WINDOW_MESSAGES
     this.#readsTtl = record.readsTtl === true
+    this.#readsFailures = record.readsFailures === true
     this.#lane = options.lane
     this.#excess = options.excess
     this.#mark = options.mark
@@ -103,6 +107,7 @@ export class PeerConsumer implements ConsumerSink {
     isAsStored = false,
     ttlLeftMs: number = NO_TTL,
     front?: Buffer,
+    failures?: number,
   ): void {
     const restStart = front === undefined ? contentStart : contentFrontEnd(source, contentStart)
     const bytes = (front?.length ?? 0) + contentEnd - restStart
@@ -115,14 +120,20 @@ export class PeerConsumer implements ConsumerSink {
     this.#isFromReplica = isThere && bytes >= LARGE_BYTES_MIN
     const writer = this.#lane.writer
     const hasTtl = ttlLeftMs !== NO_TTL && this.#readsTtl
-    const headerBytes = hasTtl ? DELIVER_HEADER_BYTES + DELIVER_TTL_BYTES : DELIVER_HEADER_BYTES
+    const hasFailures = failures !== undefined && this.#readsFailures
+    const flags =
+      (redelivered ? DELIVER_REDELIVERED : 0) |
+      (isThere ? DELIVER_FROM_REPLICA : 0) |
+      (hasTtl ? DELIVER_HAS_TTL : 0) |
+      (hasFailures ? DELIVER_HAS_FAILURES : 0)
+    const headerBytes = deliverHeaderBytes(flags)
     writer.begin(KIND_DELIVER, headerBytes + (isThere ? 4 : bytes), isThere ? 0 : contentEnd - restStart)
     const at = writer.offset
     writeU32(writer.buffer, at, this.id)
     writeU64(writer.buffer, at + 4, index)
-    writer.buffer[at + 12] =
-      (redelivered ? DELIVER_REDELIVERED : 0) | (isThere ? DELIVER_FROM_REPLICA : 0) | (hasTtl ? DELIVER_HAS_TTL : 0)
+    writer.buffer[at + 12] = flags
     if (hasTtl) writeU64(writer.buffer, at + DELIVER_HEADER_BYTES, ttlLeftMs)
+    if (hasFailures) writeU32(writer.buffer, at + headerBytes - DELIVER_FAILURES_BYTES, failures)
     if (isThere) {
       writeU32(writer.buffer, at + headerBytes, bytes)
       writer.end()

@@ -4,7 +4,7 @@ import { readU32, readU64 } from '@warren/codec'
 import { type LogIndex, PositionTable } from '@warren/kernel'
 import type { LocalQueue } from '../../local/local-queue.ts'
 import { RETURNED_MAX } from '../../local/pump/sliced-work.ts'
-import { outcomeOf, RANGE_BYTES, RANGES_HEADER_BYTES } from '../../wire/peer-codec.ts'
+import { outcomeOf, RANGE_BYTES, RANGES_HEADER_BYTES, REQUEUE_VARIANTS } from '../../wire/peer-codec.ts'
 
 export class UnackedMessages {
   readonly queue: LocalQueue
@@ -56,7 +56,7 @@ export function takeSettles(
   if (known === 'requeue') unacked.queue.deliverNow()
   const ranges = start + 1 + RANGES_HEADER_BYTES
   const rangesEnd = ranges + readU32(buffer, start + 1) * RANGE_BYTES
-  const outcome = rangesEnd < end ? 'release' : known
+  const outcome = rangesEnd < end ? (REQUEUE_VARIANTS[buffer[rangesEnd] as number] ?? 'release') : known
   // A consumer that has died may return a million messages. The queue requeues those in slices, one per turn.
   const count = outcome === 'requeue' ? Math.min(countIn(buffer, ranges, rangesEnd), unacked.count) : 0
   const returned = count > RETURNED_MAX ? new Float64Array(count) : undefined
