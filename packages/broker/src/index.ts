@@ -37,7 +37,6 @@ export { BatchedRequest } from './mqtt/batched-request.ts'
 export { EXPIRES_AT_HEADER, expiryOf } from './mqtt/retained-index.ts'
 export { type IndexRange, RetainedLeader, type RetainedList, type RetainedMatches } from './mqtt/retained-leader.ts'
 export { type SessionChange, type SessionNotes, type SessionState, serveSessionNotes } from './mqtt/session-notes.ts'
-export { TopicTree } from './mqtt/topic-tree.ts'
 export type { PublishingDependencies } from './publishing/internal-publisher.ts'
 export type {
   BrowsedPage,

@@ -26,6 +26,7 @@ export {
   SUPER_STREAM_ARGUMENT,
 } from './routing/matchers/super-stream-matcher.ts'
 export { hashText } from './routing/matchers/text-hash.ts'
+export { TopicTree } from './routing/mqtt/topic-tree.ts'
 export type { HeadersSource } from './routing/route-walk.ts'
 export type { RouteOutcome } from './routing/router.ts'
 export * from './schema/command.ts'

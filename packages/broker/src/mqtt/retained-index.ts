@@ -8,12 +8,11 @@
  */
 import { contentBodyBytes, fieldInteger, MqttContent, readContentHeaders, tableLookup } from '@warren/codec'
 import type { LogIndex, Timers } from '@warren/kernel'
-import { isBelowMinimum } from '@warren/model'
+import { isBelowMinimum, TopicTree } from '@warren/model'
 import { LRUCache } from 'lru-cache'
 import type { LocalQueue } from '../queues/local/local-queue.ts'
 import type { PeekedMessage } from '../queues/local/message-peek.ts'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
-import { TopicTree } from './topic-tree.ts'
 
 /** The wall time at which a retained message expires. The queue must not expire it itself, because of T1. */
 export const EXPIRES_AT_HEADER = 'x-mqtt-expires-at'

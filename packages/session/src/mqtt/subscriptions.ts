@@ -2,9 +2,15 @@
  * The subscriptions of one MQTT connection. Those of a persistent session are the bindings of its queue, and the others
  * are entries in the node's hub. A shared subscription also consumes the queue of its group.
  */
-import { TopicTree } from '@warren/broker'
 import type { QueueName } from '@warren/kernel'
-import { type BindingRecord, type Command, MQTT_RETAINED_QUEUE, NAME_BYTES_MAX, type QueueRecord } from '@warren/model'
+import {
+  type BindingRecord,
+  type Command,
+  MQTT_RETAINED_QUEUE,
+  NAME_BYTES_MAX,
+  type QueueRecord,
+  TopicTree,
+} from '@warren/model'
 import type { SessionError } from '../node/session-error.ts'
 import { whenAll } from '../node/when-all.ts'
 import type { ClientContext } from './client-context.ts'

@@ -4,9 +4,9 @@
  * filters. So the metadata changes only for the first client and for a new first level, and a message reaches the node
  * once, however many clients it has there.
  */
-import { type ConsumerSink, TopicTree } from '@warren/broker'
+import type { ConsumerSink } from '@warren/broker'
 import type { LogIndex, QueueName, RoutingKey } from '@warren/kernel'
-import { type Command, MQTT_QUEUE_PREFIX } from '@warren/model'
+import { type Command, MQTT_QUEUE_PREFIX, TopicTree } from '@warren/model'
 import type { BrokerContext } from '../../node/broker-context.ts'
 import type { SessionError } from '../../node/session-error.ts'
 import type { MqttEnd, MqttSubscription } from '../rules/contract.ts'
