@@ -2,10 +2,10 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { TopicTree } from './topic-tree.ts'
 
-const LEVELS = ['a', 'b', '', '$s', 'a.b', '*']
-const topic = fc.array(fc.constantFrom(...LEVELS), { minLength: 1, maxLength: 3 }).map((levels) => levels.join('/'))
+const LEVELS = ['a', 'a', 'a', 'ab', '', '$s', 'a.b', '*']
+const topic = fc.array(fc.constantFrom(...LEVELS), { minLength: 1, maxLength: 5 }).map((levels) => levels.join('/'))
 const filter = fc
-  .tuple(fc.array(fc.constantFrom(...LEVELS, '+', '+'), { maxLength: 3 }), fc.boolean())
+  .tuple(fc.array(fc.constantFrom(...LEVELS, '+', '+'), { maxLength: 5 }), fc.boolean())
   .map(([levels, isOpen]) => [...levels, ...(isOpen || levels.length === 0 ? ['#'] : [])].join('/'))
 
 function matches(filter: string, topic: string): boolean {
@@ -38,6 +38,26 @@ test('a filter finds exactly the stored topics that it matches', () => {
     fc.property(fc.array(topic, { maxLength: 30 }), fc.array(topic), filter, (added, deleted, wanted) => {
       const { tree, left } = treeOf(added, deleted)
       expect(tree.matchingFilter(wanted).sort()).toEqual(left.filter((each) => matches(wanted, each)))
+    }),
+  )
+})
+
+test('entries are found after any additions and deletions, also if one is the prefix of another', () => {
+  const path = fc.array(fc.constantFrom('a', 'ab', ''), { minLength: 1, maxLength: 4 }).map((each) => each.join('/'))
+  fc.assert(
+    fc.property(fc.array(fc.tuple(path, fc.boolean()), { size: 'max', maxLength: 30 }), (changes) => {
+      const [tree, model] = [new TopicTree<string>(), new Set<string>()]
+      for (const [each, isAdded] of changes) {
+        if (isAdded) tree.set(each, each)
+        else tree.delete(each)
+        model[isAdded ? 'add' : 'delete'](each)
+        expect(tree.values().sort()).toEqual([...model].sort())
+      }
+      for (const [each] of changes) {
+        expect(tree.get(each)).toBe(model.has(each) ? each : undefined)
+        expect(tree.matchingTopic(each)).toEqual(model.has(each) ? [each] : [])
+        expect(tree.matchingFilter(`${each}/#`).sort()).toEqual([...model].filter((one) => matches(`${each}/#`, one)).sort())
+      }
     }),
   )
 })
