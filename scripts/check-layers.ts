@@ -14,7 +14,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   raft: ['kernel'],
   queue: ['kernel'],
   storage: ['kernel', 'codec'],
-  model: ['kernel', 'codec'],
+  model: ['kernel', 'codec', 'amqp10-codec'],
   cluster: ['kernel', 'raft', 'model', 'storage'],
   broker: ['kernel', 'codec', 'amqp10-codec', 'model', 'queue', 'storage', 'cluster'],
   backup: ['kernel', 'codec', 'model', 'cluster', 'broker'],

@@ -290,6 +290,7 @@ function detailText(detail: Exclude<ArgumentDetail, { kind: 'segmentTooLarge' | 
     case 'invalidStrategy':
       return 'invalid_dlx_strategy'
     case 'invalidGroupKey':
+    case 'invalidFilter':
       return `"${detail.reason}"`
     case 'invalidMaxAge':
       return 'invalid_max_age'

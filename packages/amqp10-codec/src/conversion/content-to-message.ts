@@ -63,25 +63,26 @@ export class ContentToMessage {
 
   /** Appends the message for the content from `start` to `end` of `source`. */
   convert(source: Buffer, start: number, end: number, writer: ByteWriter, delivery?: DeliveryFields): void {
-    const header = contentBitsOffset(source, start) + 2
-    const body = contentBodyOffset(source, header)
-    this.#fields.scan(source, header + FRAME_HEAD_BYTES + 12, body - 1) // The flags follow class, weight and size.
+    const body = this.#scan(source, start)
     if (extensionKind(source, end) === EXTENSION_AMQP10) {
       this.#restore(source, start, end, writer, delivery)
       this.#original.writeBareMessage(source, start, body, end, writer)
       return
     }
-    this.#inexact = 0
-    for (let property = 0; property < BASIC_PROPERTIES; property += 1) {
-      if (this.#fields.has(property) && !this.#isExact(source, property)) this.#inexact |= flagOf(property)
-    }
     const encodedBody = this.#encodedBody(source, start, end)
-    this.#writeHeader(source, writer, delivery)
-    this.#writeAnnotations(source, start, encodedBody === undefined, writer, delivery)
-    this.#writeProperties(source, writer)
-    this.#writeApplicationProperties(writer)
+    this.#writeFront(source, start, encodedBody === undefined, writer, delivery)
     if (encodedBody === undefined) writeData(source, body, contentBodyBytes(source, start), writer)
     else writer.bytes(encodedBody)
+  }
+
+  /** Appends the sections that precede the body. Its cost does not depend on the size of the body. */
+  convertWithoutBody(source: Buffer, start: number, end: number, writer: ByteWriter): void {
+    this.#scan(source, start)
+    if (extensionKind(source, end) !== EXTENSION_AMQP10) this.#writeFront(source, start, true, writer, undefined)
+    else {
+      this.#restore(source, start, end, writer, undefined)
+      this.#original.writeProperties(source, end, writer)
+    }
   }
 
   /** For the content that was converted last: the offset of the length of a header that is a string, or -1. */
@@ -96,6 +97,31 @@ export class ContentToMessage {
       entry = next
     }
     return -1
+  }
+
+  /** Returns the offset of the first body frame. */
+  #scan(source: Buffer, start: number): number {
+    const header = contentBitsOffset(source, start) + 2
+    const body = contentBodyOffset(source, header)
+    this.#fields.scan(source, header + FRAME_HEAD_BYTES + 12, body - 1) // The flags follow class, weight and size.
+    return body
+  }
+
+  #writeFront(
+    source: Buffer,
+    start: number,
+    keepsType: boolean,
+    writer: ByteWriter,
+    delivery: DeliveryFields | undefined,
+  ): void {
+    this.#inexact = 0
+    for (let property = 0; property < BASIC_PROPERTIES; property += 1) {
+      if (this.#fields.has(property) && !this.#isExact(source, property)) this.#inexact |= flagOf(property)
+    }
+    this.#writeHeader(source, writer, delivery)
+    this.#writeAnnotations(source, start, keepsType, writer, delivery)
+    this.#writeProperties(source, writer)
+    this.#writeApplicationProperties(writer)
   }
 
   /** Writes the header and the annotations of a message that was published with AMQP 1.0. */

@@ -34,6 +34,8 @@ export interface ContentOptions {
   readonly headers?: FieldTable | undefined
   /** The expiration of a message whose header has no TTL. */
   readonly defaultTtlMs?: number | undefined
+  /** The priority of a message whose header has none. */
+  readonly defaultPriority?: number | undefined
   /** Headers are omitted if the header frame would be larger. Absent or 0: no limit. */
   readonly frameBytesMax?: number | undefined
   readonly onHeadersOmitted?: ((notice: string, streamOffset: number) => void) | undefined
@@ -119,6 +121,9 @@ export class MessageToContent {
       } else writeProperty(sections, property, writer)
       if (property === Basic.expiration && writer.length === before && options.defaultTtlMs !== undefined) {
         writer.shortstr(String(options.defaultTtlMs))
+      }
+      if (property === Basic.priority && writer.length === before && options.defaultPriority !== undefined) {
+        writer.u8(options.defaultPriority)
       }
       if (writer.length === before) continue
       flags |= flagOf(property)

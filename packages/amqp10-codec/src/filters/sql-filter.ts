@@ -1,13 +1,12 @@
 /**
  * Compiles a SQL filter expression to closures, by recursive descent. The grammar is that of RabbitMQ 4.2's AMQP 1.0 SQL
  * filter, from the lowest precedence to the highest: OR, AND, NOT, comparisons with LIKE, IN and IS NULL, sums, products,
- * signs. A message matches if the expression is true, and not if it is false or unknown.
+ * signs. A message matches if the expression is true, and not if it is false or unknown. JMS selectors are a `Dialect` of it.
  */
 import { fail, ok, type Result } from '@warren/kernel'
 import { HeaderField, type Sections } from '../message/sections.ts'
 import { LikePattern } from './like-pattern.ts'
 import {
-  areEqual,
   headerOperand,
   isNumeric,
   type MessageFilter,
@@ -17,17 +16,34 @@ import {
   textOperand,
 } from './message-filter.ts'
 import { AND, COMPARISONS, exact, type Operator, OR, PRODUCTS, SUMS } from './sql-operators.ts'
-import { type Token, tokenize } from './sql-tokens.ts'
+import { type Lexicon, SQL_LEXICON, type Token, tokenize } from './sql-tokens.ts'
 
-type Expression = (sections: Sections, nowMs: number) => Operand
+export type Expression = (sections: Sections, nowMs: number) => Operand
 
-const DEFAULT_PRIORITY = 4 // AMQP 1.0 §3.2.1.
+export interface Dialect {
+  readonly lexicon: Lexicon
+  readonly comparisons: Readonly<Record<'=' | '<=' | '>=', Operator>>
+  /** Converts the result of an expression before arithmetic is applied to it. */
+  readonly asNumber: (operand: Expression) => Expression
+  /** Undefined for a field that is not supported. */
+  readonly fieldOf: (identifier: string) => Expression | undefined
+}
+
+export const DEFAULT_PRIORITY = 4 // AMQP 1.0 §3.2.1.
+/** Bounds the parser's recursion. No expression within RabbitMQ's limit of 200 tokens is deeper. */
+const PARENTHESES_MAX = 100
 const UNKNOWN: Expression = () => undefined
 
+const SQL: Dialect = { lexicon: SQL_LEXICON, comparisons: COMPARISONS, asNumber: (operand) => operand, fieldOf }
+
 export function parseSqlFilter(text: string): Result<MessageFilter, string> {
-  const tokens = tokenize(text)
+  return parseDialect(text, SQL)
+}
+
+export function parseDialect(text: string, dialect: Dialect): Result<MessageFilter, string> {
+  const tokens = tokenize(text, dialect.lexicon)
   if (!tokens.ok) return tokens
-  const parser = new SqlParser(tokens.value)
+  const parser = new SqlParser(tokens.value, dialect)
   const expression = parser.whole()
   if (parser.error !== undefined) return fail(parser.error)
   return ok({ passes: parser.passes, matches: (sections, nowMs) => expression(sections, nowMs) === true })
@@ -38,9 +54,12 @@ class SqlParser {
   error: string | undefined = undefined
   passes = 0
   readonly #tokens: readonly Token[]
+  readonly #dialect: Dialect
   #position = 0
+  #depth = 0
 
-  constructor(tokens: readonly Token[]) {
+  constructor(tokens: readonly Token[], dialect: Dialect) {
+    this.#dialect = dialect
     this.#tokens = tokens
   }
 
@@ -60,7 +79,7 @@ class SqlParser {
 
   #comparison(): Expression {
     const left = this.#sum()
-    const operator = this.#operator(COMPARISONS)
+    const operator = this.#operator(this.#dialect.comparisons)
     if (operator !== undefined) return applied(operator, left, this.#sum())
     if (this.#accept('IS')) {
       const isNegated = this.#accept('NOT')
@@ -68,7 +87,13 @@ class SqlParser {
       return (sections, nowMs) => (left(sections, nowMs) === undefined) !== isNegated
     }
     const isNegated = this.#accept('NOT')
-    const test = this.#accept('LIKE') ? this.#like(left) : this.#accept('IN') ? this.#in(left) : undefined
+    const test = this.#accept('LIKE')
+      ? this.#like(left)
+      : this.#accept('IN')
+        ? this.#in(left)
+        : this.#accept('BETWEEN')
+          ? this.#between(left)
+          : undefined
     if (test === undefined) return isNegated ? this.#expected('LIKE or IN') : left
     return isNegated ? negated(test) : test
   }
@@ -88,8 +113,20 @@ class SqlParser {
     }
   }
 
+  #between(subject: Expression): Expression {
+    const { '>=': isAtLeast, '<=': isAtMost } = this.#dialect.comparisons
+    const low = this.#sum()
+    this.#expect('AND')
+    const high = this.#sum()
+    return (sections, nowMs) => {
+      const value = subject(sections, nowMs)
+      return AND(isAtLeast(value, low(sections, nowMs)), isAtMost(value, high(sections, nowMs)))
+    }
+  }
+
   #in(subject: Expression): Expression {
     this.#expect('(')
+    const { '=': equals } = this.#dialect.comparisons
     const candidates = [this.#sum()]
     while (this.#accept(',')) candidates.push(this.#sum())
     this.#expect(')')
@@ -97,18 +134,19 @@ class SqlParser {
       const value = subject(sections, nowMs)
       return value === undefined
         ? undefined
-        : candidates.some((candidate) => areEqual(value, candidate(sections, nowMs)))
+        : candidates.some((candidate) => equals(value, candidate(sections, nowMs)) === true)
     }
   }
 
   #sum(): Expression {
-    return this.#chain(SUMS, () => this.#chain(PRODUCTS, () => this.#signed()))
+    const { asNumber } = this.#dialect
+    return this.#chain(SUMS, () => this.#chain(PRODUCTS, () => this.#signed(), asNumber), asNumber)
   }
 
   #signed(): Expression {
     const isNegative = this.#accept('-')
     if (!isNegative && !this.#accept('+')) return this.#primary()
-    const operand = this.#primary()
+    const operand = this.#dialect.asNumber(this.#primary())
     return (sections, nowMs) => {
       const value = operand(sections, nowMs)
       if (!isNumeric(value)) return undefined
@@ -118,7 +156,10 @@ class SqlParser {
 
   #primary(): Expression {
     if (this.#accept('(')) {
+      this.#depth += 1
+      if (this.#depth > PARENTHESES_MAX) return this.#fail(`more than ${PARENTHESES_MAX} nested parentheses`)
       const inner = this.#or()
+      this.#depth -= 1
       this.#expect(')')
       return inner
     }
@@ -126,7 +167,7 @@ class SqlParser {
     const identifier = this.#take('identifier')
     if (identifier !== undefined) {
       this.passes += 1
-      return fieldOf(identifier) ?? this.#fail(`unsupported field '${identifier}'`)
+      return this.#dialect.fieldOf(identifier) ?? this.#fail(`unsupported field '${identifier.replace(/^a\./, '')}'`)
     }
     const value = this.#literal()
     return value === undefined ? this.#expected('a value') : () => value
@@ -144,10 +185,14 @@ class SqlParser {
   }
 
   /** Operands joined by left-associative operators. */
-  #chain(operators: Readonly<Record<string, Operator>>, operand: () => Expression): Expression {
+  #chain(
+    operators: Readonly<Record<string, Operator>>,
+    operand: () => Expression,
+    convert = (each: Expression) => each,
+  ): Expression {
     let left = operand()
     for (let operator = this.#operator(operators); operator !== undefined; operator = this.#operator(operators)) {
-      left = applied(operator, left, operand())
+      left = applied(operator, convert(left), convert(operand()))
     }
     return left
   }

@@ -4,7 +4,7 @@ import { areEqual, isNumeric, type Operand } from './message-filter.ts'
 export type Operator = (left: Operand, right: Operand) => Operand
 type Ordered = number | bigint | string
 
-export const COMPARISONS: Readonly<Record<string, Operator>> = {
+export const COMPARISONS: Readonly<Record<'=' | '<>' | '<' | '<=' | '>' | '>=', Operator>> = {
   '=': (left, right) => (left === undefined || right === undefined ? undefined : areEqual(left, right)),
   '<>': (left, right) => (left === undefined || right === undefined ? undefined : !areEqual(left, right)),
   '<': ordering((left, right) => left < right),

@@ -123,13 +123,19 @@ export class OriginalMessage {
     return readU32(source, payload)
   }
 
-  /** Appends the bare message and the footer. `body` is the offset of the content's first body frame. */
-  writeBareMessage(source: Buffer, start: number, body: number, end: number, writer: ByteWriter): void {
+  /** Appends the properties and the application properties, and returns the offset that follows them in `source`. */
+  writeProperties(source: Buffer, end: number, writer: ByteWriter): number {
     const payload = contentFramesEnd(source, end)
     const properties = payload + FIXED_BYTES + readU32(source, payload + 4)
-    const dataSections = readU32(source, payload + 12)
-    let at = properties + readU32(source, payload + 8)
-    copyRange(writer, source, properties, at)
+    const propertiesEnd = properties + readU32(source, payload + 8)
+    copyRange(writer, source, properties, propertiesEnd)
+    return propertiesEnd
+  }
+
+  /** Appends the bare message and the footer. `body` is the offset of the content's first body frame. */
+  writeBareMessage(source: Buffer, start: number, body: number, end: number, writer: ByteWriter): void {
+    const dataSections = readU32(source, contentFramesEnd(source, end) + 12)
+    let at = this.writeProperties(source, end, writer)
     this.#at = this.#frameEnd = body - 1
     if (dataSections === 0) this.#copyBody(source, contentBodyBytes(source, start), writer)
     for (let left = dataSections; left > 0; left -= 1) {

@@ -73,6 +73,8 @@ function mergedSettings(declared: FieldTable, definition: PolicyDefinition, isEx
     groupKey: effectiveValue(SETTINGS.groupKey, declared, priorityMax === undefined ? policy : NO_POLICY),
     deduplication: get(SETTINGS.deduplication) === true ? deduplicationSettings(declared, policy) : undefined,
     traceSamplingRate: get(SETTINGS.traceSamplingRate),
+    selector: get(SETTINGS.selector),
+    noLocal: get(SETTINGS.noLocal),
     lazy: get(SETTINGS.mode) === 'lazy',
     mirroring: isExclusive ? undefined : mirroring,
     stream: undefined,

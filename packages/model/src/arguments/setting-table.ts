@@ -4,8 +4,11 @@ import {
   KEEP_DROPPED,
   MESSAGE_GROUP_POLICY,
   MESSAGE_GROUPS,
+  MESSAGE_SELECTORS,
   MESSAGE_TRACES,
+  NO_LOCAL_ARGUMENT,
   RABBITMQ_4_DEFINITIONS,
+  SELECTOR_ARGUMENT,
 } from '../schema/feature-flags.ts'
 import { QUEUE_TYPE_NAMES } from '../schema/queue-types.ts'
 import type { QueueType } from '../schema/record.ts'
@@ -26,9 +29,11 @@ import {
   POSITIVE_DURATION_MS,
   POSITIVE_OR_DIGITS,
   PRIORITY,
+  QUEUE_TEXT,
   QUEUE_VERSION,
   SAMPLING_RATE,
   SEGMENT_BYTES,
+  SELECTOR,
   TEXT,
   type ValueType,
 } from './value-types.ts'
@@ -258,6 +263,8 @@ export const SETTINGS = {
       flag: MESSAGE_TRACES,
     },
   },
+  selector: { argument: SELECTOR_ARGUMENT, type: SELECTOR, flag: MESSAGE_SELECTORS },
+  noLocal: { argument: NO_LOCAL_ARGUMENT, type: QUEUE_TEXT, flag: MESSAGE_SELECTORS },
   maxAge: { argument: 'x-max-age', type: AGE, policy: { key: 'max-age', invalid: 'max age' } },
   segmentBytes: {
     argument: 'x-stream-max-segment-size-bytes',

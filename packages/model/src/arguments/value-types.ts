@@ -2,6 +2,7 @@
  * The types of value that a queue setting can have. A type says which values are valid in a queue argument and in a
  * policy, and which of the two wins when both are given. The error details follow RabbitMQ 3.10.
  */
+import { parseJmsSelector } from '@warren/amqp10-codec'
 import { type FieldTable, type FieldValue, fieldInteger, fieldToPlain, tableLookup } from '@warren/codec'
 import type { ArgumentDetail } from '../schema/domain-error.ts'
 import type { JsonValue } from '../schema/json-value.ts'
@@ -130,6 +131,28 @@ export const DEAD_LETTER_ROUTING_KEY: ValueType<string> = {
   checkArgument: (value, all) =>
     TEXT.checkArgument(value, all) ??
     (tableLookup(all, 'x-dead-letter-exchange') === undefined ? { kind: 'routingKeyButNoDlx' } : undefined),
+}
+
+/** A string that a stream refuses. Unlike `QUEUE_TYPES`, a value type refuses nothing until its flag is enabled. */
+export const QUEUE_TEXT: ValueType<string> = {
+  ...TEXT,
+  checkArgument(value, all) {
+    const isStream = all.some(
+      ({ name, value: type }) => name === 'x-queue-type' && type.type === 'longstr' && type.value === 'stream',
+    )
+    return isStream
+      ? { kind: 'invalidFilter', reason: 'a stream cannot filter publishes' }
+      : TEXT.checkArgument(value, all)
+  },
+}
+
+/** A JMS message selector. */
+export const SELECTOR: ValueType<string> = {
+  ...TEXT,
+  checkArgument(value, all) {
+    const parsed = value.type === 'longstr' ? parseJmsSelector(value.value) : undefined
+    return parsed?.ok === false ? { kind: 'invalidFilter', reason: parsed.error } : QUEUE_TEXT.checkArgument(value, all)
+  },
 }
 
 /** The name of a header is a short string. */

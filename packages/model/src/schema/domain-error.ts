@@ -33,7 +33,7 @@ export type ArgumentDetail =
   | { readonly kind: 'invalidLocator' }
   | { readonly kind: 'invalidStrategy' }
   | { readonly kind: 'unsupportedRetryType'; readonly value: string }
-  | { readonly kind: 'invalidGroupKey'; readonly reason: string }
+  | { readonly kind: 'invalidGroupKey' | 'invalidFilter'; readonly reason: string }
   | { readonly kind: 'invalidTraceRate'; readonly type: string }
   | { readonly kind: 'invalidMaxAge' }
   | { readonly kind: 'segmentTooLarge' }

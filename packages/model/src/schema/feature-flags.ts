@@ -176,6 +176,13 @@ export const FAILURE_DOMAINS = stableFlag(
 /** Older members do not answer a backup's requests, and would ignore the progress of a restore. */
 export const ONLINE_BACKUP = stableFlag('online_backup', 'Backing up and restoring messages while the cluster runs')
 
+/** Older members would ignore a selector, and would not report the client ids of their connections. */
+export const MESSAGE_SELECTORS = stableFlag('message_selectors', 'JMS message selectors, noLocal and unique client ids')
+/** An argument of a consumer, or of a queue that accepts only matching messages. */
+export const SELECTOR_ARGUMENT = 'x-jms-selector'
+/** A queue argument: the container id of the AMQP 1.0 client whose messages the queue does not accept. */
+export const NO_LOCAL_ARGUMENT = 'x-jms-no-local'
+
 /** All flags that this version supports. A flag is never removed or renamed, because clusters have it enabled. */
 export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   stableFlag('cluster_member_rename', 'Renaming nodes with rename_cluster_node', ['renameMember']),
@@ -217,6 +224,7 @@ export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   TRANSACTIONAL_EXCHANGE,
   ONLINE_BACKUP,
   FAILURE_DOMAINS,
+  MESSAGE_SELECTORS,
   stableFlag('parameters', 'Runtime parameters and limits of vhosts and users', ['setParameter', 'clearParameter']),
 ]
 
@@ -232,6 +240,9 @@ export function disabledFlagOf(command: Command, enabled: ReadonlySet<string>): 
   const hasFormer = inner.kind === 'declareQueue' && inner.former !== undefined
   const isMergedChange = inner !== command && inner.kind === 'changeQueue'
   if ((hasFormer || isMergedChange) && !enabled.has(PORTABLE_QUEUE_CHANGES.name)) return PORTABLE_QUEUE_CHANGES.name
+  const table = inner.kind === 'declareQueue' || inner.kind === 'changeQueue' ? inner.arguments : []
+  const hasFilter = table.some(({ name }) => name === SELECTOR_ARGUMENT || name === NO_LOCAL_ARGUMENT)
+  if (hasFilter && !enabled.has(MESSAGE_SELECTORS.name)) return MESSAGE_SELECTORS.name
   const flag = FLAG_OF_COMMAND.get(command.kind)
   return flag === undefined || enabled.has(flag) ? undefined : flag
 }

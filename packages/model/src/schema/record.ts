@@ -114,6 +114,10 @@ export interface QueueSettings {
    * tracing.
    */
   readonly traceSamplingRate: number | undefined
+  /** The queue discards the publishes that do not match this JMS selector. */
+  readonly selector: string | undefined
+  /** The queue discards the publishes of the AMQP 1.0 client with this container id. */
+  readonly noLocal: string | undefined
   readonly lazy: boolean
   /** Undefined for a queue that is not mirrored. */
   readonly mirroring: MirroringSettings | undefined

@@ -1,0 +1,110 @@
+/**
+ * JMS message selectors (JMS 2.0 §3.8.1). A selector sees the header fields as Qpid JMS shows them to an application.
+ * The metadata state machine validates selectors, so a change to the grammar needs a feature flag.
+ */
+import type { Result } from '@warren/kernel'
+import { X_BASIC_TYPE } from '../conversion/names.ts'
+import { HeaderField, Property, type Sections } from '../message/sections.ts'
+import { isBinary, isText, UUID } from '../values/format-codes.ts'
+import { headerOperand, isNumeric, type MessageFilter, type Operand, operandAt } from './message-filter.ts'
+import { DEFAULT_PRIORITY, type Dialect, type Expression, parseDialect } from './sql-filter.ts'
+import { COMPARISONS, exact, type Operator } from './sql-operators.ts'
+import { JMS_LEXICON } from './sql-tokens.ts'
+
+/** ActiveMQ's prefix for a selector in which a string is converted to the type of the value that it is compared with. */
+export const CONVERT_STRINGS_PREFIX = 'convert_string_expressions:'
+
+/** These change with each delivery, whereas a selector is evaluated once for each message. */
+const UNSUPPORTED = ['JMSRedelivered', 'JMSXDeliveryCount']
+const TYPED_ID = /^ID:AMQP_(?:UUID|ULONG|BINARY|STRING|NO_PREFIX):/
+const UUID_PARTS = /^(.{8})(.{4})(.{4})(.{4})/
+/** The length limits bound the cost of a conversion. */
+const INTEGER = /^[+-]?\d{1,20}$/
+const DECIMAL = /^[+-]?(?:\d{1,40}(?:\.\d{0,40})?|\.\d{1,40})(?:e[+-]?\d{1,3})?$/i
+
+const FIELDS = new Map<string, Expression>([
+  ['JMSDeliveryMode', (sections) => (headerField(sections, HeaderField.durable) ? 'PERSISTENT' : 'NON_PERSISTENT')],
+  [
+    'JMSPriority',
+    (sections) => Math.min(Number(numeric(headerField(sections, HeaderField.priority)) ?? DEFAULT_PRIORITY), 9),
+  ],
+  ['JMSMessageID', (sections) => idOf(sections, Property.messageId)],
+  ['JMSCorrelationID', (sections) => idOf(sections, Property.correlationId)],
+  ['JMSTimestamp', (sections) => property(sections, Property.creationTime) ?? 0],
+  ['JMSExpiration', (sections) => property(sections, Property.absoluteExpiryTime) ?? 0],
+  // The annotation has the `type` property of a message from AMQP 0-9-1 or STOMP.
+  [
+    'JMSType',
+    (sections) => property(sections, Property.subject) ?? operandAt(sections, sections.annotation(X_BASIC_TYPE)),
+  ],
+  ['JMSXUserID', (sections) => property(sections, Property.userId)],
+  ['JMSXGroupID', (sections) => property(sections, Property.groupId)],
+  ['JMSXGroupSeq', (sections) => property(sections, Property.groupSequence)],
+])
+
+/** A comparison of values of different types is false, with `<>` too. */
+const JMS_COMPARISONS: typeof COMPARISONS = {
+  ...COMPARISONS,
+  '<>': (left, right) =>
+    COMPARISONS['<>'](left, right) && (typeof left === typeof right || (isNumeric(left) && isNumeric(right))),
+}
+
+const STRICT: Dialect = { lexicon: JMS_LEXICON, comparisons: JMS_COMPARISONS, asNumber: (operand) => operand, fieldOf }
+const CONVERTING: Dialect = {
+  ...STRICT,
+  comparisons: {
+    ...Object.fromEntries(Object.entries(JMS_COMPARISONS).map(([word, operator]) => [word, converting(operator)])),
+  } as typeof COMPARISONS, // It has the same keys.
+  asNumber: (operand) => (sections, nowMs) => convertedLike(operand(sections, nowMs), 0),
+}
+
+export function parseJmsSelector(text: string): Result<MessageFilter, string> {
+  return text.startsWith(CONVERT_STRINGS_PREFIX)
+    ? parseDialect(text.slice(CONVERT_STRINGS_PREFIX.length), CONVERTING)
+    : parseDialect(text, STRICT)
+}
+
+function fieldOf(identifier: string): Expression | undefined {
+  const name = identifier.slice('a.'.length)
+  const bytes = Buffer.from(name)
+  return UNSUPPORTED.includes(name) ? undefined : (FIELDS.get(name) ?? ((sections) => headerOperand(sections, bytes)))
+}
+
+function headerField(sections: Sections, index: number): Operand {
+  return operandAt(sections, sections.headerField(index))
+}
+
+function property(sections: Sections, index: number): Operand {
+  return operandAt(sections, sections.property(index))
+}
+
+function numeric(operand: Operand): number | bigint | undefined {
+  return isNumeric(operand) ? operand : undefined
+}
+
+/** The string form of an id (AMQP JMS Mapping §3.2.1.1). */
+function idOf(sections: Sections, index: number): Operand {
+  const id = property(sections, index)
+  if (typeof id !== 'string') return isNumeric(id) ? `ID:AMQP_ULONG:${id}` : undefined
+  const code = sections.buffer[sections.property(index)]
+  if (isText(code)) {
+    if (TYPED_ID.test(id)) return `ID:AMQP_STRING:${id}`
+    return index === Property.correlationId || id.startsWith('ID:') ? id : `ID:AMQP_NO_PREFIX:${id}`
+  }
+  const hex = Buffer.from(id, 'latin1').toString('hex')
+  if (code === UUID) return `ID:AMQP_UUID:${hex.replace(UUID_PARTS, '$1-$2-$3-$4-')}`
+  return isBinary(code) ? `ID:AMQP_BINARY:${hex.toUpperCase()}` : undefined
+}
+
+function converting(operator: Operator): Operator {
+  return (left, right) => operator(convertedLike(left, right), convertedLike(right, left))
+}
+
+/** Converts a string to the type of `other`, if it is a valid value of that type. */
+function convertedLike(operand: Operand, other: Operand): Operand {
+  if (typeof operand !== 'string') return operand
+  if (typeof other === 'boolean') return /^(?:true|false)$/i.test(operand) ? operand.length === 'true'.length : operand
+  if (!isNumeric(other)) return operand
+  if (INTEGER.test(operand)) return exact(BigInt(operand))
+  return DECIMAL.test(operand) ? Number(operand) : operand
+}
