@@ -35,8 +35,8 @@ export const MQTT_FAULTS: readonly PlantedFault[] = [
   {
     name: 'mqtt/delivers-qos-2-as-qos-1',
     file: 'packages/session/src/mqtt/delivery/outbound.ts',
-    original: 'Math.min(content.qos, grant.qos)',
-    faulty: 'Math.min(content.qos, grant.qos, 1)',
+    original: 'Math.min(content.qos, terms.qos)',
+    faulty: 'Math.min(content.qos, terms.qos, 1)',
     test: SIMULATION,
   },
   {

@@ -250,7 +250,7 @@ export class MqttClient implements MqttSession, ClientContext {
     }
     this.#inbound = new Inbound(this, store, claimed.state.incoming)
     this.#source = new QueueSource(this, claimed.queue.uid, {
-      grantFor: (message) => subscriptions.grantFor(message),
+      termsFor: (message) => subscriptions.termsFor(message),
       confirmOwner: (done) => store.write([], done),
     })
     subscriptions.load(() => this.#source?.start(opened))
@@ -262,9 +262,9 @@ export class MqttClient implements MqttSession, ClientContext {
     const imported = sessionQueues(this).find(({ uid }) => uid !== queue.uid)
     if (imported === undefined) return
     this.#importedSource = new QueueSource(this, imported.uid, {
-      grantFor: (message) => {
-        const grant = subscriptions.grantFor(message)
-        return grant && { ...grant, qos: 0 }
+      termsFor: (message) => {
+        const terms = subscriptions.termsFor(message)
+        return terms && { ...terms, qos: 0 }
       },
     })
     this.#importedSource.start(() => {})

@@ -16,7 +16,7 @@ import { whenAll } from '../node/when-all.ts'
 import type { ClientContext } from './client-context.ts'
 import { changeExpiry, declareQuorumQueue, expiryArguments, expirySecondsOf } from './cluster/durable-queues.ts'
 import type { Hub } from './delivery/hub.ts'
-import { type Grant, grantOf, type OfferedMessage } from './delivery/offered-message.ts'
+import { type OfferedMessage, type Terms, termsOf } from './delivery/offered-message.ts'
 import { QueueSource } from './delivery/queue-source.ts'
 import { RetainedReplay } from './delivery/retained-replay.ts'
 import { SharedDeliveries } from './delivery/shared-deliveries.ts'
@@ -89,9 +89,9 @@ export class Subscriptions {
   }
 
   /** For a message from the session's queue. */
-  grantFor(message: OfferedMessage): Grant | undefined {
+  termsFor(message: OfferedMessage): Terms | undefined {
     const matching = this.#tree?.matchingTopic(message.content.topicText()) ?? []
-    return grantOf(matching.filter(({ noLocal }) => !noLocal || !message.isFrom(this.#client.clientId)))
+    return termsOf(matching.filter(({ noLocal }) => !noLocal || !message.isFrom(this.#client.clientId)))
   }
 
   subscribe(requested: readonly MqttSubscription[], done: (outcomes: readonly SubscribeOutcome[]) => void): void {
@@ -267,8 +267,8 @@ export class Subscriptions {
     const tree = new TopicTree<string>()
     tree.set(topicFilterOf(filter), filter)
     const source = new QueueSource(client, queue.uid, {
-      grantFor: ({ content }) =>
-        grantOf(tree.matchingTopic(content.topicText()).flatMap((each) => this.#byFilter.get(each) ?? [])),
+      termsFor: ({ content }) =>
+        termsOf(tree.matchingTopic(content.topicText()).flatMap((each) => this.#byFilter.get(each) ?? [])),
     })
     this.#shared.set(filter, source)
     this.#holder ??= new SharedDeliveries(client)

@@ -12,7 +12,7 @@ import type { SessionError } from '../../node/session-error.ts'
 import type { MqttEnd, MqttSubscription } from '../rules/contract.ts'
 import { deduplicationArguments, permissionKey, type TopicSpace } from '../rules/names.ts'
 import { propose, retry } from '../rules/retry.ts'
-import { type Grant, grantOf, OfferedMessage } from './offered-message.ts'
+import { OfferedMessage, type Terms, termsOf } from './offered-message.ts'
 import type { Outbound } from './outbound.ts'
 
 /** With more different first levels than this, the queue is bound with `#`. */
@@ -31,9 +31,9 @@ interface HubClient {
 
 interface Match {
   readonly client: HubClient
-  readonly grant: Grant | undefined
+  readonly terms: Terms | undefined
   /** For the client's own messages, which its No Local subscriptions do not receive. */
-  readonly ownGrant: Grant | undefined
+  readonly ownTerms: Terms | undefined
 }
 
 type Bound = (error: SessionError | undefined) => void
@@ -124,8 +124,8 @@ export class Hub implements ConsumerSink {
     const topic = message.content.topicText()
     const matches = this.#matches.get(topic) ?? this.#match(topic)
     for (let i = 0; i < matches.length; i += 1) {
-      const { client, grant, ownGrant } = matches[i] as Match // i < length.
-      const granted = grant !== ownGrant && message.isFrom(client.clientId) ? ownGrant : grant
+      const { client, terms, ownTerms } = matches[i] as Match // i < length.
+      const granted = terms !== ownTerms && message.isFrom(client.clientId) ? ownTerms : terms
       if (granted !== undefined && client.isOpen) client.outbound.offer(message, granted, undefined, false)
     }
   }
@@ -144,9 +144,9 @@ export class Hub implements ConsumerSink {
       }
     }
     const matches = Array.from(byClient, ([client, subscriptions]) => {
-      const grant = grantOf(subscriptions)
+      const terms = termsOf(subscriptions)
       const local = subscriptions.filter(({ noLocal }) => !noLocal)
-      return { client, grant, ownGrant: local.length === subscriptions.length ? grant : grantOf(local) }
+      return { client, terms, ownTerms: local.length === subscriptions.length ? terms : termsOf(local) }
     })
     if (this.#cachedCount > CACHED_MAX) this.#forgetMatches()
     this.#cachedCount += 1 + matches.length

@@ -8,14 +8,14 @@ const NO_CONTENT = Buffer.alloc(0)
 const NO_IDS: readonly number[] = []
 
 /** The combined options of a client's matching subscriptions. */
-export interface Grant {
+export interface Terms {
   readonly qos: Qos
   readonly retainAsPublished: boolean
   readonly subscriptionIds: readonly number[]
 }
 
 /** A client gets one copy, at the highest QoS and with all identifiers (MQTT-3.3.4-2). Undefined without subscriptions. */
-export function grantOf(subscriptions: readonly MqttSubscription[]): Grant | undefined {
+export function termsOf(subscriptions: readonly MqttSubscription[]): Terms | undefined {
   if (subscriptions.length === 0) return undefined
   const ids = subscriptions.map(({ id }) => id).filter((id) => id !== 0)
   return {

@@ -9,7 +9,7 @@ import type { Backpressure } from '../../transport/outbox.ts'
 import type { SessionStore } from '../cluster/session-store.ts'
 import type { MqttDelivery, MqttEnd, MqttSink, Qos } from '../rules/contract.ts'
 import { Flights, IN_FLIGHT_MAX, type Origin } from './flights.ts'
-import type { Grant, OfferedMessage } from './offered-message.ts'
+import type { OfferedMessage, Terms } from './offered-message.ts'
 
 const BACKLOG_BYTES_MAX = 16 * 1024 ** 2
 const QOS0_BACKLOG_BYTES_MAX = 4 * 1024 ** 2
@@ -104,10 +104,10 @@ export class Outbound {
   }
 
   /** Hot path. */
-  offer(message: OfferedMessage, grant: Grant, origin: Origin | undefined, isRedelivered: boolean): void {
+  offer(message: OfferedMessage, terms: Terms, origin: Origin | undefined, isRedelivered: boolean): void {
     const { content, ttlLeftMs } = message
-    const qos = Math.min(content.qos, grant.qos) as Qos
-    const retain = content.retain && grant.retainAsPublished
+    const qos = Math.min(content.qos, terms.qos) as Qos
+    const retain = content.retain && terms.retainAsPublished
     const isDuplicate = isRedelivered && qos > 0
     const isClear = this.#head === this.#backlog.length && this.#retained === undefined && !this.#isRecording
     if (isClear && this.#canSend(qos) && !this.#needsRecord(qos)) {
@@ -116,13 +116,13 @@ export class Outbound {
       delivery.qos = qos
       delivery.isDuplicate = isDuplicate
       delivery.retain = retain
-      delivery.subscriptionIds = grant.subscriptionIds
+      delivery.subscriptionIds = terms.subscriptionIds
       delivery.ttlLeftMs = ttlLeftMs
       this.#deliver(message.source, message.start, message.end, origin)
     } else if (origin !== undefined || this.#admits(qos)) {
       const copy = message.copy(this.#backlogBytes < POOLED_BACKLOG_BYTES_MAX)
       const expiresAtMs = ttlLeftMs === NO_TTL ? Number.POSITIVE_INFINITY : this.#clock.nowMs() + ttlLeftMs
-      const { subscriptionIds } = grant
+      const { subscriptionIds } = terms
       this.#backlog.push({ content: copy, qos, retain, subscriptionIds, expiresAtMs, origin, isDuplicate })
       this.#count(copy.length + WAITING_OVERHEAD_BYTES)
       if (isClear && this.#needsRecord(qos)) this.#sendWaiting()

@@ -5,12 +5,12 @@ import type { BrokerContext } from '../../node/broker-context.ts'
 import type { MqttEnd } from '../rules/contract.ts'
 import { retry } from '../rules/retry.ts'
 import { IN_FLIGHT_MAX } from './flights.ts'
-import type { Grant, OfferedMessage } from './offered-message.ts'
+import type { OfferedMessage, Terms } from './offered-message.ts'
 import type { Outbound } from './outbound.ts'
 
 export const CONSUMER_TAG = 'mqtt'
 /** An earlier connection has sent the message at QoS 2, whatever the subscriptions are now. */
-const RESUMED: Grant = { qos: 2, retainAsPublished: false, subscriptionIds: [] }
+const RESUMED: Terms = { qos: 2, retainAsPublished: false, subscriptionIds: [] }
 
 export interface SourceClient {
   readonly broker: BrokerContext
@@ -24,7 +24,7 @@ export interface SourceClient {
 
 interface SourceRules {
   /** Undefined for a message that no subscription matches. Bindings match more topics than their filters do. */
-  grantFor(message: OfferedMessage): Grant | undefined
+  termsFor(message: OfferedMessage): Terms | undefined
   /** Only for the session's own queue: calls `done` if the connection still owns the session. */
   readonly confirmOwner?: (done: () => void) => void
 }
@@ -92,11 +92,11 @@ export class QueueSource implements ConsumerSink {
     const { outbound, offered } = this.#client
     const origin = { queue, index, isOwn: this.#rules.confirmOwner !== undefined }
     if (origin.isOwn && outbound.flights.adopt(origin)) return
-    const grant = this.#rules.grantFor(offered.take(source, start, end, ttlLeftMs))
+    const terms = this.#rules.termsFor(offered.take(source, start, end, ttlLeftMs))
     if (origin.isOwn && outbound.flights.isExpected(index))
-      outbound.offer(offered, { ...(grant ?? RESUMED), qos: 2 }, origin, true)
-    else if (grant === undefined) queue.settle(index, 'ack')
-    else outbound.offer(offered, grant, origin, redelivered && origin.isOwn)
+      outbound.offer(offered, { ...(terms ?? RESUMED), qos: 2 }, origin, true)
+    else if (terms === undefined) queue.settle(index, 'ack')
+    else outbound.offer(offered, terms, origin, redelivered && origin.isOwn)
   }
 
   cancelled(reason: CancelReason): void {
