@@ -144,7 +144,7 @@ class StompConnection implements ProtocolConnection, ConnectionSink, SessionHost
     const outgoing = this.#outgoing.check({ ...observed, hasReceived: true, hasSent: output.hasSent })
     this.#hasReceived = false
     output.hasSent = false
-    if (incoming === 'nothing') {
+    if (incoming === 'nothing' || incoming === 'heartbeatDue') {
       if (outgoing === 'heartbeatDue') this.frames.heartbeat()
       return false
     }

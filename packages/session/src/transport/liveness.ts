@@ -17,16 +17,21 @@ interface LivenessInput {
   readonly isReadingPaused: boolean
 }
 
+/** A timer may fire slightly early, which must not postpone a heartbeat by a whole tick. */
+const TICK_TOLERANCE_MS = 50
+
 export class Liveness {
   #heartbeatMs = 0
   #receivedAtMs: number
   #sentAtMs: number
+  #checkedAtMs: number
   #deadlineAtMs: number | undefined
 
   /** `deadlineMs` is the handshake timeout. */
   constructor(nowMs: number, deadlineMs: number) {
     this.#receivedAtMs = nowMs
     this.#sentAtMs = nowMs
+    this.#checkedAtMs = nowMs
     this.#deadlineAtMs = nowMs + deadlineMs
   }
 
@@ -44,11 +49,13 @@ export class Liveness {
     const { nowMs, stallMs } = input
     if (input.hasReceived || input.isReadingPaused) this.#receivedAtMs = nowMs
     else this.#receivedAtMs += stallMs
-    if (input.hasSent) this.#sentAtMs = nowMs
+    // The output may be as old as the last tick, as a heartbeat always is.
+    if (input.hasSent) this.#sentAtMs = this.#checkedAtMs
+    this.#checkedAtMs = nowMs
     if (this.#deadlineAtMs !== undefined && nowMs >= this.#deadlineAtMs) return 'deadlinePassed'
     if (this.#heartbeatMs === 0) return 'nothing'
     if (nowMs - this.#receivedAtMs >= this.#heartbeatMs * 2) return 'peerDead'
-    if (nowMs - this.#sentAtMs >= this.#heartbeatMs / 2) return 'heartbeatDue'
+    if (nowMs - this.#sentAtMs + TICK_TOLERANCE_MS >= this.#heartbeatMs / 2) return 'heartbeatDue'
     return 'nothing'
   }
 }
