@@ -97,6 +97,36 @@ test('STOMP output is text unless it is not UTF-8, and MQTT refuses text', async
   expect((await once(mqtt, 'close'))[0]).toBe(1003)
 })
 
+test('each STOMP frame is one WebSocket message, whatever its size', async () => {
+  const { urls, port } = await start({ 'stomp.max_frame_size': 16_000_000 })
+  const socket = await openWebSocket(urls['web-stomp'])
+  onTestFinished(() => socket.terminate())
+  const messages: string[] = []
+  socket.on('message', (data, isBinary) => messages.push(isBinary ? 'binary' : String(data)))
+  socket.send('CONNECT\n\n\0SUBSCRIBE\ndestination:/topic/prices\nreceipt:1\n\n\0')
+  await until('the client has subscribed', () => messages.length === 2)
+  const bodies = [0, 1, 2, 3, 5000, 4, 300_000, 9_000_000, 5].map((count) => 'é'.repeat(Math.ceil(count / 2)))
+  const publisher = await StompSocket.open(port('stomp'))
+  for (const body of bodies)
+    publisher.send('SEND', { destination: '/topic/prices' }, Buffer.from(body).toString('latin1'))
+  await until('every frame has arrived', () => messages.length === 2 + bodies.length)
+  const isWhole = (text, index) => text.startsWith('MESSAGE\n') && text.endsWith(`\n\n${bodies[index]}\0\n`)
+  expect(messages.slice(2).map(isWhole)).toEqual(bodies.map(() => true))
+})
+
+test('WebSocket pings count as STOMP heartbeats', async () => {
+  const { urls } = await start()
+  const socket = await openWebSocket(urls['web-stomp'])
+  const [pinging, silent] = [new StompSocket(socket), new StompSocket(await openWebSocket(urls['web-stomp']))]
+  await pinging.logIn({ 'heart-beat': '1000,0' })
+  await silent.logIn({ 'heart-beat': '1000,0' })
+  await until('the silent client is disconnected', () => {
+    socket.ping()
+    return silent.isClosed
+  })
+  expect(await pinging.send('BEGIN', { transaction: 't', receipt: 1 }).next()).toMatchObject({ command: 'RECEIPT' })
+})
+
 test('a WebSocket message has a size limit, and a smaller one before the login', async () => {
   const { urls } = await start({ 'web_stomp.ws_opts.max_frame_size': '2MiB' })
   const client = new StompSocket(await openWebSocket(urls['web-stomp']))

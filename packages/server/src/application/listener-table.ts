@@ -11,6 +11,8 @@ import { stompProtocol } from '@warren/stomp'
 import { streamProtocol } from '@warren/stream-protocol'
 import type { ConnectionCount, ListenerSpec } from '../listeners/tcp-listener.ts'
 import type { ListenerTls } from '../listeners/tls-acceptor.ts'
+import { amqp10FrameLength, mqttPacketLength, stompFrameLength } from '../listeners/web-socket/frame-lengths.ts'
+import type { WebSocketOptions } from '../listeners/web-socket/web-socket-acceptor.ts'
 
 type ProtocolName = PluginListener['protocol']
 
@@ -23,11 +25,10 @@ const PROTOCOLS: { readonly [Name in ProtocolName]: (configs: ProtocolConfigs) =
 }
 
 /** STOMP clients may omit the subprotocol. The other protocols' specifications require theirs. */
-const SUBPROTOCOLS: Readonly<Record<ProtocolName, readonly string[]>> = {
-  amqp10: ['amqp'],
-  mqtt: ['mqtt', 'mqttv3.1'],
-  stomp: ['v12.stomp', 'v11.stomp', 'v10.stomp'],
-  stream: [],
+const WEB_SOCKETS: { readonly [Name in ProtocolName]?: Pick<WebSocketOptions, 'subprotocols' | 'frameLength'> } = {
+  amqp10: { subprotocols: ['amqp'], frameLength: amqp10FrameLength },
+  mqtt: { subprotocols: ['mqtt', 'mqttv3.1'], frameLength: mqttPacketLength },
+  stomp: { subprotocols: ['v12.stomp', 'v11.stomp', 'v10.stomp'], frameLength: stompFrameLength },
 }
 /** The least that an unauthenticated client may send in one WebSocket message. */
 const LOGIN_BYTES_MIN = 131_072
@@ -83,7 +84,7 @@ export class ListenerTable {
     return {
       ...config,
       name: plugin.replace('rabbitmq_web_', 'web-'),
-      subprotocols: SUBPROTOCOLS[protocol],
+      ...present(WEB_SOCKETS[protocol], 'only these protocols have a WebSocket listener'),
       needsSubprotocol: protocol !== 'stomp',
       upgradeTimeoutMs: handshakeTimeoutMs,
       loginBytesMax: Math.max(LOGIN_BYTES_MIN, mqtt.packetBytesMaxUnauthenticated, stomp.loginFrameBytesMax),

@@ -18,6 +18,8 @@ const GATHERED_BYTES_MAX = 4_194_304
 /** What a transport needs of a TCP socket, a TLS socket or a WebSocket. */
 interface ClientSocket {
   readonly destroyed: boolean
+  /** A WebSocket holds the parts of a frame until the last one, which therefore must not wait for them to be sent. */
+  readonly isMidFrame?: boolean
   write(buffer: Buffer, done: () => void): unknown
   cork?(): void
   uncork?(): void
@@ -70,7 +72,7 @@ export class SocketTransport implements Transport {
   }
 
   #writeAll(parts: readonly Buffer[], bytes: number, done: () => void): void {
-    if (this.#gatheredBytes >= GATHERED_BYTES_MAX) this.#deferred ??= []
+    if (this.#gatheredBytes >= GATHERED_BYTES_MAX && this.#socket.isMidFrame !== true) this.#deferred ??= []
     if (this.#deferred !== undefined) {
       this.#deferred.push(() => this.#writeAll(parts, bytes, done))
       return

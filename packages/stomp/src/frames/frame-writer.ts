@@ -1,4 +1,4 @@
-/** Writes frames into a connection's outbox. Each frame stays within one write, which WebSocket clients rely on. */
+/** Writes frames into a connection's outbox. The WebSocket transport expects `content-length` as the last header. */
 import type { Outbox } from '@warren/session'
 import { headerLine, type StompError, type Version } from './frame.ts'
 

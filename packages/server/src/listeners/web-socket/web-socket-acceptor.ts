@@ -4,6 +4,7 @@ import type { Socket } from 'node:net'
 import type { Credentials } from '@warren/broker'
 import type { WebSocketConfig } from '@warren/config'
 import { WebSocketServer } from 'ws'
+import type { FrameLength } from './frame-lengths.ts'
 import { WebSocketStream } from './web-socket-stream.ts'
 
 /** Leaves room for cookies and tokens. */
@@ -19,6 +20,7 @@ export interface WebSocketOptions extends Omit<WebSocketConfig, 'tls'> {
   readonly subprotocols: readonly string[]
   /** A client that offers none of the subprotocols is refused. */
   readonly needsSubprotocol: boolean
+  readonly frameLength: FrameLength
   readonly upgradeTimeoutMs: number
   /** The limit on one WebSocket message before the login. */
   readonly loginBytesMax: number

@@ -1,15 +1,13 @@
-/** A WebSocket as a byte stream. Message boundaries mean nothing: a protocol's frames may be split or joined. */
-import { isUtf8 } from 'node:buffer'
+/** A WebSocket as a byte stream. A client may split or join frames; the node sends one frame in each message. */
 import type { Socket } from 'node:net'
 import type { WebSocket } from 'ws'
+import { type FramingOptions, MessageFramer } from './message-framer.ts'
 
 const NORMAL_CLOSURE = 1000
 const UNSUPPORTED_DATA = 1003
-const TEXT = { binary: false }
-const BINARY = { binary: true }
+const NO_BYTES = Buffer.alloc(0)
 
-interface StreamOptions {
-  readonly sendsText: boolean
+interface StreamOptions extends FramingOptions {
   /** A protocol that requires a subprotocol is binary, and refuses text messages (MQTT 5.0 §6). */
   readonly needsSubprotocol: boolean
   readonly loginBytesMax: number
@@ -19,6 +17,7 @@ export class WebSocketStream {
   readonly #webSocket: WebSocket
   readonly #socket: Socket
   readonly #options: StreamOptions
+  readonly #framer: MessageFramer
   #failure: Error | undefined = undefined
   /** The bytes read since the last complete message, counted until the login. */
   #pendingBytes = 0
@@ -28,6 +27,8 @@ export class WebSocketStream {
     this.#webSocket = webSocket
     this.#socket = socket
     this.#options = options
+    this.#framer = new MessageFramer(socket, options)
+    socket.once('close', () => this.#framer.discard())
     socket.prependListener('data', this.#countBeforeLogin)
     webSocket.on('error', (error) => {
       this.#failure ??= error
@@ -39,9 +40,16 @@ export class WebSocketStream {
     return this.#socket.destroyed
   }
 
+  /** Input that completes no message, such as a ping, is passed on as an empty chunk: any traffic is a heartbeat. */
   listen(received: (chunk: Buffer) => void, closed: (error: Error | undefined) => void): void {
+    let hasMessage = false
+    this.#socket.on('data', () => {
+      if (!hasMessage && this.#webSocket.readyState === this.#webSocket.OPEN) received(NO_BYTES)
+      hasMessage = false
+    })
     this.#webSocket.on('message', (data: Buffer, isBinary) => {
       this.#pendingBytes = 0
+      hasMessage = true
       if (this.#failure !== undefined) return
       if (isBinary || !this.#options.needsSubprotocol) received(data)
       else {
@@ -57,9 +65,22 @@ export class WebSocketStream {
     this.#socket.off('data', this.#countBeforeLogin)
   }
 
-  /** A client closes the connection when it receives a text message that is not valid UTF-8. */
+  get isMidFrame(): boolean {
+    return this.#framer.isMidFrame
+  }
+
+  /** `ws` writes its own control frames at once, so they never fall inside a message. */
   write(buffer: Buffer, done: () => void): void {
-    this.#webSocket.send(buffer, this.#options.sendsText && isUtf8(buffer) ? TEXT : BINARY, done)
+    if (this.#webSocket.readyState === this.#webSocket.OPEN) this.#framer.write(buffer, done)
+    else this.#framer.discard(done)
+  }
+
+  cork(): void {
+    this.#socket.cork()
+  }
+
+  uncork(): void {
+    this.#socket.uncork()
   }
 
   pause(): void {
