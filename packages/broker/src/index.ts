@@ -34,9 +34,11 @@ export { PublishMeters } from './limits/publish-meters.ts'
 export { type Account, type CacheHolder, type MemoryUseFacts, NodeMemory } from './memory/account.ts'
 export { type MemoryRefusal, type MemoryUse, memoryRefusalText } from './memory/memory-uses.ts'
 export { BatchedRequest } from './mqtt/batched-request.ts'
-export { EXPIRES_AT_HEADER, expiryOf } from './mqtt/retained-index.ts'
+export { RetainedBodies, type RetainedBody } from './mqtt/retained-bodies.ts'
+export { EXPIRES_AT_HEADER } from './mqtt/retained-index.ts'
 export { type IndexRange, RetainedLeader, type RetainedList, type RetainedMatches } from './mqtt/retained-leader.ts'
 export { type SessionChange, type SessionNotes, type SessionState, serveSessionNotes } from './mqtt/session-notes.ts'
+export { storeContent } from './mqtt/store-content.ts'
 export type { PublishingDependencies } from './publishing/internal-publisher.ts'
 export type {
   BrowsedPage,

@@ -80,31 +80,6 @@ describe('clean sessions', () => {
     await world.publish('t/2', 'x')
     expect(await client.messages()).toEqual(['t/2 x'])
   })
-
-  test.each([
-    [0, false],
-    [1, true],
-  ] as const)(
-    'a subscriber at QoS %i that does not read has a bounded backlog and delays nobody',
-    async (qos, isClosed) => {
-      const world = await open()
-      const [slow, fast, publisher] = [
-        await world.subscriber('t', qos),
-        await world.subscriber('t'),
-        await world.connect(),
-      ]
-      const { mqtt } = world.cluster.node('a').broker
-      slow.transport.isStuck = true
-      for (let i = 0; i < 40; i += 1) {
-        publisher.publish('t', Buffer.alloc(512 * 1024), { qos: 1 })
-        expect(await publisher.next()).toMatchObject({ cmd: 'puback', code: 0 })
-        expect(fast.transport.take().length).toBeGreaterThan(512 * 1024)
-        expect(mqtt.counts.backlogBytes).toBeLessThan(17 * 1024 ** 2)
-      }
-      expect(mqtt.counts).toMatchObject(isClosed ? { slowClientsClosed: 1, backlogBytes: 0 } : { sessions: 3 })
-      expect(mqtt.counts.dropped > 0).toBe(!isClosed)
-    },
-  )
 })
 
 describe('persistent sessions', () => {

@@ -125,8 +125,10 @@ export class RetainedLeader {
     const { after, upTo } = range ?? { after: 0, upTo: index.indexedTo }
     const found = index.indexesOf(filter, upTo, this.#dependencies.clock.wallMs())
     const all = found.subarray(found.findLastIndex((each) => each <= after) + 1)
-    const indexes = [...all.subarray(0, MATCHES_MAX)] as LogIndex[] // The queue's own indexes.
-    return { indexes, rest: all.length > indexes.length ? { after: indexes.at(-1) ?? upTo, upTo } : undefined }
+    const page = [...all.subarray(0, MATCHES_MAX)] as LogIndex[] // The queue's own indexes.
+    const rest = all.length > page.length ? { after: page.at(-1) ?? upTo, upTo } : undefined
+    // The subscriber's node may still have the body of a message that was removed.
+    return { indexes: page.filter((each) => index.queue.holds(each)), rest }
   }
 
   #read(uid: QueueUid, indexes: readonly LogIndex[], done: Answered<readonly string[]>): void {

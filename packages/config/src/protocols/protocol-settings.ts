@@ -139,6 +139,12 @@ const MQTT_SETTINGS = {
     default: 10,
     text: 'Maximum number of unacknowledged deliveries to one MQTT client.',
   }),
+  mqttBacklogBytesMax: size(
+    'mqtt.max_backlog_size',
+    2048 * MIB,
+    1024 * 1024 * MIB,
+    'Maximum size of the messages that wait for one slow MQTT client with a clean session. They are paged out to disk. At the limit the client is disconnected.',
+  ),
   mqttLoginPacketBytesMax: size(
     'mqtt.max_packet_size_unauthenticated',
     64 * KIB,
@@ -319,6 +325,7 @@ function mqttOf(values: ProtocolValues) {
     exchange: values.mqttExchange,
     sessionExpirySecondsMax: values.mqttSessionExpirySecondsMax,
     prefetch: values.mqttPrefetch,
+    backlogBytesMax: values.mqttBacklogBytesMax,
     packetBytesMaxUnauthenticated: values.mqttLoginPacketBytesMax,
     packetBytesMax: values.mqttPacketBytesMax,
     topicAliasMax: values.mqttTopicAliasMax,

@@ -72,7 +72,10 @@ const MQTT = [
     mqtt_sessions_connected: ['MQTT sessions with a client on this node', ({ scraped }) => scraped.mqtt.sessions],
     mqtt_subscriptions: ['Subscriptions of the MQTT clients on this node', ({ scraped }) => scraped.mqtt.subscriptions],
     mqtt_retained_messages: ['Retained MQTT messages that this node leads', ({ scraped }) => scraped.mqtt.retained],
-    mqtt_backlog_bytes: ['Bytes in memory that wait for slow MQTT clients', ({ scraped }) => scraped.mqtt.backlogBytes],
+    mqtt_backlog_bytes: [
+      'Bytes that wait for slow MQTT clients, summed over them',
+      ({ scraped }) => scraped.mqtt.backlogBytes,
+    ],
   }),
   ...metrics<NodeSubject>('counter', {
     mqtt_messages_dropped_total: [

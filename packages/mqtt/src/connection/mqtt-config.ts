@@ -11,6 +11,8 @@ export interface MqttConfig {
   readonly sessionExpirySecondsMax: number
   /** The most unacknowledged deliveries of a client, unless its Receive Maximum is lower. */
   readonly prefetch: number
+  /** The most that may wait for a client without a persistent session. */
+  readonly backlogBytesMax: number
   readonly packetBytesMaxUnauthenticated: number
   readonly packetBytesMax: number
   /** The number of aliases in each direction. */
@@ -31,6 +33,7 @@ export const DEFAULT_MQTT_CONFIG: MqttConfig = Object.freeze({
   exchange: 'amq.topic',
   sessionExpirySecondsMax: 86_400,
   prefetch: 10,
+  backlogBytesMax: 2 * 1024 ** 3,
   packetBytesMaxUnauthenticated: 65_536,
   packetBytesMax: 16_777_216,
   topicAliasMax: 16,

@@ -16,6 +16,7 @@ const REASONS: { readonly [Kind in MqttEnd['kind']]?: Reason } = {
   userChannelLimit: Reason.quotaExceeded,
   nodeChannelLimit: Reason.quotaExceeded,
   queueLimitReached: Reason.quotaExceeded,
+  memoryLimit: Reason.quotaExceeded,
   messageTooLarge: Reason.packetTooLarge,
   timedOut: Reason.serverUnavailable,
   featureFlagDisabled: Reason.serverUnavailable,
@@ -30,7 +31,14 @@ export function toMqttError(end: MqttEnd): MqttError {
     case 'sessionDeleted':
       return new MqttError(Reason.administrativeAction, 'the session was deleted')
     case 'backlogLimit':
-      return new MqttError(Reason.quotaExceeded, 'too many messages wait for the client')
+      return new MqttError(
+        Reason.quotaExceeded,
+        `more than ${end.max} bytes wait for the client (mqtt.max_backlog_size)`,
+      )
+    case 'retainedBacklogLimit':
+      return new MqttError(Reason.quotaExceeded, `more than ${end.max} subscriptions wait for their retained messages`)
+    case 'damagedMessage':
+      return new MqttError(Reason.unspecifiedError, 'a message for the client cannot be read from disk')
     case 'internal':
       return new MqttError(Reason.unspecifiedError, 'internal error', { cause: end.cause })
     default:

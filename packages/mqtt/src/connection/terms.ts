@@ -48,6 +48,7 @@ export function agreeTerms(shared: SharedState, level: ProtocolLevel, packet: Co
       config.prefetch || RECEIVE_MAXIMUM_DEFAULT,
       properties.receiveMaximum ?? RECEIVE_MAXIMUM_DEFAULT,
     ),
+    backlogBytesMax: config.backlogBytesMax,
     packetBytesMax: packetBytesMaxOf(packet),
     topicAliasMax: Math.min(config.topicAliasMax, properties.topicAliasMaximum ?? 0),
     will: will && storedWill(shared, will, publisherId),

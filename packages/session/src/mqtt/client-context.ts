@@ -1,11 +1,12 @@
 /** The state that the parts of one MQTT connection share. `MqttClient` implements it. */
-import type { RetainedLeader, SessionNotes } from '@warren/broker'
+import type { RetainedBodies, RetainedLeader, SessionNotes } from '@warren/broker'
 import type { BrokerContext } from '../node/broker-context.ts'
 import type { NodePublisher } from './cluster/node-publisher.ts'
 import type { Wills } from './cluster/wills.ts'
 import type { Hub } from './delivery/hub.ts'
 import type { DeliveryTotals } from './delivery/outbound.ts'
 import type { SourceClient } from './delivery/queue-source.ts'
+import type { WaitingMessages } from './delivery/waiting-messages.ts'
 import type { MqttSink } from './rules/contract.ts'
 import type { HostSession } from './rules/host-session.ts'
 import type { TopicSpace } from './rules/names.ts'
@@ -16,6 +17,8 @@ export interface MqttNode {
   readonly broker: BrokerContext
   readonly notes: SessionNotes
   readonly retained: RetainedLeader
+  readonly bodies: RetainedBodies
+  readonly waiting: WaitingMessages
   readonly publisher: NodePublisher
   readonly wills: Wills
   readonly totals: DeliveryTotals

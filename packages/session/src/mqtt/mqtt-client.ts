@@ -63,6 +63,7 @@ export class MqttClient implements MqttSession, ClientContext {
   readonly permissions: MqttPermissions
   readonly clientId: string
   readonly receiveMaximum: number
+  readonly backlogBytesMax: number
   expirySeconds: number
   isOpen = true
   /** These two exist once the session is open. */
@@ -89,6 +90,7 @@ export class MqttClient implements MqttSession, ClientContext {
     this.permissions = new MqttPermissions(node.broker, vhost.space, session.principal)
     this.clientId = options.clientId
     this.receiveMaximum = options.receiveMaximum
+    this.backlogBytesMax = options.backlogBytesMax
     this.expirySeconds = options.expirySeconds
   }
 
@@ -231,7 +233,7 @@ export class MqttClient implements MqttSession, ClientContext {
     const { broker, node, space } = this
     const store = claimed && new SessionStore(broker, node.notes, claimed.queue.uid, this)
     const subscriptions = new Subscriptions(this, claimed?.queue)
-    this.#outbound = new Outbound(this, store, node.totals, broker.clock)
+    this.#outbound = new Outbound(this, store)
     this.#subscriptions = subscriptions
     this.#queue = claimed?.queue
     const opened = (): void => {

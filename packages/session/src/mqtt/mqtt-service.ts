@@ -4,7 +4,14 @@
  * A connecting client asks every reachable node to end its earlier connection, and waits for their answers. A node that
  * does not answer cannot keep a persistent session, because the session's queue accepts only its latest owner.
  */
-import { BatchedRequest, RetainedLeader, RouteCache, type SessionNotes, serveSessionNotes } from '@warren/broker'
+import {
+  BatchedRequest,
+  RetainedBodies,
+  RetainedLeader,
+  RouteCache,
+  type SessionNotes,
+  serveSessionNotes,
+} from '@warren/broker'
 import type { ExchangeName, Timer } from '@warren/kernel'
 import type { BrokerContext } from '../node/broker-context.ts'
 import { whenAll } from '../node/when-all.ts'
@@ -13,6 +20,7 @@ import { Wills } from './cluster/wills.ts'
 import { Hub } from './delivery/hub.ts'
 import { OfferedMessage } from './delivery/offered-message.ts'
 import { DeliveryTotals } from './delivery/outbound.ts'
+import { WaitingMessages } from './delivery/waiting-messages.ts'
 import { type ClientRegistry, MqttClient, type VhostParts } from './mqtt-client.ts'
 import { MqttOperations } from './mqtt-operations.ts'
 import type { MqttOptions, MqttSession, MqttSink } from './rules/contract.ts'
@@ -26,7 +34,8 @@ const REVOCATION_TICKS = 5
 /** A will that a full queue keeps rejecting must not keep its client from connecting. */
 const EVICTION_MS_MAX = 2_000
 
-export interface MqttCounts extends Readonly<Pick<DeliveryTotals, 'backlogBytes' | 'dropped' | 'slowClientsClosed'>> {
+export interface MqttCounts extends Readonly<Pick<DeliveryTotals, 'dropped' | 'slowClientsClosed'>> {
+  readonly backlogBytes: number
   readonly sessions: number
   readonly subscriptions: number
   /** In the vhosts whose retained messages this node leads. */
@@ -42,6 +51,8 @@ export class MqttService implements ClientRegistry {
   readonly broker: BrokerContext
   readonly notes: SessionNotes
   readonly retained: RetainedLeader
+  readonly bodies: RetainedBodies
+  readonly waiting: WaitingMessages
   readonly publisher: NodePublisher
   readonly wills: Wills
   readonly totals: DeliveryTotals
@@ -58,6 +69,8 @@ export class MqttService implements ClientRegistry {
     this.totals = new DeliveryTotals(broker.counters)
     this.notes = serveSessionNotes(broker, broker.directory)
     this.retained = new RetainedLeader(broker, broker.directory)
+    this.bodies = new RetainedBodies(this.retained, broker.directory.messageLog, broker.account)
+    this.waiting = new WaitingMessages(broker.directory.messageLog, broker.clock, broker.account)
     this.publisher = new NodePublisher(broker, () => this.#timer !== undefined)
     this.wills = new Wills(broker, this.publisher)
     this.#takeovers = new BatchedRequest(broker, { name: 'mqtt.takeover', batchMax: 256 }, (takeover, done) =>
@@ -90,14 +103,14 @@ export class MqttService implements ClientRegistry {
 
   /** For metrics. */
   get counts(): MqttCounts {
-    const { backlogBytes, dropped, slowClientsClosed } = this.totals
+    const { dropped, slowClientsClosed } = this.totals
     let subscriptions = 0
     for (const client of this.#clients.values()) subscriptions += client.subscriptionCount
     return {
       sessions: this.#clients.size,
       subscriptions,
       retained: this.retained.count,
-      backlogBytes,
+      backlogBytes: this.waiting.bytes,
       dropped,
       slowClientsClosed,
     }
@@ -163,7 +176,10 @@ export class MqttService implements ClientRegistry {
 
   #partsOf(space: TopicSpace): VhostParts {
     const key = JSON.stringify(space)
-    const parts = this.#vhosts.get(key) ?? { space, offered: new OfferedMessage(space.isSparkplug) }
+    const parts = this.#vhosts.get(key) ?? {
+      space,
+      offered: new OfferedMessage(space.isSparkplug, this.broker.directory.messageLog),
+    }
     this.#vhosts.set(key, parts)
     return parts
   }
@@ -189,6 +205,7 @@ export class MqttService implements ClientRegistry {
   }
 
   #sweep(): void {
+    this.bodies.sweep()
     for (const [space, hub] of this.#hubs) {
       hub.sweep()
       if (!hub.isOpen) this.#hubs.delete(space)

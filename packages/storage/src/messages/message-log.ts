@@ -86,6 +86,7 @@ export class MessageLog {
   #durableSequence = 0
   #unsyncedBytes = 0
   #isClosing = false
+  #locatedPosition = 0 as Position
   // The message between `beginMessage` and `endMessage`. `#openEnd` is 0 if there is none.
   #openPage: Page
   #openStart = 0
@@ -327,6 +328,13 @@ export class MessageLog {
   /** Fills `located`. The message must be live and in memory. */
   locate(position: Position): void {
     this.#memory.locate(position)
+    this.#locatedPosition = position
+  }
+
+  /** Hot. The position of a content that `locate` has just returned; undefined for any other, such as a copy. */
+  positionOfLocated(source: Buffer, contentStart: number): Position | undefined {
+    const { located } = this
+    return source === located.buffer && contentStart === located.contentStart ? this.#locatedPosition : undefined
   }
 
   /** See `FLAG_NUMBERED`. */

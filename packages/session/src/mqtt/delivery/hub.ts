@@ -66,7 +66,7 @@ export class Hub implements ConsumerSink {
     this.#space = space
     this.#name = `${MQTT_QUEUE_PREFIX}node.${broker.nodeId}.${broker.incarnation}.${serial}` as QueueName
     this.#ownerId = `${broker.nodeId}:${broker.incarnation}:${serial}`
-    this.#message = new OfferedMessage(space.isSparkplug)
+    this.#message = new OfferedMessage(space.isSparkplug, broker.directory.messageLog)
   }
 
   /** Calls `done` once every node routes the messages of these filters here. The caller then calls `add` at once. */

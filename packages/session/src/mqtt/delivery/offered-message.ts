@@ -1,8 +1,9 @@
 /** A message that a queue offers to MQTT subscribers, and the terms on which each of them receives it. */
 import { MqttContent } from '@warren/codec'
-import { NO_TTL } from '@warren/kernel'
-import { copyContent } from '../../node/copy-content.ts'
+import { NO_TTL, type Position } from '@warren/kernel'
+import type { MessageLog } from '@warren/storage'
 import type { MqttSubscription, Qos } from '../rules/contract.ts'
+import type { Waiting } from './waiting-messages.ts'
 
 const NO_CONTENT = Buffer.alloc(0)
 const NO_IDS: readonly number[] = []
@@ -32,9 +33,14 @@ export class OfferedMessage {
   start = 0
   end = 0
   ttlLeftMs = NO_TTL
-  #copy: Buffer | undefined = undefined
+  /** Undefined unless the content is in this node's message log. */
+  position: Position | undefined = undefined
+  /** By QoS: the form in which the message last began to wait for a client. */
+  readonly waiting: (Waiting | undefined)[] = [undefined, undefined, undefined]
+  readonly #messageLog: MessageLog
 
-  constructor(isSparkplug: boolean) {
+  constructor(isSparkplug: boolean, messageLog: MessageLog) {
+    this.#messageLog = messageLog
     this.content = new MqttContent(isSparkplug)
   }
 
@@ -43,19 +49,10 @@ export class OfferedMessage {
     this.start = start
     this.end = end
     this.ttlLeftMs = ttlLeftMs
-    this.#copy = undefined
+    this.position = this.#messageLog.positionOfLocated(source, start)
+    for (let qos = 0; qos <= 2; qos += 1) this.waiting[qos] = undefined
     this.content.read(source, start, end)
     return this
-  }
-
-  /**
-   * A copy that all waiting subscribers share. A pooled one is cheaper, but keeps a whole slab of the pool in memory, so
-   * it does not suit a long backlog.
-   */
-  copy(isPooled: boolean): Buffer {
-    const { source, start, end } = this
-    this.#copy ??= isPooled ? Buffer.from(source.subarray(start, end)) : copyContent(source, start, end)
-    return this.#copy
   }
 
   isFrom(clientId: string): boolean {

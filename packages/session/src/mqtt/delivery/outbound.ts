@@ -1,28 +1,29 @@
 /**
  * The messages on their way to one MQTT client, in order. A message is sent at once if the client can take it, and waits
- * in a backlog otherwise. A queue offers messages only while the client has capacity. The node's hub offers them all, so
- * the backlog has limits: beyond them QoS 0 messages are dropped, and a QoS 1 or 2 message ends the connection.
+ * in a backlog otherwise, as a position in the message log. A queue offers messages only while the client has capacity.
+ * The node's hub offers them all, so the backlog has a limit: beyond it a QoS 0 delivery is dropped, and any other ends
+ * the connection.
  */
-import { type Clock, NO_TTL } from '@warren/kernel'
+import { NO_TTL } from '@warren/kernel'
 import type { BrokerCounters, ChannelTotals } from '../../node/broker-counters.ts'
 import type { Backpressure } from '../../transport/outbox.ts'
 import type { SessionStore } from '../cluster/session-store.ts'
 import type { MqttDelivery, MqttEnd, MqttSink, Qos } from '../rules/contract.ts'
 import { Flights, IN_FLIGHT_MAX, type Origin } from './flights.ts'
 import type { OfferedMessage, Terms } from './offered-message.ts'
+import type { Waiting, WaitingMessages } from './waiting-messages.ts'
 
-const BACKLOG_BYTES_MAX = 16 * 1024 ** 2
+/** For messages that were published at QoS 0, whose publishers prefer new values to old ones. */
 const QOS0_BACKLOG_BYTES_MAX = 4 * 1024 ** 2
-/** Above this total, each client of the node may have only the small backlog. */
-const NODE_BACKLOG_BYTES_MAX = 256 * 1024 ** 2
+/** A client may have this much even while the node's share for backlogs is used up, so that only slow ones are closed. */
 const SMALL_BACKLOG_BYTES = 65_536
-/** The memory of a waiting message besides its content. */
+/** Counts towards a client's limit for each message, so that the limit also bounds the number of small ones. */
 const WAITING_OVERHEAD_BYTES = 256
-const POOLED_BACKLOG_BYTES_MAX = 262_144
+/** Above this, a queue keeps its further messages. */
+const QUEUED_BACKLOG_BYTES_MAX = 262_144
 
 /** Shared by all clients of a node. */
 export class DeliveryTotals {
-  backlogBytes = 0
   /** QoS 0 messages that a slow client missed. */
   dropped = 0
   slowClientsClosed = 0
@@ -48,21 +49,12 @@ export class DeliveryTotals {
   }
 }
 
-export interface Waiting {
-  readonly content: Buffer
-  readonly qos: Qos
-  readonly retain: boolean
-  readonly subscriptionIds: readonly number[]
-  /** By `Clock.nowMs`; Infinity for a message that does not expire. */
-  readonly expiresAtMs: number
-  readonly origin: Origin | undefined
-  readonly isDuplicate: boolean
-}
-
 interface Receiver {
   readonly sink: MqttSink
   readonly output: Backpressure
   readonly receiveMaximum: number
+  readonly backlogBytesMax: number
+  readonly node: { readonly totals: DeliveryTotals; readonly waiting: WaitingMessages }
   readonly isOpen: boolean
   end(reason: MqttEnd): void
   /** `hasCapacity` may be true again. */
@@ -74,7 +66,7 @@ export class Outbound {
   readonly #receiver: Receiver
   readonly #store: SessionStore | undefined
   readonly #totals: DeliveryTotals
-  readonly #clock: Clock
+  readonly #waiting: WaitingMessages
   readonly #inFlightMax: number
   #backlog: (Waiting | undefined)[] = []
   #head = 0
@@ -82,15 +74,18 @@ export class Outbound {
   /** Defined while retained messages are replayed: they go first, and the backlog waits. The next one is the last. */
   #retained: Waiting[] | undefined = undefined
   #retainedSent: (() => void) | undefined = undefined
-  /** The packet ids of a batch are being recorded, and nothing may overtake it. */
+  /** Messages with their packet ids, which go before all others once those ids are recorded. The next one is the last. */
+  #numbered: (readonly [Waiting, number])[] | undefined = undefined
   #isRecording = false
+  /** The next message is being read from disk. */
+  #isFetching = false
 
-  constructor(receiver: Receiver, store: SessionStore | undefined, totals: DeliveryTotals, clock: Clock) {
+  constructor(receiver: Receiver, store: SessionStore | undefined) {
     this.flights = new Flights(receiver.sink, store)
     this.#receiver = receiver
     this.#store = store
-    this.#totals = totals
-    this.#clock = clock
+    this.#totals = receiver.node.totals
+    this.#waiting = receiver.node.waiting
     this.#inFlightMax = Math.min(receiver.receiveMaximum, IN_FLIGHT_MAX)
   }
 
@@ -98,7 +93,8 @@ export class Outbound {
     const pending = this.flights.count + this.#backlog.length - this.#head
     return (
       pending < this.#inFlightMax &&
-      this.#backlogBytes < POOLED_BACKLOG_BYTES_MAX &&
+      this.#backlogBytes < QUEUED_BACKLOG_BYTES_MAX &&
+      this.#numbered === undefined &&
       this.#receiver.output.hasCapacity()
     )
   }
@@ -109,7 +105,7 @@ export class Outbound {
     const qos = Math.min(content.qos, terms.qos) as Qos
     const retain = content.retain && terms.retainAsPublished
     const isDuplicate = isRedelivered && qos > 0
-    const isClear = this.#head === this.#backlog.length && this.#retained === undefined && !this.#isRecording
+    const isClear = this.#head === this.#backlog.length && this.#retained === undefined && this.#numbered === undefined
     if (isClear && this.#canSend(qos) && !this.#needsRecord(qos)) {
       const { delivery } = this.#totals
       delivery.packetId = qos === 0 ? 0 : this.flights.begin(qos, origin)
@@ -119,19 +115,17 @@ export class Outbound {
       delivery.subscriptionIds = terms.subscriptionIds
       delivery.ttlLeftMs = ttlLeftMs
       this.#deliver(message.source, message.start, message.end, origin)
-    } else if (origin !== undefined || this.#admits(qos)) {
-      const copy = message.copy(this.#backlogBytes < POOLED_BACKLOG_BYTES_MAX)
-      const expiresAtMs = ttlLeftMs === NO_TTL ? Number.POSITIVE_INFINITY : this.#clock.nowMs() + ttlLeftMs
-      const { subscriptionIds } = terms
-      this.#backlog.push({ content: copy, qos, retain, subscriptionIds, expiresAtMs, origin, isDuplicate })
-      this.#count(copy.length + WAITING_OVERHEAD_BYTES)
+    } else if (origin !== undefined || this.#admits(qos, content.qos)) {
+      const waiting = this.#waiting.holdOffered(message, qos, retain, terms.subscriptionIds, origin, isDuplicate)
+      this.#backlog.push(waiting)
+      this.#backlogBytes += waiting.bytes + WAITING_OVERHEAD_BYTES
       if (isClear && this.#needsRecord(qos)) this.#sendWaiting()
     }
   }
 
   /** Holds the backlog until `endRetained`, and sends these messages meanwhile. */
   sendRetained(messages: readonly Waiting[], sent: () => void): void {
-    this.#retained = messages.toReversed()
+    this.#retained = messages.map((message) => this.#waiting.hold(message)).reverse()
     this.#retainedSent = sent
     this.drain()
   }
@@ -143,7 +137,8 @@ export class Outbound {
 
   /** Hot path. Call it whenever the client may be able to take more. */
   drain(): void {
-    if (this.#head < this.#backlog.length || this.#retained !== undefined) this.#sendWaiting()
+    if (this.#head < this.#backlog.length || this.#retained !== undefined || this.#numbered !== undefined)
+      this.#sendWaiting()
     this.#receiver.capacityReturned()
   }
 
@@ -156,7 +151,8 @@ export class Outbound {
       if (message === undefined) continue
       if (!isWithdrawn(message.origin)) this.#backlog.push(message)
       else {
-        this.#count(-message.content.length - WAITING_OVERHEAD_BYTES)
+        this.#backlogBytes -= message.bytes + WAITING_OVERHEAD_BYTES
+        this.#waiting.release(message)
         message.origin?.queue.settle(message.origin.index, 'return')
       }
     }
@@ -165,6 +161,8 @@ export class Outbound {
   close(): void {
     this.flights.close()
     this.withdraw(() => true)
+    for (const message of this.#retained?.splice(0) ?? []) this.#waiting.release(message)
+    for (const [message] of this.#numbered?.splice(0) ?? []) this.#waiting.release(message)
   }
 
   #canSend(qos: Qos): boolean {
@@ -175,24 +173,21 @@ export class Outbound {
     return qos === 2 && this.#store !== undefined
   }
 
-  #admits(qos: Qos): boolean {
-    const totals = this.#totals
-    const ownMax = qos === 0 ? QOS0_BACKLOG_BYTES_MAX : BACKLOG_BYTES_MAX
-    if (this.#backlogBytes < (totals.backlogBytes < NODE_BACKLOG_BYTES_MAX ? ownMax : SMALL_BACKLOG_BYTES)) return true
-    if (qos === 0) totals.dropped += 1
+  #admits(qos: Qos, publishedQos: Qos): boolean {
+    const { backlogBytesMax } = this.#receiver
+    const max = publishedQos === 0 ? Math.min(QOS0_BACKLOG_BYTES_MAX, backlogBytesMax) : backlogBytesMax
+    const isNodeFull = this.#backlogBytes >= SMALL_BACKLOG_BYTES && this.#waiting.refusal !== undefined
+    if (this.#backlogBytes < max && !isNodeFull) return true
+    if (qos === 0) this.#totals.dropped += 1
     else {
-      totals.slowClientsClosed += 1
-      this.#receiver.end({ kind: 'backlogLimit' })
+      this.#totals.slowClientsClosed += 1
+      this.#receiver.end((isNodeFull ? this.#waiting.refusal : undefined) ?? { kind: 'backlogLimit', max })
     }
     return false
   }
 
-  #count(bytes: number): void {
-    this.#backlogBytes += bytes
-    this.#totals.backlogBytes += bytes
-  }
-
   #sendWaiting(): void {
+    if (!this.#sendNumbered()) return
     let batch: (readonly [Waiting, number])[] | undefined
     for (let message = this.#takeNext(); message !== undefined; message = this.#takeNext()) {
       const { qos, origin } = message
@@ -201,18 +196,28 @@ export class Outbound {
       if (batch === undefined) this.#send(message, packetId)
       else batch.push([message, packetId])
     }
-    if (batch !== undefined) this.#recordAndSend(batch)
+    if (batch !== undefined) this.#record(batch)
     const sent = this.#retainedSent
     if (sent === undefined || this.#retained?.length !== 0) return
     this.#retainedSent = undefined
     sent()
   }
 
+  /** Returns true if none is left. */
+  #sendNumbered(): boolean {
+    for (let next = this.#numbered?.at(-1); next !== undefined; next = this.#numbered?.at(-1)) {
+      if (this.#isRecording || !this.#canSend(0) || !this.#isReadable(next[0])) return false
+      this.#numbered?.pop()
+      this.#send(...next)
+    }
+    this.#numbered = undefined
+    return true
+  }
+
   /** Undefined unless the next message can be sent now. */
   #takeNext(): Waiting | undefined {
     const message = this.#retained === undefined ? this.#backlog[this.#head] : this.#retained.at(-1)
-    if (message === undefined || this.#isRecording || !this.#receiver.isOpen || !this.#canSend(message.qos))
-      return undefined
+    if (message === undefined || !this.#canSend(message.qos) || !this.#isReadable(message)) return undefined
     if (this.#retained !== undefined) return this.#retained.pop()
     this.#backlog[this.#head] = undefined
     this.#head += 1
@@ -220,22 +225,44 @@ export class Outbound {
       this.#backlog = this.#backlog.slice(this.#head)
       this.#head = 0
     }
-    this.#count(-message.content.length - WAITING_OVERHEAD_BYTES)
+    this.#backlogBytes -= message.bytes + WAITING_OVERHEAD_BYTES
     return message
   }
 
+  /** Starts to read a message that is paged out. A damaged one ends the connection, so that the client notices the gap. */
+  #isReadable({ position }: Waiting): boolean {
+    const { messageLog } = this.#waiting
+    if (!this.#receiver.isOpen) return false
+    if (messageLog.isInMemory(position)) return true
+    if (messageLog.damage.has(position)) this.#receiver.end({ kind: 'damagedMessage' })
+    else if (!this.#isFetching) this.#fetch(position)
+    return false
+  }
+
+  #fetch(position: Waiting['position']): void {
+    this.#isFetching = true
+    this.#waiting.messageLog.fetch(position, () => {
+      this.#isFetching = false
+      if (this.#receiver.isOpen) this.drain()
+    })
+  }
+
   /** F2 in flights.ts. */
-  #recordAndSend(batch: readonly (readonly [Waiting, number])[]): void {
+  #record(batch: readonly (readonly [Waiting, number])[]): void {
     const changes = batch
       .filter(([{ qos }]) => qos === 2)
       .map(([{ origin }, packetId]) => ({ kind: 'sent', packetId, index: origin?.index ?? 0 }) as const)
+    this.#numbered = batch.toReversed()
     this.#isRecording = true
     this.#store?.write(changes, (missing) => {
       const gone = new Set(missing)
+      const isGone = ([{ qos, origin }]: readonly [Waiting, number]): boolean =>
+        qos === 2 && gone.has(origin?.index ?? 0)
       this.#isRecording = false
-      for (const [message, packetId] of batch) {
-        if (message.qos < 2 || !gone.has(message.origin?.index ?? 0)) this.#send(message, packetId)
-        else if (message.isDuplicate)
+      this.#numbered = this.#numbered?.filter((each) => !isGone(each))
+      for (const [message, packetId] of batch.filter(isGone)) {
+        this.#waiting.release(message)
+        if (message.isDuplicate)
           this.flights.received(packetId, false) // The client may still hold the id.
         else this.flights.cancel(packetId, 'ack')
       }
@@ -244,16 +271,19 @@ export class Outbound {
   }
 
   #send(message: Waiting, packetId: number): void {
-    const { content, expiresAtMs } = message
+    const { messageLog, clock } = this.#waiting
+    const { expiresAtMs } = message
     const { delivery } = this.#totals
     delivery.packetId = packetId
     delivery.qos = message.qos
     delivery.isDuplicate = message.isDuplicate
     delivery.retain = message.retain
     delivery.subscriptionIds = message.subscriptionIds
-    delivery.ttlLeftMs =
-      expiresAtMs === Number.POSITIVE_INFINITY ? NO_TTL : Math.max(0, expiresAtMs - this.#clock.nowMs())
-    this.#deliver(content, 0, content.length, message.origin, delivery.ttlLeftMs === 0)
+    delivery.ttlLeftMs = expiresAtMs === Number.POSITIVE_INFINITY ? NO_TTL : Math.max(0, expiresAtMs - clock.nowMs())
+    messageLog.locate(message.position)
+    const { buffer, contentStart, contentEnd } = messageLog.located
+    this.#deliver(buffer, contentStart, contentEnd, message.origin, delivery.ttlLeftMs === 0)
+    this.#waiting.release(message)
   }
 
   #deliver(source: Buffer, start: number, end: number, origin: Origin | undefined, isExpired = false): void {

@@ -3,13 +3,13 @@
  * message is retained before it is routed, and a subscription is active before its retained messages are looked up. So
  * the client misses no value, and the last one that it receives for a topic is the current one.
  */
-import { expiryOf, type IndexRange, type RetainedLeader, type RetainedMatches } from '@warren/broker'
+import type { IndexRange, RetainedBodies, RetainedBody, RetainedLeader, RetainedMatches } from '@warren/broker'
 import type { LogIndex, QueueUid } from '@warren/kernel'
 import { whenAll } from '../../node/when-all.ts'
 import type { MqttSubscription } from '../rules/contract.ts'
 import { retry } from '../rules/retry.ts'
-import type { Waiting } from './outbound.ts'
 import type { SourceClient } from './queue-source.ts'
+import type { Waiting } from './waiting-messages.ts'
 
 /** The filters that are looked up together, and the messages that are requested together. */
 const PAGE = 256
@@ -25,12 +25,18 @@ interface Lookup {
 export class RetainedReplay {
   readonly #client: SourceClient
   readonly #leader: RetainedLeader
+  readonly #bodies: RetainedBodies
   readonly #uid: QueueUid
   #lookups: Lookup[] = []
 
-  constructor(client: SourceClient, leader: RetainedLeader, uid: QueueUid) {
+  constructor(
+    client: SourceClient,
+    { retained, bodies }: { retained: RetainedLeader; bodies: RetainedBodies },
+    uid: QueueUid,
+  ) {
     this.#client = client
-    this.#leader = leader
+    this.#leader = retained
+    this.#bodies = bodies
     this.#uid = uid
   }
 
@@ -41,11 +47,12 @@ export class RetainedReplay {
   add(subscriptions: readonly MqttSubscription[]): void {
     const { isDone } = this
     for (const subscription of subscriptions) this.#lookups.push({ subscription, matches: undefined })
-    if (this.#lookups.length > FILTERS_MAX) this.#client.end({ kind: 'backlogLimit' })
+    if (this.#lookups.length > FILTERS_MAX) this.#client.end({ kind: 'retainedBacklogLimit', max: FILTERS_MAX })
     else if (isDone) this.#client.outbound.sendRetained([], () => this.#continue())
   }
 
   #continue(): void {
+    if (!this.#client.isOpen) return
     const isFinished = ({ matches }: Lookup): boolean => matches?.indexes.length === 0 && matches.rest === undefined
     this.#lookups = this.#lookups.filter((lookup) => !isFinished(lookup))
     const [lookup] = this.#lookups
@@ -76,31 +83,31 @@ export class RetainedReplay {
 
   #read(lookup: Lookup, { indexes, rest }: RetainedMatches): void {
     const page: readonly LogIndex[] = indexes.slice(0, PAGE)
-    const nothing: readonly string[] = page.map(() => '')
-    this.#ask(
-      (answered) => this.#leader.read.askLeader({ uid: this.#uid, indexes: page }, answered),
-      nothing,
-      (texts) => {
-        lookup.matches = { indexes: indexes.slice(texts.length), rest }
-        const messages = texts.filter((text) => text !== '').map((text) => this.#waiting(text, lookup.subscription))
-        this.#client.outbound.sendRetained(messages, () => this.#continue())
+    const { outbound, broker } = this.#client
+    this.#ask<readonly (RetainedBody | undefined)[]>(
+      (answered) => this.#bodies.read(this.#uid, page, answered),
+      page.map(() => undefined),
+      (bodies) => {
+        lookup.matches = { indexes: indexes.slice(bodies.length), rest }
+        const messages = bodies.flatMap((body) => (body ? [this.#waiting(body, lookup.subscription)] : []))
+        // The next page may be at hand too, and must not deepen the stack.
+        outbound.sendRetained(messages, () => broker.timers.soon(() => this.#continue()))
       },
     )
   }
 
-  #waiting(text: string, { qos, id }: MqttSubscription): Waiting {
-    const { offered, broker } = this.#client
-    const content = Buffer.from(text, 'base64')
-    const published = offered.take(content, 0, content.length).content.qos
-    const ttlLeftMs = (expiryOf(content, 0) ?? Number.POSITIVE_INFINITY) - broker.clock.wallMs()
+  #waiting({ position, bytes, qos: published, expiresMs }: RetainedBody, { qos, id }: MqttSubscription): Waiting {
+    const { clock } = this.#client.broker
     return {
-      content,
+      position,
+      bytes,
       qos: published < qos ? published : qos,
       retain: true,
       subscriptionIds: id === 0 ? [] : [id],
-      expiresAtMs: broker.clock.nowMs() + ttlLeftMs,
+      expiresAtMs: clock.nowMs() + expiresMs - clock.wallMs(),
       origin: undefined,
       isDuplicate: false,
+      holders: 0,
     }
   }
 
@@ -115,6 +122,7 @@ export class RetainedReplay {
     const isWanted = (): boolean => client.isOpen
     retry(broker, { subject: 'retained MQTT messages', isWanted, failed: (error) => client.end(error) }, (again) =>
       ask((answer) => {
+        if (!client.isOpen) return
         if (answer !== undefined) done(answer)
         else if (broker.metadata.metadata.queueByUid(this.#uid) === undefined) done(ifDeleted)
         else again()

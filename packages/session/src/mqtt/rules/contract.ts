@@ -18,6 +18,8 @@ export interface MqttOptions {
   readonly expirySeconds: number
   /** The most QoS 1 and 2 deliveries that may be unacknowledged. */
   readonly receiveMaximum: number
+  /** The most that may wait for a client without a persistent session. */
+  readonly backlogBytesMax: number
   readonly will: MqttWill | undefined
 }
 
@@ -47,9 +49,11 @@ export type PublishOutcome = 'accepted' | 'unroutable' | 'rejected'
 
 /** The reason for which the node refuses or ends a connection. */
 export type MqttEnd =
-  | { readonly kind: 'takenOver' | 'sessionDeleted' }
+  | { readonly kind: 'takenOver' | 'sessionDeleted' | 'damagedMessage' }
   /** More QoS 1 and 2 messages wait for a client without a persistent session than the limit allows. */
-  | { readonly kind: 'backlogLimit' }
+  | { readonly kind: 'backlogLimit'; readonly max: number }
+  /** More subscriptions wait for their retained messages than the limit allows. */
+  | { readonly kind: 'retainedBacklogLimit'; readonly max: number }
   | SessionError
 
 /** The same object is reused for all deliveries, so it is valid only during the call. */

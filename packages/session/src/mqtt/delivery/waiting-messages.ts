@@ -1,0 +1,95 @@
+/**
+ * The messages that wait for the MQTT clients of one node. A waiting message is a reference to the message log, so its
+ * body is held once and can be paged out. Clients that receive it on the same terms also share the object.
+ */
+import { type Account, type MemoryRefusal, storeContent } from '@warren/broker'
+import { type Clock, NO_TTL, type Position } from '@warren/kernel'
+import type { MessageLog } from '@warren/storage'
+import type { Qos } from '../rules/contract.ts'
+import type { Origin } from './flights.ts'
+import type { OfferedMessage } from './offered-message.ts'
+
+/** The heap memory of a `Waiting` with its count in the log, and of its place in one client's backlog. */
+const MESSAGE_BYTES = 224
+const PLACE_BYTES = 24
+
+export interface Waiting {
+  readonly position: Position
+  readonly bytes: number
+  readonly qos: Qos
+  readonly retain: boolean
+  readonly subscriptionIds: readonly number[]
+  /** By `Clock.nowMs`; Infinity for a message that does not expire. */
+  readonly expiresAtMs: number
+  readonly origin: Origin | undefined
+  readonly isDuplicate: boolean
+  /** The clients that it waits for. */
+  holders: number
+}
+
+export class WaitingMessages {
+  /** Summed over the clients, although they share the bodies. */
+  bytes = 0
+  readonly messageLog: MessageLog
+  readonly clock: Clock
+  readonly #account: Account
+
+  constructor(messageLog: MessageLog, clock: Clock, account: Account) {
+    this.messageLog = messageLog
+    this.clock = clock
+    this.#account = account
+  }
+
+  /** Defined while the node's share for backlogs is used up. */
+  get refusal(): MemoryRefusal | undefined {
+    return this.#account.check('backlog', MESSAGE_BYTES + PLACE_BYTES)
+  }
+
+  /** Hot path for a slow client. */
+  holdOffered(
+    message: OfferedMessage,
+    qos: Qos,
+    retain: boolean,
+    subscriptionIds: readonly number[],
+    origin: Origin | undefined,
+    isDuplicate: boolean,
+  ): Waiting {
+    const shared = message.waiting[qos]
+    const isHeld = shared !== undefined && shared.holders > 0 && origin === undefined
+    if (isHeld && shared.retain === retain && shared.subscriptionIds === subscriptionIds) return this.hold(shared)
+    const { source, start, end, ttlLeftMs } = message
+    const position = message.position ?? storeContent(this.messageLog, source, start, end)
+    const expiresAtMs = ttlLeftMs === NO_TTL ? Number.POSITIVE_INFINITY : this.clock.nowMs() + ttlLeftMs
+    const bytes = end - start
+    const waiting = this.hold({
+      position,
+      bytes,
+      qos,
+      retain,
+      subscriptionIds,
+      expiresAtMs,
+      origin,
+      isDuplicate,
+      holders: 0,
+    })
+    if (message.position === undefined) this.messageLog.release(position)
+    message.waiting[qos] = waiting
+    return waiting
+  }
+
+  /** Adds a holder, which must call `release`. */
+  hold(message: Waiting): Waiting {
+    if (message.holders === 0) this.messageLog.retain(message.position, 1)
+    this.#account.charge('backlog', message.holders === 0 ? MESSAGE_BYTES + PLACE_BYTES : PLACE_BYTES)
+    message.holders += 1
+    this.bytes += message.bytes
+    return message
+  }
+
+  release(message: Waiting): void {
+    message.holders -= 1
+    this.bytes -= message.bytes
+    this.#account.release('backlog', message.holders === 0 ? MESSAGE_BYTES + PLACE_BYTES : PLACE_BYTES)
+    if (message.holders === 0) this.messageLog.release(message.position)
+  }
+}
