@@ -1,11 +1,33 @@
 /** The decisions of a CONNECT frame: version, heartbeats, credentials and virtual host. */
 import type { ClientConnection, Transport } from '@warren/session'
 import type { StompConfig } from './commands/stomp-config.ts'
-import { type Headers, quoted, StompError, type Version } from './frames/frame.ts'
+import {
+  type Frame,
+  type Headers,
+  parseInteger,
+  quoted,
+  StompError,
+  unescapeValue,
+  type Version,
+} from './frames/frame.ts'
 
 /** Newest first. */
 const VERSIONS: readonly Version[] = ['1.2', '1.1', '1.0']
 const SECOND_MS = 1000
+const INTERVAL_MS_MAX = 2 ** 31 - 1
+
+/**
+ * The headers of a CONNECT frame as RabbitMQ reads them: unescaped and, in STOMP 1.0, without leading spaces. The
+ * specification takes them literally, and clients do both. Undefined if the credentials and the vhost are the same.
+ */
+export function rabbitmqReading({ command, headers }: Frame, version: Version): Headers | undefined {
+  const read = (value: string): string => {
+    const unescaped = command === 'CONNECT' ? unescapeValue(value, false) : value
+    return version === '1.0' ? unescaped.trimStart() : unescaped
+  }
+  const other = new Map([...headers].map(([name, value]) => [name, read(value)]))
+  return ['login', 'passcode', 'host'].some((name) => other.get(name) !== headers.get(name)) ? other : undefined
+}
 
 export function negotiateVersion(headers: Headers): Version {
   const accepted = (headers.get('accept-version') ?? '1.0').split(',').map((version) => version.trim())
@@ -24,12 +46,12 @@ export interface Heartbeats {
 
 export function negotiateHeartbeats(headers: Headers): Heartbeats {
   const text = headers.get('heart-beat') ?? '0,0'
-  const match = /^ *(\d{1,10}) *, *(\d{1,10}) *$/.exec(text)
-  if (match === null)
+  const intervals = text.split(',').map(parseInteger)
+  if (intervals.length !== 2 || intervals.includes(undefined))
     throw new StompError('Bad CONNECT', `heart-beat must be two numbers of milliseconds, not ${quoted(text)}`, true)
-  const [receiveMs = 0, sendMs = 0] = match
-    .slice(1)
-    .map((ms) => (Number(ms) === 0 ? 0 : Math.max(SECOND_MS, Number(ms))))
+  const [receiveMs = 0, sendMs = 0] = intervals.map((ms = 0) =>
+    ms <= 0 ? 0 : Math.min(Math.max(SECOND_MS, ms), INTERVAL_MS_MAX),
+  )
   return { sendMs, receiveMs, header: [sendMs, receiveMs].map((ms) => ms - (ms % SECOND_MS)).join() }
 }
 

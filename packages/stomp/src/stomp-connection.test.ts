@@ -34,6 +34,19 @@ test.each<[string, HeaderValues, ClientOptions?]>([
   expect(await answerTo(headers, options)).toMatchObject({ command: 'ERROR', message, isClosed: true })
 })
 
+test('CONNECT is read literally, and then as RabbitMQ reads it', async () => {
+  const connected = { command: 'CONNECTED' }
+  expect(await answerTo({ login: ' guest', passcode: ' guest', 'heart-beat': '-1,+0' })).toMatchObject(connected)
+  expect(await answerTo({ host: ' /' })).toMatchObject(connected)
+  expect(await answerTo({ login: ' guest', passcode: ' wrong' })).toMatchObject({ command: 'ERROR', isClosed: true })
+  const cluster = await BrokerCluster.open()
+  for (const vhost of ['a:b', 'c\\c']) {
+    await cluster.commit({ kind: 'addVhost', name: vhost, description: '', tags: [] })
+    await cluster.commit({ kind: 'setPermissions', user: 'guest', vhost, configure: '', write: '', read: '' })
+  }
+  for (const host of ['a\\cb', 'c\\c']) expect((await StompClient.open(cluster, { host })).isClosed).toBe(false)
+})
+
 test('repeated failed logins are answered late', async () => {
   const cluster = await BrokerCluster.open()
   const attempt = () => new StompClient(cluster).send('CONNECT', { passcode: 'wrong' })

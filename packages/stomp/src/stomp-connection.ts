@@ -28,7 +28,14 @@ import { type SessionHost, StompSession, stompErrorOf } from './commands/stomp-s
 import { type Frame, type Headers, quoted, StompError } from './frames/frame.ts'
 import { FrameReader } from './frames/frame-reader.ts'
 import { FRAME_END, FrameWriter } from './frames/frame-writer.ts'
-import { authenticate, type Heartbeats, isServerAddress, negotiateHeartbeats, negotiateVersion } from './login.ts'
+import {
+  authenticate,
+  type Heartbeats,
+  isServerAddress,
+  negotiateHeartbeats,
+  negotiateVersion,
+  rabbitmqReading,
+} from './login.ts'
 
 const NAMES = { name: 'stomp', metricsLabel: 'stomp', title: 'STOMP' } as const
 const NO_HEARTBEATS: Heartbeats = { sendMs: 0, receiveMs: 0, header: '0,0' }
@@ -61,6 +68,8 @@ class StompConnection implements ProtocolConnection, ConnectionSink, SessionHost
   #session: StompSession | undefined = undefined
   /** The first frame, until the login has ended. */
   #firstFrame: Frame | undefined = undefined
+  /** The headers of CONNECT for a second attempt, if their literal values are refused. */
+  #otherReading: Headers | undefined = undefined
   /** A refusal that is sent at the deadline, which slows down password guessing. */
   #delayedRefusal: StompError | undefined = undefined
   #holds = 0
@@ -187,6 +196,12 @@ class StompConnection implements ProtocolConnection, ConnectionSink, SessionHost
       this.#openSession(this.config.defaultVhost)
       return
     }
+    const headers = this.#otherReading
+    this.#otherReading = undefined
+    if (headers !== undefined) {
+      this.#authenticate(headers)
+      return
+    }
     const refusal = new StompError('Bad CONNECT', stompErrorOf(error).message, true)
     if (error.kind === 'loginRefused') this.#services.log.error(error.reason, { peer: this.#transport.facts.peerHost })
     if (error.kind === 'loginRefused' && error.delaysClose) {
@@ -270,6 +285,11 @@ class StompConnection implements ProtocolConnection, ConnectionSink, SessionHost
     this.frames.version = negotiateVersion(headers)
     this.#reader.version = this.frames.version
     this.#heartbeats = negotiateHeartbeats(headers)
+    if (isConnect) this.#otherReading = rabbitmqReading(frame, this.frames.version)
+    this.#authenticate(headers)
+  }
+
+  #authenticate(headers: Headers): void {
     const vhost = headers.get('host') ?? this.config.defaultVhost
     authenticate(this.#client, this.#transport, headers, this.config, () => this.#openSession(vhost))
   }
@@ -284,6 +304,7 @@ class StompConnection implements ProtocolConnection, ConnectionSink, SessionHost
     this.sessionId = randomName('session-', this.#services.secrets)
     this.#session = new StompSession(this, session, create)
     this.#state = 'running'
+    this.#otherReading = undefined
     this.#reader.frameBytesMax = this.config.frameBytesMax
     this.#services.log.info('STOMP connection opened', this.#names())
     if (!this.#isTransportClosed) {

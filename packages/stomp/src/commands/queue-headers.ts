@@ -1,7 +1,15 @@
 /** The queue and consumer that the headers of a SUBSCRIBE or SEND frame ask for. */
 import { bool, type FieldEntry, type FieldTable, type FieldValue, longstr } from '@warren/codec'
 import type { SessionChannel } from '@warren/session'
-import { booleanHeader, type Headers, integerHeader, invalidHeader, StompError } from '../frames/frame.ts'
+import {
+  booleanHeader,
+  durabilityHeader,
+  type Headers,
+  integerHeader,
+  invalidHeader,
+  parseInteger,
+  StompError,
+} from '../frames/frame.ts'
 import { type Destination, NAME_BYTES_MAX } from '../messages/destination.ts'
 import type { Md5 } from './stomp-config.ts'
 
@@ -26,7 +34,7 @@ export function describesQueue(headers: Headers): boolean {
 }
 
 export function durableHeader(headers: Headers): boolean | undefined {
-  return booleanHeader(headers, 'durable') ?? booleanHeader(headers, 'persistent')
+  return durabilityHeader(headers, 'durable') ?? durabilityHeader(headers, 'persistent')
 }
 
 /** The queue of a `/queue/` destination. */
@@ -39,10 +47,10 @@ export function sharedQueue(queue: string, headers: Headers): QueueSpec {
  * it is deleted even if the connection ends before it has a consumer.
  */
 export function subscriptionQueue(destination: Destination, headers: Headers, uniqueName: string, md5: Md5): QueueSpec {
-  const [named, id] = [headers.get('x-queue-name'), headers.get('id')]
+  const [named, id] = [headers.get('x-queue-name') || undefined, headers.get('id')]
   const isDurable = durableHeader(headers) === true
-  if (named !== undefined && (named === '' || Buffer.byteLength(named) > NAME_BYTES_MAX))
-    throw invalidHeader('x-queue-name', named, `1 to ${NAME_BYTES_MAX} bytes long`)
+  if (named !== undefined && Buffer.byteLength(named) > NAME_BYTES_MAX)
+    throw invalidHeader('x-queue-name', named, `at most ${NAME_BYTES_MAX} bytes long`)
   if (isDurable && id === undefined)
     throw new StompError('Missing Header', "a durable subscription must include an 'id' header")
   const identity = isDurable ? erlangPair(destination.routingKey, id ?? '') : Buffer.from(uniqueName)
@@ -56,14 +64,17 @@ function queueSpec(
   headers: Headers,
   preset: Pick<QueueSpec, 'durable' | 'autoDelete' | 'exclusive'>,
 ): QueueSpec {
+  // As in RabbitMQ, any value other than true keeps the queue.
+  const flag = (name: string): boolean | undefined =>
+    headers.has(name) ? booleanHeader(headers, name) === true : undefined
   return {
     queue,
     durable: durableHeader(headers) ?? preset.durable,
-    autoDelete: booleanHeader(headers, 'auto-delete') ?? preset.autoDelete,
-    exclusive: booleanHeader(headers, 'exclusive') ?? preset.exclusive,
+    autoDelete: flag('auto-delete') ?? preset.autoDelete,
+    exclusive: flag('exclusive') ?? preset.exclusive,
     arguments: [
-      ...INTEGER_ARGUMENTS.flatMap((name) => entry(name, integerHeader(headers, name), long)),
-      ...TEXT_ARGUMENTS.flatMap((name) => entry(name, headers.get(name), longstr)),
+      ...INTEGER_ARGUMENTS.flatMap((name) => entry(name, integerHeader(headers, name, Number.MIN_SAFE_INTEGER), long)),
+      ...TEXT_ARGUMENTS.flatMap((name) => entry(name, headers.get(name)?.trim(), longstr)),
     ],
     noWait: false,
   }
@@ -75,18 +86,24 @@ export function consumerArguments(headers: Headers): FieldTable {
   const tags = (text: string): FieldValue => ({ type: 'array', value: text.split(',').map(longstr) })
   return [
     ...entry('x-priority', integerHeader(headers, 'x-priority', -PRIORITY_MAX, PRIORITY_MAX), long),
-    ...entry('x-stream-offset', headers.get('x-stream-offset'), streamOffset),
+    ...entry('x-stream-offset', streamOffset(headers.get('x-stream-offset')), (field) => field),
     ...entry('x-stream-filter', headers.get('x-stream-filter'), tags),
     ...entry('x-stream-match-unfiltered', booleanHeader(headers, 'x-stream-match-unfiltered'), bool),
     ...['x-stream-filter-sql', 'x-stream-group'].flatMap((name) => entry(name, headers.get(name), longstr)),
   ]
 }
 
-/** The queue checks the other forms: `first`, `last`, `next` and intervals. */
-function streamOffset(text: string): FieldValue {
-  const [, kind, digits] = /^(offset|timestamp)=(\d{1,15})$/.exec(text) ?? []
-  if (kind === undefined) return longstr(text)
-  return { type: kind === 'offset' ? 'long' : 'timestamp', value: Number(digits) }
+/** As in RabbitMQ, an unknown form counts as absent. */
+function streamOffset(text = ''): FieldValue | undefined {
+  if (/^(?:first|last|next|\d+[YMDhms])$/.test(text)) return longstr(text)
+  const [, kind, digits = ''] = /^(offset|timestamp)=(.*)$/.exec(text) ?? []
+  if (kind === undefined) return undefined
+  const value = parseInteger(digits)
+  if (value === undefined) throw invalidHeader('x-stream-offset', text, `${kind}= followed by an integer`)
+  return {
+    type: kind === 'offset' ? 'long' : 'timestamp',
+    value: Math.min(Math.max(value, 0), Number.MAX_SAFE_INTEGER),
+  }
 }
 
 function entry<Value>(name: string, value: Value | undefined, field: (value: Value) => FieldValue): FieldEntry[] {

@@ -38,7 +38,7 @@ describe('destinations', () => {
     ['Invalid destination', 'SEND', { destination: `/topic/${'é'.repeat(128)}` }],
     ['Invalid destination', 'SUBSCRIBE', { destination: '/temp-queue/x' }],
     ['Invalid header', 'SEND', { destination: '/topic/t', 'message-id': 1 }],
-    ['Invalid header', 'SEND', { destination: '/topic/t', priority: 256 }],
+    ['Invalid header', 'SEND', { destination: '/topic/t', priority: 'high' }],
     ['Invalid header', 'SEND', { destination: '/topic/t', 'correlation-id': 'x'.repeat(256) }],
     ['Invalid header', 'SUBSCRIBE', { destination: 'q', selector: 'a > 1' }],
     ['Invalid header', 'SUBSCRIBE', { destination: 'q', ack: 'never' }],
@@ -66,6 +66,38 @@ describe('destinations', () => {
     expect(queues()).toEqual([])
     await sender.send('SEND', { destination: 'q' }, '2').frames()
     expect(await contents('q')).toEqual(['MESSAGE 2'])
+  })
+
+  test.each<[HeaderValues, Record<string, string | undefined>]>([
+    [{ persistent: 1 }, { persistent: 'true' }],
+    [{ persistent: 'TRUE' }, { persistent: 'true' }],
+    [{ persistent: '' }, { persistent: undefined }],
+    [{ priority: ' +5', 'content-length': ' 1' }, { priority: '5' }],
+    [{ priority: 300, timestamp: -1 }, { priority: '255', timestamp: '0' }],
+    [{ timestamp: '1700000000000000001' }, { timestamp: '1700000000000000001' }],
+    [{ timestamp: '9'.repeat(400) }, { timestamp: '9223372036854775808' }],
+    [{ name: 'a\0b' }, { name: 'a\uFFFDb' }],
+  ])('a SEND with header values that RabbitMQ accepts is delivered (%#)', async (sent, delivered) => {
+    const { client } = await start()
+    client.send('SUBSCRIBE', { id: 1, destination: '/topic/t', 'prefetch-count': 70_000, 'x-queue-name': '' })
+    const [{ headers }] = await client.send('SEND', { destination: '/topic/t', ...sent }, 'm').frames()
+    for (const [name, value] of Object.entries(delivered)) expect(headers[name]).toBe(value)
+  })
+
+  test('an unusual boolean never deletes a queue or a message', async () => {
+    const { client, queues } = await start()
+    const flags = { durable: 1, 'auto-delete': 0, 'x-message-ttl': ' 60000', 'x-stream-offset': 5 }
+    client.send('SUBSCRIBE', { id: 1, destination: '/topic/t', ack: 'client', ...flags })
+    const [{ headers }] = await client.send('SEND', { destination: '/topic/t' }, 'm').frames()
+    expect(queues()).toMatchObject([{ durable: true, autoDelete: false, settings: { messageTtlMs: 60_000 } }])
+    expect(await client.send('NACK', { id: headers['ack'], requeue: 0 }).summary()).toEqual(['MESSAGE m'])
+  })
+
+  test('a header that is not UTF-8 is read as Latin-1, and leaves the other headers intact', async () => {
+    const { client } = await start()
+    client.send('SUBSCRIBE', { id: 1, destination: 'q' }).bytes('SEND\ndestination:q\nnew:größe\n')
+    client.bytes(Buffer.from('old:größe\n\nm\0', 'latin1'))
+    expect(await client.frames()).toMatchObject([{ headers: { new: 'größe', old: 'größe' } }])
   })
 
   test("a durable subscription has RabbitMQ's queue name, and lasts until it is unsubscribed", async () => {

@@ -2,7 +2,7 @@
  * Splits a connection's input into frames. A chunk is read in place, and only what is left of it is copied. Every byte is
  * scanned once, however the input is split.
  */
-import { type Frame, quoted, StompError, unescapeValue, type Version } from './frame.ts'
+import { type Frame, parseInteger, quoted, StompError, unescapeValue, type Version } from './frame.ts'
 
 const [NUL, LF, CR] = [0x00, 0x0a, 0x0d]
 const EMPTY = Buffer.alloc(0)
@@ -104,7 +104,8 @@ export class FrameReader {
     for (let at = start + this.#scanned; at < limit; at += 1) {
       const byte = input[at] as number // Within bounds by the loop.
       if (byte > LF) continue
-      if (byte === NUL) throw malformed('a NUL byte precedes the empty line that ends the headers')
+      if (byte === NUL && input[at - 1] === LF)
+        throw malformed('a NUL byte precedes the empty line that ends the headers')
       if (byte !== LF) continue
       const previous = input[at - 1] === CR ? at - 2 : at - 1
       if (input[previous] !== LF) continue
@@ -119,9 +120,8 @@ export class FrameReader {
 
   /** Each line from `start` to `end` ends with LF. */
   #parseHead(start: number, end: number, bytes: number): Head {
-    const text = this.#input.toString('utf8', start, end)
-    if (text.includes('\uFFFD') && !Buffer.from(text).equals(this.#input.subarray(start, end)))
-      throw malformed('the headers are not valid UTF-8')
+    let text = this.#input.toString('utf8', start, end)
+    if (text.includes('\uFFFD')) text = decodeMixed(this.#input.toString('latin1', start, end))
     let lineEnd = text.indexOf('\n')
     const command = text.slice(0, withoutCr(text, lineEnd))
     // Clients disagree about escapes in the STOMP command, so an undefined one is tolerated there.
@@ -163,6 +163,14 @@ export class FrameReader {
   }
 }
 
+/** Reads each line that is not valid UTF-8 as Latin-1, so that a legacy client's headers keep all their information. */
+function decodeMixed(latin1: string): string {
+  return latin1.replace(/[^\n]+/g, (line) => {
+    const text = Buffer.from(line, 'latin1').toString()
+    return Buffer.from(text).toString('latin1') === line ? text : line
+  })
+}
+
 function withoutCr(text: string, lineEnd: number): number {
   return text.charCodeAt(lineEnd - 1) === CR ? lineEnd - 1 : lineEnd
 }
@@ -170,7 +178,8 @@ function withoutCr(text: string, lineEnd: number): number {
 function contentLength(headers: Map<string, string>): number | undefined {
   const text = headers.get('content-length')
   if (text === undefined) return undefined
-  if (/^\d{1,15}$/.test(text)) return Number(text)
+  const bytes = parseInteger(text)
+  if (bytes !== undefined && bytes >= 0) return bytes
   throw malformed(`content-length must be a number of bytes, not ${quoted(text)}`)
 }
 

@@ -39,16 +39,26 @@ export function requiredHeader({ command, headers }: Frame, name: string, summar
   return value
 }
 
-/** Undefined if the header is absent. */
+/** Undefined if the header is absent. As in RabbitMQ, any other value counts as absent too. */
 export function booleanHeader(headers: Headers, name: string): boolean | undefined {
   const value = headers.get(name)
-  if (value === undefined) return undefined
   if (value === 'true' || value === 'True') return true
-  if (value === 'false' || value === 'False') return false
-  throw invalidHeader(name, value, 'true or false')
+  return value === 'false' || value === 'False' ? false : undefined
 }
 
-/** Undefined if the header is absent. */
+/** `persistent` or `durable`. PHP and Perl write true as `1`, and ignoring that would lose messages in a restart. */
+export function durabilityHeader(headers: Headers, name: string): boolean | undefined {
+  const value = headers.get(name)
+  if (value === undefined) return undefined
+  return booleanHeader(headers, name) ?? (/^ *(?:1|true|yes) *$/i.test(value) ? true : undefined)
+}
+
+/** Accepts a sign and surrounding spaces, as RabbitMQ does. Undefined for any other text. */
+export function parseInteger(text: string): number | undefined {
+  return /^ *[+-]?\d+ *$/.test(text) ? Number(text) : undefined
+}
+
+/** Undefined if the header is absent. RabbitMQ checks no ranges, so a value outside is moved to the nearest bound. */
 export function integerHeader(
   headers: Headers,
   name: string,
@@ -57,9 +67,9 @@ export function integerHeader(
 ): number | undefined {
   const text = headers.get(name)
   if (text === undefined) return undefined
-  const value = /^-?\d{1,16}$/.test(text) ? Number(text) : Number.NaN
-  if (value >= min && value <= max) return value
-  throw invalidHeader(name, text, `an integer from ${min} to ${max}`)
+  const value = parseInteger(text)
+  if (value === undefined) throw invalidHeader(name, text, 'an integer')
+  return Math.min(Math.max(value, min), max)
 }
 
 export function invalidHeader(name: string, value: string, expected: string): StompError {

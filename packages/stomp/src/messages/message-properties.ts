@@ -1,7 +1,7 @@
 /** Converts between the headers of SEND and MESSAGE frames and the properties of a message, as RabbitMQ does. */
 import { type BasicProperties, type FieldEntry, type FieldValue, fieldToPlain, longstr } from '@warren/codec'
 import {
-  booleanHeader,
+  durabilityHeader,
   escapeValue,
   type Headers,
   headerLine,
@@ -15,6 +15,7 @@ import { NAME_BYTES_MAX, replyDestinationOf } from './destination.ts'
 
 const [TRANSIENT, PERSISTENT] = [1, 2]
 const PRIORITY_MAX = 255
+const TIMESTAMP_MAX = 2 ** 63
 
 /** The headers that belong to the frame or stand for a property. An application header cannot have these names. */
 const RESERVED: ReadonlySet<string> = new Set([
@@ -27,7 +28,7 @@ const RESERVED: ReadonlySet<string> = new Set([
 export function propertiesOf(headers: Headers, replyTo: string | undefined): BasicProperties {
   if (headers.has('message-id'))
     throw new StompError('Invalid header', "'message-id' is not allowed on SEND: use 'amqp-message-id'")
-  const isPersistent = booleanHeader(headers, 'persistent')
+  const isPersistent = durabilityHeader(headers, 'persistent')
   return {
     contentType: shortHeader(headers, 'content-type'),
     contentEncoding: shortHeader(headers, 'content-encoding'),
@@ -38,11 +39,18 @@ export function propertiesOf(headers: Headers, replyTo: string | undefined): Bas
     replyTo: replyTo ?? shortHeader(headers, 'reply-to'),
     expiration: shortHeader(headers, 'expiration'),
     messageId: shortHeader(headers, 'amqp-message-id'),
-    timestamp: integerHeader(headers, 'timestamp'),
+    timestamp: timestampHeader(headers),
     type: shortHeader(headers, 'type'),
     userId: shortHeader(headers, 'user-id'),
     appId: shortHeader(headers, 'app-id'),
   }
+}
+
+/** A time in nanoseconds exceeds the safe integers. */
+function timestampHeader(headers: Headers): number | bigint | undefined {
+  const value = integerHeader(headers, 'timestamp', 0, TIMESTAMP_MAX)
+  if (value === undefined || Number.isSafeInteger(value)) return value
+  return value < TIMESTAMP_MAX ? BigInt(headers.get('timestamp') ?? 0) : BigInt(value)
 }
 
 function shortHeader(headers: Headers, name: string): string | undefined {
