@@ -1,4 +1,4 @@
-export { type ConsumerRequest, type CreditSource, QueueConsumer } from './consumers/consumer-groups.ts'
+export { type ConsumerRequest, type CreditSource, QueueConsumer, type Selector } from './consumers/consumer-groups.ts'
 export { DueTimes } from './lifecycle/due-times.ts'
 export { type DeadEnding, type DeadMessage, type Ending, Endings, isDeadEnding } from './lifecycle/endings.ts'
 export type { QueueRules } from './lifecycle/queue-rules.ts'

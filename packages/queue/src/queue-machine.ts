@@ -18,7 +18,8 @@
  * M11 A single active consumer that takes over from a live one receives nothing until all unacked messages are settled.
  * M12 While inherited messages are unloaded (`UnloadedMessages`), the host calls neither `pump`, `get` nor `purge`.
  *
- * No object, closure or promise is allocated per message.
+ * While a consumer has a selector, M2 and M10 hold for each consumer by itself (`SelectiveDispatch`). Otherwise no
+ * object, closure or promise is allocated per message.
  */
 import { assert, type LogIndex, NO_TTL, type Position, type PositionBatch, type Result } from '@warren/kernel'
 import type { ConsumerRequest, CreditSource, QueueConsumer } from './consumers/consumer-groups.ts'
@@ -43,6 +44,7 @@ import { chooseOrder, moveMessages, type OrderOptions, type PriorityOf } from '.
 import { OrderSource } from './order/order-source.ts'
 import type { ReadyOrder } from './order/ready-order.ts'
 import type { MachineOutcome, QueueCounts, QueueHost, QueueMachineOptions } from './queue-host.ts'
+import { SelectiveDispatch } from './selectors/selective-dispatch.ts'
 
 /** The cap for `withheldCount`, which bounds the cost of summing the consumers' credit. */
 const WITHHELD_MAX = 4096
@@ -68,6 +70,8 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   readonly reach: DeliveryReach
   /** Undefined if the queue has no message groups. */
   groups: GroupOrder | undefined
+  /** Undefined until a consumer has a selector. */
+  selective: SelectiveDispatch<Request> | undefined = undefined
   /** The receiver of deliveries: the host, or an observer that forwards to the host. */
   deliverer: Pick<QueueHost<Request>, 'deliver'>
   readonly #host: QueueHost<Request>
@@ -152,7 +156,8 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   }
   /** True if a message is ready and a consumer may have credit. */
   get canPump(): boolean {
-    return this.#roster.groups.hasCandidate && this.#ready.size > 0
+    const hasCandidate = this.#roster.groups.hasCandidate || this.selective?.hasCandidate(this.#lastIndex) === true
+    return hasCandidate && this.#ready.size > 0
   }
   /** True if `pump` will drop messages unless it can deliver enough of them. */
   get isOverfull(): boolean {
@@ -175,12 +180,12 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   get freshCount(): number {
     return this.#ready.freshCount
   }
-  /** The next message to deliver. Requires a ready message. */
+  /** The next message to deliver, or the one that a selector has matched if that is withheld. Requires a ready message. */
   get firstIndex(): LogIndex {
-    return this.#ready.nextIndex as LogIndex
+    return (this.selective?.withheld?.index ?? this.#ready.nextIndex) as LogIndex
   }
   get firstPriority(): number {
-    return this.#ready.nextPriority
+    return this.selective?.withheld?.priority ?? this.#ready.nextPriority
   }
   /** The time at which `pump` must run for an expiry or the end of a retry delay, or Infinity. */
   get nextDeadlineMs(): number {
@@ -286,12 +291,18 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
 
   /** See `ConsumerRoster.add`. */
   addConsumer(request: Request): Result<QueueConsumer<Request>, 'exclusiveUse'> {
-    return this.#roster.add(request)
+    const added = this.#roster.add(request)
+    if (!added.ok || request.selector === undefined) return added
+    this.selective ??= new SelectiveDispatch(this.#roster.groups, this.#ready, this.reach, this.#contents)
+    this.selective.consumerCount += 1
+    return added
   }
 
   /** The consumer's messages stay unacked. Returns false if it was already removed. */
   removeConsumer(consumer: QueueConsumer<Request>): boolean {
-    return this.#roster.remove(consumer)
+    if (!this.#roster.remove(consumer)) return false
+    if (consumer.request.selector !== undefined && this.selective !== undefined) this.selective.consumerCount -= 1
+    return true
   }
 
   /** See `ConsumerRoster.handOver`. */
@@ -477,6 +488,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     this.stored.ready = ready
     this.delayed.setOrder(ready, groups)
     this.#drops.ready = ready
+    this.selective?.setOrder(ready)
   }
 
   /** Returns `NO_DEADLINE` (Infinity) if neither the message nor the queue has a TTL. */
@@ -489,6 +501,8 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     const ready = this.#ready
     const { groups } = this.#roster
     const { counts, reach, deliverer } = this
+    this.selective?.begin(this.#lastIndex)
+    const selective = this.selective?.consumerCount === 0 ? undefined : this.selective
     const { hasPagedOut } = this.#contents // Nothing is paged out during this call.
     if (this.#isSettling || this.#roster.displaced !== undefined) {
       if (this.#hasOtherHolders()) return true // M11
@@ -499,12 +513,18 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     this.groups?.renewReadBudget()
     for (let left = budget; left > 0; left -= 1) {
       if (ready.size === 0) return true
-      if (reach.mayWithhold && !reach.allows(ready.nextIndex, ready.nextPriority)) {
-        this.#withheldCount = groups.totalCredit(WITHHELD_MAX)
-        return true
+      let consumer: QueueConsumer<Request> | undefined
+      if (selective === undefined) {
+        if (reach.mayWithhold && !reach.allows(ready.nextIndex, ready.nextPriority)) {
+          this.#withheldCount = groups.totalCredit(WITHHELD_MAX)
+          return true
+        }
+        if (hasPagedOut && this.isFirstPagedOut) return true
+        consumer = ready.next(groups)
+      } else {
+        consumer = selective.next(this.#lastIndex)
+        if (consumer === undefined) this.#withheldCount = Math.min(selective.withheld?.credit ?? 0, WITHHELD_MAX)
       }
-      if (hasPagedOut && this.isFirstPagedOut) return true
-      const consumer = ready.next(groups)
       if (consumer === undefined) return this.groups?.isBehind !== true
       const { takenIndex: index, takenPosition: position, takenMeta: meta } = ready
       const isRedelivered = (meta & MESSAGE_REDELIVERED) !== 0

@@ -64,6 +64,11 @@ export function parseJmsSelector(text: string): Result<MessageFilter, string> {
     : parseDialect(text, STRICT)
 }
 
+/** The memory of a parsed selector, estimated: closures for each token, and a table for each character of a pattern. */
+export function selectorBytes(text: string, { passes }: MessageFilter): number {
+  return text.length * (128 + 4 * passes)
+}
+
 function fieldOf(identifier: string): Expression | undefined {
   const name = identifier.slice('a.'.length)
   const bytes = Buffer.from(name)

@@ -2,7 +2,7 @@
  * Chooses the next consumer. Consumers with credit form one circular list per priority. A consumer without credit
  * leaves its list until it reports new credit, so consumers at their prefetch limit cost nothing per message.
  */
-import { assert } from '@warren/kernel'
+import { assert, type Position } from '@warren/kernel'
 
 /** The flow control that a queue needs from a consumer. */
 export interface CreditSource {
@@ -12,12 +12,22 @@ export interface CreditSource {
   availableCredit?(): number
 }
 
+/** Decides which messages a consumer receives. Consumers that have the same object share one search of the queue. */
+export interface Selector {
+  /** The message is in memory. The result for a message never changes. */
+  matches(position: Position): boolean
+  /** The cost of the last `matches`, in units of about a microsecond. */
+  readonly cost: number
+}
+
 export interface ConsumerRequest<Sink extends CreditSource> {
   readonly sink: Sink
   readonly noAck: boolean
   readonly exclusive: boolean
   /** Higher is served first. */
   readonly priority: number
+  /** Not allowed on a queue with message groups. */
+  readonly selector?: Selector | undefined
 }
 
 export class QueueConsumer<Request extends ConsumerRequest<CreditSource>> {
@@ -79,6 +89,11 @@ export class ConsumerGroups<Request extends ConsumerRequest<CreditSource>> {
   /** Appends a consumer that has credit again to its list. */
   wake(consumer: QueueConsumer<Request>): void {
     if (!consumer.isLinked) this.#link(this.#group(consumer.request.priority), consumer)
+  }
+
+  /** Takes a consumer that has credit out of the round robin until `wake`. */
+  park(consumer: QueueConsumer<Request>): void {
+    this.#unlink(this.#group(consumer.request.priority), consumer)
   }
 
   /** The next consumer with credit, of the highest priority that has one. Amortised O(1). */

@@ -8,6 +8,7 @@ import { assert, MinHeap, NumberMap } from '@warren/kernel'
 import type { ConsumerGroups, ConsumerRequest, CreditSource, QueueConsumer } from '../consumers/consumer-groups.ts'
 import { metaBytes } from '../messages/message-meta.ts'
 import { MessageTable } from '../messages/message-table.ts'
+import { RequeueLog, type ScanLevel } from '../messages/scan-level.ts'
 import { type MessageCursor, nearest, TableCursor } from './message-cursor.ts'
 import { MessageRing, NO_DEADLINE } from './message-ring.ts'
 import { PackedRing } from './packed-ring.ts'
@@ -16,6 +17,8 @@ import { type Ring, RingsCursor } from './rings-cursor.ts'
 
 /** The most requeued messages that `takeOver` accepts, because `GroupOrder` scans all of them at each step. */
 const RETURNED_MAX = 4096
+/** A list of indexes is compacted when its stale entries outnumber the others by more than this. */
+export const STALE_MAX = 64
 
 export class ArrivalOrder implements ReadyOrder {
   #first = new MessageRing()
@@ -30,6 +33,9 @@ export class ArrivalOrder implements ReadyOrder {
   /** Has entries only for requeued messages with a TTL. */
   #returnedDeadlines = new NumberMap()
   #nextDeadlineMs = NO_DEADLINE
+  /** Undefined until a consumer with a selector has searched this order. */
+  #requeues: RequeueLog | undefined = undefined
+  requeueCount = 0
   takenIndex = 0
   takenPosition = 0
   takenMeta = 0
@@ -65,6 +71,10 @@ export class ArrivalOrder implements ReadyOrder {
   }
   get freshCount(): number {
     return this.#freshCount
+  }
+  get requeues(): RequeueLog {
+    this.#requeues ??= new RequeueLog()
+    return this.#requeues
   }
   get nextIndex(): number {
     return this.firstIndex
@@ -103,6 +113,8 @@ export class ArrivalOrder implements ReadyOrder {
   giveBack(index: number, position: number, meta: number, _priority: number, deadlineMs: number): void {
     this.#returned.set(index, position, meta)
     this.#returnedOrder.push(index)
+    this.#requeues?.push(index)
+    this.requeueCount += 1
     if (deadlineMs === NO_DEADLINE) return
     this.#returnedDeadlines.set(index, deadlineMs)
     if (deadlineMs < this.#nextDeadlineMs) this.#nextDeadlineMs = deadlineMs
@@ -148,6 +160,7 @@ export class ArrivalOrder implements ReadyOrder {
   pull(index: number): boolean {
     if (this.#returned.take(index)) {
       this.#tookReturned(index)
+      if (this.#returnedOrder.size > 2 * this.#returned.size + STALE_MAX) this.#compactReturned()
       return true
     }
     const at = this.#ringAt(index)
@@ -201,6 +214,15 @@ export class ArrivalOrder implements ReadyOrder {
     for (let at = this.#ringAt(from); at >= 0 && at < rings.length && fresh.length < max; at += isBackwards ? -1 : 1)
       fresh.push(...(rings[at] as Ring).near(from, isBackwards, max - fresh.length)) // Within bounds.
     return nearest([fresh, this.#returned.near(from, isBackwards, max)], isBackwards, max)
+  }
+
+  /** Like `near`, for the requeued messages only. */
+  nearReturned(from: number, max: number): number[] {
+    return this.#returned.near(from, false, max)
+  }
+
+  scanLevels(_deliveries: number): readonly ScanLevel[] {
+    return [this]
   }
 
   cursors(): readonly MessageCursor[] {
@@ -275,6 +297,12 @@ export class ArrivalOrder implements ReadyOrder {
     }
     this.#skipExpired()
     return nextMs
+  }
+
+  /** A message that no selector matches stays at the top of the heap, so stale indexes collect below it. */
+  #compactReturned(): void {
+    this.#returnedOrder = new MinHeap()
+    for (const index of this.#returned.sortedIndexes()) this.#returnedOrder.push(index)
   }
 
   /** Pops stale indexes from the top of the heap. */

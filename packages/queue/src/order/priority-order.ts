@@ -4,6 +4,7 @@
 import { assert } from '@warren/kernel'
 import type { ConsumerGroups, ConsumerRequest, CreditSource, QueueConsumer } from '../consumers/consumer-groups.ts'
 import { metaBytes } from '../messages/message-meta.ts'
+import type { ScanLevel } from '../messages/scan-level.ts'
 import { ArrivalOrder } from './arrival-order.ts'
 import type { MessageCursor } from './message-cursor.ts'
 import { nearest } from './message-cursor.ts'
@@ -13,11 +14,14 @@ import type { ReadyOrder } from './ready-order.ts'
 export class PriorityOrder implements ReadyOrder {
   /** By priority. */
   readonly #levels: (ArrivalOrder | undefined)[]
+  /** The levels that exist, highest first. */
+  #allocated: readonly ArrivalOrder[] = []
   /** No level above this one has messages. */
   #top = 0
   #size = 0
   #bytes = 0
   #nextDeadlineMs = NO_DEADLINE
+  requeueCount = 0
   takenIndex = 0
   takenPosition = 0
   takenMeta = 0
@@ -66,6 +70,7 @@ export class PriorityOrder implements ReadyOrder {
 
   giveBack(index: number, position: number, meta: number, priority: number, deadlineMs: number): void {
     this.#levelFor(priority, meta, deadlineMs).giveBack(index, position, meta, priority, deadlineMs)
+    this.requeueCount += 1
   }
 
   next<Request extends ConsumerRequest<CreditSource>>(
@@ -146,6 +151,10 @@ export class PriorityOrder implements ReadyOrder {
     return nearest(levels, isBackwards, max)
   }
 
+  scanLevels(): readonly ScanLevel[] {
+    return this.#allocated
+  }
+
   cursors(): readonly MessageCursor[] {
     return this.#levels.flatMap((level) => (level === undefined || level.size === 0 ? [] : level.cursors()))
   }
@@ -175,6 +184,7 @@ export class PriorityOrder implements ReadyOrder {
     if (level === undefined) {
       level = new ArrivalOrder()
       this.#levels[priority] = level
+      this.#allocated = this.#levels.filter((each) => each !== undefined).reverse()
     }
     if (priority > this.#top) this.#top = priority
     if (deadlineMs < this.#nextDeadlineMs) this.#nextDeadlineMs = deadlineMs

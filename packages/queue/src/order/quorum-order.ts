@@ -9,7 +9,8 @@
  */
 import { NumberRing } from '@warren/kernel'
 import type { ConsumerGroups, ConsumerRequest, CreditSource, QueueConsumer } from '../consumers/consumer-groups.ts'
-import { ArrivalOrder } from './arrival-order.ts'
+import { RequeueLog, type ScanLevel } from '../messages/scan-level.ts'
+import { ArrivalOrder, STALE_MAX } from './arrival-order.ts'
 
 /** A message with a higher `priority` property has high priority. RabbitMQ's value. */
 export const NORMAL_PRIORITY_MAX = 4
@@ -24,6 +25,8 @@ export class QuorumOrder extends ArrivalOrder {
   #hasHadHigh = false
   /** The number of first deliveries in the current round of three. */
   #deliveries = 0
+  /** The requeued messages, those of high priority, and all. Undefined until a selector needs them. */
+  #scanLevels: readonly [ScanLevel, ScanLevel, ScanLevel] | undefined = undefined
 
   override get nextIndex(): number {
     return this.#choose() || this.firstIndex
@@ -39,7 +42,30 @@ export class QuorumOrder extends ArrivalOrder {
     if (priority <= NORMAL_PRIORITY_MAX) return
     this.#hasHadHigh = true
     this.#forgetGone()
+    if (this.#high.size > 2 * this.size + STALE_MAX) this.#compactHigh()
     this.#high.push(index)
+  }
+
+  override scanLevels(deliveries: number): readonly ScanLevel[] {
+    this.#scanLevels ??= [
+      this.#level(
+        this.requeues,
+        () => this.size - this.freshCount,
+        (from, max) => this.nearReturned(from, max),
+      ),
+      this.#level(
+        new RequeueLog(),
+        () => this.#high.size,
+        (from, max) => this.#nearHigh(from, max),
+      ),
+      this.#level(
+        new RequeueLog(),
+        () => this.freshCount,
+        (from, max) => this.near(from, false, max),
+      ),
+    ]
+    const [requeued, , all] = this.#scanLevels
+    return deliveries % (HIGH_PER_NORMAL + 1) === HIGH_PER_NORMAL ? [requeued, all] : this.#scanLevels
   }
 
   override next<Request extends ConsumerRequest<CreditSource>>(
@@ -66,6 +92,35 @@ export class QuorumOrder extends ArrivalOrder {
     if (firstReturned !== undefined) return firstReturned
     this.#forgetGone()
     return this.#high.size === 0 || this.#deliveries === HIGH_PER_NORMAL ? OLDEST : this.#high.at(0)
+  }
+
+  #level(requeues: RequeueLog, sizeOf: () => number, near: (from: number, max: number) => number[]): ScanLevel {
+    return {
+      requeues,
+      get size() {
+        return sizeOf()
+      },
+      near: (from, _isBackwards, max) => near(from, max),
+    }
+  }
+
+  #nearHigh(from: number, max: number): number[] {
+    const high = this.#high
+    let [start, end] = [0, high.size]
+    while (start < end) {
+      const middle = (start + end) >>> 1
+      if (high.at(middle) < from) start = middle + 1
+      else end = middle
+    }
+    return Array.from({ length: Math.min(max, high.size - start) }, (_, offset) => high.at(start + offset))
+  }
+
+  /** A message that no selector matches stays at the head of the ring, so stale indexes collect behind it. */
+  #compactHigh(): void {
+    for (let left = this.#high.size; left > 0; left -= 1) {
+      const index = this.#high.shift()
+      if (this.has(index)) this.#high.push(index)
+    }
   }
 
   #forgetGone(): void {

@@ -3,6 +3,7 @@
  * order pick the two independently; group order picks them together.
  */
 import type { ConsumerGroups, ConsumerRequest, CreditSource, QueueConsumer } from '../consumers/consumer-groups.ts'
+import type { ScanLevel } from '../messages/scan-level.ts'
 import type { MessageCursor } from './message-cursor.ts'
 import type { MessageRing } from './message-ring.ts'
 
@@ -14,6 +15,8 @@ export interface ReadyOrder {
   readonly firstPosition: number
   /** The number of messages that have not been delivered since the queue was opened. */
   readonly freshCount: number
+  /** The number of calls of `giveBack`. */
+  readonly requeueCount: number
   /** The next message to deliver. Requires a ready message. */
   readonly nextIndex: number
   readonly nextPriority: number
@@ -61,6 +64,8 @@ export interface ReadyOrder {
    * paths.
    */
   near(from: number, isBackwards: boolean, max: number): number[]
+  /** The levels in which a consumer with a selector looks for its next message, after `deliveries` earlier ones. */
+  scanLevels(deliveries: number): readonly ScanLevel[]
   /** Returns cursors that together cover each message once. */
   cursors(): readonly MessageCursor[]
 }

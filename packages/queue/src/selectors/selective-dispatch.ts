@@ -1,0 +1,225 @@
+/**
+ * Chooses messages for the consumers of a queue while at least one of them has a selector (decision 0051). The consumers
+ * take turns as usual, and each takes the first message that it accepts.
+ *
+ * SELECT-1 A consumer receives only messages that match its selector, in the queue's order.
+ * SELECT-2 A selector examines a message once, and again only after a requeue or a reorder. (In a quorum queue, a message
+ * of high priority is in two levels.)
+ * SELECT-3 The work between two calls of `renewBudget` is bounded, whatever the length of the queue.
+ * SELECT-4 A consumer that cannot take a message blocks no other consumer. It is parked until the next `begin`.
+ * SELECT-5 M8 and M10 apply to the message that each consumer would take, wherever it is in the queue.
+ */
+import type { Position } from '@warren/kernel'
+import type {
+  ConsumerGroups,
+  ConsumerRequest,
+  CreditSource,
+  QueueConsumer,
+  Selector,
+} from '../consumers/consumer-groups.ts'
+import type { MessageContents } from '../messages/message-table.ts'
+import type { ScanLevel } from '../messages/scan-level.ts'
+import type { ReadyOrder } from '../order/ready-order.ts'
+import { LevelCursor } from './level-cursor.ts'
+
+/** In the units of `Selector.cost`: a few milliseconds. */
+export const SCAN_BUDGET = 4096
+/** The part of the budget that one consumer may use before the next has its turn. */
+const SCAN_QUANTUM = 32
+/** The requeued messages that a search remembers, over all its levels. */
+const PENDING_MAX = 2048
+/** Reading this many requeues, or a batch from a queue with this many requeued messages, costs one unit. */
+const REQUEUES_PER_UNIT = 32
+
+/** `scanning`: the consumer's turn is over. `blocked`: it waits for budget, for a watermark or for a read from disk. */
+type Attempt = 'taken' | 'none' | 'scanning' | 'blocked'
+
+/** The part of `DeliveryReach` that decides about a delivery. */
+interface Watermarks {
+  allows(index: number, priority: number): boolean
+}
+
+interface Search {
+  readonly cursors: Map<ScanLevel, LevelCursor>
+  deliveries: number
+}
+
+interface WithheldMessage {
+  readonly index: number
+  readonly priority: number
+  /** The credit of the consumer that waits for the message. */
+  readonly credit: number
+}
+
+export class SelectiveDispatch<Request extends ConsumerRequest<CreditSource>> {
+  /** The number of consumers that have a selector. */
+  consumerCount = 0
+  /** The first message since `begin` that the watermarks did not allow. */
+  withheld: WithheldMessage | undefined = undefined
+  readonly #consumers: ConsumerGroups<Request>
+  readonly #reach: Watermarks
+  readonly #contents: MessageContents
+  #ready: ReadyOrder
+  /** A search outlives its consumers for as long as the host keeps the selector. */
+  #searches = new WeakMap<Selector, Search>()
+  /** The parked consumers, in the order of their turns. */
+  readonly #blocked = new Set<QueueConsumer<Request>>()
+  readonly #idle = new Set<QueueConsumer<Request>>()
+  #budget = SCAN_BUDGET
+  /** The first message since `begin` that a selector could not examine, or 0. */
+  #pagedOutIndex = 0
+  #begunAtIndex = 0
+  #begunAtRequeue = 0
+
+  constructor(consumers: ConsumerGroups<Request>, ready: ReadyOrder, reach: Watermarks, contents: MessageContents) {
+    this.#consumers = consumers
+    this.#ready = ready
+    this.#reach = reach
+    this.#contents = contents
+  }
+
+  /** The position of a message that a selector waits for. The host loads it and pumps again. */
+  get pagedOutPosition(): Position | undefined {
+    const ready = this.#ready
+    return this.#pagedOutIndex !== 0 && ready.find(this.#pagedOutIndex) ? (ready.takenPosition as Position) : undefined
+  }
+
+  /** True if the host must renew the budget and pump again, although nothing else happens. */
+  get isUnfinished(): boolean {
+    if (this.#blocked.size === 0) return false
+    return this.#budget <= 0 || (this.#pagedOutIndex !== 0 && this.pagedOutPosition === undefined)
+  }
+
+  /** True if a parked consumer may find a message. */
+  hasCandidate(lastIndex: number): boolean {
+    const hasNews = lastIndex !== this.#begunAtIndex || this.#ready.requeueCount !== this.#begunAtRequeue
+    return this.#blocked.size > 0 || (hasNews && this.#idle.size > 0)
+  }
+
+  /** True if the consumer has credit, and the queue may have a message for it that cannot be delivered yet. */
+  isBlocked(consumer: QueueConsumer<Request>): boolean {
+    return this.#ready.size > 0 && this.#blocked.has(consumer)
+  }
+
+  renewBudget(): void {
+    this.#budget = SCAN_BUDGET
+  }
+
+  setOrder(ready: ReadyOrder): void {
+    this.#ready = ready
+    this.#searches = new WeakMap()
+    this.begin(0)
+  }
+
+  /** Returns the parked consumers to the round robin. The blocked ones go first, so that none of them starves. */
+  begin(lastIndex: number): void {
+    this.#begunAtIndex = lastIndex
+    this.#begunAtRequeue = this.#ready.requeueCount
+    this.#pagedOutIndex = 0
+    this.withheld = undefined
+    if (this.#blocked.size > 0) this.#wake(this.#blocked)
+    if (this.#idle.size > 0) this.#wake(this.#idle)
+  }
+
+  /** As `ReadyOrder.next`. */
+  next(lastIndex: number): QueueConsumer<Request> | undefined {
+    for (let consumer = this.#consumers.pick(); consumer !== undefined; consumer = this.#consumers.pick()) {
+      const { selector } = consumer.request
+      const attempt =
+        selector === undefined ? this.#takeFirst(consumer) : this.#takeMatch(consumer, selector, lastIndex)
+      if (attempt === 'taken') return consumer
+      if (attempt === 'scanning') continue
+      this.#consumers.park(consumer)
+      const parked = attempt === 'blocked' ? this.#blocked : this.#idle
+      parked.add(consumer)
+    }
+    return undefined
+  }
+
+  #wake(parked: Set<QueueConsumer<Request>>): void {
+    for (const consumer of parked) if (consumer.isActive) this.#consumers.wake(consumer)
+    parked.clear()
+  }
+
+  #takeFirst(consumer: QueueConsumer<Request>): Attempt {
+    const ready = this.#ready
+    if (this.#isWithheld(consumer, ready.nextIndex, ready.nextPriority)) return 'blocked'
+    if (this.#isPagedOut(ready.nextPosition)) return 'blocked'
+    ready.takeOpen()
+    return 'taken'
+  }
+
+  #takeMatch(consumer: QueueConsumer<Request>, selector: Selector, lastIndex: number): Attempt {
+    const ready = this.#ready
+    const search = this.#searchOf(selector)
+    const levels = ready.scanLevels(search.deliveries)
+    const floor = Math.max(0, this.#budget - SCAN_QUANTUM)
+    if (this.#budget <= 0) return 'blocked'
+    for (const level of levels) {
+      if (level.size === 0) continue
+      const cursor = search.cursors.get(level) ?? new LevelCursor(level)
+      search.cursors.set(level, cursor)
+      this.#budget -= cursor.readRequeues(PENDING_MAX / levels.length) / REQUEUES_PER_UNIT
+      const attempt = this.#scan(cursor, selector, lastIndex, floor)
+      if (attempt === 'none') continue
+      if (attempt !== 'found') return attempt
+      if (this.#isWithheld(consumer, cursor.matchedIndex, ready.takenPriority)) return 'blocked'
+      ready.pull(cursor.matchedIndex)
+      cursor.pop()
+      search.deliveries += 1
+      return 'taken'
+    }
+    return 'none'
+  }
+
+  /** Advances the cursor to a match, until the budget falls to `floor`. A match sets the order's `taken` fields. */
+  #scan(
+    cursor: LevelCursor,
+    selector: Selector,
+    lastIndex: number,
+    floor: number,
+  ): Exclude<Attempt, 'taken'> | 'found' {
+    const ready = this.#ready
+    do {
+      if (cursor.first === undefined && cursor.readMore(lastIndex))
+        this.#budget -= 1 + (ready.size - ready.freshCount) / REQUEUES_PER_UNIT
+      const index = cursor.first
+      if (index === undefined) return 'none'
+      this.#budget -= 1
+      if (ready.find(index)) {
+        if (this.#isPagedOut(ready.takenPosition)) {
+          this.#pagedOutIndex ||= index
+          return 'blocked'
+        }
+        if (index === cursor.matchedIndex) return 'found'
+        const isMatch = selector.matches(ready.takenPosition as Position)
+        this.#budget -= selector.cost
+        if (isMatch) {
+          cursor.matchedIndex = index
+          return 'found'
+        }
+      }
+      cursor.pop()
+    } while (this.#budget > floor)
+    return 'scanning'
+  }
+
+  #searchOf(selector: Selector): Search {
+    let search = this.#searches.get(selector)
+    if (search === undefined) {
+      search = { cursors: new Map(), deliveries: 0 }
+      this.#searches.set(selector, search)
+    }
+    return search
+  }
+
+  #isPagedOut(position: number): boolean {
+    return this.#contents.hasPagedOut && !this.#contents.isInMemory(position as Position)
+  }
+
+  #isWithheld({ sink }: QueueConsumer<Request>, index: number, priority: number): boolean {
+    if (this.#reach.allows(index, priority)) return false
+    this.withheld ??= { index, priority, credit: Math.max(1, sink.availableCredit?.() ?? Number.POSITIVE_INFINITY) }
+    return true
+  }
+}
