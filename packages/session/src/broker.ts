@@ -87,7 +87,7 @@ export class Broker {
     const { context, transactions } = assembleBroker(options, (ownerId, done) => this.#releaseOwner(ownerId, done))
     this.#context = context
     this.#messageLog = messageLog
-    this.#outboxPool = new OutboxPool(messageLog.buffers)
+    this.#outboxPool = new OutboxPool(messageLog.buffers, context.account)
     this.#timers = timers
     this.#connectionTimer = new ConnectionTimer(this.#connections, { clock, timers })
     this.counters = context.counters

@@ -35,5 +35,5 @@ export type {
 export type { BindingSpec } from './topology/exchanges.ts'
 export type { DeclaredQueue } from './topology/queues.ts'
 export { Liveness } from './transport/liveness.ts'
-export type { Backpressure, Outbox } from './transport/outbox.ts'
+export type { Backpressure, Outbox, SizeEstimate } from './transport/outbox.ts'
 export type { Transport } from './transport/transport.ts'

@@ -17,6 +17,18 @@ test('a share is common to all accounts, and a refused charge takes nothing', ()
   expect(node.shares.subscription.bytes).toBe(100)
 })
 
+test('once all uses together are large, each keeps only a quarter of its share', () => {
+  const { node } = open()
+  const MIB = 2 ** 20
+  node.setWatermark(1000 * MIB)
+  const account = node.open()
+  expect(account.take('subscription', 200 * MIB)).toBeUndefined()
+  expect(account.take('deduplication', 200 * MIB)).toBeUndefined()
+  expect(account.take('retained', 26 * MIB)).toMatchObject({ max: 25 * MIB })
+  account.release('subscription', 1)
+  expect(account.take('retained', 26 * MIB)).toBeUndefined()
+})
+
 test('closing an account frees its part, and reports what its owner has not released', () => {
   const { node } = open()
   const account = node.open()

@@ -8,7 +8,7 @@
  */
 import type { Timers } from '@warren/kernel'
 import { FlowGate } from '../flow-gate.ts'
-import { MEMORY_USE_NAMES, MEMORY_USES, type MemoryRefusal, type MemoryUse } from './memory-uses.ts'
+import { COMMON_SHARE, MEMORY_USE_NAMES, MEMORY_USES, type MemoryRefusal, type MemoryUse, SCARCE_FACTOR } from './memory-uses.ts'
 
 const MIB = 1024 * 1024
 /** Until the node sets its own. */
@@ -33,14 +33,29 @@ export interface MemoryUseFacts {
 /** The node's total of one use. */
 export class Share {
   bytes = 0
-  limitBytes = 0
+  /** The limit while the node's memory is not scarce. */
+  fullLimitBytes = 0
   /** Shut by `Account.gateIfFull`, and opened once the share has room. */
   readonly gate = new FlowGate()
+  readonly #node: NodeMemory
+
+  constructor(node: NodeMemory) {
+    this.#node = node
+  }
+
+  get limitBytes(): number {
+    return this.#node.isScarce ? Math.floor(this.fullLimitBytes * SCARCE_FACTOR) : this.fullLimitBytes
+  }
 }
 
 export class NodeMemory {
-  readonly shares = byUse(() => new Share())
+  readonly shares = byUse(() => new Share(this))
+  /** The sum of all uses. */
+  totalBytes = 0
   leakedBytes = 0
+  /** A gate is shut, so a release may have to open it. */
+  hasWaiters = false
+  #commonBytes = 0
   readonly #timers: Pick<Timers, 'soon'>
   /** In the order of their last use, oldest first. */
   readonly #holders = new Map<CacheHolder, { readonly account: Account; readonly bytes: number }>()
@@ -51,16 +66,21 @@ export class NodeMemory {
     this.setWatermark(DEFAULT_WATERMARK_BYTES)
   }
 
+  get isScarce(): boolean {
+    return this.totalBytes >= this.#commonBytes
+  }
+
   /** Sizes the shares. A watermark that only serves to block publishers leaves them as they are. */
   setWatermark(bytes: number): void {
     if (bytes < WATERMARK_BYTES_MIN) return
+    this.#commonBytes = bytes * COMMON_SHARE
     for (const use of MEMORY_USE_NAMES) this.setLimit(use, Math.floor(bytes * MEMORY_USES[use].share))
   }
 
   setLimit(use: MemoryUse, bytes: number): void {
     const share = this.shares[use]
-    share.limitBytes = bytes
-    if (share.gate.isShut || (use === 'cache' && share.bytes > bytes)) this.reviewSoon()
+    share.fullLimitBytes = bytes
+    if (share.gate.isShut || (use === 'cache' && share.bytes > share.limitBytes)) this.reviewSoon()
   }
 
   open(): Account {
@@ -104,10 +124,9 @@ export class NodeMemory {
         holder.reclaim()
       }
     }
-    for (const use of MEMORY_USE_NAMES) {
-      const share = this.shares[use]
-      if (share.bytes < share.limitBytes) share.gate.open()
-    }
+    const shares = Object.values(this.shares)
+    for (const share of shares) if (share.bytes < share.limitBytes) share.gate.open()
+    this.hasWaiters = shares.some(({ gate }) => gate.isShut)
   }
 }
 
@@ -147,14 +166,17 @@ export class Account {
   /** Charges memory that cannot be refused: it was admitted earlier, or is recovered or replicated. */
   charge(use: MemoryUse, bytes: number): void {
     this.#bytes[use] += bytes
-    if (this.#isClosed) this.node.leakedBytes += bytes
-    else this.node.shares[use].bytes += bytes
+    if (this.#isClosed) {
+      this.node.leakedBytes += bytes
+      return
+    }
+    this.node.shares[use].bytes += bytes
+    this.node.totalBytes += bytes
   }
 
   release(use: MemoryUse, bytes: number): void {
     this.charge(use, -bytes)
-    const share = this.node.shares[use]
-    if (share.gate.isShut && share.bytes < share.limitBytes) this.node.reviewSoon()
+    if (this.node.hasWaiters) this.node.reviewSoon()
   }
 
   /** While the share is used up, a gate that opens when it has room again. */
@@ -162,6 +184,7 @@ export class Account {
     if (!this.isFull(use)) return undefined
     const { gate } = this.node.shares[use]
     gate.shut()
+    this.node.hasWaiters = true
     return gate
   }
 

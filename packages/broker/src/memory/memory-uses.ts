@@ -1,23 +1,34 @@
 /** Everything that clients can make grow on a node, with its share of the memory high watermark (decision 0049). */
 
 interface UseRule {
-  /** The fraction of the watermark. With the message bodies' eighth, the shares add up to less than 1. */
+  /** The fraction of the watermark, while all uses together are below `COMMON_SHARE`. */
   readonly share: number
-  /** What happens while the share is used up. */
-  readonly whenFull: 'wait' | 'refuse' | 'reclaim'
   /** The use in an error text. */
   readonly text: string
 }
 
+/**
+ * Once all uses together take this fraction of the watermark, each keeps only `SCARCE_FACTOR` of its share. So one use
+ * can be large, and all together leave room for the process and the message bodies below the watermark.
+ */
+export const COMMON_SHARE = 0.4
+export const SCARCE_FACTOR = 0.25
+
 export const MEMORY_USES = {
-  input: { share: 0.12, whenFull: 'wait', text: 'partly received messages' },
-  transaction: { share: 0.12, whenFull: 'refuse', text: 'open transactions' },
-  output: { share: 0.12, whenFull: 'wait', text: 'unsent output' },
-  subscription: { share: 0.12, whenFull: 'refuse', text: 'channels, consumers and subscriptions' },
-  backlog: { share: 0.08, whenFull: 'refuse', text: 'messages that wait for slow MQTT subscribers' },
-  retained: { share: 0.1, whenFull: 'refuse', text: 'retained topics' },
-  deduplication: { share: 0.1, whenFull: 'refuse', text: 'deduplication ids' },
-  cache: { share: 0.08, whenFull: 'reclaim', text: 'read caches' },
+  /** When it is used up, large messages are read one at a time. */
+  input: { share: 0.1, text: 'partly received messages' },
+  /** A further publish is refused. */
+  transaction: { share: 0.15, text: 'open transactions' },
+  /** Large deliveries wait, and clients that do not read are disconnected. */
+  output: { share: 0.1, text: 'unsent output' },
+  /** A further channel or subscription is refused. */
+  subscription: { share: 0.2, text: 'channels, consumers and subscriptions' },
+  backlog: { share: 0.08, text: 'messages that wait for slow MQTT subscribers' },
+  retained: { share: 0.1, text: 'retained topics' },
+  /** A new id replaces the oldest. */
+  deduplication: { share: 0.2, text: 'deduplication ids' },
+  /** The least recently used are reclaimed. */
+  cache: { share: 0.08, text: 'read caches' },
 } as const satisfies Record<string, UseRule>
 
 export type MemoryUse = keyof typeof MEMORY_USES

@@ -12,7 +12,7 @@ const READ_BYTES_PER_TURN = 524_288
 /** A smaller count is carried into the next turn, because resetting it would take a callback for every small read. */
 const CARRIED_BYTES_MAX = 32_768
 
-/** TLS encrypts all that a socket has buffered in one step, so a socket gets only this much of a large message at a time. */
+/** A socket passes all that it has buffered on in one step, so it gets only this much of a large message at a time. */
 const GATHERED_BYTES_MAX = 4_194_304
 
 /** What a transport needs of a TCP socket, a TLS socket or a WebSocket. */
@@ -34,6 +34,7 @@ export class SocketTransport implements Transport {
   readonly loggedIn: () => void
   httpCredentials: Credentials | undefined = undefined
   isRelayed = false
+  outputProgress?: () => number
   /** The file descriptor of a plain TCP socket, for `writeNow`. Negative for other sockets, and after `end`. */
   descriptor = -1
   readonly #socket: ClientSocket

@@ -18,6 +18,7 @@ import { HeaderSwitch } from './header-switch.ts'
 import type { PreLoginLimiter } from './pre-login-limiter.ts'
 import type { Endpoints } from './proxy-header.ts'
 import { takeProxyHeader } from './proxy-reader.ts'
+import { encryptInSlices } from './sliced-encryption.ts'
 import { SocketTransport } from './socket-transport.ts'
 import { type ListenerTls, TlsAcceptor } from './tls-acceptor.ts'
 import type { WebSocketAcceptor, WebSocketOptions } from './web-socket/web-socket-acceptor.ts'
@@ -214,6 +215,7 @@ export class TcpListener {
 
   /** Starts a connection after its TLS handshake. */
   #begin(socket: Socket, acceptedClient: AcceptedClient, tls: TlsFacts): void {
+    encryptInSlices(socket)
     if (this.#webSocket !== undefined) {
       this.#upgrade(socket, acceptedClient, NO_BYTES, tls)
       return
@@ -231,7 +233,8 @@ export class TcpListener {
       failure = error
     })
     socket.on('close', () => client.connection?.transportClosed(failure))
-    this.#serve(client, new SocketTransport(socket, this.#dependencies.fence, this.#facts(endpoints, tls), settled))
+    const transport = new SocketTransport(socket, this.#dependencies.fence, this.#facts(endpoints, tls), settled)
+    this.#serve(client, transport, socket)
   }
 
   /** The client counts as unauthenticated during the HTTP upgrade too. */
@@ -251,7 +254,7 @@ export class TcpListener {
           (chunk) => this.#received(client, chunk, chunk.length),
           (error) => client.connection?.transportClosed(error),
         )
-        this.#serve(client, transport)
+        this.#serve(client, transport, socket)
       },
     })
   }
@@ -266,9 +269,10 @@ export class TcpListener {
     })
   }
 
-  #serve(client: Client, transport: SocketTransport): void {
+  #serve(client: Client, transport: SocketTransport, socket: Socket): void {
     const { broker } = this.#dependencies
     const { protocol, amqp10 } = this.spec
+    transport.outputProgress = () => acceptedBytesOf(socket)
     client.transport = transport
     client.connection = protocol.accept(transport, broker)
     if (amqp10 === undefined) return
@@ -342,6 +346,12 @@ function replaceSocket(old: Socket, socket: Socket): void {
 function descriptorOf(socket: Socket): number {
   const handle: { readonly fd?: unknown } | null | undefined = Reflect.get(socket, '_handle')
   return typeof handle?.fd === 'number' ? handle.fd : -1
+}
+
+/** The output that the operating system has accepted. The socket's own count includes what is still queued. */
+function acceptedBytesOf(socket: Socket): number {
+  const handle: { bytesWritten?: number; writeQueueSize?: number } | null | undefined = Reflect.get(socket, '_handle')
+  return (handle?.bytesWritten ?? socket.bytesWritten) - (handle?.writeQueueSize ?? socket.writableLength)
 }
 
 /** Undefined if the client has already disconnected. */

@@ -155,7 +155,8 @@ export class Deliveries {
       this.#isPrefetchBlocked = true
       return false
     }
-    return this.#output.hasCapacity()
+    const { queue } = consumer.source
+    return this.#output.hasCapacity(queue.kind === 'local' ? queue : undefined)
   }
 
   /** The number of deliveries that the prefetch limits allow now, regardless of output backpressure. */

@@ -1,18 +1,21 @@
 /** One write of an outbox that alternates between ranges of its buffer and views of large messages. */
-import type { BufferPool } from '@warren/storage'
+import type { OutboxPool } from './outbox-pool.ts'
 import type { Transport } from './transport.ts'
+
+/** The heap memory of a view and its entry in the socket's queue. With small frames, a body has thousands of views. */
+const PART_BYTES = 200
 
 export class GatheredWrite {
   bytes = 0
-  readonly #buffers: BufferPool
+  readonly #pool: OutboxPool
   readonly #parts: Buffer[] = []
-  readonly #pinned: Buffer[] = []
+  readonly #bodies: Buffer[] = []
   readonly #callbacks: (() => void)[] = []
   /** The end of the last range of the outbox's buffer. */
   #copiedEnd = 0
 
-  constructor(buffers: BufferPool) {
-    this.#buffers = buffers
+  constructor(pool: OutboxPool) {
+    this.#pool = pool
   }
 
   /** Adds the bytes that the outbox has written to `buffer` since the last call, up to `end`. */
@@ -26,19 +29,25 @@ export class GatheredWrite {
   addView(view: Buffer, sent: (() => void) | undefined): void {
     this.#parts.push(view)
     this.bytes += view.length
-    if (this.#buffers.pin(view)) this.#pinned.push(view)
     if (sent !== undefined) this.#callbacks.push(sent)
+    if (this.#bodies.at(-1)?.buffer === view.buffer) return
+    this.#bodies.push(view)
+    this.#pool.holdBody(view)
   }
 
   send(transport: Transport, done: () => void): void {
+    const pool = this.#pool
     let writesLeft = transport.writeAll === undefined ? this.#parts.length : 1
     const written = (): void => {
       writesLeft -= 1
       if (writesLeft > 0) return
-      for (const view of this.#pinned) this.#buffers.unpin(view)
+      pool.account.release('output', this.#parts.length * PART_BYTES)
+      for (const view of this.#bodies) pool.releaseBody(view)
       for (const sent of this.#callbacks) sent()
+      pool.resumeWaiters()
       done()
     }
+    pool.account.charge('output', this.#parts.length * PART_BYTES)
     if (transport.writeAll !== undefined) transport.writeAll(this.#parts, this.bytes, written)
     else for (const part of this.#parts) transport.write(part, written)
   }

@@ -1,8 +1,12 @@
 /**
- * Output buffers shared by all connections of a node. A connection holds one only while it has output, so idle
- * connections use none. There are two sizes, because most turns send a few hundred bytes and a busy consumer much more.
+ * The memory of a node's unsent output, all of which is charged to the use `output` (decision 0049).
+ *
+ * Small output is copied into buffers that all connections share. A connection holds one only while it has output, so
+ * idle connections use none. There are two sizes, because most turns send a few hundred bytes and a busy consumer much
+ * more. A large body is sent from where it is stored, and is charged once however many connections wait for it.
  */
 
+import type { Account } from '@warren/broker'
 import type { BufferPool } from '@warren/storage'
 
 /** Fits confirms, heartbeats and a few small deliveries. */
@@ -12,27 +16,95 @@ export const OUTPUT_BYTES_LARGE = 131_072
 const POOLED_SMALL_MAX = 1_024
 const POOLED_LARGE_MAX = 64
 
+/** `full`: the share is used up. `overdrawn`: so is the reserve of the same size, which clients that keep up may use. */
+export type OutputPressure = 'none' | 'full' | 'overdrawn'
+
+/** An outbox that has refused output because of other connections. */
+export interface OutputWaiter {
+  resume(): void
+}
+
 export class OutboxPool {
   /** Protects the stored messages from which sockets send without a copy. */
   readonly buffers: BufferPool
+  readonly account: Account
+  readonly waiters = new Set<OutputWaiter>()
   readonly #small: Buffer[] = []
   readonly #large: Buffer[] = []
+  /** The memory of the bodies that are being sent, with the number of its holders. */
+  readonly #bodies = new Map<ArrayBufferLike, { readonly bytes: number; holders: number }>()
+  /** The largest recent body does not count towards the pressure, so that a message of any size reaches all subscribers. */
+  #exempt: ArrayBufferLike | undefined = undefined
+  #exemptBytes = 0
 
-  constructor(buffers: BufferPool) {
+  constructor(buffers: BufferPool, account: Account) {
     this.buffers = buffers
+    this.account = account
   }
 
-  take(isLarge: boolean): Buffer {
-    const pooled = (isLarge ? this.#large : this.#small).pop()
-    return pooled ?? Buffer.allocUnsafeSlow(isLarge ? OUTPUT_BYTES_LARGE : OUTPUT_BYTES_SMALL)
+  /** Hot path. */
+  get pressure(): OutputPressure {
+    const share = this.account.node.shares.output
+    const bytes = share.bytes - this.#exemptBytes
+    const { limitBytes } = share
+    return bytes < limitBytes ? 'none' : bytes < 2 * limitBytes ? 'full' : 'overdrawn'
+  }
+
+  /** Returns a buffer of at least `bytes`, which the caller must give back. */
+  take(bytes: number): Buffer {
+    const isLarge = bytes > OUTPUT_BYTES_SMALL
+    const pooled = bytes > OUTPUT_BYTES_LARGE ? undefined : (isLarge ? this.#large : this.#small).pop()
+    const buffer = pooled ?? Buffer.allocUnsafeSlow(Math.max(bytes, isLarge ? OUTPUT_BYTES_LARGE : OUTPUT_BYTES_SMALL))
+    this.account.charge('output', buffer.length)
+    return buffer
   }
 
   /** Buffers of other sizes, and any beyond the pool's limits, are left to the garbage collector. */
   giveBack(buffer: Buffer): void {
+    this.account.release('output', buffer.length)
     if (buffer.length === OUTPUT_BYTES_SMALL) {
       if (this.#small.length < POOLED_SMALL_MAX) this.#small.push(buffer)
     } else if (buffer.length === OUTPUT_BYTES_LARGE) {
       if (this.#large.length < POOLED_LARGE_MAX) this.#large.push(buffer)
     }
+  }
+
+  /** Pins and charges all the memory behind `view`, because the view keeps all of it alive. */
+  holdBody(view: Buffer): void {
+    const memory = view.buffer
+    const body = this.#bodies.get(memory)
+    if (body !== undefined) {
+      body.holders += 1
+      return
+    }
+    const bytes = memory.byteLength
+    this.buffers.pin(view)
+    this.#bodies.set(memory, { bytes, holders: 1 })
+    this.account.charge('output', bytes)
+    if (bytes <= this.#exemptBytes) return
+    this.#exempt = memory
+    this.#exemptBytes = bytes
+  }
+
+  releaseBody(view: Buffer): void {
+    const memory = view.buffer
+    const body = this.#bodies.get(memory)
+    if (body === undefined) return
+    body.holders -= 1
+    if (body.holders > 0) return
+    this.#bodies.delete(memory)
+    this.buffers.unpin(view)
+    this.account.release('output', body.bytes)
+    if (memory !== this.#exempt) return
+    this.#exempt = undefined
+    this.#exemptBytes = 0
+  }
+
+  /** Each waiter asks again, and waits again if it is still refused. */
+  resumeWaiters(): void {
+    if (this.waiters.size === 0 || this.pressure === 'overdrawn') return
+    const waiters = [...this.waiters]
+    this.waiters.clear()
+    for (const waiter of waiters) waiter.resume()
   }
 }

@@ -1,3 +1,4 @@
+import { NodeMemory } from '@warren/broker'
 import { expect, test } from 'vitest'
 import { Outbox } from './outbox.ts'
 import { OutboxPool } from './outbox-pool.ts'
@@ -16,7 +17,7 @@ test('small output is written directly, but never ahead of the rest of a partial
       pending.push(done)
     },
   }
-  const outbox = new Outbox(transport, { outboxDirty: () => {} }, new OutboxPool(undefined), () => {})
+  const outbox = new Outbox(transport, { outboxDirty: () => {} }, new OutboxPool(undefined, new NodeMemory().open()), () => {})
   const send = (text: string) => {
     outbox.append(Buffer.from(text))
     outbox.flush()

@@ -3,30 +3,46 @@
  *
  * Hot path: a writer calls `reserve(n)`, fills `buffer` from `offset` on, and calls `advance(n)`. It writes a whole
  * frame before any other writer runs, so frames never interleave.
+ *
+ * While the node's memory for output is used up (decision 0049), a connection gets deliveries only when it has nothing
+ * unsent. Small ones then always pass, so slow subscribers cannot starve other consumers. Large ones wait, unless the
+ * client has shown that it reads and the reserve has room. `MemoryGuard` closes the connections that hold the memory.
  */
 import type { Turn, TurnMember } from '@warren/broker'
 import type { BufferPool } from '@warren/storage'
+import { STABLE_CONTENT_BYTES_MIN } from '../node/copy-content.ts'
 import { GatheredWrite } from './gathered-write.ts'
-import { OUTPUT_BYTES_LARGE, OUTPUT_BYTES_SMALL, type OutboxPool } from './outbox-pool.ts'
+import { OUTPUT_BYTES_LARGE, OUTPUT_BYTES_SMALL, type OutboxPool, type OutputWaiter } from './outbox-pool.ts'
 import type { Transport } from './transport.ts'
 
 /** While more than this is unsent, no consumer of the connection has credit. */
 const OUTBOX_BYTES_MAX = 1_048_576
 /** While more than this is unsent, the client's requests wait too. */
 const FULL_BYTES = 67_108_864
+/** The same limit while the node's output is overdrawn. */
+const OVERDRAWN_FULL_BYTES = 2 * OUTBOX_BYTES_MAX
+/** More than the socket buffers of both ends hold, so a client that has taken this much is known to read. */
+const PROVEN_BYTES = 16_777_216
 const NO_BUFFER = Buffer.alloc(0)
+
+/** A queue that knows the mean size of its ready messages. */
+export interface SizeEstimate {
+  readonly meanReadyBytes: number
+}
 
 /**
  * Whether a client keeps up with its output. When it has caught up, the protocol calls `outputDrained` on its channels.
  */
 export interface Backpressure {
   /** Hot path. Whether one more delivery may be sent. */
-  hasCapacity(): boolean
+  hasCapacity(next?: SizeEstimate): boolean
   /** Whether so much is unsent that even responses have to wait. */
   isFull(): boolean
+  /** How long the client has accepted none of its unsent output, as far as the calls of this method have seen. */
+  stalledMs?(nowMs: number): number
 }
 
-export class Outbox implements Backpressure, TurnMember {
+export class Outbox implements Backpressure, TurnMember, OutputWaiter {
   marked = false
   buffer: Buffer = NO_BUFFER
   offset = 0
@@ -42,11 +58,12 @@ export class Outbox implements Backpressure, TurnMember {
   readonly #turn: Turn
   readonly #pool: OutboxPool
   readonly #drained: () => void
-  #capacityBytes = OUTBOX_BYTES_MAX
-  #fullBytes = FULL_BYTES
   #wasCongested = false
   #isClosed = false
   #lastBytes = 0
+  #hasSentView = false
+  #progress = -1
+  #progressAtMs = 0
   /** The output of this turn, once it includes a view. */
   #gathered: GatheredWrite | undefined = undefined
 
@@ -63,16 +80,45 @@ export class Outbox implements Backpressure, TurnMember {
     return this.#pool.buffers
   }
 
-  hasCapacity(): boolean {
-    if (this.inFlightBytes + this.offset <= this.#capacityBytes) return true
+  hasCapacity(next?: SizeEstimate): boolean {
+    if (this.#isClosed) return false
+    if (this.#pool.pressure !== 'none') return this.#hasCapacityUnderPressure(next)
+    if (this.inFlightBytes + this.offset <= OUTBOX_BYTES_MAX) return true
     this.#wasCongested = true
     return false
   }
 
   isFull(): boolean {
-    if (this.inFlightBytes + this.offset <= this.#fullBytes) return false
+    const bytes = this.inFlightBytes + this.offset
+    if (bytes <= OVERDRAWN_FULL_BYTES || this.#isClosed) return false
+    if (bytes <= FULL_BYTES) {
+      if (this.#pool.pressure !== 'overdrawn') return false
+      this.#pool.waiters.add(this)
+    }
     this.#wasCongested = true
     return true
+  }
+
+  stalledMs(nowMs: number): number {
+    // A heartbeat or a few confirms hold too little memory to matter.
+    if (this.inFlightBytes <= OUTPUT_BYTES_SMALL) return 0
+    const progress = this.#transport.outputProgress?.() ?? this.sentBytes - this.inFlightBytes
+    if (progress !== this.#progress) this.#progressAtMs = nowMs
+    this.#progress = progress
+    return nowMs - this.#progressAtMs
+  }
+
+  resume(): void {
+    this.#drained()
+  }
+
+  /** Keeps the memory of a large body for output that is written later, until `releaseBody`. */
+  holdBody(view: Buffer): void {
+    this.#pool.holdBody(view)
+  }
+
+  releaseBody(view: Buffer): void {
+    this.#pool.releaseBody(view)
   }
 
   /** Makes sure that `bytes` fit at `offset`. */
@@ -98,7 +144,8 @@ export class Outbox implements Backpressure, TurnMember {
       sent?.()
       return
     }
-    this.#gathered ??= new GatheredWrite(this.#pool.buffers)
+    this.#gathered ??= new GatheredWrite(this.#pool)
+    this.#hasSentView = true
     this.#gathered.addCopied(this.buffer, this.offset)
     this.#gathered.addView(view, sent)
     this.inFlightBytes += view.length
@@ -108,18 +155,19 @@ export class Outbox implements Backpressure, TurnMember {
 
   flush(): void {
     if (this.#gathered !== undefined) this.#sendGathered(this.#gathered)
-    if (this.offset === 0) return
     const buffer = this.buffer
+    if (buffer.length === 0) return
     const bytes = this.offset
     this.buffer = NO_BUFFER
     this.offset = 0
     this.#lastBytes = bytes
-    if (this.#isClosed) {
+    if (this.#isClosed || bytes === 0) {
       this.#pool.giveBack(buffer)
       return
     }
     // For small output, a stream's request object, callback and tick cost as much as the system call.
-    const isDirect = bytes <= OUTPUT_BYTES_SMALL && this.inFlightBytes === 0
+    // A congested outbox needs the callback, which resumes its deliveries.
+    const isDirect = bytes <= OUTPUT_BYTES_SMALL && this.inFlightBytes === 0 && !this.#wasCongested
     const written = isDirect ? (this.#transport.writeNow?.(buffer, bytes) ?? 0) : 0
     if (written > 0) this.#countWrite(written)
     if (written === bytes) this.#pool.giveBack(buffer)
@@ -130,9 +178,20 @@ export class Outbox implements Backpressure, TurnMember {
   close(): void {
     if (this.#gathered !== undefined) this.#sendGathered(this.#gathered)
     this.#isClosed = true
-    this.#capacityBytes = -1
-    this.#fullBytes = Number.POSITIVE_INFINITY
+    this.#pool.waiters.delete(this)
     this.flush()
+  }
+
+  #hasCapacityUnderPressure(next: SizeEstimate | undefined): boolean {
+    const isOverdrawn = this.#pool.pressure === 'overdrawn'
+    if (this.inFlightBytes > 0 || this.offset > (isOverdrawn ? OUTPUT_BYTES_SMALL : OUTPUT_BYTES_LARGE) / 2) {
+      this.#wasCongested = true
+      return false
+    }
+    const isLarge = next === undefined ? this.#hasSentView : next.meanReadyBytes >= STABLE_CONTENT_BYTES_MIN
+    if (!isLarge || (!isOverdrawn && this.sentBytes >= PROVEN_BYTES)) return true
+    this.#pool.waiters.add(this)
+    return false
   }
 
   #send(view: Buffer, pooled: Buffer): void {
@@ -183,11 +242,10 @@ export class Outbox implements Backpressure, TurnMember {
       return
     }
     if (this.buffer.length > 0) this.#pool.giveBack(this.buffer)
-    this.buffer = this.#take(bytes, bufferedBytes > 0 || this.#lastBytes > OUTPUT_BYTES_SMALL)
+    this.buffer = this.#take(bytes, bufferedBytes > 0 || (this.#lastBytes > OUTPUT_BYTES_SMALL && this.#pool.pressure === 'none'))
   }
 
   #take(bytes: number, isLarge: boolean): Buffer {
-    if (bytes > OUTPUT_BYTES_LARGE) return Buffer.allocUnsafeSlow(bytes)
-    return this.#pool.take(isLarge || bytes > OUTPUT_BYTES_SMALL)
+    return this.#pool.take(isLarge ? Math.max(bytes, OUTPUT_BYTES_LARGE) : bytes)
   }
 }

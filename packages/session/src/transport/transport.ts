@@ -33,6 +33,8 @@ export interface Transport extends ClientTransport {
    * must `write` the rest. Call it only while no earlier write is pending.
    */
   writeNow?(buffer: Buffer, bytes: number): number
+  /** A count that changes whenever the operating system accepts output, also a part of a write. */
+  outputProgress?(): number
   /** Sends the queued output, then closes. */
   end(): void
 }

@@ -12,6 +12,7 @@ import {
   readContentProperties,
   readU32,
 } from '@warren/codec'
+import { STABLE_CONTENT_BYTES_MIN } from '@warren/session'
 import { escapeValue, headerLine } from '../frames/frame.ts'
 import { FRAME_END, type FrameWriter } from '../frames/frame-writer.ts'
 import { destinationOf } from './destination.ts'
@@ -61,19 +62,22 @@ export class MessageWriter {
       // An AMQP 0-9-1 publisher can store a header table that cannot be decoded. The body is delivered regardless.
       (properties.ok ? propertyLines(properties.value, frames.version) : '') +
       (bodyBytes === 0 ? '\n' : `content-length:${bodyBytes}\n\n`)
-    frames.text(head, bodyBytes + FRAME_END.length)
+    const isLarge = bodyBytes >= STABLE_CONTENT_BYTES_MIN
+    frames.text(head, (isLarge ? 0 : bodyBytes) + FRAME_END.length)
     const { outbox } = frames
-    const { buffer, offset } = outbox
     let frame = contentBodyOffset(source, contentHeaderOffset(source, start))
-    for (let copied = 0; copied < bodyBytes; ) {
+    for (let left = bodyBytes; left > 0; ) {
       const bytes = readU32(source, frame + 3)
-      source.copy(buffer, offset + copied, frame + FRAME_HEAD_BYTES, frame + FRAME_HEAD_BYTES + bytes)
-      copied += bytes
+      const payload = frame + FRAME_HEAD_BYTES
+      if (isLarge) outbox.appendView(source.subarray(payload, payload + bytes))
+      else outbox.advance(source.copy(outbox.buffer, outbox.offset, payload, payload + bytes))
+      left -= bytes
       frame += FRAME_OVERHEAD_BYTES + bytes
     }
-    buffer[offset + bodyBytes] = FRAME_END.charCodeAt(0)
-    buffer[offset + bodyBytes + 1] = FRAME_END.charCodeAt(1)
-    outbox.advance(bodyBytes + FRAME_END.length)
+    outbox.reserve(FRAME_END.length)
+    outbox.buffer[outbox.offset] = FRAME_END.charCodeAt(0)
+    outbox.buffer[outbox.offset + 1] = FRAME_END.charCodeAt(1)
+    outbox.advance(FRAME_END.length)
   }
 
   #destination(source: Buffer, start: number): string {

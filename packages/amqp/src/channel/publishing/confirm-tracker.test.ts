@@ -1,5 +1,6 @@
 import { Turn } from '@warren/broker'
 import { ManualTime } from '@warren/testkit/fakes'
+import { NodeMemory } from '@warren/broker'
 import { expect, test } from 'vitest'
 import { ConfirmTracker } from '../../../../session/src/publishing/confirm-tracker.ts'
 import { Outbox } from '../../../../session/src/transport/outbox.ts'
@@ -12,7 +13,7 @@ function open() {
   const time = new ManualTime()
   const turn = new Turn(time)
   const transport = new TestTransport(time)
-  const outbox = new Outbox(transport, turn, new OutboxPool(new BufferPool()), () => {})
+  const outbox = new Outbox(transport, turn, new OutboxPool(new BufferPool(), new NodeMemory().open()), () => {})
   const output = { outbox, frameBytesMax: 4_096, supportsConsumerCancel: false, write() {} }
   const tracker = new ConfirmTracker(turn, new ChannelWriter(output, 1))
   /** The announcements of a turn: `ack 3+` is multiple. */

@@ -166,6 +166,9 @@ export class LocalQueue implements QueueOperations {
   get readyCount(): number {
     return this.machine.readyCount
   }
+  get meanReadyBytes(): number {
+    return this.machine.readyBytes / Math.max(1, this.machine.readyCount)
+  }
   get storedBytes(): number {
     return this.machine.readyBytes + this.machine.delayed.bytes + this.machine.unackedBytes
   }

@@ -1,0 +1,165 @@
+/**
+ * Decides which connections wait, and which are closed, while the node's memory for input or output is used up
+ * (decision 0049).
+ *
+ * GUARD-1 A connection that holds no more input than one read is always read, so acknowledgements, heartbeats and small
+ * messages never wait for memory.
+ * GUARD-2 Of the others, one at a time is read, until it holds no more than before its turn. So partial messages that
+ * together fill the share still complete, and the share is exceeded by at most one message.
+ * GUARD-3 A connection is closed only while another one waits for the memory that it holds, or the reserve is gone.
+ */
+import { type Account, type MemoryRefusal, type MemoryUse, memoryRefusalText, type Share } from '@warren/broker'
+import type { Clock, Log, Timer, Timers } from '@warren/kernel'
+import type { ConnectionSink } from '../connection-sink.ts'
+import type { OutboxPool } from '../transport/outbox-pool.ts'
+import type { Reading } from '../transport/reading.ts'
+import type { Alarms } from './alarms.ts'
+
+/** The size of one read from a socket. */
+export const INPUT_ALLOWANCE_BYTES = 262_144
+const CHECK_MS = 500
+/** A client that has sent or read nothing for this long is not merely on a slow link. */
+const STALL_MS = 5_000
+/** The longest turn while others wait. It fits the largest message at 35 Mbit/s. */
+const TURN_MS = 30_000
+/** The properties of a message, and the frames that follow it in the same read. */
+const MESSAGE_OVERHEAD_BYTES = 1_048_576
+
+export interface GuardedConnection {
+  readonly name: string
+  readonly account: Account
+  readonly reading: Reading
+  readonly sink: Pick<ConnectionSink, 'output' | 'forceClose'>
+  destroy(): void
+}
+
+interface GuardDependencies {
+  readonly account: Account
+  readonly alarms: Alarms
+  readonly pool: OutboxPool
+  readonly clock: Clock
+  readonly timers: Timers
+  readonly log: Log
+  readonly messageBytesMax: number
+}
+
+export class MemoryGuard {
+  readonly #dependencies: GuardDependencies
+  readonly #input: Share
+  readonly #connections = new Set<GuardedConnection>()
+  /** The connections above the allowance, with the time of their last read. */
+  readonly #holders = new Map<GuardedConnection, number>()
+  /** The holders that are not read, in the order of their turns. */
+  readonly #waiting = new Set<GuardedConnection>()
+  #turn: { readonly connection: GuardedConnection; readonly bytes: number; sinceMs: number } | undefined = undefined
+  #timer: Timer | undefined = undefined
+
+  constructor(dependencies: GuardDependencies) {
+    this.#dependencies = dependencies
+    this.#input = dependencies.account.node.shares.input
+  }
+
+  add(connection: GuardedConnection): void {
+    this.#connections.add(connection)
+    this.#timer ??= this.#dependencies.timers.after(CHECK_MS, () => this.#check())
+  }
+
+  remove(connection: GuardedConnection): void {
+    this.#connections.delete(connection)
+    this.#forget(connection)
+    this.#admit()
+    if (this.#connections.size > 0) return
+    this.#timer?.cancel()
+    this.#timer = undefined
+  }
+
+  /** Hot path. The connection has processed a read. */
+  inputHandled(connection: GuardedConnection): void {
+    const bytes = connection.account.bytesOf('input')
+    if (bytes > INPUT_ALLOWANCE_BYTES) this.#holds(connection, bytes)
+    else if (this.#holders.size > 0) this.#forget(connection)
+    if (this.#waiting.size > 0) this.#admit()
+  }
+
+  #holds(connection: GuardedConnection, bytes: number): void {
+    if (!this.#connections.has(connection)) return
+    this.#holders.set(connection, this.#dependencies.clock.nowMs())
+    const { limitBytes } = this.#input
+    const turn = this.#turn
+    if (turn?.connection === connection) {
+      if (bytes > Math.max(limitBytes, this.#dependencies.messageBytesMax + MESSAGE_OVERHEAD_BYTES))
+        this.#refuseInput(connection, 'its incomplete messages exceed the limit')
+      if (bytes > turn.bytes) return
+      this.#turn = undefined
+    }
+    if (this.#input.bytes < limitBytes || this.#waiting.has(connection)) return
+    this.#waiting.add(connection)
+    connection.reading.hold()
+  }
+
+  #forget(connection: GuardedConnection): void {
+    this.#holders.delete(connection)
+    if (this.#turn?.connection === connection) this.#turn = undefined
+    if (this.#waiting.delete(connection)) connection.reading.release()
+  }
+
+  /** Resumes all waiting connections if the share has room, and otherwise the next one (GUARD-2). */
+  #admit(): void {
+    const isFull = this.#input.bytes >= this.#input.limitBytes
+    for (const connection of this.#waiting) {
+      if (isFull && this.#turn !== undefined) return
+      const nowMs = this.#dependencies.clock.nowMs()
+      if (isFull) this.#turn = { connection, bytes: connection.account.bytesOf('input'), sinceMs: nowMs }
+      this.#waiting.delete(connection)
+      this.#holders.set(connection, nowMs)
+      connection.reading.release()
+    }
+  }
+
+  #check(): void {
+    const { clock, timers } = this.#dependencies
+    this.#timer = timers.after(CHECK_MS, () => this.#check())
+    this.#checkInput(clock.nowMs())
+    this.#checkOutput(clock.nowMs())
+  }
+
+  #checkInput(nowMs: number): void {
+    // During an alarm no message can complete, so that time does not count.
+    const isContended = this.#waiting.size > 0 && this.#dependencies.alarms.reason === undefined
+    if (!isContended && this.#turn !== undefined) this.#turn.sinceMs = nowMs
+    for (const [connection, readAtMs] of this.#holders) {
+      if (connection.account.bytesOf('input') <= INPUT_ALLOWANCE_BYTES) this.#forget(connection)
+      else if (isContended && this.#turn?.connection === connection && nowMs - this.#turn.sinceMs >= TURN_MS)
+        this.#refuseInput(connection, `it has not completed a message in ${TURN_MS / 1000} s`)
+      else if (connection.reading.isPaused) this.#holders.set(connection, nowMs)
+      else if (isContended && nowMs - readAtMs >= STALL_MS)
+        this.#refuseInput(connection, `it has sent no more of its message for ${STALL_MS / 1000} s`)
+    }
+    this.#admit()
+  }
+
+  #refuseInput(connection: GuardedConnection, cause: string): void {
+    this.#forget(connection)
+    connection.sink.forceClose(`${cause}, and ${this.#refusalText('input')}`)
+  }
+
+  /** The client does not read, so only the log can name the reason. */
+  #checkOutput(nowMs: number): void {
+    const { pool, log } = this.#dependencies
+    pool.resumeWaiters()
+    if (pool.pressure === 'none') return
+    const isContended = pool.pressure === 'overdrawn' || pool.waiters.size > 0
+    for (const connection of this.#connections) {
+      if ((connection.sink.output.stalledMs?.(nowMs) ?? 0) < STALL_MS || !isContended) continue
+      const reason = `it has read nothing for ${STALL_MS / 1000} s, and ${this.#refusalText('output')}`
+      log.warn('slow client disconnected', { connection: connection.name, reason })
+      this.#connections.delete(connection)
+      connection.destroy()
+    }
+  }
+
+  #refusalText(use: MemoryUse): string {
+    const max = this.#dependencies.account.node.shares[use].limitBytes
+    return memoryRefusalText({ kind: 'memoryLimit', use, max } satisfies MemoryRefusal)
+  }
+}

@@ -1,0 +1,47 @@
+/** Input that a protocol has read and cannot process yet. Every byte in it is charged to the connection's account. */
+import type { Account } from '@warren/broker'
+
+const NO_BYTES = Buffer.alloc(0)
+
+export class InputBuffer {
+  /** Holds the unprocessed input from `start` to `end`. Appending may replace it, but never changes those bytes. */
+  buffer: Buffer = NO_BYTES
+  start = 0
+  end = 0
+  readonly #account: Account
+
+  constructor(account: Account) {
+    this.#account = account
+  }
+
+  get bytes(): number {
+    return this.end - this.start
+  }
+
+  /** Amortised constant cost per byte. The memory follows the bytes that have arrived, not a size that a frame announces. */
+  append(source: Buffer, start: number, end: number): void {
+    if (this.end + end - start > this.buffer.length) this.#move(2 * this.bytes + end - start)
+    this.end += source.copy(this.buffer, this.end, start, end)
+    this.#account.charge('input', end - start)
+  }
+
+  /** Drops the input before the offset `at`. An empty buffer has no memory. */
+  consumeUpTo(at: number): void {
+    if (at <= this.start || at > this.end) return
+    this.#account.release('input', at - this.start)
+    this.start = at
+    // A few bytes that follow a large message must not keep its memory.
+    if (this.bytes === 0 || (this.start > 262_144 && this.start > 4 * this.bytes)) this.#move(this.bytes)
+  }
+
+  clear(): void {
+    this.consumeUpTo(this.end)
+  }
+
+  #move(capacity: number): void {
+    const moved = capacity === 0 ? NO_BYTES : Buffer.allocUnsafe(capacity)
+    this.end = this.buffer.copy(moved, 0, this.start, this.end)
+    this.start = 0
+    this.buffer = moved
+  }
+}
