@@ -15,6 +15,12 @@ const MARKS = [
   { pattern: /\b(?:test|it|describe)\.(?:only|skip|todo)\(/, text: 'leaves a test out' },
   { pattern: /\bcatch\s*(?:\([^)]*\)\s*)?\{\s*\}/, text: 'swallows an error' },
 ] as const
+/** Each result of a check is created in one file (decision 0050). */
+const CHECK_RESULTS = [
+  { brands: 'Grant|QueueGrant|GrantedCommand', source: 'packages/session/src/requests/grants.ts' },
+  { brands: 'CheckedMessage', source: 'packages/session/src/publishing/special-message.ts' },
+  { brands: 'CheckedContent', source: 'packages/session/src/mqtt/rules/permissions.ts' },
+].map(({ brands, source }) => ({ cast: new RegExp(`\\bas\\s+(?:readonly\\s+)?\\(?(?:${brands})\\b`), source }))
 
 const root = resolve(import.meta.dirname, '..')
 const problems: string[] = []
@@ -60,6 +66,9 @@ function checkSource(file: string): void {
   if (!isTest && lines > LINES_MAX) problems.push(`${file}: ${lines} lines; at most ${LINES_MAX}`)
   if (!isTest && name !== 'index.ts') folders.set(dirname(file), (folders.get(dirname(file)) ?? 0) + 1)
   if (file.startsWith('scripts/check-')) return // These files contain the patterns that they search for.
+  for (const { cast, source } of CHECK_RESULTS) {
+    if (file !== source && cast.test(text)) problems.push(`${file}: casts to the result of a check; only ${source} may`)
+  }
   for (const mark of MARKS) {
     if (mark.pattern.test(text)) problems.push(`${file}: ${mark.text}`)
   }

@@ -9,12 +9,18 @@ export { FailedLogins } from './auth/failed-logins.ts'
 export type { LoginFact, NoteLogin } from './auth/login-fact.ts'
 export {
   type BackendPermissions,
-  isReadRevoked,
+  hasPermission,
+  isRevoked,
   mayAccess,
   mayAccessTopic,
   mayEnter,
+  type Permission,
   type Principal,
+  type RequiredPermission,
   type ResourceKind,
+  SETTLE_ROUNDS_MAX,
+  UNRESTRICTED,
+  whenSettled,
 } from './auth/principal.ts'
 export { readEntries } from './backup/message-entry.ts'
 export { NodeSnapshot } from './backup/node-snapshot.ts'

@@ -54,4 +54,4 @@ export function nodeHost(name: NodeName): string {
 
 /** Makes identifier types distinct: a `QueueName` is not assignable to a `RoutingKey`. */
 declare const brand: unique symbol
-type Brand<Value, Name extends string> = Value & { readonly [brand]: Name }
+export type Brand<Value, Name extends string> = Value & { readonly [brand]: Name }

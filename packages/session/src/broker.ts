@@ -386,6 +386,7 @@ export class Broker {
       this.closeConnections(`vhost '${name}' is deleted`, (facts) => facts.vhost === name)
     } else if (event.kind === 'userDeleted') {
       const { name } = event.user
+      this.mqtt.wills.userDeleted(name)
       this.closeConnections(`user '${name}' is deleted`, (facts) => facts.user === name)
     }
   }

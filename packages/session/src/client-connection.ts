@@ -26,7 +26,7 @@ import { Reading } from './transport/reading.ts'
 import type { ClientTransport } from './transport/transport.ts'
 
 /** A connection as protocols see it. */
-export type ClientConnection = Omit<OpenConnection, 'sink' | 'session'>
+export type ClientConnection = Omit<OpenConnection, 'sink' | 'session' | 'recheckPermissions'>
 
 /** How a protocol appears in the records of logins. */
 export interface ProtocolNames {
@@ -143,11 +143,15 @@ export class OpenConnection implements SessionHost {
   /** Replaces an expiring token. For a password any secret is accepted, as in RabbitMQ. */
   renewSecret(secret: string, done: () => void): void {
     const { permissions } = this.#user
-    if (permissions === undefined) done()
+    const renewed = (): void => {
+      done()
+      this.recheckPermissions()
+    }
+    if (permissions === undefined) renewed()
     else {
       this.wait<string | undefined>(
         (resume) => permissions.renew(secret, resume),
-        (reason) => (reason === undefined ? done() : this.sink.refused({ kind: 'secretRefused', reason })),
+        (reason) => (reason === undefined ? renewed() : this.sink.refused({ kind: 'secretRefused', reason })),
       )
     }
   }
@@ -162,7 +166,16 @@ export class OpenConnection implements SessionHost {
     // A token names its user itself, and its backend compares the two.
     if (credentials.ok && ![name, this.#claimedUser].includes(credentials.value.user)) done(false)
     else if (credentials.ok && permissions !== undefined) this.renewSecret(credentials.value.password, () => done(true))
-    else this.authenticateSasl(this.#mechanism, response, () => done(true))
+    else
+      this.authenticateSasl(this.#mechanism, response, () => {
+        done(true)
+        this.recheckPermissions()
+      })
+  }
+
+  /** Ends the subscriptions whose permission has been revoked. */
+  recheckPermissions(): void {
+    if (!this.#isClosed) this.session?.grants.recheck()
   }
 
   /** Checks the authenticated user's access to the vhost, and the connection limits. */

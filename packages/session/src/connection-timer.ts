@@ -3,7 +3,8 @@ import type { Clock, Timer, Timers } from '@warren/kernel'
 import type { OpenConnection } from './client-connection.ts'
 import { TIMEOUT_CHECK_MS } from './consuming/delivery-timeout.ts'
 
-const REVOCATION_CHECK_MS = 5_000
+/** Each connection's permissions are rechecked in one of this many rounds: every five seconds. */
+const RECHECK_ROUNDS = 10
 /** The resolution of heartbeats and deadlines. */
 const ROUND_MS = 500
 /** Thousands of handshakes can time out in the same round; other work runs between batches of this size. */
@@ -13,7 +14,8 @@ interface Round {
   readonly nowMs: number
   readonly stallMs: number
   readonly isTimeoutCheckDue: boolean
-  readonly isRevocationCheckDue: boolean
+  /** Selects the connections whose permissions are rechecked, so that no round has all of them. */
+  readonly recheckSlot: number
 }
 
 export class ConnectionTimer {
@@ -23,7 +25,7 @@ export class ConnectionTimer {
   #timer: Timer | undefined = undefined
   #begunAtMs = 0
   #timeoutsCheckedAtMs = 0
-  #revocationsCheckedAtMs = 0
+  #recheckSlot = 0
 
   constructor(connections: ReadonlyMap<unknown, OpenConnection>, { clock, timers }: { clock: Clock; timers: Timers }) {
     this.#connections = connections
@@ -53,19 +55,19 @@ export class ConnectionTimer {
     this.#begunAtMs = nowMs
     const isTimeoutCheckDue = nowMs - this.#timeoutsCheckedAtMs >= TIMEOUT_CHECK_MS
     if (isTimeoutCheckDue) this.#timeoutsCheckedAtMs = nowMs
-    const isRevocationCheckDue = nowMs - this.#revocationsCheckedAtMs >= REVOCATION_CHECK_MS
-    if (isRevocationCheckDue) this.#revocationsCheckedAtMs = nowMs
-    this.#continue(this.#connections.values(), { nowMs, stallMs, isTimeoutCheckDue, isRevocationCheckDue })
+    const recheckSlot = (this.#recheckSlot + 1) % RECHECK_ROUNDS
+    this.#recheckSlot = recheckSlot
+    this.#continue(this.#connections.values(), { nowMs, stallMs, isTimeoutCheckDue, recheckSlot })
   }
 
   #continue(connections: Iterator<OpenConnection>, round: Round): void {
-    const { nowMs, stallMs, isTimeoutCheckDue, isRevocationCheckDue } = round
+    const { nowMs, stallMs, isTimeoutCheckDue, recheckSlot } = round
     let closed = 0
     for (let next = connections.next(); next.done !== true; next = connections.next()) {
       const connection = next.value
       if (connection.sink.tick(nowMs, stallMs)) closed += 1
       if (isTimeoutCheckDue) for (const channel of connection.session?.channels ?? []) channel.checkTimeout(nowMs)
-      if (isRevocationCheckDue) for (const channel of connection.session?.channels ?? []) channel.checkRevocation()
+      if (connection.serial % RECHECK_ROUNDS === recheckSlot) connection.recheckPermissions()
       if (closed < CLOSED_AT_ONCE) continue
       this.#timer = this.#timers.after(0, () => this.#continue(connections, round))
       return

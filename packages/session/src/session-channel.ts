@@ -41,7 +41,7 @@ import {
   type ExchangeDeletion,
   type ExchangeSpec,
 } from './topology/exchanges.ts'
-import { browseQueue, checkTarget, findBindings, findQueue, replicaNames } from './topology/lookups.ts'
+import { browseQueue, checkTarget, findQueue, listBindings, replicaNames } from './topology/lookups.ts'
 import {
   type DeclaredQueue,
   declareQueue,
@@ -56,7 +56,6 @@ export type SessionChannel = Omit<
   OpenChannel,
   | 'claim'
   | 'checkTimeout'
-  | 'checkRevocation'
   | 'unackedSources'
   | 'groupsLost'
   | 'facts'
@@ -157,8 +156,7 @@ export class OpenChannel {
     destination: BindingSpec['destination'],
     done: (bindings: readonly BindingRecord[]) => void,
   ): void {
-    const scope = this.#scope
-    scope.request(() => scope.refresh(() => done(findBindings(scope, source, destination))))
+    this.#scope.request(() => listBindings(this.#scope, source, destination, done))
   }
 
   /** Checks that the user may publish to the exchange. On the default exchange, the key must name a queue. */
@@ -336,12 +334,6 @@ export class OpenChannel {
   checkTimeout(nowMs: number): void {
     const timeoutMs = this.#timeout.check(nowMs, this.#deliveries)
     if (timeoutMs !== undefined) this.#abortWith({ kind: 'deliveryTimedOut', channel: this.#scope.number, timeoutMs })
-  }
-
-  checkRevocation(): void {
-    this.#consumers.abortIfRevoked()
-    const error = this.#streams?.revocation()
-    if (error !== undefined) this.#abortWith(error)
   }
 
   countRoute(): void {

@@ -14,6 +14,7 @@ import type { SessionError } from './node/session-error.ts'
 import { whenAll } from './node/when-all.ts'
 import { contentError } from './publishing/message-checks.ts'
 import { type ChannelHost, ChannelScope, type ChannelSink } from './requests/channel-scope.ts'
+import { Grants } from './requests/grants.ts'
 import { OpenChannel, type SessionChannel } from './session-channel.ts'
 import type { Backpressure } from './transport/outbox.ts'
 import type { Reading } from './transport/reading.ts'
@@ -53,6 +54,7 @@ export class OpenSession implements ChannelHost {
   readonly ownerId: string
   readonly user: UserName
   principal: Principal
+  readonly grants: Grants
   readonly vhost: VhostName
   routes: RouteCache
   readonly output: Backpressure
@@ -82,6 +84,7 @@ export class OpenSession implements ChannelHost {
     this.user = principal.name
     this.principal = principal
     this.vhost = vhost
+    this.grants = new Grants(broker.metadata, this)
     this.routes = broker.routesOf(vhost, principal)
     this.account = host.account
     this.output = host.sink.output

@@ -48,10 +48,6 @@ export class TokenPermissions implements BackendPermissions {
     )
   }
 
-  isRevoked(vhost: string, source?: { readonly kind: ResourceKind; readonly name: string }): boolean {
-    return !(source === undefined ? this.mayEnter(vhost) : this.mayAccess(vhost, 'read', source.kind, source.name))
-  }
-
   settle(done: () => void): void {
     done()
   }

@@ -3,27 +3,84 @@
  * here, so that none of them allows what another refuses.
  */
 import { type FieldTable, tableLookup } from '@warren/codec'
-import type { ExchangeName, VhostName } from '@warren/kernel'
-import type { Access, Metadata, QueueRecord } from '@warren/model'
-import { mayAccess, mayAccessTopic, type Principal, type ResourceKind } from './principal.ts'
+import { assertNever, type ExchangeName, type VhostName } from '@warren/kernel'
+import { type Command, type Metadata, type QueueRecord, transactionSettings } from '@warren/model'
+import {
+  hasPermission,
+  mayAccess,
+  mayAccessTopic,
+  type Permission,
+  type Principal,
+  type RequiredPermission,
+} from './principal.ts'
 
-export interface RequiredPermission {
-  readonly access: Access
-  readonly kind: ResourceKind
-  readonly name: string
-}
+/** The metadata commands that a client's channel can issue. */
+export type TopologyCommand = Extract<
+  Command,
+  { readonly kind: 'declareQueue' | 'declareExchange' | 'deleteExchange' | 'bind' | 'unbind' }
+>
 
 type PublishRefusal = 'accessRefused' | 'noExchange' | 'internal' | 'topicAccessRefused'
 
 /** The first of `required` that the user lacks. */
-export function missingPermission(
+export function missingPermission<Required extends Permission>(
   metadata: Metadata,
   user: Principal,
   vhost: VhostName,
-  required: readonly RequiredPermission[],
-): RequiredPermission | undefined {
+  required: readonly Required[],
+): Required | undefined {
   // No early exit: an authentication backend then looks up all unknown permissions in one round.
-  return required.filter(({ access, kind, name }) => !mayAccess(metadata, user, { vhost, kind, name }, access))[0]
+  return required.filter((permission) => !hasPermission(metadata, user, vhost, permission))[0]
+}
+
+/** In the order of RabbitMQ's checks. */
+export function permissionsToApply(metadata: Metadata, command: TopologyCommand): readonly Permission[] {
+  const { vhost } = command
+  switch (command.kind) {
+    case 'declareQueue':
+      return permissionsToDeclareQueue(
+        command.name,
+        command.arguments,
+        metadata.queue(vhost, command.name) === undefined,
+      )
+    case 'declareExchange':
+      return permissionsToDeclareExchange(command, metadata.exchange(vhost, command.name) === undefined)
+    case 'deleteExchange':
+      return [{ access: 'configure', kind: 'exchange', name: command.name }]
+    case 'bind':
+    case 'unbind': {
+      const { source, destination, routingKey } = command
+      const isTopic = metadata.exchange(vhost, source)?.type === 'topic'
+      return [
+        { access: 'write', kind: destination.kind, name: destination.name },
+        { access: 'read', kind: 'exchange', name: source },
+        ...(isTopic ? [{ access: 'read', kind: 'topic', name: source, routingKey } as const] : []),
+      ]
+    }
+    default:
+      return assertNever(command)
+  }
+}
+
+/**
+ * An alternate exchange, and the checks and dead-lettering of a transactional exchange, read the exchange's messages and
+ * publish them on behalf of the user who declared it. They are checked only for a new exchange.
+ */
+function permissionsToDeclareExchange(
+  { name, type, arguments: table }: TopologyCommand & { readonly kind: 'declareExchange' },
+  isNew: boolean,
+): readonly RequiredPermission[] {
+  const required: RequiredPermission[] = [{ access: 'configure', kind: 'exchange', name }]
+  if (!isNew) return required
+  const alternate = tableLookup(table, 'alternate-exchange') // The metadata refuses a value that is no string.
+  const transactions = type === 'x-transactional' ? transactionSettings(table) : undefined
+  if (alternate?.type === 'longstr' || transactions !== undefined)
+    required.push({ access: 'read', kind: 'exchange', name })
+  if (alternate?.type === 'longstr') required.push({ access: 'write', kind: 'exchange', name: alternate.value })
+  const { checkQueue = '', deadLetterExchange } = transactions ?? {}
+  if (checkQueue !== '') required.push({ access: 'write', kind: 'queue', name: checkQueue })
+  if (deadLetterExchange !== undefined) required.push({ access: 'write', kind: 'exchange', name: deadLetterExchange })
+  return required
 }
 
 /** The dead-letter exchange is checked only for a new queue, as in RabbitMQ. */

@@ -1,12 +1,12 @@
 /**
  * Permissions that an external backend decides one question at a time. An answer is cached for `holdsMs`. After that
  * an allowed operation continues while the backend is asked again, so that a busy client never waits. An answer that
- * has gone unused for twice that time is confirmed before it is used. Pure.
+ * has gone unused for longer is confirmed before it is used. The loss of a vhost ends all permissions in it. Pure.
  */
 import type { Clock, ExchangeName, VhostName } from '@warren/kernel'
 import type { Access } from '@warren/model'
 import { LRUCache } from 'lru-cache'
-import type { BackendPermissions, ResourceKind } from './principal.ts'
+import type { BackendPermissions, Permission, ResourceKind } from './principal.ts'
 
 export type Question =
   | { readonly kind: 'vhost'; readonly vhost: string }
@@ -23,23 +23,45 @@ interface ResourceQuestion {
 /** Calls `answer` exactly once; with undefined if the backend could not be reached. */
 export type Ask = (question: Question, answer: (allowed: boolean | undefined) => void) => void
 
-const ANSWERS_MAX = 2_000
-const OPEN_MAX = 1_000
+/** Above the questions of the largest request: two or three for each of a super stream's 1,000 partitions. */
+const ANSWERS_MAX = 4_096
+/** Further questions wait, so that one connection cannot occupy the backend. */
+const IN_FLIGHT_MAX = 100
+/** An allowed answer is usable for this multiple of `holdsMs`. The excess covers the interval between calls of `refresh`. */
+const USABLE_FACTOR = 1.25
 /** A refusal that results from a failed request lasts only this long. */
 const FAILED_MS = 1_000
+/** An answer is no longer watched after this time without a recheck, which is many times the interval between two. */
+const WATCHED_MS = 60_000
+const NEVER = Number.NEGATIVE_INFINITY
 
-type Answer = { allowed: boolean; atMs: number; isRefreshing: boolean }
+interface Answer {
+  readonly question: Question
+  allowed: boolean
+  atMs: number
+  /** When an operation or a recheck last relied on the answer. */
+  usedAtMs: number
+  isRefreshing: boolean
+}
 
 export class CachedPermissions implements BackendPermissions {
   readonly #ask: Ask
   readonly #clock: Clock
   readonly #holdsMs: number
   readonly #changed: () => void
-  readonly #answers = new LRUCache<string, Answer>({ max: ANSWERS_MAX })
+  // `max` would preallocate every slot, for each connection.
+  readonly #answers = new LRUCache<string, Answer>({ maxSize: ANSWERS_MAX, sizeCalculation: () => 1 })
+  /** The answers that `isRevoked` is asked about. They are not evicted, however many subscriptions a client has. */
+  readonly #watched = new Map<string, Answer>()
   /** Questions that were refused for lack of an answer, and that the next `settle` will ask. */
   readonly #open = new Map<string, Question>()
   /** Questions in flight, with the callers of `settle` that wait for them. Channels share one instance. */
   readonly #inFlight = new Map<string, (() => void)[]>()
+  /** The questions that wait for `IN_FLIGHT_MAX`. Those that a request waits for precede the refreshes. */
+  readonly #unsent = new Set<() => void>()
+  readonly #unsentRefreshes = new Set<() => void>()
+  #sentCount = 0
+  #isSending = false
 
   /** `changed` is called when a permission has been revoked. */
   constructor(options: { ask: Ask; clock: Clock; holdsMs: number; changed: () => void }) {
@@ -54,24 +76,30 @@ export class CachedPermissions implements BackendPermissions {
   }
 
   mayAccess(vhost: VhostName, access: Access, kind: ResourceKind, name: string): boolean {
-    return this.#allows({ kind: 'resource', vhost, resource: kind, name, permission: access })
+    return !this.#isLost(vhost) && this.#allows(questionOf(vhost, { kind, name, access }))
   }
 
   mayAccessTopic(vhost: VhostName, exchange: ExchangeName, access: 'write' | 'read', routingKey: string): boolean {
-    return this.#allows({ kind: 'topic', vhost, resource: 'topic', name: exchange, permission: access, routingKey })
+    return this.#allows(questionOf(vhost, { kind: 'topic', name: exchange, access, routingKey }))
   }
 
-  isRevoked(vhost: VhostName, source?: { readonly kind: ResourceKind; readonly name: string }): boolean {
-    const question: Question =
-      source === undefined
-        ? { kind: 'vhost', vhost }
-        : { kind: 'resource', vhost, resource: source.kind, name: source.name, permission: 'read' }
+  isRevoked(vhost: VhostName, permission: Permission): boolean {
+    const question = questionOf(vhost, permission)
     const key = JSON.stringify(question)
     // An answer that has been evicted allowed the subscription. It is too old to allow anything else.
-    const answer = this.#answers.get(key) ?? { allowed: true, atMs: Number.NEGATIVE_INFINITY, isRefreshing: false }
-    this.#answers.set(key, answer)
-    this.#refreshIfOld(key, question, answer)
+    const answer = this.#find(key) ?? { question, allowed: true, atMs: NEVER, usedAtMs: NEVER, isRefreshing: false }
+    this.#watched.set(key, answer)
+    this.#use(key, answer)
     return !answer.allowed
+  }
+
+  /** Asks again about the access to the vhost, and about every old answer that has been used. O(answers). */
+  refresh(vhost: VhostName): void {
+    const nowMs = this.#clock.nowMs()
+    for (const [key, { usedAtMs }] of this.#watched) if (nowMs - usedAtMs > WATCHED_MS) this.#watched.delete(key)
+    this.isRevoked(vhost, { kind: 'vhost' })
+    for (const [key, answer] of [...this.#answers.entries()])
+      if (answer.allowed && answer.usedAtMs >= answer.atMs) this.#refreshIfOld(key, answer)
   }
 
   get isUnsettled(): boolean {
@@ -93,8 +121,7 @@ export class CachedPermissions implements BackendPermissions {
     }
     for (const waiting of this.#inFlight.values()) waiting.push(answered)
     for (const [key, question] of questions) {
-      this.#ask(question, (allowed) => {
-        this.#store(key, allowed)
+      this.#askLater(this.#unsent, key, question, () => {
         const waiting = this.#inFlight.get(key) ?? []
         this.#inFlight.delete(key)
         for (const resume of waiting) resume()
@@ -106,31 +133,79 @@ export class CachedPermissions implements BackendPermissions {
     done(undefined) // Passwords do not expire.
   }
 
+  #isLost(vhost: VhostName): boolean {
+    return this.#watched.get(JSON.stringify(questionOf(vhost, { kind: 'vhost' })))?.allowed === false
+  }
+
+  #find(key: string): Answer | undefined {
+    return this.#watched.get(key) ?? this.#answers.get(key)
+  }
+
   #allows(question: Question): boolean {
     const key = JSON.stringify(question)
-    const answer = this.#answers.get(key)
+    const answer = this.#find(key)
     const ageMs = answer === undefined ? 0 : this.#clock.nowMs() - answer.atMs
-    if (answer === undefined || ageMs > (answer.allowed ? 2 : 1) * this.#holdsMs) {
-      if (this.#open.size < OPEN_MAX && !this.#inFlight.has(key)) this.#open.set(key, question)
+    if (answer === undefined || ageMs > (answer.allowed ? USABLE_FACTOR : 1) * this.#holdsMs) {
+      if (this.#open.size < ANSWERS_MAX && !this.#inFlight.has(key)) this.#open.set(key, question)
       return false
     }
-    this.#refreshIfOld(key, question, answer)
+    this.#use(key, answer)
     return answer.allowed
   }
 
-  #refreshIfOld(key: string, question: Question, answer: Answer): void {
+  #use(key: string, answer: Answer): void {
+    answer.usedAtMs = this.#clock.nowMs()
+    this.#refreshIfOld(key, answer)
+  }
+
+  #refreshIfOld(key: string, answer: Answer): void {
     if (answer.isRefreshing || this.#clock.nowMs() - answer.atMs <= this.#holdsMs) return
     answer.isRefreshing = true
-    this.#ask(question, (allowed) => this.#store(key, allowed))
+    this.#askLater(this.#unsentRefreshes, key, answer.question, () => {})
+  }
+
+  #askLater(line: Set<() => void>, key: string, question: Question, stored: () => void): void {
+    line.add(() =>
+      this.#ask(question, (allowed) => {
+        this.#sentCount -= 1
+        this.#store(key, question, allowed)
+        this.#send()
+        stored()
+      }),
+    )
+    this.#send()
+  }
+
+  #send(): void {
+    if (this.#isSending) return // A backend may answer during the call.
+    this.#isSending = true
+    while (this.#sentCount < IN_FLIGHT_MAX) {
+      const line = this.#unsent.size > 0 ? this.#unsent : this.#unsentRefreshes
+      const [send] = line
+      if (send === undefined) break
+      line.delete(send)
+      this.#sentCount += 1
+      send()
+    }
+    this.#isSending = false
   }
 
   /** While the backend is unreachable, a connection keeps the permissions that it has, and gains none. */
-  #store(key: string, result: boolean | undefined): void {
-    const wasAllowed = this.#answers.get(key)?.allowed === true
-    const allowed = result ?? wasAllowed
+  #store(key: string, question: Question, result: boolean | undefined): void {
+    const answer = this.#find(key) ?? { question, allowed: false, atMs: NEVER, usedAtMs: NEVER, isRefreshing: false }
+    const wasAllowed = answer.allowed
     const nowMs = this.#clock.nowMs()
-    const atMs = result === undefined && !allowed ? nowMs - this.#holdsMs + FAILED_MS : nowMs
-    this.#answers.set(key, { allowed, atMs, isRefreshing: false })
-    if (wasAllowed && !allowed) this.#changed()
+    answer.allowed = result ?? wasAllowed
+    answer.atMs = result === undefined && !wasAllowed ? nowMs - this.#holdsMs + FAILED_MS : nowMs
+    answer.isRefreshing = false
+    if (!this.#watched.has(key)) this.#answers.set(key, answer)
+    if (wasAllowed && !answer.allowed) this.#changed()
   }
+}
+
+function questionOf(vhost: VhostName, permission: Permission): Question {
+  if (permission.kind === 'vhost') return { kind: 'vhost', vhost }
+  const { kind, name, access } = permission
+  if (kind !== 'topic') return { kind: 'resource', vhost, resource: kind, name, permission: access }
+  return { kind, vhost, resource: kind, name, permission: access, routingKey: permission.routingKey }
 }

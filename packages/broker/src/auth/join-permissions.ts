@@ -1,7 +1,7 @@
 /** Combines the permissions of several backends. An operation is allowed only if all of them allow it. */
-import type { UserName } from '@warren/kernel'
+import type { ExchangeName, UserName, VhostName } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
-import type { BackendPermissions } from './principal.ts'
+import type { BackendPermissions, Permission } from './principal.ts'
 
 export function joinPermissions(all: readonly BackendPermissions[]): BackendPermissions {
   const [first, ...others] = all
@@ -16,7 +16,10 @@ export function joinPermissions(all: readonly BackendPermissions[]): BackendPerm
     mayEnter: (...question) => each((permissions) => permissions.mayEnter(...question)),
     mayAccess: (...question) => each((permissions) => permissions.mayAccess(...question)),
     mayAccessTopic: (...question) => each((permissions) => permissions.mayAccessTopic(...question)),
-    isRevoked: (...question) => all.some((permissions) => permissions.isRevoked?.(...question) === true),
+    isRevoked: (...question) => !each((permissions) => isStillAllowed(permissions, ...question)),
+    refresh(vhost) {
+      for (const permissions of all) permissions.refresh?.(vhost)
+    },
     settle: (done) => whenAll(all, (permissions, settled) => permissions.settle(settled), done),
     renew(secret, done) {
       let problem: string | undefined
@@ -45,6 +48,14 @@ export function metadataPermissions(
     settle: (done) => done(),
     renew: (_, done) => done(undefined),
   }
+}
+
+function isStillAllowed(permissions: BackendPermissions, vhost: VhostName, permission: Permission): boolean {
+  if (permissions.isRevoked !== undefined) return !permissions.isRevoked(vhost, permission)
+  if (permission.kind === 'vhost') return permissions.mayEnter(vhost)
+  const { kind, name, access } = permission
+  if (kind !== 'topic') return permissions.mayAccess(vhost, access, kind, name)
+  return permissions.mayAccessTopic(vhost, name as ExchangeName, access, permission.routingKey) // Only looked up.
 }
 
 function whenAll<Item>(items: readonly Item[], start: (item: Item, done: () => void) => void, done: () => void): void {

@@ -8,6 +8,22 @@ import { type Access, isMqttQueue, isScheduleName, type Metadata, servedResource
 
 export type ResourceKind = 'queue' | 'exchange'
 
+/** One permission within a vhost. The kind `vhost` is the access to the vhost itself. */
+export type Permission =
+  | { readonly kind: 'vhost' }
+  | RequiredPermission
+  | { readonly kind: 'topic'; readonly access: 'write' | 'read'; readonly name: string; readonly routingKey: string }
+
+/** A permission on a queue or an exchange. */
+export interface RequiredPermission {
+  readonly access: Access
+  readonly kind: ResourceKind
+  readonly name: string
+}
+
+/** The most rounds of questions for one operation. A round answers all that were open, so a few are enough. */
+export const SETTLE_ROUNDS_MAX = 8
+
 export interface Principal {
   readonly name: UserName
   readonly tags: readonly string[]
@@ -23,16 +39,28 @@ export interface BackendPermissions {
   mayAccess(vhost: VhostName, access: Access, kind: ResourceKind, name: string): boolean
   mayAccessTopic(vhost: VhostName, exchange: ExchangeName, access: 'write' | 'read', routingKey: string): boolean
   /**
-   * For a consumer that is already subscribed: whether its access to the vhost, or its permission to read `source`, is
-   * known to have ended. It never waits, and an unreachable backend revokes nothing. Absent if consumers are not checked.
+   * Whether a permission that is in use is known to have ended. It never waits, and an unreachable backend revokes
+   * nothing. Absent if the methods above always know the answer.
    */
-  isRevoked?(vhost: VhostName, source?: { readonly kind: ResourceKind; readonly name: string }): boolean
+  isRevoked?(vhost: VhostName, permission: Permission): boolean
+  /** Called every few seconds while a connection is open, so that cached answers are replaced in time. */
+  refresh?(vhost: VhostName): void
   /** Whether an operation was refused only because the backend has not answered yet. */
   readonly isUnsettled: boolean
   /** Asks the backend the open questions. `done` is called once, possibly before this returns. */
   settle(done: () => void): void
   /** Replaces the secret that the user logged in with. `done` receives the reason if the new secret is refused. */
   renew(secret: string, done: (problem: string | undefined) => void): void
+}
+
+/** For the node's own clients, whose work was authorized elsewhere. */
+export const UNRESTRICTED: BackendPermissions = {
+  mayEnter: () => true,
+  mayAccess: () => true,
+  mayAccessTopic: () => true,
+  isUnsettled: false,
+  settle: (done) => done(),
+  renew: (_secret, done) => done(undefined),
 }
 
 export function mayEnter(metadata: Metadata, { name, permissions }: Principal, vhost: VhostName): boolean {
@@ -52,15 +80,9 @@ export function mayAccess(
   const { vhost } = resource
   if (resource.kind === 'queue' && isMqttQueue(resource.name)) return false
   if (isScheduleName(resource.name) && !tags.includes('administrator')) return false
-  const { kind, name } = (resource.kind === 'queue' ? servedResource(resource.name) : undefined) ?? resource
+  const { kind, name } = checkedResource(resource)
   if (permissions === undefined) return metadata.access.mayAccess(user, vhost, access, name)
-  return permissions.mayAccess(vhost, access, kind, name === '' ? 'amq.default' : name)
-}
-
-/** Whether a subscribed consumer of the queue has lost the permission that `mayAccess` gave it. */
-export function isReadRevoked({ permissions }: Principal, vhost: VhostName, queue: string): boolean {
-  const { kind, name } = servedResource(queue) ?? { kind: 'queue', name: queue }
-  return permissions?.isRevoked?.(vhost, { kind, name: name === '' ? 'amq.default' : name }) === true
+  return permissions.mayAccess(vhost, access, kind, name)
 }
 
 export function mayAccessTopic(
@@ -72,4 +94,40 @@ export function mayAccessTopic(
 ): boolean {
   if (permissions === undefined) return metadata.access.mayAccessTopic(user, vhost, name, access, routingKey, clientId)
   return permissions.mayAccessTopic(vhost, name, access, routingKey)
+}
+
+export function hasPermission(metadata: Metadata, user: Principal, vhost: VhostName, permission: Permission): boolean {
+  if (permission.kind === 'vhost') return mayEnter(metadata, user, vhost)
+  const { kind, name, access } = permission
+  if (kind !== 'topic') return mayAccess(metadata, user, { vhost, kind, name }, access)
+  return mayAccessTopic(metadata, user, { vhost, name: name as ExchangeName }, access, permission.routingKey) // Only looked up.
+}
+
+/** Whether a permission that `hasPermission` has confirmed is known to have ended. */
+export function isRevoked(metadata: Metadata, user: Principal, vhost: VhostName, permission: Permission): boolean {
+  if (user.permissions?.isRevoked === undefined) return !hasPermission(metadata, user, vhost, permission)
+  const isOnResource = permission.kind === 'queue' || permission.kind === 'exchange'
+  return user.permissions.isRevoked(
+    vhost,
+    isOnResource ? { ...permission, ...checkedResource(permission) } : permission,
+  )
+}
+
+/** Calls `done` with the result of `check` once the user's backend has answered the questions that `check` raises. */
+export function whenSettled<Outcome extends { readonly ok: boolean }>(
+  { permissions }: Principal,
+  check: () => Outcome,
+  done: (outcome: Outcome) => void,
+): void {
+  const attempt = (roundsLeft: number): void => {
+    const outcome = check()
+    if (outcome.ok || permissions?.isUnsettled !== true || roundsLeft === 0) done(outcome)
+    else permissions.settle(() => attempt(roundsLeft - 1))
+  }
+  attempt(SETTLE_ROUNDS_MAX)
+}
+
+function checkedResource(resource: Omit<RequiredPermission, 'access'>): Omit<RequiredPermission, 'access'> {
+  const { kind, name } = (resource.kind === 'queue' ? servedResource(resource.name) : undefined) ?? resource
+  return { kind, name: name === '' ? 'amq.default' : name }
 }

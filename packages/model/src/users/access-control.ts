@@ -37,6 +37,11 @@ export class AccessControl {
     this.#source = source
   }
 
+  /** Changes whenever a decision may have changed. */
+  get generation(): number {
+    return this.#source.permissionGeneration
+  }
+
   /** True if the user may connect to the vhost. Any permission record is enough, even one with empty patterns. */
   mayEnter(user: UserName, vhost: VhostName): boolean {
     return this.#source.permission(user, vhost) !== undefined

@@ -1,6 +1,6 @@
 /** An AMQP connection inside the process, for shovels and federation links that use their own node. */
 import { AMQP_0_9_1 } from '@warren/amqp'
-import type { Principal, TransportFacts } from '@warren/broker'
+import { type Principal, type TransportFacts, UNRESTRICTED } from '@warren/broker'
 import type { UserName } from '@warren/kernel'
 import { NODE_TIMERS } from '@warren/platform'
 import type { Broker, Transport } from '@warren/session'
@@ -12,14 +12,7 @@ export const CLOSED_BY_NODE = 'connection closed by this node'
 const NOBODY: Principal = {
   name: '' as UserName, // No real user can have this name.
   tags: ['impersonator'], // Messages keep the user id of their publisher.
-  permissions: {
-    mayEnter: () => true,
-    mayAccess: () => true,
-    mayAccessTopic: () => true,
-    isUnsettled: false,
-    settle: (done) => done(),
-    renew: (_secret, done) => done(undefined),
-  },
+  permissions: UNRESTRICTED,
 }
 
 export function connectInside(broker: Broker, address: BrokerAddress, owner: StreamOwner): ByteStream {

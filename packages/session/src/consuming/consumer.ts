@@ -43,8 +43,6 @@ interface ConsumerOptions {
   readonly priority: number
   readonly arguments: FieldTable
   readonly record: QueueRecord
-  /** The names for which the permission was checked. A renamed queue has another one in `record`. */
-  readonly requestedQueues: Iterable<string>
 }
 
 export class Consumer implements ConsumerSink, EntrySink {

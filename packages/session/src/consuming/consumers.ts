@@ -4,8 +4,6 @@ import {
   type ConsumeOptions,
   type ConsumerHandle,
   type GotMessage,
-  type GroupOptions,
-  isReadRevoked,
   type QueueError,
   type QueueHandle,
   REPLY_QUEUE,
@@ -15,8 +13,9 @@ import { type LogIndex, NO_TTL, type Result } from '@warren/kernel'
 import { isTransactionQueue, QUEUE_TYPES, type QueueRecord } from '@warren/model'
 import { Refusal, type SessionError } from '../node/session-error.ts'
 import { whenAll } from '../node/when-all.ts'
-import { checkAccess, openQueue, queueRefusal } from '../requests/access.ts'
+import { openQueue, queueRefusal } from '../requests/access.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
+import type { Grant } from '../requests/grants.ts'
 import { Consumer, type DeliverySink, effectivePrefetch } from './consumer.ts'
 import { Deliveries } from './deliveries.ts'
 import { followQueue, mayFollow } from './failover.ts'
@@ -78,9 +77,9 @@ export class Consumers {
       return
     }
     if (isTransactionQueue(spec.queue)) throw new Refusal({ kind: 'reservedPrefix', entity: 'queue', name: spec.queue })
-    const queue = openConsumedQueue(scope, spec)
-    const stream = queue.kind === 'stream' ? this.#streamOptions(spec, queue.record) : undefined
-    const consumer = this.#createConsumer(spec, queue, sink, stream?.group)
+    const { queue, grants } = openConsumedQueue(scope, spec)
+    const stream = queue.kind === 'stream' ? this.#streamOptions(spec, queue.record, grants) : undefined
+    const consumer = this.#createConsumer(spec, queue, sink)
     // Registered before the queue responds, because a delivery may follow `done` immediately.
     this.byTag.set(tag, consumer)
     scope.begin()
@@ -93,6 +92,7 @@ export class Consumers {
             this.byTag.delete(tag)
             throw queueRefusal(scope, queue.record, result.error)
           }
+          if (this.byTag.get(tag) === consumer) scope.host.grants.hold(consumer, grants, this.#abort)
           scope.broker.events.consumer('created', scope, consumer.options)
           done()
         },
@@ -125,9 +125,9 @@ export class Consumers {
 
   get(name: string, noAck: boolean, done: Got): void {
     const scope = this.#scope
-    checkAccess(scope, 'read', 'queue', name)
+    const grant = scope.host.grants.authorize('read', 'queue', name)
     if (isTransactionQueue(name)) throw new Refusal({ kind: 'reservedPrefix', entity: 'queue', name })
-    const queue = openQueue(scope, name)
+    const queue = openQueue(scope, grant)
     if (queue.kind === 'stream') throw new Refusal({ kind: 'streamGetUnsupported', queue: queue.record })
     scope.begin()
     // Always taken with acknowledgement, so that it can be requeued if the channel closes before it arrives.
@@ -144,19 +144,9 @@ export class Consumers {
     })
   }
 
-  /** Aborts the channel if a token has expired or a backend has revoked a permission. Deliveries check nothing. */
-  abortIfRevoked(): void {
-    const { principal, vhost, user } = this.#scope.host
-    if (principal.permissions?.isRevoked === undefined || (this.byTag.size === 0 && this.replyConsumer === undefined))
-      return
-    const queues = [...this.byTag.values()].flatMap(({ options }) => [...options.requestedQueues])
-    const queue = queues.find((name) => isReadRevoked(principal, vhost, name))
-    if (queue !== undefined || principal.permissions.isRevoked(vhost))
-      this.#abort({ kind: 'accessRevoked', queue, vhost, user })
-  }
-
   closeReplyConsumer(): void {
     if (this.replyConsumer !== undefined) this.#scope.broker.replies.close(this.replyConsumer.name)
+    this.#scope.host.grants.release(this.replyConsumer)
     this.replyConsumer = undefined
   }
 
@@ -200,8 +190,8 @@ export class Consumers {
   }
 
   /** Without link credit, the prefetch limit is a stream consumer's only flow control. */
-  #streamOptions(spec: ConsumerSpec, queue: QueueRecord): ReturnType<typeof streamOptions> {
-    const options = streamOptions(this.#scope, spec, queue)
+  #streamOptions(spec: ConsumerSpec, queue: QueueRecord, grants: Grant[]): ReturnType<typeof streamOptions> {
+    const options = streamOptions(this.#scope, spec, queue, grants)
     if (spec.usesCredit === true) return options
     if (this.deliveries.globalPrefetch > 0) throw new Refusal({ kind: 'globalPrefetchUnsupported', queue })
     if (this.prefetch === 0) throw new Refusal({ kind: 'streamNeedsPrefetch', queue })
@@ -209,12 +199,7 @@ export class Consumers {
     return options
   }
 
-  #createConsumer(
-    spec: ConsumerSpec,
-    queue: QueueHandle,
-    sink: DeliverySink,
-    group: GroupOptions | undefined,
-  ): Consumer {
+  #createConsumer(spec: ConsumerSpec, queue: QueueHandle, sink: DeliverySink): Consumer {
     const { record } = queue
     const { allows } = QUEUE_TYPES[record.settings.type]
     const priority = checkedPriority(spec, record.vhost)
@@ -230,7 +215,6 @@ export class Consumers {
       priority,
       arguments: spec.arguments,
       record,
-      requestedQueues: group?.superStream === undefined ? [spec.queue] : group.permitted,
     }
     return new Consumer(options, queue, this.deliveries, sink, (consumer, reason) => this.#dropped(consumer, reason))
   }
@@ -246,6 +230,7 @@ export class Consumers {
         sink.deliver(this.deliveries.nextTag(undefined, NO_INDEX), false, source, start, end, NO_TTL)
     })
     this.replyConsumer = { tag, name }
+    host.grants.hold(this.replyConsumer, [], this.#abort)
   }
 
   #subscription(consumer: Consumer): ConsumeOptions {
@@ -280,13 +265,18 @@ export class Consumers {
     else giveUp()
   }
 
-  #remove({ options, source }: Consumer): void {
+  #remove(consumer: Consumer): void {
+    const { options, source } = consumer
+    this.#scope.host.grants.release(consumer)
     if (this.byTag.delete(options.tag)) this.#scope.broker.events.consumer('deleted', this.#scope, options)
     this.deliveries.retireSource(source)
   }
 
   #removeAll(): void {
-    for (const { options } of this.byTag.values()) this.#scope.broker.events.consumer('deleted', this.#scope, options)
+    for (const consumer of this.byTag.values()) {
+      this.#scope.host.grants.release(consumer)
+      this.#scope.broker.events.consumer('deleted', this.#scope, consumer.options)
+    }
     this.byTag.clear()
   }
 }

@@ -2,17 +2,19 @@
 import { type MessageFilter, parseSqlFilter } from '@warren/amqp10-codec'
 import {
   type GroupOptions,
-  mayAccess,
   type OffsetSpec,
   type QueueHandle,
+  type RequiredPermission,
   type StreamConsumeOptions,
+  whenSettled,
 } from '@warren/broker'
 import { erlangBinary, type FieldTable, type FieldValue, fieldInteger, tableLookup } from '@warren/codec'
 import type { ExchangeName, QueueName, RoutingKey } from '@warren/kernel'
 import { parseAgeMs, type QueueRecord } from '@warren/model'
 import { Refusal } from '../node/session-error.ts'
-import { checkAccess, openQueue } from '../requests/access.ts'
+import { openQueue } from '../requests/access.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
+import type { Grant } from '../requests/grants.ts'
 
 export interface StreamConsumerSpec {
   readonly queue: string
@@ -30,12 +32,21 @@ const GROUP = 'x-stream-group'
 const NAME_BYTES_MAX = 255
 const FILTER_VALUES_MAX = 10_000
 
-/** Opens the queue of a consumer. For a group on a super stream, that is the first partition. */
-export function openConsumedQueue(scope: ChannelScope, spec: StreamConsumerSpec): QueueHandle {
-  const partitions = groupPartitions(scope, spec)
-  if (partitions.length > 0) checkAccess(scope, 'read', 'exchange', spec.queue)
-  for (const name of partitions.length > 0 ? partitions : [spec.queue]) checkAccess(scope, 'read', 'queue', name)
-  return openQueue(scope, partitions[0] ?? spec.queue)
+/** Opens the queue of a consumer, which has to hold `grants`. For a group on a super stream, that is the first partition. */
+export function openConsumedQueue(
+  scope: ChannelScope,
+  spec: StreamConsumerSpec,
+): { readonly queue: QueueHandle; readonly grants: Grant[] } {
+  const { grants } = scope.host
+  const [first, ...others] = groupPartitions(scope, spec)
+  const toExchange = first === undefined ? [] : [grants.authorize('read', 'exchange', spec.queue)]
+  const toFirst = grants.authorize('read', 'queue', first ?? spec.queue)
+  const toOthers = grants.authorizeAll(others.map(toReadQueue))
+  return { queue: openQueue(scope, toFirst), grants: [...toExchange, toFirst, ...toOthers] }
+}
+
+function toReadQueue(name: string): RequiredPermission {
+  return { access: 'read', kind: 'queue', name }
 }
 
 /** Refuses the arguments that a queue would otherwise ignore, although they change what the consumer receives. */
@@ -55,10 +66,12 @@ export function refuseStreamArguments(spec: StreamConsumerSpec, { vhost }: Queue
   })
 }
 
+/** Adds the grants that a group needs to `grants`, now and whenever its super stream gets a partition. */
 export function streamOptions(
   scope: ChannelScope,
   spec: StreamConsumerSpec,
   record: QueueRecord,
+  grants: Grant[],
 ): Omit<StreamConsumeOptions, 'entrySink'> {
   const reader = new ArgumentReader(spec, record.vhost)
   if (tableLookup(spec.arguments, 'x-priority') !== undefined) {
@@ -77,7 +90,7 @@ export function streamOptions(
     filterValues: reader.filterValues(),
     matchesUnfiltered: reader.flag('x-stream-match-unfiltered'),
     filters: [...(spec.messageFilters ?? []), ...(filter === undefined ? [] : [filter.value])],
-    group: groupOptions(scope, reader, groupPartitions(scope, spec)),
+    group: groupOptions(scope, reader, groupPartitions(scope, spec), grants),
   }
 }
 
@@ -94,6 +107,7 @@ function groupOptions(
   scope: ChannelScope,
   reader: ArgumentReader,
   partitions: readonly string[],
+  grants: Grant[],
 ): GroupOptions | undefined {
   const { broker, host } = scope
   const { vhost } = host
@@ -107,7 +121,7 @@ function groupOptions(
     throw reader.invalid('x-dead-letter-routing-key', 'needs x-dead-letter-exchange')
   }
   if (exchange !== undefined) {
-    checkAccess(scope, 'write', 'exchange', exchange)
+    grants.push(host.grants.authorize('write', 'exchange', exchange))
     if (broker.metadata.metadata.exchange(vhost, exchange) === undefined) {
       throw new Refusal({ kind: 'notFound', entity: 'exchange', name: exchange, vhost })
     }
@@ -119,29 +133,17 @@ function groupOptions(
     deadLetterExchange: exchange,
     deadLetterRoutingKey: routingKey,
     permitted,
-    checkRead: (names, done) => checkRead(scope, names, permitted, done),
+    checkRead(names, done) {
+      const check = () => host.grants.check(names.filter((each) => !permitted.has(each)).map(toReadQueue))
+      whenSettled(host.principal, check, (added) => {
+        for (const grant of added.ok ? added.value : []) {
+          grants.push(grant)
+          permitted.add(grant.name)
+        }
+        done(added.ok)
+      })
+    },
   }
-}
-
-/** Adds the readable partitions to `permitted`. An authentication backend refuses what it has not looked up yet. */
-function checkRead(
-  { broker, host }: ChannelScope,
-  names: readonly string[],
-  permitted: Set<string>,
-  done: (isAllowed: boolean) => void,
-): void {
-  const { principal, vhost } = host
-  const check = (lookedUp?: string): void => {
-    for (const name of names) {
-      if (permitted.has(name)) continue
-      if (mayAccess(broker.metadata.metadata, principal, { vhost, kind: 'queue', name }, 'read')) permitted.add(name)
-    }
-    const refused = names.find((name) => !permitted.has(name))
-    if (refused === undefined || refused === lookedUp || principal.permissions === undefined)
-      done(refused === undefined)
-    else principal.permissions.settle(() => check(refused))
-  }
-  check()
 }
 
 class ArgumentReader {

@@ -8,14 +8,7 @@
  * P3 That record is deleted before PUBCOMP is sent, so the next message with that packet id gets a new id.
  */
 import type { Route, SessionState } from '@warren/broker'
-import {
-  contentBitsOffset,
-  contentRoutingKey,
-  EXTENSION_MQTT,
-  extensionKind,
-  PUBLISH_MANDATORY,
-  plainToTable,
-} from '@warren/codec'
+import { contentBitsOffset, EXTENSION_MQTT, extensionKind, PUBLISH_MANDATORY, plainToTable } from '@warren/codec'
 import { EXPIRY_MS_MAX } from '@warren/model'
 import { copyContent } from '../node/copy-content.ts'
 import type { SessionError } from '../node/session-error.ts'
@@ -26,6 +19,7 @@ import { RETAINED_BYTES_MAX, withHeaders } from './cluster/node-publisher.ts'
 import type { SessionStore } from './cluster/session-store.ts'
 import type { PublishOutcome } from './rules/contract.ts'
 import type { PublishingChannel } from './rules/host-session.ts'
+import type { CheckedContent } from './rules/permissions.ts'
 
 /** The connection is not read while more than this waits in the lines. */
 const WAITING_MAX = 256
@@ -39,6 +33,8 @@ interface Publish {
   content: Buffer
   readonly packetId: number
   readonly retain: boolean
+  /** The content of a retained message, from the step `allowed` on. */
+  checked?: CheckedContent
   /** The first line has `recording` to `allowed`, and the second line the others. */
   step: 'recording' | 'new' | 'checking' | 'allowed' | 'storing' | 'ready' | 'answered'
 }
@@ -278,9 +274,9 @@ export class Inbound implements ChannelSink, ConfirmSink {
     this.#arrived.shift()
     this.#admitted.push(publish)
     if (publish.step === 'new') publish.step = 'ready'
-    if (publish.step !== 'allowed') return true
+    if (publish.step !== 'allowed' || publish.checked === undefined) return true
     publish.step = 'storing'
-    this.#client.node.publisher.retain(this.#client.space.vhost, publish.content, (isSafe) => {
+    this.#client.node.publisher.retain(this.#client.space.vhost, publish.checked, (isSafe) => {
       // The store's queue must not be published to while it reports.
       this.#client.broker.timers.soon(() => {
         if (!isSafe) this.#answer(publish.packetId, 'rejected')
@@ -296,23 +292,23 @@ export class Inbound implements ChannelSink, ConfirmSink {
     const { session, permissions, node, space, broker } = this.#client
     const max = Math.min(RETAINED_BYTES_MAX, broker.config.messageBytesMax)
     const { length: bytes } = publish.content
-    const key = contentRoutingKey(publish.content, 0)
     publish.step = 'checking'
     if (session.holdsPublishes()) {
       session.whenAlarmsEnd(() => this.#step(publish, 'new'))
       return
     }
-    permissions.whenDecided(
-      () => permissions.toPublish(key),
-      () => {
-        const error = bytes > max ? ({ kind: 'messageTooLarge', bytes, max } as const) : permissions.toPublish(key)
-        if (error === undefined) node.publisher.prepareRetained(space.vhost, () => this.#step(publish, 'allowed'))
-        else {
-          this.#answer(publish.packetId, error)
-          this.#step(publish, 'answered')
-        }
-      },
-    )
+    permissions.checkPublish(publish.content, (decision) => {
+      if (decision.ok && bytes <= max) {
+        publish.checked = decision.value.content
+        node.publisher.prepareRetained(space.vhost, () => this.#step(publish, 'allowed'))
+        return
+      }
+      this.#answer(
+        publish.packetId,
+        decision.ok || bytes > max ? { kind: 'messageTooLarge', bytes, max } : decision.error,
+      )
+      this.#step(publish, 'answered')
+    })
   }
 
   /** Routes the first message of the second line, and returns whether it could. */

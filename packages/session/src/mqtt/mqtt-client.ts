@@ -1,10 +1,8 @@
 /** The node's side of one MQTT connection: it joins the session's parts, and takes them through opening and closing. */
 import type { SessionState } from '@warren/broker'
-import { contentRoutingKey } from '@warren/codec'
-import { present } from '@warren/kernel'
+import { fail, ok, present } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { BrokerContext } from '../node/broker-context.ts'
-import type { SessionError } from '../node/session-error.ts'
 import { whenAll } from '../node/when-all.ts'
 import type { Backpressure } from '../transport/outbox.ts'
 import type { ClientContext, MqttNode } from './client-context.ts'
@@ -87,7 +85,7 @@ export class MqttClient implements MqttSession, ClientContext {
     this.offered = vhost.offered
     this.sink = sink
     this.output = session.output
-    this.permissions = new MqttPermissions(node.broker, vhost.space, session.principal)
+    this.permissions = new MqttPermissions(node.broker, vhost.space, session)
     this.clientId = options.clientId
     this.receiveMaximum = options.receiveMaximum
     this.backlogBytesMax = options.backlogBytesMax
@@ -120,23 +118,23 @@ export class MqttClient implements MqttSession, ClientContext {
 
   /** Permissions are checked first, so that a refused client cannot end another connection. */
   open({ cleanStart, will }: MqttOptions): void {
-    const check = (): SessionError | undefined => {
-      const willRefusal = will && this.permissions.toPublish(contentRoutingKey(will.content, 0))
-      return sessionRefusal(this) ?? willRefusal
+    const check = () => {
+      const refusal = sessionRefusal(this)
+      return refusal === undefined ? ok(undefined) : fail(refusal)
     }
+    this.session.grants.hold(this, [], (error) => this.end(error))
     this.session.holdInput((resume) => {
       const takeOver = (): void =>
         this.node.takeOver(this, cleanStart, () =>
           openSession(this, cleanStart, (claimed) => this.#begin(claimed, will, resume)),
         )
-      const decided = (): void => {
-        const refusal = check()
-        if (refusal !== undefined) this.end(refusal)
+      const decided = (decision: ReturnType<typeof check>): void => {
+        if (!decision.ok) this.end(decision.error)
         if (!this.isOpen) return
         if (cleanStart) takeOver()
         else permittedSubscriptions(this, takeOver)
       }
-      this.broker.timers.soon(() => this.permissions.whenDecided(check, decided))
+      this.broker.timers.soon(() => this.permissions.decide(check, decided))
     })
   }
 
@@ -239,8 +237,8 @@ export class MqttClient implements MqttSession, ClientContext {
     const opened = (): void => {
       if (will !== undefined) {
         const delayMs = 1000 * Math.min(will.delaySeconds, this.expirySeconds)
-        this.#will = { space, content: will.content, delayMs }
-        node.wills.connected(this.key, this.#will)
+        this.#will = { space, content: will.content, delayMs, principal: this.session.principal }
+        node.wills.connected(this.key, this.#will, this.session.grants)
       }
       this.sink.opened(claimed?.isPresent === true)
       if (claimed !== undefined) this.#resume(claimed, subscriptions)
@@ -292,25 +290,15 @@ export class MqttClient implements MqttSession, ClientContext {
     const will = this.#will
     if (first !== undefined) {
       const next = (): void => this.#publishLast(rest, publishesWill, done)
-      const publish = (): void => publisher.publish(this.space, first.content, next, first.isStored)
-      this.#checkPublish(first.content, (isAllowed) => (isAllowed ? publish() : next()))
-    } else if (will === undefined) done()
+      this.permissions.checkPublish(first.content, (decision) =>
+        decision.ok ? publisher.publish(this.space, decision.value.content, next, first.isStored) : next(),
+      )
+    } else if (will === undefined || !wills.has(this.key, will)) done()
+    else if (publishesWill) wills.disconnected(this.key, 1000 * this.expirySeconds, done)
     else {
-      this.#checkPublish(will.content, (isAllowed) => {
-        if (!wills.has(this.key, will)) done()
-        else if (publishesWill && isAllowed) wills.disconnected(this.key, 1000 * this.expirySeconds, done)
-        else {
-          wills.discard(this.key)
-          done()
-        }
-      })
+      wills.discard(this.key)
+      done()
     }
-  }
-
-  /** An authentication backend may have to be asked again. */
-  #checkPublish(content: Buffer, done: (isAllowed: boolean) => void): void {
-    const check = (): SessionError | undefined => this.permissions.toPublish(contentRoutingKey(content, 0))
-    this.permissions.whenDecided(check, () => done(check() === undefined))
   }
 
   #stopDeliveries(done: () => void): void {

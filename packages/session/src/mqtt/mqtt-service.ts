@@ -30,7 +30,6 @@ import type { TopicSpace } from './rules/names.ts'
 const TICK_MS = 1_000
 /** Unused bindings and queues of hubs are removed this often, so that short connections do not recreate them each time. */
 const SWEEP_TICKS = 30
-const REVOCATION_TICKS = 5
 /** A will that a full queue keeps rejecting must not keep its client from connecting. */
 const EVICTION_MS_MAX = 2_000
 
@@ -189,19 +188,9 @@ export class MqttService implements ClientRegistry {
       this.#ticks += 1
       this.retained.tick()
       this.wills.tick()
-      if (this.#ticks % REVOCATION_TICKS === 0) this.#endRevoked()
       if (this.#ticks % SWEEP_TICKS === 0) this.#sweep()
       this.#tickLater()
     })
-  }
-
-  /** An expired token, or a backend's revocation, ends the connection. Deliveries check nothing. */
-  #endRevoked(): void {
-    for (const client of this.#clients.values()) {
-      const { principal, vhost, user } = client.session
-      if (principal.permissions?.isRevoked?.(vhost) === true)
-        client.end({ kind: 'accessRevoked', queue: undefined, vhost, user })
-    }
   }
 
   #sweep(): void {

@@ -1,11 +1,14 @@
 /** Finds, creates or discards the queue of a persistent MQTT session, and makes a connection its owner. */
 import type { SessionState } from '@warren/broker'
+import { fail } from '@warren/kernel'
 import { type BindingRecord, type Command, MQTT_SESSIONS, PROTOCOL_EXTENSIONS, type QueueRecord } from '@warren/model'
 import type { SessionError } from '../node/session-error.ts'
+import type { Grant } from '../requests/grants.ts'
 import type { ClientContext } from './client-context.ts'
 import { changeExpiry, declareQuorumQueue, expiryArguments } from './cluster/durable-queues.ts'
 import type { MqttSubscription } from './rules/contract.ts'
 import { sessionQueueName, subscriptionOf } from './rules/names.ts'
+import type { Decision } from './rules/permissions.ts'
 import { propose, retry } from './rules/retry.ts'
 
 export interface ClaimedSession {
@@ -13,6 +16,8 @@ export interface ClaimedSession {
   readonly state: SessionState
   readonly isPresent: boolean
 }
+
+export type GrantedSubscription = MqttSubscription & { readonly grants: readonly Grant[] }
 
 type SessionClient = Pick<ClientContext, 'broker' | 'space' | 'clientId'>
 
@@ -36,16 +41,20 @@ export function sessionBindings(client: SessionClient): readonly BindingRecord[]
  */
 export function permittedSubscriptions(
   client: ClientContext,
-  done: (subscriptions: readonly MqttSubscription[]) => void,
+  done: (subscriptions: readonly GrantedSubscription[]) => void,
 ): void {
   const { permissions, space } = client
   const bindings = sessionBindings(client)
-  const check = (binding: BindingRecord): SessionError | undefined =>
+  const check = (binding: BindingRecord): Decision =>
     permissions.toSubscribe(binding.destination.name, subscriptionOf(binding, space).filter)
-  permissions.decideEach(bindings, check, (refusals) => {
-    const refusal = refusals.find((each) => each !== undefined)
-    if (refusal !== undefined) client.end(refusal)
-    if (client.isOpen) done(bindings.map((binding) => subscriptionOf(binding, space)))
+  permissions.decideEach(bindings, check, (decisions) => {
+    const refusal = decisions.find((decision) => !decision.ok)
+    if (refusal !== undefined) client.end(refusal.error)
+    const granted = bindings.flatMap((binding, i) => {
+      const decision = decisions[i]
+      return decision?.ok ? { ...subscriptionOf(binding, space), grants: decision.value } : []
+    })
+    if (client.isOpen) done(granted)
   })
 }
 
@@ -59,11 +68,14 @@ export function sessionRefusal(client: ClientContext): SessionError | undefined 
   const { metadata } = broker.metadata
   const flag = [MQTT_SESSIONS, PROTOCOL_EXTENSIONS].find(({ name }) => !metadata.featureFlags.has(name))
   if (flag !== undefined) return { kind: 'featureFlagDisabled', flag: flag.name }
-  const refusals = sessionQueues(client).map(({ name, exclusiveOwner, vhost }): SessionError | undefined =>
-    exclusiveOwner === undefined ? permissions.toUseQueue(name) : { kind: 'resourceLocked', queue: name, vhost },
+  const decisions = sessionQueues(client).map(
+    ({ name, exclusiveOwner, vhost }): Decision =>
+      exclusiveOwner === undefined
+        ? permissions.toUseQueue(name)
+        : fail({ kind: 'resourceLocked', queue: name, vhost }),
   )
-  if (expirySeconds > 0) refusals.push(permissions.toUseQueue(sessionQueueName(clientId)))
-  return refusals.find((refusal) => refusal !== undefined)
+  if (expirySeconds > 0) decisions.push(permissions.toUseQueue(sessionQueueName(clientId)))
+  return decisions.find((decision) => !decision.ok)?.error
 }
 
 /** `done` receives undefined for a session that ends with its connection. A failure ends the connection. */

@@ -20,7 +20,7 @@ import { type OfferedMessage, type Terms, termsOf } from './delivery/offered-mes
 import { QueueSource } from './delivery/queue-source.ts'
 import { RetainedReplay } from './delivery/retained-replay.ts'
 import { SharedDeliveries } from './delivery/shared-deliveries.ts'
-import { permittedSubscriptions, sessionBindings } from './open-session.ts'
+import { type GrantedSubscription, permittedSubscriptions, sessionBindings } from './open-session.ts'
 import type { MqttSubscription, SubscribeOutcome, UnsubscribeOutcome } from './rules/contract.ts'
 import {
   bindingFor,
@@ -31,6 +31,7 @@ import {
   subscriptionOf,
   topicFilterOf,
 } from './rules/names.ts'
+import type { Decision } from './rules/permissions.ts'
 import { propose, retry } from './rules/retry.ts'
 
 const SUBSCRIPTIONS_MAX = 10_000
@@ -53,6 +54,8 @@ export class Subscriptions {
   #holder: SharedDeliveries | undefined = undefined
   #hub: Hub | undefined = undefined
   #replay: RetainedReplay | undefined = undefined
+  /** MQTT has no packet that ends a single subscription. */
+  readonly #revoked = (error: SessionError): void => this.#client.end(error)
 
   constructor(client: ClientContext, queue: QueueRecord | undefined) {
     this.#client = client
@@ -70,7 +73,7 @@ export class Subscriptions {
    */
   load(done: () => void): void {
     const client = this.#client
-    const activate = (subscriptions: readonly MqttSubscription[]): void => {
+    const activate = (subscriptions: readonly GrantedSubscription[]): void => {
       for (const subscription of subscriptions) this.#activate(subscription)
       done()
     }
@@ -96,13 +99,13 @@ export class Subscriptions {
 
   subscribe(requested: readonly MqttSubscription[], done: (outcomes: readonly SubscribeOutcome[]) => void): void {
     const { permissions } = this.#client
-    const check = (subscription: MqttSubscription): SessionError | undefined => this.#refusal(subscription)
-    permissions.decideEach(requested, check, (refusals) => {
+    const check = (subscription: MqttSubscription): Decision => this.#authorize(subscription)
+    permissions.decideEach(requested, check, (decisions) => {
       if (!this.#client.isOpen) return
-      const outcomes = this.#decide(requested, refusals)
+      const outcomes = this.#decide(requested, decisions)
       const granted = requested.flatMap((each, i) => {
-        const qos = outcomes[i]
-        return typeof qos === 'number' ? [{ ...each, qos }] : []
+        const [qos, decision] = [outcomes[i], decisions[i]]
+        return typeof qos === 'number' && decision?.ok ? [{ ...each, qos, grants: decision.value }] : []
       })
       this.#route(granted, (error) => {
         if (!this.#client.isOpen) return
@@ -129,17 +132,17 @@ export class Subscriptions {
     whenAll([...this.#byFilter.keys()], (filter, ended) => this.#deactivate(filter, ended), done)
   }
 
-  #refusal({ filter, qos }: MqttSubscription): SessionError | undefined {
+  #authorize({ filter, qos }: MqttSubscription): Decision {
     const { permissions, clientId } = this.#client
     return permissions.toSubscribe(this.#queue?.name ?? sessionQueueName(clientId, qos === 0 ? 0 : 1), filter)
   }
 
   /** A group's queue passes an unacknowledged message on to another member, which QoS 2 forbids. So it grants QoS 1. */
-  #decide(requested: readonly MqttSubscription[], refusals: readonly (SessionError | undefined)[]): SubscribeOutcome[] {
+  #decide(requested: readonly MqttSubscription[], decisions: readonly Decision[]): SubscribeOutcome[] {
     const added = new Set<string>()
     return requested.map(({ filter, qos }, i) => {
       const names = [exactKey(filter, this.#client.space), isShared(filter) ? sharedQueueName(filter) : '']
-      if (refusals[i] !== undefined) return 'notAuthorized'
+      if (decisions[i]?.ok !== true) return 'notAuthorized'
       if (names.some((name) => Buffer.byteLength(name) > NAME_BYTES_MAX)) return 'failed'
       if (this.#queue !== undefined && i >= BINDINGS_PER_CHANGE_MAX) return 'quotaExceeded'
       if (!this.#byFilter.has(filter) && this.#byFilter.size + added.add(filter).size > SUBSCRIPTIONS_MAX)
@@ -181,7 +184,7 @@ export class Subscriptions {
     })
   }
 
-  #subscribed(subscriptions: readonly MqttSubscription[], acknowledge: () => void): void {
+  #subscribed(subscriptions: readonly GrantedSubscription[], acknowledge: () => void): void {
     const client = this.#client
     const replayed = subscriptions.filter(({ filter, retainHandling }) => {
       return !isShared(filter) && retainHandling < (this.#byFilter.has(filter) ? 1 : 2)
@@ -196,7 +199,8 @@ export class Subscriptions {
     for (const { filter } of subscriptions) if (isShared(filter)) this.#join(filter)
   }
 
-  #activate(subscription: MqttSubscription): void {
+  #activate(subscription: GrantedSubscription): void {
+    this.#client.session.grants.hold(subscription.filter, subscription.grants, this.#revoked)
     this.#byFilter.set(subscription.filter, subscription)
     if (isShared(subscription.filter)) return
     this.#tree?.set(subscription.filter, subscription)
@@ -205,6 +209,7 @@ export class Subscriptions {
 
   #deactivate(filter: string, done: () => void): void {
     const source = this.#shared?.get(filter)
+    this.#client.session.grants.release(filter)
     this.#byFilter.delete(filter)
     this.#tree?.delete(filter)
     this.#hub?.remove(this.#client, filter)

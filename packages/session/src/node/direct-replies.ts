@@ -6,7 +6,7 @@
 
 import { REPLY_NAME_PREFIX } from '@warren/broker'
 import type { MetadataAccess } from '@warren/cluster'
-import type { Log, NodeId, Secrets } from '@warren/kernel'
+import type { Brand, Log, MessageRef, NodeId, Secrets } from '@warren/kernel'
 import { copyContent, STABLE_CONTENT_BYTES_MIN } from './copy-content.ts'
 import { randomName } from './random-name.ts'
 
@@ -15,6 +15,9 @@ const REMOTE_BYTES_MAX = 1_048_576
 const DELIVER_REQUEST = 'directReply'
 const EXISTS_REQUEST = 'directReplyExists'
 const NO_BYTES = Buffer.alloc(0)
+
+/** A client's message that has passed the checks of a publish (`special-message.ts`). */
+export type CheckedMessage = Brand<MessageRef, 'CheckedMessage'>
 
 /** Receives a reply for the requesting channel. See `STABLE_CONTENT_BYTES_MIN` for how long `source` is valid. */
 export type ReplySink = (source: Buffer, contentStart: number, contentEnd: number) => void
@@ -62,7 +65,7 @@ export class DirectReplies {
   }
 
   /** Delivers a reply to the channel with that address, or drops it if there is none. */
-  deliver(name: string, source: Buffer, contentStart: number, contentEnd: number): void {
+  deliver(name: string, { source, contentStart, contentEnd }: CheckedMessage): void {
     const sink = this.#sinks.get(name)
     if (sink !== undefined) {
       if (contentEnd - contentStart < STABLE_CONTENT_BYTES_MIN) sink(source, contentStart, contentEnd)

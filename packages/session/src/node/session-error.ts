@@ -1,5 +1,5 @@
 /** Every reason for which a session refuses a request or ends a channel. Each protocol maps them to its own codes. */
-import type { MemoryRefusal } from '@warren/broker'
+import type { MemoryRefusal, Permission } from '@warren/broker'
 import type { DecodeError, FieldValue } from '@warren/codec'
 import { InvariantError } from '@warren/kernel'
 import type { DomainError, QueueRecord } from '@warren/model'
@@ -56,13 +56,7 @@ type ConsumeError =
   | { readonly kind: 'replyConsumerAcknowledges' | 'replyConsumerExists' }
   | { readonly kind: 'unknownDeliveryTag'; readonly tag: number }
   | { readonly kind: 'deliveryTimedOut'; readonly channel: number; readonly timeoutMs: number }
-  /** Without `queue`, the access to the whole vhost has ended. */
-  | {
-      readonly kind: 'accessRevoked'
-      readonly queue: string | undefined
-      readonly vhost: string
-      readonly user: string
-    }
+  | { readonly kind: 'accessRevoked'; readonly permission: Permission; readonly vhost: string; readonly user: string }
   | { readonly kind: 'groupsReassigned'; readonly queue: QueueRecord }
   | { readonly kind: 'streamNeedsPrefetch' | 'streamNeedsAcks' | 'streamGetUnsupported'; readonly queue: QueueRecord }
   | {

@@ -6,7 +6,6 @@
 
 import {
   type ConfirmParts,
-  expirationAt,
   isHistoryOnly,
   isNoneUp,
   publishDelayed,
@@ -19,10 +18,6 @@ import {
   contentFramesEnd,
   EXTENSION_NONE,
   extensionKind,
-  FLAG_EXPIRATION,
-  FLAG_HEADERS,
-  FLAG_REPLY_TO,
-  FLAG_USER_ID,
   FRAME_HEAD_BYTES,
   PropertyScan,
   PUBLISH_MANDATORY,
@@ -32,16 +27,15 @@ import { MessageRef, NO_TTL } from '@warren/kernel'
 import { PROTOCOL_EXTENSIONS } from '@warren/model'
 import type { Consumers } from '../consuming/consumers.ts'
 import { copyContent } from '../node/copy-content.ts'
+import type { CheckedMessage } from '../node/direct-replies.ts'
 import { Refusal, type SessionError } from '../node/session-error.ts'
-import { DEFAULT_EXCHANGE_RESOURCE } from '../requests/access.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
+import { DEFAULT_EXCHANGE_RESOURCE } from '../requests/grants.ts'
 import { type ConfirmSink, ConfirmTracker } from './confirm-tracker.ts'
 import { ExchangeTally } from './exchange-tally.ts'
-import { examineMessage, scheduled } from './special-message.ts'
+import { examinedMessage, examineMessage, plainMessage, scheduled } from './special-message.ts'
 import { Transaction } from './transaction.ts'
 
-/** Properties that take a message off the fast path. */
-const SPECIAL_FLAGS = FLAG_HEADERS | FLAG_REPLY_TO | FLAG_EXPIRATION | FLAG_USER_ID
 const NO_ADDRESS = Buffer.alloc(0)
 /** Longer than a read barrier takes, and shorter than a client needs to declare on one node and publish on another. */
 const FRESH_MS = 2
@@ -179,14 +173,17 @@ export class ChannelPublisher implements Publisher {
         this.#refuseRoute(route, source, start, end)
         return
       }
-      if (route.isReply) this.#scope.broker.replies.deliver(route.routingKey, source, start, end)
-      if ((scan.flags & SPECIAL_FLAGS) !== 0 || route.isSpecial) {
+      const message = plainMessage(this.#message, scan, route, source, start, end)
+      if (message === undefined) {
         this.#publishSpecial(route, source, start, bits, end)
         return
       }
-      if (route.outcome === 'unroutable' && !route.isReply && !this.#isUnroutable(source, start, bits, end)) return
-      this.#message.begin(source, start, end, scan.isPersistent, scan.bodyBytes, scan.priority, NO_TTL)
-      this.#send(route.targets, bits, NO_TTL, this.#confirms, route.isReply)
+      if (route.isReply) this.#scope.broker.replies.deliver(route.routingKey, message)
+      else if (route.outcome === 'unroutable' && !this.#isUnroutable(source, start, bits, end)) {
+        message.dropSource()
+        return
+      }
+      this.#send(message, route.targets, bits, NO_TTL, this.#confirms, route.isReply)
     } catch (thrown) {
       this.#isFresh = false
       this.#scope.failed(thrown)
@@ -218,20 +215,19 @@ export class ChannelPublisher implements Publisher {
       )
       return
     }
-    const { replies } = this.#scope.broker
-    for (const name of message.replyNames) replies.deliver(name, message.source, message.start, message.end)
     const isReply = route.isReply || message.replyNames.length > 0
     const targets = this.#extend?.({ ...route, targets: message.targets }).targets ?? message.targets
     if (targets.length === 0 && !isReply && !this.#isUnroutable(source, start, bits, end)) return
-    const ttlMs = expirationAt(source, scan.expirationStart)
-    const { isPersistent, bodyBytes, priority } = scan
-    this.#message.begin(message.source, message.start, message.end, isPersistent, bodyBytes, priority, ttlMs)
-    if (message.hiddenKeys.length > 0) this.#message.hideKeys(message.hiddenKeys)
     this.#routedCorrection += targets.length - route.targets.length
     const deferred = this.isScheduling && targets.length > 0 ? scheduled(this.#scope, message) : undefined
     const { trace, delayMs } = deferred ?? message
     const confirms = trace === undefined ? this.#confirms : trace.before(this.#confirms)
+    const checked = examinedMessage(this.#message, message, scan, source)
+    const { replies } = this.#scope.broker
+    if (route.isReply) replies.deliver(route.routingKey, checked)
+    for (const name of message.replyNames) replies.deliver(name, checked)
     this.#send(
+      checked,
       deferred?.targets ?? targets,
       contentBitsOffset(message.source, message.start),
       delayMs,
@@ -241,8 +237,9 @@ export class ChannelPublisher implements Publisher {
     trace?.handedOn()
   }
 
-  /** Sends `#message`, whose publish bits are at `bits`. */
+  /** The publish bits of `message` are at `bits`. */
   #send(
+    message: CheckedMessage,
     targets: readonly QueueHandle[],
     bits: number,
     delayMs: number,
@@ -250,7 +247,6 @@ export class ChannelPublisher implements Publisher {
     isReply: boolean,
   ): void {
     const { host, tap, broker } = this.#scope
-    const message = this.#message
     const { source, contentStart, contentEnd } = message
     // A direct reply reaches no queue, but counts as routed (RabbitMQ 4.2).
     const isMandatory = ((source[bits] as number) & PUBLISH_MANDATORY) !== 0 && !isReply

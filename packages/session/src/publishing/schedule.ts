@@ -1,13 +1,12 @@
 /** Delays messages for any exchange or queue, in the queue of the vhost's `SCHEDULE_EXCHANGE`. */
 import type { QueueHandle } from '@warren/broker'
-import { declareScheduleExchange, entityText, SCHEDULE_QUEUE } from '@warren/model'
+import { entityText, SCHEDULE_EXCHANGE, SCHEDULE_QUEUE } from '@warren/model'
 import { Refusal } from '../node/session-error.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
 
-/** Needs no permission: the exchange is internal, and a scheduled message is checked against its own address. */
 export function declareSchedule(scope: ChannelScope, done: () => void): void {
-  const command = declareScheduleExchange(scope.host.vhost)
-  scope.change(command, entityText({ entity: 'exchange', vhost: command.vhost, name: command.name }), done)
+  const { grants, vhost } = scope.host
+  scope.change(grants.scheduleDeclaration(), entityText({ entity: 'exchange', vhost, name: SCHEDULE_EXCHANGE }), done)
 }
 
 export function scheduleQueue({ broker, host: { vhost } }: ChannelScope): QueueHandle {

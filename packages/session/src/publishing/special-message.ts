@@ -1,13 +1,13 @@
 /**
- * The slow path for publishes whose properties the broker has to decode: user_id, expiration, reply_to, and headers
- * that affect routing.
+ * Checks a published message, and is the only source of a `CheckedMessage`. Most of it is the slow path for publishes
+ * whose properties the broker has to decode: user_id, expiration, reply_to, and headers.
  */
 
 import {
+  expirationAt,
   isAnyDelaying,
   isAnyTraced,
   isReplyName,
-  mayAccessTopic,
   type QueueHandle,
   REPLY_QUEUE,
   type Route,
@@ -18,12 +18,16 @@ import {
 import {
   ByteWriter,
   type FieldTable,
+  FLAG_EXPIRATION,
+  FLAG_HEADERS,
+  FLAG_REPLY_TO,
+  FLAG_USER_ID,
   type PropertyScan,
   readContentHeader,
   readContentHeaders,
   rewriteContent,
 } from '@warren/codec'
-import { NO_TTL } from '@warren/kernel'
+import { type MessageRef, NO_TTL } from '@warren/kernel'
 import {
   deliverAtProblem,
   type HeadersSource,
@@ -33,6 +37,7 @@ import {
   routedHeaders,
   transactionOrigin,
 } from '@warren/model'
+import type { CheckedMessage } from '../node/direct-replies.ts'
 import { Refusal } from '../node/session-error.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
 import { findSenderSelected, HEADERS_MALFORMED, SENDER_SELECTED_NONE, SENDER_SELECTED_SOME } from './header-names.ts'
@@ -55,9 +60,38 @@ interface ExaminedMessage {
   readonly trace: TracedPublish | undefined
 }
 
+/** Properties that take a message off the fast path. */
+const SPECIAL_FLAGS = FLAG_HEADERS | FLAG_REPLY_TO | FLAG_EXPIRATION | FLAG_USER_ID
 const NO_NAMES: readonly string[] = []
 /** An authentication backend is asked about each key, and all its answers must fit the connection's cache at once. */
 const BACKEND_KEYS_MAX = 1_000
+
+/** Hot path. Fills `message`, unless the content has a property to check, or the route needs `examineMessage`. */
+export function plainMessage(
+  message: MessageRef,
+  scan: PropertyScan,
+  route: Route,
+  source: Buffer,
+  start: number,
+  end: number,
+): CheckedMessage | undefined {
+  if ((scan.flags & SPECIAL_FLAGS) !== 0 || route.isSpecial) return undefined
+  message.begin(source, start, end, scan.isPersistent, scan.bodyBytes, scan.priority, NO_TTL)
+  return message as CheckedMessage
+}
+
+/** Fills `message` with the result of `examineMessage`. `scan` holds the properties of the content in `published`. */
+export function examinedMessage(
+  message: MessageRef,
+  { source, start, end, hiddenKeys }: ExaminedMessage,
+  scan: PropertyScan,
+  published: Buffer,
+): CheckedMessage {
+  const ttlMs = expirationAt(published, scan.expirationStart)
+  message.begin(source, start, end, scan.isPersistent, scan.bodyBytes, scan.priority, ttlMs)
+  if (hiddenKeys.length > 0) message.hideKeys(hiddenKeys)
+  return message as CheckedMessage
+}
 
 /**
  * `scan` holds the properties of the content from `start` to `end`. Throws for a message that RabbitMQ refuses. A CC or
@@ -99,7 +133,8 @@ export function examineMessage(
       (part) => (part === undefined ? headers : routingPart(source, start, part)),
       keys,
     )
-    if (route.exchange === '') replyNames = keys.filter(isReplyName)
+    if (route.exchange === '')
+      replyNames = [...new Set(keys)].filter((key) => isReplyName(key) && key !== route.routingKey)
     const others = headers.filter((entry) => entry.name !== 'BCC')
     if (others.length < headers.length) {
       shownHeaders = others
@@ -202,6 +237,8 @@ function refusedTopic(
   if (metadata.exchange(host.vhost, exchange)?.type !== 'topic') return undefined
   if (host.principal.permissions !== undefined && host.user !== '' && keys.length > BACKEND_KEYS_MAX)
     throw new Refusal({ kind: 'tooManyRoutingKeys', max: BACKEND_KEYS_MAX })
-  const resource = { vhost: host.vhost, name: exchange }
-  return keys.find((key) => !mayAccessTopic(metadata, host.principal, resource, 'write', key))
+  // No early exit: a backend then looks up all keys in one round.
+  return keys.filter(
+    (routingKey) => !host.grants.has({ kind: 'topic', access: 'write', name: exchange, routingKey }),
+  )[0]
 }

@@ -1,38 +1,38 @@
-/** Authorization and queue lookup for a request. Each function throws a `Refusal`. */
-import { mayAccess, mayAccessTopic, type QueueError, type QueueHandle, type RequiredPermission } from '@warren/broker'
-import { assertNever, type ExchangeName, type QueueName } from '@warren/kernel'
-import { type Access, entityText, type QueueRecord } from '@warren/model'
+/** Opens the queue that a grant names. Each function throws a `Refusal`. */
+import type { QueueError, QueueHandle } from '@warren/broker'
+import { assertNever, type QueueName } from '@warren/kernel'
+import { entityText, type QueueRecord } from '@warren/model'
 import { Refusal } from '../node/session-error.ts'
 import type { ChannelScope } from './channel-scope.ts'
+import type { QueueGrant } from './grants.ts'
 
-/** RabbitMQ's name for the default exchange in permissions. */
-export const DEFAULT_EXCHANGE_RESOURCE = 'amq.default'
-
-export function checkAccess(scope: ChannelScope, access: Access, kind: RequiredPermission['kind'], name: string): void {
-  const { user, vhost, principal } = scope.host
-  if (mayAccess(scope.broker.metadata.metadata, principal, { vhost, kind, name }, access)) return
-  const shown = kind === 'exchange' && name === '' ? DEFAULT_EXCHANGE_RESOURCE : name
-  throw new Refusal({ kind: 'accessRefused', entity: kind, name: shown, vhost, user })
-}
-
-/** Reading from a topic exchange also needs the topic permission for the binding key. */
-export function checkTopicRead(scope: ChannelScope, exchange: ExchangeName, routingKey: string): void {
-  const { user, vhost, principal } = scope.host
-  const { metadata } = scope.broker.metadata
-  if (metadata.exchange(vhost, exchange)?.type !== 'topic') return
-  if (mayAccessTopic(metadata, principal, { vhost, name: exchange }, 'read', routingKey)) return
-  throw new Refusal({ kind: 'topicAccessRefused', routingKey, exchange, vhost, user })
-}
+export type InspectedQueue = Pick<QueueHandle, 'record' | 'declared'>
 
 /** Refuses a queue that does not exist, is exclusive to another connection, or whose leader is down. */
-export function openQueue(scope: ChannelScope, name: string): QueueHandle {
+export function openQueue(scope: ChannelScope, { name }: QueueGrant<'read' | 'write'>): QueueHandle {
+  return existingQueue(scope, name)
+}
+
+/** Like `openQueue`, but returns undefined for a queue that does not exist. */
+export function queueToDelete(
+  scope: ChannelScope,
+  { name }: QueueGrant<'configure'>,
+): Pick<QueueHandle, 'record' | 'delete'> | undefined {
+  return lookUpQueue(scope, name)
+}
+
+/** A passive declaration needs no permission, as in RabbitMQ. */
+export function inspectQueue(scope: ChannelScope, name: string): InspectedQueue {
+  return existingQueue(scope, name)
+}
+
+function existingQueue(scope: ChannelScope, name: string): QueueHandle {
   const handle = lookUpQueue(scope, name)
   if (handle === undefined) throw new Refusal({ kind: 'notFound', entity: 'queue', name, vhost: scope.host.vhost })
   return handle
 }
 
-/** Like `openQueue`, but returns undefined for a queue that does not exist. */
-export function lookUpQueue(scope: ChannelScope, name: string): QueueHandle | undefined {
+function lookUpQueue(scope: ChannelScope, name: string): QueueHandle | undefined {
   const { host, broker } = scope
   const record = broker.metadata.metadata.queue(host.vhost, name as QueueName) // Only looked up.
   if (record === undefined) return undefined

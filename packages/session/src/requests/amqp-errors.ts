@@ -2,6 +2,8 @@
  * The table from a `SessionError` to its AMQP 0-9-1 reply code and RabbitMQ 3.10's text, from which the other protocols
  * derive theirs. The model has the table for its errors.
  */
+
+import type { Permission } from '@warren/broker'
 import { memoryRefusalText } from '@warren/broker'
 import { AmqpError, decodeErrorToAmqp, ReplyCode } from '@warren/codec'
 import { type DomainError, domainErrorText, entityText, type QueueRecord } from '@warren/model'
@@ -106,9 +108,8 @@ const REPLIES: { readonly [Kind in OwnError['kind']]: Reply<OwnError & { kind: K
   ],
   accessRevoked: [
     accessRefused,
-    ({ queue, vhost, user }) =>
-      `access to ${queue === undefined ? '' : `queue '${queue}' in `}vhost '${vhost}' ` +
-      `has expired or was revoked for user '${user}'`,
+    ({ permission, vhost, user }) =>
+      `access to ${resourceText(permission)}vhost '${vhost}' has expired or was revoked for user '${user}'`,
   ],
   streamNeedsPrefetch: [
     preconditionFailed,
@@ -147,6 +148,12 @@ export function toAmqpError(error: SessionError): AmqpError {
 
 function isOwnError(error: SessionError): error is OwnError {
   return error.kind in REPLIES
+}
+
+function resourceText(permission: Permission): string {
+  if (permission.kind === 'vhost') return ''
+  if (permission.kind === 'topic') return `topic '${permission.routingKey}' in exchange '${permission.name}' in `
+  return `${permission.kind} '${permission.name}' in `
 }
 
 function queueText({ name, vhost }: QueueRecord): string {

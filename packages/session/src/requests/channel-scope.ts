@@ -8,15 +8,17 @@
  * R2 A queue leader that the cluster considers running but that does not respond is retried for a few seconds.
  * R3 A permission that an authentication backend has not been asked about is requested, and the request runs again.
  */
-import type { Account, FlowGate, Principal, RouteCache } from '@warren/broker'
+import { type Account, type FlowGate, type Principal, type RouteCache, SETTLE_ROUNDS_MAX } from '@warren/broker'
 import type { ProposeOutcome } from '@warren/cluster'
 import { assert, type UserName, type VhostName } from '@warren/kernel'
 import type { Command, CommandOk } from '@warren/model'
 import { ChannelTap } from '../events/channel-tap.ts'
 import type { BrokerContext } from '../node/broker-context.ts'
 import type { ProtocolCounters } from '../node/broker-counters.ts'
+import { randomName } from '../node/random-name.ts'
 import { Refusal, type SessionError, sessionErrorOf } from '../node/session-error.ts'
 import type { Backpressure } from '../transport/outbox.ts'
+import type { GrantedCommand, Grants } from './grants.ts'
 
 /** A little longer than failure detection takes; after that the queue is marked down and the error is certain. */
 const LEADER_WAIT_MS = 3_000
@@ -59,6 +61,7 @@ export interface ChannelHost {
   readonly ownerId: string
   readonly user: UserName
   readonly principal: Principal
+  readonly grants: Grants
   readonly vhost: VhostName
   readonly routes: RouteCache
   readonly output: Backpressure
@@ -91,6 +94,8 @@ export class ChannelScope {
   /** False once the metadata has been refreshed for the current request. */
   #mayBeStale = false
   #leaderDeadlineMs: number | undefined = undefined
+  #settleRounds = 0
+  #generatedName: string | undefined = undefined
 
   constructor(broker: BrokerContext, host: ChannelHost, number: number, sink: ChannelSink) {
     this.broker = broker
@@ -109,7 +114,15 @@ export class ChannelScope {
     this.#run = run
     this.#mayBeStale = true
     this.#leaderDeadlineMs = undefined
+    this.#settleRounds = 0
+    this.#generatedName = undefined
     this.#attempt(run)
+  }
+
+  /** The name of a server-named queue. It is the same in every run of the request, so a backend is asked once (R3). */
+  generatedQueueName(): string {
+    this.#generatedName ??= randomName('amq.gen-', this.broker.secrets)
+    return this.#generatedName
   }
 
   begin(): void {
@@ -132,9 +145,11 @@ export class ChannelScope {
     const error = sessionErrorOf(thrown)
     const run = this.#run
     const { permissions } = this.host.principal
+    const maySettle = permissions?.isUnsettled === true && this.#settleRounds < SETTLE_ROUNDS_MAX
     if (error.kind === 'leaderDown' && error.queue.state !== 'down') {
       this.#awaitLeader(error)
-    } else if (run !== undefined && DENIALS.has(error.kind) && permissions?.isUnsettled === true) {
+    } else if (run !== undefined && DENIALS.has(error.kind) && maySettle) {
+      this.#settleRounds += 1
       this.begin()
       permissions.settle(() => this.finish(run)) // R3
     } else if (run !== undefined && this.#mayBeStale && (ABSENCES.has(error.kind) || DENIALS.has(error.kind))) {
@@ -148,7 +163,7 @@ export class ChannelScope {
    * Applies `command`: it is proposed unless a read barrier shows that it changes nothing. `subject` names its object in
    * a timeout error.
    */
-  change(command: Command, subject: string, done: (outcome: CommandOk) => void, abandoned?: () => void): void {
+  change(command: GrantedCommand, subject: string, done: (outcome: CommandOk) => void, abandoned?: () => void): void {
     const service = this.broker.metadata
     const known = service.metadata.evaluate(command)
     if (known === undefined) {

@@ -4,7 +4,7 @@
  * After a batch has failed, the publisher ends. A later batch must not be stored in its place, because deduplication would
  * then drop the failed entries when the client sends them again.
  */
-import { type ConfirmParts, mayAccess, type Stream, type StreamPublisherFacts } from '@warren/broker'
+import type { ConfirmParts, Stream, StreamPublisherFacts } from '@warren/broker'
 import { entryRecords, isSubBatch, SIMPLE_ENTRY_HEADER_BYTES } from '@warren/codec'
 import type { ChannelTotals } from '../node/broker-counters.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
@@ -83,8 +83,7 @@ export class OpenPublisher implements ConfirmParts {
     const scope = this.#scope
     const { host, broker } = scope
     if (host.holdsPublishes()) return false
-    const resource = { vhost: host.vhost, kind: 'queue', name: this.spec.stream } as const
-    if (mayAccess(broker.metadata.metadata, host.principal, resource, 'write')) {
+    if (host.grants.has({ access: 'write', kind: 'queue', name: this.spec.stream })) {
       this.#isRefreshed = false
       if (this.stream.takesPublishes && !broker.dispatcher.refusesConfirms) return true
       this.sink.ended('unavailable')

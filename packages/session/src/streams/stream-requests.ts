@@ -2,20 +2,14 @@
  * The part of a channel that works with a stream's entries and chunks instead of messages, for the stream protocol. Its
  * methods are requests of that channel, and follow the same rules.
  */
-import {
-  type ChannelConsumerFacts,
-  isReadRevoked,
-  type Stream,
-  type StreamClientFacts,
-  type StreamDone,
-  type StreamStatus,
-} from '@warren/broker'
+import type { ChannelConsumerFacts, Stream, StreamClientFacts, StreamDone, StreamStatus } from '@warren/broker'
 import type { FieldTable } from '@warren/codec'
-import { type Access, isReservedName, isStream, isTransactionQueue } from '@warren/model'
+import { isReservedName, isStream, isTransactionQueue } from '@warren/model'
 import { ChannelTotals } from '../node/broker-counters.ts'
-import { Refusal, type SessionError } from '../node/session-error.ts'
-import { checkAccess, openQueue, queueRefusal } from '../requests/access.ts'
+import { Refusal } from '../node/session-error.ts'
+import { openQueue, queueRefusal } from '../requests/access.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
+import type { QueueGrant } from '../requests/grants.ts'
 import { declareQueue, deleteQueue } from '../topology/queues.ts'
 import {
   OpenPublisher,
@@ -54,10 +48,7 @@ type Located = (
 type Reference = { readonly name: string; readonly stream: string }
 
 /** As protocols see it, without the methods that the channel calls. */
-export type StreamRequests = Omit<
-  OpenStreams,
-  'scope' | 'totals' | 'addTo' | 'close' | 'revocation' | 'facts' | 'consumerFacts'
->
+export type StreamRequests = Omit<OpenStreams, 'scope' | 'totals' | 'addTo' | 'close' | 'facts' | 'consumerFacts'>
 
 export class OpenStreams {
   readonly scope: ChannelScope
@@ -86,7 +77,8 @@ export class OpenStreams {
 
   delete(name: string, done: () => void): void {
     this.scope.request(() => {
-      this.#open(name, 'configure')
+      this.scope.host.grants.authorize('configure', 'queue', name)
+      this.#checkIsStream(name)
       deleteQueue(this.scope, { queue: name, ifUnused: false, ifEmpty: false }, done)
     })
   }
@@ -120,11 +112,12 @@ export class OpenStreams {
       if (spec.name !== '') checkReference('the name of a publisher', spec.name)
       if (isTransactionQueue(spec.name))
         throw new Refusal({ kind: 'invalidCommand', field: 'the name of a publisher', problem: 'is reserved' })
-      const stream = this.#open(spec.stream, 'write')
+      const grant = this.scope.host.grants.authorize('write', 'queue', spec.stream)
+      const stream = this.#open(grant)
       const publisher: OpenPublisher = new OpenPublisher(this, stream, spec, sink, () =>
-        this.#publishers.delete(publisher),
+        this.#release(this.#publishers, publisher),
       )
-      this.#publishers.add(publisher)
+      this.#hold(this.#publishers, publisher, grant)
       done(publisher)
     })
   }
@@ -137,13 +130,14 @@ export class OpenStreams {
   ): void {
     this.scope.request(() => {
       checkProperties(spec.properties)
-      const stream = this.#open(spec.stream, 'read')
+      const grant = this.#authorizeRead(spec.stream)
+      const stream = this.#open(grant)
       const add = (): OpenSubscription => {
         if (stream.isDeleted) throw queueRefusal(this.scope, stream.record, { kind: 'notFound' })
         const added: OpenSubscription = new OpenSubscription(this, stream, spec, sink, () =>
-          this.#subscriptions.delete(added),
+          this.#release(this.#subscriptions, added),
         )
-        this.#subscriptions.add(added)
+        this.#hold(this.#subscriptions, added, grant)
         done(added)
         return added
       }
@@ -168,7 +162,7 @@ export class OpenStreams {
     const { host, broker } = this.scope
     this.scope.request(() => {
       checkReference('the name of an offset', name)
-      const stream = this.#open(streamName, 'read')
+      const stream = this.#open(this.#authorizeRead(streamName))
       const stored: StreamDone<void> = (result) => {
         if (result.ok) return
         const reason = result.error.kind === 'unavailable' ? result.error.text : result.error.kind
@@ -182,14 +176,14 @@ export class OpenStreams {
   /** A publisher's highest publishing id, or a consumer's stored offset. */
   tracked(kind: 'sequence' | 'offset', reference: Reference, done: (value: bigint | undefined) => void): void {
     this.scope.request(() => {
-      const stream = this.#open(reference.stream, 'read')
+      const stream = this.#open(this.#authorizeRead(reference.stream))
       this.#ask(stream, (answer) => stream.tracked(kind, reference.name, answer), done)
     })
   }
 
   status(name: string, done: (status: StreamStatus) => void): void {
     this.scope.request(() => {
-      const stream = this.#open(name, 'read')
+      const stream = this.#open(this.#authorizeRead(name))
       this.#ask(stream, (answer) => stream.status(answer), done)
     })
   }
@@ -217,15 +211,6 @@ export class OpenStreams {
     this.#subscriptions.delete(first)
     this.#subscriptions.add(first)
     for (const subscription of this.#subscriptions) subscription.readable()
-  }
-
-  /** The error if a subscriber's token has expired, or its backend has withdrawn the permission. */
-  revocation(): SessionError | undefined {
-    const { principal, vhost, user } = this.scope.host
-    const queues = Array.from(this.#subscriptions, ({ spec }) => spec.stream)
-    const queue = queues.find((name) => isReadRevoked(principal, vhost, name))
-    const isRevoked = queue !== undefined || (queues.length > 0 && principal.permissions?.isRevoked?.(vhost) === true)
-    return isRevoked ? { kind: 'accessRevoked', queue, vhost, user } : undefined
   }
 
   close(): void {
@@ -274,14 +259,36 @@ export class OpenStreams {
     })
   }
 
+  #authorizeRead(name: string): QueueGrant<'read'> {
+    return this.scope.host.grants.authorize('read', 'queue', name)
+  }
+
+  #open(grant: QueueGrant<'read' | 'write'>): Stream {
+    this.#checkIsStream(grant.name)
+    const handle = openQueue(this.scope, grant)
+    if (handle.kind !== 'stream') throw queueRefusal(this.scope, handle.record, { kind: 'notFound' })
+    return handle
+  }
+
   /** A queue of another type does not exist for a stream client. */
-  #open(name: string, access: Access): Stream {
-    const { scope } = this
-    checkAccess(scope, access, 'queue', name)
-    const record = queueNamed(scope, name)
-    const handle = record !== undefined && isStream(record) ? openQueue(scope, name) : undefined
-    if (handle?.kind === 'stream') return handle
-    throw new Refusal({ kind: 'notFound', entity: 'queue', name, vhost: scope.host.vhost })
+  #checkIsStream(name: string): void {
+    const record = queueNamed(this.scope, name)
+    if (record === undefined || !isStream(record))
+      throw new Refusal({ kind: 'notFound', entity: 'queue', name, vhost: this.scope.host.vhost })
+  }
+
+  #hold<User extends OpenPublisher | OpenSubscription>(
+    users: Set<User>,
+    user: User,
+    grant: QueueGrant<'read' | 'write'>,
+  ): void {
+    users.add(user)
+    this.scope.host.grants.hold(user, [grant], () => user.sink.ended('accessRefused'))
+  }
+
+  #release<User>(users: Set<User>, user: User): void {
+    users.delete(user)
+    this.scope.host.grants.release(user)
   }
 
   #ask<Value>(stream: Stream, start: (answer: StreamDone<Value>) => void, done: (value: Value) => void): void {

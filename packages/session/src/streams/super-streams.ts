@@ -2,7 +2,6 @@
  * Creates, deletes and queries super streams. A super stream is a direct exchange and the streams that are bound to it in
  * order. Each step is an ordinary request, so a client that repeats an interrupted creation or deletion completes it.
  */
-import { mayAccess } from '@warren/broker'
 import { bool, EMPTY_TABLE, type FieldTable, longstr, tableLookup } from '@warren/codec'
 import type { ExchangeName, QueueName } from '@warren/kernel'
 import {
@@ -13,7 +12,6 @@ import {
   SUPER_STREAM_ARGUMENT,
 } from '@warren/model'
 import { Refusal } from '../node/session-error.ts'
-import { checkAccess } from '../requests/access.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
 import { changeBinding, declareExchange, deleteExchange } from '../topology/exchanges.ts'
 import { declareQueue, deleteQueue } from '../topology/queues.ts'
@@ -37,12 +35,13 @@ type Step = (done: () => void) => void
 
 export function createSuperStream(scope: ChannelScope, spec: SuperStreamSpec, done: (isNew: boolean) => void): void {
   const { name, partitions, bindingKeys } = spec
-  checkAccess(scope, 'configure', 'exchange', name)
-  checkAccess(scope, 'read', 'exchange', name)
-  for (const partition of partitions) {
-    checkAccess(scope, 'configure', 'queue', partition)
-    checkAccess(scope, 'write', 'queue', partition)
-  }
+  // Each step checks its own permissions too, but a refused request must leave nothing behind.
+  scope.host.grants.authorizeAll([
+    ...(['configure', 'read'] as const).map((access) => ({ access, kind: 'exchange', name }) as const),
+    ...partitions.flatMap((queue) =>
+      (['configure', 'write'] as const).map((access) => ({ access, kind: 'queue', name: queue }) as const),
+    ),
+  ])
   const problem = problemOf(scope, spec)
   if (problem !== undefined) throw new Refusal({ kind: 'invalidCommand', field: `super stream '${name}'`, problem })
   if (exists(scope, spec)) {
@@ -80,9 +79,10 @@ export function createSuperStream(scope: ChannelScope, spec: SuperStreamSpec, do
 }
 
 export function deleteSuperStream(scope: ChannelScope, name: string, done: () => void): void {
-  checkAccess(scope, 'configure', 'exchange', name)
+  const { grants } = scope.host
+  grants.authorize('configure', 'exchange', name)
   const partitions = partitionNames(scope, name)
-  for (const partition of partitions) checkAccess(scope, 'configure', 'queue', partition)
+  grants.authorizeAll(partitions.map((queue) => ({ access: 'configure', kind: 'queue', name: queue })))
   const steps: Step[] = [
     ...partitions.map(
       (queue): Step =>
@@ -98,7 +98,7 @@ export function deleteSuperStream(scope: ChannelScope, name: string, done: () =>
 export function visiblePartitions(scope: ChannelScope, name: string): readonly string[] {
   const partitions = partitionNames(scope, name)
   if (!mayUse(scope, 'exchange', name) && !partitions.some((partition) => mayUse(scope, 'queue', partition)))
-    checkAccess(scope, 'read', 'exchange', name)
+    scope.host.grants.authorize('read', 'exchange', name)
   return partitions
 }
 
@@ -111,10 +111,8 @@ export function routeInSuperStream(scope: ChannelScope, routingKey: string, name
 }
 
 /** Whether the user has any of the three permissions. */
-export function mayUse({ broker, host }: ChannelScope, kind: 'queue' | 'exchange', name: string): boolean {
-  return (['read', 'write', 'configure'] as const).some((access) =>
-    mayAccess(broker.metadata.metadata, host.principal, { vhost: host.vhost, kind, name }, access),
-  )
+export function mayUse({ host }: ChannelScope, kind: 'queue' | 'exchange', name: string): boolean {
+  return (['read', 'write', 'configure'] as const).some((access) => host.grants.has({ access, kind, name }))
 }
 
 export function partitionNames({ broker, host: { vhost } }: ChannelScope, name: string): readonly string[] {

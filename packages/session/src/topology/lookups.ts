@@ -3,7 +3,7 @@ import { type BrowsedPage, isReplyName } from '@warren/broker'
 import type { ExchangeName, QueueName } from '@warren/kernel'
 import type { BindingRecord, QueueRecord } from '@warren/model'
 import { Refusal } from '../node/session-error.ts'
-import { checkAccess, openQueue, queueRefusal } from '../requests/access.ts'
+import { openQueue, queueRefusal } from '../requests/access.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
 import type { BindingSpec } from './exchanges.ts'
 
@@ -16,24 +16,30 @@ export function findQueue({ broker, host }: ChannelScope, name: string): QueueRe
   return broker.metadata.metadata.queue(host.vhost, name as QueueName) // Only looked up.
 }
 
-/** O(bindings of the vhost). */
-export function findBindings(
-  { broker, host }: ChannelScope,
+/** Needs the same permissions as creating the bindings. O(bindings of the vhost). */
+export function listBindings(
+  scope: ChannelScope,
   source: string,
   { kind, name }: BindingSpec['destination'],
-): readonly BindingRecord[] {
-  const found: BindingRecord[] = []
-  for (const binding of broker.metadata.metadata.bindings(host.vhost)) {
-    const { destination } = binding
-    if (binding.source === source && destination.kind === kind && destination.name === name) found.push(binding)
-  }
-  return found
+  done: (bindings: readonly BindingRecord[]) => void,
+): void {
+  const { grants, vhost } = scope.host
+  grants.authorize('write', kind, name)
+  grants.authorize('read', 'exchange', source)
+  scope.refresh(() => {
+    const found: BindingRecord[] = []
+    for (const binding of scope.broker.metadata.metadata.bindings(vhost)) {
+      const { destination } = binding
+      if (binding.source === source && destination.kind === kind && destination.name === name) found.push(binding)
+    }
+    done(found)
+  })
 }
 
 /** Throws unless the user may publish to the exchange. On the default exchange, the key must name a queue. */
 export function checkTarget(scope: ChannelScope, exchange: string, routingKey: string): void {
   const { vhost } = scope.host
-  checkAccess(scope, 'write', 'exchange', exchange)
+  scope.host.grants.authorize('write', 'exchange', exchange)
   if (exchange === '') {
     if (isReplyName(routingKey) || findQueue(scope, routingKey) !== undefined) return
     throw new Refusal({ kind: 'notFound', entity: 'queue', name: routingKey, vhost })
@@ -50,8 +56,7 @@ export function browseQueue(
   max: number,
   done: (page: BrowsedPage) => void,
 ): void {
-  checkAccess(scope, 'read', 'queue', name)
-  const queue = openQueue(scope, name)
+  const queue = openQueue(scope, scope.host.grants.authorize('read', 'queue', name))
   // A stream has no browser, because its consumers remove nothing.
   if (!('browse' in queue)) throw queueRefusal(scope, queue.record, { kind: 'notFound' })
   scope.begin()

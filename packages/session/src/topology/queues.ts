@@ -1,5 +1,5 @@
 /** Declares, deletes and purges queues, with the checks in RabbitMQ 3.10's order. */
-import { isReplyName, permissionsToDeclareQueue, type QueueHandle, REPLY_QUEUE } from '@warren/broker'
+import { isReplyName, REPLY_QUEUE } from '@warren/broker'
 import type { FieldTable } from '@warren/codec'
 import type { QueueName } from '@warren/kernel'
 import {
@@ -13,9 +13,8 @@ import {
   stripLineBreaks,
   withDefaultType,
 } from '@warren/model'
-import { randomName } from '../node/random-name.ts'
 import { Refusal } from '../node/session-error.ts'
-import { checkAccess, lookUpQueue, openQueue, queueRefusal } from '../requests/access.ts'
+import { type InspectedQueue, inspectQueue, openQueue, queueRefusal, queueToDelete } from '../requests/access.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
 import { placeQueue } from './queue-placement.ts'
 
@@ -52,7 +51,7 @@ type Declared = (declared: DeclaredQueue) => void
 export function declareQueue(scope: ChannelScope, spec: QueueSpec, done: Declared): void {
   const given = stripLineBreaks(spec.queue)
   if (given === REPLY_QUEUE || isReplyName(given)) declareReplyName(scope, given, done)
-  else if (spec.passive === true) reportCounts(scope, openQueue(scope, given), spec, done)
+  else if (spec.passive === true) reportCounts(scope, inspectQueue(scope, given), spec, done)
   else createQueue(scope, given, spec, done)
 }
 
@@ -71,26 +70,24 @@ function createQueue(scope: ChannelScope, given: string, spec: QueueSpec, done: 
   if (serverNamed && !QUEUE_TYPES[queueType].allows.serverNaming)
     throw new Refusal({ kind: 'serverNamedQueue', queueType })
   if (isReservedName(given)) throw new Refusal({ kind: 'reservedPrefix', entity: 'queue', name: given })
-  const name = (serverNamed ? randomName('amq.gen-', broker.secrets) : given) as QueueName // The model validates it.
-  const isNew = metadata.queue(vhost, name) === undefined
-  for (const required of permissionsToDeclareQueue(name, typed, isNew))
-    checkAccess(scope, required.access, required.kind, required.name)
+  const name = (serverNamed ? scope.generatedQueueName() : given) as QueueName // The model validates it.
+  const command = host.grants.authorizeCommand({
+    kind: 'declareQueue',
+    vhost,
+    name,
+    durable: spec.durable && !exclusive,
+    autoDelete: spec.autoDelete,
+    connection: host.ownerId,
+    ...declarer(metadata.featureFlags, host.user),
+    exclusive,
+    serverNamed,
+    arguments: typed,
+    leader: placeQueue(broker, { exclusive, arguments: typed }, vhost, name),
+    mirrors: [],
+  })
   if (exclusive) host.ownsQueue()
   scope.change(
-    {
-      kind: 'declareQueue',
-      vhost,
-      name,
-      durable: spec.durable && !exclusive,
-      autoDelete: spec.autoDelete,
-      connection: host.ownerId,
-      ...declarer(metadata.featureFlags, host.user),
-      exclusive,
-      serverNamed,
-      arguments: typed,
-      leader: placeQueue(broker, { exclusive, arguments: typed }, vhost, name),
-      mirrors: [],
-    },
+    command,
     entityText({ entity: 'queue', name, vhost }),
     (outcome) => {
       broker.counters.queuesDeclared += 1
@@ -100,7 +97,9 @@ function createQueue(scope: ChannelScope, given: string, spec: QueueSpec, done: 
         return
       }
       // The queue may have expired, or been deleted with its last consumer, since the metadata showed it.
-      reportCounts(scope, openQueue(scope, given), spec, done, () => declareQueue(scope, spec, done))
+      reportCounts(scope, inspectQueue(scope, name), { ...spec, queue: name }, done, () =>
+        declareQueue(scope, spec, done),
+      )
     },
     () => {
       // The session closed before the queue was created, so its cleanup has missed it.
@@ -111,13 +110,13 @@ function createQueue(scope: ChannelScope, given: string, spec: QueueSpec, done: 
 
 export function deleteQueue(scope: ChannelScope, deletion: QueueDeletion, done: (messageCount: number) => void): void {
   const name = stripLineBreaks(deletion.queue)
-  checkAccess(scope, 'configure', 'queue', name)
-  const queue = lookUpQueue(scope, name)
+  const grant = scope.host.grants.authorize('configure', 'queue', name)
+  const queue = queueToDelete(scope, grant)
   if (queue === undefined) {
     // Deleting a missing queue succeeds, but only current metadata shows that it is missing.
     scope.refresh(() => {
       const subject = entityText({ entity: 'queue', name, vhost: scope.host.vhost })
-      if (lookUpQueue(scope, name) !== undefined) deleteQueue(scope, deletion, done)
+      if (queueToDelete(scope, grant) !== undefined) deleteQueue(scope, deletion, done)
       else if (scope.doubt !== undefined) throw new Refusal({ kind: 'timedOut', subject, reason: scope.doubt })
       else scope.whenVisible(subject, () => done(0))
     })
@@ -138,9 +137,9 @@ export function deleteQueue(scope: ChannelScope, deletion: QueueDeletion, done: 
 }
 
 export function purgeQueue(scope: ChannelScope, name: string, done: (messageCount: number) => void): void {
-  checkAccess(scope, 'read', 'queue', name)
+  const grant = scope.host.grants.authorize('read', 'queue', name)
   if (isTransactionQueue(name)) throw new Refusal({ kind: 'reservedPrefix', entity: 'queue', name })
-  const queue = openQueue(scope, name)
+  const queue = openQueue(scope, grant)
   scope.begin()
   queue.purge((result) => {
     scope.finish(() => {
@@ -164,7 +163,7 @@ function declareReplyName(scope: ChannelScope, name: string, done: Declared): vo
 
 function reportCounts(
   scope: ChannelScope,
-  handle: QueueHandle,
+  handle: InspectedQueue,
   spec: QueueSpec,
   done: Declared,
   gone?: () => void,

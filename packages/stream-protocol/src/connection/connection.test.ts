@@ -105,12 +105,12 @@ test('a backend is asked again for a publisher, and its refusal ends the publish
   expect(await client.publish(0, entries(2))).toEqual([[2, Code.accessRefused]])
 })
 
-test('a subscriber whose permission is revoked is disconnected', async () => {
+test('a subscription whose permission is revoked ends with a metadata update', async () => {
   const { cluster, client, service } = await withBackend()
   await client.subscribe(0, 's', 'first')
   service.allows = ({ kind }) => kind === 'vhost'
   await cluster.pass(15_000)
-  expect(await client.next('close')).toMatchObject({ code: Code.accessRefused })
+  expect(await client.next('metadataUpdate')).toEqual({ code: Code.streamNotAvailable, stream: 's' })
 })
 
 test.each([

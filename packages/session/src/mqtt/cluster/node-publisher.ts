@@ -14,6 +14,7 @@ import { isDelayQueue, MQTT_RETAINED_QUEUE, type QueueRecord } from '@warren/mod
 import type { BrokerContext } from '../../node/broker-context.ts'
 import { whenAll } from '../../node/when-all.ts'
 import { exactKey, isSubscriberQueue, type TopicSpace } from '../rules/names.ts'
+import type { CheckedContent } from '../rules/permissions.ts'
 import { propose, retry } from '../rules/retry.ts'
 import { declareQuorumQueue } from './durable-queues.ts'
 
@@ -59,7 +60,7 @@ export class NodePublisher {
   }
 
   /** Follows `prepareRetained`. `done` means the same as a confirm or a nack. */
-  retain(vhost: VhostName, content: Buffer, done: (isSafe: boolean) => void): void {
+  retain(vhost: VhostName, content: CheckedContent, done: (isSafe: boolean) => void): void {
     const queue = this.#retainedQueue(vhost)
     if (queue === undefined || content.length > RETAINED_BYTES_MAX) {
       done(false)
@@ -79,8 +80,8 @@ export class NodePublisher {
     return records.filter(({ name }) => isSubscriberQueue(name))
   }
 
-  /** Publishes a message whose permissions were checked. A queue that does not confirm it is tried again for a while. */
-  publish(space: TopicSpace, content: Buffer, done: () => void, isStored = false): void {
+  /** A queue that does not confirm the message is tried again for a while. */
+  publish(space: TopicSpace, content: CheckedContent, done: () => void, isStored = false): void {
     const { retain, qos } = this.#content.read(content, 0, content.length)
     const topic = this.#content.topicText()
     const insist = (send: (sent: (isSafe: boolean) => void) => void, ended: () => void): void => {

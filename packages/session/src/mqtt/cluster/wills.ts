@@ -5,12 +5,16 @@
  * W1 A client that connects again anywhere discards the copy, so a late will does not follow its new messages.
  * W2 The copy is discarded after the will has been published. A failure in between publishes the will twice.
  * W3 A will is lost if its node and the backup fail together, or if the cluster has only one node.
+ * W4 A will is checked when it is published. The backup cannot ask an authentication backend on the user's behalf, and
+ * older versions check nothing, so the backup has a copy only while the user has the permission.
  */
-import { BatchedRequest } from '@warren/broker'
-import type { NodeId, Timer } from '@warren/kernel'
+import { BatchedRequest, type Principal, UNRESTRICTED } from '@warren/broker'
+import type { NodeId, Timer, UserName } from '@warren/kernel'
 import type { MemberRecord } from '@warren/model'
 import type { BrokerContext } from '../../node/broker-context.ts'
+import { Grants } from '../../requests/grants.ts'
 import type { TopicSpace } from '../rules/names.ts'
+import { MqttPermissions, type PublishDecision } from '../rules/permissions.ts'
 import type { NodePublisher } from './node-publisher.ts'
 
 /** The longest delay of a timer: about 24 days. */
@@ -23,6 +27,21 @@ export interface Will {
   readonly content: Buffer
   /** Already limited to the session's expiry interval. */
   readonly delayMs: number
+  readonly principal: Principal
+}
+
+interface OwnWill {
+  readonly will: Will
+  /** Set once the connection has ended. */
+  timer: Timer | undefined
+  /** Whether the backup should have a copy (W4). */
+  isPermitted: boolean
+}
+
+interface CopiedWill extends Pick<Will, 'space' | 'delayMs'> {
+  readonly content: string
+  /** Absent in a copy from an older version. `isInternal`: the internal database has the user's permissions. */
+  readonly user?: { readonly name: UserName; readonly clientId: string | undefined; readonly isInternal: boolean }
 }
 
 interface Incarnation {
@@ -36,15 +55,15 @@ interface Copy {
   /** Increases with each change of any will, so that a delayed request has no effect. */
   readonly version: number
   readonly key: string
-  readonly will: (Omit<Will, 'content'> & { readonly content: string }) | undefined
+  readonly will: CopiedWill | undefined
 }
 
 export class Wills {
   readonly #broker: BrokerContext
   readonly #publisher: NodePublisher
   readonly #request: BatchedRequest<Copy, true>
-  /** By client. The timer is set once the connection has ended. */
-  readonly #own = new Map<string, { readonly will: Will; timer: Timer | undefined }>()
+  /** By client. */
+  readonly #own = new Map<string, OwnWill>()
   readonly #copies = new Map<string, Copy>()
   /** The clients whose will the backup may not know correctly. */
   readonly #changed = new Set<string>()
@@ -66,9 +85,18 @@ export class Wills {
     })
   }
 
-  connected(key: string, will: Will): void {
-    this.#own.set(key, { will, timer: undefined })
-    this.#copyLater(key)
+  /** `grants` are those of the connection, and absent for the will of a failed node. */
+  connected(key: string, will: Will, grants?: Grants): void {
+    const own: OwnWill = { will, timer: undefined, isPermitted: false }
+    const setPermitted = (isPermitted: boolean): void => {
+      own.isPermitted = isPermitted
+      if (this.#own.get(key) === own) this.#copyLater(key)
+    }
+    this.#own.set(key, own)
+    this.#check(will, (decision) => {
+      if (decision.ok) grants?.hold(own, decision.value.grants, () => setPermitted(false))
+      setPermitted(decision.ok)
+    })
   }
 
   /** False once a later connection of the client has replaced the will. */
@@ -79,6 +107,12 @@ export class Wills {
   discard(key: string): void {
     this.#own.get(key)?.timer?.cancel()
     if (this.#own.delete(key)) this.#copyLater(key)
+  }
+
+  /** Discards the user's wills, so that none is published for a later user of the same name. O(wills). */
+  userDeleted(name: UserName): void {
+    for (const [key, { will }] of this.#own) if (will.principal.name === name) this.discard(key)
+    for (const [key, { will }] of this.#copies) if (will?.user?.name === name) this.#copies.delete(key)
   }
 
   /** The connection has ended. `done` is called once the will is published, or at once if it is delayed. */
@@ -109,7 +143,7 @@ export class Wills {
       if (will === undefined || !this.#hasEnded(from)) continue
       this.#copies.delete(key)
       if (this.#own.has(key)) continue
-      this.connected(key, { ...will, content: Buffer.from(will.content, 'base64') })
+      this.connected(key, this.#adopt(will))
       this.disconnected(key, Number.POSITIVE_INFINITY, () => {})
     }
     this.#copy()
@@ -127,10 +161,31 @@ export class Wills {
     }
     own.timer?.cancel()
     own.timer = undefined
-    this.#publisher.publish(own.will.space, own.will.content, () => {
+    const ended = (): void => {
       if (this.#own.get(key) === own) this.discard(key) // W2
       done()
+    }
+    this.#check(own.will, (decision) => {
+      if (decision.ok && this.#own.get(key) === own)
+        this.#publisher.publish(own.will.space, decision.value.content, ended)
+      else ended()
     })
+  }
+
+  #check({ space, content, principal }: Will, done: (decision: PublishDecision) => void): void {
+    const grants = new Grants(this.#broker.metadata, { principal, vhost: space.vhost })
+    new MqttPermissions(this.#broker, space, { principal, grants }).checkPublish(content, done)
+  }
+
+  /** Only the permissions of an internal user can be checked again on this node (W4). */
+  #adopt({ space, content, delayMs, user }: CopiedWill): Will {
+    const principal: Principal = {
+      name: user?.name ?? ('' as UserName), // No real user has this name.
+      tags: [],
+      ...(user?.clientId !== undefined && { clientId: user.clientId }),
+      ...(user?.isInternal !== true && { permissions: UNRESTRICTED }),
+    }
+    return { space, content: Buffer.from(content, 'base64'), delayMs, principal }
   }
 
   #copyLater(key: string): void {
@@ -145,8 +200,8 @@ export class Wills {
     const from = { id: this.#broker.nodeId, incarnation: this.#broker.incarnation }
     for (const key of this.#changed) {
       if (backup === undefined || this.#unanswered === COPIED_AT_ONCE) break
-      const own = this.#own.get(key)?.will
-      const will = own && { ...own, content: own.content.toString('base64') }
+      const own = this.#own.get(key)
+      const will = own?.isPermitted === true ? copyOf(own.will) : undefined
       this.#changed.delete(key)
       this.#unanswered += 1
       this.#version += 1
@@ -179,4 +234,10 @@ export class Wills {
       (member.incarnation === incarnation && !member.running)
     )
   }
+}
+
+function copyOf({ space, content, delayMs, principal }: Will): CopiedWill {
+  const { name, clientId, permissions } = principal
+  const user = { name, clientId, isInternal: permissions === undefined }
+  return { space, content: content.toString('base64'), delayMs, user }
 }

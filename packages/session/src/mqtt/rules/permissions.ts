@@ -1,92 +1,112 @@
 /** The permissions that MQTT clients need, as in RabbitMQ. They are the same whether or not the named queue exists. */
-import { mayAccessTopic, missingPermission, type Principal, publishRefusal } from '@warren/broker'
+import { type Permission, publishRefusal, whenSettled } from '@warren/broker'
+import { contentRoutingKey } from '@warren/codec'
+import { type Brand, fail, ok, type Result } from '@warren/kernel'
 import type { BrokerContext } from '../../node/broker-context.ts'
 import type { SessionError } from '../../node/session-error.ts'
 import { routeError } from '../../publishing/publisher.ts'
+import type { ChannelHost } from '../../requests/channel-scope.ts'
+import type { Grant } from '../../requests/grants.ts'
 import { isShared, permissionKey, sharedQueueName, type TopicSpace } from './names.ts'
 
-/** A backend is asked at most 1,000 questions at once, and a shared subscription needs five. */
+/** The answers of a backend to one batch must fit its cache, and a shared subscription needs five. */
 const DECIDED_AT_ONCE = 200
 
-type Refusals = readonly (SessionError | undefined)[]
+export type Decision = Result<readonly Grant[], SessionError>
+/** The content of a message that its user may publish. */
+export type CheckedContent = Brand<Buffer, 'CheckedContent'>
+export type PublishDecision = Result<
+  { readonly content: CheckedContent; readonly grants: readonly Grant[] },
+  SessionError
+>
+
+type Session = Pick<ChannelHost, 'principal' | 'grants'>
 
 export class MqttPermissions {
   readonly #broker: Pick<BrokerContext, 'metadata'>
   readonly #space: TopicSpace
-  readonly #principal: Principal
+  readonly #session: Session
 
-  constructor(broker: Pick<BrokerContext, 'metadata'>, space: TopicSpace, principal: Principal) {
+  constructor(broker: Pick<BrokerContext, 'metadata'>, space: TopicSpace, session: Session) {
     this.#broker = broker
     this.#space = space
-    this.#principal = principal
+    this.#session = session
   }
 
-  /** Calls `done` once a refusal by `check` would be final: after a read barrier, or the backend's answers. */
-  whenDecided(check: () => SessionError | undefined, done: () => void): void {
-    const { permissions } = this.#principal
-    if (check() === undefined) done()
-    else if (permissions === undefined) this.#broker.metadata.barrier(() => done())
-    else permissions.settle(done)
+  /** Calls `done` with the result of `check` once a refusal is final: after a read barrier, or the backend's answers. */
+  decide<Outcome extends { readonly ok: boolean }>(check: () => Outcome, done: (outcome: Outcome) => void): void {
+    const { principal } = this.#session
+    whenSettled(principal, check, (outcome) => {
+      if (outcome.ok || principal.permissions !== undefined) done(outcome)
+      else this.#broker.metadata.barrier(() => done(check()))
+    })
   }
 
-  /** As `whenDecided`, for any number of checks. `done` receives the final result of each. */
+  /** As `decide`, for any number of checks. */
   decideEach<Item>(
     items: readonly Item[],
-    check: (item: Item) => SessionError | undefined,
-    done: (refusals: Refusals) => void,
+    check: (item: Item) => Decision,
+    done: (decisions: readonly Decision[]) => void,
   ): void {
-    const refusals: (SessionError | undefined)[] = []
+    const decided: Decision[] = []
     const decideNext = (): void => {
-      const batch = items.slice(refusals.length, refusals.length + DECIDED_AT_ONCE)
-      const decided = (): void => {
-        refusals.push(...batch.map(check))
-        decideNext()
+      const batch = items.slice(decided.length, decided.length + DECIDED_AT_ONCE)
+      const checkBatch = () => {
+        const decisions = batch.map(check)
+        return { ok: decisions.every((decision) => decision.ok), decisions }
       }
-      if (batch.length === 0) done(refusals)
-      else this.whenDecided(() => batch.map(check).find((refusal) => refusal !== undefined), decided)
+      if (batch.length === 0) done(decided)
+      else {
+        this.decide(checkBatch, ({ decisions }) => {
+          decided.push(...decisions)
+          decideNext()
+        })
+      }
     }
     decideNext()
   }
 
-  toPublish(routingKey: string): SessionError | undefined {
-    const { vhost, exchange } = this.#space
-    const { metadata } = this.#broker.metadata
-    const outcome = publishRefusal(metadata, this.#principal, { vhost, name: exchange }, routingKey)
-    return outcome && routeError({ exchange, routingKey, outcome }, { vhost, user: this.#principal.name })
+  /** For a message that does not pass through a channel: a retained message, a will, or one of a closed connection. */
+  checkPublish(content: Buffer, done: (decision: PublishDecision) => void): void {
+    this.decide(() => this.#toPublish(content), done)
   }
 
   /** To create, resume or discard a session. */
-  toUseQueue(name: string): SessionError | undefined {
-    return this.#missing([
+  toUseQueue(name: string): Decision {
+    return this.#session.grants.check([
       { access: 'configure', kind: 'queue', name },
       { access: 'read', kind: 'queue', name },
     ])
   }
 
-  toSubscribe(sessionQueue: string, filter: string): SessionError | undefined {
-    const { vhost, exchange } = this.#space
+  /** Returns the grants that the subscription has to hold: those to read, as for a consumer of any other protocol. */
+  toSubscribe(sessionQueue: string, filter: string): Decision {
+    const { exchange } = this.#space
     const name = isShared(filter) ? sharedQueueName(filter) : sessionQueue
-    const routingKey = permissionKey(filter, this.#space)
-    const { metadata } = this.#broker.metadata
-    // Each check runs, so that an authentication backend is asked all its questions at once.
-    const refusals = [
-      this.toUseQueue(name),
-      this.#missing([
-        { access: 'write', kind: 'queue', name },
-        { access: 'read', kind: 'exchange', name: exchange },
-      ]),
-      mayAccessTopic(metadata, this.#principal, { vhost, name: exchange }, 'read', routingKey)
-        ? undefined
-        : ({ kind: 'topicAccessRefused', routingKey, exchange, vhost, user: this.#principal.name } as const),
-    ]
-    return refusals.find((refusal) => refusal !== undefined)
+    const decision = this.#session.grants.check([
+      { access: 'configure', kind: 'queue', name },
+      { access: 'read', kind: 'queue', name },
+      { access: 'write', kind: 'queue', name },
+      { access: 'read', kind: 'exchange', name: exchange },
+      { access: 'read', kind: 'topic', name: exchange, routingKey: permissionKey(filter, this.#space) },
+    ])
+    return decision.ok ? ok(decision.value.filter(({ access }) => access === 'read')) : decision
   }
 
-  #missing(required: Parameters<typeof missingPermission>[3]): SessionError | undefined {
-    const { vhost } = this.#space
-    const missing = missingPermission(this.#broker.metadata.metadata, this.#principal, vhost, required)
-    return (
-      missing && { kind: 'accessRefused', entity: missing.kind, name: missing.name, vhost, user: this.#principal.name }
-    )
+  #toPublish(content: Buffer): PublishDecision {
+    const { vhost, exchange: name } = this.#space
+    const { principal, grants } = this.#session
+    const { metadata } = this.#broker.metadata
+    const routingKey = contentRoutingKey(content, 0)
+    const required: Permission[] = [{ access: 'write', kind: 'exchange', name }]
+    if (metadata.exchange(vhost, name)?.type === 'topic')
+      required.push({ access: 'write', kind: 'topic', name, routingKey })
+    const decision = grants.check(required)
+    if (!decision.ok) return decision
+    // The exchange may be missing or internal.
+    const outcome = publishRefusal(metadata, principal, { vhost, name }, undefined)
+    if (outcome !== undefined)
+      return fail(routeError({ exchange: name, routingKey, outcome }, { vhost, user: principal.name }))
+    return ok({ content: content as CheckedContent, grants: decision.value })
   }
 }

@@ -1,0 +1,139 @@
+/**
+ * The only source of grants. An operation takes the grant for its resource as an argument, so it cannot run before its
+ * permission check (decision 0050).
+ */
+import {
+  hasPermission,
+  isRevoked,
+  missingPermission,
+  type Permission,
+  type Principal,
+  permissionsToApply,
+  type RequiredPermission,
+  type ResourceKind,
+  type TopologyCommand,
+} from '@warren/broker'
+import { type Brand, fail, ok, type Result, type VhostName } from '@warren/kernel'
+import { type Access, type Command, declareScheduleExchange, type Metadata } from '@warren/model'
+import { Refusal, type SessionError } from '../node/session-error.ts'
+
+/** RabbitMQ's name for the default exchange in permissions. */
+export const DEFAULT_EXCHANGE_RESOURCE = 'amq.default'
+
+/** A permission that the session's user had when it was checked. */
+export type Grant<Granted extends Permission = Permission> = Brand<Granted, 'Grant'>
+export type QueueGrant<Allowed extends Access> = Grant<{ access: Allowed; kind: 'queue'; name: string }>
+/** A command for which the session's user has all permissions. */
+export type GrantedCommand = Brand<Command, 'GrantedCommand'>
+
+export interface GrantOwner {
+  readonly principal: Principal
+  readonly vhost: VhostName
+}
+
+interface Held {
+  readonly grants: Iterable<Grant>
+  revoked(error: SessionError): void
+}
+
+const VHOST: Permission = { kind: 'vhost' }
+
+/** Checks the permissions of one session, and rechecks those that its long-lived operations hold. */
+export class Grants {
+  readonly #source: { readonly metadata: Metadata }
+  readonly #owner: GrantOwner
+  #held: Map<unknown, Held> | undefined = undefined
+  /** The state of the internal database at the last recheck. Undefined if a grant has been added since. */
+  #checked: { readonly access: Metadata['access']; readonly generation: number } | undefined = undefined
+
+  constructor(source: { readonly metadata: Metadata }, owner: GrantOwner) {
+    this.#source = source
+    this.#owner = owner
+  }
+
+  /** For a decision that allows no operation, such as whether a name is visible. */
+  has(permission: Permission): boolean {
+    return hasPermission(this.#source.metadata, this.#owner.principal, this.#owner.vhost, permission)
+  }
+
+  /** A backend refuses what it has not been asked about yet: see `whenSettled`. */
+  check<const Required extends Permission>(
+    required: readonly Required[],
+  ): Result<readonly Grant<Required>[], SessionError> {
+    const missing = missingPermission(this.#source.metadata, this.#owner.principal, this.#owner.vhost, required)
+    return missing === undefined ? ok(required as readonly Grant<Required>[]) : fail(this.#refusalOf(missing))
+  }
+
+  /** Like `check`, but throws a `Refusal`, as do the next two methods. */
+  authorizeAll<const Required extends Permission>(required: readonly Required[]): readonly Grant<Required>[] {
+    const grants = this.check(required)
+    if (!grants.ok) throw new Refusal(grants.error)
+    return grants.value
+  }
+
+  authorize<Allowed extends Access, Kind extends ResourceKind>(
+    access: Allowed,
+    kind: Kind,
+    name: string,
+  ): Grant<{ access: Allowed; kind: Kind; name: string }> {
+    const permission = { access, kind, name }
+    this.authorizeAll<RequiredPermission>([permission])
+    return permission as Grant<typeof permission>
+  }
+
+  authorizeCommand(command: TopologyCommand): GrantedCommand {
+    this.authorizeAll(permissionsToApply(this.#source.metadata, command))
+    return command as GrantedCommand
+  }
+
+  /** Needs no permission: the exchange is internal, and a scheduled message is checked against its own address. */
+  scheduleDeclaration(): GrantedCommand {
+    return declareScheduleExchange(this.#owner.vhost) as GrantedCommand
+  }
+
+  /**
+   * Rechecks the grants and the access to the vhost until `release`, and calls `revoked` once if one of them ends. It
+   * replaces what `holder` held before. A grant that `check` has just returned may be added to `grants` later.
+   */
+  hold(holder: unknown, grants: Iterable<Grant>, revoked: (error: SessionError) => void): void {
+    this.#held ??= new Map()
+    this.#held.set(holder, { grants, revoked })
+    this.#checked = undefined
+  }
+
+  release(holder: unknown): void {
+    this.#held?.delete(holder)
+  }
+
+  /** Deliveries check nothing, so `ConnectionTimer` calls this every few seconds. O(held grants). */
+  recheck(): void {
+    const { metadata } = this.#source
+    const { principal, vhost } = this.#owner
+    const { access } = metadata
+    principal.permissions?.refresh?.(vhost)
+    if (this.#held === undefined) return
+    if (principal.permissions === undefined) {
+      if (this.#checked?.access === access && this.#checked.generation === access.generation) return
+      this.#checked = { access, generation: access.generation }
+    }
+    const isVhostLost = isRevoked(metadata, principal, vhost, VHOST)
+    for (const [holder, { grants, revoked }] of this.#held) {
+      // No early exit: a backend is asked about all old answers in the same round.
+      const [lost] = [...grants].filter((grant) => isRevoked(metadata, principal, vhost, grant))
+      if (lost === undefined && !isVhostLost) continue
+      this.#held.delete(holder)
+      revoked({ kind: 'accessRevoked', permission: lost ?? VHOST, vhost, user: principal.name })
+    }
+  }
+
+  #refusalOf(missing: Permission): SessionError {
+    const { vhost, principal } = this.#owner
+    const user = principal.name
+    if (missing.kind === 'vhost') return { kind: 'vhostAccessRefused', vhost, user }
+    const { kind, name } = missing
+    if (kind === 'topic')
+      return { kind: 'topicAccessRefused', routingKey: missing.routingKey, exchange: name, vhost, user }
+    const shown = kind === 'exchange' && name === '' ? DEFAULT_EXCHANGE_RESOURCE : name
+    return { kind: 'accessRefused', entity: kind, name: shown, vhost, user }
+  }
+}
