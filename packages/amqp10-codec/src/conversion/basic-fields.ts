@@ -22,6 +22,7 @@ export const Basic = {
 export const BASIC_PROPERTIES = 14
 export const SHORTSTR_BYTES_MAX = 255
 
+export const TAG_ARRAY = 0x41
 export const TAG_BOOL = 0x74
 export const TAG_LONG = 0x6c
 export const TAG_LONGSTR = 0x53

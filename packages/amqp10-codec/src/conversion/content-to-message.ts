@@ -24,9 +24,18 @@ import { BINARY8, STRING8, SYMBOL8 } from '../values/format-codes.ts'
 import type { MapEntry } from '../values/value.ts'
 import * as Write from '../values/writer.ts'
 import { writeQueueAddress, writeUuid } from './addresses.ts'
-import { BASIC_PROPERTIES, Basic, BasicFields, entryEnd, entryTag, flagOf, TAG_LONGSTR } from './basic-fields.ts'
+import {
+  BASIC_PROPERTIES,
+  Basic,
+  BasicFields,
+  entryEnd,
+  entryTag,
+  flagOf,
+  TAG_ARRAY,
+  TAG_LONGSTR,
+} from './basic-fields.ts'
 import { HeaderSplitter, TIMESTAMP_SECONDS_MAX } from './header-splitter.ts'
-import { ENCODED_BODY_TYPE, X_BASIC_PROPERTIES, X_BASIC_TYPE, X_EXCHANGE, X_ROUTING_KEY } from './names.ts'
+import { CC, ENCODED_BODY_TYPE, X_BASIC_PROPERTIES, X_BASIC_TYPE, X_EXCHANGE, X_ROUTING_KEY } from './names.ts'
 
 /** What a delivery adds to the message. */
 interface DeliveryFields {
@@ -138,7 +147,12 @@ export class ContentToMessage {
     const headersEnd = fields.has(Basic.headers) ? fields.end(Basic.headers) : 0
     for (let entry = fields.start(Basic.headers) + 4; entry > 0 && entry < headersEnd; ) {
       const next = entryEnd(source, entry, headersEnd)
-      if (isBrokerHeader(source, entry + 1, entryTag(source, entry)))
+      const tag = entryTag(source, entry)
+      // A header CC that is no array comes from an application property, which the bare message has.
+      if (
+        isBrokerHeader(source, entry + 1, tag) &&
+        (source[tag] === TAG_ARRAY || !rangeEquals(source, entry + 1, tag, CC))
+      )
         count += this.#headers.split(source, entry, next, writer)
       entry = next
     }

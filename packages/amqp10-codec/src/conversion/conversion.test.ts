@@ -244,13 +244,21 @@ test('a damaged message still converts to well-formed content', () => {
   )
 })
 
-test('sections out of order are refused, and the bare message is found', () => {
+test('sections out of order are sorted, repeated ones are refused, and the bare message is found', () => {
   const sections = new Sections()
   const scan = (hex) => sections.scan(Buffer.from(hex, 'hex'), 0, hex.length / 2)
-  expect([scan('005375a00000537045'), sections.error]).toEqual([false, 'message sections are out of order'])
-  expect([scan('005375a00000537740'), sections.error]).toEqual([false, 'the body has sections of different kinds'])
+  expect(scan('005378c10100005375a0010100537345005375a0010200537045')).toBe(true)
+  expect(sections.buffer.toString('hex')).toBe('0053704500537345005375a00101005375a00102005378c10100')
+  expect([scan('00537345005375a00000537345'), sections.error]).toEqual([false, 'a message section is repeated'])
+  expect([scan('005375a0000053704500537945'), sections.error]).toEqual([false, 'unknown message section'])
+  expect(scan('005375a000005370c005')).toBe(false)
   expect(scan('0053704500537345005375a0012a005378c10100')).toBe(true)
   expect([sections.bareStart, sections.bareEnd, sections.dataBytes]).toEqual([4, 14, 1])
+})
+
+test('a header is found in a stream entry whose sections are out of order', () => {
+  const entry = Buffer.from('ff005375a0012a005374c10702a1016ba10176', 'hex')
+  expect(entryHeader(entry, 1, entry.length, 'k', new Sections())?.toString()).toBe('v')
 })
 
 test('a key has the same bytes whatever the width of its integer', () => {

@@ -13,22 +13,23 @@ export function headerOffset(sections: Sections, name: Buffer): number {
 
 /**
  * Scans an entry into `sections` and returns the value of a header: the bytes of a text or binary, the digits of an
- * integer of any width, or the encoding of anything else. The result may share memory with `buffer`.
+ * integer of any width, or the encoding of anything else. The result may share memory with `source`.
  */
 export function entryHeader(
-  buffer: Buffer,
+  source: Buffer,
   start: number,
   end: number,
   name: Buffer | string,
   sections: Sections,
 ): Buffer | undefined {
-  if (!sections.scan(buffer, start, end)) return undefined
+  if (!sections.scan(source, start, end)) return undefined
+  const { buffer } = sections
   const at = headerOffset(sections, typeof name === 'string' ? Buffer.from(name) : name)
   if (at < 0 || buffer[at] === NULL) return undefined
   const code = buffer[at] as number
   if (isText(code) || isBinary(code)) return buffer.subarray(bytesStart(buffer, at), bytesEnd(buffer, at))
   const integer = integerAt(buffer, code, at + 1)
-  if (integer === undefined) return buffer.subarray(at, valueEnd(buffer, at, end))
+  if (integer === undefined) return buffer.subarray(at, valueEnd(buffer, at, sections.end))
   if (Number.isSafeInteger(integer)) return Buffer.from(String(integer))
   return Buffer.from(String(code === ULONG ? buffer.readBigUInt64BE(at + 1) : buffer.readBigInt64BE(at + 1)))
 }

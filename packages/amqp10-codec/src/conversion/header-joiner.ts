@@ -5,12 +5,12 @@ import { bytesEnd, bytesStart, rangeEquals, valueEnd } from '../values/encoded.t
 import * as Code from '../values/format-codes.ts'
 import { integerAt, Reader } from '../values/reader.ts'
 import { copyRange, writeLong } from '../values/writer.ts'
-import { SHORTSTR_BYTES_MAX, TAG_BINARY, TAG_BOOL, TAG_LONG, TAG_LONGSTR } from './basic-fields.ts'
+import { SHORTSTR_BYTES_MAX, TAG_ARRAY, TAG_BINARY, TAG_BOOL, TAG_LONG, TAG_LONGSTR } from './basic-fields.ts'
 import type { CarriedProperties } from './carried-properties.ts'
 import { deathsHeader } from './deaths.ts'
 import { toFieldValue } from './field-values.ts'
 import { SAME_BYTES } from './header-splitter.ts'
-import { CC, isAnnotationName, isReservedName, X_CC, X_DEATH, X_OPT_DEATHS, X_STREAM_OFFSET } from './names.ts'
+import { BCC, CC, isAnnotationName, isReservedName, X_CC, X_DEATH, X_OPT_DEATHS, X_STREAM_OFFSET } from './names.ts'
 
 const TAG_OF_CODE = new Uint8Array(256)
 for (const [tag, code] of SAME_BYTES) TAG_OF_CODE[code] = tag.charCodeAt(0)
@@ -80,10 +80,21 @@ export class HeaderJoiner {
       const name = bytesStart(source, key)
       if (Code.isText(source[key]) && value - name <= SHORTSTR_BYTES_MAX) {
         if (isAnnotations) this.#annotation(writer, source, name, value)
-        else this.#entry(writer, source, name, value, value)
+        else this.#property(writer, sections, name, value)
       }
       key = valueEnd(source, value, end)
     }
+  }
+
+  /** Only the annotation `x-cc` adds routing keys, so a property does not become an array named CC or BCC. */
+  #property(writer: ByteWriter, sections: Sections, name: number, value: number): void {
+    const source = sections.buffer
+    const isCc = rangeEquals(source, name, value, CC)
+    if (isCc && sections.annotation(X_CC) >= 0) return
+    const entry = writer.length
+    this.#entry(writer, source, name, value, value)
+    const isKeyName = isCc || rangeEquals(source, name, value, BCC)
+    if (isKeyName && writer.buffer[entry + 1 + value - name] === TAG_ARRAY) writer.length = entry
   }
 
   /** The name ends where the value starts. */

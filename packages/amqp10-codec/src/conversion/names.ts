@@ -10,6 +10,7 @@ export const X_CC: Buffer = Buffer.from('x-cc')
 export const X_OPT_DEATHS: Buffer = Buffer.from('x-opt-deaths')
 export const X_STREAM_OFFSET: Buffer = Buffer.from('x-stream-offset')
 export const CC: Buffer = Buffer.from('CC')
+export const BCC: Buffer = Buffer.from('BCC')
 export const X_DEATH: Buffer = Buffer.from('x-death')
 /** The type of an AMQP 0-9-1 message whose body is encoded AMQP 1.0 sections. */
 export const ENCODED_BODY_TYPE: Buffer = Buffer.from('amqp-1.0')

@@ -1,6 +1,7 @@
 /**
  * Hot path: finds the sections of an AMQP 1.0 message (§3.2) without decoding them. A successful scan guarantees their
  * order and types, and that the elements of each list and map lie within it. It does not look inside nested values.
+ * Sections that are out of order are sorted into a copy, so all offsets refer to `buffer` and not to the scanned one.
  * One object is reused for many messages.
  */
 import * as Descriptor from '../values/descriptors.ts'
@@ -26,10 +27,13 @@ export const Property = {
   replyToGroupId: 12,
 } as const
 
+/** A body that is neither only data nor one value is opaque to the broker, and counts as a `sequence`. */
 type BodyKind = 'data' | 'sequence' | 'value' | 'none'
 
 const HEADER_FIELDS = 5
 const PROPERTY_FIELDS = 13
+const BODY_RANK = Descriptor.DATA - Descriptor.HEADER
+const RANKS = BODY_RANK + 2
 
 export class Sections {
   buffer: Buffer = Buffer.alloc(0)
@@ -68,16 +72,17 @@ export class Sections {
     this.#clear(buffer, start, end)
     const reader = this.#reader.reset(buffer, start, end)
     if (start >= end) reader.fail('the message has no sections')
-    let previous = 0
+    let previous = -1
     while (reader.position < end && reader.error === undefined) {
       const at = reader.position
       const code = reader.descriptor()
-      const mayRepeat = code === Descriptor.DATA || code === Descriptor.AMQP_SEQUENCE
-      if (code < Descriptor.HEADER || code > Descriptor.FOOTER) reader.fail('unknown message section')
-      if (code < previous || (code === previous && !mayRepeat)) reader.fail('message sections are out of order')
+      const rank = rankOf(code)
+      if (rank < 0) reader.fail('unknown message section')
+      else if (rank === previous && rank !== BODY_RANK) reader.fail('a message section is repeated')
+      else if (rank < previous && reader.error === undefined) return this.#scanSorted()
       if (reader.error === undefined) this.#section(code, at)
       if (code < Descriptor.PROPERTIES) this.bareStart = reader.position
-      previous = code
+      previous = rank
     }
     this.error = reader.error
     return reader.error === undefined
@@ -110,6 +115,26 @@ export class Sections {
   /** The offset of the first key of the map section that starts at `section`. An empty map has it at or after its end. */
   entriesOf(section: number): number {
     return elementsStart(this.buffer, this.sectionValue(section))
+  }
+
+  /** Copies the sections in the order of the specification, and scans the copy. The body's sections keep their order. */
+  #scanSorted(): boolean {
+    const { buffer, start, end } = this
+    const sorted = Buffer.allocUnsafe(end - start)
+    const reader = this.#reader
+    let length = 0
+    for (let rank = 0; rank < RANKS; rank += 1) {
+      for (reader.reset(buffer, start, end); reader.position < end; ) {
+        const at = reader.position
+        const own = rankOf(reader.descriptor())
+        if (own < 0) reader.fail('unknown message section')
+        reader.skip()
+        this.error = reader.error
+        if (this.error !== undefined) return false
+        if (own === rank) length += buffer.copy(sorted, length, at, reader.position)
+      }
+    }
+    return this.scan(sorted, 0, length)
   }
 
   #lookup(section: number, end: number, name: Buffer | string): number {
@@ -169,16 +194,16 @@ export class Sections {
 
   #bodySection(code: number, at: number): void {
     const reader = this.#reader
-    const kind = code === Descriptor.DATA ? 'data' : code === Descriptor.AMQP_VALUE ? 'value' : 'sequence'
-    if (this.body < 0) this.body = at
-    else if (kind !== this.bodyKind) reader.fail('the body has sections of different kinds')
-    this.bodyKind = kind
     const value = reader.skip()
-    this.bodyEnd = reader.position
-    if (kind !== 'data' || value < 0) return
-    if (isBinary(this.buffer[value])) this.dataBytes += bytesEnd(this.buffer, value) - bytesStart(this.buffer, value)
     // Some clients send a null data section for an empty body.
-    else if (this.buffer[value] !== NULL) reader.fail('a data section does not contain a binary')
+    const isData = code === Descriptor.DATA && (isBinary(this.buffer[value]) || this.buffer[value] === NULL)
+    const isFirst = this.body < 0
+    if (isData && (isFirst || this.bodyKind === 'data')) this.bodyKind = 'data'
+    else this.bodyKind = isFirst && code === Descriptor.AMQP_VALUE ? 'value' : 'sequence'
+    if (isFirst) this.body = at
+    this.bodyEnd = reader.position
+    if (isData && this.buffer[value] !== NULL)
+      this.dataBytes += bytesEnd(this.buffer, value) - bytesStart(this.buffer, value)
   }
 
   #clear(buffer: Buffer, start: number, end: number): void {
@@ -196,4 +221,10 @@ export class Sections {
     this.dataBytes = 0
     for (let index = 0; index < this.#fields.length; index += 1) this.#fields[index] = -1
   }
+}
+
+/** The place of a section in a message, which all kinds of body share. -1 for an unknown descriptor. */
+function rankOf(code: number): number {
+  if (code < Descriptor.HEADER || code > Descriptor.FOOTER) return -1
+  return code === Descriptor.FOOTER ? BODY_RANK + 1 : Math.min(code - Descriptor.HEADER, BODY_RANK)
 }

@@ -17,6 +17,8 @@ import {
 } from '@warren/broker'
 import {
   ByteWriter,
+  EXTENSION_AMQP10,
+  extensionKind,
   type FieldTable,
   FLAG_EXPIRATION,
   FLAG_HEADERS,
@@ -125,7 +127,9 @@ export function examineMessage(
   let shownHeaders: FieldTable | undefined
   if (selection === SENDER_SELECTED_SOME) {
     const headers = headersOf(source, start)
-    const keys = senderSelectedKeys(headers)
+    // An application property of an AMQP 1.0 message may have one of these names, and is then an ordinary header.
+    const isAmqp10 = extensionKind(source, end) === EXTENSION_AMQP10
+    const keys = senderSelectedKeys(isAmqp10 ? arraysOf(headers) : headers)
     const refusedKey = refusedTopic(scope, route, keys)
     if (refusedKey !== undefined) return { refusedKey }
     targets = host.routes.routeMessage(
@@ -135,7 +139,7 @@ export function examineMessage(
     )
     if (route.exchange === '')
       replyNames = [...new Set(keys)].filter((key) => isReplyName(key) && key !== route.routingKey)
-    const others = headers.filter((entry) => entry.name !== 'BCC')
+    const others = headers.filter((entry) => entry.name !== 'BCC' || entry.value.type !== 'array')
     if (others.length < headers.length) {
       shownHeaders = others
       hiddenKeys = keysIn(headers, 'BCC')
@@ -186,7 +190,7 @@ function targetsWhenDue(
 ): readonly QueueHandle[] {
   const headers = routedHeaders(headersAfterDelay(headersOf(source, start)))
   const partsOf: HeadersSource = (part) => (part === undefined ? headers : routingPart(source, start, part))
-  return host.routes.routeMessage(route, partsOf, [...keysIn(headers, 'CC'), ...hiddenKeys])
+  return host.routes.routeMessage(route, partsOf, [...keysIn(arraysOf(headers), 'CC'), ...hiddenKeys])
 }
 
 function checkTransaction(
@@ -241,4 +245,8 @@ function refusedTopic(
   return keys.filter(
     (routingKey) => !host.grants.has({ kind: 'topic', access: 'write', name: exchange, routingKey }),
   )[0]
+}
+
+function arraysOf(headers: FieldTable): FieldTable {
+  return headers.filter(({ value }) => value.type === 'array')
 }
