@@ -10,7 +10,7 @@ import { CONVERSATIONS, converse, RECORDING } from './conversations.ts'
 import { TestClient } from './test-client.ts'
 
 /** RabbitMQ is taken to have answered when it has sent nothing for this long. */
-const QUIET_MS = 500
+const QUIET_MS = 1_500
 
 function logIn(port: number): Promise<TestClient> {
   const chunks: Buffer[] = []

@@ -2,12 +2,12 @@
  * Conversations that are played on Warren and on RabbitMQ 4.2. Each gets a logged-in client and a durable queue of its
  * own, and returns what it has observed. `warren` is Warren's answer where it differs on purpose.
  */
-import { described, symbol, symbolMap, symbols, type TestClient, typed } from './test-client.ts'
+import { described, encode, symbol, symbolMap, symbols, type TestClient, typed } from './test-client.ts'
 
 export const RECORDING = new URL('../testdata/rabbitmq-4.2.json', import.meta.url)
 
 interface Conversation {
-  play(client: TestClient, queue: string, address: string): Promise<unknown>
+  play(client: TestClient, queue: string, address: string, other: TestClient): Promise<unknown>
   readonly arguments?: object
   readonly warren?: unknown
 }
@@ -273,6 +273,173 @@ const MANAGEMENT: Record<string, Conversation> = {
   },
 }
 
+const [HEADER, ANNOTATIONS, PROPERTIES, APPLICATION, DATA, SEQUENCE, VALUE] = [0x70, 0x72, 0x73, 0x74, 0x75, 0x76, 0x77]
+const data = (text) => described(DATA, Buffer.from(text))
+
+/** Publishes each message on a link of its own, and returns the outcomes and the bare messages that arrive. */
+const roundTrip = (...messages) => ({
+  async play(client: TestClient, _queue, address) {
+    const events = []
+    for (const message of messages) events.push(await publish(client, address, message))
+    await receive(client, address, 100)
+    return [events, client.messages.map(({ bare }) => bare.toString('hex'))]
+  },
+})
+
+const attachReceiver = (fields, more = {}) => ({
+  async play(client: TestClient, _queue, address) {
+    await publish(client, address, 'm')
+    return receive(client, source({ 0: address, ...fields }), 1, more)
+  },
+})
+
+const sendTransfer = (more) => ({
+  async play(client: TestClient, _queue, address) {
+    const handle = client.sender(address)
+    await client.events()
+    client.send(handle, 'm', more)
+    return [await client.events(), await receive(client, address)]
+  },
+})
+
+/** Input that the specification forbids or makes optional, and that RabbitMQ accepts. */
+const LENIENCE: Record<string, Conversation> = {
+  'sections before the body in any order': roundTrip(
+    encode(described(ANNOTATIONS, symbolMap({ 'x-a': 1 })), described(HEADER, [true]), data('m')),
+  ),
+  'bodies of several kinds': roundTrip(
+    encode(described(VALUE, 'a'), described(VALUE, 'b')),
+    encode(data('a'), described(VALUE, null)),
+    encode(described(VALUE, null), data('a')),
+    encode(described(SEQUENCE, [1]), data('a')),
+    encode(described(DATA, 'a string')),
+  ),
+  'application properties of any name': roundTrip(
+    ...[
+      'CC',
+      'BCC',
+      'x-cc',
+      'x-death',
+      'x-delay',
+      'x-deliver-at',
+      'x-delivery-count',
+      'x-transaction-id',
+      '',
+      'n'.repeat(300),
+    ].map((name) => ({ application: { [name]: 'anna@example.org' }, data: 'm' })),
+  ),
+  'application properties add no routing keys': {
+    async play(client, queue, address) {
+      const message = { application: { CC: [queue], BCC: [queue] }, data: 'm' }
+      await client.manage('PUT', `${address}-other`, {})
+      return [await publish(client, `${address}-other`, message), await receive(client, address)]
+    },
+  },
+  'a property CC beside the annotation x-cc': {
+    async play(client, queue, address) {
+      const messages = [{ 'x-cc': [queue] }, {}].map((annotations) => ({
+        annotations,
+        application: { CC: 'anna' },
+        data: 'm',
+      }))
+      await client.manage('PUT', `${address}-other`, {})
+      const events = [
+        await publish(client, `${address}-other`, messages[0]),
+        await publish(client, address, messages[1]),
+      ]
+      await receive(client, address)
+      return [events, client.messages.map(({ annotations, application }) => [annotations['x-cc'] ?? null, application])]
+    },
+  },
+  'times that are no numbers': roundTrip({
+    annotations: { 'x-opt-delivery-time': 'soon', 'x-opt-delivery-delay': 'long' },
+    data: 'm',
+  }),
+  'the subject as the queue or the key of an old address': {
+    async play(client, queue, address) {
+      await client.manage('POST', '/bindings', {
+        source: 'amq.direct',
+        destination_queue: queue,
+        binding_key: queue,
+        arguments: {},
+      })
+      const message = { properties: [null, null, null, queue], data: 'm' }
+      const events = [await publish(client, '/queue', message), await publish(client, '/exchange/amq.direct/', message)]
+      return [events, await receive(client, address), await receive(client, '/queue')]
+    },
+  },
+  'an escaped slash in a bare name': {
+    play: async (client, queue) => [
+      await publish(client, `${queue}%2Fa`, 'm'),
+      await receive(client, `/queues/${queue}%2Fa`),
+    ],
+  },
+  'the default outcomes accepted and rejected': {
+    async play(client, _queue, address) {
+      await publish(client, address, 'm')
+      const events = []
+      for (const outcome of ['accepted', 'rejected']) {
+        events.push(await receive(client, source({ 0: address, 8: described(outcome) })), client.attached.at(-1)[8])
+        await steps(client, () => client.detach(client.attached.length - 1))
+      }
+      return [events, await receive(client, address)]
+    },
+  },
+  'an unknown distribution mode': attachReceiver({ 6: symbol('other') }),
+  'a consumer priority that is no int': attachReceiver({}, { 13: symbolMap({ 'rabbitmq:priority': 'high' }) }),
+  'the receiver settle mode second on a settled link': attachReceiver({}, { ...SETTLED, 4: typed('ubyte', 1) }),
+  'another lifetime policy': {
+    async play(client) {
+      const properties = symbolMap({ 'lifetime-policy': described(0x2c) })
+      const events = await receive(client, source({ 4: true, 5: properties, 10: symbols('temporary-queue') }))
+      return [events, /delete-?on-?close/i.test(Object.keys(client.attached[0][5]['lifetime-policy'])[0])]
+    },
+  },
+  'another message format': sendTransfer({ 3: 1 }),
+  'a resumed delivery': sendTransfer({ 8: true }),
+  'a flow with a transaction': {
+    async play(client, _queue, address) {
+      await publish(client, address, 'm')
+      const handle = client.receiver(address)
+      await client.events()
+      return steps(client, () => client.flow(handle, 1, { properties: symbolMap({ 'txn-id': Buffer.from('t') }) }))
+    },
+  },
+  'a detach of an unknown handle': { play: (client) => steps(client, () => client.detach(7)) },
+  'a management request with the body first': {
+    async play(client, _queue, address) {
+      await client.manage('GET', address)
+      const request = encode(
+        described(VALUE, null),
+        described(PROPERTIES, ['id', null, address, 'GET', '$me']),
+        described(APPLICATION, {}),
+      )
+      client.send(client.management, request, { 4: true })
+      await client.events()
+      return client.messages.map(({ properties }) => properties[3])
+    },
+  },
+  'management of what is missing or predeclared': {
+    async play(client, queue) {
+      const statuses = []
+      for (const request of [
+        ['DELETE', '/queues/missing'],
+        ['DELETE', '/queues/missing/messages'],
+        ['DELETE', '/exchanges/missing'],
+        ['PUT', '/exchanges/amq.direct', { type: 'direct' }],
+        ['DELETE', '/bindings/src=missing;dstq=missing;key=;args='],
+        ['DELETE', `/bindings/src=amq.direct;dstq=${queue};key=k;args=AAAAAQ`],
+        ['GET', '/bindings?src=missing&dstq=missing&key='],
+        ['GET', `/queues/${queue}?unused=1`],
+        ['PUT', `/queues/${queue}-a`, { arguments: { 'x-max-length': typed('ulong', 5), 'x-own': [1] } }],
+        ['PUT', `/queues/${queue}-b`, { exclusive: true, arguments: { 'x-queue-type': symbol('classic') } }],
+      ])
+        statuses.push((await client.manage(...request))[0])
+      return statuses
+    },
+  },
+}
+
 const DIFFERENCES: Record<string, Conversation> = {
   'outcomes on a classic queue': {
     play: outcomes,
@@ -301,6 +468,11 @@ const DIFFERENCES: Record<string, Conversation> = {
     play: (client) => steps(client, () => client.flow(client.receiver('/queues/missing'), 10)),
     warren: [['refused', 'detached amqp:not-found']],
   },
+  'an annotation x-cc that is no list': {
+    play: async (client, _queue, address) =>
+      (await publish(client, address, { annotations: { 'x-cc': 'key' }, data: 'm' })).slice(0, 1),
+    warren: ['rejected amqp:invalid-field 0'],
+  },
   'an annotation without x-': {
     play: (client, _queue, address) => publish(client, address, { annotations: { key: 1 }, data: 'm' }),
     warren: ['rejected amqp:not-implemented 0'],
@@ -322,7 +494,13 @@ const DIFFERENCES: Record<string, Conversation> = {
   },
 }
 
-export const CONVERSATIONS: Record<string, Conversation> = { ...LINKS, ...STREAMS, ...MANAGEMENT, ...DIFFERENCES }
+export const CONVERSATIONS: Record<string, Conversation> = {
+  ...LINKS,
+  ...STREAMS,
+  ...MANAGEMENT,
+  ...LENIENCE,
+  ...DIFFERENCES,
+}
 
 /** `connect` is called twice: the queue is declared on another connection, so that every conversation starts at handle 0. */
 export async function converse(title: string, connect: () => Promise<TestClient>): Promise<unknown> {
@@ -331,7 +509,7 @@ export async function converse(title: string, connect: () => Promise<TestClient>
   const [admin, client] = [await connect(), await connect()]
   await admin.manage('PUT', `/queues/${queue}`, { arguments: table })
   try {
-    return JSON.parse(JSON.stringify(await play(client, queue, `/queues/${queue}`)))
+    return JSON.parse(JSON.stringify(await play(client, queue, `/queues/${queue}`, admin)))
   } finally {
     for (const each of [admin, client]) each.disconnect()
   }

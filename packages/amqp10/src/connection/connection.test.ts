@@ -229,11 +229,6 @@ test.each([
     ['detached amqp:decode-error'],
   ],
   [
-    'another message format',
-    (client, sender) => client.send(sender, 'm', { 3: 1 }),
-    ['rejected amqp:not-implemented 0'],
-  ],
-  [
     'large properties',
     (client, sender) => client.send(sender, { application: { a: 'x'.repeat(131_100) } }),
     ['rejected amqp:resource-limit-exceeded 0'],
@@ -254,11 +249,6 @@ test.each([
     ['refused', 'detached amqp:invalid-field'],
   ],
   ['a resumed link', (client) => client.sender(Q, { 7: { tag: null } }), ['refused', 'detached amqp:not-implemented']],
-  [
-    'transactional acquisition',
-    (client) => client.flow(client.receiver(Q), 1, { properties: symbolMap({ 'txn-id': Buffer.alloc(4) }) }),
-    ['attached', 'detached amqp:not-implemented'],
-  ],
   ['an unknown handle', (client) => client.flow(9, 1), ['ended amqp:session:unattached-handle']],
   ['a handle in use', (client) => client.sender(Q, { 1: 0 }), ['ended amqp:session:handle-in-use']],
   ['too many links', (client) => client.sender(Q, { 1: 256 }), ['closed amqp:connection:framing-error']],

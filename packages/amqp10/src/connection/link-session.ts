@@ -308,8 +308,8 @@ export class LinkSession implements LinkHost, ChannelSink {
   }
 
   #detach(fields: Fields): void {
-    const link = this.#link(required(fields.number(0), 'handle'))
-    if (link === undefined) return
+    const link = this.#links.get(required(fields.number(0), 'handle'))
+    if (link === undefined) return // RabbitMQ also ignores a repeated detach.
     const isClosed = fields.flag(1)
     this.#links.delete(link.handle)
     this.attachBytes -= link.attach.bytes

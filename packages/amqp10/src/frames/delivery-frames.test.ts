@@ -54,7 +54,6 @@ test("reads rhea's transfers", () => {
         deliveryId: sent.delivery_id ?? ABSENT,
         isSettled: sent.settled === true,
         hasMore: sent.more === true,
-        isResumed: sent.resume === true,
         isAborted: sent.aborted === true,
       })
       expect(reader.buffer.subarray(reader.position)).toEqual(Buffer.from(payload))

@@ -2,7 +2,7 @@
  * Hot path: reads transfer, disposition and flow (AMQP 1.0 §2.7.4 to §2.7.6) into objects that are reused. Each `read`
  * starts after the descriptor, and leaves the reader at the end of the performative.
  */
-import { bytesEnd, bytesStart, FormatCode, mapLookup, type Reader } from '@warren/amqp10-codec'
+import { bytesEnd, bytesStart, FormatCode, type Reader } from '@warren/amqp10-codec'
 import { readU32 } from '@warren/codec'
 import { ConnectionError } from './errors.ts'
 import { Code } from './performatives.ts'
@@ -52,10 +52,8 @@ export class DeliveryState {
 export class Transfer {
   handle = 0
   deliveryId = ABSENT
-  format = 0
   isSettled = false
   hasMore = false
-  isResumed = false
   isAborted = false
   readonly state = new DeliveryState()
 
@@ -65,13 +63,13 @@ export class Transfer {
     this.handle = count > 0 ? uint(reader) : ABSENT
     this.deliveryId = count > 1 ? uint(reader) : ABSENT
     if (count > 2) reader.skip() // The tag matters only to a link that is resumed.
-    this.format = count > 3 ? reader.number(0) : 0
+    if (count > 3) reader.skip() // As in RabbitMQ, every message is read as the standard format.
     this.isSettled = count > 4 && reader.boolean(false)
     this.hasMore = count > 5 && reader.boolean(false)
     if (count > 6) reader.skip() // Every link has the receiver settle mode `first`.
     this.state.clear()
     if (count > 7) this.state.read(reader)
-    this.isResumed = count > 8 && reader.boolean(false)
+    if (count > 8) reader.skip() // No link is resumed, so a resumed delivery is a new one.
     this.isAborted = count > 9 && reader.boolean(false)
     finish(reader, end, this.handle !== ABSENT)
     return this
@@ -109,8 +107,6 @@ export class Flow {
   linkCredit = ABSENT
   isDrain = false
   isEcho = false
-  /** The receiver asks to acquire messages within a transaction (§4.4.3). */
-  isTransactional = false
 
   read(reader: Reader): this {
     const count = reader.list()
@@ -125,7 +121,6 @@ export class Flow {
     if (count > 7) reader.skip() // `available` is only a hint.
     this.isDrain = count > 8 && reader.boolean(false)
     this.isEcho = count > 9 && reader.boolean(false)
-    this.isTransactional = count > 10 && mapLookup(reader.value(), 'txn-id') !== undefined
     finish(reader, end, this.incomingWindow !== ABSENT)
     return this
   }

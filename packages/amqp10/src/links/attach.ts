@@ -1,9 +1,15 @@
 /** The attach performative and its termini (AMQP 1.0 §2.7.3, §3.5). */
-import { type MapEntry, stringValue, type Value } from '@warren/amqp10-codec'
-import { Code, described, type Fields, fieldsOf, required } from '../frames/performatives.ts'
+import { type MapEntry, stringValue, symbolValue, type Value } from '@warren/amqp10-codec'
+import { Code, codeOf, described, type Fields, fieldsOf, required } from '../frames/performatives.ts'
 
 export const SettleMode = { unsettled: 0, settled: 1, mixed: 2 } as const
 const SOURCE_CAPABILITIES = 10
+const DEFAULT_OUTCOME = 8
+const NODE_PROPERTIES = 5
+const DELETE_ON_CLOSE: Value = {
+  type: 'map',
+  value: [[symbolValue('lifetime-policy'), described(Code.deleteOnClose, [])]],
+}
 const TARGET_CAPABILITIES = 6
 
 /** The fields that a source and a target share, and those of a source. */
@@ -12,11 +18,10 @@ export interface Terminus {
   readonly isDurable: boolean
   readonly expiryPolicy: string | undefined
   readonly isDynamic: boolean
-  readonly nodeProperties: Value | undefined
   readonly capabilities: readonly string[]
   readonly distributionMode: string | undefined
   readonly filters: readonly MapEntry[]
-  /** The source's default outcome is `rejected`, or `modified` with a failed delivery. */
+  /** The source's default outcome is `modified` with a failed delivery. */
   readonly failsByDefault: boolean
   readonly fields: Fields
 }
@@ -43,15 +48,16 @@ export interface Attach {
 
 export function readAttach(fields: Fields, bytes: number): Attach {
   const isFromReceiver = fields.flag(2)
-  const source = fields.value(5)
+  const senderSettleMode = Math.min(fields.number(3) ?? SettleMode.mixed, SettleMode.mixed)
+  const source = isFromReceiver ? withEffectiveOutcome(fields.value(5)) : fields.value(5)
   const target = fields.value(6)
   const terminus = isFromReceiver ? fieldsOf(source, Code.source) : fieldsOf(target, Code.target)
   return {
     name: required(fields.text(0), 'name'),
     handle: required(fields.number(1), 'handle'),
     isFromReceiver,
-    senderSettleMode: Math.min(fields.number(3) ?? SettleMode.mixed, SettleMode.mixed),
-    isSettledSecond: fields.number(4) === 1,
+    senderSettleMode,
+    isSettledSecond: fields.number(4) === 1 && senderSettleMode !== SettleMode.settled,
     source,
     target,
     terminus: terminus && readTerminus(terminus, isFromReceiver),
@@ -69,20 +75,24 @@ function readTerminus(fields: Fields, isSource: boolean): Terminus {
     isDurable: (fields.number(1) ?? 0) > 0,
     expiryPolicy: fields.text(2),
     isDynamic: fields.flag(4),
-    nodeProperties: fields.value(5),
     capabilities: fields.symbols(isSource ? SOURCE_CAPABILITIES : TARGET_CAPABILITIES),
     distributionMode: isSource ? fields.text(6) : undefined,
     filters: isSource ? fields.map(7) : [],
-    failsByDefault: isSource && isFailure(fields.value(8)),
+    failsByDefault: isSource && fieldsOf(fields.value(DEFAULT_OUTCOME), Code.modified)?.flag(0) === true,
     fields,
   }
 }
 
-function isFailure(outcome: Value | undefined): boolean {
-  return fieldsOf(outcome, Code.modified)?.flag(0) ?? fieldsOf(outcome, Code.rejected) !== undefined
+/** Unsettled messages are always requeued. As in RabbitMQ, the answer says so if the client asks for anything else. */
+function withEffectiveOutcome(source: Value | undefined): Value | undefined {
+  const values = fieldsOf(source, Code.source)?.values
+  const outcome = codeOf(values?.[DEFAULT_OUTCOME])
+  if (values === undefined || outcome === undefined || outcome === Code.modified) return source
+  return described(Code.source, values.with(DEFAULT_OUTCOME, described(Code.released, [])))
 }
 
-/** The terminus as the client sent it, with the address of a node that the broker has created. */
+/** The terminus as the client sent it, with the address and lifetime policy of a node that the broker has created. */
 export function withAddress(code: number, { fields }: Terminus, address: string): Value {
-  return described(code, [stringValue(address), ...fields.values.slice(1)])
+  const values = [stringValue(address), ...fields.values.slice(1)]
+  return described(code, values.length > NODE_PROPERTIES ? values.with(NODE_PROPERTIES, DELETE_ON_CLOSE) : values)
 }

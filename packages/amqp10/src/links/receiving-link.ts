@@ -36,7 +36,6 @@ export class ReceivingLink implements Endpoint, PublishingLink {
   readonly isDraining = false
   readonly handle: number
   readonly #target: MessageTarget
-  #format = 0
   #unconfirmed = 0
   #incomplete: ByteWriter | undefined = undefined
 
@@ -61,9 +60,7 @@ export class ReceivingLink implements Endpoint, PublishingLink {
     if (this.#incomplete === undefined) this.#begin(transfer)
     this.isSettled ||= transfer.isSettled
     if (transfer.state.transactionId !== ABSENT) this.transactionId = transfer.state.transactionId
-    if (transfer.isResumed)
-      this.link.fail({ condition: 'not-implemented', description: 'deliveries cannot be resumed' })
-    else if (transfer.isAborted) this.#takeIncomplete()
+    if (transfer.isAborted) this.#takeIncomplete()
     else if (transfer.hasMore || this.#incomplete !== undefined) this.#append(transfer.hasMore, buffer, start, end)
     else this.#receive(buffer, start, end)
     this.#renewCredit()
@@ -129,7 +126,6 @@ export class ReceivingLink implements Endpoint, PublishingLink {
     this.deliveryId = transfer.deliveryId
     this.isSettled = this.link.attach.senderSettleMode === SettleMode.settled
     this.transactionId = ABSENT
-    this.#format = transfer.format
     this.deliveryCount = (this.deliveryCount + 1) >>> 0
     // A client that exceeds its credit is slowed down by its socket, like an AMQP 0-9-1 publisher.
     if (this.credit > 0) this.credit -= 1
@@ -157,7 +153,6 @@ export class ReceivingLink implements Endpoint, PublishingLink {
 
   #receive(buffer: Buffer, start: number, end: number): void {
     try {
-      if (this.#format !== 0) throw new LinkError('not-implemented', `message format ${this.#format} is not supported`)
       this.#target.receive(this, buffer, start, end)
     } catch (thrown) {
       if (!(thrown instanceof LinkError)) throw thrown
@@ -179,7 +174,7 @@ export function bodyValue({ sections, reader }: Workspace, buffer: Buffer, start
     throw new LinkError('resource-limit-exceeded', `a request is larger than ${SECTIONS_BYTES_MAX} bytes`)
   if (!sections.scan(buffer, start, end)) throw new LinkError('decode-error', `malformed message: ${sections.error}`)
   if (sections.body < 0) return NULL_VALUE
-  const value = reader.reset(buffer, sections.sectionValue(sections.body), end).value()
+  const value = reader.reset(sections.buffer, sections.sectionValue(sections.body), sections.end).value()
   if (reader.error !== undefined) throw new LinkError('decode-error', `malformed request: ${reader.error}`)
   return value
 }

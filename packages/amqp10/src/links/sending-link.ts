@@ -52,11 +52,7 @@ export class SendingLink implements Endpoint {
     return host.transfers.send(this.handle, isSettled, message.buffer, message.length)
   }
 
-  flow({ linkCredit, deliveryCount, isDrain, isEcho, isTransactional }: Flow): void {
-    if (isTransactional) {
-      this.link.fail({ condition: 'not-implemented', description: 'transactional acquisition is not supported' })
-      return
-    }
+  flow({ linkCredit, deliveryCount, isDrain, isEcho }: Flow): void {
     if (linkCredit !== ABSENT) {
       const inTransit = (this.deliveryCount - (deliveryCount === ABSENT ? 0 : deliveryCount)) | 0
       this.credit = Math.max(0, linkCredit - Math.max(0, inTransit))

@@ -53,7 +53,7 @@ export class ManagementLinks {
     const body = bodyValue(workspace, buffer, start, end)
     const [id, path, method] = [Property.messageId, Property.to, Property.subject].map((property) => {
       const at = workspace.sections.property(property)
-      return at < 0 ? undefined : workspace.reader.reset(buffer, at, end).value()
+      return at < 0 ? undefined : workspace.reader.reset(workspace.sections.buffer, at, workspace.sections.end).value()
     })
     const respond: Respond = (status, value = NULL_VALUE) => {
       const message = workspace.emptyMessage()

@@ -43,8 +43,9 @@ const ROUTES: readonly (readonly [method: string, path: RegExp, handler: Handler
 
 /** Throws a `LinkError` for a bad request. The session's refusals go to `host.onRefusal`. */
 export function handleRequest(request: Request): void {
+  const target = request.path.startsWith('/bindings?') ? request.path : request.path.replace(/\?.*/s, '')
   for (const [method, path, handler] of ROUTES) {
-    const match = method === request.method ? path.exec(request.path) : null
+    const match = method === request.method ? path.exec(target) : null
     if (match === null) continue
     handler(request, match[1] ?? '')
     return
@@ -133,7 +134,13 @@ function listBindings({ host, respond }: Request, query: string): void {
 }
 
 function unbind({ host, respond }: Request, segment: string): void {
-  host.channel.changeBinding('unbind', bindingIn(segment.split(';')), () => respond(204))
+  const parameters = segment.split(';')
+  const binding = bindingIn(parameters)
+  const encoded = Buffer.from(parameterIn(parameters, 'args') ?? '', 'base64url')
+  const table = decodeTableBody(encoded, 0, encoded.length)
+  // No binding has arguments that cannot be decoded, and deleting a missing binding succeeds.
+  if (table.ok) host.channel.changeBinding('unbind', { ...binding, arguments: table.value }, () => respond(204))
+  else respond(204)
 }
 
 function renewToken({ host, body, respond }: Request): void {
@@ -166,15 +173,15 @@ function bindingValue({ source, destination, routingKey, arguments: table }: Bin
   })
 }
 
-function bindingIn(parameters: readonly string[]): BindingSpec {
-  const raw = (name: string): string | undefined =>
-    parameters.find((parameter) => parameter.startsWith(`${name}=`))?.slice(name.length + 1)
-  const [source, queue, exchange, key] = ['src', 'dstq', 'dste', 'key'].map(raw).map((part) => part && nameIn(part))
-  const encoded = Buffer.from(raw('args') ?? '', 'base64url')
-  const table = decodeTableBody(encoded, 0, encoded.length)
-  if (source === undefined || key === undefined || !table.ok)
-    throw new LinkError('invalid-field', 'a binding needs src, key, and args as in its location')
-  return { source, destination: destinationOf(queue, exchange), routingKey: key, arguments: table.value }
+function bindingIn(parameters: readonly string[]): Omit<BindingSpec, 'arguments'> {
+  const parts = ['src', 'dstq', 'dste', 'key'].map((name) => parameterIn(parameters, name))
+  const [source, queue, exchange, key] = parts.map((part) => part && nameIn(part))
+  if (source === undefined || key === undefined) throw new LinkError('invalid-field', 'a binding needs src and key')
+  return { source, destination: destinationOf(queue, exchange), routingKey: key }
+}
+
+function parameterIn(parameters: readonly string[], name: string): string | undefined {
+  return parameters.find((parameter) => parameter.startsWith(`${name}=`))?.slice(name.length + 1)
 }
 
 function destinationOf(queue: string | undefined, exchange: string | undefined): BindingSpec['destination'] {

@@ -18,13 +18,24 @@ export interface Address {
 
 /** `isTopic` makes a bare name a routing key of `amq.topic`, and not a queue. */
 export function parseAddress(text: string, isTopic: boolean): Address {
-  const address = text.startsWith('/') ? parsePath(text) : isTopic ? legacy(TOPIC_EXCHANGE, text) : declared(text)
+  const address = text.startsWith('/')
+    ? parsePath(text)
+    : isTopic
+      ? legacy(TOPIC_EXCHANGE, text)
+      : declared(unescaped(text))
   if (address === undefined || (address.exchange === '' && !address.routingKey)) {
     throw new LinkError('invalid-field', `invalid address '${text}': use /queues/QUEUE or /exchanges/EXCHANGE/KEY`)
   }
   checkName(address.exchange)
   checkName(address.routingKey ?? '')
   return address
+}
+
+/** As `parseAddress`. In the old format, each message's subject can also name the queue, or replace an empty key. */
+export function parseTarget(text: string, isTopic: boolean): Address {
+  if (text === '/queue') return legacy('', undefined)
+  const address = parseAddress(text, isTopic)
+  return address.isLegacy && address.routingKey === '' ? legacy(address.exchange, undefined) : address
 }
 
 export function checkName(name: string): string {
@@ -47,8 +58,7 @@ export function percentDecoded(part: string): string {
 function parsePath(text: string): Address | undefined {
   const [kind, ...parts] = text.slice(1).split('/')
   if (kind === 'queues' || kind === 'exchanges') return parseCurrent(kind, parts.map(percentDecoded))
-  // The old format escapes only the slash.
-  const [first, second, third] = parts.map((part) => part.replaceAll('%2F', '/'))
+  const [first, second, third] = parts.map(unescaped)
   if (first === undefined || third !== undefined) return undefined
   if (kind === 'exchange') return legacy(first === 'amq.default' ? '' : first, second)
   if (kind === 'amq' && first === 'queue') return legacy('', second)
@@ -64,6 +74,11 @@ function parseCurrent(kind: 'queues' | 'exchanges', parts: readonly string[]): A
   return parts.length > 2 || name === '' || name === 'amq.default'
     ? undefined
     : { exchange: name, routingKey, ...flags }
+}
+
+/** The old format escapes only the slash. */
+function unescaped(part: string): string {
+  return part.replaceAll('%2F', '/')
 }
 
 function legacy(exchange: string, routingKey: string | undefined): Address {

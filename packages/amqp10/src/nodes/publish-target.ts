@@ -7,6 +7,7 @@ import {
   integerAt,
   Property,
   type Sections,
+  textEquals,
   valueEnd,
 } from '@warren/amqp10-codec'
 import { ByteWriter, contentBodyOffset, contentHeaderOffset, type FieldTable } from '@warren/codec'
@@ -18,13 +19,21 @@ import { Code } from '../frames/performatives.ts'
 import { type Terminus, withAddress } from '../links/attach.ts'
 import type { Link } from '../links/link.ts'
 import { type MessageTarget, ReceivingLink, SECTIONS_BYTES_MAX } from '../links/receiving-link.ts'
-import { type Address, checkName, parseAddress, queueAddress } from './addresses.ts'
+import { type Address, checkName, parseAddress, parseTarget, queueAddress } from './addresses.ts'
 import { checkDynamic, declareIfMissing, declareTemporary, isDurableQueue, isTopic } from './queues.ts'
 
 const DELIVERY_TIME = Buffer.from('x-opt-delivery-time')
 const DELIVERY_DELAY = Buffer.from('x-opt-delivery-delay')
 /** Its values are 0 for a queue, 1 for a topic, 2 for a temporary queue and 3 for a temporary topic. */
 const JMS_DESTINATION = Buffer.from('x-opt-jms-dest')
+const CC_KEYS = Buffer.from('x-cc')
+const LIST_CODES: readonly number[] = [
+  FormatCode.LIST0,
+  FormatCode.LIST8,
+  FormatCode.LIST32,
+  FormatCode.ARRAY8,
+  FormatCode.ARRAY32,
+]
 const USER_ID_BYTES_MAX = 255
 /** The session refuses a TTL of more than ten years. */
 const TTL_MS_MAX = 315_360_000_000
@@ -47,9 +56,11 @@ export function attachPublisher(link: Link, terminus: Terminus): void {
     else declareTemporary(link, (queue) => checkCreated(queueAddress(queue)))
   } else if (terminus.address === undefined || terminus.address === '') accept(undefined)
   else {
-    const address = parseAddress(terminus.address, isTopic(terminus))
+    const address = parseTarget(terminus.address, isTopic(terminus))
     if (address.isDeclared)
       declareIfMissing(host, address.routingKey ?? '', isDurableQueue(terminus), () => check(address))
+    // Each message names its queue, and is checked like those of the anonymous relay.
+    else if (address.exchange === '' && address.routingKey === undefined) accept(address)
     else check(address)
   }
 }
@@ -77,12 +88,13 @@ class PublishTarget implements MessageTarget {
   }
 
   /** Hot. */
-  receive(receiver: ReceivingLink, buffer: Buffer, start: number, end: number): void {
+  receive(receiver: ReceivingLink, source: Buffer, start: number, end: number): void {
     const { host } = receiver.link
     const { workspace, broker } = host.connection
     const { sections } = workspace
-    if (!sections.scan(buffer, start, end)) throw new LinkError('decode-error', `malformed message: ${sections.error}`)
+    if (!sections.scan(source, start, end)) throw new LinkError('decode-error', `malformed message: ${sections.error}`)
     checkSections(sections)
+    const { buffer } = sections
     const jmsKind = this.#address === undefined ? numberAt(buffer, sections.annotation(JMS_DESTINATION)) : undefined
     const toTopic = this.#isTopic || jmsKind === 1 || jmsKind === 3
     const address = this.#address ?? this.#relayed(sections, toTopic)
@@ -187,8 +199,14 @@ function checkSections(sections: Sections): void {
     const name = bytesStart(buffer, key)
     if (!FormatCode.isText(buffer[key]) || value - name < 2 || buffer[name] !== 0x78 || buffer[name + 1] !== 0x2d)
       throw new LinkError('not-implemented', "the key of a message annotation must begin with 'x-'")
+    if (textEquals(buffer, key, CC_KEYS) && !isList(buffer[value]))
+      throw new LinkError('invalid-field', 'the annotation x-cc must be a list of strings')
     key = valueEnd(buffer, value, end)
   }
+}
+
+function isList(code: number | undefined): boolean {
+  return LIST_CODES.includes(code ?? 0)
 }
 
 /** Small numbers grow in the conversion. */
@@ -202,10 +220,7 @@ function sectionsTooLarge(): LinkError {
 }
 
 function numberAt(buffer: Buffer, at: number): number | undefined {
-  if (at < 0 || buffer[at] === FormatCode.NULL) return undefined
-  const number = integerAt(buffer, buffer[at] ?? 0, at + 1)
-  if (number === undefined) throw new LinkError('invalid-field', 'a time, delay or destination type is not an integer')
-  return number
+  return at < 0 ? undefined : integerAt(buffer, buffer[at] ?? 0, at + 1)
 }
 
 function textAt(buffer: Buffer, at: number): string | undefined {

@@ -10,7 +10,6 @@ import {
 } from '@warren/codec'
 import type { DeliverySink } from '@warren/session'
 import { ABSENT } from '../frames/delivery-frames.ts'
-import { LinkError } from '../frames/errors.ts'
 import { UINT_MAX } from '../frames/performatives.ts'
 import type { Link } from '../links/link.ts'
 import type { Workspace } from '../links/link-host.ts'
@@ -142,10 +141,8 @@ class QueueSource implements MessageSource, DeliverySink {
 
 function priorityOf(properties: Value | undefined): FieldTable {
   const priority = mapLookup(properties, 'rabbitmq:priority')
-  if (priority === undefined) return []
-  const value = 'value' in priority ? priority.value : undefined
-  if (typeof value !== 'number' || (value | 0) !== value)
-    throw new LinkError('invalid-field', 'the link property rabbitmq:priority must be an int')
+  const value = priority !== undefined && 'value' in priority ? priority.value : undefined
+  if (typeof value !== 'number' || (value | 0) !== value) return [] // RabbitMQ also ignores a priority that is no int.
   return [{ name: 'x-priority', value: { type: 'signedint', value } }]
 }
 

@@ -1,7 +1,5 @@
 /** The queues that a link creates: by an old or bare address, as a dynamic node, or for a topic subscription. */
-import { mapLookup } from '@warren/amqp10-codec'
 import { LinkError } from '../frames/errors.ts'
-import { Code, codeOf } from '../frames/performatives.ts'
 import type { Terminus } from '../links/attach.ts'
 import type { Link } from '../links/link.ts'
 import type { LinkHost } from '../links/link-host.ts'
@@ -49,9 +47,7 @@ export function deleteQueue({ channel }: LinkHost, queue: string, done: () => vo
   channel.deleteQueue({ queue, ifUnused: false, ifEmpty: false }, done)
 }
 
-export function checkDynamic({ address, nodeProperties }: Terminus): void {
-  const policy = mapLookup(nodeProperties, 'lifetime-policy')
+/** As in RabbitMQ, the requested lifetime policy is ignored. */
+export function checkDynamic({ address }: Terminus): void {
   if (address !== undefined && address !== '') throw new LinkError('invalid-field', 'a dynamic terminus has an address')
-  if (policy !== undefined && codeOf(policy) !== Code.deleteOnClose)
-    throw new LinkError('not-implemented', 'the only lifetime policy of a dynamic node is delete-on-close')
 }

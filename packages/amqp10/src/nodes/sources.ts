@@ -1,7 +1,7 @@
 /** Resolves the source of a link on which the client receives, creating what its address or capabilities ask for. */
 import { stringValue, symbolValue, type Value } from '@warren/amqp10-codec'
 import { LinkError } from '../frames/errors.ts'
-import { Code, codeOf, described, uint } from '../frames/performatives.ts'
+import { Code, described, uint } from '../frames/performatives.ts'
 import { SettleMode, type Terminus, withAddress } from '../links/attach.ts'
 import { BufferedSource } from '../links/buffered-source.ts'
 import type { Link } from '../links/link.ts'
@@ -10,7 +10,6 @@ import { consume, toMessage } from './queue-source.ts'
 import { checkDynamic, declareIfMissing, declareTemporary, deleteQueue, isDurableQueue, isTopic } from './queues.ts'
 import { readFilters } from './stream-filters.ts'
 
-const DEFAULT_OUTCOME = 8
 const UNSETTLED_STATE = 2
 const PASSIVE = { durable: false, exclusive: false, autoDelete: false, arguments: [], passive: true }
 
@@ -49,14 +48,9 @@ export function attachWithoutSource(link: Link): void {
   })
 }
 
-function checkSource({ capabilities, distributionMode, fields }: Terminus): void {
+function checkSource({ capabilities }: Terminus): void {
   if (capabilities.includes('shared'))
     throw new LinkError('not-implemented', 'shared subscriptions are not supported: bind a queue to amq.topic')
-  if (distributionMode !== undefined && distributionMode !== 'move' && distributionMode !== 'copy')
-    throw new LinkError('not-implemented', `the distribution mode '${distributionMode}' is not supported`)
-  const outcome = codeOf(fields.value(DEFAULT_OUTCOME))
-  if (outcome !== undefined && outcome !== Code.released && outcome !== Code.modified)
-    throw new LinkError('not-implemented', 'the default outcome must be released or modified')
 }
 
 function openQueue(link: Link, terminus: Terminus, queue: string): void {
