@@ -158,6 +158,15 @@ export const MQTT_SESSIONS = stableFlag('mqtt_sessions', 'MQTT sessions, subscri
 ])
 
 /**
+ * Older members route a topic with dots to a node's clean sessions only by its routing key, and would read the id of a
+ * QoS 2 message as properties.
+ */
+export const MQTT_EXACT_ROUTING = stableFlag(
+  'mqtt_exact_routing',
+  'MQTT subscriptions are routed exactly, and QoS 2 needs no deduplication header',
+)
+
+/**
  * Older members refuse to declare a stream, and cannot host one. RabbitMQ's name, `stream_queue`, is not available,
  * because those members report it as enabled.
  */
@@ -220,6 +229,7 @@ export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   RABBITMQ_4_DEFINITIONS,
   PROTOCOL_EXTENSIONS,
   MQTT_SESSIONS,
+  MQTT_EXACT_ROUTING,
   STREAMS,
   TRANSACTIONAL_EXCHANGE,
   ONLINE_BACKUP,
