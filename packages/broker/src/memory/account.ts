@@ -8,7 +8,14 @@
  */
 import type { Timers } from '@warren/kernel'
 import { FlowGate } from '../flow-gate.ts'
-import { COMMON_SHARE, MEMORY_USE_NAMES, MEMORY_USES, type MemoryRefusal, type MemoryUse, SCARCE_FACTOR } from './memory-uses.ts'
+import {
+  COMMON_SHARE,
+  MEMORY_USE_NAMES,
+  MEMORY_USES,
+  type MemoryRefusal,
+  type MemoryUse,
+  SCARCE_FACTOR,
+} from './memory-uses.ts'
 
 const MIB = 1024 * 1024
 /** Until the node sets its own. */

@@ -17,7 +17,12 @@ test('small output is written directly, but never ahead of the rest of a partial
       pending.push(done)
     },
   }
-  const outbox = new Outbox(transport, { outboxDirty: () => {} }, new OutboxPool(undefined, new NodeMemory().open()), () => {})
+  const outbox = new Outbox(
+    transport,
+    { outboxDirty: () => {} },
+    new OutboxPool(undefined, new NodeMemory().open()),
+    () => {},
+  )
   const send = (text: string) => {
     outbox.append(Buffer.from(text))
     outbox.flush()

@@ -242,7 +242,10 @@ export class Outbox implements Backpressure, TurnMember, OutputWaiter {
       return
     }
     if (this.buffer.length > 0) this.#pool.giveBack(this.buffer)
-    this.buffer = this.#take(bytes, bufferedBytes > 0 || (this.#lastBytes > OUTPUT_BYTES_SMALL && this.#pool.pressure === 'none'))
+    this.buffer = this.#take(
+      bytes,
+      bufferedBytes > 0 || (this.#lastBytes > OUTPUT_BYTES_SMALL && this.#pool.pressure === 'none'),
+    )
   }
 
   #take(bytes: number, isLarge: boolean): Buffer {

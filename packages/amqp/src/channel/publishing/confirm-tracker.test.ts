@@ -1,6 +1,5 @@
-import { Turn } from '@warren/broker'
+import { NodeMemory, Turn } from '@warren/broker'
 import { ManualTime } from '@warren/testkit/fakes'
-import { NodeMemory } from '@warren/broker'
 import { expect, test } from 'vitest'
 import { ConfirmTracker } from '../../../../session/src/publishing/confirm-tracker.ts'
 import { Outbox } from '../../../../session/src/transport/outbox.ts'

@@ -10,10 +10,10 @@
  */
 import { type Account, type MemoryRefusal, type MemoryUse, memoryRefusalText, type Share } from '@warren/broker'
 import type { Clock, Log, Timer, Timers } from '@warren/kernel'
-import type { ConnectionSink } from '../connection-sink.ts'
-import type { OutboxPool } from '../transport/outbox-pool.ts'
-import type { Reading } from '../transport/reading.ts'
-import type { Alarms } from './alarms.ts'
+import type { Alarms } from '../node/alarms.ts'
+import type { Backpressure } from './outbox.ts'
+import type { OutboxPool } from './outbox-pool.ts'
+import type { Reading } from './reading.ts'
 
 /** The size of one read from a socket. */
 export const INPUT_ALLOWANCE_BYTES = 262_144
@@ -29,7 +29,7 @@ export interface GuardedConnection {
   readonly name: string
   readonly account: Account
   readonly reading: Reading
-  readonly sink: Pick<ConnectionSink, 'output' | 'forceClose'>
+  readonly sink: { readonly output: Backpressure; forceClose(reason: string): void }
   destroy(): void
 }
 
