@@ -121,6 +121,10 @@ test('reported_version is a release of RabbitMQ, or none', () => {
 test('loopback_users', () => {
   expect(config({ file: 'loopback_users = none' }).loopbackUsers).toEqual([])
   expect(config({ file: 'loopback_users.guest = false' }).loopbackUsers).toEqual([])
+  expect(config({ file: 'loopback_users.app = app\nloopback_users.bob = true' })).toMatchObject({
+    loopbackUsers: ['bob'],
+    warnings: [expect.stringContaining('loopback_users.app')],
+  })
   expect(config({ file: 'loopback_users.guest = true\nloopback_users.bob = true' }).loopbackUsers).toEqual([
     'guest',
     'bob',

@@ -234,7 +234,8 @@ const PROTOCOL_SETTINGS = {
   loopbackUsers: family({
     key: 'loopback_users',
     memberName: 'user',
-    type: BOOLEAN,
+    // RabbitMQ takes any word, and restricts the user only for `true`.
+    type: { ...BOOLEAN, nearest: () => false },
     defaultText: 'guest',
     text: 'Users who can connect only over a loopback interface. `loopback_users.guest = false` or `loopback_users = none` lets guest connect from any address.',
   }),
