@@ -179,6 +179,7 @@ async function overview(call: Call): Promise<Reply> {
     ...versionsJson(snapshot),
     crypto_lib_version: `OpenSSL ${process.versions['openssl']}`,
     cluster_name: app.metadata.clusterName,
+    default_queue_type: node.settings.defaultQueueType,
     // The overview includes its statistics regardless, because they are cheap.
     disable_stats: call.query.get('disable_stats') === 'true',
     enable_queue_totals: call.query.get('enable_queue_totals') === 'true',
