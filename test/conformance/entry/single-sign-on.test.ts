@@ -28,7 +28,7 @@ beforeAll(async () => {
   cluster = await startCluster(1, { joined: false, flags: ['--config', join(folder.folder, 'node.conf'), ...http] })
 })
 afterEach(() => {
-  Object.assign(provider, { scope: SCOPE, tokenSeconds: 600, refusal: undefined })
+  Object.assign(provider, { scope: SCOPE, tokenSeconds: 600, refusal: undefined, registration: 'web' })
   provider.asked.splice(0)
 })
 afterAll(async () => {
@@ -90,6 +90,20 @@ test('a session goes on with the next token, which is asked for once', async () 
   expect([next.status, next.headers.get('set-cookie')]).toEqual([200, null])
   expect(provider.asked.filter((line) => line.endsWith('refresh_token'))).toHaveLength(1)
 })
+
+test.each(['single-page', 'web'])(
+  'a %s application of Entra ID signs in and refreshes its token',
+  async (registration) => {
+    Object.assign(provider, { registration, tokenSeconds: 20 })
+    await signIn()
+    provider.asked.splice(0)
+    const cookie = cookieOf(await signIn())
+    provider.tokenSeconds = 600
+    const answer = await fetch(`${base}api/whoami`, { headers: { ...OWN, cookie } })
+    expect([answer.status, cookieOf(answer) !== '']).toEqual([200, true])
+    expect(provider.asked).toEqual(['GET /authorize', 'POST /token authorization_code', 'POST /token refresh_token'])
+  },
+)
 
 test.each<[string, Partial<TestIdentityProvider>, string]>([
   ['the provider refuses', { refusal: 'access_denied' }, 'denied'],

@@ -12,6 +12,13 @@ const RENEWALS = { max: 1_000, ttl: 60_000 }
 const REASON_LENGTH_MAX = 300
 /** Applies to the ID token, which accompanies the access token. */
 const CLOCK_SKEW_SECONDS = 300
+/**
+ * Microsoft Entra ID requires an `Origin` header in the token requests of a single-page application, which is how
+ * RabbitMQ's guide registers the console, and forbids it for other applications. These are its error codes.
+ */
+const ORIGIN_REQUIRED = 'AADSTS9002327'
+const ORIGIN_FORBIDDEN = 'AADSTS9002326'
+const ENTRA_ID = /^https:\/\/(?:login\.microsoftonline\.(?:com|us)|[\w-]+\.(?:ciamlogin|b2clogin)\.com)\//
 
 export class Oauth2Provider implements IdentityProvider {
   readonly facts: IdentityProvider['facts']
@@ -23,6 +30,8 @@ export class Oauth2Provider implements IdentityProvider {
   readonly #requestOptions: oauth.TokenEndpointRequestOptions
   readonly #server: RemoteDocument<oauth.AuthorizationServer>
   readonly #renewals = new LRUCache<string, Promise<Grant>>(RENEWALS)
+  /** A guess from the configuration, until the provider corrects it. */
+  #sendsOrigin: boolean
 
   /** Throws an error for the operator when a file cannot be used. */
   constructor(config: SingleSignOnConfig, { clock, log }: { readonly clock: Clock; readonly log: Log }) {
@@ -32,12 +41,16 @@ export class Oauth2Provider implements IdentityProvider {
     this.#log = log
     this.#client = { client_id: clientId, [oauth.clockTolerance]: CLOCK_SKEW_SECONDS }
     this.#authentication = clientSecret === undefined ? oauth.None() : oauth.ClientSecretPost(clientSecret)
+    this.#sendsOrigin = clientSecret === undefined && ENTRA_ID.test(config.provider)
     const client = providerClient(config.tls)
     this.#requestOptions = {
       additionalParameters: [...config.tokenParameters],
       [oauth.allowInsecureRequests]: true, // The operator chooses the scheme of the provider's URL.
-      async [oauth.customFetch](address, { body }) {
-        const { status, text } = await client.request(address, { body })
+      async [oauth.customFetch](address, { body, headers: { origin } }) {
+        const { status, text } = await client.request(address, {
+          body,
+          headers: origin === undefined ? {} : { origin },
+        })
         return new Response(text, { status, headers: { 'content-type': 'application/json' } })
       },
     }
@@ -79,31 +92,40 @@ export class Oauth2Provider implements IdentityProvider {
     return address.href
   }
 
-  grant({ callback, returnTo, state, verifier }: Parameters<IdentityProvider['grant']>[0]): Promise<Grant> {
-    return this.#requestToken(async (server) => {
-      const response = await oauth.authorizationCodeGrantRequest(
-        server,
-        this.#client,
-        this.#authentication,
-        oauth.validateAuthResponse(server, this.#client, callback, state),
-        returnTo,
-        verifier,
-        this.#requestOptions,
-      )
-      return oauth.processAuthorizationCodeResponse(server, this.#client, response)
-    })
+  async grant({ callback, returnTo, state, verifier }: Parameters<IdentityProvider['grant']>[0]): Promise<Grant> {
+    const redeem = (sendsOrigin: boolean): Promise<Grant> =>
+      this.#requestToken(sendsOrigin ? new URL(returnTo).origin : undefined, async (server, options) => {
+        const response = await oauth.authorizationCodeGrantRequest(
+          server,
+          this.#client,
+          this.#authentication,
+          oauth.validateAuthResponse(server, this.#client, callback, state),
+          returnTo,
+          verifier,
+          options,
+        )
+        return oauth.processAuthorizationCodeResponse(server, this.#client, response)
+      })
+    const sendsOrigin = this.#sendsOrigin
+    try {
+      return await redeem(sendsOrigin)
+    } catch (error) {
+      if (!errorMessage(error).includes(sendsOrigin ? ORIGIN_FORBIDDEN : ORIGIN_REQUIRED)) throw error
+      this.#sendsOrigin = !sendsOrigin
+      return redeem(!sendsOrigin)
+    }
   }
 
-  renew(renewal: string): Promise<Grant> {
+  renew(renewal: string, origin: Grant['origin']): Promise<Grant> {
     const known = this.#renewals.get(renewal)
     if (known !== undefined) return known
-    const renewed = this.#requestToken(async (server) => {
+    const renewed = this.#requestToken(origin, async (server, options) => {
       const response = await oauth.refreshTokenGrantRequest(
         server,
         this.#client,
         this.#authentication,
         renewal,
-        this.#requestOptions,
+        options,
       )
       return oauth.processRefreshTokenResponse(server, this.#client, response)
     })
@@ -124,15 +146,20 @@ export class Oauth2Provider implements IdentityProvider {
   }
 
   async #requestToken(
-    request: (server: oauth.AuthorizationServer) => Promise<oauth.TokenEndpointResponse>,
+    origin: Grant['origin'],
+    request: (
+      server: oauth.AuthorizationServer,
+      options: oauth.TokenEndpointRequestOptions,
+    ) => Promise<oauth.TokenEndpointResponse>,
   ): Promise<Grant> {
-    const response = await request(await this.#server.get()).catch((error: unknown) => {
+    const options = { ...this.#requestOptions, headers: origin === undefined ? {} : { origin } }
+    const response = await request(await this.#server.get(), options).catch((error: unknown) => {
       // The library's error is not passed on as the cause, because it holds the response and so perhaps a token.
       const isRefusal = error instanceof oauth.ResponseBodyError
       const reason = isRefusal ? `${error.error} ${error.error_description ?? ''}`.trim() : errorMessage(error)
       throw new Error(`the token request failed: ${reason.slice(0, REASON_LENGTH_MAX)}`)
     })
     const { access_token: token, expires_in: seconds = 0, refresh_token: renewal } = response
-    return { token, endsAtMs: seconds > 0 ? this.#clock.wallMs() + seconds * 1_000 : undefined, renewal }
+    return { token, endsAtMs: seconds > 0 ? this.#clock.wallMs() + seconds * 1_000 : undefined, renewal, origin }
   }
 }

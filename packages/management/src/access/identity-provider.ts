@@ -8,6 +8,8 @@ export interface Grant {
   readonly endsAtMs: number | undefined
   /** The refresh token, if the provider issued one. */
   readonly renewal: string | undefined
+  /** The console's origin, if the provider requires it in token requests. */
+  readonly origin?: string | undefined
 }
 
 interface SignInRequest {
@@ -25,7 +27,7 @@ export interface IdentityProvider {
   signInAddress(request: SignInRequest): Promise<string>
   /** `callback` is the query with which the browser returned. */
   grant(request: SignInRequest & { readonly callback: URLSearchParams }): Promise<Grant>
-  renew(renewal: string): Promise<Grant>
+  renew(renewal: string, origin: Grant['origin']): Promise<Grant>
   /** The URL at which the browser signs out, if the provider has one. */
   signOutAddress(returnTo: string): Promise<string | undefined>
 }

@@ -122,12 +122,12 @@ export class Sessions {
     login: BackendLogin,
     endsAt: string,
   ): Promise<BackendLogin> {
-    const { renewal, endsAtMs } = login[2] ?? {}
+    const { renewal, endsAtMs, origin } = login[2] ?? {}
     const { provider } = this.#options
     if (provider === undefined || renewal === undefined || endsAtMs === undefined) return login
     if (endsAtMs > Date.now() + RENEWED_BEFORE_MS) return login
     try {
-      const { token, ...grant } = await provider.renew(renewal)
+      const { token, ...grant } = await provider.renew(renewal, origin)
       const next: BackendLogin = ['', token, { ...grant, renewal: grant.renewal ?? renewal }]
       this.#renewed.set(request, await this.#encryptedCookie(app, request, next, endsAt))
       return next

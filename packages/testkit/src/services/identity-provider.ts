@@ -18,6 +18,8 @@ export class TestIdentityProvider {
   /** The scope of the next tokens. */
   scope = 'rabbitmq.tag:administrator rabbitmq.read:*/* rabbitmq.write:*/* rabbitmq.configure:*/*'
   tokenSeconds = 600
+  /** Like Microsoft Entra ID, the provider requires or forbids `Origin` in token requests, by the type of the client. */
+  registration: 'single-page' | 'web' = 'web'
   /** An error to return instead of an authorization code. */
   refusal: string | undefined
   /** The requests in order, such as `GET /authorize` and `POST /token authorization_code`. */
@@ -79,6 +81,9 @@ export class TestIdentityProvider {
         for await (const part of request) text += String(part)
         const form = new URLSearchParams(text)
         this.asked.push(`POST /token ${form.get('grant_type')}`)
+        const isSinglePage = this.registration === 'single-page'
+        if (isSinglePage !== (request.headers.origin !== undefined))
+          throw new Error(isSinglePage ? 'AADSTS9002327' : 'AADSTS9002326')
         return json(await this.#token(form))
       }
       case '/goodbye':
