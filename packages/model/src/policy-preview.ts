@@ -38,7 +38,7 @@ export function previewPolicy(
   if (!checked.ok) return fail(checked.error)
   const policy = checked.value
   const tables = isOperators ? state.operatorPolicies : state.policies
-  const table = new PolicyTable(policy.vhost)
+  const table = new PolicyTable(policy.vhost, state.featureFlags)
   for (const record of tables.get(policy.vhost)?.records() ?? []) table.put(record)
   const put = table.put(policy)
   const topology = state.vhosts.get(policy.vhost)

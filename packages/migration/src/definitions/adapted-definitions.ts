@@ -70,6 +70,7 @@ export function adaptDefinitions(
   const policies = sectionOf(original, 'policies').flatMap((item) => {
     const adapted = adaptPolicy(item, {
       version: policyVersion,
+      featureFlags: metadata.featureFlags,
       isOperatorPolicy: false,
       refusal: (policy) => refusal(adaption, 'policies', policy),
     })
@@ -179,6 +180,7 @@ function adaptParameter(adaption: Adaption, item: JsonObject): readonly JsonObje
   const adapted = adaptPolicy(
     { ...rule, name: name ?? '' },
     {
+    featureFlags: adaption.metadata.featureFlags,
       version: adaption.policyVersion,
       isOperatorPolicy: true,
       refusal: (value) => refusal(adaption, 'parameters', { ...item, value }),
@@ -196,6 +198,7 @@ interface PolicySetting {
   /** The release of RabbitMQ; undefined for a file that Warren exported. */
   readonly version: string | undefined
   readonly isOperatorPolicy: boolean
+  readonly featureFlags: ReadonlySet<string>
   /** The error with which this cluster would refuse the policy. */
   refusal(policy: JsonObject): DomainError | undefined
 }
@@ -204,12 +207,12 @@ interface PolicySetting {
  * Prepares a policy of RabbitMQ for a migration: removes the keys that Warren refuses, and translates the rest.
  * `policies` is empty if the policy is skipped.
  */
-function adaptPolicy(item: JsonObject, { version, isOperatorPolicy, refusal }: PolicySetting): TranslatedPolicy {
+function adaptPolicy(item: JsonObject, { version, refusal, ...origin }: PolicySetting): TranslatedPolicy {
   const { policy, changes } = withoutRefused(item, refusal)
   if (policy === undefined) return { policies: [], changes }
   if (version === undefined) return { policies: [policy], changes }
   // Both clusters run at the same time, so a node of RabbitMQ is never a member of this one.
-  const translated = translatePolicy(policy, { version, isOperatorPolicy, isMember: () => false })
+  const translated = translatePolicy(policy, { ...origin, version, isMember: () => false })
   return { policies: translated.policies, changes: [...changes, ...translated.changes] }
 }
 

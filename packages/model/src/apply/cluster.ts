@@ -1,7 +1,7 @@
 /** Commands that concern the whole cluster. */
 import type { UserName, VhostName } from '@warren/kernel'
 import type { Bootstrap, EnableFeatureFlag, SetClusterName, StartLineage } from '../schema/command.ts'
-import { REPLICA_SUCCESSION } from '../schema/feature-flags.ts'
+import { RABBITMQ_4_POLICY_MATCHING, REPLICA_SUCCESSION } from '../schema/feature-flags.ts'
 import { change, type Decision, keep, refuse } from '../state/decision.ts'
 import { partedBefore } from '../state/parted.ts'
 import type { MetadataState } from '../state/state.ts'
@@ -12,7 +12,8 @@ import { addVhost } from './vhost.ts'
 const DEFAULT_VHOST = '/' as VhostName
 const DEFAULT_USER = 'guest' as UserName
 
-/** Creates RabbitMQ's default vhost and user. Has no effect on a cluster that already has a name. */
+/** Creates RabbitMQ's default vhost and user. Has no effect on a cluster that already has a name. */ import { matchPoliciesAgain } from './policy.ts'
+
 export function decideBootstrap(state: MetadataState, command: Bootstrap): Decision {
   if (state.clusterName !== '') return keep()
   return change((target) => {
@@ -38,6 +39,7 @@ export function decideEnableFeatureFlag(state: MetadataState, command: EnableFea
   }
   return change((target) => {
     target.enableFeatureFlag(name)
+    if (name === RABBITMQ_4_POLICY_MATCHING.name) matchPoliciesAgain(target)
     if (name !== REPLICA_SUCCESSION.name) return
     for (const queue of state.queuesNotAlone()) {
       const known = partedBefore(state, queue)

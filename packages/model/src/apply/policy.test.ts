@@ -52,6 +52,22 @@ describe('which policy a queue follows', () => {
     expect(matched).toEqual([undefined, 'c', 'q'])
   })
 
+  test.each([
+    ['queue-leader-locator', 'balanced', [undefined, 'p']],
+    ['stream-filter-size-bytes', 32, [undefined, undefined]],
+  ])('one with %s applies to classic and quorum queues once every member agrees', (key, value, before) => {
+    const replica = mirroredCluster()
+    for (const name of ['quorum_queue', 'rabbitmq_4_definitions']) replica.do({ kind: 'enableFeatureFlag', name })
+    replica.declareQueue('classic')
+    replica.do(declareQueue('quorum', { arguments: table({ 'x-queue-type': text('quorum') }) }))
+    replica.do(setPolicy('p', '', { [key]: value, 'dead-letter-exchange': 'dead' }))
+    expect([policyOf(replica, 'classic'), policyOf(replica, 'quorum')]).toEqual(before)
+    replica.do({ kind: 'enableFeatureFlag', name: 'rabbitmq_4_policy_matching' })
+    replica.declareQueue('later')
+    for (const name of ['classic', 'quorum', 'later'])
+      expect(replica.queue(name)).toMatchObject({ policy: 'p', settings: { deadLetterExchange: 'dead' } })
+  })
+
   test('upstreams are named in one way, and a pattern of them is one', () => {
     const replica = bootstrapped()
     const both = { 'federation-upstream-pattern': '^eu', 'federation-upstream': 'main' }

@@ -106,6 +106,16 @@ function applyPolicyChange(target: Change, changed: Policy): void {
   }
 }
 
+/** Applies the policies that `rabbitmq_4_policy_matching` extends to more queues. No operator policy has their keys. */
+export function matchPoliciesAgain(target: Change): void {
+  for (const [vhost, table] of target.state.policies) {
+    for (const { record } of target.state.vhosts.get(vhost)?.queues.values() ?? []) {
+      const policy = table.match(record.settings.type, record.name)?.record.name
+      if (policy !== record.policy) updateQueue(target, { ...record, policy })
+    }
+  }
+}
+
 /** Like `applyPolicyChange`, for an operator policy. */
 function applyOperatorPolicyChange(target: Change, changed: Policy): void {
   const { vhost } = changed.record

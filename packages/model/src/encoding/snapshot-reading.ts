@@ -117,14 +117,18 @@ function readHead(snapshot: Read<'Snapshot'>): MetadataState {
     const parameter = records.readParameter(embedded<'Parameter'>(item))
     state.parameters.set(parameterKey(parameter), parameter)
   }
-  for (const item of snapshot.policies) enterPolicy(state.policies, item)
-  for (const item of snapshot.operatorPolicies) enterPolicy(state.operatorPolicies, item)
+  for (const item of snapshot.policies) enterPolicy(state, state.policies, item)
+  for (const item of snapshot.operatorPolicies) enterPolicy(state, state.operatorPolicies, item)
   return state
 }
 
-function enterPolicy(tables: MetadataState['policies'], item: Read<'Snapshot'>['policies'][number]): void {
+function enterPolicy(
+  state: MetadataState,
+  tables: MetadataState['policies'],
+  item: Read<'Snapshot'>['policies'][number],
+): void {
   const policy = records.readPolicy(embedded<'Policy'>(item))
-  const table = tables.get(policy.vhost) ?? new PolicyTable(policy.vhost)
+  const table = tables.get(policy.vhost) ?? new PolicyTable(policy.vhost, state.featureFlags)
   tables.set(policy.vhost, table)
   table.put(policy)
 }

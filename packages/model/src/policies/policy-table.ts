@@ -2,6 +2,7 @@
 
 import { assert, type PolicyName, type VhostName } from '@warren/kernel'
 import { compilePattern, type Pattern } from '../patterns/pattern.ts'
+import { RABBITMQ_4_POLICY_MATCHING } from '../schema/feature-flags.ts'
 import { isHoldingQueue, isMqttQueue, retainedFrom } from '../schema/names.ts'
 import { QUEUE_TYPE_NAMES, QUEUE_TYPES } from '../schema/queue-types.ts'
 import type { PolicyRecord, QueueType } from '../schema/record.ts'
@@ -16,10 +17,13 @@ export type PolicySubject = 'exchange' | QueueType | `new ${QueueType}`
 export class PolicyTable {
   readonly vhost: VhostName
   readonly #policies = new Map<PolicyName, Policy>()
+  readonly #featureFlags: ReadonlySet<string>
   #ranked: readonly Policy[] = []
 
-  constructor(vhost: VhostName) {
+  /** `featureFlags` is the cluster's own set, so that matching changes with the command that enables a flag. */
+  constructor(vhost: VhostName, featureFlags: ReadonlySet<string>) {
     this.vhost = vhost
+    this.#featureFlags = featureFlags
   }
 
   get size(): number {
@@ -37,7 +41,7 @@ export class PolicyTable {
 
   /** Adds the policy, or replaces the one of the same name. */
   put(record: PolicyRecord): Policy {
-    const policy = new Policy(record)
+    const policy = new Policy(record, this.#featureFlags)
     this.#policies.set(record.name, policy)
     this.#rank()
     return policy
@@ -63,29 +67,37 @@ export class Policy {
   readonly record: PolicyRecord
   readonly #pattern: Pattern
   readonly #subjects = new Set<PolicySubject>()
+  readonly #featureFlags: ReadonlySet<string>
 
-  constructor(record: PolicyRecord) {
+  constructor(record: PolicyRecord, featureFlags: ReadonlySet<string>) {
     const pattern = compilePolicyPattern(record.pattern)
     assert(pattern.ok, 'the pattern of a policy was compiled before it was stored')
     this.record = record
     this.#pattern = pattern.value
+    this.#featureFlags = featureFlags
     const { applyTo, definition } = record
-    // The RabbitMQ releases that know `classic_queues` accept this key for them too.
-    const { 'queue-leader-locator': _, ...withoutLocator } = definition
-    const keys = applyTo === 'classic_queues' ? withoutLocator : definition
     if (applyTo === 'all' || applyTo === 'exchanges') this.#subjects.add('exchange')
     for (const type of QUEUE_TYPE_NAMES) {
       if (applyTo !== 'all' && applyTo !== 'queues' && applyTo !== QUEUE_TYPES[type].policies.target) continue
       this.#subjects.add(`new ${type}`)
-      if (isForQueueType(type, keys)) this.#subjects.add(type)
+      if (isForQueueType(type, definition)) this.#subjects.add(type)
     }
   }
 
   isFor(subject: PolicySubject, name: string): boolean {
     if (isMqttQueue(name)) return false // A TTL or a length limit would drop retained messages.
     if (subject === 'exchange') return this.#subjects.has(subject) && this.#pattern.matches(name)
+    if (this.#needsFlagFor(subject) && !this.#featureFlags.has(RABBITMQ_4_POLICY_MATCHING.name)) return false
     // No policy applies to a holding queue. A queue of dropped messages is matched by the name of its source queue.
     return this.#subjects.has(subject) && !isHoldingQueue(name) && this.#pattern.matches(retainedFrom(name) ?? name)
+  }
+
+  /** True if versions without `rabbitmq_4_policy_matching` do not apply this policy to such a queue. */
+  #needsFlagFor(subject: PolicySubject): boolean {
+    const { applyTo, definition } = this.record
+    if (subject !== 'classic' && subject !== 'quorum') return false
+    if (definition['stream-filter-size-bytes'] !== undefined) return true
+    return subject === 'classic' && applyTo !== 'classic_queues' && definition['queue-leader-locator'] !== undefined
   }
 
   /** The first name wins among equal priorities. In RabbitMQ the winner depends on hash table order. */

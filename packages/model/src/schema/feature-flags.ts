@@ -137,6 +137,12 @@ export const RABBITMQ_4_DEFINITIONS = stableFlag(
   'Policy values of RabbitMQ 4, exchanges of type x-local-random, and the event exchange',
 )
 
+/** Older members would not apply a policy with one of these keys to some queue types. */
+export const RABBITMQ_4_POLICY_MATCHING = stableFlag(
+  'rabbitmq_4_policy_matching',
+  'Policies with queue-leader-locator or stream-filter-size-bytes apply to every queue type',
+)
+
 /** Older members would refuse the policy key. */
 export const MESSAGE_GROUP_POLICY = stableFlag('message_group_policy', 'Policies can set message-group-key')
 
@@ -227,6 +233,7 @@ export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   NEWER_POLICIES,
   PORTABLE_QUEUE_CHANGES,
   RABBITMQ_4_DEFINITIONS,
+  RABBITMQ_4_POLICY_MATCHING,
   PROTOCOL_EXTENSIONS,
   MQTT_SESSIONS,
   MQTT_EXACT_ROUTING,

@@ -31,7 +31,7 @@ interface QueueTypeRules {
   readonly policies: {
     /** The `apply-to` value that selects only this type. */
     readonly target: PolicyTarget
-    /** Keys of other types. A policy that has one does not apply to a queue of this type at all. */
+    /** Keys of other types. As in RabbitMQ 4.2, a policy that has one does not apply to a queue of this type at all. */
     readonly foreignKeys: readonly string[]
   }
   readonly allows: {
@@ -46,7 +46,7 @@ interface QueueTypeRules {
 }
 
 const STREAM_ARGUMENTS = ['x-max-age', 'x-stream-max-segment-size-bytes', 'x-initial-cluster-size']
-const STREAM_KEYS = ['max-age', 'stream-filter-size-bytes', 'stream-max-segment-size-bytes', 'initial-cluster-size']
+const STREAM_KEYS = ['max-age', 'stream-max-segment-size-bytes', 'initial-cluster-size']
 /** The settings that only queues have, as policy keys and, after `x-`, as arguments. */
 const QUEUE_KEYS = [
   'expires',
@@ -98,7 +98,7 @@ export const QUEUE_TYPES: Readonly<Record<QueueType, QueueTypeRules>> = {
     },
     policies: {
       target: 'classic_queues',
-      foreignKeys: ['queue-leader-locator', 'dead-letter-strategy', 'target-group-size', ...STREAM_KEYS],
+      foreignKeys: ['dead-letter-strategy', 'target-group-size', ...STREAM_KEYS],
     },
     allows: { serverNaming: true, exclusiveConsumers: true, globalPrefetch: true, conditionalDelete: true },
   },

@@ -146,7 +146,7 @@ export class Change {
   /** The caller must update the affected queues and exchanges. */
   putPolicy(policy: PolicyRecord): Policy {
     this.events.push({ kind: 'policySet', policy })
-    return putInto(this.state.policies, policy)
+    return putInto(this.state, this.state.policies, policy)
   }
 
   removePolicy(policy: PolicyRecord): void {
@@ -157,7 +157,7 @@ export class Change {
   /** The caller must update the affected queues. */
   putOperatorPolicy(policy: PolicyRecord): Policy {
     this.events.push({ kind: 'operatorPolicySet', policy })
-    return putInto(this.state.operatorPolicies, policy)
+    return putInto(this.state, this.state.operatorPolicies, policy)
   }
 
   removeOperatorPolicy(policy: PolicyRecord): void {
@@ -243,8 +243,8 @@ export class Change {
   }
 }
 
-function putInto(tables: MetadataState['policies'], policy: PolicyRecord): Policy {
-  const table = tables.get(policy.vhost) ?? new PolicyTable(policy.vhost)
+function putInto(state: MetadataState, tables: MetadataState['policies'], policy: PolicyRecord): Policy {
+  const table = tables.get(policy.vhost) ?? new PolicyTable(policy.vhost, state.featureFlags)
   tables.set(policy.vhost, table)
   return table.put(policy)
 }

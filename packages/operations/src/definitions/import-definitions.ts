@@ -212,7 +212,7 @@ function translate(
   if (!isPolicy || !isJsonObject(rule) || typeof item['name'] !== 'string') return { items: [item], changes: [] }
   const { policies, changes } = translatePolicy(
     { ...rule, name: item['name'] },
-    { version, isOperatorPolicy, isMember },
+    { version, isOperatorPolicy, isMember, featureFlags: metadata.featureFlags },
   )
   const items = isOperatorPolicy ? policies.map(({ name = '', ...value }) => ({ ...item, name, value })) : policies
   return { items, changes }

@@ -4,11 +4,11 @@
  * that has been translated changes nothing.
  */
 
-import { isForQueueType, type Json, type PolicyDefinition } from '@warren/model'
+import { isForQueueType, type Json, type PolicyDefinition, RABBITMQ_4_POLICY_MATCHING } from '@warren/model'
 import { isJsonObject, type JsonObject } from '../registry/fields.ts'
 
 export interface TranslatedPolicy {
-  /** Usually one policy. A second one has the suffix `-classic` in its name. */
+  /** Usually one policy. A second one has the suffix `-classic` or `-streams` in its name. */
   readonly policies: readonly JsonObject[]
   /** What was changed and why. */
   readonly changes: readonly string[]
@@ -18,6 +18,8 @@ interface PolicyOrigin {
   /** The release of RabbitMQ. One that cannot be parsed counts as a late 3.x. */
   readonly version: string
   readonly isOperatorPolicy: boolean
+  /** Those of this cluster. */
+  readonly featureFlags: ReadonlySet<string>
   /** True if this cluster has a member of that name. */
   isMember(node: Json): boolean
 }
@@ -44,19 +46,39 @@ export function translatePolicy(given: JsonObject, origin: PolicyOrigin): Transl
   }
   const quorumKeys = major >= 4 ? ['delivery-limit', ...QUORUM_KEYS_OF_4] : ['delivery-limit']
   if (!quorumKeys.some((key) => key in definition)) {
-    const { 'queue-leader-locator': locator, ...others } = definition
-    if (major < 4 || locator === undefined || !isForClassic(others)) return translated({ ...given, definition })
-    changes.push('queue-leader-locator is removed, because the policy would not apply to classic queues with it')
-    return Object.keys(others).length === 0 ? translated() : translated({ ...given, definition: others })
+    const hasLocator = 'queue-leader-locator' in definition && target !== 'classic_queues'
+    if (!hasLocator || !isForClassic(definition)) return translated({ ...given, definition })
+    if (major >= 4) return translated(...forClassicToo(given, definition, origin, changes))
   }
   if (!isForClassic(definition)) return translated({ ...given, definition })
   const forQuorum = quorumOnly(given, definition, origin, changes)
+  if (!quorumKeys.some((key) => key in definition)) {
+    // Before 4.0, `queue-leader-locator` kept the policy from classic queues, but not from streams.
+    if (!isForQueueType('stream', definition as PolicyDefinition)) return translated(forQuorum)
+    const name = `${given['name']}-streams`
+    changes.push(`streams get the same keys from the new policy '${name}'`)
+    return translated(forQuorum, { ...given, name, 'apply-to': 'streams', definition })
+  }
   // Before 3.10, RabbitMQ applied the rest of such a policy to classic queues.
   const { 'delivery-limit': _, ...rest } = definition
   if (major > 3 || minor >= 10 || Object.keys(rest).length === 0) return translated(forQuorum)
   const name = `${given['name']}-classic`
   changes.push(`classic queues get the other keys from the new policy '${name}'`)
   return translated(forQuorum, { ...given, name, 'apply-to': 'classic_queues', definition: rest })
+}
+
+/** For a policy with `queue-leader-locator`, which RabbitMQ 4 applies to classic queues. */
+function forClassicToo(
+  policy: JsonObject,
+  definition: JsonObject,
+  origin: PolicyOrigin,
+  changes: string[],
+): JsonObject[] {
+  const { name } = RABBITMQ_4_POLICY_MATCHING
+  if (origin.featureFlags.has(name)) return [{ ...policy, definition }]
+  const { 'queue-leader-locator': _, ...others } = definition
+  changes.push(`queue-leader-locator is removed: without the feature flag ${name}, it excludes classic queues`)
+  return Object.keys(others).length === 0 ? [] : [{ ...policy, definition: others }]
 }
 
 function quorumOnly(policy: JsonObject, definition: JsonObject, origin: PolicyOrigin, changes: string[]): JsonObject {
