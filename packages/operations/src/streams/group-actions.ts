@@ -183,6 +183,12 @@ export const activateStreamConsumer = defineAction({
   },
 })
 
+/** Deactivates and activates the active consumer of each group. A stream that does not respond is skipped. */
+export async function reactivateGroups(place: Place, record: QueueRecord): Promise<void> {
+  const active = (await groupLags(place, [record])).filter(({ active_member }) => active_member !== null)
+  await Promise.all(active.map(({ group }) => ask(place, record, { kind: 'activate', group })))
+}
+
 /** Starts each group that reads all `parents` in the added partitions, so that a stopped group's lag includes them. */
 export async function extendGroups(
   place: Place,

@@ -39,7 +39,7 @@ interface CoordinatorDependencies {
   closed(coordinator: GroupCoordinator): void
 }
 
-/** A new coordinator does not rebalance for this long, so that the members of all nodes can report first. */
+/** A new coordinator does not rebalance the groups that it inherits for this long, so that the members of all nodes can report first. */
 const SETTLING_MS = 1_000
 
 interface Member extends MemberId {
@@ -62,14 +62,18 @@ export class GroupCoordinator implements StreamCoordinator {
   readonly #greetings = new Map<NodeId, Omit<NodeReport, 'members'>>()
   /** By group, oldest member first. */
   readonly #members = new Map<string, Member[]>()
+  /** While settling, the groups that had a holder when this coordinator started. */
+  readonly #inherited: Set<string>
   #settling: Timer | undefined
 
   constructor(host: CoordinatorHost, dependencies: CoordinatorDependencies) {
     this.#host = host
     this.#dependencies = dependencies
     this.#store = new GroupStore(host)
+    this.#inherited = new Set([...this.#store.coordinated()].filter((group) => this.#store.state(group).holder))
     this.#settling = dependencies.timers.after(SETTLING_MS, () => {
       this.#settling = undefined
+      this.#inherited.clear()
       this.reconcileAll()
     })
   }
@@ -202,7 +206,7 @@ export class GroupCoordinator implements StreamCoordinator {
     const member = members.find((candidate) => isSame(candidate, holder))
     if (member === undefined) return
     if (member.report.generation !== generation && member.granted !== generation) this.#grant(member, group)
-    const isReplaced = index !== undefined && member !== chosen && this.#settling === undefined
+    const isReplaced = index !== undefined && member !== chosen && !this.#inherited.has(group)
     if ((isForced || isReplaced || isRewound === true) && member.revoked !== generation) {
       member.revoked = generation
       this.#store.afterCommit(() => this.#send(member, { kind: 'revoke', generation }))

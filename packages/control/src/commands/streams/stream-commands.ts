@@ -6,6 +6,7 @@ import {
   addReplica,
   compactStream,
   gatherStreamClients,
+  reactivateGroups,
   removeReplica,
   resetStreamPublisher,
   runOnQueue,
@@ -102,9 +103,13 @@ function replicaCommand(action: typeof addReplica): ControlCommand {
   })
 }
 
-/** Operators restart a stream to get a new leader. Without a preference, another in-sync replica takes over, if any. */
+/**
+ * Operators restart a stream to get a new leader, or to make its single active consumers start again. Without a
+ * preference, another in-sync replica takes over, if any. The groups come first, while their coordinator knows all members.
+ */
 async function restartStream(context: AppContext): Promise<ControlReply> {
   const record = await streamArgument(context)
+  await reactivateGroups(context, record)
   const others = record.syncSet.filter((id) => id !== record.leader).map((id) => context.app.metadata.member(id))
   const next = others.find((member) => member?.running === true && !member.isDraining)
   const node = textOption(context.request, 'preferred-leader-node') ?? next?.name
