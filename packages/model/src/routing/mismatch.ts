@@ -34,7 +34,7 @@ export function mismatchOf(binding: BindingNode, message: ExplainedMessage): Mis
   const keys = [message.routingKey, ...message.extraKeys]
   switch (routingType(binding.source.record)) {
     case 'direct':
-      if (isSuperStream(binding.source.record) && tableLookup(message.headers, STREAM_KEY_HEADER) !== undefined)
+      if (isSuperStream(binding.source) && tableLookup(message.headers, STREAM_KEY_HEADER) !== undefined)
         return undefined
       return keys.includes(binding.record.routingKey)
         ? undefined

@@ -9,7 +9,7 @@ import { LRUCache } from 'lru-cache'
 import type { ExchangeRecord, QueueRecord } from '../schema/record.ts'
 import { type ExplainedRoute, explainRoute } from './explain-route.ts'
 import type { ExchangeNode, RouteTarget } from './graph/node.ts'
-import { type StreamPartition, SuperStreamMatcher } from './matchers/super-stream-matcher.ts'
+import { orderedPartitions, type StreamPartition, SuperStreamMatcher } from './matchers/super-stream-matcher.ts'
 import type { ExplainedMessage } from './mismatch.ts'
 import { type HeadersSource, RouteWalk } from './route-walk.ts'
 import type { VhostTopology } from './topology.ts'
@@ -106,7 +106,13 @@ export class Router {
   /** The partitions in order. Undefined unless the exchange is a super stream. */
   partitionsOf(vhost: VhostName, exchange: ExchangeName): readonly StreamPartition[] | undefined {
     const matcher = this.#vhosts.get(vhost)?.exchanges.get(exchange)?.matcher
-    return matcher instanceof SuperStreamMatcher ? matcher.partitions() : undefined
+    return matcher instanceof SuperStreamMatcher && matcher.isSuperStream ? matcher.partitions() : undefined
+  }
+
+  /** The partitions that stream clients see, for whom any exchange is a super stream. Undefined for an unknown one. */
+  boundStreams(vhost: VhostName, exchange: ExchangeName): readonly QueueName[] | undefined {
+    const bindings = this.#vhosts.get(vhost)?.exchanges.get(exchange)?.matcher.bindings()
+    return bindings && orderedPartitions(bindings).map(({ target }) => target.record.name as QueueName) // Only streams.
   }
 
   /** Returns the exchanges from which a message with some key and headers can reach the queue. */

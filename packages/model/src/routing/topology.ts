@@ -17,7 +17,7 @@ import { HeadersMatcher } from './matchers/headers-matcher.ts'
 import { HoldingMatcher, holdUntilCommitted, holdUntilDue } from './matchers/holding-matcher.ts'
 import { allAndHistory, ListMatcher, localRandomChoice, randomChoice } from './matchers/list-matcher.ts'
 import { ModulusHashMatcher } from './matchers/modulus-hash-matcher.ts'
-import { isSuperStream, SuperStreamMatcher } from './matchers/super-stream-matcher.ts'
+import { hasPartitionOrder, hasSuperStreamArgument, SuperStreamMatcher } from './matchers/super-stream-matcher.ts'
 import { TopicMatcher } from './matchers/topic-matcher.ts'
 
 /** Shared by all vhosts of one state, so that no number is reused, even if a vhost is deleted and recreated. */
@@ -137,6 +137,8 @@ export class VhostTopology {
     const node = new BindingNode(record, source, target)
     target.inbound.set(bindingIdentity(record), node)
     source.outbound += 1
+    if (source.matcher instanceof DirectMatcher && source.record.type === 'direct' && hasPartitionOrder(node))
+      source.matcher = new SuperStreamMatcher(false, source.matcher)
     source.matcher.add(node)
     if (target.kind === 'exchange') source.exchangeTargets += 1
     this.#version = this.#nextNumber()
@@ -170,7 +172,7 @@ export class VhostTopology {
     const type = routingType(record)
     switch (type) {
       case 'direct':
-        return isSuperStream(record) ? new SuperStreamMatcher() : new DirectMatcher()
+        return hasSuperStreamArgument(record) ? new SuperStreamMatcher(true, new DirectMatcher()) : new DirectMatcher()
       case 'fanout':
       case 'x-message-deduplication': // The target queues do the deduplication.
         return new ListMatcher()

@@ -79,7 +79,7 @@ export class ExchangeNode {
   visit = 0
   readonly inbound: InboundBindings = new Map()
   /** Contains the bindings whose source is this exchange. */
-  readonly matcher: Matcher
+  matcher: Matcher
   /** The number of bindings in `matcher`. */
   outbound = 0
   /** The number of those bindings that lead to exchanges. */

@@ -4,14 +4,15 @@ import { addMember, exchangeName, hare, nodeUp, Replica, toQueue, vhost } from '
 import { FEATURE_FLAG_NAMES } from '../../schema/feature-flags.ts'
 import { murmurHash3 } from './text-hash.ts'
 
-function superStream() {
+function superStream(given = { 'x-super-stream': true }) {
   const replica = new Replica()
   replica.do({ kind: 'bootstrap', clusterName: 'c', guestPasswordHash: 'hash', featureFlags: FEATURE_FLAG_NAMES })
   replica.do(addMember(hare))
   replica.do({ ...nodeUp(hare, 1, []), featureFlags: FEATURE_FLAG_NAMES })
-  replica.declareExchange('s', { type: 'direct', arguments: plainToTable({ 'x-super-stream': true }) })
+  replica.declareExchange('s', { type: 'direct', arguments: plainToTable(given) })
   const { router } = replica.metadata
   return {
+    replica,
     add(name, order, more = {}) {
       replica.declareQueue(name, { arguments: plainToTable({ 'x-queue-type': 'stream' }) })
       replica.bind('s', toQueue(name), name, plainToTable({ 'x-stream-partition-order': order, ...more }))
@@ -65,4 +66,28 @@ test('added partitions stay, with their parents, when another partition is delet
   for (const [order, name] of [...'abcdef'].entries()) add(name, order, order < 3 ? {} : addition)
   remove('b')
   expect(partitions()).toEqual(['a', 'c', 'd0', 'e', 'f1'])
+})
+
+test('a direct exchange without the argument is a super stream while a partition is bound to it', () => {
+  const { replica, add, remove, route } = superStream({})
+  const partitions = () => replica.metadata.router.partitionsOf(vhost, exchangeName('s'))?.length
+  replica.declareQueue('plain', { arguments: plainToTable({ 'x-queue-type': 'stream' }) })
+  replica.bind('s', toQueue('plain'), 'key')
+  const states = [[partitions(), route('key', { 'x-stream-key': 'größe' })]]
+  add('a', 0)
+  states.push([partitions(), route('key', { 'x-stream-key': 'größe' })])
+  remove('a')
+  states.push([partitions(), route('other', { 'x-stream-key': 'größe' })])
+  expect(states).toEqual([
+    [undefined, 'plain'],
+    [2, 'a'],
+    [undefined, ''],
+  ])
+})
+
+test('a stream that is bound twice counts twice for stream clients and keys, and once for groups', () => {
+  const { replica, add, partitions, route } = superStream()
+  for (const [order, name] of [...'abca'].entries()) add(name, order)
+  expect(replica.metadata.router.boundStreams(vhost, exchangeName('s'))).toEqual(['a', 'b', 'c', 'a'])
+  expect([partitions(), route('', { 'x-stream-key': 'hello' })]).toEqual([['a', 'b', 'c'], 'b'])
 })

@@ -1,14 +1,15 @@
 /**
- * A super stream is a direct exchange with the argument `x-super-stream`. Its partitions are the bound streams, ordered
- * by the binding argument `x-stream-partition-order`. A message with the header `x-stream-key` goes to the partition that
- * RabbitMQ's stream clients choose for that key. Other messages are routed by their routing key.
+ * A super stream is a direct exchange that has the argument `x-super-stream`, or a stream bound with the argument
+ * `x-stream-partition-order`: the Kubernetes topology operator sets only the latter. Its partitions are the bound streams,
+ * in that order. A message with the header `x-stream-key` goes to the partition that RabbitMQ's stream clients choose for
+ * that key. Other messages are routed by their routing key.
  */
 import { type FieldValue, fieldInteger, tableLookup } from '@warren/codec'
 import type { QueueName } from '@warren/kernel'
 import { isStream } from '../../schema/queue-types.ts'
 import type { ExchangeRecord } from '../../schema/record.ts'
-import type { BindingNode, Matcher, QueueNode, RouteVisitor } from '../graph/node.ts'
-import { DirectMatcher } from './direct-matcher.ts'
+import type { BindingNode, ExchangeNode, Matcher, QueueNode, RouteVisitor } from '../graph/node.ts'
+import type { DirectMatcher } from './direct-matcher.ts'
 import { murmurHash3 } from './text-hash.ts'
 
 export const SUPER_STREAM_ARGUMENT = 'x-super-stream'
@@ -30,18 +31,41 @@ export interface StreamPartition {
   readonly parent: number | undefined
 }
 
-export function isSuperStream(record: ExchangeRecord): boolean {
+export function hasSuperStreamArgument(record: ExchangeRecord): boolean {
   const value = tableLookup(record.arguments, SUPER_STREAM_ARGUMENT)
   const isSet = value?.type === 'bool' ? value.value : value?.type === 'longstr' && value.value === 'true'
   return isSet && record.type === 'direct'
 }
 
+/** A direct exchange gets a `SuperStreamMatcher` with the first such binding, so that other exchanges pay nothing. */
+export function hasPartitionOrder(binding: BindingNode): boolean {
+  return integerArgument(binding, PARTITION_ORDER_ARGUMENT) !== undefined
+}
+
+export function isSuperStream({ matcher }: ExchangeNode): boolean {
+  return matcher instanceof SuperStreamMatcher && matcher.isSuperStream
+}
+
 export class SuperStreamMatcher implements Matcher {
   readonly ignoresKey = false
   readonly isCacheable = false
-  readonly #direct = new DirectMatcher()
+  readonly #hasArgument: boolean
+  readonly #direct: DirectMatcher
   /** Computed on first use after a change. */
   #ordered: readonly BindingNode[] | undefined = undefined
+
+  constructor(hasArgument: boolean, direct: DirectMatcher) {
+    this.#hasArgument = hasArgument
+    this.#direct = direct
+  }
+
+  /** Depends only on the present bindings, so that a node that has restored a snapshot agrees with the others. */
+  get isSuperStream(): boolean {
+    if (this.#hasArgument) return true
+    this.#ordered ??= orderedPartitions(this.bindings())
+    const first = this.#ordered[0]
+    return first !== undefined && hasPartitionOrder(first)
+  }
 
   add(binding: BindingNode): void {
     this.#direct.add(binding)
@@ -60,16 +84,20 @@ export class SuperStreamMatcher implements Matcher {
   match(key: string, visitor: RouteVisitor): void {
     const streamKey = keyBytes(visitor.headers().get(STREAM_KEY_HEADER))
     this.#ordered ??= orderedPartitions(this.bindings())
-    const chosen = streamKey && this.#ordered[murmurHash3(streamKey, HASH_SEED) % this.#ordered.length]
+    const isHashed = streamKey !== undefined && this.isSuperStream
+    const chosen = isHashed ? this.#ordered[murmurHash3(streamKey, HASH_SEED) % this.#ordered.length] : undefined
     if (chosen === undefined) this.#direct.match(key, visitor)
     else visitor.reach(chosen.target)
   }
 
+  /** Each stream once. */
   partitions(): readonly StreamPartition[] {
     this.#ordered ??= orderedPartitions(this.bindings())
+    const visited = new Set<unknown>()
+    const distinct = this.#ordered.filter(({ target }) => !visited.has(target) && visited.add(target))
     // The order differs from the index once a partition has been deleted.
-    const indexes = new Map(this.#ordered.map((binding, index) => [orderOf(binding), index]))
-    return this.#ordered.map((binding) => {
+    const indexes = new Map(distinct.map((binding, index) => [orderOf(binding), index]))
+    return distinct.map((binding) => {
       const before = integerArgument(binding, PARTITIONS_BEFORE_ARGUMENT) ?? 0
       const order = orderOf(binding)
       return {
@@ -89,18 +117,19 @@ function keyBytes(value: FieldValue | undefined): Uint8Array | undefined {
   return integer === undefined ? undefined : Buffer.from(String(integer))
 }
 
-/** Bindings without an order come last. Ties are broken by name, so that all nodes agree. */
-function orderedPartitions(bindings: readonly BindingNode[]): readonly BindingNode[] {
+/**
+ * The bindings to streams, as stream clients get them and hash over them: a stream that is bound twice counts twice.
+ * Bindings without an order come last. Ties are broken by name, so that all nodes agree.
+ */
+export function orderedPartitions(bindings: readonly BindingNode[]): readonly BindingNode[] {
   const nameOf = ({ record }: BindingNode): string => `${record.destination.name}\0${record.routingKey}`
   const sorted = bindings
     .filter(({ target }) => target.kind === 'queue' && isStream(target.record))
     .sort((one, other) => orderOf(one) - orderOf(other) || (nameOf(one) < nameOf(other) ? -1 : 1))
-  const visited = new Set<unknown>()
-  const distinct = sorted.filter(({ target }) => !visited.has(target) && visited.add(target))
   // Counting alone would not do: deleting one partition would hide all added ones, with their unread messages.
-  const lastOrder = distinct.map(orderOf).findLast((order) => order !== Number.MAX_VALUE) ?? 0
-  const total = Math.max(distinct.length, lastOrder + 1)
-  return distinct.filter((binding) => (integerArgument(binding, PARTITIONS_AFTER_ARGUMENT) ?? 0) <= total)
+  const lastOrder = sorted.map(orderOf).findLast((order) => order !== Number.MAX_VALUE) ?? 0
+  const total = Math.max(new Set(sorted.map(({ target }) => target)).size, lastOrder + 1)
+  return sorted.filter((binding) => (integerArgument(binding, PARTITIONS_AFTER_ARGUMENT) ?? 0) <= total)
 }
 
 function orderOf(binding: BindingNode): number {
