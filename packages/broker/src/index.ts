@@ -97,6 +97,14 @@ export type { GroupFacts, GroupReply, GroupRequest } from './streams/groups/grou
 export { StreamGroups } from './streams/groups/stream-groups.ts'
 export { StreamDirectory, type StreamOptions } from './streams/stream-directory.ts'
 export { openStreamStorage } from './streams/stream-storage.ts'
+export {
+  addSuperStreamPartitions,
+  createSuperStream,
+  type NewPartitions,
+  SUPER_STREAM_PARTITIONS_MAX,
+  type SuperStreamError,
+  type SuperStreamHost,
+} from './streams/super-stream-creation.ts'
 export { expirationAt, routingPart, takeContent } from './take-content.ts'
 export type { Attributes, AttributeValue, Span, SpanSink } from './tracing/span.ts'
 export { isAnyTraced, type TracedPublish, tracePublish } from './tracing/traced-publish.ts'

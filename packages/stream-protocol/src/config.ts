@@ -1,7 +1,7 @@
 /** The `stream.*` settings that the protocol itself uses. */
 
 export interface StreamProtocolConfig {
-  /** The largest frame that a client may send. */
+  /** The frame size that the server announces. */
   readonly frameMax: number
   readonly heartbeatSeconds: number
   /** The number of unconfirmed entries at which a connection is no longer read. */

@@ -310,6 +310,74 @@ export const CONVERSATIONS: Record<string, (scene: Scene) => Promise<Answers>> =
     return { updates, returned: await first.answerConsumerUpdate() }
   },
 
+  async 'names that a super stream cannot take'({ open, name }) {
+    const client = await open()
+    const create = (exchange: string, streams: string[]) =>
+      client.request('createSuperStream', exchange, streams, streams, {})
+    await client.request('create', `${name}-1`, {})
+    return {
+      taken: await create(name, [`${name}-0`, `${name}-1`]),
+      left: [await client.request('partitions', name), await client.request('delete', `${name}-0`)],
+      empty: [await create(`${name}-e`, []), await client.request('partitions', `${name}-e`)],
+      lineBreaks: [await create(`${name}-b\n`, [`${name}-b0`]), await client.request('partitions', `${name}-b`)],
+      anyExchange: await client.request('partitions', 'amq.topic'),
+    }
+  },
+
+  async 'deleting a stream on the connection that uses it'(scene) {
+    const client = await filled(scene)
+    client.send('delete', u32(99), scene.name)
+    return { order: [await client.take(() => true), await client.take(() => true)].map(({ command }) => command) }
+  },
+
+  async 'unusual requests'(scene) {
+    const [client, { name }] = [await filled(scene), scene]
+    const notUtf8 = encodeFields(u16(1), u8(0xff))
+    const answers: Answers = {}
+    const settings = {
+      'max-age': ['0s', '0.5s', '01h', '10'],
+      'max-length-bytes': ['0', '-1', '+5'],
+      'stream-max-segment-size-bytes': ['0', '-1'],
+      'initial-cluster-size': ['100'],
+      'queue-leader-locator': ['random'],
+    }
+    for (const [key, values] of Object.entries(settings)) {
+      for (const value of values)
+        answers[`${key} ${value}`] = await client.request('create', `${name} ${key} ${value}`, { [key]: value })
+    }
+    return {
+      ...answers,
+      wrongCount: (await client.request('metadata', u32(7), name)).streams.length,
+      filterIsNotUtf8: await client.request('subscribe', u8(0), name, u16(3), u16(1), u32(1), 'filter.0', notUtf8),
+      emptyGroup: [await client.subscribe(1, name, 'next', 1, single('')), await client.answerConsumerUpdate()],
+      unknownSuperStream: [
+        await client.subscribe(2, name, 'next', 1, single('g', { 'super-stream': 'nonesuch' })),
+        await client.answerConsumerUpdate(),
+      ],
+      emptyOffsetName: await storedOffset(client, '', name, 2),
+    }
+  },
+
+  async 'unusual Publish frames'({ open, name }) {
+    const client = await open({ frameMax: 10_000 })
+    await client.request('create', name, {})
+    await client.request('declarePublisher', u8(0), '', name)
+    client.send('publish', u8(0), u32(5), u64(1), sized('a'))
+    const answers = {
+      wrongCount: await client.next('confirm'),
+      emptyFilterValue: await client.publish(0, [[3, sized('b'), '']]),
+    }
+    await client.subscribe(0, name, 'first', 10, { 'filter.0': 'eu', 'match-unfiltered': 'true' })
+    const unfiltered = await client.messages(0, 2)
+    await client.request('unsubscribe', u8(0))
+    const large = await client.publish(0, [
+      ...Array(3)
+        .fill(sized('x'.repeat(1_200_000)))
+        .entries(),
+    ])
+    return { ...answers, unfiltered, large: large.sort() }
+  },
+
   async permissions(scene) {
     const [client, { name }] = [await scene.open({ user: LIMITED_USER }), scene]
     await filled(scene)

@@ -15,10 +15,6 @@ const recorded = JSON.parse(readFileSync(RECORDING, 'utf8'))
 const [available, missing] = recorded.metadata.streams
 /** Where Warren differs from RabbitMQ on purpose. */
 const DEVIATIONS = {
-  // RabbitMQ accepts an invalid age, and then has no retention.
-  'create and delete': { badAge: { code: 17 } },
-  // RabbitMQ tells any user of the vhost which streams exist.
-  permissions: { metadata: 16 },
   // RabbitMQ was recorded with one node, and this cluster has three.
   metadata: { streams: [{ ...available, replicas: Array(2).fill(available.leader) }, missing] },
 }
@@ -115,6 +111,9 @@ test('rabbitmq-streams shows and changes a stream, its clients and its groups', 
   await streams('activate_stream_consumer', ...group)
   expect(await client.answerConsumerUpdate()).toMatchObject({ isActive: false })
   expect(await client.answerConsumerUpdate()).toMatchObject({ isActive: true })
+  await streams('restart_stream', 'sales-us')
+  expect(await client.answerConsumerUpdate()).toMatchObject({ isActive: false })
+  expect(await client.answerConsumerUpdate()).toMatchObject({ isActive: true })
   await client.request('unsubscribe', u8(7))
   await streams('reset_offset', ...group)
   expect(await rows('list_stream_lag', 'sales')).toMatchObject([{ stream: 'sales-us', offset: 0, lag: 2 }])
@@ -169,7 +168,11 @@ describe('rabbitmq-stream-js-client', () => {
       GZIP,
     )
     expect(await (await consume(client, stream)).bodies(5)).toEqual(['m1', 'm2', 'm3', 'a', 'b'])
-    const filter = { values: ['m1', 'm3'], matchUnfiltered: false, postFilterFunc: () => true }
+    const filter = {
+      values: ['m1', 'm3'],
+      matchUnfiltered: false,
+      postFilterFunc: ({ content }) => filter.values.includes(content.toString()),
+    }
     expect(await (await consume(client, stream, { filter })).bodies(2)).toEqual(['m1', 'm3'])
   })
 

@@ -25,7 +25,7 @@ export class EntryCursor {
   offset = 0
   records = 0
   isSubBatch = false
-  /** The bounds of the filter value. Both are -1 if the entry has none. */
+  /** The bounds of the filter value. Both are -1 if the entry has none. As in RabbitMQ, an empty one is none. */
   filterStart = -1
   filterEnd = -1
   #entriesEnd = 0
@@ -76,7 +76,7 @@ export class EntryCursor {
     if (this.#nextFilter >= this.#filtersEnd) return
     const length = readU16(this.buffer, this.#nextFilter)
     this.#nextFilter += 2
-    if (length === NO_FILTER_VALUE) return
+    if (length === NO_FILTER_VALUE || length === 0) return
     this.filterStart = this.#nextFilter
     this.#nextFilter += length
     this.filterEnd = this.#nextFilter

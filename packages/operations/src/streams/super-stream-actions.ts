@@ -1,25 +1,16 @@
-/** Creates and deletes super streams, and adds partitions to them. Repeating an interrupted action completes it. */
-import { PARENT_END_STATE } from '@warren/broker'
-import { bool, type FieldTable, fieldInteger, longstr, plainToTable, tableLookup } from '@warren/codec'
+/** Creates and deletes super streams, and adds partitions to them. */
 import {
-  type ExchangeName,
-  fail,
-  type NodeId,
-  ok,
-  type QueueName,
-  type RoutingKey,
-  type VhostName,
-} from '@warren/kernel'
-import {
-  type Command,
-  declarer,
-  isStream,
-  PARTITION_ORDER_ARGUMENT,
-  PARTITIONS_AFTER_ARGUMENT,
-  PARTITIONS_BEFORE_ARGUMENT,
-  type QueueRecord,
-  SUPER_STREAM_ARGUMENT,
-} from '@warren/model'
+  addSuperStreamPartitions,
+  createSuperStream,
+  type NewPartitions,
+  PARENT_END_STATE,
+  SUPER_STREAM_PARTITIONS_MAX as PARTITIONS_MAX,
+  type SuperStreamError,
+  type SuperStreamHost,
+} from '@warren/broker'
+import { type FieldTable, fieldInteger, longstr, plainToTable, tableLookup } from '@warren/codec'
+import { type ExchangeName, fail, ok, type QueueName, type Result, type VhostName } from '@warren/kernel'
+import { type Command, PARTITIONS_AFTER_ARGUMENT, type QueueRecord } from '@warren/model'
 import { z } from 'zod'
 import { type ActionContext, defineAction, type Outcome, refusal } from '../registry/action.ts'
 import { EXCHANGE, JSON_OBJECT, QUEUE_UID, VHOST } from '../registry/fields.ts'
@@ -28,8 +19,6 @@ import { extendGroups } from './group-actions.ts'
 import { allOf, type Needed, partitionRecords, permitted } from './partitions.ts'
 import { askStream } from './stream-access.ts'
 
-/** RabbitMQ's default `stream.max_super_stream_partitions`. */
-const PARTITIONS_MAX = 1_000
 const PARTITIONS_DEFAULT = 3
 const COUNT = z.int().min(1).max(PARTITIONS_MAX)
 const SUPER_STREAM = { vhost: VHOST, name: EXCHANGE }
@@ -37,12 +26,6 @@ const SUPER_STREAM = { vhost: VHOST, name: EXCHANGE }
 interface SuperStream {
   readonly vhost: VhostName
   readonly name: ExchangeName
-}
-
-interface NewPartitions {
-  readonly keys: readonly string[]
-  readonly streamArguments: FieldTable
-  readonly existing: readonly QueueRecord[]
 }
 
 export const addSuperStream = defineAction({
@@ -57,29 +40,15 @@ export const addSuperStream = defineAction({
   permission: { tag: 'management' },
   runsOn: 'thisNode',
   async run(context, { partitions, binding_keys: bindingKeys, arguments: given = {}, ...superStream }) {
-    const { metadata } = context.app
-    const { vhost, name } = superStream
     if (partitions !== undefined && bindingKeys !== undefined)
       return refusal('invalid', 'give either partitions or binding keys')
     const keys = bindingKeys ?? numberedKeys(0, partitions ?? PARTITIONS_DEFAULT)
     if (new Set(keys).size < keys.length) return refusal('invalid', 'the binding keys must differ')
-    const bound = partitionRecords(metadata, vhost, name)
-    // A creation declares all streams before it binds the first.
-    const isInterrupted =
-      bound !== undefined &&
-      bound.length < keys.length &&
-      keys.every((key, index) => {
-        const record = metadata.queue(vhost, partitionName(name, key))
-        return record !== undefined && (bound[index] ?? record) === record
-      })
-    if (metadata.exchange(vhost, name) !== undefined && !isInterrupted) {
-      return refusal('rejected', `the super stream or exchange '${name}' already exists in vhost '${vhost}'`)
-    }
     const streamArguments = [
       { name: 'x-queue-type', value: longstr('stream') },
       ...plainToTable(given).filter((entry) => entry.name !== 'x-queue-type'),
     ]
-    return createPartitions(context, superStream, { keys, streamArguments, existing: [] })
+    return createPartitions(context, superStream, keys, streamArguments, createSuperStream)
   },
 })
 
@@ -129,8 +98,19 @@ export const addPartitions = defineAction({
     if (begun !== undefined && begun !== total) {
       return refusal('rejected', `an addition was interrupted: complete it first by asking for ${begun} partitions`)
     }
-    const partitions = { keys: numberedKeys(length, total), streamArguments: existing[0].arguments, existing }
-    const created = await createPartitions(context, superStream, partitions)
+    if (context.app.metadata.router.boundStreams(superStream.vhost, superStream.name)?.length !== length) {
+      return refusal(
+        'rejected',
+        'a partition is bound twice, so keys would move between partitions: remove one binding',
+      )
+    }
+    const created = await createPartitions(
+      context,
+      superStream,
+      numberedKeys(length, total),
+      existing[0].arguments,
+      (host, spec) => addSuperStreamPartitions(host, spec, existing, begun !== undefined),
+    )
     if (!created.ok) return created
     const added = partitionRecords(context.app.metadata, superStream.vhost, superStream.name)?.slice(length) ?? []
     const recorded = await recordParentEnds(context, existing, added)
@@ -178,18 +158,16 @@ async function recordParentEnds(
   return outcome.ok ? ok({ added: added.map(({ name }) => name), warnings }) : outcome
 }
 
-/** Checks all commands first, so that a refused request leaves nothing behind. */
 async function createPartitions(
   context: ActionContext,
-  superStream: SuperStream,
-  partitions: NewPartitions,
+  { vhost, name }: SuperStream,
+  keys: readonly string[],
+  streamArguments: FieldTable,
+  create: (host: SuperStreamHost, spec: NewPartitions) => Promise<Result<void, SuperStreamError>>,
 ): Promise<Outcome<void>> {
-  const { metadata } = context.app
-  const { vhost, name } = superStream
-  const names = partitions.keys.map((key) => partitionName(name, key))
-  const taken = partitions.existing.find((record) => names.includes(record.name))
-  if (taken !== undefined) return refusal('rejected', `the stream '${taken.name}' is already a partition`)
-  const needed = names.flatMap((queue): Needed[] => [
+  const { app, node, user } = context
+  const partitions = keys.map((bindingKey) => ({ name: partitionName(name, bindingKey), bindingKey }))
+  const needed = partitions.flatMap(({ name: queue }): Needed[] => [
     ['configure', 'queue', queue],
     ['write', 'queue', queue],
   ])
@@ -199,70 +177,15 @@ async function createPartitions(
     ...needed,
   ])
   if (!allowed.ok) return allowed
-  const declarations = declarationsOf(context, superStream, names, partitions)
-  for (const command of declarations) {
-    const outcome = metadata.evaluate(command)
-    if (outcome?.ok === false) return outcome
-  }
-  const before = partitions.existing.length
-  const addition =
-    before === 0 ? {} : { [PARTITIONS_BEFORE_ARGUMENT]: before, [PARTITIONS_AFTER_ARGUMENT]: before + names.length }
-  const bindings = partitions.keys.map(
-    (key, index): Command => ({
-      kind: 'bind',
-      vhost,
-      source: name,
-      destination: { kind: 'queue', name: partitionName(name, key) },
-      routingKey: key as RoutingKey, // Shorter than the partition's name, which has been validated.
-      arguments: plainToTable({ [PARTITION_ORDER_ARGUMENT]: before + index, ...addition }),
-    }),
+  const outcome = await create(
+    { nodeId: node.id, timers: app.timers, metadata: () => app.metadata, propose: (command) => app.propose(command) },
+    { vhost, exchange: name, partitions, streamArguments, user: user?.principal.name },
   )
-  return proposeAll(context, [...declarations, ...bindings])
-}
-
-function declarationsOf(
-  context: ActionContext,
-  { vhost, name }: SuperStream,
-  names: readonly QueueName[],
-  { streamArguments, existing }: NewPartitions,
-): readonly Command[] {
-  const { app, node, user } = context
-  const locator = tableLookup(streamArguments, 'x-queue-leader-locator')
-  const isLocal = locator?.type === 'longstr' && locator.value === 'client-local'
-  const leaders = isLocal ? [] : spreadLeaders(context, existing, names.length)
-  const flags = { vhost, durable: true, autoDelete: false }
-  const streams = names.map(
-    (queue, index): Command => ({
-      kind: 'declareQueue',
-      ...flags,
-      name: queue,
-      exclusive: false,
-      serverNamed: false,
-      arguments: streamArguments,
-      leader: leaders[index] ?? node.id,
-      mirrors: [],
-      ...(user === undefined ? {} : declarer(app.metadata.featureFlags, user.principal.name)),
-    }),
-  )
-  if (existing.length > 0) return streams
-  const marker = [{ name: SUPER_STREAM_ARGUMENT, value: bool(true) }]
-  return [...streams, { kind: 'declareExchange', ...flags, name, type: 'direct', internal: false, arguments: marker }]
-}
-
-/** Each goes to the node that leads the fewest partitions of this super stream, and among those the fewest streams. */
-function spreadLeaders({ app }: ActionContext, existing: readonly QueueRecord[], count: number): readonly NodeId[] {
-  const streams = [...app.metadata.queues()].filter(isStream)
-  const ledBy = (records: readonly QueueRecord[], id: NodeId): number =>
-    records.filter(({ leader }) => leader === id).length
-  const nodes = [...app.metadata.members()]
-    .filter(({ running, isDraining }) => running && !isDraining)
-    .map(({ id }) => ({ id, partitions: ledBy(existing, id), streams: ledBy(streams, id) }))
-  return Array.from({ length: count }).flatMap(() => {
-    const [chosen] = nodes.sort((one, other) => one.partitions - other.partitions || one.streams - other.streams)
-    if (chosen === undefined) return []
-    chosen.partitions += 1
-    return [chosen.id]
-  })
+  if (outcome.ok) return outcome
+  const { error } = outcome
+  if (error.kind !== 'nameTaken') return fail(error)
+  const taken = error.entity === 'exchange' ? 'super stream or exchange' : 'stream or queue'
+  return refusal('rejected', `the ${taken} '${error.name}' already exists in vhost '${vhost}'`)
 }
 
 /** The number of partitions that an interrupted addition aimed at. */

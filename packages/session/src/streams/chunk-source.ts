@@ -1,14 +1,9 @@
-/** Reads a stream chunk by chunk. With a filter, it cuts each chunk into the runs of entries that match. */
+/**
+ * Reads a stream chunk by chunk. A filter skips the chunks without a matching entry. The others are delivered whole, as in
+ * RabbitMQ: a chunk cannot have gaps, each piece would cost a credit, and clients filter the messages again anyway.
+ */
 import type { ChunkListener, ChunkReader, Stream } from '@warren/broker'
-import {
-  type ChunkCrc32,
-  chunkBytes,
-  chunkFilterBytes,
-  chunkFirstOffset,
-  chunkRecords,
-  cutChunk,
-  EntryCursor,
-} from '@warren/codec'
+import { chunkBytes, chunkFilterBytes, chunkFirstOffset, chunkRecords, EntryCursor } from '@warren/codec'
 import type { ChunkBatch } from '@warren/storage'
 
 export interface ChunkFilter {
@@ -51,27 +46,15 @@ export class ChunkSource {
   memory = new SharedBatch({ bytes: NO_BYTES, release: () => {} })
   readonly #reader: ChunkReader
   readonly #filter: ChunkFilter | undefined
-  readonly #crc32: ChunkCrc32
   #nextAt = 0
-  /** The remaining pieces of a chunk that was cut, last first. */
-  #pieces: Buffer[] = []
 
-  constructor(
-    stream: Stream,
-    offset: number,
-    filter: ChunkFilter | undefined,
-    listener: ChunkListener,
-    crc32: ChunkCrc32,
-  ) {
+  constructor(stream: Stream, offset: number, filter: ChunkFilter | undefined, listener: ChunkListener) {
     this.#reader = stream.openReader(offset, listener)
     this.#filter = filter
-    this.#crc32 = crc32
   }
 
   /** The offset of the first message that has been neither returned nor skipped. */
   get nextOffset(): number {
-    const piece = this.#pieces.at(-1)
-    if (piece !== undefined) return chunkFirstOffset(piece)
     const { bytes } = this.memory
     return this.#nextAt < bytes.length ? chunkFirstOffset(bytes, this.#nextAt) : this.#reader.nextOffset
   }
@@ -79,24 +62,17 @@ export class ChunkSource {
   /** Moves to the next chunk that has messages. After false, the listener is called when there may be more. */
   next(): boolean {
     for (;;) {
-      const piece = this.#pieces.pop()
-      if (piece !== undefined) {
-        this.buffer = piece
-        this.at = 0
-        return true
-      }
       if (this.#nextAt === this.memory.bytes.length && !this.#read()) return false
       this.buffer = this.memory.bytes
       this.at = this.#nextAt
       this.#nextAt += chunkBytes(this.buffer, this.at)
-      if (chunkRecords(this.buffer, this.at) > 0 && this.#matchesWholly()) return true
+      if (chunkRecords(this.buffer, this.at) > 0 && this.#hasMatch()) return true
     }
   }
 
   /** As in `ChunkListener`. */
   releaseBatch(): number {
     const { nextOffset } = this
-    this.#pieces = []
     this.#replace(undefined)
     return nextOffset
   }
@@ -119,21 +95,15 @@ export class ChunkSource {
     this.#nextAt = 0
   }
 
-  /** If only some entries match, their runs become the pieces. */
-  #matchesWholly(): boolean {
+  #hasMatch(): boolean {
     const filter = this.#filter
     if (filter === undefined) return true
     const { buffer, at } = this
     if (chunkFilterBytes(buffer, at) === 0) return filter.matchesUnfiltered
-    const keeps = (entry: EntryCursor): boolean => {
-      const value = entry.filterValue()
-      return value === undefined ? filter.matchesUnfiltered : filter.values.has(value)
-    }
     for (const entry = new EntryCursor().open(buffer, at); entry.next(); ) {
-      if (keeps(entry)) continue
-      this.#pieces = cutChunk(buffer, at, { keeps }, this.#crc32).reverse()
-      return false
+      const value = entry.filterValue()
+      if (value === undefined ? filter.matchesUnfiltered : filter.values.has(value)) return true
     }
-    return true
+    return false
   }
 }

@@ -4,6 +4,7 @@
  */
 import type { ChannelConsumerFacts, Stream, StreamClientFacts, StreamDone, StreamStatus } from '@warren/broker'
 import type { FieldTable } from '@warren/codec'
+import type { ExchangeName, QueueName } from '@warren/kernel'
 import { isReservedName, isStream, isTransactionQueue } from '@warren/model'
 import { ChannelTotals } from '../node/broker-counters.ts'
 import { Refusal } from '../node/session-error.ts'
@@ -26,11 +27,8 @@ import {
 import {
   createSuperStream,
   deleteSuperStream,
-  mayUse,
-  partitionNames,
   queueNamed,
   routeInSuperStream,
-  STREAM_FLAGS,
   type SuperStreamSpec,
   visiblePartitions,
 } from './super-streams.ts'
@@ -39,8 +37,9 @@ import {
 const REFERENCE_BYTES_MAX = 255
 /** A subscription keeps its properties, and every list of consumers repeats them. Thousands of filter values fit. */
 const PROPERTIES_BYTES_MAX = 131_072
+const STREAM_FLAGS = { durable: true, exclusive: false, autoDelete: false, noWait: true } as const
 
-export type StreamState = 'available' | 'missing' | 'unavailable' | 'accessRefused'
+export type StreamState = 'available' | 'missing' | 'unavailable'
 type Located = (
   streams: readonly { readonly name: string; readonly state: StreamState }[],
   runningNodes: number,
@@ -70,8 +69,8 @@ export class OpenStreams {
     const { scope } = this
     scope.request(() => {
       if (isReservedName(name)) throw new Refusal({ kind: 'reservedPrefix', entity: 'queue', name })
-      const isNew = queueNamed(scope, name) === undefined
-      declareQueue(scope, { ...STREAM_FLAGS, queue: name, arguments: streamArguments }, () => done(isNew))
+      const spec = { ...STREAM_FLAGS, queue: name, arguments: streamArguments }
+      declareQueue(scope, spec, ({ isNew }) => done(isNew === true))
     })
   }
 
@@ -83,11 +82,10 @@ export class OpenStreams {
     })
   }
 
-  /** A user needs some permission on a stream to learn that it exists. */
+  /** Needs no permission, like a passive declaration. */
   locate(names: readonly string[], done: Located): void {
     const { scope } = this
     const stateOf = (name: string): StreamState => {
-      if (!mayUse(scope, 'queue', name)) return 'accessRefused'
       const record = queueNamed(scope, name)
       if (record === undefined) return scope.doubt === undefined ? 'missing' : 'unavailable'
       return !isStream(record) ? 'missing' : record.state === 'down' ? 'unavailable' : 'available'
@@ -99,8 +97,7 @@ export class OpenStreams {
         running.length,
       )
     }
-    // All names are evaluated first, so that one refresh settles all open questions to an authentication backend.
-    scope.request(() => (names.map(stateOf).every((state) => state === 'available') ? answer() : scope.refresh(answer)))
+    scope.request(() => (names.every((name) => stateOf(name) === 'available') ? answer() : scope.refresh(answer)))
   }
 
   openPublisher(
@@ -109,7 +106,7 @@ export class OpenStreams {
     done: (publisher: StreamPublisher) => void,
   ): void {
     this.scope.request(() => {
-      if (spec.name !== '') checkReference('the name of a publisher', spec.name)
+      checkReference('the name of a publisher', spec.name)
       if (isTransactionQueue(spec.name))
         throw new Refusal({ kind: 'invalidCommand', field: 'the name of a publisher', problem: 'is reserved' })
       const grant = this.scope.host.grants.authorize('write', 'queue', spec.stream)
@@ -151,8 +148,10 @@ export class OpenStreams {
       }
       const { name, superStream } = spec.group
       checkReference('the name of a single active consumer', name)
-      const partitionIndex =
-        superStream === undefined ? -1 : partitionNames(this.scope, superStream).indexOf(spec.stream)
+      const { router } = this.scope.broker.metadata.metadata
+      // The names are only looked up. As in RabbitMQ, the group of an unknown super stream is an ordinary one.
+      const partitions = superStream ? router.boundStreams(this.scope.host.vhost, superStream as ExchangeName) : []
+      const partitionIndex = partitions?.indexOf(spec.stream as QueueName) ?? -1
       add().joinGroup(name, partitionIndex < 0 ? undefined : partitionIndex)
     })
   }
@@ -310,8 +309,8 @@ export class OpenStreams {
 }
 
 function checkReference(field: string, name: string): void {
-  if (name === '' || Buffer.byteLength(name) > REFERENCE_BYTES_MAX)
-    throw new Refusal({ kind: 'invalidCommand', field, problem: `must have 1 to ${REFERENCE_BYTES_MAX} bytes` })
+  if (Buffer.byteLength(name) > REFERENCE_BYTES_MAX)
+    throw new Refusal({ kind: 'invalidCommand', field, problem: `must have at most ${REFERENCE_BYTES_MAX} bytes` })
 }
 
 function checkProperties(properties: ReadonlyMap<string, string>): void {

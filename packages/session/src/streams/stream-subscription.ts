@@ -71,8 +71,7 @@ export class OpenSubscription implements ChunkListener {
   }
 
   readFrom(offset: number): void {
-    const { crc32 } = this.#scope.broker.directory.streams
-    this.#source = new ChunkSource(this.stream, offset, this.spec.filter, this, crc32)
+    this.#source = new ChunkSource(this.stream, offset, this.spec.filter, this)
     this.readable()
   }
 

@@ -11,16 +11,12 @@ import {
 } from '@warren/codec'
 import type { ChannelScope } from '../requests/channel-scope.ts'
 
-/** Bounds the time for which one batch blocks the node: about 100 ms. */
-const BATCH_PLAIN_BYTES_MAX = 2 * SUB_BATCH_PLAIN_BYTES_MAX
 /** After unpacking this much, the publisher waits for the next turn, so that other clients are served in between. */
 const TURN_PLAIN_BYTES_MAX = 4_194_304
 const PLAIN_LENGTH_AT = 3
 
-export interface EntryProblem {
-  readonly isTooLarge: boolean
-  readonly text: string
-}
+/** `batchFull`: the entry has to wait for the next batch. It is never the first of its batch. */
+export type EntryProblem = { readonly isTooLarge: boolean; readonly text: string } | 'batchFull'
 
 export function tooLarge(what: string, bytes: number, max: number): EntryProblem {
   return { isTooLarge: true, text: `${what} of ${bytes} bytes exceeds the maximum of ${max}` }
@@ -37,6 +33,7 @@ export class SubBatchChecker {
 
   check(source: Buffer, at: number): EntryProblem | undefined {
     const { config, decompress } = this.#scope.broker
+    if (this.#batchBytes >= TURN_PLAIN_BYTES_MAX) return 'batchFull'
     const plainBytes = readU32(source, at + PLAIN_LENGTH_AT)
     if (entryRecords(source, at) === 0) return { isTooLarge: false, text: 'invalid sub-batch: it has no messages' }
     if (plainBytes > SUB_BATCH_PLAIN_BYTES_MAX)
@@ -44,8 +41,6 @@ export class SubBatchChecker {
     const plain = unpackSubBatch(source, at, decompress)
     if (!plain.ok) return { isTooLarge: false, text: `invalid sub-batch: ${plain.error}` }
     this.#batchBytes += plain.value.length
-    if (this.#batchBytes > BATCH_PLAIN_BYTES_MAX)
-      return tooLarge('uncompressed frame', this.#batchBytes, BATCH_PLAIN_BYTES_MAX)
     for (let next = 0; next < plain.value.length; ) {
       const bytes = readU32(plain.value, next)
       if (bytes > config.messageBytesMax) return tooLarge('message', bytes, config.messageBytesMax)

@@ -41,16 +41,17 @@ test('heartbeats keep an idle connection open, and their absence closes it', asy
   expect(cluster.node().logLines.join('\n')).toContain('missed heartbeats from client')
 })
 
-test.each([
-  [2_000, 2_000],
-  [5_000_000, 1_048_576],
-])('a client that asks for frames of %i bytes may send %i', async (frameMax, limit) => {
-  const client = await open(await BrokerCluster.open(), 'a', { frameMax })
-  client.write(streamFrame('heartbeat', [Buffer.alloc(limit - 4)]))
-  expect(await client.drain()).toEqual([])
-  client.write(u32(limit + 1))
-  expect(await client.next('close')).toMatchObject({ code: Code.frameTooLarge })
-})
+test.each([2_000, 5_000_000])(
+  'a client that asks for frames of %i bytes may send requests of 1 MiB',
+  async (frameMax) => {
+    const limit = 1_048_576
+    const client = await open(await BrokerCluster.open(), 'a', { frameMax })
+    client.write(streamFrame('heartbeat', [Buffer.alloc(limit - 4)]))
+    expect(await client.drain()).toEqual([])
+    client.write(streamFrame('heartbeat', [Buffer.alloc(limit - 3)]).subarray(0, 20))
+    expect(await client.next('close')).toMatchObject({ code: Code.frameTooLarge })
+  },
+)
 
 const TLS = { tls: { serverName: 'streams.example' } }
 test.each([

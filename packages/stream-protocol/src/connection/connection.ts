@@ -20,13 +20,14 @@ import {
   type Transport,
   toAmqpError,
 } from '@warren/session'
-import type { StreamProtocolConfig } from '../config.ts'
+import { DEFAULT_STREAM_PROTOCOL_CONFIG, type StreamProtocolConfig } from '../config.ts'
 import { StreamCommands } from '../streams/stream-commands.ts'
 import { type AdvertisedAddress, advertisedAddress } from '../wire/advertised-address.ts'
 import { COMMAND_BYTES, Code, Key, ProtocolError, RESPONSE_BIT, versionMax } from '../wire/commands.ts'
 import { FieldReader } from '../wire/field-reader.ts'
 import { type FrameSink, FrameSplitter } from '../wire/frame-splitter.ts'
 import { FrameWriter } from '../wire/frame-writer.ts'
+import { PublishItems } from '../wire/publish-items.ts'
 import { Responder } from '../wire/responder.ts'
 import { responseCode } from '../wire/response-code.ts'
 import { Handshake, type HandshakeHost } from './handshake.ts'
@@ -83,23 +84,27 @@ class Connection implements ProtocolConnection, ConnectionSink, FrameSink, Hands
   }
 
   frame(source: Buffer, start: number, end: number): boolean {
-    if (this.output.isFull()) {
-      this.#awaitsOutput = true
-      this.pause()
-      return false
-    }
+    if (this.#waitsForOutput()) return false
     const key = readU16(source, start)
     const version = readU16(source, start + 2)
     try {
       if (version < 1 || version > versionMax(key))
         throw new ProtocolError(Code.unknownFrame, `command ${key} has no version ${version}`)
-      if (key === Key.publish && this.#commands !== undefined)
-        return this.#commands.publish(source, start + COMMAND_BYTES, end, version)
       this.#command(key, new FieldReader(source, start + COMMAND_BYTES, end))
     } catch (error) {
       this.#raise(error)
     }
     return true
+  }
+
+  /** Hot path. */
+  publish(items: PublishItems): void {
+    if (this.#waitsForOutput()) return
+    try {
+      this.#commands?.publish(items)
+    } catch (error) {
+      this.#raise(error)
+    }
   }
 
   unreadable(error: ProtocolError): void {
@@ -216,13 +221,14 @@ class Connection implements ProtocolConnection, ConnectionSink, FrameSink, Hands
   blocked(): void {}
 
   tuned(): void {
-    const { frameMax, heartbeatSeconds } = this.#handshake
-    this.#splitter.frameBytesMax = frameMax
-    this.#liveness.setHeartbeat(heartbeatSeconds)
+    this.#liveness.setHeartbeat(this.#handshake.heartbeatSeconds)
   }
 
   opened(createChannel: CreateChannel): void {
     this.#liveness.setDeadline(undefined)
+    // As in RabbitMQ, the negotiated frame size does not limit the client.
+    const frameBytesMax = Math.max(this.config.frameMax, DEFAULT_STREAM_PROTOCOL_CONFIG.frameMax)
+    this.#splitter.open(frameBytesMax, new PublishItems(this.broker.services.config.messageBytesMax))
     this.#commands = new StreamCommands(this, createChannel)
     this.#log('info', 'connection opened')
   }
@@ -238,6 +244,13 @@ class Connection implements ProtocolConnection, ConnectionSink, FrameSink, Hands
       this.responder.begin(key, fields.u32())
       this.#handshake.renewSecret(fields.string(), fields.bytes())
     } else this.#commands.receive(key, fields)
+  }
+
+  #waitsForOutput(): boolean {
+    if (!this.output.isFull()) return false
+    this.#awaitsOutput = true
+    this.pause()
+    return true
   }
 
   #outputDrained(): void {

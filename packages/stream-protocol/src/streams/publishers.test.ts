@@ -119,3 +119,34 @@ test.each(['x'.repeat(256), 'amq.rabbitmq.reply-to'])('Create refuses the name %
   const { client } = await withStream()
   expect(await client.request('create', name, {})).toEqual({ code: Code.preconditionFailed })
 })
+
+test.each([70_001, 10_000_000])(
+  'a frame of any size is stored whole, when it arrives in reads of %i bytes',
+  async (readBytes) => {
+    const { client } = await withStream({ name: 'p' })
+    const sizes = [...Array(3_000).fill(700), 2_500_000, 1, 1_048_560, 2]
+    const bodies = sizes.map((size, id) => String(id % 10).repeat(size))
+    const frame = publishFrame(
+      0,
+      bodies.map((body, id) => [id, sized(body), id % 2 === 0 ? 'eu' : null]),
+    )
+    for (let at = 0; at < frame.length; at += readBytes) client.write(frame.subarray(at, at + readBytes))
+    expect(await client.request('querySequence', 'p', 's')).toMatchObject({ sequence: bodies.length - 1 })
+    expect(confirmedIds(await client.drain())).toEqual([...bodies.keys()])
+    await client.subscribe(0, 's', 'first')
+    const stored = await client.messages(0, bodies.length)
+    expect(stored.findIndex((message, id) => message !== `${id}:${bodies[id]}`)).toBe(-1)
+  },
+)
+
+test('a frame whose sub-batches unpack to more than one turn allows is stored in several', async () => {
+  const { client } = await withStream()
+  const batch = subBatch([Buffer.alloc(3_000_000)], 'gzip')
+  client.write(
+    publishFrame(
+      0,
+      Array.from({ length: 5 }, (_, id) => [id, batch]),
+    ),
+  )
+  expect((await client.drain()).map(([, { ids }]) => ids)).toEqual([[0, 1], [2, 3], [4]])
+})

@@ -1,13 +1,13 @@
 /**
- * The publishers of one connection. A Publish frame is validated as a whole before any of its entries is appended. Its
- * publishing ids wait in a ring until the stream has committed the frame, so a message costs no object.
+ * The publishers of one connection. Each part of a Publish frame is validated before any of its entries is appended. Its
+ * publishing ids wait in a ring until the stream has committed the part, so a message costs no object.
  */
 import { readU32, writeU16, writeU32 } from '@warren/codec'
 import { NumberRing } from '@warren/kernel'
 import type { StreamEnd, StreamPublisher, StreamPublisherSink, StreamRequests } from '@warren/session'
 import { COMMAND_BYTES, Code, Key, ProtocolError, SIZE_BYTES } from '../wire/commands.ts'
 import type { FieldReader } from '../wire/field-reader.ts'
-import { PUBLISHING_ID_BYTES, PublishItems } from '../wire/publish-items.ts'
+import { PUBLISHING_ID_BYTES, type PublishItems } from '../wire/publish-items.ts'
 import { END_CODES } from '../wire/response-code.ts'
 import type { CommandHost, EndStream } from './command-host.ts'
 
@@ -29,7 +29,6 @@ export class Publishers {
   readonly #byId = new Map<number, Publisher>()
   /** Why the broker ended a publisher whose id has not been declared again. */
   readonly #endCodes = new Map<number, number>()
-  readonly #items = new PublishItems()
   #unconfirmed = 0
   #isPaused = false
 
@@ -72,16 +71,11 @@ export class Publishers {
     this.#settled(publisher.ids.size / 2)
   }
 
-  /** Hot path. Returns false if the frame has to be passed again when the input resumes. */
-  publish(source: Buffer, start: number, end: number, version: number): boolean {
-    const items = this.#items
-    items.open(source, start, end, version)
+  /** Hot path. */
+  publish(items: PublishItems): void {
     const publisher = this.#byId.get(items.publisherId)
     if (publisher === undefined) this.#refuse(items)
     else if (publisher.handle.admit()) this.#append(publisher, items)
-    else return false
-    items.close()
-    return true
   }
 
   /** Ends the publishers of a stream, and refuses their unconfirmed entries. */
@@ -102,9 +96,13 @@ export class Publishers {
   #append({ handle, ids }: Publisher, items: PublishItems): void {
     while (items.next()) {
       const problem = handle.check(items)
-      if (problem !== undefined)
+      if (problem === undefined) continue
+      if (problem !== 'batchFull')
         throw new ProtocolError(problem.isTooLarge ? Code.frameTooLarge : Code.preconditionFailed, problem.text)
+      items.putBack()
+      break
     }
+    if (items.count === 0) return
     items.rewind()
     while (items.next()) {
       pushId(ids, items)

@@ -1,4 +1,5 @@
 /** The commands of an open connection. They run on one channel of the session, which authorizes them. */
+import type { FieldTable } from '@warren/codec'
 import {
   type ChannelSink,
   type CreateChannel,
@@ -9,7 +10,8 @@ import {
   toAmqpError,
 } from '@warren/session'
 import { ANNOUNCED_KEYS, Code, Key, ProtocolError, RESPONSE_BIT, versionMax } from '../wire/commands.ts'
-import type { FieldReader } from '../wire/field-reader.ts'
+import { type FieldReader, malformed } from '../wire/field-reader.ts'
+import type { PublishItems } from '../wire/publish-items.ts'
 import { responseCode } from '../wire/response-code.ts'
 import type { CommandHost } from './command-host.ts'
 import { Publishers } from './publishers.ts'
@@ -20,7 +22,6 @@ const STATE_CODES: Readonly<Record<StreamState, number>> = {
   available: Code.ok,
   missing: Code.streamDoesNotExist,
   unavailable: Code.streamNotAvailable,
-  accessRefused: Code.accessRefused,
 }
 const NO_LEADER = 0xffff
 
@@ -30,6 +31,8 @@ export class StreamCommands implements ChannelSink {
   readonly #streams: StreamRequests
   readonly #publishers: Publishers
   readonly #subscriptions: Subscriptions
+  /** The streams whose MetadataUpdate waits for the response to a deletion. */
+  readonly #endedStreams: string[] = []
   #isWaiting = false
 
   constructor(host: CommandHost, createChannel: CreateChannel) {
@@ -41,17 +44,17 @@ export class StreamCommands implements ChannelSink {
     this.#subscriptions = new Subscriptions(host, this.#streams, endStream)
   }
 
-  /** Hot path. Returns false if the frame has to be passed again. */
-  publish(source: Buffer, start: number, end: number, version: number): boolean {
-    const isTaken = this.#publishers.publish(source, start, end, version)
+  /** Hot path. */
+  publish(items: PublishItems): void {
+    this.#publishers.publish(items)
     this.#waitIfBusy()
-    return isTaken
   }
 
   receive(key: number, fields: FieldReader): void {
     const { responder } = this.#host
     if (key === Key.credit) this.#subscriptions.credit(fields.u8(), fields.u16())
     else if (key === (Key.consumerUpdate | RESPONSE_BIT)) this.#subscriptions.updateAnswered(fields)
+    else if (key === Key.publish) throw malformed('Publish has no item count')
     else if (key === Key.storeOffset) {
       responder.begin(key, undefined)
       this.#streams.storeOffset({ name: fields.string(), stream: fields.string() }, fields.exactU64())
@@ -74,6 +77,7 @@ export class StreamCommands implements ChannelSink {
   ready(): void {
     if (!this.#isWaiting) return
     this.#isWaiting = false
+    this.#sendMetadataUpdates()
     this.#host.resume()
   }
 
@@ -154,23 +158,23 @@ export class StreamCommands implements ChannelSink {
     const found = (names: readonly string[]): void => responder.ok().strings(names).send()
     switch (key) {
       case Key.create:
-        streams.create(fields.string(), streamArguments(fields.properties()), created)
+        streams.create(fields.string(), this.#readSettings(fields), created)
         return true
       case Key.delete:
         streams.delete(fields.string(), done)
         return true
       case Key.metadata:
-        this.#metadata(fields.strings())
+        this.#metadata(fields.lastList(() => fields.string()))
         return true
       case Key.route:
-        streams.route(fields.string(), fields.string(), found)
+        streams.route(fields.text(), fields.string(), found)
         return true
       case Key.partitions:
         streams.partitions(fields.string(), found)
         return true
       case Key.createSuperStream: {
         const [name, partitions, bindingKeys] = [fields.string(), fields.strings(), fields.strings()]
-        const settings = streamArguments(fields.properties())
+        const settings = this.#readSettings(fields)
         streams.createSuperStream({ name, partitions, bindingKeys, arguments: settings }, created)
         return true
       }
@@ -182,8 +186,15 @@ export class StreamCommands implements ChannelSink {
     }
   }
 
+  #readSettings(fields: FieldReader): FieldTable {
+    const { broker, client } = this.#host
+    return streamArguments(fields.properties(), (setting, value) =>
+      broker.services.channelLog.warn('invalid stream setting ignored', { connection: client.name, setting, value }),
+    )
+  }
+
   #exchangeVersions(fields: FieldReader): void {
-    const versions = fields.list(() => ({ key: fields.u16(), min: fields.u16(), max: fields.u16() }))
+    const versions = fields.lastList(() => ({ key: fields.u16(), min: fields.u16(), max: fields.u16() }))
     this.#subscriptions.deliverVersion = versions.some(({ key, max }) => key === Key.deliver && max >= 2) ? 2 : 1
     const frame = this.#host.responder.ok()
     frame.list(ANNOUNCED_KEYS, (key) => frame.u16(key).u16(1).u16(versionMax(key))).send()
@@ -231,6 +242,14 @@ export class StreamCommands implements ChannelSink {
   #endStream(stream: string, code: number): void {
     this.#subscriptions.end(stream)
     this.#publishers.end(stream, code)
-    this.#host.frames.command(Key.metadataUpdate).u16(Code.streamNotAvailable).string(stream).send()
+    this.#endedStreams.push(stream)
+    // The Python client closes the connection when its last stream ends, and would never read the response.
+    const { key } = this.#host.responder
+    if (!this.#channel.isBusy || (key !== Key.delete && key !== Key.deleteSuperStream)) this.#sendMetadataUpdates()
+  }
+
+  #sendMetadataUpdates(): void {
+    for (const stream of this.#endedStreams.splice(0))
+      this.#host.frames.command(Key.metadataUpdate).u16(Code.streamNotAvailable).string(stream).send()
   }
 }

@@ -1,4 +1,4 @@
-import { sized, subBatch, u8, u16, u64 } from '@warren/testkit/streams'
+import { sized, subBatch, u8, u16, u32, u64 } from '@warren/testkit/streams'
 import { expect, test } from 'vitest'
 import { entries, open, withStream } from '../../test-support/stream-cluster.ts'
 import { Code } from '../wire/commands.ts'
@@ -28,33 +28,31 @@ test('stored offsets use up no offset and no credit', async () => {
   expect(await client.messages(0, 2)).toEqual(['0:m1', '1:m2'])
 })
 
-test('a filter delivers exactly the matching messages of a chunk, with their offsets', async () => {
+test('a filter skips the chunks without a match, and the others cost one credit each', async () => {
   const { cluster, client } = await withStream()
-  const values = ['eu', 'eu', 'us', null, 'eu', 'us']
-  await client.publish(
-    0,
-    values.map((value, id) => [id, sized(`${value}`), value]),
-  )
+  for (const values of [['eu', 'us', 'eu'], ['us'], [null], [''], ['eu']]) {
+    await client.publish(
+      0,
+      values.map((value, id) => [id, sized(`${value}`), value]),
+    )
+  }
   await client.subscribe(0, 's', 'first', 1, { 'filter.0': 'eu' })
-  await client.subscribe(1, 's', 'first', 9, { 'filter.0': 'us', 'match-unfiltered': 'true' })
-  expect(await client.messages(0, 2)).toEqual(['0:eu', '1:eu'])
-  expect(await client.messages(1, 3)).toEqual(['2:us', '3:null', '5:us'])
+  await client.subscribe(1, 's', 'first', 9, { 'filter.0': 'asia', 'match-unfiltered': 'true' })
+  expect(await client.messages(0, 3)).toEqual(['0:eu', '1:us', '2:eu'])
+  expect(await client.messages(1, 2)).toEqual(['4:null', '5:'])
   expect(cluster.node().broker.listStreamClients()[0].consumers).toMatchObject([
-    { consumed: 2, credits: 0, offsetLag: 2 },
-    { consumed: 3, credits: 7, offsetLag: 0 },
+    { consumed: 3, credits: 0, offsetLag: 4 },
+    { consumed: 2, credits: 7, offsetLag: 0 },
   ])
   client.send('credit', u8(0), u16(1))
-  expect(await client.messages(0, 1)).toEqual(['4:eu'])
+  expect(await client.messages(0, 1)).toEqual(['6:eu'])
 })
 
 test('stalled subscriptions hold a bounded amount of memory, and continue where they stopped', async () => {
   const { cluster, client } = await withStream()
   const padding = sized('x'.repeat(900_000))
-  await client.publish(0, [
-    [0, sized('a'), 'eu'],
-    [1, padding, 'us'],
-    [2, sized('b'), 'eu'],
-  ])
+  for (const [id, entry] of [sized('a'), padding, sized('b')].entries())
+    await client.publish(0, [[id, entry, entry === padding ? 'us' : 'eu']])
   const heldMb = () => cluster.node().streams.store.memoryBytes / 1e6
   const before = heldMb()
   for (let id = 0; id < 60; id += 1) await client.subscribe(id, 's', 'first', 1, { 'filter.0': 'eu' })
@@ -125,21 +123,7 @@ test('a queue is not a stream', async () => {
     await client.request('createSuperStream', 'x', ['x-0', 'q'], ['0', '1'], {}),
     await client.request('delete', 'x-0'),
   ]
-  expect(answers.map(({ code }) => code)).toEqual([2, 2, 17, 17, 2])
-})
-
-test('the leaders of a super stream are spread, and repeating an interrupted creation completes it', async () => {
-  const { cluster, client } = await withStream({ nodes: ['a', 'b', 'c'] })
-  await client.request('delete', 's')
-  const partitions = ['x-0', 'x-1', 'x-2']
-  const create = () => client.request('createSuperStream', 'x', partitions, ['0', '1', '2'], {})
-  await create()
-  const { metadata } = cluster.node().metadata
-  expect(partitions.map((name) => metadata.queue('/', name).leader).sort()).toEqual(['a', 'b', 'c'])
-  const last = [...metadata.bindings('/')].find(({ source, routingKey }) => source === 'x' && routingKey === '2')
-  await cluster.commit({ ...last, kind: 'unbind' })
-  expect([await create(), await create()]).toEqual([{ code: Code.ok }, { code: Code.streamAlreadyExists }])
-  expect(await client.request('partitions', 'x')).toMatchObject({ streams: partitions })
+  expect(answers.map(({ code }) => code)).toEqual([2, 2, 17, 5, 2])
 })
 
 test('a subscription with oversized properties is refused', async () => {
@@ -161,4 +145,24 @@ test("an operator's activation makes the active consumer choose its offset again
   expect(await client.answerConsumerUpdate()).toMatchObject({ isActive: false })
   expect(await client.answerConsumerUpdate('first')).toMatchObject({ isActive: true })
   expect(await client.messages(0, 1)).toEqual(['0:m1'])
+})
+
+test('the response to a deletion precedes MetadataUpdate', async () => {
+  const { client } = await withStream()
+  await client.request('createSuperStream', 'x', ['x-0'], ['0'], {})
+  for (const [id, stream] of ['s', 'x-0'].entries()) await client.subscribe(id, stream, 'first')
+  client.send('delete', u32(1), 's')
+  client.send('deleteSuperStream', u32(2), 'x')
+  const commands = (await client.drain()).map(([command]) => command)
+  expect(commands).toEqual(['delete', 'metadataUpdate', 'deleteSuperStream', 'metadataUpdate'])
+})
+
+test('a partition of a new super stream moves to its consumer as soon as that one subscribes', async () => {
+  const { cluster, client } = await withStream()
+  await client.request('createSuperStream', 'x', ['x-0', 'x-1'], ['0', '1'], {})
+  const second = await open(cluster)
+  await client.subscribe(0, 'x-1', 'first', 9, { ...GROUP, 'super-stream': 'x' })
+  await client.answerConsumerUpdate()
+  await second.subscribe(0, 'x-1', 'first', 9, { ...GROUP, 'super-stream': 'x' })
+  expect(await client.drain()).toMatchObject([['consumerUpdate', { isActive: false }]])
 })

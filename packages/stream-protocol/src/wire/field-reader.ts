@@ -47,9 +47,14 @@ export class FieldReader {
     return Number(this.#reader.buffer.readBigInt64BE(this.#take(8)))
   }
 
-  /** A null string is read as an empty one. Invalid UTF-8 is refused, because replacing it could make two names equal. */
+  /** A string that names nothing, so that invalid UTF-8 can be replaced. A null string is read as an empty one. */
+  text(): string {
+    return this.#stringBytes().toString()
+  }
+
+  /** Like `text`, but invalid UTF-8 is refused, because replacing it could make two names equal. */
   string(): string {
-    const bytes = this.#slice((this.u16() << 16) >> 16)
+    const bytes = this.#stringBytes()
     const text = bytes.toString()
     if (text.includes('\ufffd') && !bytes.equals(Buffer.from(text))) throw malformed('a string is not valid UTF-8')
     return text
@@ -60,18 +65,41 @@ export class FieldReader {
     return Buffer.from(this.#slice(this.u32() | 0))
   }
 
-  list<Item>(readItem: () => Item): Item[] {
-    const count = this.u32()
-    if (count > LIST_ITEMS_MAX) throw malformed(`a list has more than ${LIST_ITEMS_MAX} items`)
-    return Array.from({ length: count }, readItem)
-  }
-
   strings(): string[] {
-    return this.list(() => this.string())
+    const count = this.u32()
+    return this.#list(
+      (read) => read < count,
+      () => this.string(),
+    )
   }
 
+  /** A list at the end of a frame. As in RabbitMQ, its count is ignored. */
+  lastList<Item>(readItem: () => Item): Item[] {
+    this.u32()
+    return this.#list(() => !this.isAtEnd, readItem)
+  }
+
+  /** A map at the end of a frame. `name` is the name of a consumer's group. */
   properties(): Properties {
-    return new Map(this.list(() => [this.string(), this.string()] as const))
+    return new Map(
+      this.lastList(() => {
+        const key = this.text()
+        return [key, key === 'name' ? this.string() : this.text()] as const
+      }),
+    )
+  }
+
+  #list<Item>(hasMore: (read: number) => boolean, readItem: () => Item): Item[] {
+    const items: Item[] = []
+    while (hasMore(items.length)) {
+      if (items.length === LIST_ITEMS_MAX) throw malformed(`a list has more than ${LIST_ITEMS_MAX} items`)
+      items.push(readItem())
+    }
+    return items
+  }
+
+  #stringBytes(): Buffer {
+    return this.#slice((this.u16() << 16) >> 16)
   }
 
   #slice(length: number): Buffer {

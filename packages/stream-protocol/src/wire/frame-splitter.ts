@@ -1,10 +1,13 @@
 /**
  * Splits a connection's input into frames. A frame that lies within one read is passed on in place. Only a frame that
  * spans reads, and input that arrives during a hold, is copied. Memory follows the bytes received, not the size declared.
+ * The items of a Publish frame are passed on in parts (`PublishItems`).
  */
-import { readU32 } from '@warren/codec'
-import { COMMAND_BYTES, Code, ProtocolError, SIZE_BYTES } from './commands.ts'
+import { readU16, readU32 } from '@warren/codec'
+import { COMMAND_BYTES, Code, Key, ProtocolError, SIZE_BYTES, versionMax } from './commands.ts'
+import { PUBLISH_HEAD_BYTES, type PublishItems } from './publish-items.ts'
 
+const FRAME_HEAD_BYTES = SIZE_BYTES + COMMAND_BYTES
 const NO_BYTES = Buffer.alloc(0)
 
 export interface FrameSink {
@@ -13,13 +16,19 @@ export interface FrameSink {
    * again: at once, or when a hold that it has begun ends.
    */
   frame(source: Buffer, start: number, end: number): boolean
+  /** Takes the items that it reads from a part of a Publish frame. It receives the others again, like a frame. */
+  publish(items: PublishItems): void
   /** The frame boundaries are lost, so all further input is ignored. */
   unreadable(error: ProtocolError): void
 }
 
 export class FrameSplitter {
-  frameBytesMax: number
+  #frameBytesMax: number
   readonly #sink: FrameSink
+  /** Undefined until the connection is open. */
+  #items: PublishItems | undefined = undefined
+  /** How much of the pending input the next step needs. */
+  #neededBytes = SIZE_BYTES
   #pending: Buffer = NO_BYTES
   #start = 0
   #end = 0
@@ -28,14 +37,20 @@ export class FrameSplitter {
   #isStopped = false
 
   constructor(frameBytesMax: number, sink: FrameSink) {
-    this.frameBytesMax = frameBytesMax
+    this.#frameBytesMax = frameBytesMax
     this.#sink = sink
+  }
+
+  /** From now on Publish frames may have any size, and all others `frameBytesMax`. */
+  open(frameBytesMax: number, items: PublishItems): void {
+    this.#frameBytesMax = frameBytesMax
+    this.#items = items
   }
 
   receive(chunk: Buffer, length: number): void {
     let at = 0
     while (at < length && this.#start < this.#end && this.#holds === 0) {
-      const next = Math.min(length, at + this.#missingBytes())
+      const next = Math.min(length, at + Math.max(0, this.#neededBytes - (this.#end - this.#start)))
       this.#keep(chunk, at, next)
       at = next
       this.#splitPending()
@@ -64,12 +79,6 @@ export class FrameSplitter {
     if (this.#start === this.#end) this.#pending = NO_BYTES
   }
 
-  /** The bytes that complete the pending frame, or its size field. */
-  #missingBytes(): number {
-    const pending = this.#end - this.#start
-    return SIZE_BYTES + (pending < SIZE_BYTES ? 0 : readU32(this.#pending, this.#start)) - pending
-  }
-
   #splitPending(): void {
     this.#start = this.#split(this.#pending, this.#start, this.#end)
     if (this.#start < this.#end) return
@@ -81,15 +90,41 @@ export class FrameSplitter {
   #split(source: Buffer, start: number, end: number): number {
     let at = start
     this.#isSplitting = true
-    while (end - at >= SIZE_BYTES && this.#holds === 0 && !this.#isStopped) {
-      const size = readU32(source, at)
-      const next = at + SIZE_BYTES + size
-      if (size < COMMAND_BYTES || size > this.frameBytesMax) this.#refuse(size)
-      else if (next > end) break
-      else if (this.#sink.frame(source, at + SIZE_BYTES, next)) at = next
-    }
+    this.#neededBytes = 0
+    while (this.#neededBytes === 0 && this.#holds === 0 && !this.#isStopped) at = this.#step(source, at, end)
     this.#isSplitting = false
     return this.#isStopped ? end : at
+  }
+
+  /** Passes on one frame or part. Returns the position after the input that was consumed. */
+  #step(source: Buffer, at: number, end: number): number {
+    const items = this.#items
+    if (items !== undefined && items.partBytes > 0) {
+      if (!this.#has(items.partBytes, end - at)) return at
+      items.beginPart(source, at)
+      this.#sink.publish(items)
+      return items.endPart()
+    }
+    if (!this.#has(SIZE_BYTES, end - at)) return at
+    const size = readU32(source, at)
+    if (items !== undefined && size >= COMMAND_BYTES + PUBLISH_HEAD_BYTES) {
+      if (!this.#has(FRAME_HEAD_BYTES + PUBLISH_HEAD_BYTES, end - at)) return at
+      const version = readU16(source, at + SIZE_BYTES + 2)
+      if (readU16(source, at + SIZE_BYTES) === Key.publish && version >= 1 && version <= versionMax(Key.publish)) {
+        const publisherId = source[at + FRAME_HEAD_BYTES] as number // Within bounds.
+        items.open(publisherId, version, size - COMMAND_BYTES - PUBLISH_HEAD_BYTES)
+        return at + FRAME_HEAD_BYTES + PUBLISH_HEAD_BYTES
+      }
+    }
+    const next = at + SIZE_BYTES + size
+    if (size < COMMAND_BYTES || size > this.#frameBytesMax) this.#refuse(size)
+    else if (this.#has(next - at, end - at) && this.#sink.frame(source, at + SIZE_BYTES, next)) return next
+    return at
+  }
+
+  #has(neededBytes: number, availableBytes: number): boolean {
+    if (availableBytes < neededBytes) this.#neededBytes = neededBytes
+    return availableBytes >= neededBytes
   }
 
   #refuse(size: number): void {
@@ -97,7 +132,7 @@ export class FrameSplitter {
     this.#sink.unreadable(
       size < COMMAND_BYTES
         ? new ProtocolError(Code.unknownFrame, `frame of ${size} bytes has no command`)
-        : new ProtocolError(Code.frameTooLarge, `frame of ${size} bytes exceeds the maximum of ${this.frameBytesMax}`),
+        : new ProtocolError(Code.frameTooLarge, `frame of ${size} bytes exceeds the maximum of ${this.#frameBytesMax}`),
     )
   }
 
@@ -105,9 +140,13 @@ export class FrameSplitter {
     if (start === end || this.#isStopped) return
     if (this.#end + end - start > this.#pending.length) {
       const remainingBytes = this.#end - this.#start
-      const larger = Buffer.allocUnsafe(2 * (remainingBytes + end - start))
-      this.#pending.copy(larger, 0, this.#start, this.#end)
-      this.#pending = larger
+      const bytes = remainingBytes + end - start
+      // Moving the input to the front must free half of the buffer, or the moves would take quadratic time.
+      const isMoved = this.#start >= remainingBytes && bytes <= this.#pending.length
+      const size = bytes <= this.#neededBytes ? Math.min(2 * bytes, this.#neededBytes) : 2 * bytes
+      const target = isMoved ? this.#pending : Buffer.allocUnsafe(size)
+      this.#pending.copy(target, 0, this.#start, this.#end)
+      this.#pending = target
       this.#start = 0
       this.#end = remainingBytes
     }

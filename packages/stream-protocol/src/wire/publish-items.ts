@@ -1,11 +1,15 @@
-/** Iterates over the items of a Publish frame without allocating: `open`, then `next` until it returns false. */
+/**
+ * Iterates over the items of a Publish frame without allocating. Clients put all waiting messages into one frame, whatever
+ * size was negotiated, so a frame has no size limit and is read in parts: `open`, then for each part `beginPart`, `next`
+ * until it returns false, and `endPart`. As in RabbitMQ, the frame's size counts and its number of items does not.
+ */
 import {
   entryBytes,
   isSubBatch,
   readU16,
-  readU32,
   SIMPLE_ENTRY_HEADER_BYTES,
   SUB_BATCH_HEADER_BYTES,
+  SUB_BATCH_PLAIN_BYTES_MAX,
 } from '@warren/codec'
 import type { PublishedEntry } from '@warren/session'
 import { Code, ProtocolError } from './commands.ts'
@@ -13,76 +17,112 @@ import { malformed } from './field-reader.ts'
 
 export const PUBLISHING_ID_BYTES = 8
 /** The publisher's id and the number of items. */
-const HEAD_BYTES = 5
-/** More than ten times what fits a frame of the default size. It bounds the memory for unconfirmed ids. */
-const ITEMS_MAX = 1_000_000
+export const PUBLISH_HEAD_BYTES = 5
+/** A frame of the default maximum size is one part. It is far larger than the fields before an entry's data. */
+const PART_BYTES = 1_048_576
 const NULL_STRING = 0xffff
 const NO_BYTES = Buffer.alloc(0)
 
 export class PublishItems implements PublishedEntry {
   source: Buffer = NO_BYTES
   publisherId = 0
+  /** The number of items that `next` has returned from this part. */
   count = 0
   idAt = 0
   filterStart = -1
   filterEnd = -1
   start = 0
   end = 0
-  #itemsStart = 0
-  #frameEnd = 0
+  /** The size of the next part, or 0 at the end of the frame. */
+  partBytes = 0
+  readonly #messageBytesMax: number
+  /** The rest of the frame, including the current part. */
+  #frameBytes = 0
+  #partStart = 0
+  #partEnd = 0
   #hasFilters = false
-  #remaining = 0
 
-  /** `start` is the position after the frame's key and version. */
-  open(source: Buffer, start: number, end: number, version: number): void {
-    if (end - start < HEAD_BYTES) throw malformed('Publish has no item count')
-    this.source = source
-    this.publisherId = source[start] as number // Within bounds.
-    this.count = readU32(source, start + 1)
-    if (this.count > ITEMS_MAX)
-      throw new ProtocolError(Code.frameTooLarge, `Publish has more than ${ITEMS_MAX} entries`)
-    this.#itemsStart = start + HEAD_BYTES
-    this.#frameEnd = end
+  constructor(messageBytesMax: number) {
+    this.#messageBytesMax = messageBytesMax
+  }
+
+  /** `itemBytes` is the size of the frame after its head. */
+  open(publisherId: number, version: number, itemBytes: number): void {
+    this.publisherId = publisherId
     this.#hasFilters = version === 2
     this.filterStart = -1
     this.filterEnd = -1
-    this.rewind()
+    this.#frameBytes = itemBytes
+    this.partBytes = Math.min(itemBytes, PART_BYTES)
   }
 
-  rewind(): void {
-    this.end = this.#itemsStart
-    this.#remaining = this.count
+  /** `source` has at least `partBytes` from `start` on. */
+  beginPart(source: Buffer, start: number): void {
+    this.source = source
+    this.#partStart = start
+    this.#partEnd = start + this.partBytes
+    this.end = start
+    this.count = 0
   }
 
-  /** Throws a `ProtocolError` if the items do not fill the frame exactly. */
+  /** Moves to the next item that lies wholly in the part. Throws a `ProtocolError` if it does not fit the frame. */
   next(): boolean {
-    const { source } = this
-    const frameEnd = this.#frameEnd
-    if (this.#remaining === 0) {
-      if (this.end < frameEnd) throw malformed('Publish has bytes after its last entry')
-      return false
-    }
-    this.#remaining -= 1
-    this.idAt = this.end
-    const start = this.#hasFilters ? this.#readFilter() : this.idAt + PUBLISHING_ID_BYTES
+    const { source, end: idAt } = this
+    const partEnd = this.#partEnd
+    if (idAt === partEnd) return false
+    const start = this.#hasFilters ? this.#readFilter(idAt) : idAt + PUBLISHING_ID_BYTES
     const isCut =
-      start + SIMPLE_ENTRY_HEADER_BYTES > frameEnd ||
-      (isSubBatch(source, start) && start + SUB_BATCH_HEADER_BYTES > frameEnd)
+      start + SIMPLE_ENTRY_HEADER_BYTES > partEnd ||
+      (isSubBatch(source, start) && start + SUB_BATCH_HEADER_BYTES > partEnd)
+    const end = isCut ? partEnd + 1 : start + entryBytes(source, start)
+    if (end > partEnd) return this.#cut(start, end)
+    this.idAt = idAt
     this.start = start
-    this.end = isCut ? frameEnd + 1 : start + entryBytes(source, start)
-    if (this.end > frameEnd) throw malformed('Publish ends within an entry')
+    this.end = end
+    this.count += 1
     return true
   }
 
-  /** Lets go of the socket's buffer. */
-  close(): void {
+  /** Leaves the current item for the next part. */
+  putBack(): void {
+    this.end = this.idAt
+  }
+
+  /** Ends the part after the items that `next` has returned, and starts again with the first of them. */
+  rewind(): void {
+    this.#partEnd = this.end
+    this.end = this.#partStart
+    this.count = 0
+  }
+
+  /** Returns the position after the items that `next` has returned, and lets go of the socket's buffer. */
+  endPart(): number {
+    const bytes = this.end - this.#partStart
+    this.#frameBytes -= bytes
+    if (bytes > 0) this.partBytes = Math.min(this.#frameBytes, PART_BYTES)
     this.source = NO_BYTES
+    return this.end
+  }
+
+  /** The next item continues after the part. If it is the first one, the next part gets its size. */
+  #cut(start: number, end: number): false {
+    if (end > this.#partStart + this.#frameBytes) throw malformed('Publish ends within an entry')
+    if (this.count > 0) return false
+    const isBatch = isSubBatch(this.source, start)
+    const bytes = end - start - (isBatch ? SUB_BATCH_HEADER_BYTES : SIMPLE_ENTRY_HEADER_BYTES)
+    const max = isBatch ? SUB_BATCH_PLAIN_BYTES_MAX : this.#messageBytesMax
+    if (bytes > max) {
+      const what = isBatch ? 'sub-batch' : 'message'
+      throw new ProtocolError(Code.frameTooLarge, `${what} of ${bytes} bytes exceeds the maximum of ${max}`)
+    }
+    this.partBytes = end - this.#partStart
+    return false
   }
 
   /** Returns the position after the filter value. */
-  #readFilter(): number {
-    const valueAt = this.idAt + PUBLISHING_ID_BYTES + 2
-    const length = valueAt > this.#frameEnd ? NULL_STRING : readU16(this.source, valueAt - 2)
+  #readFilter(idAt: number): number {
+    const valueAt = idAt + PUBLISHING_ID_BYTES + 2
+    const length = valueAt > this.#partEnd ? NULL_STRING : readU16(this.source, valueAt - 2)
     const isNull = length === NULL_STRING
     if (!isNull && length > 0x7fff) throw malformed('a length is negative')
     this.filterStart = isNull ? -1 : valueAt
