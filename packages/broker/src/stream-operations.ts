@@ -174,8 +174,10 @@ export interface StreamCoordinator {
 /** The part of the leader that a coordinator may use. */
 export interface CoordinatorHost {
   readonly record: QueueRecord
-  /** Includes the entries that are not committed yet. */
+  /** Includes the entries that are not committed yet. Each use may end a chunk, which `offset` and `state` do not. */
   readonly tracking: StreamTracking
+  offset(name: string): bigint | undefined
+  state(name: string): string | undefined
   readonly firstOffset: number
   readonly committed: CommitPoint
   /**

@@ -161,6 +161,7 @@ function createQueues(
   const streamConsumers = new StreamConsumers({
     ...publishing(options, directory),
     decompress: options.decompress,
+    account: directory.account,
     turn,
     groups: streamGroups,
     frameBytesMax: options.config.frameMax,

@@ -6,11 +6,11 @@ import { ByteWriter, type ChunkCrc32 } from '@warren/codec'
 import { errorMessage, fail, type NodeId, ok, type QueueUid } from '@warren/kernel'
 import { isStream, type MetadataEvent, type QueueRecord } from '@warren/model'
 import type { HoldingQueue } from '../limits/owner-lengths.ts'
+import type { CacheHolder } from '../memory/account.ts'
 import type { StreamPlugin, StreamPluginHost } from '../queues/stream-plugin.ts'
 import { writeConsumerFacts } from '../queues/wire/peer-codec.ts'
 import type { Stream, StreamDamageFacts } from '../stream-operations.ts'
 import { ProducerPool } from './access/producer-pool.ts'
-import { ReaderMemory } from './access/reader-memory.ts'
 import { HostedStream, type HostingOptions } from './hosted-stream.ts'
 import type { CreateCoordinator } from './leader/coordinator-slot.ts'
 import { CatchUpTurns } from './leader/replica-feed.ts'
@@ -48,6 +48,8 @@ export class StreamDirectory implements StreamPlugin {
   /** The logs that are being compared with their leader's or removed. */
   readonly #leaving = new Set<QueueUid>()
   readonly #deletionListeners = new Set<(stream: Stream) => void>()
+  readonly #storeCaches: CacheHolder = { reclaim: () => this.#node.store.dropCaches() }
+  #trackedBytes = 0
   #isClosed = false
 
   constructor(host: StreamPluginHost, { store, diverged, crc32, coordinator, settle, salvage }: StreamOptions) {
@@ -57,7 +59,6 @@ export class StreamDirectory implements StreamPlugin {
     this.#hosting = { turns: new CatchUpTurns(), coordinator }
     this.#handleOptions = {
       pool: new ProducerPool(),
-      readerMemory: new ReaderMemory(host.timers),
       settle,
       replicaOf: (uid) => this.#hosted.get(uid)?.replica,
     }
@@ -148,7 +149,7 @@ export class StreamDirectory implements StreamPlugin {
     store.maintain()
     network.tick(nowMs)
     this.#handleOptions.pool.tick()
-    this.#handleOptions.readerMemory.tick()
+    this.#chargeStore(store.cacheBytes, store.trackedBytes)
     for (const hosted of this.#hosted.values()) {
       hosted.tick(nowMs)
       this.#releaseIfUnneeded(hosted)
@@ -163,6 +164,16 @@ export class StreamDirectory implements StreamPlugin {
     for (const hosted of this.#hosted.values()) hosted.close()
     this.#handles.clear()
     this.#hosted.clear()
+    this.#chargeStore(0, 0)
+  }
+
+  /** Publisher sequences, stored offsets and group states are charged on every replica. */
+  #chargeStore(cacheBytes: number, trackedBytes: number): void {
+    const { account } = this.#node
+    account.hold(this.#storeCaches, cacheBytes)
+    account.release('deduplication', this.#trackedBytes)
+    account.charge('deduplication', trackedBytes)
+    this.#trackedBytes = trackedBytes
   }
 
   #recordOf(uid: QueueUid): QueueRecord | undefined {

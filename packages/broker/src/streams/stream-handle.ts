@@ -31,7 +31,6 @@ import type {
 } from '../stream-operations.ts'
 import { LeaderLink } from './access/leader-link.ts'
 import type { ProducerPool } from './access/producer-pool.ts'
-import type { ReaderMemory } from './access/reader-memory.ts'
 import { StreamProducer } from './access/stream-producer.ts'
 import { type ReaderSource, StreamChunkReader } from './access/stream-reader.ts'
 import type { TrackingLists } from './leader/leader-service.ts'
@@ -45,7 +44,6 @@ const COMPACT_TIMEOUT_MS = 3_600_000
 
 export interface HandleOptions {
   readonly pool: ProducerPool
-  readonly readerMemory: ReaderMemory
   replicaOf(uid: QueueUid): LocalReplica | undefined
   /** Receives the settlements of the deliveries that `StreamConsumers` has made. */
   readonly settle?: ((stream: Stream, index: number, outcome: SettleOutcome) => void) | undefined
@@ -217,7 +215,7 @@ export class StreamHandle implements Stream, ReaderSource {
   }
 
   openReader(offset: number, listener: ChunkListener): ChunkReader {
-    const reader = new StreamChunkReader(this, offset, listener, this.#options.readerMemory)
+    const reader = new StreamChunkReader(this, offset, listener, this.#node.account)
     this.#readers.add(reader)
     this.#reportUsage()
     if (this.#isDeleted) this.#node.network.later(() => this.#endReaders())
@@ -303,7 +301,7 @@ export class StreamHandle implements Stream, ReaderSource {
   tick(nowMs: number): void {
     this.link.tick(nowMs)
     this.#producer.check(nowMs)
-    for (const reader of this.#readers) reader.retry()
+    for (const reader of this.#readers) reader.tick()
     const { delivered, acknowledged } = this.#reported
     if (this.counts.delivered !== delivered || this.counts.acknowledged !== acknowledged) this.#reportUsage()
   }

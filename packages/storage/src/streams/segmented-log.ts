@@ -103,6 +103,11 @@ export class SegmentedLog implements StreamLog {
     return this.#writer.appended
   }
 
+  /** The writer has one state for the appended chunks, and one for the synced ones. */
+  get trackedBytes(): number {
+    return 2 * this.#writer.appended.trackedBytes
+  }
+
   get damaged(): readonly StreamDamage[] {
     return this.#core.damage.all
   }

@@ -45,6 +45,19 @@ export class StreamStore {
     return unsyncedBytes + cache.bytes + buffers.bufferedBytes + buffers.spareBytes + chunkBuffers.spareBytes
   }
 
+  /** The memory that `dropCaches` frees. */
+  get cacheBytes(): number {
+    const { cache, buffers, chunkBuffers } = this.#shared
+    return cache.bytes + buffers.spareBytes + chunkBuffers.spareBytes
+  }
+
+  /** The memory for the publisher sequences, offsets and states of all logs. */
+  get trackedBytes(): number {
+    let bytes = 0
+    for (const log of this.#logs.values()) bytes += log.trackedBytes
+    return bytes
+  }
+
   get diskBytes(): number {
     let bytes = 0
     for (const log of this.#logs.values()) bytes += log.diskBytes
@@ -100,6 +113,14 @@ export class StreamStore {
     this.#shared.buffers.shrink()
     void this.#change(() => this.#shared.files.closeIdle())
     this.#shared.chunkBuffers.shrink()
+  }
+
+  /** Drops the synced chunks in memory and the spare buffers. */
+  dropCaches(): void {
+    const { cache, buffers, chunkBuffers } = this.#shared
+    cache.clear()
+    while (buffers.spareBytes > 0) buffers.shrink()
+    while (chunkBuffers.spareBytes > 0) chunkBuffers.shrink()
   }
 
   /** Writes the appended chunks, unless the disk is full, and closes every file. */

@@ -1,15 +1,18 @@
 /**
  * Reads a stream on any node. Each read uses the local replica if it is in sync, and otherwise fetches from the leader.
  * The reader's only lasting state is an offset, and a committed offset names the same message on every replica, so it can
- * change its source at any time.
+ * change its source at any time, or give up its chunks and read them again.
  */
 import { type ChunkCrc32, chunkBytes, chunkFirstOffset, cutChunk, type EntryCursor } from '@warren/codec'
 import type { ChunkBatch } from '@warren/storage'
+import type { Account, CacheHolder } from '../../memory/account.ts'
 import type { ChunkListener, ChunkReader, CommitPoint } from '../../stream-operations.ts'
 import type { LocalReplica } from '../replica/local-replica.ts'
 import { endOfMessages, LogCursor } from '../replica/log-cursor.ts'
 import type { LeaderLink } from './leader-link.ts'
-import type { HoldingReader, ReaderMemory } from './reader-memory.ts'
+
+/** A reader that has not read for this many ticks gives up its chunks, also those that it shares with the log's tail. */
+const IDLE_TICKS_MAX = 5
 
 export interface ReaderSource {
   readonly link: LeaderLink
@@ -20,21 +23,23 @@ export interface ReaderSource {
   readerClosed(reader: StreamChunkReader): void
 }
 
-export class StreamChunkReader implements ChunkReader, HoldingReader {
+export class StreamChunkReader implements ChunkReader, CacheHolder {
   readonly #source: ReaderSource
   readonly #listener: ChunkListener
-  readonly #memory: ReaderMemory
+  readonly #account: Account
   #nextOffset: number
   #cursor: LogCursor | undefined = undefined
   /** The chunks from `nextOffset` on, fetched ahead. */
   #fetched: Buffer | undefined = undefined
+  /** The ticks until the reader gives up its chunks; 0 while it has none. */
+  #ticksLeft = 0
   #hasRead = false
   #isFetching = false
   #isWaiting = false
   #isClosed = false
 
-  constructor(source: ReaderSource, offset: number, listener: ChunkListener, memory: ReaderMemory) {
-    this.#memory = memory
+  constructor(source: ReaderSource, offset: number, listener: ChunkListener, account: Account) {
+    this.#account = account
     this.#source = source
     this.#nextOffset = offset
     this.#listener = listener
@@ -51,11 +56,11 @@ export class StreamChunkReader implements ChunkReader, HoldingReader {
     const batch = replica === undefined ? this.#readFetched() : this.#readLocal(replica, bytesMax)
     this.#isWaiting = batch === undefined
     if (batch === undefined) {
-      this.#memory.forget(this)
+      this.#forget()
       return undefined
     }
     // A fetched batch is followed by another of about its size.
-    this.#memory.record(this, this.#cursor?.bufferedBytes ?? 2 * batch.bytes.length)
+    this.#hold(this.#cursor?.bufferedBytes ?? 2 * batch.bytes.length)
     const isRepeated = this.#hasRead && chunkFirstOffset(batch.bytes) < offset
     this.#hasRead = true
     return isRepeated ? this.#from(offset, batch) : batch
@@ -66,12 +71,12 @@ export class StreamChunkReader implements ChunkReader, HoldingReader {
     if (!this.#isWaiting || this.#isClosed) return
     this.#isWaiting = false
     const loadedBytes = this.#cursor?.bufferedBytes ?? this.#fetched?.length ?? 0
-    if (loadedBytes > 0) this.#memory.record(this, loadedBytes)
+    if (loadedBytes > 0) this.#hold(loadedBytes)
     this.#listener.readable()
   }
 
-  releaseChunks(): void {
-    this.#memory.forget(this)
+  reclaim(): void {
+    this.#forget()
     this.#nextOffset = this.#listener.releaseBatch?.() ?? this.#nextOffset
     this.#fetched = undefined
     this.#closeCursor()
@@ -85,12 +90,12 @@ export class StreamChunkReader implements ChunkReader, HoldingReader {
   close(): void {
     if (this.#isClosed) return
     this.#isClosed = true
-    this.#memory.forget(this)
+    this.#forget()
     this.#closeCursor()
     this.#source.readerClosed(this)
   }
 
-  /** The user has had the start of the first chunk: before `releaseChunks`, or as pieces that compaction had made. */
+  /** The user has had the start of the first chunk: before `reclaim`, or as pieces that compaction had made. */
   #from(offset: number, batch: ChunkBatch): ChunkBatch {
     const keeps = (entry: EntryCursor): boolean => entry.offset + entry.records > offset
     const pieces = cutChunk(batch.bytes, 0, { keeps }, this.#source.crc32)
@@ -130,9 +135,20 @@ export class StreamChunkReader implements ChunkReader, HoldingReader {
     })
   }
 
-  /** Called periodically. */
-  retry(): void {
+  tick(): void {
+    if (this.#ticksLeft === 1) this.reclaim()
+    else if (this.#ticksLeft > 1) this.#ticksLeft -= 1
     if (this.#cursor === undefined ? !this.#isFetching : this.#source.readableReplica() === undefined) this.wake()
+  }
+
+  #hold(bytes: number): void {
+    this.#ticksLeft = IDLE_TICKS_MAX + 1
+    this.#account.hold(this, bytes)
+  }
+
+  #forget(): void {
+    this.#ticksLeft = 0
+    this.#account.hold(this, 0)
   }
 
   #closeCursor(): void {

@@ -3,6 +3,7 @@ import type { MessageFilter } from '@warren/amqp10-codec'
 import type { Decompress } from '@warren/codec'
 import type { ExchangeName, QueueName, RoutingKey } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
+import type { Account } from '../../memory/account.ts'
 import type { PublishingDependencies } from '../../publishing/internal-publisher.ts'
 import type { OffsetSpec, Stream } from '../../stream-operations.ts'
 import type { Turn } from '../../turn.ts'
@@ -50,6 +51,7 @@ export interface StreamMessage {
 
 export interface ConsumerDependencies extends PublishingDependencies {
   readonly turn: Turn
+  readonly account: Account
   readonly groups: StreamGroups
   /** The configured `frame_max`. */
   readonly frameBytesMax: number

@@ -11,12 +11,24 @@ import type { StreamMessage } from './consume-options.ts'
 /** Holds a few turns' worth of one consumer's deliveries. */
 const PAGE_BYTES = 2 * 1024 ** 2
 const SLOTS = 8192
+/** From this size on, a message gets a buffer of its own, which is shared for as long as any connection has it. */
+const LARGE_BYTES = 64 * 1024
+const LARGE_SLOTS = 1024
 /** Spreads the consecutive offsets of different streams over the slots. */
 const FORMAT_STRIDE = 1031
 
 /** How the messages of one stream are converted. */
 export interface ContentFormat extends ContentOptions {
   readonly id: number
+}
+
+interface LargeContent {
+  readonly formatId: number
+  readonly offset: number
+  /** Only unsent output keeps it alive, and that is charged as output. */
+  readonly memory: WeakRef<ArrayBufferLike>
+  readonly start: number
+  readonly end: number
 }
 
 export class ContentCache {
@@ -32,6 +44,7 @@ export class ContentCache {
   #page = new ByteWriter(0)
   /** Four numbers per slot: format id, offset, start and end. */
   readonly #slots = new Float64Array(SLOTS * 4)
+  readonly #large = new Map<number, LargeContent>()
 
   constructor(frameBytesMax: number, log: Log) {
     this.#log = log
@@ -45,7 +58,12 @@ export class ContentCache {
     return formats[isForGroup ? 1 : 0]
   }
 
-  convert({ offset, source, start, end }: StreamMessage, format: ContentFormat): void {
+  convert(message: StreamMessage, format: ContentFormat): void {
+    const { offset, source, start, end } = message
+    if (end - start >= LARGE_BYTES) {
+      this.#convertLarge(message, format)
+      return
+    }
     const slots = this.#slots
     const page = this.#page
     const slot = ((offset + format.id * FORMAT_STRIDE) & (SLOTS - 1)) * 4
@@ -63,6 +81,30 @@ export class ContentCache {
     // The slack saves the last messages of a page from growing it.
     this.#page = new ByteWriter(PAGE_BYTES + PAGE_BYTES / 16)
     slots.fill(0)
+  }
+
+  #convertLarge({ offset, source, start, end }: StreamMessage, format: ContentFormat): void {
+    const slot = (offset + format.id * FORMAT_STRIDE) & (LARGE_SLOTS - 1)
+    let content = this.#large.get(slot)
+    let memory = content?.formatId === format.id && content.offset === offset ? content.memory.deref() : undefined
+    if (content === undefined || memory === undefined) {
+      // The slack is for the frame headers and the added message headers.
+      const writer = new ByteWriter(end - start + ((end - start) >> 8) + 1024)
+      this.#converter.convertEntry(source, start, end, format, writer, offset)
+      const { buffer, byteOffset } = writer.buffer
+      memory = buffer
+      content = {
+        formatId: format.id,
+        offset,
+        memory: new WeakRef(memory),
+        start: byteOffset,
+        end: byteOffset + writer.length,
+      }
+      this.#large.set(slot, content)
+    }
+    this.source = Buffer.from(memory)
+    this.start = content.start
+    this.end = content.end
   }
 
   #createFormat({ record }: Stream, isForGroup: boolean): ContentFormat {

@@ -5,30 +5,36 @@
  *    filtered out, or rejected and safely dead-lettered. A group therefore skips nothing.
  * F2 Requeued messages are delivered again before any later message, in the order of their offsets.
  * F3 A stopping feed delivers nothing, and lets go of the stream only when the client has settled all its messages.
+ * F4 The feed keeps only offsets, and reads a requeued or rejected message again. One that the stream has removed
+ *    meanwhile is finished, and counts as missed.
  */
-import type { QueueUid, Timer } from '@warren/kernel'
+import type { Timer } from '@warren/kernel'
 import type { SettleOutcome } from '../../queue-operations.ts'
 import type { ChunkListener, Stream } from '../../stream-operations.ts'
 import type { GroupClaim } from '../groups/group-claim.ts'
 import type { GroupProgress } from '../groups/group-messages.ts'
 import type { ConsumerDependencies, StreamMessage } from './consume-options.ts'
 import type { ContentCache, ContentFormat } from './content-cache.ts'
-import { MessageCursor } from './message-cursor.ts'
-import type { RejectedMessages } from './rejected-messages.ts'
+import { type CursorDependencies, MessageCursor } from './message-cursor.ts'
+import { MessageLookup } from './message-lookup.ts'
+import { PendingRejections, type RejectedMessages, type RejectionOutcome } from './rejected-messages.ts'
 import type { Feed, StreamSubscription } from './stream-subscription.ts'
 
-export interface GroupDependencies extends ConsumerDependencies {
+export interface GroupDependencies extends ConsumerDependencies, CursorDependencies {
   readonly contents: ContentCache
   readonly rejected: RejectedMessages
   /** Registers a delivery, and returns the index with which it will be settled. */
-  register(feed: GroupFeed, message: StreamMessage): number
+  register(feed: GroupFeed, offset: number): number
 }
 
 /** Each commit costs the stream a sync, so acknowledgements are collected for this long. */
 const COMMIT_DELAY_MS = 100
 /** Deliveries pause while this many rejected messages wait for their dead-letter queue. */
 const REJECTED_MAX = 1_000
-const DEAD_LETTER_RETRY_MS = 1_000
+/** While the node's memory for subscriptions is used up, deliveries pause at this many unsettled messages. */
+const UNSETTLED_MIN = 100
+/** The heap that the feed and the table of deliveries take for an unfinished message. */
+const UNFINISHED_BYTES = 160
 
 export class GroupFeed implements Feed, ChunkListener {
   readonly cursor: MessageCursor
@@ -38,12 +44,15 @@ export class GroupFeed implements Feed, ChunkListener {
   readonly #format: ContentFormat
   /** The offsets that are delivered and not finished, in ascending order. */
   readonly #unfinished = new Set<number>()
-  /** In descending order of their offsets, unless `#isUnsorted`. */
-  readonly #requeued: StreamMessage[] = []
+  /** In descending order, unless `#isUnsorted`. */
+  readonly #requeued: number[] = []
   #isUnsorted = false
   /** Messages at the client, and rejected messages on their way to the dead-letter exchange. */
   #unsettled = 0
-  #rejecting = 0
+  readonly #lookup: MessageLookup
+  readonly #rejections: PendingRejections
+  /** `mayDeliver` was false because of a limit that a settlement can lift. */
+  #isThrottled = false
   /** Removed messages count as missed once the position has passed them, so that no other member counts them again. */
   readonly #gaps: { readonly end: number; readonly count: number }[] = []
   #progress: GroupProgress
@@ -64,47 +73,53 @@ export class GroupFeed implements Feed, ChunkListener {
     this.#format = dependencies.contents.formatOf(stream, true)
     this.#progress = { position: start.position, missed: start.missed, deliveredEnd: start.deliveredEnd }
     this.#deliveredEnd = start.deliveredEnd
-    this.cursor = new MessageCursor(stream, start.position, subscription.streamOptions, this, dependencies)
+    const { filters, streamOptions } = subscription
+    this.cursor = new MessageCursor(stream, start.position, filters, this, dependencies)
+    const createLookup = (readable: () => void): MessageLookup =>
+      new MessageLookup(stream, filters, dependencies, readable)
+    this.#lookup = createLookup(() => this.readable())
+    this.#rejections = new PendingRejections(
+      createLookup,
+      {
+        publish: (message, reached, ended) =>
+          dependencies.rejected.publish(message, this.#format, streamOptions.group, reached, ended),
+        ended: (offset, outcome) => this.#rejectionEnded(offset, outcome),
+      },
+      dependencies,
+    )
     this.readable()
   }
 
   get mayDeliver(): boolean {
-    return this.#rejecting < REJECTED_MAX && this.#claim.mayDeliver
+    const isFull = this.#unsettled >= UNSETTLED_MIN && this.#dependencies.account.isFull('subscription')
+    this.#isThrottled = isFull || this.#rejections.size >= REJECTED_MAX
+    return !this.#isThrottled && this.#claim.mayDeliver
   }
 
   step(): number {
     if (this.#stopped !== undefined) return -1
-    if (this.#isUnsorted) this.#requeued.sort((one, other) => other.offset - one.offset)
-    this.#isUnsorted = false
-    const requeued = this.#requeued.pop()
-    if (requeued !== undefined) {
-      this.#deliver(requeued)
-      return requeued.end
-    }
+    if (this.#requeued.length > 0) return this.#redeliver()
     const { cursor } = this
     const step = cursor.step()
     if (cursor.gap > 0) this.#noteGap(cursor.gap, step === 'message' ? cursor.offset : cursor.position)
     if (step === 'message') {
-      const { stream, offset, start, end } = cursor
-      const source = Buffer.allocUnsafe(end - start)
-      cursor.source.copy(source, 0, start, end)
-      this.#unfinished.add(offset)
-      this.#deliver({ stream, offset, source, start: 0, end: source.length })
+      this.#unfinished.add(cursor.offset)
+      this.#dependencies.account.charge('subscription', UNFINISHED_BYTES)
+      this.#deliver(cursor)
     } else if (this.#unfinished.size === 0 && cursor.position > this.#progress.position) this.#commitSoon()
+    cursor.forgetMessage()
     return step === 'idle' ? -1 : cursor.workBytes
   }
 
-  settle(message: StreamMessage, outcome: SettleOutcome): void {
-    if (outcome === 'discard') {
-      this.#rejecting += 1
-      this.#deadLetter(message, new Set())
+  settle(offset: number, outcome: SettleOutcome): void {
+    if (outcome === 'discard' && this.#subscription.streamOptions.group?.deadLetterExchange !== undefined) {
+      this.#rejections.add(offset)
       return
     }
-    if (outcome === 'ack') {
-      message.stream.counts.acknowledged += 1
-      this.#finish(message)
-    } else {
-      this.#requeued.push(message)
+    if (outcome === 'ack') this.cursor.stream.counts.acknowledged += 1
+    if (outcome === 'ack' || outcome === 'discard') this.#finish(offset)
+    else {
+      this.#requeued.push(offset)
       this.#isUnsorted = true
       this.readable()
     }
@@ -113,7 +128,12 @@ export class GroupFeed implements Feed, ChunkListener {
 
   /** A later call replaces `done`. */
   stop(done: () => void): void {
-    if (this.#stopped === undefined) this.cursor.close()
+    if (this.#stopped === undefined) {
+      this.cursor.close()
+      this.#lookup.close()
+      this.#rejections.stop()
+      this.#dependencies.account.release('subscription', this.#unfinished.size * UNFINISHED_BYTES)
+    }
     this.#stopped = done
     this.#subscription.remove(this)
     this.#endIfSettled()
@@ -130,42 +150,59 @@ export class GroupFeed implements Feed, ChunkListener {
   /** The member notices a deleted stream in the metadata. */
   deleted(): void {}
 
+  /** F2 */
+  #redeliver(): number {
+    const requeued = this.#requeued
+    const lookup = this.#lookup
+    if (this.#isUnsorted) requeued.sort((one, other) => other - one)
+    this.#isUnsorted = false
+    const offset = requeued.at(-1) as number // The caller has checked the length.
+    const step = lookup.step(offset)
+    if (step === 'idle') return -1
+    if (step === 'reading') return lookup.workBytes
+    requeued.pop()
+    if (step === 'removed') this.#finishRemoved(offset)
+    else this.#deliver(step)
+    lookup.forgetMessage()
+    return lookup.workBytes
+  }
+
   #deliver(message: StreamMessage): void {
-    const redelivered = message.offset < this.#deliveredEnd
-    if (!redelivered) this.#deliveredEnd = message.offset + 1
+    const { offset } = message
+    const redelivered = offset < this.#deliveredEnd
+    if (!redelivered) this.#deliveredEnd = offset + 1
     const { noAck } = this.#subscription.options
     this.#unsettled += 1
     this.#subscription.deliver(
-      noAck ? 0 : this.#dependencies.register(this, message),
+      noAck ? 0 : this.#dependencies.register(this, offset),
       redelivered,
       message,
       this.#format,
     )
-    if (noAck) this.settle(message, 'ack')
+    if (noAck) this.settle(offset, 'ack')
   }
 
-  #deadLetter(message: StreamMessage, reached: Set<QueueUid>): void {
-    const { rejected, timers } = this.#dependencies
-    const ended = (isSafe: boolean): void => {
-      if (!isSafe && this.#stopped === undefined) {
-        timers.after(DEAD_LETTER_RETRY_MS, () => this.#deadLetter(message, reached))
-        return
-      }
-      if (isSafe) this.#finish(message)
-      this.#rejecting -= 1
-      if (this.#rejecting === REJECTED_MAX - 1) this.readable()
-      this.#settled()
-    }
-    rejected.publish(message, this.#format, this.#subscription.streamOptions.group, reached, ended)
+  #rejectionEnded(offset: number, outcome: RejectionOutcome): void {
+    if (outcome === 'deadLettered') this.#finish(offset)
+    else if (outcome === 'removed') this.#finishRemoved(offset)
+    this.#settled()
   }
 
-  #finish({ offset }: StreamMessage): void {
+  /** F4 */
+  #finishRemoved(offset: number): void {
+    this.#noteGap(1, offset + 1)
+    this.#finish(offset)
+  }
+
+  #finish(offset: number): void {
     this.#unfinished.delete(offset)
+    if (this.#stopped === undefined) this.#dependencies.account.release('subscription', UNFINISHED_BYTES)
     this.#commitSoon()
   }
 
   #settled(): void {
     this.#unsettled -= 1
+    if (this.#isThrottled) this.readable()
     this.#endIfSettled()
   }
 
@@ -179,7 +216,11 @@ export class GroupFeed implements Feed, ChunkListener {
   #noteGap(count: number, end: number): void {
     const { name, vhost, settings } = this.cursor.stream.record
     if (settings.stream?.compactionKey !== undefined) return
-    this.#gaps.push({ end, count })
+    const before = this.#gaps.findLastIndex((gap) => gap.end <= end)
+    // Removed messages are found one by one, and a run of them is logged once.
+    const isLogged = this.#gaps[before]?.end === end - count
+    this.#gaps.splice(before + 1, 0, { end, count })
+    if (isLogged) return
     const group = this.#subscription.streamOptions.group?.name
     this.#dependencies.log.warn('consumer group missed messages: they were removed before it read them', {
       stream: name,

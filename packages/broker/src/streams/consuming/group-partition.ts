@@ -7,6 +7,9 @@ import { type GroupDependencies, GroupFeed } from './group-feed.ts'
 import { ParentGate } from './parent-gate.ts'
 import type { StreamSubscription } from './stream-subscription.ts'
 
+/** An estimate of the heap for the claim, its entry at the coordinator, and the feed with its readers. */
+export const JOINED_PARTITION_BYTES = 6_000
+
 export class GroupPartition implements ClaimSink {
   readonly #stream: Stream
   readonly #ancestors: readonly Stream[]
@@ -32,6 +35,7 @@ export class GroupPartition implements ClaimSink {
     this.#group = member.group
     this.#subscription = subscription
     this.#dependencies = dependencies
+    dependencies.account.charge('subscription', JOINED_PARTITION_BYTES)
     this.#claim = dependencies.groups.join(stream, member, this)
     this.#unlist = stream.addConsumer(() => subscription.facts(this.#feed !== undefined))
   }
@@ -54,6 +58,7 @@ export class GroupPartition implements ClaimSink {
   stop(): void {
     this.#isStopped = true
     this.#unlist()
+    this.#dependencies.account.release('subscription', JOINED_PARTITION_BYTES)
     this.#endGrant(() => this.#claim.leave())
   }
 

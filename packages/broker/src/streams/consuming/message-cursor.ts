@@ -12,7 +12,18 @@ import {
 } from '@warren/codec'
 import type { ChunkBatch } from '@warren/storage'
 import type { ChunkListener, ChunkReader, Stream } from '../../stream-operations.ts'
+import type { SubBatchCache, UnpackedSubBatch } from '../access/sub-batch-cache.ts'
 import type { ConsumerDependencies, StreamConsumeOptions, StreamMessage } from './consume-options.ts'
+
+/** One object serves all cursors of a consumer. */
+export interface CursorFilters extends Pick<StreamConsumeOptions, 'filters' | 'matchesUnfiltered'> {
+  /** The filter values, read as Latin-1. */
+  readonly values: ReadonlySet<string>
+}
+
+export interface CursorDependencies extends Pick<ConsumerDependencies, 'clock' | 'log'> {
+  readonly subBatches: SubBatchCache
+}
 
 /** `skipped`: the cursor has moved, but not to a message for this consumer. `idle`: wait for `readable`. */
 type CursorStep = 'message' | 'skipped' | 'idle'
@@ -41,33 +52,34 @@ export class MessageCursor implements StreamMessage {
   gap = 0
   /** The bytes that the last step has read or unpacked, so that the caller can bound its work per turn. */
   workBytes = 0
-  readonly #options: StreamConsumeOptions
-  readonly #dependencies: ConsumerDependencies
+  /** The messages have passed the filters before. A filter on the time might not pass them again. */
+  isRereading = false
+  readonly #options: CursorFilters
+  readonly #dependencies: CursorDependencies
   readonly #reader: ChunkReader
   readonly #entries = new EntryCursor()
-  /** Read as Latin-1. */
-  readonly #filterValues: ReadonlySet<string>
   readonly #sections: Amqp10.Sections | undefined
   readonly #filteredHeaderBytesMax: number
   #batch: ChunkBatch | undefined = undefined
   #nextChunk = 0
   #isInChunk = false
-  /** The rest of the sub-batch at the entry cursor. */
-  #packed = NO_BYTES
+  /** The sub-batch at the entry cursor, if it is compressed. Otherwise its messages are read from the chunk. */
+  #unpacked: UnpackedSubBatch | undefined = undefined
+  /** The bounds of the rest of the sub-batch. */
   #nextPacked = 0
+  #packedEnd = 0
 
   constructor(
     stream: Stream,
     position: number,
-    options: StreamConsumeOptions,
+    options: CursorFilters,
     listener: ChunkListener,
-    dependencies: ConsumerDependencies,
+    dependencies: CursorDependencies,
   ) {
     this.stream = stream
     this.position = position
     this.#options = options
     this.#dependencies = dependencies
-    this.#filterValues = new Set(options.filterValues.map((value) => Buffer.from(value).toString('latin1')))
     this.#sections = options.filters.length === 0 ? undefined : new Amqp10.Sections()
     const passes = options.filters.reduce((sum, filter) => sum + filter.passes, 0)
     this.#filteredHeaderBytesMax = Math.max(FILTERED_HEADER_BYTES_MIN, Math.floor(FILTER_WORK_BYTES_MAX / passes))
@@ -78,11 +90,11 @@ export class MessageCursor implements StreamMessage {
   step(): CursorStep {
     this.gap = 0
     this.workBytes = 0
-    if (this.#nextPacked < this.#packed.length) {
-      const start = this.#nextPacked + SIMPLE_ENTRY_HEADER_BYTES
-      this.#nextPacked = start + readU32(this.#packed, this.#nextPacked)
-      return this.#select(this.offset + 1, this.#packed, start, this.#nextPacked)
+    if (this.#nextPacked < this.#packedEnd) {
+      const packed = this.#unpacked === undefined ? this.#entries.buffer : this.#unpacked.entries
+      return packed === undefined ? this.#unpack() : this.#selectPacked(packed)
     }
+    if (this.#unpacked !== undefined) this.#leaveSubBatch()
     const entry = this.#entries
     if (!this.#isInChunk || !entry.next()) return this.#openChunk()
     const end = entry.offset + entry.records
@@ -93,6 +105,18 @@ export class MessageCursor implements StreamMessage {
       return 'skipped'
     }
     return entry.isSubBatch ? this.#unpack() : this.#select(entry.offset, entry.buffer, entry.start, entry.end)
+  }
+
+  /** Call it after each step, so that a waiting consumer does not keep a sub-batch that the node has reclaimed. */
+  forgetMessage(): void {
+    this.source = NO_BYTES
+  }
+
+  /** Skips the messages below `offset`. Returns false if that is behind the cursor or beyond the chunks that it has. */
+  skipTo(offset: number): boolean {
+    if (offset < this.position || (offset > this.position && offset > this.#reader.nextOffset)) return false
+    this.position = offset
+    return true
   }
 
   /** As in `ChunkListener`. */
@@ -134,14 +158,31 @@ export class MessageCursor implements StreamMessage {
     this.#batch = undefined
     this.#nextChunk = 0
     this.#isInChunk = false
-    this.source = this.#packed = this.#entries.buffer = NO_BYTES
+    this.source = this.#entries.buffer = NO_BYTES
+    this.#leaveSubBatch()
+  }
+
+  #leaveSubBatch(): void {
+    this.#unpacked?.release()
+    this.#unpacked = undefined
+    this.#nextPacked = this.#packedEnd = 0
   }
 
   #hasWantedValue(): boolean {
-    if (this.#filterValues.size === 0) return true
+    if (this.#options.values.size === 0) return true
     const { buffer, filterStart, filterEnd } = this.#entries
     if (filterStart < 0) return this.#options.matchesUnfiltered
-    return this.#filterValues.has(buffer.toString('latin1', filterStart, filterEnd))
+    return this.#options.values.has(buffer.toString('latin1', filterStart, filterEnd))
+  }
+
+  #passPacked(packed: Buffer): void {
+    this.#nextPacked += SIMPLE_ENTRY_HEADER_BYTES + readU32(packed, this.#nextPacked)
+  }
+
+  #selectPacked(packed: Buffer): CursorStep {
+    const start = this.#nextPacked + SIMPLE_ENTRY_HEADER_BYTES
+    this.#passPacked(packed)
+    return this.#select(this.offset + 1, packed, start, this.#nextPacked)
   }
 
   #select(offset: number, source: Buffer, start: number, end: number): CursorStep {
@@ -161,6 +202,7 @@ export class MessageCursor implements StreamMessage {
       return this.#replaceWithError(reason, 1, source.subarray(start, end))
     }
     this.workBytes += headerBytes * FILTER_WEIGHT
+    if (this.isRereading) return 'message'
     const nowMs = this.#dependencies.clock.wallMs()
     for (const filter of this.#options.filters) if (!filter.matches(sections, nowMs)) return 'skipped'
     return 'message'
@@ -168,19 +210,29 @@ export class MessageCursor implements StreamMessage {
 
   /** A sub-batch that cannot be unpacked is delivered as one message that says so, whatever the filters are. */
   #unpack(): CursorStep {
-    const { buffer, entryStart, start, end, offset, records } = this.#entries
-    const unpacked = unpackSubBatch(buffer, entryStart, this.#dependencies.decompress)
-    if (unpacked.ok) {
-      this.#packed = unpacked.value
-      this.#nextPacked = 0
-      this.offset = offset - 1
-      this.workBytes = unpacked.value.length
-      return 'skipped'
+    const { buffer, entryStart, start, end, offset, records, compression } = this.#entries
+    this.#leaveSubBatch()
+    const opened =
+      compression === 0
+        ? unpackSubBatch(buffer, entryStart, undefined)
+        : this.#dependencies.subBatches.open(this.stream.record.uid, offset, buffer, entryStart)
+    if (opened.ok) {
+      this.#unpacked = 'release' in opened.value ? opened.value : undefined
+      const packed = this.#unpacked?.entries ?? buffer
+      const first = packed === buffer ? start : 0
+      this.#packedEnd = packed === buffer ? end : packed.length
+      this.#nextPacked = first
+      // The same step moves on to a message, so the consumer makes progress however soon the sub-batch is reclaimed.
+      for (this.offset = offset - 1; this.offset + 1 < Math.min(this.position, offset + records); this.offset += 1)
+        this.#passPacked(packed)
+      const step = this.#nextPacked < this.#packedEnd ? this.#selectPacked(packed) : 'skipped'
+      this.workBytes += this.#packedEnd - first
+      return step
     }
     this.offset = Math.max(offset, this.position)
     this.position = offset + records
     this.workBytes = SUB_BATCH_PLAIN_BYTES_MAX
-    return this.#replaceWithError(unpacked.error, records, buffer.subarray(start, end))
+    return this.#replaceWithError(opened.error, records, buffer.subarray(start, end))
   }
 
   /** The consumer gets a message that names the problem, with the stored bytes as its body. */

@@ -1,8 +1,7 @@
 /** The feed of a consumer without a group. It keeps no position, and a settlement only returns credit. */
 import type { ChunkListener, Stream } from '../../stream-operations.ts'
-import type { ConsumerDependencies } from './consume-options.ts'
 import type { ContentFormat } from './content-cache.ts'
-import { MessageCursor } from './message-cursor.ts'
+import { type CursorDependencies, MessageCursor } from './message-cursor.ts'
 import type { Feed, FeedSource, StreamSubscription } from './stream-subscription.ts'
 
 /** The index of every delivery that is not a group's. */
@@ -20,11 +19,11 @@ export class PlainFeed implements Feed, FeedSource, ChunkListener {
     offset: number,
     subscription: StreamSubscription,
     format: ContentFormat,
-    dependencies: ConsumerDependencies,
+    dependencies: CursorDependencies,
   ) {
     this.#subscription = subscription
     this.#format = format
-    this.cursor = new MessageCursor(stream, offset, subscription.streamOptions, this, dependencies)
+    this.cursor = new MessageCursor(stream, offset, subscription.filters, this, dependencies)
     this.#unlist = stream.addConsumer(() => subscription.facts(true))
     subscription.wake(this)
   }
@@ -33,6 +32,7 @@ export class PlainFeed implements Feed, FeedSource, ChunkListener {
     const { cursor } = this
     const step = cursor.step()
     if (step === 'message') this.#subscription.deliver(UNTRACKED_INDEX, false, cursor, this.#format)
+    cursor.forgetMessage()
     return step === 'idle' ? -1 : cursor.workBytes
   }
 

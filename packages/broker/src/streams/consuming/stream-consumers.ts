@@ -1,15 +1,18 @@
 /** The consumers of streams on this node that receive single messages, over any protocol but the stream protocol. */
 import { fail, ok } from '@warren/kernel'
 import type { MetadataEvent } from '@warren/model'
+import { memoryRefusalText } from '../../memory/memory-uses.ts'
 import type { ConsumeOptions, ConsumerHandle, QueueError, SettleOutcome } from '../../queue-operations.ts'
 import type { OffsetSpec, Stream, StreamDone } from '../../stream-operations.ts'
-import type { ConsumerDependencies, GroupOptions, StreamConsumeOptions, StreamMessage } from './consume-options.ts'
+import { SubBatchCache } from '../access/sub-batch-cache.ts'
+import type { ConsumerDependencies, GroupOptions, StreamConsumeOptions } from './consume-options.ts'
 import { ContentCache } from './content-cache.ts'
 import type { GroupDependencies, GroupFeed } from './group-feed.ts'
 import { GroupMember, partitionsOf } from './group-member.ts'
+import { JOINED_PARTITION_BYTES } from './group-partition.ts'
 import { PlainFeed, UNTRACKED_INDEX } from './plain-feed.ts'
 import { RejectedMessages } from './rejected-messages.ts'
-import { StreamSubscription } from './stream-subscription.ts'
+import { type FeedSource, StreamSubscription } from './stream-subscription.ts'
 
 const PARTITION_EVENTS: ReadonlySet<MetadataEvent['kind']> = new Set([
   'bound',
@@ -18,12 +21,16 @@ const PARTITION_EVENTS: ReadonlySet<MetadataEvent['kind']> = new Set([
   'exchangeDeleted',
   'vhostDeleted',
 ])
+/** Estimates of the heap for a consumer with its reader, for a filter value, and for a partition in a member's lists. */
+const CONSUMER_BYTES = 3_000
+const FILTER_VALUE_BYTES = 100
+const LISTED_PARTITION_BYTES = 100
 const TOO_MANY_GROUPS: QueueError = { kind: 'unavailable', text: 'the stream stores too many offsets and groups' }
 
 export class StreamConsumers {
   readonly #dependencies: GroupDependencies
   /** The unsettled deliveries of groups, by index. */
-  readonly #deliveries = new Map<number, { readonly feed: GroupFeed; readonly message: StreamMessage }>()
+  readonly #deliveries = new Map<number, { readonly feed: GroupFeed; readonly offset: number }>()
   readonly #members = new Set<GroupMember>()
   readonly #subscriptions: readonly (() => void)[]
   #lastIndex = UNTRACKED_INDEX
@@ -34,10 +41,11 @@ export class StreamConsumers {
     this.#dependencies = {
       ...dependencies,
       contents,
+      subBatches: new SubBatchCache(dependencies.account, dependencies.decompress),
       rejected: new RejectedMessages(dependencies, contents),
-      register: (feed, message) => {
+      register: (feed, offset) => {
         this.#lastIndex += 1
-        this.#deliveries.set(this.#lastIndex, { feed, message })
+        this.#deliveries.set(this.#lastIndex, { feed, offset })
         return this.#lastIndex
       },
     }
@@ -59,13 +67,27 @@ export class StreamConsumers {
   ): void {
     const dependencies = this.#dependencies
     const subscription = new StreamSubscription(options, streamOptions, dependencies.turn, dependencies.contents)
-    const { group, start } = streamOptions
+    const { group, start, filterValues } = streamOptions
+    const { account } = dependencies
+    const partitions = group === undefined ? 0 : partitionsOf(stream, group, dependencies).length
+    const valueBytes = filterValues.reduce((sum, value) => sum + FILTER_VALUE_BYTES + 2 * value.length, 0)
+    const bytes = CONSUMER_BYTES + valueBytes + partitions * LISTED_PARTITION_BYTES
+    // The member may get all partitions, each of which charges for itself.
+    const refusal = account.check('subscription', bytes + partitions * JOINED_PARTITION_BYTES)
+    if (refusal !== undefined) {
+      dependencies.timers.soon(() => done(fail({ kind: 'unavailable', text: memoryRefusalText(refusal) })))
+      return
+    }
+    const started = (source: FeedSource): void => {
+      account.charge('subscription', bytes)
+      subscription.start(source, () => account.release('subscription', bytes))
+      done(ok(subscription))
+    }
     if (group === undefined) {
       resolveStart(stream, start, (offset) => {
         if (!offset.ok || stream.isDeleted) return done(offset.ok ? fail({ kind: 'notFound' }) : offset)
         const format = dependencies.contents.formatOf(stream, false)
-        subscription.source = new PlainFeed(stream, offset.value, subscription, format, dependencies)
-        done(ok(subscription))
+        started(new PlainFeed(stream, offset.value, subscription, format, dependencies))
       })
       return
     }
@@ -75,8 +97,7 @@ export class StreamConsumers {
         this.#members.delete(member),
       )
       this.#members.add(member)
-      subscription.source = member
-      done(ok(subscription))
+      started(member)
       member.refresh()
     })
   }
@@ -89,7 +110,7 @@ export class StreamConsumers {
     }
     const delivery = this.#deliveries.get(index)
     this.#deliveries.delete(index)
-    delivery?.feed.settle(delivery.message, outcome)
+    delivery?.feed.settle(delivery.offset, outcome)
   }
 
   close(): void {

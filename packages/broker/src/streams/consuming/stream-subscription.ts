@@ -7,6 +7,7 @@ import type { Stream } from '../../stream-operations.ts'
 import type { Turn, TurnMember } from '../../turn.ts'
 import type { StreamConsumeOptions, StreamMessage } from './consume-options.ts'
 import type { ContentCache, ContentFormat } from './content-cache.ts'
+import type { CursorFilters } from './message-cursor.ts'
 
 export interface Feed {
   /** Checked once per turn. A feed that says no calls `wake` when that changes. */
@@ -23,15 +24,17 @@ export interface FeedSource {
 }
 
 /** The work of one turn, so that a replay or a selective filter does not hold up other clients. */
-const TURN_BYTES_MAX = 512 * 1024
+export const TURN_BYTES_MAX: number = 512 * 1024
 /** Each step counts as this many bytes on top of its message. */
-const STEP_BYTES = 256
+export const STEP_BYTES = 256
 
 export class StreamSubscription implements ConsumerHandle, TurnMember {
   marked = false
   readonly options: ConsumeOptions
   readonly streamOptions: StreamConsumeOptions
-  source: FeedSource | undefined = undefined
+  readonly filters: CursorFilters
+  #source: FeedSource | undefined = undefined
+  #stopped: (() => void) | undefined = undefined
   readonly #turn: Turn
   readonly #contents: ContentCache
   readonly #sections: Sections | undefined
@@ -45,9 +48,18 @@ export class StreamSubscription implements ConsumerHandle, TurnMember {
   constructor(options: ConsumeOptions, streamOptions: StreamConsumeOptions, turn: Turn, contents: ContentCache) {
     this.options = options
     this.streamOptions = streamOptions
+    const { filters, matchesUnfiltered, filterValues } = streamOptions
+    const values = new Set(filterValues.map((value) => Buffer.from(value).toString('latin1')))
+    this.filters = { filters, matchesUnfiltered, values }
     this.#turn = turn
     this.#contents = contents
     this.#sections = streamOptions.entrySink === undefined ? undefined : new Sections()
+  }
+
+  /** `stopped` is called once, when the consumer is cancelled. */
+  start(source: FeedSource, stopped: () => void): void {
+    this.#source = source
+    this.#stopped = stopped
   }
 
   facts(active: boolean): ConsumerFacts {
@@ -107,7 +119,8 @@ export class StreamSubscription implements ConsumerHandle, TurnMember {
   cancel(done: () => void): void {
     if (!this.#isStopped) {
       this.#isStopped = true
-      this.source?.stop()
+      this.#source?.stop()
+      this.#stopped?.()
     }
     done()
   }

@@ -45,20 +45,20 @@ export class GroupStore {
   }
 
   state(group: string): GroupState {
-    const text = this.#host.tracking.states.get(GROUP_STATE_PREFIX + group)
+    const text = this.#host.state(GROUP_STATE_PREFIX + group)
     return text === undefined ? NEW_GROUP : (JSON.parse(text) as GroupState) // Only `write` stores these names.
   }
 
   position(group: string): number | undefined {
-    const stored = this.#host.tracking.offsets.get(group)
+    const stored = this.#host.offset(group)
     if (stored !== undefined) return Math.min(Number(stored) + 1, Number.MAX_SAFE_INTEGER)
     return this.state(group).isAtStart === true ? 0 : undefined
   }
 
   /** Whether the group exists, or the limit of names lets the user create it. Call it before a group's first write. */
   admit(group: string, user: string | undefined): boolean {
-    const { offsets, states } = this.#host.tracking
-    return offsets.has(group) || states.has(GROUP_STATE_PREFIX + group) || this.#host.admitName(user)
+    const host = this.#host
+    return (host.offset(group) ?? host.state(GROUP_STATE_PREFIX + group)) !== undefined || host.admitName(user)
   }
 
   /** Writes whatever differs from the stored values. */
@@ -71,7 +71,7 @@ export class GroupStore {
     }
     const name = GROUP_STATE_PREFIX + group
     const value = JSON.stringify(state)
-    if (value !== this.#host.tracking.states.get(name)) entries.push({ kind: 'state', name, value })
+    if (value !== this.#host.state(name)) entries.push({ kind: 'state', name, value })
     if (entries.length > 0) this.#track(entries)
   }
 

@@ -20,8 +20,11 @@ import {
 } from '@warren/codec'
 import type { NodeId } from '@warren/kernel'
 import type { StreamTracking } from '@warren/storage'
+import type { Account } from '../../memory/account.ts'
+import { memoryRefusalText } from '../../memory/memory-uses.ts'
 import type { Batch, BatchId } from '../protocol/stream-messages.ts'
 import type { StreamNetwork } from '../protocol/stream-network.ts'
+import type { StreamNode } from '../replica/stream-node.ts'
 import type { StreamLeader } from './stream-leader.ts'
 
 /** With its frame header, a chunk of small messages stays below the stream protocol's default frame size of 1 MiB. */
@@ -45,12 +48,16 @@ export class ChunkIntake {
   published = 0
   readonly #leader: StreamLeader
   readonly #network: StreamNetwork
+  readonly #account: Account
   readonly #builder = new ChunkBuilder()
   readonly #cursor = new EntryCursor()
   /** The last batch of each node, the last id of each publisher and the new names, in the open chunk. */
   readonly #batches = new Map<NodeId, BatchId>()
   readonly #ids = new Map<string, bigint>()
   readonly #newNames = new Set<string>()
+  /** The offsets and states of the open chunk. Undefined is a deletion. */
+  readonly #offsets = new Map<string, bigint | undefined>()
+  readonly #states = new Map<string, string | undefined>()
   /** The batches of the open chunk. They are copied when it is sealed, because its size is known only then. */
   #parts: { readonly chunk: Buffer; readonly duplicates: number }[] = []
   #entries = 0
@@ -59,15 +66,24 @@ export class ChunkIntake {
   #isFlushDue = false
   #isClosed = false
 
-  constructor(leader: StreamLeader, network: StreamNetwork) {
+  constructor(leader: StreamLeader, { network, account }: Pick<StreamNode, 'network' | 'account'>) {
     this.#leader = leader
     this.#network = network
+    this.#account = account
   }
 
-  /** Includes everything that was taken so far. */
+  /** Includes everything that was taken so far. It seals the open chunk, so use `offset` or `state` for one name. */
   get tracking(): StreamTracking {
     this.seal()
     return this.#leader.log.tracking
+  }
+
+  offset(name: string): bigint | undefined {
+    return (this.#offsets.has(name) ? this.#offsets : this.#leader.log.tracking.offsets).get(name)
+  }
+
+  state(name: string): string | undefined {
+    return (this.#states.has(name) ? this.#states : this.#leader.log.tracking.states).get(name)
   }
 
   take(from: NodeId, batch: Batch, chunk: Buffer): void {
@@ -77,7 +93,9 @@ export class ChunkIntake {
     // The limit is checked first, because a batch that an earlier leader refused would pass for a duplicate.
     const newOffsets = tracked.filter((entry) => entry.kind === 'offset' && this.#isNewName(entry))
     if (!this.admitNames(newOffsets.length, batch.user)) {
-      const reason = `a stream stores at most ${NAMES_MAX} consumer offsets, and ${USER_NAMES_MAX} more for each user`
+      const refusal = this.#account.check('deduplication', 1)
+      const limit = `a stream stores at most ${NAMES_MAX} consumer offsets, and ${USER_NAMES_MAX} more for each user`
+      const reason = refusal === undefined ? limit : memoryRefusalText(refusal)
       this.#network.send(from, leader, { kind: 'refused', incarnation, sequence, reason })
       return
     }
@@ -108,6 +126,7 @@ export class ChunkIntake {
    */
   admitNames(count: number, user: string | undefined): boolean {
     if (count === 0) return true
+    if (this.#account.check('deduplication', 1) !== undefined) return false
     const { offsets, states } = this.#leader.log.tracking
     const total = offsets.size + states.size + this.#newNames.size + count
     if (user === undefined || total > ALL_NAMES_MAX) return total <= NAMES_MAX
@@ -116,7 +135,7 @@ export class ChunkIntake {
       if (states.has(name)) this.track([{ kind: 'state', name, value: undefined }])
       return true
     }
-    const used = Number(this.tracking.states.get(name) ?? 0) + count
+    const used = Number(this.state(name) ?? 0) + count
     if (used <= USER_NAMES_MAX) this.track([{ kind: 'state', name, value: String(used) }])
     return used <= USER_NAMES_MAX
   }
@@ -144,6 +163,8 @@ export class ChunkIntake {
     this.#bytes = 0
     this.#batches.clear()
     this.#newNames.clear()
+    this.#offsets.clear()
+    this.#states.clear()
     if (builder.isEmpty) return
     this.published += builder.records
     this.#leader.append(builder)
@@ -202,6 +223,8 @@ export class ChunkIntake {
     for (const entry of entries) {
       if (this.#isNewName(entry)) this.#newNames.add(entry.kind + entry.name)
       if (entry.kind === 'sequence') this.#ids.delete(entry.name)
+      else if (entry.kind === 'offset') this.#offsets.set(entry.name, entry.value)
+      else if (entry.kind === 'state') this.#states.set(entry.name, entry.value)
       this.#builder.track(entry)
     }
   }

@@ -61,6 +61,8 @@ function hostOf(leader: StreamLeader, intake: ChunkIntake, network: StreamNetwor
     get tracking() {
       return intake.tracking
     },
+    offset: (name) => intake.offset(name),
+    state: (name) => intake.state(name),
     get firstOffset() {
       return leader.log.firstOffset
     },

@@ -34,7 +34,7 @@ export class LeaderService {
   constructor(node: StreamNode, leader: StreamLeader, createCoordinator: CreateCoordinator | undefined) {
     this.#node = node
     this.leader = leader
-    this.intake = new ChunkIntake(leader, node.network)
+    this.intake = new ChunkIntake(leader, node)
     this.#fetches = new Fetches(leader.replica, node.network)
     this.#coordinator = new CoordinatorSlot(leader, this.intake, node.network, createCoordinator)
     leader.onReplicasChanged = () => this.#receiveDeferred()

@@ -43,6 +43,8 @@ export class LocalReplica {
   #markedEnd = Number.POSITIVE_INFINITY
   /** While the log is current, the index at which it has all confirmed chunks. */
   #completeAtIndex = Number.POSITIVE_INFINITY
+  /** The committed end offset for which the readers were last woken, or -1 if the next commit must wake them. */
+  #announcedOffset = -1
   #isReplacing = false
   #isClosed = false
 
@@ -208,6 +210,7 @@ export class LocalReplica {
       if (damage === undefined || this.#repair?.isLost(damage) !== true || !this.maySkip(damage)) break
       reader.skipDamage()
     }
+    if (reader.damage !== undefined) this.#announcedOffset = -1
     this.#waitingReaders.add(wake)
     return undefined
   }
@@ -217,6 +220,7 @@ export class LocalReplica {
   }
 
   wakeReaders(): void {
+    this.#announcedOffset = -1
     if (this.#waitingReaders.size === 0) return
     const waiting = this.#waitingReaders
     this.#waitingReaders = new Set()
@@ -284,7 +288,11 @@ export class LocalReplica {
     }
     if (index <= log.commitIndex) return
     log.commit(index)
+    // The groups of a stream commit their offsets in it, and each such commit would wake the readers of all of them.
+    const { endOffset } = this.committed
+    if (endOffset === this.#announcedOffset) return
     this.wakeReaders()
+    if (index === this.committed.index) this.#announcedOffset = endOffset
   }
 }
 

@@ -30,6 +30,8 @@ import type { Boundary } from './mark.ts'
 import { STREAM_FORMAT } from './segment.ts'
 
 const FIXED_BYTES = 40
+/** The heap that a name takes besides its characters and those of its value. */
+const NAME_OVERHEAD_BYTES = 100
 
 /** A head truncation. It takes effect once `endIndex` is committed. */
 type Head = { readonly endIndex: number; readonly offset: number }
@@ -44,6 +46,8 @@ export class StreamState implements Boundary {
   readonly sequences = new Map<string, bigint>()
   readonly offsets = new Map<string, bigint>()
   readonly states = new Map<string, string>()
+  /** An estimate of the heap that the three tables take. */
+  trackedBytes = 0
 
   apply(buffer: Buffer, at: number): void {
     const epoch = chunkEpoch(buffer, at)
@@ -132,14 +136,14 @@ export class StreamState implements Boundary {
   #track(entry: TrackingEntry): void {
     switch (entry.kind) {
       case 'sequence':
-        this.sequences.delete(entry.name) // The leader forgets publishers in this order, so an active one goes last.
-        setOrDelete(this.sequences, entry.name, entry.value)
+        this.#setOrDelete(this.sequences, entry.name, undefined) // The leader forgets publishers in this order, so an active one goes last.
+        this.#setOrDelete(this.sequences, entry.name, entry.value)
         break
       case 'offset':
-        setOrDelete(this.offsets, entry.name, entry.value)
+        this.#setOrDelete(this.offsets, entry.name, entry.value)
         break
       case 'state':
-        setOrDelete(this.states, entry.name, entry.value)
+        this.#setOrDelete(this.states, entry.name, entry.value)
         break
       case 'head':
         this.heads.push({ endIndex: this.index, offset: Math.min(Number(entry.value), this.offset) })
@@ -148,11 +152,16 @@ export class StreamState implements Boundary {
         assertNever(entry)
     }
   }
+
+  #setOrDelete<Value>(table: Map<string, Value>, name: string, value: Value | undefined): void {
+    this.trackedBytes += heapBytesOf(name, value) - heapBytesOf(name, table.get(name))
+    if (value === undefined) table.delete(name)
+    else table.set(name, value)
+  }
 }
 
-function setOrDelete<Value>(table: Map<string, Value>, name: string, value: Value | undefined): void {
-  if (value === undefined) table.delete(name)
-  else table.set(name, value)
+function heapBytesOf(name: string, value: unknown): number {
+  return value === undefined ? 0 : NAME_OVERHEAD_BYTES + name.length + (typeof value === 'string' ? value.length : 0)
 }
 
 function writePair(writer: ByteWriter, first: number, second: number): void {

@@ -31,6 +31,12 @@ export class TailCache {
     }
   }
 
+  clear(): void {
+    for (const owner of this.#owners.slice(this.#first)) owner.dropOldest()
+    this.#owners = []
+    this.#first = 0
+  }
+
   #isOverfull(): boolean {
     return Math.max(this.bytes, (this.#owners.length - this.#first) * CHUNK_OVERHEAD_BYTES) > this.#bytesMax
   }
