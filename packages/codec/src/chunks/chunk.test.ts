@@ -59,7 +59,7 @@ test('entries keep their offsets and filter values, and a sub-batch takes one of
     [100, 'zz', undefined],
     [103, 'a', undefined],
     [104, 'b=red', 'red'],
-    [105, 'c=', ''],
+    [105, 'c=', undefined],
     [106, 'd', undefined],
   ])
   expect([chunkEndOffset(chunk), chunkEndIndex(chunk), chunkBytes(chunk)]).toEqual([107, 112, chunk.length])

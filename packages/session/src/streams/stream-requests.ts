@@ -37,6 +37,10 @@ import {
 const REFERENCE_BYTES_MAX = 255
 /** A subscription keeps its properties, and every list of consumers repeats them. Thousands of filter values fit. */
 const PROPERTIES_BYTES_MAX = 131_072
+/** Estimates of the heap for a publisher, for a subscription with its reader, and for each of its properties. */
+const PUBLISHER_BYTES = 3_000
+const SUBSCRIPTION_BYTES = 5_000
+const PROPERTY_BYTES = 150
 const STREAM_FLAGS = { durable: true, exclusive: false, autoDelete: false, noWait: true } as const
 
 export type StreamState = 'available' | 'missing' | 'unavailable'
@@ -111,11 +115,25 @@ export class OpenStreams {
         throw new Refusal({ kind: 'invalidCommand', field: 'the name of a publisher', problem: 'is reserved' })
       const grant = this.scope.host.grants.authorize('write', 'queue', spec.stream)
       const stream = this.#open(grant)
-      const publisher: OpenPublisher = new OpenPublisher(this, stream, spec, sink, () =>
-        this.#release(this.#publishers, publisher),
+      const add = (): void => {
+        const bytes = this.#take(PUBLISHER_BYTES)
+        const added: OpenPublisher = new OpenPublisher(this, stream, spec, sink, () =>
+          this.#release(this.#publishers, added, bytes),
+        )
+        this.#hold(this.#publishers, added, grant)
+        done(added)
+      }
+      // The stream stores the name with the first message, when refusing it would be too late.
+      const refusal = spec.name === '' ? undefined : this.scope.host.account.check('deduplication', 1)
+      if (refusal === undefined) return add()
+      this.#ask<bigint | undefined>(
+        stream,
+        (answer) => stream.tracked('sequence', spec.name, answer),
+        (sequence) => {
+          if (sequence === undefined) throw new Refusal(refusal)
+          add()
+        },
       )
-      this.#hold(this.#publishers, publisher, grant)
-      done(publisher)
     })
   }
 
@@ -126,13 +144,14 @@ export class OpenStreams {
     done: (opened: StreamSubscription) => void,
   ): void {
     this.scope.request(() => {
-      checkProperties(spec.properties)
+      const propertyBytes = checkProperties(spec.properties)
       const grant = this.#authorizeRead(spec.stream)
       const stream = this.#open(grant)
       const add = (): OpenSubscription => {
         if (stream.isDeleted) throw queueRefusal(this.scope, stream.record, { kind: 'notFound' })
+        const bytes = this.#take(SUBSCRIPTION_BYTES + spec.properties.size * PROPERTY_BYTES + 2 * propertyBytes)
         const added: OpenSubscription = new OpenSubscription(this, stream, spec, sink, () =>
-          this.#release(this.#subscriptions, added),
+          this.#release(this.#subscriptions, added, bytes),
         )
         this.#hold(this.#subscriptions, added, grant)
         done(added)
@@ -276,6 +295,12 @@ export class OpenStreams {
       throw new Refusal({ kind: 'notFound', entity: 'queue', name, vhost: this.scope.host.vhost })
   }
 
+  #take(bytes: number): number {
+    const refusal = this.scope.host.account.take('subscription', bytes)
+    if (refusal !== undefined) throw new Refusal(refusal)
+    return bytes
+  }
+
   #hold<User extends OpenPublisher | OpenSubscription>(
     users: Set<User>,
     user: User,
@@ -285,8 +310,8 @@ export class OpenStreams {
     this.scope.host.grants.hold(user, [grant], () => user.sink.ended('accessRefused'))
   }
 
-  #release<User>(users: Set<User>, user: User): void {
-    users.delete(user)
+  #release<User>(users: Set<User>, user: User, bytes: number): void {
+    if (users.delete(user)) this.scope.host.account.release('subscription', bytes)
     this.scope.host.grants.release(user)
   }
 
@@ -313,9 +338,10 @@ function checkReference(field: string, name: string): void {
     throw new Refusal({ kind: 'invalidCommand', field, problem: `must have at most ${REFERENCE_BYTES_MAX} bytes` })
 }
 
-function checkProperties(properties: ReadonlyMap<string, string>): void {
+/** Returns their size. */
+function checkProperties(properties: ReadonlyMap<string, string>): number {
   const bytes = [...properties].flat().reduce((sum, text) => sum + Buffer.byteLength(text), 0)
-  if (bytes <= PROPERTIES_BYTES_MAX) return
+  if (bytes <= PROPERTIES_BYTES_MAX) return bytes
   const problem = `must have at most ${PROPERTIES_BYTES_MAX} bytes`
   throw new Refusal({ kind: 'invalidCommand', field: 'the properties of a subscription', problem })
 }

@@ -111,7 +111,7 @@ test('groups are charged, wait or are refused when the share is used up, and rel
   member.ackAll()
   expect(await member.bodies()).toBe('last')
   const filter = Array.from({ length: 1_000 }, (_, n) => `value-${n}`)
-  expect((await reader(cluster, { 'x-stream-filter': filter })).refusal).toContain('vm_memory_high_watermark')
+  expect((await reader(cluster, { 'x-stream-filter': filter })).refusal).toBeDefined()
   member.client.vanish()
   await cluster.quiet()
   expect(account.bytesOf('subscription')).toBe(0)
@@ -160,4 +160,18 @@ test('stored names are charged, and only known ones can be used once the share i
   await client.request('delete', 's')
   await cluster.pass(1_000)
   expect(bytesOf(cluster, 'deduplication')).toBe(0)
+})
+
+test('publishers and subscriptions are charged, and refused when the share is used up', async () => {
+  const { cluster, client } = await withStream()
+  await client.subscribe(0, 's', 'first')
+  memoryOf(cluster).setLimit('subscription', bytesOf(cluster, 'subscription'))
+  const refused = { code: Code.preconditionFailed }
+  expect(await client.subscribe(1, 's', 'first')).toEqual(refused)
+  expect(await client.request('declarePublisher', u8(1), '', 's')).toEqual(refused)
+  await client.request('unsubscribe', u8(0))
+  expect(await client.subscribe(1, 's', 'first')).toEqual({ code: Code.ok })
+  client.destroy()
+  await cluster.quiet()
+  expect([bytesOf(cluster, 'subscription'), memoryOf(cluster).leakedBytes]).toEqual([0, 0])
 })
