@@ -43,8 +43,8 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
   {
     name: 'transactional/stream-takes-a-repetition',
     file: `${FOLDER}/target-feed.ts`,
-    original: 'TRANSACTION_PUBLISHER + sender,',
-    faulty: "TRANSACTION_PUBLISHER + sender + '.' + queue.epoch,",
+    original: 'INTERNAL_PUBLISHERS.transactions + sender,',
+    faulty: "INTERNAL_PUBLISHERS.transactions + sender + '.' + queue.epoch,",
     test: SIMULATION,
   },
   {

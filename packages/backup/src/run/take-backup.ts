@@ -4,13 +4,13 @@ import { ByteWriter, encodeTable } from '@warren/codec'
 import type { Result } from '@warren/kernel'
 import {
   isDelayQueue,
-  isInternalQueue,
   isMqttQueue,
   isRetaining,
   isStream,
   isTransactionQueue,
   MQTT_RETAINED_QUEUE,
   type QueueRecord,
+  roleOf,
 } from '@warren/model'
 import { asResult, BackupError, queueLabel } from '../backup-error.ts'
 import { encodeHead, NO_DATA, type QueueHead, type RecordHead } from '../format/records.ts'
@@ -219,7 +219,7 @@ function queueHead(record: QueueRecord, { messages, ready, readyBytes }: QueueSi
 
 /** The limits above which a queue drops messages. Those of an internal queue are its purpose. */
 export function dropLimitsOf({ name, settings }: QueueRecord): Pick<QueueHead, 'messagesMax' | 'bytesMax'> {
-  if (settings.overflow !== 'drop-head' || isInternalQueue(name)) return {}
+  if (settings.overflow !== 'drop-head' || roleOf(name).isInternal) return {}
   const finite = (limit: number | undefined): number | undefined => (Number.isSafeInteger(limit) ? limit : undefined)
   return { messagesMax: finite(settings.messagesMax), bytesMax: finite(settings.messageBytesMax) }
 }

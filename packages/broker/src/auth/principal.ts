@@ -4,7 +4,7 @@
  * tries the operation once more.
  */
 import type { ExchangeName, UserName, VhostName } from '@warren/kernel'
-import { type Access, isMqttQueue, isScheduleName, type Metadata, servedResource } from '@warren/model'
+import { type Access, isScheduleName, type Metadata, roleOf, servedResource } from '@warren/model'
 
 export type ResourceKind = 'queue' | 'exchange'
 
@@ -68,8 +68,7 @@ export function mayEnter(metadata: Metadata, { name, permissions }: Principal, v
 }
 
 /**
- * An internal queue (`amq.delayed.X`, `amq.dropped.X`) has the permissions of the exchange or queue that it serves. No user
- * has access to `amq.mqtt.X`, which would bypass topic permissions.
+ * An internal queue (`amq.delayed.X`, `amq.dropped.X`) has the permissions of the exchange or queue that it serves.
  */
 export function mayAccess(
   metadata: Metadata,
@@ -78,7 +77,7 @@ export function mayAccess(
   access: Access,
 ): boolean {
   const { vhost } = resource
-  if (resource.kind === 'queue' && isMqttQueue(resource.name)) return false
+  if (resource.kind === 'queue' && !roleOf(resource.name).isAccessible) return false
   if (isScheduleName(resource.name) && !tags.includes('administrator')) return false
   const { kind, name } = checkedResource(resource)
   if (permissions === undefined) return metadata.access.mayAccess(user, vhost, access, name)

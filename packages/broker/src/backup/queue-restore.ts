@@ -13,7 +13,7 @@ import {
   NO_TTL,
   writeArrival,
 } from '@warren/kernel'
-import { isBelowMinimum, isInternalQueue, QUEUE_TYPES } from '@warren/model'
+import { isBelowMinimum, QUEUE_TYPES, roleOf } from '@warren/model'
 import { type DeadEnding, MESSAGE_REDELIVERED, NORMAL_PRIORITY_MAX } from '@warren/queue'
 import type { LocalQueue } from '../queues/local/local-queue.ts'
 import { RESTORE_NOTE } from '../queues/notes/queue-notes.ts'
@@ -135,7 +135,7 @@ export class QueueRestore {
       queue.note(RESTORED_TARGETS_NOTE + index, JSON.stringify(details.targets))
     }
     if (message.priority > NORMAL_PRIORITY_MAX) queue.notePriorities()
-    const isMarked = isRedelivered && !isInternalQueue(queue.record.name)
+    const isMarked = isRedelivered && !roleOf(queue.record.name).isInternal
     if (isMarked) queue.markNextRedelivered()
     directory.enqueueRestored(queue, message, isMarked ? MESSAGE_REDELIVERED : 0)
     this.#restoreState(index, details)

@@ -2,6 +2,7 @@
  * Reads a stream for a backup, on its leader. A committed offset names the same message on every replica, so a later
  * leader can continue, and nothing has to be retained.
  */
+
 import {
   ByteWriter,
   type ChunkCrc32,
@@ -11,8 +12,8 @@ import {
   chunkRecords,
   cutChunk,
 } from '@warren/codec'
+import { INTERNAL_PUBLISHERS } from '@warren/model'
 import type { LeaderService } from '../streams/leader/leader-service.ts'
-import { TRANSACTION_PUBLISHER } from '../transactions/target-feed.ts'
 import { PAGE_BYTES } from './queue-snapshot.ts'
 import type { ReceivedSequences } from './released-messages.ts'
 
@@ -54,9 +55,12 @@ export async function sealStream({ leader, intake }: LeaderService): Promise<Sea
     offsets: listOf(offsets),
     states: listOf(states),
   }
-  const senders = [...sequences].filter(([name]) => name.startsWith(TRANSACTION_PUBLISHER))
+  const senders = [...sequences].filter(([name]) => name.startsWith(INTERNAL_PUBLISHERS.transactions))
   const received = Object.fromEntries(
-    senders.map(([name, last]) => [name.slice(TRANSACTION_PUBLISHER.length), { floor: Number(last) + 1, above: [] }]),
+    senders.map(([name, last]) => [
+      name.slice(INTERNAL_PUBLISHERS.transactions.length),
+      { floor: Number(last) + 1, above: [] },
+    ]),
   )
   await new Promise<void>((resolve) => intake.whenCommitted(resolve))
   return { state, endIndex, received }

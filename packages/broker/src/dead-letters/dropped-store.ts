@@ -9,12 +9,12 @@ import {
   droppedQueueName,
   EXPIRY_MS_MAX,
   isDelayQueue,
-  isInternalQueue,
   KEEP_DROPPED,
   type KeepDroppedSettings,
   type Metadata,
   type PolicyDefinition,
   type QueueRecord,
+  roleOf,
 } from '@warren/model'
 import type { DeadLetterSource } from './dead-letter.ts'
 
@@ -82,7 +82,7 @@ export class DroppedStore {
  */
 function keepDroppedOf(metadata: Metadata, record: QueueRecord): KeepDroppedSettings | undefined {
   const { vhost, name, durable, settings } = record
-  if (!isDelayQueue(name)) return durable && !isInternalQueue(name) ? settings.keepDropped : undefined
+  if (!isDelayQueue(name)) return durable && !roleOf(name).isInternal ? settings.keepDropped : undefined
   return (
     keepDroppedIn(exchangePolicy(metadata, record)) ??
     keepDroppedIn(metadata.matchPolicy(vhost, 'quorum', droppedQueueName(name))?.definition)

@@ -7,7 +7,7 @@
  */
 import { ByteWriter, type FieldEntry, type FieldTable, readContentHeader, rewriteContent } from '@warren/codec'
 import { MessageRef, type QueueUid } from '@warren/kernel'
-import { isDelayQueue, type QueueRecord } from '@warren/model'
+import { INTERNAL_PUBLISHERS, isDelayQueue, type QueueRecord } from '@warren/model'
 import { SinglePublish } from '../confirm-parts.ts'
 import { writeDeadLetter } from '../dead-letters/dead-letter.ts'
 import { SEQUENCE_HEADER, sequenceHeader } from '../queues/deduplication/committed-sequences.ts'
@@ -20,8 +20,6 @@ import { headersOf, hiddenKeysOf, type TransactionMessages } from './transaction
 /** A batch takes one sync, so these allow well over 100,000 small messages per second. */
 const BATCH_MAX = 4_096
 const BATCH_BYTES_MAX = 2 * 1024 ** 2
-/** A stream stores the sequence under this name and that of the sender. No client may use such a name. */
-export const TRANSACTION_PUBLISHER = 'amq.transactions.'
 
 /** Prepares messages for their targets. The feeds of an exchange share one, because it keeps its buffers. */
 export class ReleaseWriter {
@@ -43,7 +41,7 @@ export class ReleaseWriter {
     if (target.kind === 'stream') {
       takeContent(message, source, start, end)
       tracker.expect(0, 1)
-      target.publishAs(TRANSACTION_PUBLISHER + sender, planned.sequence, message, tracker)
+      target.publishAs(INTERNAL_PUBLISHERS.transactions + sender, planned.sequence, message, tracker)
     } else {
       this.#writeNumbered(source, start, end, sequenceHeader(sender, planned.sequence, floor))
       takeContent(message, this.#content.buffer, 0, this.#content.length)

@@ -5,7 +5,7 @@
  */
 import { tableToPlain } from '@warren/codec'
 import { ok, type Result, type VhostName } from '@warren/kernel'
-import { isInternalQueue, isStream, type Json, type Metadata, type QueueRecord } from '@warren/model'
+import { isStream, type Json, type Metadata, type QueueRecord, roleOf } from '@warren/model'
 import {
   gatherRows,
   isOwnConsumer,
@@ -75,7 +75,7 @@ export function lastingQueues(metadata: Metadata): readonly QueueRecord[] {
   return [...metadata.queues()].filter((queue) => {
     const { name, autoDelete, exclusiveOwner } = queue
     return (
-      !autoDelete && exclusiveOwner === undefined && name !== UNROUTED && !isInternalQueue(name) && !isStream(queue)
+      !autoDelete && exclusiveOwner === undefined && name !== UNROUTED && !roleOf(name).isInternal && !isStream(queue)
     )
   })
 }

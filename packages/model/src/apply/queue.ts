@@ -11,10 +11,10 @@ import type { DomainError } from '../schema/domain-error.ts'
 import type { QueueDeletedReason } from '../schema/metadata-event.ts'
 import {
   droppedQueueName,
-  isHoldingQueue,
   isReservedName,
   isTransactionQueue,
   retainedFrom,
+  roleOf,
   servedResource,
 } from '../schema/names.ts'
 import { withQuorum } from '../schema/quorum.ts'
@@ -101,7 +101,7 @@ export function decideDeleteQueue(state: MetadataState, command: DeleteQueue): D
   if (queue.state === 'down' && !command.force) return refuse(homeNodeDown(state, queue))
   if (isLockedFor(queue, command.connection)) return refuse(locked(queue))
   // A delay queue holds undelivered messages, and is deleted only with its exchange.
-  if (isHoldingQueue(name)) return refuse({ kind: 'reservedPrefix', entity: 'queue', name })
+  if (!roleOf(name).isDeletable) return refuse({ kind: 'reservedPrefix', entity: 'queue', name })
   const { epoch = queue.epoch, unusedMs = Number.POSITIVE_INFINITY } = command
   if (epoch !== queue.epoch) {
     return refuse({ kind: 'staleEpoch', queue: name, vhost, recorded: queue.epoch, received: epoch })

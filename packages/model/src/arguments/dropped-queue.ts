@@ -5,7 +5,7 @@
 
 import { type FieldTable, tableLookup } from '@warren/codec'
 import type { DeclareQueue } from '../schema/command.ts'
-import { droppedQueueName, isInternalQueue } from '../schema/names.ts'
+import { droppedQueueName, roleOf } from '../schema/names.ts'
 import type { PolicyDefinition, QueueRecord } from '../schema/record.ts'
 
 /** The argument that marks such a queue and names its source queue. */
@@ -17,7 +17,7 @@ const REPLICATION_KEY = /^ha-|^min-in-sync$/
 /** True if the queue stores its dropped messages. A dead-letter exchange takes precedence. */
 export function isRetaining({ name, durable, settings }: Pick<QueueRecord, 'name' | 'durable' | 'settings'>): boolean {
   const { keepDropped, deadLetterExchange } = settings
-  return keepDropped !== undefined && deadLetterExchange === undefined && durable && !isInternalQueue(name)
+  return keepDropped !== undefined && deadLetterExchange === undefined && durable && !roleOf(name).isInternal
 }
 
 /**

@@ -12,9 +12,82 @@ export function stripLineBreaks(name: string): string {
   return name.includes('\n') || name.includes('\r') ? name.replace(/[\r\n]/g, '') : name
 }
 
-/** The prefix `amq.` is reserved for predeclared exchanges and server-generated names. */
+/** The rules for the queues whose names have one prefix. */
+export interface NameRole {
+  readonly prefix: string
+  /** The broker declares the queue. It is not exported or migrated, and drops no messages into a queue of its own. */
+  readonly isInternal: boolean
+  /** The kind of resource that the rest of the name names, and whose permissions the queue takes. */
+  readonly serves: 'queue' | 'exchange' | undefined
+  /** False if no user has any permission on the queue. */
+  readonly isAccessible: boolean
+  /** Clients and operators may consume, move and purge its messages. */
+  readonly isReadable: boolean
+  /** False if the queue is deleted only with its exchange. */
+  readonly isDeletable: boolean
+  /** The default exchange routes to the queue. */
+  readonly isRoutable: boolean
+  readonly hasPolicy: boolean
+}
+
+const ORDINARY: NameRole = {
+  prefix: '',
+  isInternal: false,
+  serves: undefined,
+  isAccessible: true,
+  isReadable: true,
+  isDeletable: true,
+  isRoutable: true,
+  hasPolicy: true,
+}
+const OF_EXCHANGE = { ...ORDINARY, isInternal: true, serves: 'exchange', isRoutable: false } as const
+const HOLDS_BACK = { ...OF_EXCHANGE, isDeletable: false, hasPolicy: false } as const
+
+const ROLES = {
+  /** An `x-recent-history` exchange keeps messages for future bindings. */
+  history: { ...OF_EXCHANGE, prefix: 'amq.recent-history.' },
+  /** An `x-delayed-message` exchange keeps messages until they are due. */
+  delayed: { ...HOLDS_BACK, prefix: 'amq.delayed.' },
+  /** An `x-transactional` exchange keeps messages and decisions. */
+  transactions: { ...HOLDS_BACK, prefix: 'amq.transactions.', isReadable: false },
+  /** Stores another queue's dropped messages (dropped-queue.ts). */
+  dropped: { ...ORDINARY, prefix: 'amq.dropped.', isInternal: true, serves: 'queue' },
+  /**
+   * A vhost's retained MQTT messages, and the messages for a node's MQTT clients. Access would bypass topic permissions,
+   * and a policy with a TTL or a length limit would drop retained messages.
+   */
+  mqtt: {
+    ...ORDINARY,
+    prefix: 'amq.mqtt.',
+    isInternal: true,
+    isAccessible: false,
+    isRoutable: false,
+    hasPolicy: false,
+  },
+} as const satisfies Record<string, NameRole>
+const INTERNAL_ROLES: readonly NameRole[] = Object.values(ROLES)
+const ROLES_OF_EXCHANGES: { readonly [type in ExchangeType]?: NameRole } = {
+  'x-recent-history': ROLES.history,
+  'x-delayed-message': ROLES.delayed,
+  'x-transactional': ROLES.transactions,
+}
+
+/** The prefixes of the names under which the broker itself publishes to streams, with deduplication. */
+export const INTERNAL_PUBLISHERS = {
+  /** Releases the messages of committed transactions. */
+  transactions: `${RESERVED_PREFIX}transactions.`,
+  /** Republishes messages after a partition. */
+  salvage: `${RESERVED_PREFIX}salvage.`,
+} as const
+
+/** The prefix `amq.` is reserved for predeclared exchanges, server-generated names, and the names above. */
 export function isReservedName(name: string): boolean {
   return name.startsWith(RESERVED_PREFIX)
+}
+
+export function roleOf(queue: string): NameRole {
+  if (isReservedName(queue)) for (const role of INTERNAL_ROLES) if (queue.startsWith(role.prefix)) return role
+  return ORDINARY
 }
 
 /** Receives broker events while it is enabled. */
@@ -22,29 +95,15 @@ export const EVENT_EXCHANGE = 'amq.rabbitmq.event' as ExchangeName
 /** The component and the name of the parameter that enables the event exchange in a vhost. */
 export const EVENT_EXCHANGE_PARAMETER = 'event-exchange'
 
-/** The prefix of the queue in which an `x-recent-history` exchange keeps messages for future bindings. */
-const HISTORY = 'amq.recent-history.'
-/** The prefix of the queue in which an `x-delayed-message` exchange keeps messages until they are due. */
-const DELAYED = 'amq.delayed.'
-/** The prefix of the queue in which an `x-transactional` exchange keeps messages and decisions. */
-const TRANSACTIONS = 'amq.transactions.'
-/** The prefix of the queue that stores another queue's dropped messages (dropped-queue.ts). */
-const DROPPED_PREFIX = 'amq.dropped.'
-/** The prefix of the queues with a vhost's retained MQTT messages, and with the messages for a node's MQTT clients. */
-export const MQTT_QUEUE_PREFIX = 'amq.mqtt.'
+export const MQTT_QUEUE_PREFIX = ROLES.mqtt.prefix
 export const MQTT_RETAINED_QUEUE = `${MQTT_QUEUE_PREFIX}retained` as QueueName
-const PREFIXES: { readonly [type in ExchangeType]?: string } = {
-  'x-recent-history': HISTORY,
-  'x-delayed-message': DELAYED,
-  'x-transactional': TRANSACTIONS,
-}
 
 export function historyQueueName(exchange: ExchangeName): QueueName {
-  return `${HISTORY}${exchange}` as QueueName
+  return `${ROLES.history.prefix}${exchange}` as QueueName
 }
 
 export function delayQueueName(exchange: ExchangeName): QueueName {
-  return `${DELAYED}${exchange}` as QueueName
+  return `${ROLES.delayed.prefix}${exchange}` as QueueName
 }
 
 /**
@@ -63,56 +122,48 @@ export function isScheduleName(name: string): boolean {
 }
 
 export function isHistoryQueue(name: string): boolean {
-  return name.startsWith(HISTORY)
+  return name.startsWith(ROLES.history.prefix)
 }
 
 export function isDelayQueue(name: string): boolean {
-  return name.startsWith(DELAYED)
+  return name.startsWith(ROLES.delayed.prefix)
 }
 
 export function transactionQueueName(exchange: ExchangeName): QueueName {
-  return `${TRANSACTIONS}${exchange}` as QueueName
+  return `${ROLES.transactions.prefix}${exchange}` as QueueName
 }
 
 export function isTransactionQueue(name: string): boolean {
-  return name.startsWith(TRANSACTIONS)
+  return name.startsWith(ROLES.transactions.prefix)
 }
 
-/** True for the queue in which an exchange holds messages back. It has no policy, and is deleted only with its exchange. */
 export function isHoldingQueue(name: string): boolean {
-  return isDelayQueue(name) || isTransactionQueue(name)
+  return !roleOf(name).isDeletable
 }
 
 export function isMqttQueue(name: string): boolean {
   return name.startsWith(MQTT_QUEUE_PREFIX)
 }
 
-/** True for an internal queue, which the broker declares for an exchange, for dropped messages or for MQTT. */
-export function isInternalQueue(name: string): boolean {
-  return isHistoryQueue(name) || isHoldingQueue(name) || name.startsWith(DROPPED_PREFIX) || isMqttQueue(name)
-}
-
 /** The exchange or queue that an internal queue serves, and whose permissions it takes. Undefined for other queues. */
 export function servedResource(
   name: string,
 ): { readonly kind: 'queue' | 'exchange'; readonly name: string } | undefined {
-  if (name.startsWith(DROPPED_PREFIX)) return { kind: 'queue', name: name.slice(DROPPED_PREFIX.length) }
-  if (isDelayQueue(name)) return { kind: 'exchange', name: name.slice(DELAYED.length) }
-  if (isTransactionQueue(name)) return { kind: 'exchange', name: name.slice(TRANSACTIONS.length) }
-  return isHistoryQueue(name) ? { kind: 'exchange', name: name.slice(HISTORY.length) } : undefined
+  const { serves, prefix } = roleOf(name)
+  return serves && { kind: serves, name: name.slice(prefix.length) }
 }
 
 /** Returns the name of the exchange's internal queue, or undefined if its type has none. */
 export function internalQueueName({ type, name }: Pick<ExchangeRecord, 'type' | 'name'>): QueueName | undefined {
-  const prefix = PREFIXES[type]
+  const prefix = ROLES_OF_EXCHANGES[type]?.prefix
   return prefix === undefined ? undefined : (`${prefix}${name}` as QueueName)
 }
 
 export function droppedQueueName(queue: QueueName): QueueName {
-  return `${DROPPED_PREFIX}${queue}` as QueueName
+  return `${ROLES.dropped.prefix}${queue}` as QueueName
 }
 
 /** Returns the source queue of a queue of dropped messages, and undefined for any other queue. */
 export function retainedFrom(name: string): QueueName | undefined {
-  return name.startsWith(DROPPED_PREFIX) ? (name.slice(DROPPED_PREFIX.length) as QueueName) : undefined
+  return name.startsWith(ROLES.dropped.prefix) ? (name.slice(ROLES.dropped.prefix.length) as QueueName) : undefined
 }

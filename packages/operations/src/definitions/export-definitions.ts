@@ -8,12 +8,12 @@ import { parseTrustedJson, stringifyJson, type VhostName } from '@warren/kernel'
 import {
   type BindingRecord,
   type ExchangeRecord,
-  isInternalQueue,
   type Json,
   type Metadata,
   type ParameterRecord,
   type PolicyRecord,
   type QueueRecord,
+  roleOf,
   SCHEDULE_EXCHANGE,
   type UserRecord,
   VHOST_LIMITS,
@@ -198,7 +198,7 @@ export function operatorPolicyDefinition({
 
 /** An internal queue is not exported, because the broker creates it for its exchange or queue. */
 function isExported({ exclusiveOwner, name }: QueueRecord): boolean {
-  return exclusiveOwner === undefined && !isInternalQueue(name)
+  return exclusiveOwner === undefined && !roleOf(name).isInternal
 }
 
 function isPredeclared(exchange: string): boolean {

@@ -4,10 +4,10 @@ import { BURST_FACTOR, type QueueTrend, type StreamDamageFacts } from '@warren/b
 import {
   hasLabels,
   isBelowMinimum,
-  isInternalQueue,
   isStream,
   type QueueRecord,
   replicasMin,
+  roleOf,
   servedResource,
 } from '@warren/model'
 import type { LeaderQueueState } from '../node/node-reports.ts'
@@ -108,7 +108,7 @@ const CHECKS: readonly Check[] = [
     return finding(record, 'old_transaction', 'warning', facts, transactions.oldestSinceMs ?? null)
   },
   ({ record, numbers, trend }, wallMs, isDeadLetterTarget) => {
-    if (numbers.consumers > 0 || numbers.messagesReady === 0 || isInternalQueue(record.name)) return undefined
+    if (numbers.consumers > 0 || numbers.messagesReady === 0 || roleOf(record.name).isInternal) return undefined
     const last = trend?.deserted
     const since = last === undefined ? null : Math.round(wallMs - last.forMs)
     const who = last === undefined ? null : { channel: last.channelName, user: last.user }

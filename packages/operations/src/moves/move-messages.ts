@@ -1,7 +1,7 @@
 /** Starts, lists and stops the jobs that move messages. A job runs on the leader of its source queue. */
 
 import { type ExchangeName, type NodeId, ok, type QueueName, type QueueUid } from '@warren/kernel'
-import { isStream, isTransactionQueue, type Metadata, NAME_BYTES_MAX, type QueueRecord } from '@warren/model'
+import { isStream, type Metadata, NAME_BYTES_MAX, type QueueRecord, roleOf } from '@warren/model'
 import { z } from 'zod'
 import type { JobFacts, SkipReason } from '../node/jobs.ts'
 import type { Place } from '../node/node-control.ts'
@@ -29,7 +29,7 @@ export const moveMessages = defineQueueAction({
   runsOn: 'thisNode',
   async run(context, input, queue): Promise<Outcome<JobFacts | MoveForecast>> {
     if (isStream(queue)) return refusal('rejected', 'messages cannot be moved, copied or deleted from a stream')
-    if (isTransactionQueue(queue.name)) return refusal('rejected', 'commit or roll back the transactions instead')
+    if (!roleOf(queue.name).isReadable) return refusal('rejected', 'commit or roll back the transactions instead')
     const problem = destinationProblem(context.app.metadata, queue, input)
     if (problem !== undefined) return problem
     const { select } = input

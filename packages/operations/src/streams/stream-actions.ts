@@ -1,15 +1,13 @@
 /** The state of a stream and its replicas, its offsets and sequences, and the removal of its oldest messages. */
 import type { OffsetSpec, ReplicaStatus, StreamStatus, StreamTracking } from '@warren/broker'
 import { ok } from '@warren/kernel'
-import { isReservedName, NAME_BYTES_MAX } from '@warren/model'
+import { INTERNAL_PUBLISHERS, isReservedName, NAME_BYTES_MAX } from '@warren/model'
 import { z } from 'zod'
 import { defineQueueAction, refusal } from '../registry/action.ts'
 import { NO_INPUT } from '../registry/fields.ts'
 import { membersOf } from '../registry/run-action.ts'
 import { askStream } from './stream-access.ts'
 
-/** The prefix of the broker's own publishers, which republish messages after a partition. */
-const SALVAGE_PUBLISHER = 'amq.salvage.'
 const OFFSET = z.int().min(0)
 
 /** Offsets are those of messages, so the last and the committed one are -1 before the first message. */
@@ -65,7 +63,7 @@ export const streamTracking = defineQueueAction({
   async run(place, _input, queue) {
     const found = await askStream<StreamTracking>(place, queue, (stream, done) => stream.tracking(done))
     if (!found.ok) return found
-    const writers = [...found.value.sequences].filter(([name]) => !name.startsWith(SALVAGE_PUBLISHER))
+    const writers = [...found.value.sequences].filter(([name]) => !name.startsWith(INTERNAL_PUBLISHERS.salvage))
     return ok({ offsets: [...found.value.offsets], writers })
   },
 })

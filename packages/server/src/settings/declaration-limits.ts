@@ -6,7 +6,7 @@
 import type { ProposalFilter } from '@warren/cluster'
 import type { DeclarationLimits } from '@warren/config'
 import { fail, type Timers } from '@warren/kernel'
-import { type Command, isInternalQueue, type Metadata, queueTypeOf } from '@warren/model'
+import { type Command, type Metadata, queueTypeOf, roleOf } from '@warren/model'
 
 /** A command that creates one more object of a limited kind. */
 interface Creation {
@@ -47,7 +47,7 @@ function isNew(metadata: Metadata, command: Command): boolean {
     case 'addVhost':
       return metadata.vhost(command.name) === undefined
     case 'declareQueue':
-      return metadata.queue(command.vhost, command.name) === undefined && !isInternalQueue(command.name)
+      return metadata.queue(command.vhost, command.name) === undefined && !roleOf(command.name).isInternal
     case 'declareExchange':
       return metadata.exchange(command.vhost, command.name) === undefined
     case 'setParameter':

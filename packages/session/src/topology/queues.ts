@@ -5,11 +5,10 @@ import type { QueueName } from '@warren/kernel'
 import {
   declarer,
   entityText,
-  isHoldingQueue,
   isReservedName,
-  isTransactionQueue,
   QUEUE_TYPES,
   queueTypeOf,
+  roleOf,
   stripLineBreaks,
   withDefaultType,
 } from '@warren/model'
@@ -122,7 +121,7 @@ export function deleteQueue(scope: ChannelScope, deletion: QueueDeletion, done: 
     })
     return
   }
-  if (isHoldingQueue(name)) throw new Refusal({ kind: 'reservedPrefix', entity: 'queue', name })
+  if (!roleOf(name).isDeletable) throw new Refusal({ kind: 'reservedPrefix', entity: 'queue', name })
   const { ifUnused, ifEmpty } = deletion
   if ((ifUnused || ifEmpty) && !QUEUE_TYPES[queue.record.settings.type].allows.conditionalDelete)
     throw new Refusal({ kind: 'conditionalDeleteUnsupported', queue: queue.record, ifUnused })
@@ -138,7 +137,7 @@ export function deleteQueue(scope: ChannelScope, deletion: QueueDeletion, done: 
 
 export function purgeQueue(scope: ChannelScope, name: string, done: (messageCount: number) => void): void {
   const grant = scope.host.grants.authorize('read', 'queue', name)
-  if (isTransactionQueue(name)) throw new Refusal({ kind: 'reservedPrefix', entity: 'queue', name })
+  if (!roleOf(name).isReadable) throw new Refusal({ kind: 'reservedPrefix', entity: 'queue', name })
   const queue = openQueue(scope, grant)
   scope.begin()
   queue.purge((result) => {

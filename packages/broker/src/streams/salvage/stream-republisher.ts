@@ -3,8 +3,10 @@
  * Several replicas may have saved the same chunks, and a node may restart in the middle. The entries therefore have a
  * publisher that is named after their epoch, and their former offsets as ids, so the leader stores each of them once.
  */
+
 import { type ChunkCrc32, checkChunk, chunkBytes, chunkEpoch, EntryCursor, writeU64 } from '@warren/codec'
 import { errorMessage, type Log } from '@warren/kernel'
+import { INTERNAL_PUBLISHERS } from '@warren/model'
 import type { Stream } from '../../stream-operations.ts'
 import type { DivergedStreams, StreamName } from './diverged-streams.ts'
 
@@ -79,7 +81,7 @@ export class StreamRepublisher {
     let messages = 0
     for (let at = 0; at < chunks.length; at += chunkBytes(chunks, at)) {
       if (checkChunk(chunks, at, chunks.length, this.#options.crc32) !== 'valid') throw new Error('a chunk is damaged')
-      const publisher = `amq.salvage.${chunkEpoch(chunks, at)}`
+      const publisher = `${INTERNAL_PUBLISHERS.salvage}${chunkEpoch(chunks, at)}`
       entry.open(source, at)
       while (entry.next()) {
         writeU64(source, chunks.length, entry.offset)

@@ -1,7 +1,7 @@
 /** The default exchange, to which every queue is implicitly bound by its name. */
 
 import { assert, type QueueName } from '@warren/kernel'
-import { isMqttQueue, servedResource } from '../../schema/names.ts'
+import { roleOf } from '../../schema/names.ts'
 import type { BindingNode, Matcher, QueueNode, RouteVisitor } from '../graph/node.ts'
 
 interface NamedQueues {
@@ -31,6 +31,6 @@ export class DefaultMatcher implements Matcher {
   match(key: string, visitor: RouteVisitor): void {
     const queue = this.#queues.queue(key as QueueName) // Only used for a lookup.
     // An exchange's internal queue forwards its messages, so publishing to it would bypass the exchange's permissions.
-    if (queue !== undefined && servedResource(key)?.kind !== 'exchange' && !isMqttQueue(key)) visitor.reach(queue)
+    if (queue !== undefined && roleOf(key).isRoutable) visitor.reach(queue)
   }
 }

@@ -5,11 +5,11 @@ import type { Position } from '@warren/kernel'
 import {
   GROUPS_BY_ROUTING_KEY,
   hashText,
-  isInternalQueue,
   isRetaining,
   QUEUE_TYPES,
   type QueueRecord,
   type QueueSettings,
+  roleOf,
 } from '@warren/model'
 import type { OrderOptions, QueueRules } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
@@ -24,7 +24,7 @@ export function orderOf({ name, settings }: QueueRecord, messageLog: MessageLog)
     singleActiveConsumer,
     priorityMax,
     groupOf,
-    isQuorum: QUEUE_TYPES[type].hasBuiltInPriorities && !isInternalQueue(name),
+    isQuorum: QUEUE_TYPES[type].hasBuiltInPriorities && !roleOf(name).isInternal,
   }
 }
 
