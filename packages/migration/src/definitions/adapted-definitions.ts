@@ -180,7 +180,7 @@ function adaptParameter(adaption: Adaption, item: JsonObject): readonly JsonObje
   const adapted = adaptPolicy(
     { ...rule, name: name ?? '' },
     {
-    featureFlags: adaption.metadata.featureFlags,
+      featureFlags: adaption.metadata.featureFlags,
       version: adaption.policyVersion,
       isOperatorPolicy: true,
       refusal: (value) => refusal(adaption, 'parameters', { ...item, value }),
