@@ -25,7 +25,8 @@ if (!versions.every((version) => /^\d+(?:\.\d+){0,2}$/.test(version))) stop(USAG
 const clone = mkdtempSync(join(tmpdir(), 'warren-clone-'))
 try {
   for (const file of execFileSync('git', ['ls-files', '-z'], { cwd: ROOT, encoding: 'utf8' }).split('\0')) {
-    if (file !== '' && existsSync(join(ROOT, file))) cpSync(join(ROOT, file), join(clone, file))
+    if (file !== '' && existsSync(join(ROOT, file)))
+      cpSync(join(ROOT, file), join(clone, file), { verbatimSymlinks: true })
   }
   execFileSync('git', ['init', '--quiet'], { cwd: clone }) // The checks ask git which files are ignored.
   for (const version of versions) {
