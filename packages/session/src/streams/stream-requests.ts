@@ -166,7 +166,9 @@ export class OpenStreams {
         return
       }
       const { name, superStream } = spec.group
-      checkReference('the name of a single active consumer', name)
+      const field = 'the name of a single active consumer'
+      if (name === undefined) throw new Refusal({ kind: 'invalidCommand', field, problem: 'is missing' })
+      checkReference(field, name)
       const { router } = this.scope.broker.metadata.metadata
       // The names are only looked up. As in RabbitMQ, the group of an unknown super stream is an ordinary one.
       const partitions = superStream ? router.boundStreams(this.scope.host.vhost, superStream as ExchangeName) : []

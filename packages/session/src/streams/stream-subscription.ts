@@ -17,7 +17,7 @@ export interface StreamSubscriptionSpec {
   readonly credit: number
   readonly filter: ChunkFilter | undefined
   /** The group in which only one subscription of the stream is active. */
-  readonly group: { readonly name: string; readonly superStream: string | undefined } | undefined
+  readonly group: { readonly name: string | undefined; readonly superStream: string | undefined } | undefined
   /** For operators. */
   readonly properties: ReadonlyMap<string, string>
 }

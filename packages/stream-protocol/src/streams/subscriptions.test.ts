@@ -166,3 +166,9 @@ test('a partition of a new super stream moves to its consumer as soon as that on
   await second.subscribe(0, 'x-1', 'first', 9, { ...GROUP, 'super-stream': 'x' })
   expect(await client.drain()).toMatchObject([['consumerUpdate', { isActive: false }]])
 })
+
+test('a single active consumer needs a name, which may be empty', async () => {
+  const { client } = await withStream()
+  const subscribe = (more) => client.subscribe(0, 's', 'first', 1, { 'single-active-consumer': 'true', ...more })
+  expect([await subscribe({}), await subscribe({ name: '' })]).toEqual([{ code: 17 }, { code: Code.ok }])
+})

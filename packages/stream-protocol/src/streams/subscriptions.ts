@@ -165,7 +165,7 @@ function readOffsetSpec(fields: FieldReader): OffsetSpec | undefined {
 function optionsOf(properties: Properties): Pick<StreamSubscriptionSpec, 'properties' | 'filter' | 'group'> {
   const values = new Set([...properties].filter(([name]) => name.startsWith('filter.')).map(([, value]) => value))
   const matchesUnfiltered = properties.get('match-unfiltered') === 'true'
-  const group = { name: properties.get('name') ?? '', superStream: properties.get('super-stream') }
+  const group = { name: properties.get('name'), superStream: properties.get('super-stream') }
   return {
     properties,
     filter: values.size === 0 ? undefined : { values, matchesUnfiltered },
