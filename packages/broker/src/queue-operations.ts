@@ -2,7 +2,7 @@
 import type { FieldTable } from '@warren/codec'
 import type { LogIndex, Result } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
-import type { MachineOutcome } from '@warren/queue'
+import type { MachineOutcome, Selector } from '@warren/queue'
 
 /** Where a queue puts the messages of one consumer: a channel's consumer, or a peer's lane. */
 export interface ConsumerSink {
@@ -166,6 +166,8 @@ export type QueueError =
   | { readonly kind: 'notFound' }
   /** The queue has an exclusive consumer, or an exclusive consumer was requested while it has others. */
   | { readonly kind: 'exclusiveUse' }
+  /** The consumer's selector is invalid, or the queue cannot serve it. */
+  | { readonly kind: 'selectorRefused'; readonly text: string }
   /** if-unused, and there are consumers. */
   | { readonly kind: 'inUse' }
   /** if-empty, and there are ready messages. */
@@ -237,6 +239,7 @@ export interface LocalRequest {
   readonly noAck: boolean
   readonly exclusive: boolean
   readonly priority: number
+  readonly selector?: Selector | undefined
   readonly options: ConsumeOptions
 }
 

@@ -61,6 +61,8 @@ export class OpenConnection implements SessionHost {
   #mechanism = ''
   /** The name that the client gave with its password. */
   #claimedUser = ''
+  /** If set before `openSession`, no other connection to the vhost may have the same one, on any node. */
+  uniqueId: string | undefined = undefined
   #slot: LimitSlot | undefined = undefined
   #isClosed = false
 
@@ -327,13 +329,18 @@ export class OpenConnection implements SessionHost {
 
   #checkLimits(vhost: VhostName, done: (session: Session) => void): void {
     const user = this.#user.name
+    const { uniqueId: id } = this
     const slot = this.#broker.connectionLimiter.arrive([
+      ...(id === undefined
+        ? []
+        : [{ what: 'connections', kind: 'client', name: JSON.stringify([vhost, id]) } as const]),
       { what: 'connections', kind: 'vhost', name: vhost },
       { what: 'connections', kind: 'user', name: user },
     ])
     this.#slot = slot
     const decided = (full: FullPlace | undefined): void => {
       if (full === undefined) this.#open(vhost, done)
+      else if (full.place.kind === 'client') this.sink.refused({ kind: 'clientIdInUse', id: id ?? '', vhost })
       else if (full.place.kind === 'vhost')
         this.sink.refused({ kind: 'vhostConnectionLimit', vhost, user, max: full.max })
       else this.sink.refused({ kind: 'userConnectionLimit', user, max: full.max })

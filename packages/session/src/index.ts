@@ -1,4 +1,6 @@
+export { CONVERT_STRINGS_PREFIX } from '@warren/amqp10-codec'
 export type { Account, BrowsedPage, CacheHolder, GotMessage, OffsetSpec, SettleOutcome } from '@warren/broker'
+export { SELECTOR_ARGUMENT } from '@warren/model'
 export { Broker, type Protocol, type ProtocolConnection } from './broker.ts'
 export type { BrokerOptions } from './broker-assembly.ts'
 export type { ClientConnection } from './client-connection.ts'

@@ -1,7 +1,7 @@
 /**
  * Enforces the cluster-wide connection and channel limits of vhosts and users (RabbitMQ: per-vhost and per-user
  * limits). Each node counts its own. Where a limit applies, a new connection or channel waits while the other nodes are
- * asked for their counts.
+ * asked for their counts. A unique client id is a limit of one connection.
  *
  * L1 A limit is never exceeded, except by the counts of nodes that do not answer. Concurrent requests on one node are
  * served in arrival order. Between nodes, the lower node id goes first: the other node counts its pending requests, and
@@ -13,9 +13,10 @@ import type { NodeId, Timers } from '@warren/kernel'
 import { answerMembers, askMembers, type MemberAnswer } from './ask-members.ts'
 import type { LimitOwner, LimitTable } from './limit-table.ts'
 
-export interface Place extends LimitOwner {
-  readonly what: 'connections' | 'channels'
-}
+/** A `client` is a client id that only one connection may have. */
+export type Place =
+  | (LimitOwner & { readonly what: 'connections' | 'channels' })
+  | { readonly what: 'connections'; readonly kind: 'client'; readonly name: string }
 
 /** A limit that is reached. */
 export interface FullPlace {
@@ -166,6 +167,7 @@ export class ConnectionLimiter {
   }
 
   #max(place: Place): number {
+    if (place.kind === 'client') return 1
     return this.#options.limits.of(place)?.[place.what] ?? Number.POSITIVE_INFINITY
   }
 

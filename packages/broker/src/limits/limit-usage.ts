@@ -33,7 +33,8 @@ export function limitUsage({ connectionLimiter, meters, queues }: UsageSources):
     }
     return usage
   }
-  for (const { place, granted } of connectionLimiter.granted()) usageOf(place)[place.what] = granted
+  for (const { place, granted } of connectionLimiter.granted())
+    if (place.kind !== 'client') usageOf(place)[place.what] = granted
   for (const { owner, used } of meters.used()) Object.assign(usageOf(owner), used)
   for (const { record, storedBytes } of queues) {
     if (storedBytes === 0) continue

@@ -55,6 +55,7 @@ function queueRefusal(app: AppControl, { leader, name, vhost }: QueueRecord, err
         'The queue leader did not respond in time. Check whether the command was applied before retrying.',
       )
     case 'unavailable':
+    case 'selectorRefused':
       return unavailable(error.text)
     default:
       return assertNever(error)

@@ -10,7 +10,7 @@ import {
 } from '@warren/broker'
 import { fieldInteger, tableLookup } from '@warren/codec'
 import { type LogIndex, NO_TTL, type Result } from '@warren/kernel'
-import { isTransactionQueue, QUEUE_TYPES, type QueueRecord } from '@warren/model'
+import { isTransactionQueue, MESSAGE_SELECTORS, QUEUE_TYPES, type QueueRecord, SELECTOR_ARGUMENT } from '@warren/model'
 import { Refusal, type SessionError } from '../node/session-error.ts'
 import { whenAll } from '../node/when-all.ts'
 import { openQueue, queueRefusal } from '../requests/access.ts'
@@ -72,6 +72,10 @@ export class Consumers {
     if (max !== undefined && this.byTag.size + (this.replyConsumer === undefined ? 0 : 1) >= max)
       throw new Refusal({ kind: 'consumerLimit', max })
     if (spec.queue === REPLY_QUEUE) {
+      if (tableLookup(spec.arguments, SELECTOR_ARGUMENT) !== undefined) {
+        const subject = { name: REPLY_QUEUE, vhost: scope.host.vhost, argument: SELECTOR_ARGUMENT }
+        throw new Refusal({ kind: 'invalidConsumerArgument', ...subject, problem: 'direct replies cannot be selected' })
+      }
       this.#subscribeToReplies(spec, sink)
       done()
       return
@@ -204,6 +208,10 @@ export class Consumers {
     const { allows } = QUEUE_TYPES[record.settings.type]
     const priority = checkedPriority(spec, record.vhost)
     if (queue.kind !== 'stream') refuseStreamArguments(spec, record)
+    // The queue's leader applies a selector, and an older one would ignore it.
+    const hasSelector = queue.kind !== 'stream' && tableLookup(spec.arguments, SELECTOR_ARGUMENT) !== undefined
+    if (hasSelector && !this.#scope.broker.metadata.metadata.featureFlags.has(MESSAGE_SELECTORS.name))
+      throw new Refusal({ kind: 'featureFlagDisabled', flag: MESSAGE_SELECTORS.name })
     if (!allows.globalPrefetch && this.deliveries.globalPrefetch > 0)
       throw new Refusal({ kind: 'globalPrefetchUnsupported', queue: record })
     const options = {

@@ -1,5 +1,5 @@
 /** Checks a subscription to a stream or a super stream, and reads its `x-stream-*` arguments. */
-import { type MessageFilter, parseSqlFilter } from '@warren/amqp10-codec'
+import { type MessageFilter, parseJmsSelector, parseSqlFilter } from '@warren/amqp10-codec'
 import {
   type GroupOptions,
   type OffsetSpec,
@@ -10,7 +10,7 @@ import {
 } from '@warren/broker'
 import { erlangBinary, type FieldTable, type FieldValue, fieldInteger, tableLookup } from '@warren/codec'
 import type { ExchangeName, QueueName, RoutingKey } from '@warren/kernel'
-import { parseAgeMs, type QueueRecord } from '@warren/model'
+import { parseAgeMs, type QueueRecord, SELECTOR_ARGUMENT } from '@warren/model'
 import { Refusal } from '../node/session-error.ts'
 import { openQueue } from '../requests/access.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
@@ -82,14 +82,12 @@ export function streamOptions(
       queueType: 'stream',
     })
   }
-  const sql = reader.text(SQL)
-  const filter = sql === undefined ? undefined : parseSqlFilter(sql)
-  if (filter?.ok === false) throw reader.invalid(SQL, filter.error)
+  const filters = [...reader.filter(SQL, parseSqlFilter), ...reader.filter(SELECTOR_ARGUMENT, parseJmsSelector)]
   return {
     start: spec.streamOffset ?? reader.offset(scope.broker.clock.wallMs()),
     filterValues: reader.filterValues(),
     matchesUnfiltered: reader.flag('x-stream-match-unfiltered'),
-    filters: [...(spec.messageFilters ?? []), ...(filter === undefined ? [] : [filter.value])],
+    filters: [...(spec.messageFilters ?? []), ...filters],
     group: groupOptions(scope, reader, groupPartitions(scope, spec), grants),
   }
 }
@@ -169,6 +167,14 @@ class ArgumentReader {
     const text = this.text(argument)
     if (Buffer.byteLength(text ?? '') <= NAME_BYTES_MAX) return text
     throw this.invalid(argument, `longer than ${NAME_BYTES_MAX} bytes`)
+  }
+
+  /** Empty if the argument is absent. */
+  filter(argument: string, parse: typeof parseSqlFilter): readonly MessageFilter[] {
+    const text = this.text(argument)
+    const filter = text === undefined ? undefined : parse(text)
+    if (filter?.ok === false) throw this.invalid(argument, filter.error)
+    return filter === undefined ? [] : [filter.value]
   }
 
   flag(argument: string): boolean {

@@ -20,6 +20,7 @@ type ConnectionError =
   | { readonly kind: 'vhostAccessRefused'; readonly vhost: string; readonly user: string }
   | { readonly kind: 'vhostConnectionLimit'; readonly vhost: string; readonly user: string; readonly max: number }
   | { readonly kind: 'userConnectionLimit' | 'userChannelLimit'; readonly user: string; readonly max: number }
+  | { readonly kind: 'clientIdInUse'; readonly id: string; readonly vhost: string }
   | { readonly kind: 'nodeChannelLimit'; readonly node: string; readonly max: number }
   /** Incomplete messages and open transactions of one connection exceed `unfinishedBytesMax`. */
   | { readonly kind: 'bufferLimit'; readonly max: number }

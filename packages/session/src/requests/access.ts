@@ -1,7 +1,7 @@
 /** Opens the queue that a grant names. Each function throws a `Refusal`. */
 import type { QueueError, QueueHandle } from '@warren/broker'
 import { assertNever, type QueueName } from '@warren/kernel'
-import { entityText, type QueueRecord } from '@warren/model'
+import { entityText, type QueueRecord, SELECTOR_ARGUMENT } from '@warren/model'
 import { Refusal } from '../node/session-error.ts'
 import type { ChannelScope } from './channel-scope.ts'
 import type { QueueGrant } from './grants.ts'
@@ -44,13 +44,21 @@ function lookUpQueue(scope: ChannelScope, name: string): QueueHandle | undefined
   return handle
 }
 
-export function queueRefusal(scope: ChannelScope, queue: QueueRecord, { kind }: QueueError): Refusal {
+export function queueRefusal(scope: ChannelScope, queue: QueueRecord, error: QueueError): Refusal {
+  const { kind } = error
   const entity = { entity: 'queue', name: queue.name, vhost: queue.vhost } as const
   switch (kind) {
     case 'leaderDown': {
       const node = scope.broker.metadata.metadata.member(queue.leader)?.name ?? queue.leader
       return new Refusal({ kind: 'leaderDown', queue, node })
     }
+    case 'selectorRefused':
+      return new Refusal({
+        kind: 'invalidConsumerArgument',
+        ...entity,
+        argument: SELECTOR_ARGUMENT,
+        problem: error.text,
+      })
     case 'exclusiveUse':
       return new Refusal({ kind, queue })
     case 'notFound':

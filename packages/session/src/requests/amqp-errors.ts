@@ -27,6 +27,7 @@ const REPLIES: { readonly [Kind in OwnError['kind']]: Reply<OwnError & { kind: K
     ({ vhost, user, max }) =>
       `access to vhost '${vhost}' refused for user '${user}': connection limit (${max}) is reached`,
   ],
+  clientIdInUse: [notAllowed, ({ id, vhost }) => `the client id '${id}' is already in use in vhost '${vhost}'`],
   userConnectionLimit: [
     notAllowed,
     ({ user, max }) => `connection refused for user '${user}': user connection limit (${max}) is reached`,

@@ -1,12 +1,20 @@
 /** A connection with one or two consumers of a queue, which acknowledge, reject, requeue and republish at random. */
-import type { FieldTable, Method } from '@warren/codec'
+import { type FieldTable, longstr, type Method } from '@warren/codec'
+import { SELECTOR_ARGUMENT } from '@warren/model'
 import { idOf } from '../mirror/checks/message-copy.ts'
 import { AmqpClient, type ClientListener, type Content } from './amqp-client.ts'
 import type { BrokerHost, ClientContext } from './client-context.ts'
-import { type Delivery, type Outcome, Subscription } from './order-checker.ts'
-import type { QueuePlan } from './queue-plan.ts'
+import { type Delivery, type Outcome, type SimSelector, Subscription } from './order-checker.ts'
+import { GROUP_HEADER, type QueuePlan } from './queue-plan.ts'
 
 const CLOSE = { replyCode: 200, replyText: '', classId: 0, methodId: 0 } as const
+
+/** The first two together match every message, so that selectors alone can drain a queue. */
+const SELECTORS: readonly SimSelector[] = [
+  { text: 'JMSPriority BETWEEN 1 AND 2', matches: ({ priority }) => priority === 1 || priority === 2 },
+  { text: 'JMSPriority NOT IN (1, 2)', matches: ({ priority }) => priority !== 1 && priority !== 2 },
+  { text: `${GROUP_HEADER} = 'g0'`, matches: ({ group }) => group === 'g0' },
+]
 
 interface ConsumerClientOptions {
   readonly name: string
@@ -22,6 +30,8 @@ export class ConsumerClient implements ClientListener {
   readonly #subscriptions = new Map<string, { readonly channel: number; readonly subscription: Subscription }>()
   readonly #holdMsMax: number
   #isClosed = false
+  /** Its selectors may leave messages in the queue. */
+  isPartial = false
 
   constructor(options: ConsumerClientOptions, context: ClientContext) {
     this.#options = options
@@ -64,17 +74,22 @@ export class ConsumerClient implements ClientListener {
     const { name, queue } = this.#options
     const plan = plans.find((each) => each.name === queue)
     const prefetch = isDraining ? 50 : (world.pick([1, 1, 3, 10, 0]) ?? 0)
-    for (const [number, channel] of (world.pick([[1], [1], [1], [1, 1], [1, 2]]) ?? []).entries()) {
+    const isSelecting = plan?.hasSelectors === true
+    const channels = world.pick(isSelecting && isDraining ? [[1, 1]] : [[1], [1], [1], [1, 1], [1, 2]]) ?? []
+    for (const [number, channel] of channels.entries()) {
+      const selector = isSelecting ? this.#drawSelector(plan, number) : undefined
+      this.isPartial ||= selector !== undefined && !isDraining
       const tag = `${name}.${number}`
       if (!this.#channels().has(channel)) {
         this.#client.send(channel, { kind: 'channel.open' })
         this.#client.send(channel, { kind: 'basic.qos', prefetchSize: 0, prefetchCount: prefetch, global: false })
       }
-      const subscription = new Subscription({ tag, queue, plan, prefetch, sinceMs: world.nowMs })
+      const subscription = new Subscription({ tag, queue, plan, prefetch, sinceMs: world.nowMs, selector })
       this.#subscriptions.set(tag, { channel, subscription })
-      world.note('consume', tag, queue, { channel, prefetch })
+      world.note('consume', tag, queue, { channel, prefetch, selector: selector?.text })
       const flags = { noLocal: false, noAck: false, exclusive: false, noWait: false }
-      this.#client.send(channel, { kind: 'basic.consume', queue, consumerTag: tag, ...flags, arguments: [] })
+      const table = selector === undefined ? [] : [{ name: SELECTOR_ARGUMENT, value: longstr(selector.text) }]
+      this.#client.send(channel, { kind: 'basic.consume', queue, consumerTag: tag, ...flags, arguments: table })
     }
   }
 
@@ -100,6 +115,13 @@ export class ConsumerClient implements ClientListener {
     this.#isClosed = true
     this.#context.world.note('closed', this.#options.name, reason)
     for (const { subscription } of this.#subscriptions.values()) this.#context.order.closed(subscription)
+  }
+
+  /** A single active consumer with a selector could not drain its queue. */
+  #drawSelector(plan: QueuePlan, number: number): SimSelector | undefined {
+    const { world, isDraining } = this.#context
+    if (isDraining) return plan.ordering === 'none' ? SELECTORS[number] : undefined
+    return world.chance(0.75) ? world.pick(SELECTORS) : undefined
   }
 
   #channels(): ReadonlySet<number> {

@@ -48,6 +48,7 @@ export class NodeClients {
     const { world, plans, isDraining } = this.#context
     this.#consumers = this.#consumers.filter(({ isClosed }) => !isClosed)
     if (isDraining) {
+      for (const consumer of this.#consumers) if (consumer.isPartial) consumer.leave()
       for (const { name } of this.host.metadata().queues()) {
         if (!isDelayQueue(name) && !this.#consumers.some(({ queue }) => queue === name)) this.#consume(name)
       }

@@ -12,17 +12,24 @@
  * O7 Messages that a wait queue dead-letters for one reason keep their order, also when the target queue is full.
  * O8 A message that was delivered before is marked as redelivered.
  * O9 A message is not delivered once its requeues exceed the delivery limit, as long as its queue keeps its leader.
+ * O10 A consumer receives only messages that match its selector.
  */
 import type { FieldTable } from '@warren/codec'
 import type { World } from '../world/world.ts'
 import type { Disturbances } from './disturbances.ts'
-import { deathReason, type Publish } from './message-ledger.ts'
+import { deathReason, type Message, type Publish } from './message-ledger.ts'
 import type { QueuePlan } from './queue-plan.ts'
 
 /** A leader change or a requeue is known on every healthy replica after this long. */
 const PROPAGATION_MS = 100
 
 export type Outcome = 'ack' | 'reject' | 'requeue'
+
+/** A JMS selector, and the same condition on what the publisher chose. */
+export interface SimSelector {
+  readonly text: string
+  matches(message: Message): boolean
+}
 
 /** One `basic.consume`. */
 export class Subscription {
@@ -32,13 +39,15 @@ export class Subscription {
   readonly plan: QueuePlan | undefined
   readonly prefetch: number
   readonly sinceMs: number
+  readonly selector: SimSelector | undefined
   readonly unacked = new Set<Delivery>()
   readonly received = new Set<Publish>()
   readonly lastOfStream = new Map<string, Publish>()
   lowestPriority = Number.POSITIVE_INFINITY
   isCancelled = false
 
-  constructor(options: Pick<Subscription, 'tag' | 'queue' | 'plan' | 'prefetch' | 'sinceMs'>) {
+  constructor(options: Pick<Subscription, 'tag' | 'queue' | 'plan' | 'prefetch' | 'sinceMs' | 'selector'>) {
+    this.selector = options.selector
     this.tag = options.tag
     this.queue = options.queue
     this.plan = options.plan
@@ -69,7 +78,7 @@ interface History {
 
 export class OrderChecker {
   /** How often the less common checks applied, to show that a run reaches them. */
-  readonly counts = { inherited: 0, groupChecks: 0, retryChecks: 0, limitChecks: 0, deadLetterOrder: 0 }
+  readonly counts = { inherited: 0, groupChecks: 0, retryChecks: 0, limitChecks: 0, deadLetterOrder: 0, selected: 0 }
   readonly #world: World
   readonly #disturbances: Disturbances
   readonly #histories = new Map<Publish, History>()
@@ -86,6 +95,10 @@ export class OrderChecker {
     this.#subscriptions.add(subscription)
     if (prefetch > 0 && unacked.size >= prefetch) {
       this.#world.fail(`O4: ${tag} received ${publish.name} beyond its prefetch limit of ${prefetch}`)
+    }
+    if (subscription.selector !== undefined) this.counts.selected += 1
+    if (subscription.selector?.matches(publish.message) === false) {
+      this.#world.fail(`O10: ${tag} received ${publish.name}, which does not match ${subscription.selector.text}`)
     }
     if (plan !== undefined) this.#checkGroup(delivery, plan)
     if (plan !== undefined && !publish.isMoved && !publish.message.isDelayed) {

@@ -43,6 +43,8 @@ export interface QueuePlan {
   readonly retainsDropped: boolean
   /** False for a wait queue, which gets its first consumer when the run drains the queues. */
   readonly hasConsumers: boolean
+  /** Most of its consumers have a selector, so its messages are delivered and settled out of order. */
+  readonly hasSelectors: boolean
 }
 
 export function drawQueuePlans(world: World): readonly QueuePlan[] {
@@ -75,6 +77,7 @@ function drawQueuePlan(world: World, name: QueueName, later: readonly QueuePlan[
     deadLetter: target && { target, isDelayed: world.chance(0.25) },
     retainsDropped,
     hasConsumers: !isWaitQueue,
+    hasSelectors: (ordering === 'none' || ordering === 'singleActive') && world.chance(0.5),
   }
 }
 

@@ -1,6 +1,6 @@
 /** The queue and consumer that the headers of a SUBSCRIBE or SEND frame ask for. */
 import { bool, type FieldEntry, type FieldTable, type FieldValue, longstr } from '@warren/codec'
-import type { SessionChannel } from '@warren/session'
+import { CONVERT_STRINGS_PREFIX, SELECTOR_ARGUMENT, type SessionChannel } from '@warren/session'
 import {
   booleanHeader,
   durabilityHeader,
@@ -80,9 +80,14 @@ function queueSpec(
   }
 }
 
+/** An argument of a queue or of a consumer. STOMP headers are strings, so the selector converts them, as in ActiveMQ. */
+export function selectorArgument(headers: Headers): FieldTable {
+  const selector = headers.get('selector')?.trim() || undefined
+  const prefix = selector?.startsWith(CONVERT_STRINGS_PREFIX) === true ? '' : CONVERT_STRINGS_PREFIX
+  return entry(SELECTOR_ARGUMENT, selector, (text) => longstr(prefix + text))
+}
+
 export function consumerArguments(headers: Headers): FieldTable {
-  if (headers.has('selector'))
-    throw new StompError('Invalid header', "'selector' is not supported. On a stream, use 'x-stream-filter-sql'")
   const tags = (text: string): FieldValue => ({ type: 'array', value: text.split(',').map(longstr) })
   return [
     ...entry('x-priority', integerHeader(headers, 'x-priority', -PRIORITY_MAX, PRIORITY_MAX), long),

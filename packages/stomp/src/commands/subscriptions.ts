@@ -13,7 +13,7 @@ import {
 import type { FrameWriter } from '../frames/frame-writer.ts'
 import { NAME_BYTES_MAX, parseDestination } from '../messages/destination.ts'
 import { ID_SEPARATOR, MessageWriter } from '../messages/message-writer.ts'
-import { consumerArguments, durableHeader, sharedQueue, subscriptionQueue } from './queue-headers.ts'
+import { consumerArguments, durableHeader, selectorArgument, sharedQueue, subscriptionQueue } from './queue-headers.ts'
 import type { Steps } from './steps.ts'
 import type { Md5, StompConfig } from './stomp-config.ts'
 
@@ -64,14 +64,20 @@ export class Subscriptions {
     if (this.#active.has(consumerTag))
       throw new StompError('Duplicated subscription identifier', `${quoted(consumerTag)} is already in use`, true)
     const prefetch = integerHeader(headers, 'prefetch-count', 0, PREFETCH_MAX)
-    const spec = { consumerTag, noAck: mode === 'auto', exclusive: false, arguments: consumerArguments(headers) }
     const { kind, exchange: source, routingKey } = destination
     this.#serial += 1
     const isBound = kind === 'topic' || kind === 'exchange'
     const own = isBound ? subscriptionQueue(destination, headers, sessionId + this.#serial, md5) : undefined
     const declared = kind === 'queue' ? sharedQueue(routingKey, headers) : own
     const queue = own?.queue ?? routingKey
-    if (declared !== undefined) steps.add(() => channel.declareQueue(declared, ignore))
+    // The queue of a topic subscription does not store what its selector excludes. A stream stores everything.
+    const selector = selectorArgument(headers)
+    const isQueueFiltered = own !== undefined && headers.get('x-queue-type')?.trim() !== 'stream'
+    const [ofQueue, ofConsumer] = isQueueFiltered ? [selector, []] : [[], selector]
+    const table = [...consumerArguments(headers), ...ofConsumer]
+    const spec = { consumerTag, noAck: mode === 'auto', exclusive: false, arguments: table }
+    if (declared !== undefined)
+      steps.add(() => channel.declareQueue({ ...declared, arguments: [...declared.arguments, ...ofQueue] }, ignore))
     // Binding first means that a refused binding delivers nothing from an existing queue.
     const binding = { source, destination: { kind: 'queue', name: queue }, routingKey, arguments: [] } as const
     if (isBound) steps.add(() => channel.changeBinding('bind', binding, ignore))

@@ -11,10 +11,12 @@ import {
   type ScopedId,
 } from '../deduplication/deduplication.ts'
 import type { OpenedState, RememberedId } from '../deduplication/remembered-ids.ts'
+import { PublishFilter, type SelectorDependencies } from './selectors.ts'
 
 /**
  * `refusedAndDeadLettered`: the message is still written, to be dead-lettered. `unsafe`: too few replicas are in sync, so
- * the publisher must retry. `duplicate`: the queue already had the message, which is confirmed.
+ * the publisher must retry. `duplicate`: the queue already had the message, or its `PublishFilter` excludes it. The
+ * message is confirmed without being written.
  */
 export type Admittance = 'taken' | 'duplicate' | 'refused' | 'refusedAndDeadLettered' | 'unsafe'
 
@@ -38,7 +40,7 @@ export interface TransactionJudge {
   written(index: LogIndex, wallMs: number): void
 }
 
-export interface AdmissionDependencies extends DeduplicationDependencies {
+export interface AdmissionDependencies extends DeduplicationDependencies, SelectorDependencies {
   readonly lengthLimits: LengthLimiter
   judgeOf(uid: QueueUid): TransactionJudge | undefined
   isDeleted(uid: QueueUid): boolean
@@ -65,6 +67,7 @@ export class Admission {
   #deduplication: Deduplication | undefined = undefined
   #refusedSources: RefusedSources | undefined = undefined
   #sequences: CommittedSequences | undefined = undefined
+  #filter: PublishFilter | undefined = undefined
   #deduplicates = false
   #vhost = ''
   #declaredBy: string | undefined = undefined
@@ -83,6 +86,10 @@ export class Admission {
   recall(before: OpenedState): void {
     this.#deduplication = Deduplication.recall(this.#queue, this.#dependencies, before)
     this.#sequences = CommittedSequences.recall(this.#queue, this.#dependencies, before)
+  }
+
+  close(): void {
+    this.#filter?.close()
   }
 
   purged(): void {
@@ -118,6 +125,9 @@ export class Admission {
 
   update(record: QueueRecord): void {
     const { settings, vhost, declaredBy } = record
+    const isFiltered = settings.selector !== undefined || settings.noLocal !== undefined
+    this.#filter?.close()
+    this.#filter = isFiltered ? new PublishFilter(settings, this.#dependencies) : undefined
     this.#vhost = vhost
     this.#declaredBy = declaredBy
     this.#isBelowMinimum = isBelowMinimum(record)
@@ -129,6 +139,7 @@ export class Admission {
 
   /** Hot. `isConfirmed`: the publisher waits for a confirm, which needs the replicas that `min-in-sync` requires. */
   ask(message: MessageRef, isConfirmed: boolean): Admittance {
+    if (this.#filter?.accepts(message) === false) return 'duplicate'
     return message.isDeadLetter ? this.#askInOrder(message, isConfirmed) : this.#ask(message, isConfirmed)
   }
 

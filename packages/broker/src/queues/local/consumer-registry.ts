@@ -1,6 +1,7 @@
 /** The consuming side of a local queue: its consumers, `basic.get`, and the settlement of what they have received. */
+import { tableLookup } from '@warren/codec'
 import { type Clock, fail, grouped, type LogIndex, ok, type Result } from '@warren/kernel'
-import { QUEUE_TYPES, type QueueRecord } from '@warren/model'
+import { QUEUE_TYPES, type QueueRecord, SELECTOR_ARGUMENT } from '@warren/model'
 import type { MachineOutcome, QueueConsumer, QueueMachine } from '@warren/queue'
 import type {
   Claim,
@@ -16,6 +17,7 @@ import type { MachineHost } from './pump/machine-host.ts'
 import type { QueuePump } from './pump/queue-pump.ts'
 import { RETURNED_MAX } from './pump/sliced-work.ts'
 import type { QueueDeletion } from './queue-deletion.ts'
+import { ConsumerSelector, ConsumerSelectors, type SelectorDependencies } from './selectors.ts'
 
 export type GetDone = (result: Result<GotMessage | undefined, QueueError>) => void
 
@@ -31,7 +33,7 @@ interface ConsumedQueue {
   readonly pump: QueuePump
 }
 
-export interface ConsumerDependencies {
+export interface ConsumerDependencies extends SelectorDependencies {
   readonly clock: Clock
   /** The queue is in use, so its `x-expires` period starts again. */
   renew(record: QueueRecord): void
@@ -46,6 +48,7 @@ export class ConsumerRegistry {
   readonly #dependencies: ConsumerDependencies
   /** The holders of claimed messages (`DeliveryClaims`) that have not subscribed again yet. Undefined if there are none. */
   #claimed: Map<LogIndex, string> | undefined = undefined
+  #selectors: ConsumerSelectors | undefined = undefined
 
   constructor(queue: ConsumedQueue, host: MachineHost, deletion: QueueDeletion, dependencies: ConsumerDependencies) {
     this.#queue = queue
@@ -61,11 +64,30 @@ export class ConsumerRegistry {
     if (this.#queue.closedWith !== undefined || this.#deletion.isUnderWay) return fail({ kind: 'notFound' })
     this.#pump.deliverNow()
     const { sink, exclusive, priority } = options
-    const added = this.#machine.addConsumer({ sink, noAck, exclusive, priority, options })
-    if (!added.ok) return fail({ kind: added.error })
+    const selector = this.#acquireSelector(options)
+    if (!selector.ok) return fail({ kind: 'selectorRefused', text: selector.error })
+    const request = { sink, noAck, exclusive, priority, selector: selector.value, options }
+    const added = this.#machine.addConsumer(request)
+    if (!added.ok) {
+      this.#releaseSelector(request)
+      return fail({ kind: added.error })
+    }
     this.#machine.returns.countsFailures ||= options.usesCredit === true
     this.resumeHolders()
     return ok(this.#handleOf(added.value))
+  }
+
+  /** Cancels the consumers that have a selector, because the queue has message groups now. */
+  cancelSelective(): void {
+    for (const consumer of this.#selectors === undefined ? [] : this.#machine.consumers()) {
+      if (consumer.request.selector === undefined) continue
+      this.#remove(consumer, undefined)
+      consumer.sink.cancelled('queueDeleted')
+    }
+  }
+
+  close(): void {
+    this.#selectors?.close()
   }
 
   facts(): readonly ConsumerFacts[] {
@@ -138,6 +160,19 @@ export class ConsumerRegistry {
     this.#pump.markIfBusy()
   }
 
+  #acquireSelector(options: ConsumeOptions): Result<ConsumerSelector | undefined, string> {
+    const text = tableLookup(options.arguments, SELECTOR_ARGUMENT)
+    if (text === undefined) return ok(undefined)
+    if (text.type !== 'longstr') return fail('the selector must be a string')
+    if (this.#queue.record.settings.groupKey !== undefined) return fail('the queue has message groups')
+    this.#selectors ??= new ConsumerSelectors(this.#dependencies)
+    return this.#selectors.acquire(text.value)
+  }
+
+  #releaseSelector({ selector }: LocalRequest): void {
+    if (selector instanceof ConsumerSelector) this.#selectors?.release(selector)
+  }
+
   #handleOf(consumer: QueueConsumer<LocalRequest>): LocalConsumer {
     const machine = this.#machine
     const pump = this.#pump
@@ -162,7 +197,7 @@ export class ConsumerRegistry {
       deliverNow: () => pump.deliverNow(),
       creditAvailable,
       setCredit: creditAvailable,
-      afterDeliveries: (done) => pump.afterDeliveries(done),
+      afterDeliveries: (done) => pump.afterDeliveriesTo(consumer, done),
       widen: () => {}, // A local queue sends nothing ahead: it asks the sink before each delivery.
     }
   }
@@ -172,6 +207,7 @@ export class ConsumerRegistry {
     const machine = this.#machine
     const { record } = this.#queue
     const wasThere = machine.removeConsumer(consumer)
+    if (wasThere) this.#releaseSelector(consumer.request)
     this.#pump.markIfBusy()
     if (wasThere && machine.consumerCount === 0) this.#dependencies.renew(record)
     if (wasThere && record.autoDelete && machine.isAbandoned) this.#deletion.abandoned(done)

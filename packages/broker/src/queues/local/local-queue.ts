@@ -191,6 +191,7 @@ export class LocalQueue implements QueueOperations {
     if (isNew && !hasLedSince(this.epoch, record)) this.pump.notes.doubtOwn()
     if (record.settings !== this.#record.settings) this.#host.applyRules(record)
     this.#record = record
+    if (record.settings.groupKey !== undefined) this.consumerRegistry.cancelSelective()
     if (isReordered) this.pump.reorder()
     this.admission.update(record)
     if (isNew) this.#beginEpoch()
@@ -388,6 +389,8 @@ export class LocalQueue implements QueueOperations {
       machine.removeConsumer(consumer)
       consumer.sink.cancelled(reason)
     }
+    this.consumerRegistry.close()
+    this.admission.close()
     const isDeleted = reason === 'queueDeleted'
     if (!isDemoted) this.notes.close(isDeleted)
     this.mirrors?.close(isDeleted)
@@ -402,6 +405,8 @@ export class LocalQueue implements QueueOperations {
   /** The application stops. The queue stays as it is in the log. */
   stop(): void {
     this.pump.stop()
+    this.consumerRegistry.close()
+    this.admission.close()
     this.#mover?.close()
   }
 

@@ -1,4 +1,5 @@
 /** The open queues that this node leads, and the services that they share. */
+import { ContentMatcher } from '@warren/amqp10-codec'
 import type { MetadataAccess } from '@warren/cluster'
 import { type Clock, fail, type Log, type NodeId, type QueueUid, type Result, type Timers } from '@warren/kernel'
 import { FENCED_DELETIONS, type QueueRecord } from '@warren/model'
@@ -6,6 +7,7 @@ import type { MessageLog, RecoveredQueue } from '@warren/storage'
 import type { ConfirmParts } from '../../confirm-parts.ts'
 import type { LimitTable } from '../../limits/limit-table.ts'
 import { type HoldingQueue, LengthLimits } from '../../limits/owner-lengths.ts'
+import type { Account } from '../../memory/account.ts'
 import { BindingHistory } from '../../publishing/binding-history.ts'
 import type { PublishingDependencies } from '../../publishing/internal-publisher.ts'
 import type { CancelReason, QueueError } from '../../queue-operations.ts'
@@ -28,6 +30,7 @@ const TREND_MS = 1_000
 
 interface LocalQueuesOptions {
   readonly nodeId: NodeId
+  readonly account: Account
   readonly limits: LimitTable
   readonly metadata: MetadataAccess
   readonly messageLog: MessageLog
@@ -50,6 +53,8 @@ interface LocalQueuesOptions {
 }
 
 export class LocalQueues implements LocalQueueDependencies, TimedQueues {
+  readonly account: Account
+  readonly matcher = new ContentMatcher()
   readonly messageLog: MessageLog
   readonly turn: Turn
   readonly clock: Clock
@@ -72,6 +77,7 @@ export class LocalQueues implements LocalQueueDependencies, TimedQueues {
   #isStopped = false
 
   constructor(options: LocalQueuesOptions) {
+    this.account = options.account
     this.messageLog = options.messageLog
     this.turn = options.turn
     this.clock = options.clock

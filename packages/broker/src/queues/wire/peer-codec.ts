@@ -127,7 +127,7 @@ export const STATUS_OK = 0
 /** Writes the status that precedes a reply's result. */
 export function writeStatus(error: QueueError | undefined, writer: ByteWriter): void {
   writer.u8(error === undefined ? STATUS_OK : errorCode(error))
-  if (error !== undefined && error.kind === 'unavailable') writer.longstr(error.text)
+  if (error !== undefined && 'text' in error) writer.longstr(error.text)
 }
 
 /** Undefined for a success. */
@@ -148,6 +148,8 @@ export function readStatus(reader: ByteReader): QueueError | undefined {
       return { kind: 'notEmpty' }
     case 6:
       return { kind: 'timeout' }
+    case 8:
+      return { kind: 'selectorRefused', text: reader.longstr() }
     default:
       return { kind: 'unavailable', text: reader.longstr() }
   }
@@ -169,6 +171,8 @@ function errorCode(error: QueueError): number {
       return 6
     case 'unavailable':
       return 7
+    case 'selectorRefused':
+      return 8
     default:
       return assertNever(error)
   }

@@ -12,6 +12,7 @@ export class ContentFetcher {
   /** Schedules the queue's pump after a read. */
   readonly #mark: () => void
   #isFetching = false
+  #isFetchingForSelector = false
   #waiting: (() => void)[] = []
   /** The number of callers that wait for the first message, or have yet to be called now that it has been read. */
   waitingCount = 0
@@ -36,6 +37,7 @@ export class ContentFetcher {
     if (!this.#messageLog.hasPagedOut) return
     const { canPump, counts, readyBytes, readyCount } = this.#machine
     if (canPump && this.#machine.isFirstPagedOut) this.#fetch()
+    this.#fetchForSelector()
     const handedOut = counts.delivered + counts.got
     if (readyCount === 0) return
     if (handedOut < this.#aheadAt) return
@@ -70,6 +72,20 @@ export class ContentFetcher {
     const { paging } = this.#messageLog
     const readsBefore = paging.readCount
     this.#messageLog.fetch(this.#machine.stored.nextPosition, this.#arrived)
+    this.diskReads += paging.readCount - readsBefore
+  }
+
+  /** A selector may have reached any message of the queue. */
+  #fetchForSelector(): void {
+    const position = this.#machine.selective?.pagedOutPosition
+    if (position === undefined || this.#isFetchingForSelector) return
+    this.#isFetchingForSelector = true
+    const { paging } = this.#messageLog
+    const readsBefore = paging.readCount
+    this.#messageLog.fetch(position, () => {
+      this.#isFetchingForSelector = false
+      this.#mark()
+    })
     this.diskReads += paging.readCount - readsBefore
   }
 

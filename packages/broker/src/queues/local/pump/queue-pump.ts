@@ -8,7 +8,7 @@
 
 import type { LogIndex } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
-import type { QueueMachine } from '@warren/queue'
+import type { QueueConsumer, QueueMachine } from '@warren/queue'
 import type { Content } from '../../../dead-letters/dead-letter.ts'
 import { DeadLetterWriter } from '../../../dead-letters/dead-letter-writer.ts'
 import type { PublishingDependencies } from '../../../publishing/internal-publisher.ts'
@@ -43,6 +43,8 @@ export class QueuePump implements TurnMember {
   /** The time at which `deadlineCame` will be called. */
   #wakesAtMs = Number.POSITIVE_INFINITY
   #isStopped = false
+  /** The calls of `afterDeliveriesTo` that are repeated after the next `flush`. */
+  #drains: Map<QueueConsumer<LocalRequest>, () => void> | undefined = undefined
 
   constructor(queue: PumpedQueue, host: MachineHost, dependencies: PumpDependencies) {
     this.#queue = queue
@@ -155,6 +157,31 @@ export class QueuePump implements TurnMember {
     else this.#afterContents(act)
   }
 
+  /** Like `afterDeliveries`, but also waits for the consumer's search of the queue. It replaces a call that waits. */
+  afterDeliveriesTo(consumer: QueueConsumer<LocalRequest>, act: () => void): void {
+    this.afterDeliveries(() => {
+      if (this.#host.end !== undefined || this.#machine.selective?.isBlocked(consumer) !== true) act()
+      else this.#awaitSearch(consumer, act)
+    })
+  }
+
+  /** The queue has delivered what it could in this turn. */
+  #continueSearches(): void {
+    const drains = this.#drains
+    this.#drains = undefined
+    for (const [consumer, act] of drains ?? []) {
+      if (this.#host.end === undefined && this.#machine.selective?.isBlocked(consumer) === true)
+        this.#awaitSearch(consumer, act)
+      else this.afterDeliveriesTo(consumer, act)
+    }
+    if (this.#machine.selective?.isUnfinished === true) this.mark()
+  }
+
+  #awaitSearch(consumer: QueueConsumer<LocalRequest>, act: () => void): void {
+    this.#drains ??= new Map()
+    this.#drains.set(consumer, act)
+  }
+
   #afterContents(act: () => void): void {
     const deliverAndAct = (): void => {
       this.deliverNow()
@@ -167,11 +194,13 @@ export class QueuePump implements TurnMember {
   flush(): void {
     const machine = this.#machine
     const nowMs = this.#dependencies.clock.nowMs()
+    machine.selective?.renewBudget()
     if (this.sliced.hasMore) this.sliced.step()
     const isDelivering = this.#host.end === undefined && !this.sliced.isUnderWay
     const hasMore = this.sliced.hasMore || (isDelivering && machine.pump(PUMP_BUDGET, nowMs))
     if (isDelivering && !hasMore && this.notes.pumped(nowMs)) this.mark()
     if (isDelivering) this.contents.pumped()
+    if (isDelivering && machine.selective !== undefined) this.#continueSearches()
     if (machine.endings.waitingCount > 0) this.#writeDeadLetters()
     if (this.#host.end !== undefined) return
     this.#host.settled.write()
@@ -204,6 +233,7 @@ export class QueuePump implements TurnMember {
     this.notes.close()
     this.contents.close()
     this.sliced.close()
+    this.#continueSearches()
     if (end === 'deleted' && this.#deadLetterNotes?.isReplaying === true) {
       // The messages that have been restored are still dead-lettered, and the others are deleted with the queue.
       this.#deadLetterNotes = undefined
