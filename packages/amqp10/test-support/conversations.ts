@@ -438,16 +438,6 @@ const LENIENCE: Record<string, Conversation> = {
       return statuses
     },
   },
-}
-
-const DIFFERENCES: Record<string, Conversation> = {
-  'outcomes on a classic queue': {
-    play: outcomes,
-    warren: [
-      [['message m'], ['message m'], ['message m'], []],
-      [0, 0, 1, 1].map((count, index) => ({ isFirst: index === 0, count })),
-    ],
-  },
   'a selector': {
     play: (client, _queue, address) =>
       receive(
@@ -457,7 +447,16 @@ const DIFFERENCES: Record<string, Conversation> = {
           7: symbolMap({ 'jms-selector': described('apache.org:selector-filter:string', 'a = 1') }),
         }),
       ),
-    warren: ['refused', 'detached amqp:not-implemented'],
+  },
+}
+
+const DIFFERENCES: Record<string, Conversation> = {
+  'outcomes on a classic queue': {
+    play: outcomes,
+    warren: [
+      [['message m'], ['message m'], ['message m'], []],
+      [0, 0, 1, 1].map((count, index) => ({ isFirst: index === 0, count })),
+    ],
   },
   'an SQL filter on a queue': {
     play: (client, _queue, address) =>

@@ -5,7 +5,8 @@ import { type Link, MANAGEMENT_ADDRESS } from '../links/link.ts'
 import type { ManagementLinks } from '../management/management-links.ts'
 import { attachCoordinator } from '../nodes/coordinator.ts'
 import { attachPublisher } from '../nodes/publish-target.ts'
-import { attachSource, attachWithoutSource } from '../nodes/sources.ts'
+import { attachSource } from '../nodes/sources.ts'
+import { attachWithoutSource } from '../nodes/subscriptions.ts'
 
 export function attachLink(link: Link, management: ManagementLinks): void {
   const { terminus, isFromReceiver, isSettledSecond, isResumed, source, target } = link.attach

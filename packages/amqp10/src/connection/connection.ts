@@ -166,6 +166,7 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
       output,
       session,
       containerId,
+      hasNoLocal: false,
       raise,
       workspace: this.#workspace,
     })

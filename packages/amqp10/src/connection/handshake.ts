@@ -1,7 +1,7 @@
 /** The protocol headers, SASL (AMQP 1.0 §5.3) and the exchange of open. SASL is required, as in RabbitMQ. */
 import { type MapEntry, stringValue, symbolValue, toFieldTable, type Value } from '@warren/amqp10-codec'
 import type { FieldTable } from '@warren/codec'
-import { PROTOCOL_EXTENSIONS } from '@warren/model'
+import { MESSAGE_SELECTORS, PROTOCOL_EXTENSIONS } from '@warren/model'
 import type { Broker, ClientConnection, Session } from '@warren/session'
 import { ConnectionError } from '../frames/errors.ts'
 import { FRAME_AMQP, FRAME_SASL } from '../frames/frame-reader.ts'
@@ -13,7 +13,14 @@ const SASL_HEADER = Buffer.from('AMQP\x03\x01\x00\x00', 'latin1')
 const AMQP_HEADER = Buffer.from('AMQP\x00\x01\x00\x00', 'latin1')
 /** RabbitMQ's own AMQP 1.0 clients refuse a version below 4.0, and tie filters and direct reply-to to 4.2. */
 const REPORTED_VERSION = '4.2.0'
-const CAPABILITIES = ['LINK_PAIR_V1_0', 'ANONYMOUS-RELAY', 'DELAYED_DELIVERY']
+const CAPABILITIES = ['LINK_PAIR_V1_0', 'ANONYMOUS-RELAY', 'DELAYED_DELIVERY', 'SHARED-SUBS']
+/** A client that desires this capability is refused while another such connection has its container id. */
+const SOLE_CONNECTION = 'sole-connection-for-container'
+/** Tells the client that a close follows the open. */
+const REFUSED: Value = {
+  type: 'map',
+  value: [[symbolValue('amqp:connection-establishment-failed'), { type: 'boolean', value: true }]],
+}
 /** The connection timer ticks twice a second. */
 const IDLE_MS_MIN = 1_000
 /** Applies if `frame_max` is 0, and to the frames that Warren sends. */
@@ -75,7 +82,7 @@ export class Handshake {
     this.#host.frames.performative(0, Code.saslOutcome, [{ type: 'ubyte', value: isAuthenticated ? 0 : 1 }], FRAME_SASL)
   }
 
-  /** A close must follow an open, so a connection that is refused gets one too, without the optional fields. */
+  /** A close must follow an open, so a connection that is refused gets one too, with none of the limits. */
   sendOpen(): void {
     if (this.#hasSentOpen) return
     this.#hasSentOpen = true
@@ -89,11 +96,12 @@ export class Handshake {
       heartbeatSeconds === 0 ? undefined : uint(heartbeatSeconds * 500),
       undefined,
       undefined,
-      symbols(CAPABILITIES),
+      symbols(broker.hasFeatureFlag(MESSAGE_SELECTORS.name) ? [...CAPABILITIES, SOLE_CONNECTION] : CAPABILITIES),
       undefined,
       serverProperties(broker),
     ]
-    frames.performative(0, Code.open, [stringValue(broker.clusterName), ...(this.state === 'running' ? optional : [])])
+    const fields = this.state === 'running' ? optional : [...optional.slice(1).map(() => undefined), REFUSED]
+    frames.performative(0, Code.open, [stringValue(broker.clusterName), ...fields])
   }
 
   #authenticate(mechanism: string, response: Buffer | undefined): void {
@@ -127,6 +135,8 @@ export class Handshake {
     const vhost = hostname.startsWith(VHOST_PREFIX) ? hostname.slice(VHOST_PREFIX.length) : config.defaultVhost
     if (!broker.hasFeatureFlag(PROTOCOL_EXTENSIONS.name))
       throw new ConnectionError('not-implemented', `AMQP 1.0 needs the feature flag '${PROTOCOL_EXTENSIONS.name}'`)
+    const isSole = fields.symbols(8).includes(SOLE_CONNECTION) && broker.hasFeatureFlag(MESSAGE_SELECTORS.name)
+    if (isSole) client.uniqueId = this.containerId
     client.openSession(vhost, (session) => {
       this.state = 'running'
       this.sendOpen()

@@ -28,6 +28,8 @@ export type Condition =
 export interface Failure {
   readonly condition: Condition
   readonly description: string
+  /** The field that an `invalid-field` error is about. */
+  readonly field?: string
 }
 
 /** Ends the message or link that is being processed. A `ConnectionError` ends the connection instead. */
@@ -89,6 +91,8 @@ export function failureOf(error: SessionError): Failure {
   // The session reports whatever a request's callback throws as an internal error.
   if (error.kind === 'internal' && error.cause instanceof LinkError) return error.cause
   const { code, explanation } = toAmqpError(error)
+  if (error.kind === 'clientIdInUse')
+    return { condition: 'invalid-field', description: explanation ?? '', field: 'container-id' }
   return {
     condition: BY_KIND[error.kind] ?? BY_CODE.get(code) ?? 'precondition-failed',
     description: explanation ?? 'internal error',

@@ -152,5 +152,9 @@ export function symbols(names: readonly string[]): Value {
 export function errorValue(failure: Failure | undefined): Value | undefined {
   if (failure === undefined) return undefined
   const description: Value = { type: 'string', value: cutText(failure.description, DESCRIPTION_BYTES_MAX) }
-  return described(Code.error, [symbolValue(`amqp:${failure.condition}`), description])
+  const info: Value | undefined =
+    failure.field === undefined
+      ? undefined
+      : { type: 'map', value: [[symbolValue('invalid-field'), symbolValue(failure.field)]] }
+  return described(Code.error, [symbolValue(`amqp:${failure.condition}`), description, info])
 }

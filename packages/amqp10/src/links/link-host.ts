@@ -59,6 +59,8 @@ export interface ConnectionContext {
   readonly session: Session
   readonly frames: FrameWriter
   readonly containerId: string
+  /** The client has subscribed with the filter `no-local`. */
+  hasNoLocal: boolean
   /** Replaces the client's token. `done` receives the reason for a refusal. */
   renewToken(token: string, done: (error: SessionError | undefined) => void): void
 }

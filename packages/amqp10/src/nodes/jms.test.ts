@@ -98,16 +98,6 @@ test.each(['temporary-queue', 'temporary-topic'])('a dynamic target creates a %s
   expect((await client.events()).sort()).toEqual(['accepted 0', 'attached', 'message reply'])
 })
 
-test.each([
-  ['no-local', { 7: symbolMap({ 'no-local': described(0x468c00000003, 'NoLocalFilter{}') }) }],
-  ['a selector', { 7: symbolMap({ 'jms-selector': described(0x468c00000004, 'a = 1') }) }],
-  ['a shared subscription', { ...DURABLE, 10: symbols('topic', 'shared', 'global') }],
-])('%s is refused', async (_name, more) => {
-  const { client } = await start()
-  client.receiver(source('news', 'topic', more))
-  expect(await client.events()).toEqual(['refused', 'detached amqp:not-implemented'])
-})
-
 test.each(['a', 'c'])('a browser on %s gets copies of the ready messages until the drain ends', async (node) => {
   const { client, act, produce, ready } = await start(node)
   const producer = await produce('q', 'held')

@@ -6,12 +6,13 @@ import {
   FormatCode,
   integerAt,
   Property,
+  PUBLISHER_HEADER,
   type Sections,
   textEquals,
   valueEnd,
 } from '@warren/amqp10-codec'
-import { ByteWriter, contentBodyOffset, contentHeaderOffset, type FieldTable } from '@warren/codec'
-import { SCHEDULE_QUEUE } from '@warren/model'
+import { ByteWriter, contentBodyOffset, contentHeaderOffset, type FieldTable, longstr } from '@warren/codec'
+import { NAME_BYTES_MAX, SCHEDULE_QUEUE } from '@warren/model'
 import { randomName, type SessionError } from '@warren/session'
 import { ABSENT } from '../frames/delivery-frames.ts'
 import { failureOf, LinkError } from '../frames/errors.ts'
@@ -34,6 +35,8 @@ const LIST_CODES: readonly number[] = [
   FormatCode.ARRAY8,
   FormatCode.ARRAY32,
 ]
+/** Qpid JMS omits this priority, which is the default of AMQP 1.0. RabbitMQ treats no priority as 0. */
+const JMS_DEFAULT_PRIORITY = 4
 const USER_ID_BYTES_MAX = 255
 /** The session refuses a TTL of more than ten years. */
 const TTL_MS_MAX = 315_360_000_000
@@ -77,8 +80,10 @@ class PublishTarget implements MessageTarget {
     usesAnnotatedAddress: false,
     headers: undefined as FieldTable | undefined,
     defaultTtlMs: undefined as number | undefined,
+    defaultPriority: undefined as number | undefined,
   }
   #receiver: ReceivingLink | undefined = undefined
+  #publisherHeader: FieldTable | undefined = undefined
   #lastRelayed: { readonly to: string; readonly isTopic: boolean; readonly address: Address } | undefined = undefined
 
   constructor(address: Address | undefined, topic: boolean, queue: string | undefined) {
@@ -95,7 +100,8 @@ class PublishTarget implements MessageTarget {
     if (!sections.scan(source, start, end)) throw new LinkError('decode-error', `malformed message: ${sections.error}`)
     checkSections(sections)
     const { buffer } = sections
-    const jmsKind = this.#address === undefined ? numberAt(buffer, sections.annotation(JMS_DESTINATION)) : undefined
+    const jmsDestination = sections.annotation(JMS_DESTINATION)
+    const jmsKind = this.#address === undefined ? numberAt(buffer, jmsDestination) : undefined
     const toTopic = this.#isTopic || jmsKind === 1 || jmsKind === 3
     const address = this.#address ?? this.#relayed(sections, toTopic)
     const options = this.#options
@@ -106,6 +112,10 @@ class PublishTarget implements MessageTarget {
     host.onRefusal = this.#refused
     const transaction = receiver.transactionId === ABSENT ? undefined : host.transactions.get(receiver.transactionId)
     const isScheduled = options.headers !== undefined
+    options.defaultPriority = jmsDestination < 0 ? undefined : JMS_DEFAULT_PRIORITY
+    // A durable subscription with no-local also excludes what its client publishes while it has no consumer.
+    if (address.exchange !== '' && (toTopic || host.connection.hasNoLocal))
+      this.#addPublisher(host.connection.containerId)
     // A topic may have no subscriber. In a transaction, only a missing queue is worth failing the commit.
     const isMandatory = transaction === undefined ? !receiver.isSettled && !toTopic : address.exchange === ''
     const isQueueMissing = jmsKind === 0 && address.isDeclared && !host.channel.findQueue(options.routingKey)
@@ -142,6 +152,15 @@ class PublishTarget implements MessageTarget {
       error.kind === 'messageTooLarge'
     this.#receiver?.link.host.publishes.abandon()
     this.#receiver?.reject(isGone ? { ...failure, condition: 'resource-deleted' } : failure, endsLink)
+  }
+
+  /** A client whose container id is too long for a name cannot use no-local. */
+  #addPublisher(containerId: string): void {
+    const options = this.#options
+    this.#publisherHeader ??=
+      Buffer.byteLength(containerId) > NAME_BYTES_MAX ? [] : [{ name: PUBLISHER_HEADER, value: longstr(containerId) }]
+    options.headers =
+      options.headers === undefined ? this.#publisherHeader : [...options.headers, ...this.#publisherHeader]
   }
 
   #relayed(sections: Sections, topic: boolean): Address {

@@ -1,4 +1,5 @@
 /** The queues that a link creates: by an old or bare address, as a dynamic node, or for a topic subscription. */
+import type { FieldTable } from '@warren/codec'
 import { LinkError } from '../frames/errors.ts'
 import type { Terminus } from '../links/attach.ts'
 import type { Link } from '../links/link.ts'
@@ -36,14 +37,14 @@ export function declareIfMissing(host: LinkHost, queue: string, durable: boolean
 }
 
 /** Declares an exclusive queue that is deleted when the link ends. */
-export function declareTemporary(link: Link, done: (queue: string) => void): void {
-  link.host.channel.declareQueue({ ...FLAGS, queue: '', exclusive: true }, ({ queue }) => {
+export function declareTemporary(link: Link, done: (queue: string) => void, table: FieldTable = []): void {
+  link.host.channel.declareQueue({ ...FLAGS, queue: '', exclusive: true, arguments: table }, ({ queue }) => {
     link.onEnd((ended) => deleteQueue(link.host, queue, ended))
     done(queue)
   })
 }
 
-export function deleteQueue({ channel }: LinkHost, queue: string, done: () => void): void {
+function deleteQueue({ channel }: LinkHost, queue: string, done: () => void): void {
   channel.deleteQueue({ queue, ifUnused: false, ifEmpty: false }, done)
 }
 

@@ -1,23 +1,27 @@
 /** Resolves the source of a link on which the client receives, creating what its address or capabilities ask for. */
-import { stringValue, symbolValue, type Value } from '@warren/amqp10-codec'
+import { selectorBytes, type Value } from '@warren/amqp10-codec'
+import { longstr } from '@warren/codec'
+import { SELECTOR_ARGUMENT } from '@warren/model'
+import type { BrowsedPage } from '@warren/session'
 import { LinkError } from '../frames/errors.ts'
-import { Code, described, uint } from '../frames/performatives.ts'
+import { Code } from '../frames/performatives.ts'
 import { SettleMode, type Terminus, withAddress } from '../links/attach.ts'
 import { BufferedSource } from '../links/buffered-source.ts'
 import type { Link } from '../links/link.ts'
-import { type Address, checkName, parseAddress, queueAddress } from './addresses.ts'
+import { parseAddress, queueAddress } from './addresses.ts'
 import { consume, toMessage } from './queue-source.ts'
-import { checkDynamic, declareIfMissing, declareTemporary, deleteQueue, isDurableQueue, isTopic } from './queues.ts'
-import { readFilters } from './stream-filters.ts'
+import { checkDynamic, declareIfMissing, declareTemporary, isDurableQueue, isTopic } from './queues.ts'
+import { readFilters, type SourceFilters } from './stream-filters.ts'
+import { subscribe } from './subscriptions.ts'
 
-const UNSETTLED_STATE = 2
+const JMS_QUEUES = ['queue', 'temporary-queue']
+const SELECTED_PAGE_MESSAGES = 256
 const PASSIVE = { durable: false, exclusive: false, autoDelete: false, arguments: [], passive: true }
 
 export function attachSource(link: Link, terminus: Terminus): void {
-  checkSource(terminus)
   if (terminus.isDynamic) {
     checkDynamic(terminus)
-    readFilters(terminus.filters, false)
+    queueFilters(terminus, false)
     if (terminus.capabilities.includes('rabbitmq:volatile-queue')) openReplies(link, terminus)
     else
       declareTemporary(link, (queue) =>
@@ -34,25 +38,6 @@ export function attachSource(link: Link, terminus: Terminus): void {
   else link.host.channel.declareQueue({ queue, ...PASSIVE, noWait: true }, found)
 }
 
-/** JMS unsubscribes by attaching to a durable subscription without a source, and closing that link. */
-export function attachWithoutSource(link: Link): void {
-  const queue = subscriptionQueue(link)
-  whenUnused(link, queue, () => {
-    const source = described(Code.source, [
-      stringValue(queueAddress(queue)),
-      uint(UNSETTLED_STATE),
-      symbolValue('never'),
-    ])
-    deleteWhenClosed(link, queue)
-    consume(link, { queue, source, selection: readFilters([], false) })
-  })
-}
-
-function checkSource({ capabilities }: Terminus): void {
-  if (capabilities.includes('shared'))
-    throw new LinkError('not-implemented', 'shared subscriptions are not supported: bind a queue to amq.topic')
-}
-
 function openQueue(link: Link, terminus: Terminus, queue: string): void {
   if (terminus.distributionMode === 'copy' && !isStream(link, queue)) browse(link, terminus, queue)
   else consumeFrom(link, terminus, queue, link.attach.source)
@@ -63,77 +48,56 @@ function isStream({ host }: Link, queue: string): boolean {
 }
 
 function consumeFrom(link: Link, terminus: Terminus, queue: string, source: Value | undefined): void {
-  const selection = readFilters(terminus.filters, isStream(link, queue))
-  consume(link, { queue, source, selection })
+  const { stream, selector } = queueFilters(terminus, isStream(link, queue))
+  const table = selector === undefined ? [] : [{ name: SELECTOR_ARGUMENT, value: longstr(selector.text) }]
+  consume(link, { queue, source, selection: { ...stream, arguments: [...stream.arguments, ...table] } })
 }
 
-/** Binds a queue to the exchange. The queue of a durable subscription stays until the client closes its link. */
-function subscribe(link: Link, terminus: Terminus, { exchange, routingKey = '', isLegacy }: Address): void {
-  if (!isLegacy) throw new LinkError('invalid-field', 'an exchange cannot be a source: use /queues/QUEUE')
-  readFilters(terminus.filters, false)
-  const { host, attach } = link
-  const bind = (name: string): void => {
-    const binding = { source: exchange, destination: { kind: 'queue', name }, routingKey, arguments: [] } as const
-    host.channel.changeBinding('bind', binding, () => consumeFrom(link, terminus, name, attach.source))
-  }
-  if (!isTopic(terminus) || !terminus.isDurable || terminus.expiryPolicy !== 'never') {
-    declareTemporary(link, bind)
-    return
-  }
-  const queue = subscriptionQueue(link)
-  const declare = (): void =>
-    declareIfMissing(host, queue, true, () => {
-      deleteWhenClosed(link, queue)
-      whenUnused(link, queue, () => bind(queue))
-    })
-  // In JMS, a subscription to another topic replaces the one of the same name.
-  host.channel.listBindings(exchange, { kind: 'queue', name: queue }, (bindings) => {
-    if (bindings.length === 0 || bindings.some((binding) => binding.routingKey === routingKey)) declare()
-    else whenUnused(link, queue, () => deleteQueue(host, queue, declare))
-  })
+/** JMS leaves the effect of `noLocal` on a queue open, and applications pass it regardless of the destination. */
+function queueFilters({ filters, capabilities }: Terminus, isOfStream: boolean): SourceFilters {
+  const read = readFilters(filters, isOfStream)
+  if (capabilities.includes('shared') || (read.isNoLocal && !capabilities.some((each) => JMS_QUEUES.includes(each))))
+    throw new LinkError('not-implemented', 'no-local and the capability shared apply only to a topic or an exchange')
+  return read
 }
 
-function whenUnused({ host, attach }: Link, queue: string, done: () => void): void {
-  host.channel.declareQueue({ queue, ...PASSIVE }, ({ consumerCount }) => {
-    if (consumerCount > 0) throw new LinkError('resource-locked', `the subscription '${attach.name}' is in use`)
-    done()
-  })
-}
-
-function subscriptionQueue({ host, attach }: Link): string {
-  const escaped = (part: string): string => part.replace(/[%.\r\n]/g, (char) => `%${char.charCodeAt(0).toString(16)}`)
-  return checkName(`jms.subscription.${escaped(host.connection.containerId)}.${escaped(attach.name)}`)
-}
-
-function deleteWhenClosed(link: Link, queue: string): void {
-  link.onEnd((done, isClosed) => (isClosed ? deleteQueue(link.host, queue, done) : done()))
-}
-
-/** A browser receives copies of the ready messages, and later of new ones. */
+/** A browser receives copies of the ready messages, and later of new ones. This node applies its selector. */
 function browse(link: Link, terminus: Terminus, queue: string): void {
-  readFilters(terminus.filters, false)
+  const { selector } = queueFilters(terminus, false)
   const { host } = link
+  const { workspace, session, broker } = host.connection
   let next = 0
+  const offer = ({ redelivered, content }: BrowsedPage['messages'][number]): void => {
+    const message = toMessage(workspace, redelivered, content, 0, content.length)
+    if (selector !== undefined) workspace.entry.scan(message.buffer, 0, message.length)
+    if (selector?.filter.matches(workspace.entry, 0) === false || source.push(message)) return
+    throw new LinkError('resource-limit-exceeded', 'the browsed messages exceed the buffer of the connection')
+  }
   const fetch = (max: number, done: (hasMore: boolean) => void): void => {
     host.onRefusal = link.refused
-    host.channel.browse(queue, next, max, (page) => {
+    host.channel.browse(queue, next, selector === undefined ? max : SELECTED_PAGE_MESSAGES, (page) => {
       next = page.next
-      for (const { redelivered, content } of page.messages) {
-        if (!source.push(toMessage(host.connection.workspace, redelivered, content, 0, content.length)))
-          throw new LinkError('resource-limit-exceeded', 'the browsed messages exceed the buffer of the connection')
-      }
-      done(!page.isLast)
+      for (const message of page.messages) offer(message)
+      // The credit does not limit a search, so it reads one page per turn.
+      if (selector === undefined) done(!page.isLast)
+      else broker.services.timers.soon(() => done(!page.isLast))
     })
   }
   let source: BufferedSource
   // An empty page checks the permission.
   host.channel.browse(queue, 0, 0, () => {
+    const bytes = selector === undefined ? 0 : selectorBytes(selector.text, selector.filter)
+    const refusal = bytes === 0 ? undefined : session.account.take('subscription', bytes)
+    if (refusal !== undefined) return link.refused(refusal)
+    link.onRelease(() => session.account.release('subscription', bytes))
     source = new BufferedSource(link, link.attach.source, { queue, fetch })
   })
 }
 
 /** Direct reply-to. A reply is lost if too many already wait for credit. */
 function openReplies(link: Link, terminus: Terminus): void {
+  if (queueFilters(terminus, false).selector !== undefined)
+    throw new LinkError('not-implemented', 'a link for direct replies cannot have a selector')
   if (link.attach.senderSettleMode !== SettleMode.settled)
     throw new LinkError('precondition-failed', 'a link for direct replies must have the sender settle mode settled')
   const { channel, connection } = link.host

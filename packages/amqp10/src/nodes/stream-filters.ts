@@ -1,8 +1,9 @@
-/** Reads the filters of a source. RabbitMQ's stream filters are supported; any other is refused. */
+/** Reads the filters of a source. RabbitMQ's stream filters and those of JMS are supported; any other is refused. */
 import {
   type MapEntry,
   type MessageFilter,
   parseApplicationPropertiesFilter,
+  parseJmsSelector,
   parsePropertiesFilter,
   parseSqlFilter,
   textOf,
@@ -17,6 +18,15 @@ import { codeOf } from '../frames/performatives.ts'
 
 export type StreamSelection = Pick<ConsumerSpec, 'arguments' | 'streamOffset' | 'messageFilters'>
 
+export interface SourceFilters {
+  readonly stream: StreamSelection
+  readonly selector: { readonly text: string; readonly filter: MessageFilter } | undefined
+  readonly isNoLocal: boolean
+}
+
+/** The codes and the names of the two descriptors, from the registry of AMQP filters. */
+const NO_LOCAL = [0x468c00000003, 'apache.org:no-local-filter:list']
+const SELECTOR = [0x468c00000004, 'apache.org:selector-filter:string']
 const OFFSET = 'x-stream-offset'
 /** The consumer argument for each filter that AMQP 0-9-1 also has. */
 const ARGUMENTS = new Map([
@@ -31,14 +41,26 @@ const PARSERS = new Map<number | undefined, (value: Value) => Result<MessageFilt
   [0x174, parseApplicationPropertiesFilter],
 ])
 
-export function readFilters(filters: readonly MapEntry[], isStream: boolean): StreamSelection {
+export function readFilters(filters: readonly MapEntry[], isStream: boolean): SourceFilters {
   const table: FieldEntry[] = []
   const messageFilters: MessageFilter[] = []
   let streamOffset: StreamSelection['streamOffset']
+  let selector: SourceFilters['selector']
+  let isNoLocal = false
   for (const [key, filter] of filters) {
     if (filter.type === 'null') continue
     const value = filter.type === 'described' ? filter.value : filter
     const name = (filter.type === 'described' ? textOf(filter.descriptor) : undefined) ?? textOf(key) ?? ''
+    const isNamed = (id: number | string): boolean => id === name || id === codeOf(filter)
+    if (NO_LOCAL.some(isNamed)) {
+      isNoLocal = true
+      continue
+    }
+    if (SELECTOR.some(isNamed)) {
+      if (selector !== undefined) throw new LinkError('invalid-field', 'a source can have only one selector')
+      selector = readSelector(value)
+      continue
+    }
     const argument = ARGUMENTS.get(name)
     const parsed = PARSERS.get(codeOf(filter))?.(value)
     if (argument === undefined && parsed === undefined)
@@ -51,7 +73,17 @@ export function readFilters(filters: readonly MapEntry[], isStream: boolean): St
       streamOffset = { kind: 'timestamp', timeMs: timeOf(value.value) }
     else if (argument !== undefined) table.push({ name: argument, value: toFieldValue(value) })
   }
-  return { arguments: table, streamOffset, messageFilters }
+  return { stream: { arguments: table, streamOffset, messageFilters }, selector, isNoLocal }
+}
+
+/** An empty selector is no selector (JMS 2.0 §3.8.1.1). */
+function readSelector(value: Value): SourceFilters['selector'] {
+  const text = textOf(value)
+  if (text === undefined) throw new LinkError('invalid-field', 'invalid selector: expected a string')
+  if (text.trim() === '') return undefined
+  const filter = parseJmsSelector(text)
+  if (!filter.ok) throw new LinkError('invalid-field', `invalid selector: ${filter.error}`)
+  return { text, filter: filter.value }
 }
 
 function timeOf(ms: number | bigint): number {

@@ -325,3 +325,35 @@ describe('transactions', () => {
     expect(await send().summary()).toEqual(['ERROR resource_error'])
   })
 })
+
+describe('the selector header', () => {
+  const send = (client: StompClient, destination: string) => {
+    for (const amount of [9, 100]) client.send('SEND', { destination, amount, 'order-type': 'a' }, `${amount}`)
+  }
+  const selector = `amount > 50 AND "order-type" = 'a'`
+
+  test('compares headers as numbers, and leaves the other messages in a queue', async () => {
+    const { client, contents } = await start()
+    client.send('SUBSCRIBE', { id: 1, destination: '/queue/q', selector })
+    send(client, '/queue/q')
+    expect(await client.frames()).toMatchObject([{ body: '100' }])
+    expect(await contents('q')).toEqual([expect.stringContaining('9')])
+  })
+
+  test('a topic subscription does not store the other messages, and refuses another selector', async () => {
+    const { cluster, client, open } = await start()
+    const headers = { id: 1, destination: '/topic/t', durable: 'true', 'auto-delete': 'false' }
+    client.send('SUBSCRIBE', { ...headers, selector })
+    send(client, '/topic/t')
+    expect(await client.frames()).toMatchObject([{ body: '100' }])
+    expect([...cluster.node().broker.directory.localQueues()].map(({ readyCount }) => readyCount)).toEqual([0])
+    const [error] = await (await open()).send('SUBSCRIBE', { ...headers, selector: 'amount > 1' }).frames()
+    expect(error.body).toContain("inequivalent arg 'x-jms-selector'")
+  })
+
+  test.each(['/queue/q', '/topic/t'])('an invalid selector for %s is an error', async (destination) => {
+    const { client } = await start()
+    const [error] = await client.send('SUBSCRIBE', { id: 1, destination, selector: 'amount >' }).frames()
+    expect(error.body).toContain('expected a value')
+  })
+})
