@@ -9,6 +9,7 @@
  * moved yet has not seen that message, so it receives some messages twice instead of skipping one.
  * S4 An offset that a consumer has stored on Warren is never replaced.
  */
+
 import { entryHeader, Sections } from '@warren/amqp10-codec'
 import type { Stream, StreamDone, StreamStatus, StreamTracking } from '@warren/broker'
 import {
@@ -26,10 +27,11 @@ import {
   type TrackingEntry,
   unpackSubBatch,
 } from '@warren/codec'
+import { INTERNAL_PUBLISHERS } from '@warren/model'
 import type { StreamSource } from './stream-source.ts'
 
 /** The name of the publisher and of the progress state, and the prefix of each translation's state. */
-const NAME = 'warren-migration'
+const NAME = INTERNAL_PUBLISHERS.migration
 const FILTER_HEADER = Buffer.from('x-stream-filter-value')
 /** Converting this much blocks the event loop for a few milliseconds. */
 const BATCH_BYTES = 1_048_576

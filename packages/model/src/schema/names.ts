@@ -72,17 +72,24 @@ const ROLES_OF_EXCHANGES: { readonly [type in ExchangeType]?: NameRole } = {
   'x-transactional': ROLES.transactions,
 }
 
-/** The prefixes of the names under which the broker itself publishes to streams, with deduplication. */
+/** The names, or their prefixes, under which the broker itself publishes to streams, with deduplication. */
 export const INTERNAL_PUBLISHERS = {
   /** Releases the messages of committed transactions. */
   transactions: `${RESERVED_PREFIX}transactions.`,
   /** Republishes messages after a partition. */
   salvage: `${RESERVED_PREFIX}salvage.`,
+  /** Copies a stream from RabbitMQ. */
+  migration: 'warren-migration',
 } as const
 
 /** The prefix `amq.` is reserved for predeclared exchanges, server-generated names, and the names above. */
 export function isReservedName(name: string): boolean {
   return name.startsWith(RESERVED_PREFIX)
+}
+
+/** A client that published under such a name would make the broker's own messages pass for duplicates. */
+export function isReservedPublisher(name: string): boolean {
+  return isReservedName(name) || name === INTERNAL_PUBLISHERS.migration
 }
 
 export function roleOf(queue: string): NameRole {
