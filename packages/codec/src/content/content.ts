@@ -22,7 +22,7 @@ import {
 } from '../frames/frame.ts'
 import { CLASS_BASIC } from '../generated/method-ids.ts'
 import { EMPTY_TABLE, type FieldTable } from '../tables/field-table.ts'
-import { readTable } from '../tables/field-table-codec.ts'
+import { readHeaders } from '../tables/field-table-codec.ts'
 import { type BasicProperties, decodeProperties, encodeProperties } from './basic-properties.ts'
 import {
   FLAG_CONTENT_ENCODING,
@@ -90,23 +90,23 @@ export function contentIsPersistent(buffer: Buffer, start: number): boolean {
 export function readContentProperties(
   buffer: Buffer,
   start: number,
-  readHeaders: (reader: ByteReader) => FieldTable = readTable,
+  read: (reader: ByteReader) => FieldTable = readHeaders,
 ): Result<BasicProperties, DecodeError> {
   const header = contentHeaderOffset(buffer, start)
-  return decodeProperties(buffer, flagsOffset(buffer, start), contentBodyOffset(buffer, header) - 1, readHeaders)
+  return decodeProperties(buffer, flagsOffset(buffer, start), contentBodyOffset(buffer, header) - 1, read)
 }
 
 /** Decodes only the headers. Returns an empty table if there are none. */
 export function readContentHeaders(
   buffer: Buffer,
   start: number,
-  readHeaders: (reader: ByteReader) => FieldTable = readTable,
+  read: (reader: ByteReader) => FieldTable = readHeaders,
 ): Result<FieldTable, DecodeError> {
   const flagsAt = flagsOffset(buffer, start)
   if ((readU16(buffer, flagsAt) & FLAG_HEADERS) === 0) return ok(EMPTY_TABLE)
   const header = contentHeaderOffset(buffer, start)
   const reader = new ByteReader(buffer, headersOffset(buffer, flagsAt), contentBodyOffset(buffer, header) - 1)
-  const table = readHeaders(reader)
+  const table = read(reader)
   return reader.error === undefined ? ok(table) : { ok: false, error: reader.error }
 }
 

@@ -9,6 +9,7 @@ import { readU32, writeU32, writeU64 } from '../bytes/integers.ts'
 import { FRAME_HEAD_BYTES, FRAME_METHOD, FRAME_OVERHEAD_BYTES } from '../frames/frame.ts'
 import { BASIC_DELIVER, BASIC_GET_OK, BASIC_RETURN } from '../generated/method-ids.ts'
 import { BODY_PAYLOAD_BYTES_MAX, contentBitsOffset, contentBodyOffset } from './content.ts'
+import { repairHeaders } from './header-lookup.ts'
 
 const TAG_AND_REDELIVERED_BYTES = 9
 const SHORT_COPY_BYTES = 24 // Up to this size, a loop is faster than `copy`.
@@ -137,7 +138,7 @@ function writeTag(target: Buffer, at: number, prefix: Buffer, deliveryTag: numbe
   return tag + TAG_AND_REDELIVERED_BYTES
 }
 
-/** Copies the method's end marker and the content frames, from `endMarker` on, and patches the channel numbers. */
+/** Copies the method's end marker and the content frames, from `endMarker` on, and patches the channel numbers and headers. */
 function writeFrames(
   target: Buffer,
   at: number,
@@ -151,6 +152,7 @@ function writeFrames(
   const high = prefix[1] as number // A prefix begins with type and channel.
   const low = prefix[2] as number
   let frame = at + 1
+  repairHeaders(target, frame)
   while (frame < end) {
     target[frame + 1] = high
     target[frame + 2] = low

@@ -1,27 +1,12 @@
-/** Finds one header in place, which costs far less than decoding the table. */
+/** Finds and repairs headers in place, which costs far less than decoding the table. */
 import { ByteReader } from '../bytes/byte-reader.ts'
 import { readU16, readU32 } from '../bytes/integers.ts'
+import { FRAME_HEAD_BYTES } from '../frames/frame.ts'
 import type { FieldValue } from '../tables/field-table.ts'
 import { readValue } from '../tables/field-table-codec.ts'
+import { repairTable, tableEntryEnd } from '../tables/table-scan.ts'
 import { flagsOffset, headersOffset } from './content.ts'
 import { FLAG_HEADERS } from './property-flags.ts'
-
-const VALUE_HAS_LENGTH = -1
-const VALUE_UNKNOWN = -2
-const FIXED_BYTES = { t: 1, b: 1, B: 1, s: 2, u: 2, I: 4, i: 4, f: 4, l: 8, L: 8, d: 8, T: 8, D: 5, V: 0 }
-/** The size of a value by its type byte. */
-const VALUE_BYTES = new Int8Array(256).fill(VALUE_UNKNOWN)
-for (const [tag, bytes] of Object.entries(FIXED_BYTES)) VALUE_BYTES[tag.charCodeAt(0)] = bytes
-for (const tag of ['S', 'x', 'A', 'F']) VALUE_BYTES[tag.charCodeAt(0)] = VALUE_HAS_LENGTH
-
-/** Hot. The end of the table entry at `at`. It is beyond `end`, the table's end, if the entry is malformed. */
-export function tableEntryEnd(buffer: Buffer, at: number, end: number): number {
-  const value = at + 1 + (buffer[at] as number) // at < end, which is within the buffer.
-  if (value >= end) return end + 1
-  const bytes = VALUE_BYTES[buffer[value] as number] as number // Any byte is a valid index.
-  if (bytes === VALUE_UNKNOWN || (bytes === VALUE_HAS_LENGTH && value + 5 > end)) return end + 1
-  return value + 1 + (bytes === VALUE_HAS_LENGTH ? 4 + readU32(buffer, value + 1) : bytes)
-}
 
 /**
  * The first header with this ASCII name in the content at `start`. A value that cannot be decoded is returned as void.
@@ -38,6 +23,16 @@ export function readContentHeader(buffer: Buffer, start: number, name: string): 
     return reader.error === undefined ? value : { type: 'void' }
   }
   return undefined
+}
+
+/**
+ * Hot. Makes the headers readable in the caller's own copy of the header frame at `frame`. Older versions accepted
+ * malformed tables and arrays in headers, on which the connection of every consumer would fail.
+ */
+export function repairHeaders(buffer: Buffer, frame: number): void {
+  const flagsAt = frame + FRAME_HEAD_BYTES + 12 // The flags follow the class, weight and body size.
+  if ((readU16(buffer, flagsAt) & FLAG_HEADERS) === 0) return
+  repairTable(buffer, headersOffset(buffer, flagsAt), frame + FRAME_HEAD_BYTES + readU32(buffer, frame + 3))
 }
 
 function isNamed(buffer: Buffer, entry: number, name: string): boolean {

@@ -4,7 +4,8 @@ import { expect, test } from 'vitest'
 import { ByteWriter } from '../bytes/byte-writer.ts'
 import { FIELD_TABLE } from './field-table.arbitrary.ts'
 import { type FieldTable, fieldInteger, tableLookup } from './field-table.ts'
-import { decodeTable, decodeTableBody, encodeTable, TABLE_DEPTH_MAX } from './field-table-codec.ts'
+import { decodeTable, decodeTableBody, encodeTable } from './field-table-codec.ts'
+import { TABLE_DEPTH_MAX } from './table-scan.ts'
 
 function encoded(table: FieldTable): Buffer {
   const writer = new ByteWriter(4)

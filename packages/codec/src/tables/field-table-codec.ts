@@ -4,9 +4,7 @@ import { ByteReader } from '../bytes/byte-reader.ts'
 import type { ByteWriter } from '../bytes/byte-writer.ts'
 import type { DecodeError } from '../bytes/decode-error.ts'
 import type { FieldEntry, FieldTable, FieldType, FieldValue } from './field-table.ts'
-
-/** Deeper nesting is refused, because each level uses stack and no real client needs more. */
-export const TABLE_DEPTH_MAX = 64
+import { hasMalformedValue, TABLE_DEPTH_MAX, tableEntryEnd } from './table-scan.ts'
 
 const REPLACEMENT = '\ufffd'
 const TAG_LONG_ALIAS = 0x4c // 'L', read as 'l'.
@@ -60,8 +58,25 @@ export function readTable(reader: ByteReader, depth = 1): FieldTable {
 }
 
 /**
- * Reads the headers of a message that has been accepted. A publish checks only their top level, so a table or array in
- * them may be malformed or nested too deeply. Such a value is returned as a byte array with the same content.
+ * Reads the headers of a message. In one that an older version stored, a table or array may be malformed or nested too
+ * deeply. Such a value is returned as a byte array with the same content.
+ */
+export function readHeaders(reader: ByteReader): FieldTable {
+  const end = readEnd(reader, 1)
+  const entries: FieldEntry[] = []
+  while (reader.error === undefined && reader.position < end) {
+    const next = tableEntryEnd(reader.buffer, reader.position, end)
+    const isMalformed = next <= end && hasMalformedValue(reader.buffer, reader.position, next)
+    const name = reader.lenientShortstr()
+    if (isMalformed) reader.take(1)
+    entries.push({ name, value: isMalformed ? { type: 'binary', value: reader.longBytes() } : readValue(reader, 1) })
+  }
+  if (reader.position > end) reader.fail({ kind: 'cutValue' })
+  return entries
+}
+
+/**
+ * Like `readHeaders`, but also accepts names that are not UTF-8 and could not be encoded again.
  * If `ranges` is given, it receives the position of each entry.
  */
 export function readAcceptedHeaders(

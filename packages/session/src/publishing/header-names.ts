@@ -1,9 +1,9 @@
-/** Scans for the headers CC and BCC in place, so that the headers of most messages need not be decoded. */
-import { readU16, readU32, tableEntryEnd } from '@warren/codec'
+/** Validates the headers and scans for CC and BCC in place, so that the headers of most messages need not be decoded. */
+import { hasMalformedValue, readU16, readU32, tableEntryEnd } from '@warren/codec'
 
 export const SENDER_SELECTED_NONE = 0
 export const SENDER_SELECTED_SOME = 1
-/** The table does not end where its length says, or has a field of an unknown type. */
+/** At some depth a table or array does not end where its length says or has an unknown type, or it is nested too deeply. */
 export const HEADERS_MALFORMED = -1
 
 const LETTER_B = 0x42
@@ -17,9 +17,11 @@ export function findSenderSelected(buffer: Buffer, start: number): number {
   while (at < end) {
     const nameBytes = buffer[at] as number // at < end, which is within the buffer.
     if (isSenderSelected(buffer, at + 1, nameBytes)) found = SENDER_SELECTED_SOME
-    at = tableEntryEnd(buffer, at, end)
+    const next = tableEntryEnd(buffer, at, end)
+    if (next > end || hasMalformedValue(buffer, at, next)) return HEADERS_MALFORMED
+    at = next
   }
-  return at === end ? found : HEADERS_MALFORMED
+  return found
 }
 
 function isSenderSelected(buffer: Buffer, at: number, bytes: number): boolean {

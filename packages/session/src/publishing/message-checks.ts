@@ -1,6 +1,13 @@
 /** Checks on the size and properties of a published message. */
 import { type Principal, REPLY_QUEUE } from '@warren/broker'
-import { type BasicProperties, erlangBinary, type FieldTable, tableLookup } from '@warren/codec'
+import {
+  type BasicProperties,
+  erlangBinary,
+  type FieldTable,
+  type FieldValue,
+  TABLE_DEPTH_MAX,
+  tableLookup,
+} from '@warren/codec'
 import type { UserName } from '@warren/kernel'
 import { Refusal, type SessionError, sessionErrorOf } from '../node/session-error.ts'
 
@@ -16,6 +23,8 @@ export function contentError(
 ): SessionError | undefined {
   if (bytes > max) return { kind: 'messageTooLarge', bytes, max }
   if (replyTo === REPLY_QUEUE) return { kind: 'noReplyConsumer' }
+  if (headers?.some(({ value }) => isTooDeep(value, 1)))
+    return { kind: 'malformedContent', error: { kind: 'tooDeep', depthMax: TABLE_DEPTH_MAX } }
   try {
     if (userId !== undefined) checkUserId(userId, user.name, user.tags)
     if (expiration !== undefined) checkExpiration(expiration)
@@ -48,6 +57,12 @@ export function keysIn(headers: FieldTable, name: 'CC' | 'BCC'): readonly string
   if (value === undefined) return []
   if (value.type !== 'array') throw new Refusal({ kind: 'invalidKeyHeader', header: name, type: value.type })
   return value.value.flatMap((item) => (item.type === 'longstr' ? [item.value] : []))
+}
+
+function isTooDeep(field: FieldValue, depth: number): boolean {
+  if (field.type !== 'array' && field.type !== 'table') return false
+  const items = field.type === 'array' ? field.value : field.value.map(({ value }) => value)
+  return depth === TABLE_DEPTH_MAX || items.some((item) => isTooDeep(item, depth + 1))
 }
 
 function expirationFault(text: string): string | undefined {

@@ -17,6 +17,7 @@ import {
 } from '@warren/broker'
 import {
   ByteWriter,
+  decodeTable,
   EXTENSION_AMQP10,
   extensionKind,
   type FieldTable,
@@ -27,6 +28,7 @@ import {
   type PropertyScan,
   readContentHeader,
   readContentHeaders,
+  readU32,
   rewriteContent,
 } from '@warren/codec'
 import { type MessageRef, NO_TTL } from '@warren/kernel'
@@ -119,7 +121,7 @@ export function examineMessage(
   }
   if (scan.expirationStart >= 0) checkExpiration(shortstrAt(source, scan.expirationStart))
   const selection = scan.headersStart < 0 ? SENDER_SELECTED_NONE : findSenderSelected(source, scan.headersStart)
-  if (selection === HEADERS_MALFORMED) throw new Refusal({ kind: 'malformedContent', error: { kind: 'truncated' } })
+  if (selection === HEADERS_MALFORMED) throw malformedHeaders(source, scan.headersStart)
   let { targets } = route
   let replyNames = NO_NAMES
   let hiddenKeys = NO_NAMES
@@ -225,6 +227,11 @@ function headersOf(source: Buffer, start: number): FieldTable {
   const headers = readContentHeaders(source, start)
   if (!headers.ok) throw new Refusal({ kind: 'malformedContent', error: headers.error })
   return headers.value
+}
+
+function malformedHeaders(source: Buffer, table: number): Refusal {
+  const decoded = decodeTable(source, table, table + 4 + readU32(source, table))
+  return new Refusal({ kind: 'malformedContent', error: decoded.ok ? { kind: 'truncated' } : decoded.error })
 }
 
 function shortstrAt(buffer: Buffer, at: number): string {

@@ -19,6 +19,7 @@ import {
   type Method,
   readMethodId,
   readU64,
+  repairHeaders,
   SETTLEMENT_MULTIPLE,
   settlementBits,
   settlementTag,
@@ -91,6 +92,7 @@ export class FrameReader {
     this.#isReturn = false
     this.isRedelivered = buffer[address - 1] === 1
     if (scanner.takeContent()) {
+      repairHeaders(buffer, scanner.contentStart) // The destination would refuse the message at every attempt.
       this.owner?.delivered(tag, buffer, address, payloadEnd, scanner.contentStart, scanner.contentEnd)
       return undefined
     }
@@ -112,6 +114,7 @@ export class FrameReader {
     if (assembler.bodyBytes > BODY_BYTES_MAX) return `a message is larger than ${BODY_BYTES_MAX} bytes`
     if (!assembler.isComplete) return undefined
     const { buffer: whole, length } = assembler
+    repairHeaders(whole, contentHeaderOffset(whole, 0))
     this.owner?.delivered(this.#tag, whole, 0, contentBitsOffset(whole, 0), contentHeaderOffset(whole, 0), length)
     return undefined
   }

@@ -3,14 +3,8 @@ import { ByteWriter, encodeContent, plainToTable, tableToPlain } from '@warren/c
 import { MessageRef } from '@warren/kernel'
 import { expect, test, vi } from 'vitest'
 import { BrokerCluster } from '../../../test-support/broker-cluster.ts'
-import {
-  bindOf,
-  closeText,
-  consumeOf,
-  exchangeDeclare,
-  publishFrames,
-  queueDeclare,
-} from '../../../test-support/test-client.ts'
+import { bindOf, closeText, consumeOf, exchangeDeclare, queueDeclare } from '../../../test-support/test-client.ts'
+import { storeUnchecked } from '../../../test-support/unchecked-message.ts'
 
 const PENDING = 'amq.transactions.tx'
 
@@ -176,9 +170,8 @@ test.each([{}, { 'x-transaction-sequence': '1.0 1 9' }])(
     await client.call(1, bindOf('dead', 'amq.fanout', ''))
     for (const id of ['a', 'b']) {
       const headers = plainToTable({ nested: 'not a table', ...more, 'x-transaction-id': id })
-      const frames = publishFrames(1, 'orders.new', id, { exchange: 'tx', properties: { headers } })
-      frames.write('F', frames.indexOf('nested') + 'nested'.length)
-      client.bytes(frames)
+      const parts = { exchange: 'tx', routingKey: 'orders.new', properties: { headers } }
+      await storeUnchecked(cluster, 'amq.transactions.tx', parts)
     }
     await client.all()
     expect(await decide('a', 'commit')).toBe('ack')
