@@ -1,9 +1,11 @@
 /** Behaviour that every client protocol must show. A protocol runs it by passing a driver to `runScenarios`. */
 import { type PlainTable, plainToTable } from '@warren/codec'
-import type { Incarnation, NodeId, QueueName, VhostName } from '@warren/kernel'
+import type { Incarnation, NodeId, QueueName, UserName, VhostName } from '@warren/kernel'
 import { LIMITS_NAME, VHOST_LIMITS } from '@warren/model'
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
+import { HOLDS_MS, openWithBackend } from '../../amqp/test-support/async-backend.ts'
 import { BrokerCluster } from '../../amqp/test-support/broker-cluster.ts'
+import { storeUnchecked } from '../../amqp/test-support/unchecked-message.ts'
 import type { SessionError } from '../src/index.ts'
 
 export interface ScenarioLogin {
@@ -41,14 +43,23 @@ export interface ScenarioDriver {
   /** For a protocol that needs another type of queue, and to which only some subjects apply. */
   readonly queueArguments?: PlainTable
   readonly subjects?: readonly string[]
+  /** Set by `runScenarios`. Scenarios open their cluster with it, so that each also runs with an asynchronous backend. */
+  readonly open?: typeof BrokerCluster.open
 }
 
 const vhost = '/' as VhostName
 const [a, b, c] = ['a' as NodeId, 'b' as NodeId, 'c' as NodeId]
 
+const SUBJECTS = [permissions, limits, alarms, confirms, storedMessages, consumers, restart, failover]
+
 export function runScenarios(driver: ScenarioDriver): void {
-  for (const scenarios of [permissions, limits, alarms, confirms, consumers, restart, failover])
-    if (driver.subjects?.includes(scenarios.name) !== false) scenarios(driver)
+  describe.each([
+    ['internal permissions', BrokerCluster.open],
+    ['an asynchronous backend', openWithBackend],
+  ])('with %s', (_, open) => {
+    for (const scenarios of SUBJECTS)
+      if (driver.subjects?.includes(scenarios.name) !== false) scenarios({ ...driver, open })
+  })
 }
 
 function visible({ hiddenEvents = [] }: ScenarioDriver, ...events: readonly string[]): readonly string[] {
@@ -57,7 +68,7 @@ function visible({ hiddenEvents = [] }: ScenarioDriver, ...events: readonly stri
 
 /** Three nodes with the queue `q`, led by `a` and mirrored on `b`. */
 async function start(driver: ScenarioDriver, declared: PlainTable = {}) {
-  const cluster = await BrokerCluster.open([a, b, c], { messageBytesMax: 100, consumerTimeoutMs: 60_000 })
+  const cluster = await driver.open([a, b, c], { messageBytesMax: 100, consumerTimeoutMs: 60_000 })
   const flags = { durable: true, autoDelete: false, exclusive: false, serverNamed: false }
   const queue = {
     vhost,
@@ -100,6 +111,24 @@ function permissions(driver: ScenarioDriver): void {
     const client = await connect(c, 'ann')
     act(client)
     expect(await client.events()).toEqual([shown({ kind: 'accessRefused', entity, name, vhost, user: 'ann' })])
+  })
+
+  test('a subscription ends when its read permission is revoked, and others continue', async () => {
+    const { cluster, connect } = await start(driver)
+    const all = { configure: '.*', write: '.*', read: '.*' }
+    await cluster.addUser('ann', all)
+    const [publisher, subscriber] = [await connect(a), await connect(c, 'ann')]
+    subscriber.subscribe('q', 0)
+    await cluster.pass(2 * HOLDS_MS)
+    publisher.publish('q', 'before')
+    expect([await publisher.events(), await subscriber.events()]).toEqual([['confirmed 1'], ['delivered before']])
+    await cluster.commit({ kind: 'setPermissions', user: 'ann' as UserName, vhost, ...all, read: '^$' })
+    await cluster.pass(2 * HOLDS_MS)
+    const permission = { access: 'read', kind: 'queue', name: 'q' } as const
+    expect(await subscriber.events()).toEqual([shown({ kind: 'accessRevoked', permission, vhost, user: 'ann' })])
+    publisher.publish('q', 'after')
+    expect(await publisher.events()).toEqual(['confirmed 2'])
+    expect(await subscriber.events()).not.toContain('delivered after')
   })
 
   test('a user and a queue from another node are found on a node that lags', async () => {
@@ -196,6 +225,20 @@ function confirms(driver: ScenarioDriver): void {
   })
 }
 
+function storedMessages(driver: ScenarioDriver): void {
+  test('a stored message with a malformed header does not stop its readers', async () => {
+    const { cluster, connect } = await start(driver)
+    const client = await connect(c)
+    client.subscribe('q', 0)
+    await cluster.quiet()
+    const properties = { deliveryMode: 2, headers: plainToTable({ nested: 'not a table' }) }
+    const queue = driver.hasSessions ? 'mqtt-subscription-qqos1' : 'q'
+    await storeUnchecked(cluster, queue, { exchange: 'amq.topic', routingKey: 'q', properties })
+    // A stream client shows the whole AMQP 1.0 message.
+    expect(await client.events()).toEqual([expect.stringMatching(/^delivered .*body$/s)])
+  })
+}
+
 function consumers(driver: ScenarioDriver): void {
   test('prefetch limits deliveries, and a disconnect requeues them', async () => {
     const { connect } = await start(driver)
@@ -227,7 +270,7 @@ function consumers(driver: ScenarioDriver): void {
 
 function restart(driver: ScenarioDriver): void {
   test('a restart closes the connection, and keeps the confirmed messages that were not acknowledged', async () => {
-    const cluster = await BrokerCluster.open([a])
+    const cluster = await driver.open([a])
     const connect = () => driver.connect(cluster, a, { user: 'guest', password: 'guest', vhost })
     const client = await connect()
     client.declare('q')

@@ -7,6 +7,7 @@ import { responseCode } from './wire/response-code.ts'
 
 function eventsOf([command, fields]) {
   if (command === 'confirm') return fields.ids.map((id) => `confirmed ${id}`)
+  if (command === 'metadataUpdate') return ['stream unavailable']
   if (command === 'deliver') return fields.messages.map((body) => `delivered ${body}`)
   return fields.code === undefined || fields.code === Code.ok ? [] : [fields.code]
 }
@@ -36,8 +37,8 @@ async function connect(cluster, node, { user, password, vhost }) {
 
 runScenarios({
   connect,
-  shown: responseCode,
+  shown: (error) => (error.kind === 'accessRevoked' ? 'stream unavailable' : responseCode(error)),
   hiddenEvents: ['blocked', 'unblocked'],
   queueArguments: { 'x-queue-type': 'stream' },
-  subjects: ['permissions', 'limits', 'alarms'],
+  subjects: ['permissions', 'limits', 'alarms', 'storedMessages'],
 })
