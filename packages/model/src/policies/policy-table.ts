@@ -3,7 +3,7 @@
 import { assert, type PolicyName, type VhostName } from '@warren/kernel'
 import { compilePattern, type Pattern } from '../patterns/pattern.ts'
 import { RABBITMQ_4_POLICY_MATCHING } from '../schema/feature-flags.ts'
-import { isHoldingQueue, isMqttQueue, retainedFrom } from '../schema/names.ts'
+import { retainedFrom, roleOf } from '../schema/names.ts'
 import { QUEUE_TYPE_NAMES, QUEUE_TYPES } from '../schema/queue-types.ts'
 import type { PolicyRecord, QueueType } from '../schema/record.ts'
 import { isForQueueType } from './policy-definition.ts'
@@ -85,11 +85,11 @@ export class Policy {
   }
 
   isFor(subject: PolicySubject, name: string): boolean {
-    if (isMqttQueue(name)) return false // A TTL or a length limit would drop retained messages.
+    if (!roleOf(name).hasPolicy) return false
     if (subject === 'exchange') return this.#subjects.has(subject) && this.#pattern.matches(name)
     if (this.#needsFlagFor(subject) && !this.#featureFlags.has(RABBITMQ_4_POLICY_MATCHING.name)) return false
-    // No policy applies to a holding queue. A queue of dropped messages is matched by the name of its source queue.
-    return this.#subjects.has(subject) && !isHoldingQueue(name) && this.#pattern.matches(retainedFrom(name) ?? name)
+    // A queue of dropped messages is matched by the name of its source queue.
+    return this.#subjects.has(subject) && this.#pattern.matches(retainedFrom(name) ?? name)
   }
 
   /** True if versions without `rabbitmq_4_policy_matching` do not apply this policy to such a queue. */

@@ -144,10 +144,6 @@ export function isTransactionQueue(name: string): boolean {
   return name.startsWith(ROLES.transactions.prefix)
 }
 
-export function isHoldingQueue(name: string): boolean {
-  return !roleOf(name).isDeletable
-}
-
 export function isMqttQueue(name: string): boolean {
   return name.startsWith(MQTT_QUEUE_PREFIX)
 }

@@ -1,7 +1,7 @@
 /** Deletes and purges queues for ctl. The HTTP API does both through a session of its user, as RabbitMQ does. */
 import type { QueueError } from '@warren/broker'
 import { assertNever } from '@warren/kernel'
-import { isHoldingQueue, isTransactionQueue, type QueueRecord } from '@warren/model'
+import { isTransactionQueue, type QueueRecord, roleOf } from '@warren/model'
 import { z } from 'zod'
 import type { AppControl } from '../node/node-control.ts'
 import { defineQueueAction, type Outcome, refusal, unavailable } from '../registry/action.ts'
@@ -15,7 +15,7 @@ export const deleteQueue = defineQueueAction({
   permission: { tag: 'management', queue: 'configure' },
   runsOn: 'thisNode',
   async run({ app }, options, queue) {
-    if (isHoldingQueue(queue.name)) {
+    if (!roleOf(queue.name).isDeletable) {
       const contents = isTransactionQueue(queue.name) ? 'transactions' : 'scheduled messages'
       return refusal('rejected', `This queue holds the ${contents} of an exchange, and is deleted with that exchange`)
     }
@@ -31,7 +31,7 @@ export const purgeQueue = defineQueueAction({
   permission: { tag: 'management', queue: 'read' },
   runsOn: 'thisNode',
   async run({ app }, _input, queue) {
-    if (isTransactionQueue(queue.name)) return refusal('rejected', 'Commit or roll back the transactions instead')
+    if (!roleOf(queue.name).isReadable) return refusal('rejected', 'Commit or roll back the transactions instead')
     const outcome = await app.purgeQueue(queue)
     return outcome.ok ? outcome : queueRefusal(app, queue, outcome.error)
   },
