@@ -5,7 +5,7 @@
 import type { ChannelConsumerFacts, Stream, StreamClientFacts, StreamDone, StreamStatus } from '@warren/broker'
 import type { FieldTable } from '@warren/codec'
 import type { ExchangeName, QueueName } from '@warren/kernel'
-import { isReservedName, isStream, isTransactionQueue } from '@warren/model'
+import { isReservedName, isReservedPublisher, isStream } from '@warren/model'
 import { ChannelTotals } from '../node/broker-counters.ts'
 import { Refusal } from '../node/session-error.ts'
 import { openQueue, queueRefusal } from '../requests/access.ts'
@@ -111,7 +111,7 @@ export class OpenStreams {
   ): void {
     this.scope.request(() => {
       checkReference('the name of a publisher', spec.name)
-      if (isTransactionQueue(spec.name))
+      if (isReservedPublisher(spec.name))
         throw new Refusal({ kind: 'invalidCommand', field: 'the name of a publisher', problem: 'is reserved' })
       const grant = this.scope.host.grants.authorize('write', 'queue', spec.stream)
       const stream = this.#open(grant)
