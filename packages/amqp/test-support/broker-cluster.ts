@@ -120,6 +120,7 @@ export class BrokerCluster {
   async quiet(): Promise<void> {
     for (let idle = 0; idle < 4; ) idle = (await this.step()) ? 0 : idle + 1
     for (const client of this.#clients) client.read()
+    for (const node of this.#nodes.values()) checkAccounts(node)
   }
 
   /** Everything goes on by one step, so that a test can act in the middle of it; whether there was something to do. */
@@ -201,6 +202,16 @@ export class BrokerCluster {
     })
     this.#nodes.set(name, { id, broker, metadata, disk, messageLog: opened.log, streams, logLines })
   }
+}
+
+/** A closed connection has released all that it charged, and a node without connections holds none of their memory. */
+function checkAccounts({ id, broker }: BrokerNode): void {
+  const { leakedBytes, shares } = broker.memory
+  if (leakedBytes !== 0) throw new Error(`closed connections of node ${id} have not released ${leakedBytes} bytes`)
+  for (const { use, bytes } of broker.memory.facts())
+    if (bytes < 0) throw new Error(`node ${id} has released ${-bytes} bytes of ${use} too many`)
+  if (broker.connectionCount === 0 && shares.output.bytes !== 0)
+    throw new Error(`node ${id} has no connection, but ${shares.output.bytes} bytes of output`)
 }
 
 function listLog(lines: string[]): Log {

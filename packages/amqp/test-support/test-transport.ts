@@ -67,6 +67,10 @@ export class TestTransport implements Transport {
   #close(): void {
     if (this.#isClosing) return
     this.#isClosing = true
-    this.#time.soon(() => this.closed())
+    this.#time.soon(() => {
+      this.isStuck = false
+      this.unstick()
+      this.closed()
+    })
   }
 }

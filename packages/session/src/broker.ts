@@ -37,6 +37,7 @@ import type { AlarmKind } from './node/alarms.ts'
 import type { BrokerContext } from './node/broker-context.ts'
 import type { BrokerCounters, ProtocolCounters, ProtocolSums } from './node/broker-counters.ts'
 import type { OpenChannel } from './session-channel.ts'
+import { MemoryGuard } from './transport/memory-guard.ts'
 import { Outbox } from './transport/outbox.ts'
 import { OutboxPool } from './transport/outbox-pool.ts'
 import type { ClientTransport, Transport } from './transport/transport.ts'
@@ -73,6 +74,7 @@ export class Broker {
   readonly services: Pick<BrokerContext, 'config' | 'clock' | 'timers' | 'log' | 'channelLog' | 'writer' | 'secrets'>
   readonly #context: BrokerContext
   readonly #outboxPool: OutboxPool
+  readonly #guard: MemoryGuard
   readonly #messageLog: MessageLog
   readonly #timers: Timers
   readonly #unsubscribe: () => void
@@ -88,6 +90,11 @@ export class Broker {
     this.#context = context
     this.#messageLog = messageLog
     this.#outboxPool = new OutboxPool(messageLog.buffers, context.account)
+    this.#guard = new MemoryGuard({
+      ...context,
+      pool: this.#outboxPool,
+      messageBytesMax: context.config.messageBytesMax,
+    })
     this.#timers = timers
     this.#connectionTimer = new ConnectionTimer(this.#connections, { clock, timers })
     this.counters = context.counters
@@ -145,7 +152,7 @@ export class Broker {
   /** Registers a client until `release`. Above the node's connection limit, or after `stop`, its transport is destroyed. */
   connect(protocol: ProtocolNames, transport: ClientTransport, sink: ConnectionSink): ClientConnection {
     const { config, log } = this.#context
-    const connection: OpenConnection = new OpenConnection(this.#context, protocol, transport, sink, () =>
+    const connection: OpenConnection = new OpenConnection(this.#context, protocol, transport, sink, this.#guard, () =>
       this.#forget(connection),
     )
     this.#connections.set(connection.serial, connection)
@@ -307,7 +314,7 @@ export class Broker {
     if (alarms.reason === before) return
     this.#context.events.alarm(kind, isRaised)
     log.warn('resource alarms changed', { alarms: alarms.reason ?? 'none' })
-    for (const { sink } of this.#connections.values()) sink.alarms?.changed()
+    for (const { sink } of this.#connections.values()) sink.alarmsChanged?.()
     if (alarms.reason !== undefined) return
     for (const connection of this.#connections.values()) connection.session?.alarmsEnded()
   }

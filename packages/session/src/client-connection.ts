@@ -22,6 +22,8 @@ import type { BrokerContext } from './node/broker-context.ts'
 import type { ProtocolCounters } from './node/broker-counters.ts'
 import { sessionErrorOf } from './node/session-error.ts'
 import { OpenSession, type Session, type SessionHost } from './session.ts'
+import { InputBuffer } from './transport/input-buffer.ts'
+import { INPUT_ALLOWANCE_BYTES, type MemoryGuard } from './transport/memory-guard.ts'
 import { Reading } from './transport/reading.ts'
 import type { ClientTransport } from './transport/transport.ts'
 
@@ -46,6 +48,8 @@ export class OpenConnection implements SessionHost {
   readonly sink: ConnectionSink
   readonly reading: Reading
   readonly account: Account
+  /** For the protocol's incomplete frame, and for the frames that wait during a hold. */
+  readonly input: InputBuffer
   readonly counters: ProtocolCounters
   /** The SASL mechanisms that this client may use. */
   readonly mechanisms: readonly string[]
@@ -55,6 +59,7 @@ export class OpenConnection implements SessionHost {
   readonly #broker: BrokerContext
   readonly #protocol: ProtocolNames
   readonly #transport: ClientTransport
+  readonly #guard: MemoryGuard
   readonly #released: () => void
   readonly #connectedAtMs: number
   #principal: Principal | undefined = undefined
@@ -65,12 +70,14 @@ export class OpenConnection implements SessionHost {
   uniqueId: string | undefined = undefined
   #slot: LimitSlot | undefined = undefined
   #isClosed = false
+  #transportInputBytes = 0
 
   constructor(
     broker: BrokerContext,
     protocol: ProtocolNames,
     transport: ClientTransport,
     sink: ConnectionSink,
+    guard: MemoryGuard,
     released: () => void,
   ) {
     this.#broker = broker
@@ -84,6 +91,9 @@ export class OpenConnection implements SessionHost {
     this.name = nameOf(transport, broker, this.serial)
     this.reading = new Reading(transport)
     this.account = broker.account.node.open()
+    this.input = new InputBuffer(this.account)
+    this.#guard = guard
+    guard.add(this)
     const hasTls = transport.facts.tls !== undefined
     this.mechanisms = broker.config.authMechanisms.filter((mechanism) => mechanism !== 'EXTERNAL' || hasTls)
   }
@@ -187,6 +197,9 @@ export class OpenConnection implements SessionHost {
 
   /** Call it after processing each chunk of input: with little input, responses are sent before the turn ends. */
   inputHandled(bytes: number): void {
+    const pendingBytes = this.#transport.pendingInputBytes ?? 0
+    if (pendingBytes !== this.#transportInputBytes) this.#chargeTransportInput(pendingBytes)
+    this.#guard.inputHandled(this)
     this.#broker.turn.handled(bytes)
   }
 
@@ -202,6 +215,9 @@ export class OpenConnection implements SessionHost {
   release(): void {
     this.close()
     this.reading.releaseAll()
+    this.input.clear()
+    this.#chargeTransportInput(0)
+    this.#guard.remove(this)
     this.account.close()
     this.#released()
   }
@@ -248,6 +264,13 @@ export class OpenConnection implements SessionHost {
 
   get #user(): Principal {
     return present(this.#principal, 'the protocol authenticates the client first')
+  }
+
+  #chargeTransportInput(bytes: number): void {
+    this.account.charge('input', bytes - this.#transportInputBytes)
+    this.#transportInputBytes = bytes
+    // Only a publish is this large.
+    if (bytes > INPUT_ALLOWANCE_BYTES && !this.#isClosed) this.session?.holdsPublishes()
   }
 
   #runningState(): ConnectionFacts['state'] {

@@ -31,11 +31,7 @@ export interface ConnectionSink {
   /** A resource alarm has blocked the connection's publishes; undefined when it is unblocked. */
   blocked(reason: string | undefined): void
   /** For a protocol that stops its publishers itself during an alarm, and keeps reading. */
-  readonly alarms?: {
-    changed(): void
-    /** Whether to accept a publish despite the alarm, because the client sent it before it was stopped. */
-    admitsPublish(): boolean
-  }
+  alarmsChanged?(): void
   /** The sessions of an AMQP 1.0 connection, with the fields of RabbitMQ's HTTP API. */
   sessionFacts?(): readonly Json[]
   /** An operator, a deleted user or vhost, or the node's shutdown ends the connection. */

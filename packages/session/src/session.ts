@@ -4,7 +4,7 @@
  * An alarm blocks a connection at the first sign of a publish; one that only consumes is never blocked (RabbitMQ: Blocked
  * Connections). Nothing more is read, and input that was already read waits in order.
  */
-import type { Account, ConnectionFacts, FlowGate, Principal, PublishMeter, RouteCache } from '@warren/broker'
+import type { Account, ConnectionFacts, FlowGate, MemoryUse, Principal, PublishMeter, RouteCache } from '@warren/broker'
 import type { BasicProperties } from '@warren/codec'
 import type { QueueName, UserName, VhostName } from '@warren/kernel'
 import type { ConnectionSink } from './connection-sink.ts'
@@ -19,6 +19,11 @@ import { OpenChannel, type SessionChannel } from './session-channel.ts'
 import type { Backpressure } from './transport/outbox.ts'
 import type { Reading } from './transport/reading.ts'
 
+/** A connection can always open a few channels and consumers and run a small transaction, whatever others have taken. */
+const ALLOWANCE_BYTES = 65_536
+/** The heap memory of a channel, in the session and its protocol. */
+const CHANNEL_BYTES = 6_144
+
 /** A session as protocols see it. */
 export type Session = Pick<
   OpenSession,
@@ -28,8 +33,9 @@ export type Session = Pick<
   | 'isBlocked'
   | 'admitChannel'
   | 'holdsPublishes'
+  | 'holdMessage'
   | 'holdBytes'
-  | 'bufferedBytes'
+  | 'takeSubscription'
   | 'checkContent'
   | 'hasQueue'
 >
@@ -65,7 +71,6 @@ export class OpenSession implements ChannelHost {
   readonly #broker: BrokerContext
   readonly #host: SessionHost
   #ownsQueues = false
-  #bufferedBytes = 0
   /** The wall time at which an alarm blocked the connection. */
   #blockedAtMs: number | undefined = undefined
   /** Publishes that were read completely before the block, at most one per channel. */
@@ -99,10 +104,6 @@ export class OpenSession implements ChannelHost {
     return sinceMs === undefined ? undefined : { sinceMs, reason: this.#broker.alarms.reason ?? '' }
   }
 
-  get bufferedBytes(): number {
-    return this.#bufferedBytes
-  }
-
   /** Checks the node's and the user's channel limits. The user's limit is cluster-wide, so the input may be held. */
   admitChannel(done: (create: CreateChannel) => void): void {
     const { config, counters, connectionLimiter, metadata, nodeId } = this.#broker
@@ -112,13 +113,20 @@ export class OpenSession implements ChannelHost {
       sink.refused({ kind: 'nodeChannelLimit', node: metadata.metadata.member(nodeId)?.name ?? nodeId, max })
       return
     }
+    const refusal = this.#checkShare('subscription', CHANNEL_BYTES)
+    if (refusal !== undefined) {
+      sink.refused(refusal)
+      return
+    }
     const slot = connectionLimiter.arrive([{ what: 'channels', kind: 'user', name: this.user }])
     const create: CreateChannel = (number, channelSink) => {
       const channel = new OpenChannel(new ChannelScope(this.#broker, this, number, channelSink), () => {
         this.channels.delete(channel)
+        this.account.release('subscription', CHANNEL_BYTES)
         slot.leave()
       })
       this.channels.add(channel)
+      this.account.charge('subscription', CHANNEL_BYTES)
       return channel
     }
     if (slot.enterFreely()) {
@@ -156,7 +164,6 @@ export class OpenSession implements ChannelHost {
     const { reason } = alarms
     if (reason === undefined) return false
     const { reading, sink } = this.#host
-    if (sink.alarms?.admitsPublish() === true) return false
     this.#blockedAtMs = clock.wallMs()
     reading.hold()
     sink.holdInput()
@@ -178,11 +185,36 @@ export class OpenSession implements ChannelHost {
     reading.release()
   }
 
-  /** Accounts for the memory of incomplete messages and open transactions. Returns an error above the limit. */
-  holdBytes(change: number): SessionError | undefined {
-    this.#bufferedBytes += change
+  /** `holdBytes` for a message or a part of one. During an alarm it also blocks the connection, so no more follows. */
+  holdMessage(use: 'input' | 'transaction', bytes: number): SessionError | undefined {
+    this.holdsPublishes()
+    return this.holdBytes(use, bytes)
+  }
+
+  /**
+   * Charges the memory of unfinished work, which the caller releases from `account` even after an error. Input is never
+   * refused for the node's share, because `MemoryGuard` stops reading instead. A transaction's message of any size is
+   * accepted while the share has room.
+   */
+  holdBytes(use: 'input' | 'transaction', bytes: number): SessionError | undefined {
+    const { account } = this
+    const refusal = use === 'transaction' && account.isFull(use) ? this.#checkShare(use, bytes) : undefined
+    account.charge(use, bytes)
     const max = this.#broker.config.unfinishedBytesMax
-    return change > 0 && this.#bufferedBytes > max ? { kind: 'bufferLimit', max } : undefined
+    // Frames that wait behind a commit must not count against it.
+    const heldBytes = account.bytesOf('transaction') + (use === 'input' ? account.bytesOf('input') : 0)
+    return heldBytes > max ? { kind: 'bufferLimit', max } : refusal
+  }
+
+  /** Charges a consumer, link or subscription, or charges nothing and returns the refusal. */
+  takeSubscription(bytes: number): SessionError | undefined {
+    const refusal = this.#checkShare('subscription', bytes)
+    if (refusal === undefined) this.account.charge('subscription', bytes)
+    return refusal
+  }
+
+  #checkShare(use: MemoryUse, bytes: number): SessionError | undefined {
+    return this.account.bytesOf(use) + bytes <= ALLOWANCE_BYTES ? undefined : this.account.check(use, bytes)
   }
 
   /** Counts a publish against the rate limits, and stops reading while one is exceeded. */

@@ -89,7 +89,6 @@ class StompConnection implements ProtocolConnection, ConnectionSink, SessionHost
     this.content = content
     this.#services = broker.services
     this.#transport = transport
-    this.#reader = new FrameReader(Math.min(config.loginFrameBytesMax, config.frameBytesMax))
     this.#incoming = new Liveness(nowMs, config.loginTimeoutMs)
     this.#outgoing = new Liveness(nowMs, Number.POSITIVE_INFINITY)
     this.output = broker.createOutbox(transport, () => {
@@ -98,6 +97,7 @@ class StompConnection implements ProtocolConnection, ConnectionSink, SessionHost
     })
     this.frames = new FrameWriter(this.output)
     this.#client = broker.connect(NAMES, transport, this)
+    this.#reader = new FrameReader(Math.min(config.loginFrameBytesMax, config.frameBytesMax), this.#client.input)
   }
 
   receive(chunk: Buffer, length: number): void {
@@ -119,6 +119,7 @@ class StompConnection implements ProtocolConnection, ConnectionSink, SessionHost
     this.#isDraining = false
     this.#isWaiting = outcome === 'waiting'
     this.#reader.release()
+    if (outcome === 'idle' && this.#reader.isInMessage) this.#session?.messageBegun()
     if (this.#isTransportClosed && (outcome === 'idle' || this.#session?.isBlocked === true)) this.#close()
     else this.#limitBacklog()
   }
@@ -331,6 +332,7 @@ class StompConnection implements ProtocolConnection, ConnectionSink, SessionHost
   #close(): void {
     this.#state = 'closed'
     this.#reader.clear()
+    this.#session?.abortTransactions()
     if (this.#isTransportClosed) this.#client.release()
     else {
       this.#client.close()

@@ -80,7 +80,7 @@ export class Channel implements ChannelSink {
     this.#writer = new ChannelWriter(host, number)
     this.#publishes = new PublishReader(host.session, this.#channel.publisher, host.outbox.buffers)
     this.#methods = new Methods(this.#channel, this.#writer)
-    this.#backlog = new Backlog(host.frameBytesMax)
+    this.#backlog = new Backlog(host.frameBytesMax, host.session.account)
   }
 
   /** Processes the current frame of `scanner`. Throws the error that closes the channel or the connection. */

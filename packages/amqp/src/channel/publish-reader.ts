@@ -18,21 +18,17 @@ import {
   ReplyCode,
   undecodableMethod,
 } from '@warren/codec'
-import type { Publisher, Session } from '@warren/session'
+import type { CacheHolder, Publisher, Session } from '@warren/session'
 import { toAmqpError } from '@warren/session'
 
-/** Every channel may keep an assembly buffer of this size between messages. */
-const CHANNEL_CACHED_BYTES_MAX = 65_536
-/** Larger buffers are kept while all channels of the connection together stay below this. */
-const CONNECTION_CACHED_BYTES_MAX = 4_194_304
-
-export class PublishReader {
+export class PublishReader implements CacheHolder {
   readonly #session: Session
   readonly #publisher: Publisher
   readonly #buffers: ContentBuffers
   readonly #assembler: ContentAssembler
-  /** Assembly memory above `CHANNEL_CACHED_BYTES_MAX`, as reported to the session. */
-  #bufferedBytes = 0
+  /** As charged to the connection's account. */
+  #incompleteBytes = 0
+  #cachedBytes = 0
 
   constructor(session: Session, publisher: Publisher, buffers: ContentBuffers) {
     this.#buffers = buffers
@@ -77,28 +73,43 @@ export class PublishReader {
       const error = assembler.body(scanner.buffer, scanner.payloadStart, scanner.payloadEnd)
       if (error !== undefined) throw error
     }
-    this.#accountForAssembly()
-    if (!assembler.isComplete) return
+    if (!assembler.isComplete) {
+      this.#chargeIncomplete()
+      return
+    }
     const { buffer, length } = assembler
     const isBorrowed = assembler.handOver()
-    if (isBorrowed) this.#accountForAssembly()
+    this.#releaseIncomplete()
     this.#publisher.publish(buffer, 0, contentBitsOffset(buffer, 0), length)
     if (isBorrowed) this.#buffers.unpin(buffer)
-    else if (buffer.length > CHANNEL_CACHED_BYTES_MAX && this.#session.bufferedBytes > CONNECTION_CACHED_BYTES_MAX)
-      this.abandon()
   }
 
   /** Discards an incomplete publish and frees the assembly buffer. */
   abandon(): void {
     this.#assembler.abandon()
-    this.#accountForAssembly()
+    this.#releaseIncomplete()
   }
 
-  #accountForAssembly(): void {
-    const excessBytes = Math.max(0, this.#assembler.buffer.length - CHANNEL_CACHED_BYTES_MAX)
-    if (excessBytes === this.#bufferedBytes) return
-    const error = this.#session.holdBytes(excessBytes - this.#bufferedBytes)
-    this.#bufferedBytes = excessBytes
+  /** The node is short of memory for caches. */
+  reclaim(): void {
+    this.#cachedBytes = 0
+    if (!this.awaitsContent) this.#assembler.abandon()
+  }
+
+  #chargeIncomplete(): void {
+    const { length } = this.#assembler
+    const error = this.#session.holdMessage('input', length - this.#incompleteBytes)
+    this.#incompleteBytes = length
     if (error !== undefined) throw toAmqpError(error)
+  }
+
+  /** The assembler keeps a small buffer for the next message. */
+  #releaseIncomplete(): void {
+    const { account } = this.#session
+    account.release('input', this.#incompleteBytes)
+    this.#incompleteBytes = 0
+    const { length } = this.#assembler.buffer
+    if (length !== this.#cachedBytes) account.hold(this, length)
+    this.#cachedBytes = length
   }
 }

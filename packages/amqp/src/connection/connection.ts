@@ -86,6 +86,7 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
     this.#handshake = new Handshake(broker, this.#client, this)
     this.#journal = new ConnectionJournal(log, this.#client)
     this.#intake = new FrameIntake({
+      account: this.#client.account,
       loginFrameBytesMax: config.initialFrameMax,
       frameBytesMax: Math.max(config.initialFrameMax, config.frameMax),
       headerReceived: (outcome, bytes) => this.#headerReceived(outcome, bytes),
@@ -325,6 +326,7 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
   #leave(): void {
     this.#state = 'closed'
     this.#channels?.terminate()
+    this.#intake.clear()
     this.#client.release()
   }
 

@@ -3,9 +3,11 @@
  * buffered while the input is held, for example during authentication or a resource alarm.
  */
 import { type FrameError, FrameScanner, type ProtocolHeaderOutcome, ProtocolHeaderReader } from '@warren/codec'
+import type { Account } from '@warren/session'
 import { Backlog } from '../channel/backlog.ts'
 
 interface FrameIntakeOptions {
+  readonly account: Account
   /** Largest frame before tune-ok. */
   readonly loginFrameBytesMax: number
   /** The largest frame that the server offers to accept. */
@@ -25,11 +27,15 @@ export class FrameIntake {
   readonly #backlog: Backlog
   readonly #headerReceived: FrameIntakeOptions['headerReceived']
   readonly #dispatch: (scanner: FrameScanner) => void
+  readonly #account: Account
   #holds = 0
+  /** The part of an incomplete frame that the scanner holds, as charged to the account. */
+  #incompleteBytes = 0
 
   constructor(options: FrameIntakeOptions) {
     this.#scanner = new FrameScanner(options.loginFrameBytesMax)
-    this.#backlog = new Backlog(options.frameBytesMax)
+    this.#backlog = new Backlog(options.frameBytesMax, options.account)
+    this.#account = options.account
     this.#headerReceived = options.headerReceived
     this.#dispatch = options.dispatch
   }
@@ -81,6 +87,18 @@ export class FrameIntake {
       if (this.#holds > 0 || !this.#backlog.isEmpty) this.#backlog.append(scanner)
       else this.#dispatch(scanner)
     }
+    this.#charge(scanner.pendingBytes)
+  }
+
+  /** Discards the buffered input of a connection that has closed. */
+  clear(): void {
+    this.#backlog.clear()
+    this.#charge(0)
+  }
+
+  #charge(incompleteBytes: number): void {
+    this.#account.charge('input', incompleteBytes - this.#incompleteBytes)
+    this.#incompleteBytes = incompleteBytes
   }
 
   #receiveHeader(chunk: Buffer, length: number): number {

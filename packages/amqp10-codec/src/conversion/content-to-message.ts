@@ -17,6 +17,7 @@ import {
   writeU16,
 } from '@warren/codec'
 import { Sections } from '../message/sections.ts'
+import { type BodySink, writeBody } from '../original/body-sink.ts'
 import { isBrokerHeader, OriginalMessage } from '../original/original-message.ts'
 import * as Descriptor from '../values/descriptors.ts'
 import { isAscii, isUtf8, rangeEquals } from '../values/encoded.ts'
@@ -71,17 +72,24 @@ export class ContentToMessage {
   #inexact = 0
 
   /** Appends the message for the content from `start` to `end` of `source`. */
-  convert(source: Buffer, start: number, end: number, writer: ByteWriter, delivery?: DeliveryFields): void {
+  convert(
+    source: Buffer,
+    start: number,
+    end: number,
+    writer: ByteWriter,
+    delivery?: DeliveryFields,
+    sink?: BodySink,
+  ): void {
     const body = this.#scan(source, start)
     if (extensionKind(source, end) === EXTENSION_AMQP10) {
       this.#restore(source, start, end, writer, delivery)
-      this.#original.writeBareMessage(source, start, body, end, writer)
+      this.#original.writeBareMessage(source, start, body, end, writer, sink)
       return
     }
     const encodedBody = this.#encodedBody(source, start, end)
     this.#writeFront(source, start, encodedBody === undefined, writer, delivery)
-    if (encodedBody === undefined) writeData(source, body, contentBodyBytes(source, start), writer)
-    else writer.bytes(encodedBody)
+    if (encodedBody === undefined) writeData(source, body, contentBodyBytes(source, start), writer, sink)
+    else writeBody(writer, encodedBody, 0, encodedBody.length, sink)
   }
 
   /** Appends the sections that precede the body. Its cost does not depend on the size of the body. */
@@ -323,12 +331,12 @@ function writeShortstrAnnotation(writer: ByteWriter, name: Buffer, source: Buffe
 }
 
 /** Writes one data section from the body frames that start at `firstFrame`. */
-function writeData(source: Buffer, firstFrame: number, bodyBytes: number, writer: ByteWriter): void {
+function writeData(source: Buffer, firstFrame: number, bodyBytes: number, writer: ByteWriter, sink?: BodySink): void {
   Write.writeDescriptor(writer, Descriptor.DATA)
   Write.writeSize(writer, BINARY8, bodyBytes)
   for (let frame = firstFrame, left = bodyBytes; left > 0; ) {
     const bytes = readU32(source, frame + 3)
-    Write.copyRange(writer, source, frame + FRAME_HEAD_BYTES, frame + FRAME_HEAD_BYTES + bytes)
+    writeBody(writer, source, frame + FRAME_HEAD_BYTES, frame + FRAME_HEAD_BYTES + bytes, sink)
     frame += FRAME_OVERHEAD_BYTES + bytes
     left -= bytes
   }

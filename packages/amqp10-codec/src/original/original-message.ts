@@ -22,6 +22,7 @@ import { bytesEnd, bytesStart, rangeEquals, valueEnd } from '../values/encoded.t
 import { isBinary, isText, NULL } from '../values/format-codes.ts'
 import { type MapEntry, textOf } from '../values/value.ts'
 import { copyRange, writeValue } from '../values/writer.ts'
+import { type BodySink, writeBody } from './body-sink.ts'
 
 const FIXED_BYTES = 16
 const SHARED_NAMES = [
@@ -133,23 +134,30 @@ export class OriginalMessage {
   }
 
   /** Appends the bare message and the footer. `body` is the offset of the content's first body frame. */
-  writeBareMessage(source: Buffer, start: number, body: number, end: number, writer: ByteWriter): void {
+  writeBareMessage(
+    source: Buffer,
+    start: number,
+    body: number,
+    end: number,
+    writer: ByteWriter,
+    sink?: BodySink,
+  ): void {
     const dataSections = readU32(source, contentFramesEnd(source, end) + 12)
     let at = this.writeProperties(source, end, writer)
     this.#at = this.#frameEnd = body - 1
-    if (dataSections === 0) this.#copyBody(source, contentBodyBytes(source, start), writer)
+    if (dataSections === 0) this.#copyBody(source, contentBodyBytes(source, start), writer, sink)
     for (let left = dataSections; left > 0; left -= 1) {
       const value = valueEnd(source, at + 1, end)
       const isNull = source[value] === NULL
       const next = isNull ? value + 1 : bytesStart(source, value)
       copyRange(writer, source, at, next)
-      if (!isNull) this.#copyBody(source, bytesEnd(source, value) - next, writer)
+      if (!isNull) this.#copyBody(source, bytesEnd(source, value) - next, writer, sink)
       at = next
     }
     copyRange(writer, source, at, end - EXTENSION_TRAILER_BYTES)
   }
 
-  #copyBody(source: Buffer, bytes: number, writer: ByteWriter): void {
+  #copyBody(source: Buffer, bytes: number, writer: ByteWriter, sink: BodySink | undefined): void {
     for (let left = bytes; left > 0; ) {
       if (this.#at === this.#frameEnd) {
         const frame = this.#frameEnd + 1
@@ -157,7 +165,7 @@ export class OriginalMessage {
         this.#frameEnd = this.#at + readU32(source, frame + 3)
       }
       const piece = Math.min(left, this.#frameEnd - this.#at)
-      copyRange(writer, source, this.#at, this.#at + piece)
+      writeBody(writer, source, this.#at, this.#at + piece, sink)
       this.#at += piece
       left -= piece
     }

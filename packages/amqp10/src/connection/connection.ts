@@ -5,7 +5,7 @@
  * N1 Frames that preceded a close or the end of the transport are processed, within the close timeout, unless an alarm
  * blocks them. The answer to a close follows the requeue of the client's messages.
  * N2 During a resource alarm the sessions close their windows, and the connection keeps reading, so that its consumers can
- * settle. A client that keeps publishing anyway is blocked like an AMQP 0-9-1 client.
+ * settle. Transfers that still arrive wait for the end of the alarm, and a client that sends too many is not read.
  */
 
 import { InvariantError } from '@warren/kernel'
@@ -31,8 +31,6 @@ import { Handshake, type HandshakeHost } from './handshake.ts'
 import { Sessions } from './sessions.ts'
 
 export const PROTOCOL_NAMES = { name: 'amqp', metricsLabel: 'amqp10' } as const
-/** More than the socket buffers hold of what a client had sent before its window closed. */
-const ALARM_BYTES_MAX = 16_777_216
 /** How long a client may take to answer a close, or to close its socket. */
 const CLOSE_WAIT_MS = 3_000
 /** Output is noticed one tick late, and a heartbeat can only be sent at the next. */
@@ -60,7 +58,6 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
   #hasReceived = false
   #receivedBytes = 0
   #receivedCount = 0
-  #receivedBeforeAlarm = 0
   #sentAtMs = 0
 
   constructor(broker: Broker, transport: Transport, config: Amqp10Config, workspace: Workspace) {
@@ -71,18 +68,14 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
     this.#transport = transport
     this.output = broker.createOutbox(transport, () => this.#outputDrained())
     this.frames = new FrameWriter(this.output, (bytes) => this.#frameTooLarge(bytes))
-    this.#reader = new FrameReader(this, limits.initialFrameMax)
     this.#liveness = new Liveness(clock.nowMs(), limits.handshakeTimeoutMs)
     this.#handshake = new Handshake(this)
     this.client = broker.connect(PROTOCOL_NAMES, transport, this)
+    this.#reader = new FrameReader(this, limits.initialFrameMax, this.client.input)
   }
 
-  readonly alarms = {
-    changed: (): void => {
-      this.#receivedBeforeAlarm = this.#receivedBytes
-      for (const session of this.#sessions?.all() ?? []) session.alarmChanged()
-    },
-    admitsPublish: (): boolean => this.#receivedBytes - this.#receivedBeforeAlarm <= ALARM_BYTES_MAX,
+  alarmsChanged(): void {
+    for (const session of this.#sessions?.all() ?? []) session.alarmChanged()
   }
 
   receive(chunk: Buffer, length: number): void {
@@ -107,8 +100,9 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
     this.#isTransportClosed = true
     this.output.close()
     this.client.reading.releaseAll()
-    if (this.#state === 'running' && this.#session?.isBlocked === false) this.#finish()
-    else if (this.#state !== 'finishing') this.#leave()
+    const isBlocked = this.#session?.isBlocked === true || this.#sessions?.hasWithheldFrames === true
+    if (this.#state === 'running' && !isBlocked) this.#finish()
+    else if (this.#state !== 'finishing' || isBlocked) this.#leave()
   }
 
   header(buffer: Buffer, start: number): void {

@@ -5,7 +5,14 @@
  */
 import { annotationsProblem } from '@warren/amqp10-codec'
 import type { Json } from '@warren/model'
-import type { Backpressure, ChannelSink, CreateChannel, SessionChannel, SessionError } from '@warren/session'
+import {
+  type ChannelSink,
+  type CreateChannel,
+  heapBytesOf,
+  type Outbox,
+  type SessionChannel,
+  type SessionError,
+} from '@warren/session'
 import { OutgoingTransfers } from '../deliveries/outgoing-transfers.ts'
 import { Publishes } from '../deliveries/publishes.ts'
 import { TaskQueue } from '../deliveries/task-queue.ts'
@@ -20,20 +27,23 @@ import { Link } from '../links/link.ts'
 import type { ConnectionContext, LinkHost } from '../links/link-host.ts'
 import { ManagementLinks } from '../management/management-links.ts'
 import { attachLink } from './attach-link.ts'
+import { FRAME_OVERHEAD_BYTES, WithheldFrames } from './withheld-frames.ts'
 
 /** In frames. It is renewed when half is used, and is larger than a publisher's credit so as not to limit it. */
 const INCOMING_WINDOW = 16_384
 /** Some clients read a window as a signed integer. */
 const OUTGOING_WINDOW = 0x7fffffff
-/** What a waiting frame costs besides its bytes. */
-const TASK_BYTES = 128
+/** More than the socket buffers hold of what a client had sent before its window closed. */
+const WITHHELD_BYTES_MAX = 16_777_216
+/** The heap memory of a link, besides its decoded attach frame and its consumer. */
+const LINK_BYTES = 1_536
 /** Links keep their decoded attach frames. This is 512 bytes for each link that a connection may have by default. */
 const ATTACH_BYTES_MAX = 8_388_608
 /** The annotations of a disposition are sent to the queue once for each of its deliveries. */
 const ANNOTATED_BYTES_MAX = 16_777_216
 
 export interface SessionOwner extends ConnectionContext {
-  readonly output: Backpressure
+  readonly output: Outbox
   nextTransactionId(): number
   /** The sum over the connection's sessions. */
   attachBytes(): number
@@ -60,11 +70,15 @@ export class LinkSession implements LinkHost, ChannelSink {
   onRefusal: (error: SessionError) => void = () => {}
   readonly #links = new Map<number, Link>()
   readonly #management = new ManagementLinks()
+  readonly #withheld: WithheldFrames
+  /** Called when no frame is withheld any more. */
+  readonly #processed: (() => void)[] = []
   #remoteOutgoingWindow: number
   /** `ending`: Warren has sent its end, and waits for the client's. */
   #state: 'running' | 'ending' | 'ended' = 'running'
   #isChannelOpen = true
   #isSuspended = false
+  #isTerminated = false
   #backlogBytes = 0
   /** Continues `#close` after a link's cleanup. */
   #linkClosed: (() => void) | undefined = undefined
@@ -76,6 +90,7 @@ export class LinkSession implements LinkHost, ChannelSink {
     this.nextIncomingId = begin.nextOutgoingId
     this.#remoteOutgoingWindow = begin.outgoingWindow
     this.transfers = new OutgoingTransfers(number, frames, connection.output, begin.incomingWindow)
+    this.#withheld = new WithheldFrames(connection.session.account)
     this.channel = create(number, this)
     this.tasks = new TaskQueue({
       timers: broker.services.timers,
@@ -105,6 +120,20 @@ export class LinkSession implements LinkHost, ChannelSink {
 
   get nextOutgoingId(): number {
     return this.transfers.nextTransferId
+  }
+
+  get hasWithheldFrames(): boolean {
+    return !this.#withheld.isEmpty
+  }
+
+  /** Calls `done` when all frames that the session has received are processed, which an alarm delays. */
+  whenProcessed(done: () => void): void {
+    const afterWithheld = (): void => {
+      if (this.#withheld.isEmpty) done()
+      else this.#processed.push(done)
+    }
+    if (this.tasks.isIdle) afterWithheld()
+    else this.tasks.add(afterWithheld)
   }
 
   /** Hot. The range is the frame's body. */
@@ -174,6 +203,7 @@ export class LinkSession implements LinkHost, ChannelSink {
 
   /** An alarm closes the window of a session that publishes. Other sessions can still declare, consume and commit. */
   alarmChanged(): void {
+    if (!this.#withheld.isEmpty) this.tasks.add(() => this.#dispatchWithheld())
     if (this.#isStopped() !== (this.incomingWindow === 0)) this.sendFlow(undefined)
   }
 
@@ -186,6 +216,9 @@ export class LinkSession implements LinkHost, ChannelSink {
   terminate(): void {
     this.#state = 'ended'
     this.#isChannelOpen = false
+    this.#withheld.clear()
+    this.connection.session.account.release('input', this.#backlogBytes)
+    this.#isTerminated = true
     this.#release()
   }
 
@@ -216,10 +249,13 @@ export class LinkSession implements LinkHost, ChannelSink {
   #postpone(frame: Buffer): void {
     const { broker, client } = this.connection
     const max = broker.services.config.channelBacklogBytesMax
-    const bytes = frame.length + TASK_BYTES
+    const bytes = frame.length + FRAME_OVERHEAD_BYTES
+    client.account.charge('input', bytes)
     this.#backlogBytes += bytes
     if (this.#backlogBytes > max && this.#backlogBytes - bytes <= max) client.reading.hold()
     this.tasks.add(() => {
+      if (this.#isTerminated) return
+      client.account.release('input', bytes)
       this.#backlogBytes -= bytes
       if (this.#backlogBytes <= max && this.#backlogBytes + bytes > max) client.reading.release()
       this.#dispatch(frame, 0, frame.length)
@@ -228,6 +264,40 @@ export class LinkSession implements LinkHost, ChannelSink {
 
   /** Hot. */
   #dispatch(buffer: Buffer, start: number, end: number): void {
+    const { broker, session } = this.connection
+    if (!broker.isBlocked && this.#withheld.isEmpty) {
+      this.#process(buffer, start, end)
+      return
+    }
+    const code = this.connection.workspace.reader.reset(buffer, start, end).descriptor()
+    if (!this.#withheld.mustFollow(code) && !(code === Code.transfer && this.#isPublish())) {
+      this.#process(buffer, start, end)
+      return
+    }
+    this.#withheld.add(code, buffer.subarray(start, end))
+    if (session.account.bytesOf('input') > WITHHELD_BYTES_MAX || session.account.isFull('input'))
+      session.holdsPublishes()
+  }
+
+  /** For the transfer at the reader's position. Transactions and management requests continue during an alarm. */
+  #isPublish(): boolean {
+    const { reader, transfer } = this.connection.workspace
+    return this.isRunning && this.#links.get(transfer.read(reader).handle)?.isPublishing === true
+  }
+
+  #dispatchWithheld(): void {
+    if (this.connection.broker.isBlocked) return
+    const frame = this.#withheld.take()
+    if (frame === undefined) {
+      for (const done of this.#processed.splice(0)) done()
+      return
+    }
+    this.tasks.add(() => this.#dispatchWithheld())
+    this.#process(frame, 0, frame.length)
+  }
+
+  /** Hot. */
+  #process(buffer: Buffer, start: number, end: number): void {
     const { workspace } = this.connection
     const reader = workspace.reader.reset(buffer, start, end)
     const code = reader.descriptor()
@@ -301,8 +371,16 @@ export class LinkSession implements LinkHost, ChannelSink {
     }
     if (this.connection.attachBytes() + bytes > ATTACH_BYTES_MAX)
       throw new ConnectionError('resource-limit-exceeded', `the links' attach frames exceed ${ATTACH_BYTES_MAX} bytes`)
+    const { session } = this.connection
+    const heapBytes = LINK_BYTES + heapBytesOf(attach)
+    const refusal = session.takeSubscription(heapBytes)
+    if (refusal !== undefined) {
+      this.#fail(failureOf(refusal))
+      return
+    }
     this.attachBytes += bytes
     const link = new Link(this, attach)
+    link.onRelease(() => session.account.release('subscription', heapBytes))
     this.#links.set(attach.handle, link)
     attachLink(link, this.#management)
   }

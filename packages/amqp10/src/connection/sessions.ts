@@ -31,6 +31,10 @@ export class Sessions {
     return this.#sessions.values()
   }
 
+  get hasWithheldFrames(): boolean {
+    return [...this.all()].some((session) => session.hasWithheldFrames)
+  }
+
   /** Hot. `code` is the descriptor of the frame's performative. */
   receive(channel: number, code: number, buffer: Buffer, start: number, end: number): void {
     const session = this.#sessions.get(channel)
@@ -58,7 +62,7 @@ export class Sessions {
 
   /** Calls `done` when every session has processed the frames that it has received. */
   finish(done: () => void): void {
-    whenAll([...this.all()], ({ tasks }, idle) => (tasks.isIdle ? idle() : tasks.add(idle)), done)
+    whenAll([...this.all()], (session, idle) => session.whenProcessed(idle), done)
   }
 
   terminate(): void {
@@ -82,9 +86,10 @@ export class Sessions {
   }
 
   /** A client may reuse a channel as soon as it has sent its end, so the input waits for the old session. */
-  #beginAgain({ number, tasks }: LinkSession, frame: Buffer): void {
+  #beginAgain(session: LinkSession, frame: Buffer): void {
+    const { number, tasks } = session
     this.#owner.client.wait<void>(
-      (resume) => tasks.add(resume),
+      (resume) => tasks.add(() => session.whenProcessed(resume)),
       () => {
         if (this.#sessions.has(number)) throw new ConnectionError('illegal-state', `channel ${number} is in use`)
         this.#begin(number, frame, 0, frame.length)

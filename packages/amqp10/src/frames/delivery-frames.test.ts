@@ -1,9 +1,12 @@
 /** Checks the hand-written transfer, disposition and flow against rhea, and the framing against any split of the input. */
+
 import { Reader } from '@warren/amqp10-codec'
+import { NodeMemory } from '@warren/broker'
 import fc from 'fast-check'
 import rheaFrames from 'rhea/lib/frames.js'
 import rheaMessage from 'rhea/lib/message.js'
 import { expect, test } from 'vitest'
+import { InputBuffer } from '../../../session/src/transport/input-buffer.ts'
 import { ABSENT, Disposition, Flow, Transfer } from './delivery-frames.ts'
 import { FrameReader } from './frame-reader.ts'
 import { FrameWriter } from './frame-writer.ts'
@@ -23,15 +26,19 @@ function readerOf(name, fields, payload = undefined) {
 }
 
 function written(write, frameBytesMax = 4_096) {
-  const frames = []
   const output = {
+    buffer: Buffer.alloc(3),
     offset: 3,
     reserve(bytes) {
-      output.buffer = Buffer.alloc(3 + bytes)
+      if (output.offset + bytes > output.buffer.length)
+        output.buffer = Buffer.concat([output.buffer], output.offset + bytes)
     },
-    advance: (bytes) => frames.push(output.buffer.subarray(3, 3 + bytes)),
+    advance: (bytes) => (output.offset += bytes),
   }
   write(Object.assign(new FrameWriter(output, () => {}), { frameBytesMax }))
+  const frames = []
+  for (let at = 3; at < output.offset; at += frames.at(-1).length)
+    frames.push(output.buffer.subarray(at, at + output.buffer.readUInt32BE(at)))
   return frames.map((frame) => ({ ...rheaFrames.read_frame(frame), bytes: frame.length }))
 }
 
@@ -127,10 +134,14 @@ test('rhea reads the transfers of a message, whose id wraps', () => {
       fc.integer({ min: 1, max: 2_000 }),
       (channel, handle, id, settled, bytes) => {
         const message = Buffer.alloc(bytes, 'abcdefg')
-        const frames = written((writer) => {
-          for (let at = 0; at < bytes; )
-            at = writer.transfer(channel, handle, id + 2 ** 32, settled, message, at, bytes)
-        }, 512)
+        const frames = written(
+          (writer) => {
+            for (let at = 0; at < bytes; )
+              at = writer.transfer(channel, handle, id + 2 ** 32, settled, message, at, bytes)
+          },
+          512,
+          new InputBuffer(new NodeMemory().open()),
+        )
         expect(Buffer.concat(frames.map(({ payload }) => payload)).equals(message)).toBe(true)
         for (const [place, { performative: read, ...frame }] of frames.entries()) {
           const fields = [frame.channel, read.handle, read.delivery_id, read.message_format, read.settled, read.more]
@@ -186,7 +197,11 @@ test('frames are found wherever the input is split or held', () => {
         found.push(Uint8Array.from(buffer.subarray(start, end)))
         if (buffer[start] % 3 === 0) reader.hold()
       }
-      const reader = new FrameReader({ header() {}, frame, failed: (error) => found.push(error) }, 512)
+      const reader = new FrameReader(
+        { header() {}, frame, failed: (error) => found.push(error) },
+        512,
+        new InputBuffer(new NodeMemory().open()),
+      )
       const input = Buffer.concat([Buffer.alloc(8), ...sent.map(frameOf)])
       for (let at = 0; at < input.length; ) {
         const chunk = Buffer.from(input.subarray(at, at + sizes.next().value))

@@ -2,7 +2,8 @@
  * Splits a connection's input into protocol headers and frames (AMQP 1.0 §2.2, §2.3). Frames are found in place. Input is
  * copied only if a frame spans chunks, or while the connection holds its input.
  */
-import { ByteWriter, readU16, readU32 } from '@warren/codec'
+import { readU16, readU32 } from '@warren/codec'
+import type { InputBuffer } from '@warren/session'
 import { ConnectionError } from './errors.ts'
 
 export const FRAME_HEADER_BYTES = 8
@@ -23,27 +24,26 @@ export class FrameReader {
   /** The next eight bytes are a protocol header. */
   expectsHeader = true
   readonly #handler: FrameHandler
-  #pending: ByteWriter | undefined = undefined
+  readonly #pending: InputBuffer
   #holds = 0
   #isReading = false
   #isBroken = false
 
-  constructor(handler: FrameHandler, frameBytesMax: number) {
+  constructor(handler: FrameHandler, frameBytesMax: number, pending: InputBuffer) {
+    this.#pending = pending
     this.#handler = handler
     this.frameBytesMax = frameBytesMax
   }
 
   receive(chunk: Buffer, length: number): void {
     if (this.#isBroken) return
-    if (this.#pending !== undefined) {
-      this.#pending.range(chunk, 0, length)
+    if (this.#pending.bytes > 0) {
+      this.#pending.append(chunk, 0, length)
       this.#readPending()
       return
     }
-    const used = this.#read(chunk, length)
-    if (used === length) return
-    this.#pending = new ByteWriter(length - used)
-    this.#pending.range(chunk, used, length)
+    const used = this.#read(chunk, 0, length)
+    if (used < length) this.#pending.append(chunk, used, length)
   }
 
   hold(): void {
@@ -63,17 +63,14 @@ export class FrameReader {
 
   #readPending(): void {
     const pending = this.#pending
-    if (pending === undefined || this.#isReading) return
-    const used = this.#read(pending.buffer, pending.length)
-    if (used === pending.length) this.#pending = undefined
-    else if (used > 0) pending.buffer.copyWithin(0, used, pending.length)
-    pending.length -= used
+    if (pending.bytes > 0 && !this.#isReading)
+      pending.consumeUpTo(this.#read(pending.buffer, pending.start, pending.end))
   }
 
-  /** Hot. Returns the number of bytes that were used. */
-  #read(buffer: Buffer, end: number): number {
+  /** Hot. Returns the offset of the first byte that was not used. */
+  #read(buffer: Buffer, start: number, end: number): number {
     this.#isReading = true
-    let at = 0
+    let at = start
     while (this.#holds === 0 && end - at >= FRAME_HEADER_BYTES) {
       const size = this.expectsHeader ? FRAME_HEADER_BYTES : readU32(buffer, at)
       const offset = this.expectsHeader ? size : (buffer[at + 4] as number) * 4 // Within the frame header.

@@ -70,8 +70,20 @@ export class FrameWriter {
     start: number,
     end: number,
   ): number {
-    const next = Math.min(end, start + this.frameBytesMax - TRANSFER_HEAD_BYTES)
-    let at = this.#begin(channel, Code.transfer, 6, TRANSFER_HEAD_BYTES, next - start)
+    const next = Math.min(end, start + this.payloadBytesMax)
+    this.#output.reserve(TRANSFER_HEAD_BYTES + next - start)
+    this.transferHead(channel, handle, id, isSettled, next - start, next < end)
+    this.#output.advance(source.copy(this.#output.buffer, this.#output.offset, start, next))
+    return next
+  }
+
+  get payloadBytesMax(): number {
+    return this.frameBytesMax - TRANSFER_HEAD_BYTES
+  }
+
+  /** Writes a transfer without its payload, which the caller must append at once. */
+  transferHead(channel: number, handle: number, id: number, isSettled: boolean, bytes: number, hasMore: boolean): void {
+    let at = this.#begin(channel, Code.transfer, 6, TRANSFER_HEAD_BYTES, bytes)
     const { buffer } = this.#output
     at = writeUint(buffer, writeUint(buffer, at, handle), id)
     buffer[at] = FormatCode.BINARY8
@@ -79,10 +91,8 @@ export class FrameWriter {
     writeU32(buffer, at + 2, id >>> 0)
     buffer[at + 6] = FormatCode.UINT0
     buffer[at + 7] = booleanCode(isSettled)
-    buffer[at + 8] = booleanCode(next < end)
-    source.copy(buffer, at + 9, start, next)
-    this.#output.advance(TRANSFER_HEAD_BYTES + next - start)
-    return next
+    buffer[at + 8] = booleanCode(hasMore)
+    this.#output.advance(TRANSFER_HEAD_BYTES)
   }
 
   /** Settles a range of deliveries with an outcome that has no fields. */
@@ -111,9 +121,9 @@ export class FrameWriter {
     this.#output.advance(bytes)
   }
 
-  /** Reserves the frame, writes it up to its first field, and returns the offset of that field. */
+  /** Reserves the frame without its payload, writes it up to its first field, and returns the offset of that field. */
   #begin(channel: number, code: number, count: number, headBytes: number, payloadBytes: number): number {
-    this.#output.reserve(headBytes + payloadBytes)
+    this.#output.reserve(headBytes)
     const { buffer, offset } = this.#output
     writeFrameHeader(buffer, offset, headBytes + payloadBytes, FRAME_AMQP, channel)
     const list = writeDescriptor(buffer, offset + FRAME_HEADER_BYTES, code)

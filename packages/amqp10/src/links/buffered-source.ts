@@ -5,8 +5,10 @@ import { SettleMode } from './attach.ts'
 import type { Link } from './link.ts'
 import { type MessageSource, SendingLink } from './sending-link.ts'
 
-/** The most messages that wait for credit. Their bytes count towards the connection's limit for unfinished messages. */
+/** The most messages that wait for credit. */
 const WAITING_MAX = 1_024
+/** A connection may always hold one message, and further ones up to this size, whatever others have taken. */
+const ALLOWANCE_BYTES = 262_144
 
 /** Fetches messages on demand, and passes them to `BufferedSource.push`. */
 interface Supplier {
@@ -43,11 +45,9 @@ export class BufferedSource implements MessageSource {
   /** Copies the message. Returns false, and drops it, if too many wait. */
   push(message: ByteWriter): boolean {
     if (!this.#sender.isOpen || this.#waiting.length >= WAITING_MAX) return false
-    const { session } = this.#link.host.connection
-    if (session.holdBytes(message.length) !== undefined) {
-      session.holdBytes(-message.length)
-      return false
-    }
+    const { account } = this.#link.host.connection.session
+    if (account.isFull('backlog') && account.bytesOf('backlog') > ALLOWANCE_BYTES) return false
+    account.charge('backlog', message.length)
     this.#waiting.push(message.toBuffer())
     this.resume()
     return true
@@ -93,7 +93,7 @@ export class BufferedSource implements MessageSource {
 
   #shift(): Buffer {
     const message = this.#waiting.shift() ?? Buffer.alloc(0)
-    this.#link.host.connection.session.holdBytes(-message.length)
+    this.#link.host.connection.session.account.release('backlog', message.length)
     return message
   }
 }

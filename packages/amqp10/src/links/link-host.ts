@@ -1,9 +1,18 @@
 /** What a link needs from its session, its connection and the protocol. */
 import { ContentToMessage, MessageToContent, Reader, Sections } from '@warren/amqp10-codec'
 import { ByteWriter } from '@warren/codec'
-import type { Broker, ClientConnection, Session, SessionChannel, SessionError } from '@warren/session'
+import {
+  BodyCopies,
+  type Broker,
+  type ClientConnection,
+  type Session,
+  type SessionChannel,
+  type SessionError,
+  STABLE_CONTENT_BYTES_MIN,
+} from '@warren/session'
 import type { OutgoingTransfers } from '../deliveries/outgoing-transfers.ts'
 import type { Publishes } from '../deliveries/publishes.ts'
+import { SplitMessage } from '../deliveries/split-message.ts'
 import type { TaskQueue } from '../deliveries/task-queue.ts'
 import type { Transactions } from '../deliveries/transactions.ts'
 import type { UnsettledDeliveries } from '../deliveries/unsettled-deliveries.ts'
@@ -37,6 +46,7 @@ export class Workspace {
   /** A publish can cause a delivery, so each direction has its own buffer. */
   #content = new ByteWriter()
   #message = new ByteWriter()
+  readonly #copies = new BodyCopies()
 
   emptyContent(): ByteWriter {
     if (this.#content.buffer.length > CACHED_BYTES_MAX) this.#content = new ByteWriter()
@@ -48,6 +58,11 @@ export class Workspace {
     if (this.#message.buffer.length > CACHED_BYTES_MAX) this.#message = new ByteWriter()
     this.#message.reset()
     return this.#message
+  }
+
+  /** For a large message, takes the body from the writer that `emptyMessage` returns next. */
+  splitIfLarge(bytes: number, stable: Buffer | undefined): SplitMessage | undefined {
+    return bytes < STABLE_CONTENT_BYTES_MIN ? undefined : new SplitMessage(this.emptyMessage(), this.#copies, stable)
   }
 }
 

@@ -137,17 +137,16 @@ export class ReceivingLink implements Endpoint, PublishingLink {
     this.#incomplete ??= new ByteWriter(end - start)
     this.#incomplete.range(buffer, start, end)
     const bytes = this.#incomplete.length
-    const error = session.holdBytes(end - start)
+    const error = session.holdMessage('input', end - start)
     if (error !== undefined) this.reject(failureOf(error), true)
     else if (bytes > max + SECTIONS_BYTES_MAX) this.reject(failureOf({ kind: 'messageTooLarge', bytes, max }), true)
-    else if (hasMore) session.holdsPublishes()
-    else this.#receive(this.#takeIncomplete(), 0, bytes)
+    else if (!hasMore) this.#receive(this.#takeIncomplete(), 0, bytes)
   }
 
   #takeIncomplete(): Buffer {
     const message = this.#incomplete?.view() ?? Buffer.alloc(0)
     this.#incomplete = undefined
-    this.link.host.connection.session.holdBytes(-message.length)
+    this.link.host.connection.session.account.release('input', message.length)
     return message
   }
 

@@ -1,8 +1,8 @@
 /** The broker's end of a link on which the client receives: link credit, drain and echo (AMQP 1.0 §2.6.7). */
 
-import type { ByteWriter } from '@warren/codec'
 import type { Json } from '@warren/model'
 import { LINK_CREDIT_MAX } from '@warren/session'
+import type { OutgoingMessage } from '../deliveries/outgoing-transfers.ts'
 import { ABSENT, type Flow } from '../frames/delivery-frames.ts'
 import { ConnectionError } from '../frames/errors.ts'
 import { SettleMode } from './attach.ts'
@@ -39,7 +39,7 @@ export class SendingLink implements Endpoint {
   }
 
   /** Hot. Requires credit, and room in the session. Returns the delivery id, or `ABSENT` if the message was not sent. */
-  send(message: Pick<ByteWriter, 'buffer' | 'length'>, isSettled: boolean): number {
+  send(message: OutgoingMessage, isSettled: boolean): number {
     if (!this.isOpen) return ABSENT
     const { attach, host } = this.link
     if (attach.messageBytesMax > 0 && message.length > attach.messageBytesMax) {
@@ -49,7 +49,7 @@ export class SendingLink implements Endpoint {
     }
     this.credit -= 1
     this.deliveryCount = (this.deliveryCount + 1) >>> 0
-    return host.transfers.send(this.handle, isSettled, message.buffer, message.length)
+    return host.transfers.send(this.handle, isSettled, message)
   }
 
   flow({ linkCredit, deliveryCount, isDrain, isEcho }: Flow): void {

@@ -9,6 +9,7 @@ import {
   tableLookup,
 } from '@warren/codec'
 import type { DeliverySink } from '@warren/session'
+import type { SplitMessage } from '../deliveries/split-message.ts'
 import { ABSENT } from '../frames/delivery-frames.ts'
 import { UINT_MAX } from '../frames/performatives.ts'
 import type { Link } from '../links/link.ts'
@@ -38,12 +39,13 @@ export function toMessage(
   start: number,
   end: number,
   failures?: number,
+  sink?: SplitMessage,
 ): ByteWriter {
   const message = workspace.emptyMessage()
   const fields = redelivered
     ? { firstAcquirer: false, deliveryCount: failures ?? Math.max(1, deliveryCountOf(source, start)) }
     : FIRST_DELIVERY
-  workspace.toMessage.convert(source, start, end, message, fields)
+  workspace.toMessage.convert(source, start, end, message, fields, sink)
   return message
 }
 
@@ -106,16 +108,19 @@ class QueueSource implements MessageSource, DeliverySink {
     failures?: number,
   ): void {
     const { workspace } = this.#link.host.connection
-    this.#send(tag, toMessage(workspace, redelivered, source, start, end, failures))
+    const split = workspace.splitIfLarge(end - start, source)
+    const message = toMessage(workspace, redelivered, source, start, end, failures, split)
+    this.#send(tag, split?.end() ?? message)
   }
 
   /** Hot. The stream has checked that the entry is a message. */
   deliverEntry(tag: number, redelivered: boolean, source: Buffer, start: number, end: number, offset: number): void {
     const { workspace } = this.#link.host.connection
+    const split = workspace.splitIfLarge(end - start, undefined)
     const message = workspace.emptyMessage()
     workspace.entry.scan(source, start, end)
-    writeEntry(workspace.entry, offset, !redelivered, message)
-    this.#send(tag, message)
+    writeEntry(workspace.entry, offset, !redelivered, message, split)
+    this.#send(tag, split?.end() ?? message)
   }
 
   cancelled(): void {
@@ -125,7 +130,7 @@ class QueueSource implements MessageSource, DeliverySink {
     })
   }
 
-  #send(tag: number, message: ByteWriter): void {
+  #send(tag: number, message: ByteWriter | SplitMessage): void {
     const sender = this.#sender
     const id = sender.send(message, sender.sendsSettled)
     if (this.#noAck) return

@@ -1,5 +1,6 @@
 /** Hot path: turns the entry of a stream into a delivery, by adding its offset. The bare message keeps its bytes. */
 import {
+  type BodySink,
   beginCompound,
   copyRange,
   Descriptor,
@@ -10,6 +11,7 @@ import {
   type Sections,
   textEquals,
   valueEnd,
+  writeBody,
   writeBoolean,
   writeDescriptor,
   writeLong,
@@ -21,7 +23,13 @@ import type { ByteWriter } from '@warren/codec'
 const STREAM_OFFSET = Buffer.from('x-stream-offset')
 
 /** `sections` has scanned the entry. */
-export function writeEntry(sections: Sections, offset: number, isFirstAcquirer: boolean, writer: ByteWriter): void {
+export function writeEntry(
+  sections: Sections,
+  offset: number,
+  isFirstAcquirer: boolean,
+  writer: ByteWriter,
+  sink?: BodySink,
+): void {
   const { buffer, messageAnnotations, messageAnnotationsEnd: end } = sections
   writeDescriptor(writer, Descriptor.HEADER)
   const header = beginCompound(writer)
@@ -47,5 +55,5 @@ export function writeEntry(sections: Sections, offset: number, isFirstAcquirer: 
     key = next
   }
   endMap(writer, annotations, count)
-  copyRange(writer, buffer, sections.bareStart, sections.end)
+  writeBody(writer, buffer, sections.bareStart, sections.end, sink)
 }

@@ -23,7 +23,7 @@ export const MEMORY_USES = {
   output: { share: 0.1, text: 'unsent output' },
   /** A further channel or subscription is refused. */
   subscription: { share: 0.2, text: 'channels, consumers and subscriptions' },
-  backlog: { share: 0.08, text: 'messages that wait for slow MQTT subscribers' },
+  backlog: { share: 0.08, text: 'messages that wait for slow subscribers outside a queue' },
   retained: { share: 0.1, text: 'retained topics' },
   /** A new id replaces the oldest. */
   deduplication: { share: 0.2, text: 'deduplication ids' },

@@ -1,8 +1,11 @@
 /** Checks the codec against mqtt-packet, and the text check against Node's. */
+
 import { isUtf8 } from 'node:buffer'
+import { NodeMemory } from '@warren/broker'
 import fc from 'fast-check'
 import mqttPacket from 'mqtt-packet'
 import { expect, test } from 'vitest'
+import { InputBuffer } from '../../../session/src/transport/input-buffer.ts'
 import { ContentWriter } from '../content/content-writer.ts'
 import { DeliveryWriter } from '../content/delivery-writer.ts'
 import { readAckReason, readSubscribe, readUnsubscribe } from './client-packets.ts'
@@ -45,7 +48,7 @@ function decode(packet, protocolVersion, read, cut = 0) {
     packetBegun: () => {},
     failed: (error) => decoded.push(error),
   }
-  const intake = new PacketIntake(handler, bytes.length)
+  const intake = new PacketIntake(handler, bytes.length, new InputBuffer(new NodeMemory().open()))
   for (const part of [bytes.subarray(0, cut), bytes.subarray(cut)]) intake.receive(part, part.length)
   expect(decoded).toHaveLength(1)
   return decoded[0]

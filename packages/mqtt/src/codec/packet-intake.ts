@@ -3,6 +3,7 @@
  * packet and input that arrives during a hold are copied, so an idle connection has no buffer, and memory follows the
  * bytes that have arrived rather than the length that a packet announces.
  */
+import type { InputBuffer } from '@warren/session'
 import { MqttError, malformed, Reason } from './mqtt-error.ts'
 
 export interface PacketHandler {
@@ -20,15 +21,13 @@ export class PacketIntake {
   /** The limit of a whole packet, fixed header included. */
   packetBytesMax: number
   readonly #handler: PacketHandler
-  /** The unhandled input is from `#start` to `#end`. */
-  #pending: Buffer | undefined = undefined
-  #start = 0
-  #end = 0
+  readonly #pending: InputBuffer
   #holds = 0
   #isSplitting = false
   #isStopped = false
 
-  constructor(handler: PacketHandler, packetBytesMax: number) {
+  constructor(handler: PacketHandler, packetBytesMax: number, pending: InputBuffer) {
+    this.#pending = pending
     this.#handler = handler
     this.packetBytesMax = packetBytesMax
   }
@@ -38,18 +37,18 @@ export class PacketIntake {
   }
 
   get pendingBytes(): number {
-    return this.#end - this.#start
+    return this.#pending.bytes
   }
 
   receive(chunk: Buffer, length: number): void {
     if (this.#isStopped) return
-    if (this.#pending !== undefined) {
-      this.#keep(chunk, 0, length)
+    if (this.#pending.bytes > 0) {
+      this.#pending.append(chunk, 0, length)
       this.#splitPending()
       return
     }
     const handled = this.#split(chunk, 0, length)
-    if (handled < length && !this.#isStopped) this.#keep(chunk, handled, length)
+    if (handled < length && !this.#isStopped) this.#pending.append(chunk, handled, length)
   }
 
   /** No packet is handled until each hold has been followed by `resume`. */
@@ -65,14 +64,12 @@ export class PacketIntake {
   /** Discards all present and future input. */
   stop(): void {
     this.#isStopped = true
-    this.#forget()
+    this.#pending.clear()
   }
 
   #splitPending(): void {
-    if (this.#pending === undefined) return
-    const handled = this.#split(this.#pending, this.#start, this.#end)
-    if (handled === this.#end || this.#isStopped) this.#forget()
-    else this.#start = handled
+    const pending = this.#pending
+    if (pending.bytes > 0) pending.consumeUpTo(this.#split(pending.buffer, pending.start, pending.end))
   }
 
   /** Handles complete packets until a hold, and returns the offset of the first byte that was not handled. */
@@ -114,26 +111,5 @@ export class PacketIntake {
     if (bytes > end - start) return INCOMPLETE
     this.#handler.packet(buffer[start] as number, buffer, body, start + bytes)
     return start + bytes
-  }
-
-  /** Appends to the unhandled input, at amortised constant cost per byte. */
-  #keep(chunk: Buffer, start: number, end: number): void {
-    const old = this.#pending
-    let pending = old
-    if (pending === undefined || this.#end + end - start > pending.length) {
-      const remainingBytes = this.pendingBytes
-      pending = Buffer.allocUnsafe(remainingBytes * 2 + end - start)
-      old?.copy(pending, 0, this.#start, this.#end)
-      this.#pending = pending
-      this.#start = 0
-      this.#end = remainingBytes
-    }
-    this.#end += chunk.copy(pending, this.#end, start, end)
-  }
-
-  #forget(): void {
-    this.#pending = undefined
-    this.#start = 0
-    this.#end = 0
   }
 }

@@ -92,8 +92,8 @@ class Connection implements ProtocolConnection, ConnectionSink, PacketHandler, C
     this.#transport = transport
     this.output = broker.createOutbox(transport, () => this.#outputDrained())
     this.#liveness = new Liveness(broker.services.clock.nowMs(), config.loginTimeoutMs)
-    this.#intake = new PacketIntake(this, config.packetBytesMaxUnauthenticated)
     this.#connection = broker.connect(NAMES, transport, this)
+    this.#intake = new PacketIntake(this, config.packetBytesMaxUnauthenticated, this.#connection.input)
   }
 
   receive(chunk: Buffer, length: number): void {

@@ -20,6 +20,7 @@ interface ClientSocket {
   readonly destroyed: boolean
   /** A WebSocket holds the parts of a frame until the last one, which therefore must not wait for them to be sent. */
   readonly isMidFrame?: boolean
+  readonly pendingInputBytes?: number
   write(buffer: Buffer, done: () => void): unknown
   cork?(): void
   uncork?(): void
@@ -55,6 +56,10 @@ export class SocketTransport implements Transport {
     this.#fence = fence
     this.facts = facts
     this.loggedIn = loggedIn
+  }
+
+  get pendingInputBytes(): number {
+    return this.#socket.pendingInputBytes ?? 0
   }
 
   write(buffer: Buffer, done: () => void): void {

@@ -11,6 +11,7 @@ import {
 import { fieldInteger, tableLookup } from '@warren/codec'
 import { type LogIndex, NO_TTL, type Result } from '@warren/kernel'
 import { isTransactionQueue, MESSAGE_SELECTORS, QUEUE_TYPES, type QueueRecord, SELECTOR_ARGUMENT } from '@warren/model'
+import { heapBytesOf } from '../node/heap-bytes.ts'
 import { Refusal, type SessionError } from '../node/session-error.ts'
 import { whenAll } from '../node/when-all.ts'
 import { openQueue, queueRefusal } from '../requests/access.ts'
@@ -33,6 +34,8 @@ export interface ConsumerSpec extends StreamConsumerSpec {
 /** Receives the result of a get: undefined for an empty queue. The message's content is valid only during the call. */
 export type Got = (message: GotMessage | undefined, deliveryTag: number) => void
 
+/** The heap memory of a consumer, in its queue, its channel and its protocol. */
+const CONSUMER_BYTES = 2_560
 /** Direct replies are in no queue. */
 const NO_INDEX = 0 as LogIndex
 
@@ -84,6 +87,11 @@ export class Consumers {
     const { queue, grants } = openConsumedQueue(scope, spec)
     const stream = queue.kind === 'stream' ? this.#streamOptions(spec, queue.record, grants) : undefined
     const consumer = this.#createConsumer(spec, queue, sink)
+    const refusal = scope.host.takeSubscription(bytesOf(consumer))
+    if (refusal !== undefined) {
+      this.deliveries.retireSource(consumer.source)
+      throw new Refusal(refusal)
+    }
     // Registered before the queue responds, because a delivery may follow `done` immediately.
     this.byTag.set(tag, consumer)
     scope.begin()
@@ -93,7 +101,7 @@ export class Consumers {
       scope.finish(
         () => {
           if (!result.ok) {
-            this.byTag.delete(tag)
+            this.#unregister(consumer)
             throw queueRefusal(scope, queue.record, result.error)
           }
           if (this.byTag.get(tag) === consumer) scope.host.grants.hold(consumer, grants, this.#abort)
@@ -276,17 +284,28 @@ export class Consumers {
   #remove(consumer: Consumer): void {
     const { options, source } = consumer
     this.#scope.host.grants.release(consumer)
-    if (this.byTag.delete(options.tag)) this.#scope.broker.events.consumer('deleted', this.#scope, options)
+    if (this.#unregister(consumer)) this.#scope.broker.events.consumer('deleted', this.#scope, options)
     this.deliveries.retireSource(source)
   }
 
   #removeAll(): void {
     for (const consumer of this.byTag.values()) {
       this.#scope.host.grants.release(consumer)
+      this.#unregister(consumer)
       this.#scope.broker.events.consumer('deleted', this.#scope, consumer.options)
     }
-    this.byTag.clear()
   }
+
+  /** Returns false if the consumer was not registered. */
+  #unregister(consumer: Consumer): boolean {
+    if (this.byTag.get(consumer.options.tag) !== consumer) return false
+    this.#scope.host.account.release('subscription', bytesOf(consumer))
+    return this.byTag.delete(consumer.options.tag)
+  }
+}
+
+function bytesOf({ options }: Consumer): number {
+  return CONSUMER_BYTES + heapBytesOf(options.tag) + heapBytesOf(options.arguments)
 }
 
 /** Validates the consumer arguments and returns `x-priority`. */

@@ -20,6 +20,10 @@ import type { Deliveries } from '../consuming/deliveries.ts'
 import { Refusal } from '../node/session-error.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
 
+/** The heap memory of a buffered publish or annotation, besides its bytes. */
+const ENTRY_BYTES = 400
+const SETTLEMENT_BYTES = 100
+
 interface BufferedPublish {
   readonly targets: readonly QueueHandle[]
   readonly isMandatory: boolean
@@ -37,6 +41,8 @@ interface BufferedSettlement {
 }
 
 export class Transaction {
+  /** The protocol has held the messages under the same limits until now, so none is refused for its memory. */
+  isAdmitted = false
   readonly #scope: ChannelScope
   readonly #deliveries: Deliveries
   #publishes: BufferedPublish[] = []
@@ -64,11 +70,21 @@ export class Transaction {
 
   publish(targets: readonly QueueHandle[], isMandatory: boolean, message: MessageRef, delayMs: number): void {
     this.#publishes.push({ targets, isMandatory, buffered: this.#hold(message), delayMs })
-    this.#bufferedBytes += message.recordBytes
-    const error = this.#scope.host.holdBytes(message.recordBytes)
-    if (error === undefined) return
+    const bytes = message.recordBytes + ENTRY_BYTES
+    this.#bufferedBytes += bytes
+    const error = this.#scope.host.holdBytes('transaction', bytes)
+    if (error === undefined || this.isAdmitted) return
+    // The commit can only fail now, so the messages need no memory. The settlements stay until the rollback.
+    this.#unpin(this.#publishes.splice(0))
+    this.#charge(-this.#bufferedBytes)
     this.refuse()
     throw new Refusal(error)
+  }
+
+  /** Settlements are never refused, because they free memory. The unacknowledged deliveries bound their number. */
+  #charge(bytes: number): void {
+    this.#bufferedBytes += bytes
+    this.#scope.host.account.charge('transaction', bytes)
   }
 
   #hold(message: MessageRef): Buffer | MessageRef {
@@ -101,12 +117,14 @@ export class Transaction {
       }
       this.#settledTags.add(found)
       this.#settlements.push({ tag: found, outcome })
+      this.#charge(SETTLEMENT_BYTES)
     }
   }
 
   /** The annotations are added when the commit settles the delivery. */
   annotate(tag: number, annotations: Buffer): void {
     this.#annotations.push([tag, annotations])
+    this.#charge(ENTRY_BYTES + annotations.length)
   }
 
   /** `done` is called when all parts have settled. A refused publish is an error. */
@@ -209,8 +227,7 @@ export class Transaction {
     this.#annotations = []
     this.#settledTags.clear()
     this.#isRefused = false
-    this.#scope.host.holdBytes(-this.#bufferedBytes)
-    this.#bufferedBytes = 0
+    this.#charge(-this.#bufferedBytes)
     return publishes
   }
 }

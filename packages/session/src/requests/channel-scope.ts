@@ -70,7 +70,8 @@ export interface ChannelHost {
   readonly isClosed: boolean
   holdsPublishes(): boolean
   whenAlarmsEnd(action: () => void): void
-  holdBytes(change: number): SessionError | undefined
+  holdBytes(use: 'transaction', bytes: number): SessionError | undefined
+  takeSubscription(bytes: number): SessionError | undefined
   meterPublish(bodyBytes: number): void
   waitAtGate(gate: FlowGate): void
   ownsQueue(): void

@@ -61,7 +61,8 @@ export class Outbox implements Backpressure, TurnMember, OutputWaiter {
   #wasCongested = false
   #isClosed = false
   #lastBytes = 0
-  #hasSentView = false
+  #viewBytes = 0
+  #heldBodies = 0
   #progress = -1
   #progressAtMs = 0
   /** The output of this turn, once it includes a view. */
@@ -101,8 +102,10 @@ export class Outbox implements Backpressure, TurnMember, OutputWaiter {
 
   stalledMs(nowMs: number): number {
     // A heartbeat or a few confirms hold too little memory to matter.
-    if (this.inFlightBytes <= OUTPUT_BYTES_SMALL) return 0
-    const progress = this.#transport.outputProgress?.() ?? this.sentBytes - this.inFlightBytes
+    if (this.inFlightBytes <= OUTPUT_BYTES_SMALL && this.#heldBodies === 0) return 0
+    const accepted = this.#transport.outputProgress?.() ?? this.sentBytes - this.inFlightBytes
+    // A held body waits for the client's window, and heartbeats do not advance it.
+    const progress = this.inFlightBytes > OUTPUT_BYTES_SMALL ? accepted : this.#viewBytes
     if (progress !== this.#progress) this.#progressAtMs = nowMs
     this.#progress = progress
     return nowMs - this.#progressAtMs
@@ -114,10 +117,12 @@ export class Outbox implements Backpressure, TurnMember, OutputWaiter {
 
   /** Keeps the memory of a large body for output that is written later, until `releaseBody`. */
   holdBody(view: Buffer): void {
+    this.#heldBodies += 1
     this.#pool.holdBody(view)
   }
 
   releaseBody(view: Buffer): void {
+    this.#heldBodies -= 1
     this.#pool.releaseBody(view)
   }
 
@@ -145,7 +150,7 @@ export class Outbox implements Backpressure, TurnMember, OutputWaiter {
       return
     }
     this.#gathered ??= new GatheredWrite(this.#pool)
-    this.#hasSentView = true
+    this.#viewBytes += view.length
     this.#gathered.addCopied(this.buffer, this.offset)
     this.#gathered.addView(view, sent)
     this.inFlightBytes += view.length
@@ -188,7 +193,7 @@ export class Outbox implements Backpressure, TurnMember, OutputWaiter {
       this.#wasCongested = true
       return false
     }
-    const isLarge = next === undefined ? this.#hasSentView : next.meanReadyBytes >= STABLE_CONTENT_BYTES_MIN
+    const isLarge = next === undefined ? this.#viewBytes > 0 : next.meanReadyBytes >= STABLE_CONTENT_BYTES_MIN
     if (!isLarge || (!isOverdrawn && this.sentBytes >= PROVEN_BYTES)) return true
     this.#pool.waiters.add(this)
     return false

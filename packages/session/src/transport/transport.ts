@@ -8,6 +8,8 @@ export interface ClientTransport {
   readonly insider?: Principal | undefined
   /** A browser or an HTTP proxy connects for someone else, so a loopback address does not prove a local client. */
   readonly isRelayed?: boolean
+  /** Input that the transport has read and not passed on yet: an incomplete WebSocket message. */
+  readonly pendingInputBytes?: number
   /** Called when the client has opened a session and no longer counts as unauthenticated. */
   readonly loggedIn?: () => void
   /** No input follows until `resumeReading`, except for chunks that are already under way. */

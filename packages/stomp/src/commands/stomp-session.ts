@@ -71,6 +71,8 @@ export class StompSession implements ChannelSink {
   #last: { readonly text: string; readonly destination: Destination } | undefined = undefined
   /** The transaction that the current frame belongs to. */
   #joined: Transaction | undefined = undefined
+  /** The transaction whose messages are being passed to the session. */
+  #committing: Transaction | undefined = undefined
   #isClosing = false
 
   constructor(host: SessionHost, session: Session, create: CreateChannel) {
@@ -87,6 +89,17 @@ export class StompSession implements ChannelSink {
   /** An alarm holds a publish. */
   get isBlocked(): boolean {
     return this.#session.isBlocked
+  }
+
+  /** During an alarm the rest of a message is not read. */
+  messageBegun(): void {
+    this.#session.holdsPublishes()
+  }
+
+  /** The connection has closed. */
+  abortTransactions(): void {
+    for (const transaction of [this.#committing, ...this.#transactions.values()]) this.#release(transaction)
+    this.#transactions.clear()
   }
 
   /** Continues the current frame by one step. Returns `idle` if the next frame may be executed. */
@@ -116,6 +129,7 @@ export class StompSession implements ChannelSink {
   /** Abandons the current frame after an error. */
   abandonFrame(): void {
     this.#steps.clear()
+    this.#release(this.#committing)
     if (this.#joined !== undefined) this.#joined.isIncomplete = true
   }
 
@@ -163,7 +177,7 @@ export class StompSession implements ChannelSink {
         this.#commit(this.#take(frame))
         return
       case 'ABORT':
-        this.#take(frame)
+        this.#release(this.#take(frame))
         return
       case 'CONNECT':
       case 'STOMP':
@@ -232,7 +246,10 @@ export class StompSession implements ChannelSink {
     }
     const error = this.#session.checkContent(properties, body.length)
     if (error !== undefined) throw stompErrorOf(error)
-    this.#hold(transaction, content.length + (this.receiptId?.length ?? 0))
+    const bytes = OVERHEAD_BYTES + content.length + (this.receiptId?.length ?? 0)
+    transaction.bytes += bytes
+    const refusal = this.#session.holdMessage('transaction', bytes)
+    if (refusal !== undefined) throw stompErrorOf(refusal)
     transaction.messages.push({ content: content.toBuffer(), receiptId: this.receiptId })
   }
 
@@ -265,8 +282,8 @@ export class StompSession implements ChannelSink {
   #begin(name: string): void {
     if (this.#transactions.has(name)) throw new StompError('Bad transaction', `${quoted(name)} is already open`)
     const transaction: Transaction = { messages: [], settlements: [], bytes: 0, isIncomplete: false }
-    this.#hold(transaction, name.length)
     this.#transactions.set(name, transaction)
+    this.#hold(transaction, name.length)
   }
 
   /** Ends the transaction that the frame names. */
@@ -274,27 +291,42 @@ export class StompSession implements ChannelSink {
     const name = requiredHeader(frame, 'transaction', 'Missing transaction')
     const transaction = this.#named(name)
     this.#transactions.delete(name)
-    this.#session.holdBytes(-transaction.bytes)
     return transaction
   }
 
   #hold(transaction: Transaction, bytes: number): void {
     transaction.bytes += bytes + OVERHEAD_BYTES
-    const error = this.#session.holdBytes(bytes + OVERHEAD_BYTES)
+    const error = this.#session.holdBytes('transaction', bytes + OVERHEAD_BYTES)
     if (error !== undefined) throw stompErrorOf(error)
   }
 
+  #release(transaction: Transaction | undefined, bytes = transaction?.bytes ?? 0): void {
+    if (transaction === undefined) return
+    transaction.bytes -= bytes
+    this.#session.account.release('transaction', bytes)
+  }
+
   /** STOMP allows several open transactions, so a session's transaction exists only during the COMMIT. */
-  #commit({ messages, settlements, isIncomplete }: Transaction): void {
+  #commit(transaction: Transaction): void {
+    const { messages, settlements, isIncomplete } = transaction
+    this.#committing = transaction
     if (isIncomplete)
       throw new StompError('Bad transaction', 'the transaction was aborted, because one of its frames was refused')
     const [channel, steps] = [this.#channel, this.#steps]
     channel.publisher.transaction = channel.createTransaction()
-    for (const { content } of messages) steps.add(() => this.#publish(content, content.length))
+    channel.publisher.transaction.isAdmitted = true
+    for (const { content } of messages) {
+      steps.add(() => {
+        this.#release(transaction, content.length)
+        this.#publish(content, content.length)
+      })
+    }
     for (const { id, outcome } of settlements) steps.add(() => this.#subscriptions.settle(id, outcome))
     steps.add(() => channel.endTransaction('commit', () => {}))
     steps.add(() => {
       channel.publisher.transaction = undefined
+      this.#release(transaction)
+      this.#committing = undefined
       for (const { receiptId } of messages) this.#receipts.add(receiptId)
     })
   }

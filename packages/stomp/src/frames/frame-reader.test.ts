@@ -1,11 +1,17 @@
+import { NodeMemory } from '@warren/broker'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { InputBuffer } from '../../../session/src/transport/input-buffer.ts'
 import { escapeValue, StompError, type Version } from './frame.ts'
 import { FrameReader, HEAD_BYTES_MAX, HEADERS_MAX } from './frame-reader.ts'
 
 /** The frames of `input`, read in chunks of the given sizes, and then the error if there is one. */
 function read(input: string | Buffer, { version = '1.2' as Version, sizes = [1e9], max = 1e6 } = {}): unknown[] {
-  const [reader, bytes, found] = [new FrameReader(max), Buffer.from(input), [] as unknown[]]
+  const [reader, bytes, found] = [
+    new FrameReader(max, new InputBuffer(new NodeMemory().open())),
+    Buffer.from(input),
+    [] as unknown[],
+  ]
   reader.version = version
   try {
     for (let at = 0, turn = 0; at < bytes.length; turn += 1) {

@@ -2,6 +2,7 @@
  * Splits a connection's input into frames. A chunk is read in place, and only what is left of it is copied. Every byte is
  * scanned once, however the input is split.
  */
+import type { InputBuffer } from '@warren/session'
 import { type Frame, parseInteger, quoted, StompError, unescapeValue, type Version } from './frame.ts'
 
 const [NUL, LF, CR] = [0x00, 0x0a, 0x0d]
@@ -28,20 +29,26 @@ export class FrameReader {
   /** The input, of which everything before `#start` has been read. */
   #input: Buffer = EMPTY
   #start = 0
-  /** The reader's own memory. Unless `#isBorrowed`, `#input` is its beginning. */
-  #store: Buffer = EMPTY
+  /** The reader's own memory. Unless `#isBorrowed`, `#input` is its buffer up to its end. */
+  readonly #store: InputBuffer
   #isBorrowed = false
   /** The number of bytes after `#start` that contain no end of the current head or body. */
   #scanned = 0
   /** The head of the frame at `#start`, while its body is incomplete. */
   #head: Head | undefined = undefined
 
-  constructor(frameBytesMax: number) {
+  constructor(frameBytesMax: number, store: InputBuffer) {
+    this.#store = store
     this.frameBytesMax = frameBytesMax
   }
 
   get bufferedBytes(): number {
     return this.#input.length - this.#start
+  }
+
+  /** The head of a SEND frame has arrived, and its body has not. */
+  get isInMessage(): boolean {
+    return this.#head?.command === 'SEND'
   }
 
   /** The caller must call `release` before `chunk` changes. */
@@ -57,12 +64,12 @@ export class FrameReader {
   /** Copies the unread part of the last chunk, or frees the reader's memory if nothing is unread. */
   release(): void {
     if (this.bufferedBytes === 0) this.clear()
-    else if (this.#isBorrowed) this.#append(EMPTY)
+    else if (this.#isBorrowed || this.#start > this.#store.start) this.#append(EMPTY)
   }
 
   clear(): void {
     this.#input = EMPTY
-    this.#store = EMPTY
+    this.#store.clear()
     this.#start = 0
     this.#scanned = 0
     this.#head = undefined
@@ -145,17 +152,15 @@ export class FrameReader {
     return { command, headers, bytes, bodyBytes: command === 'SEND' ? contentLength(headers) : undefined }
   }
 
-  /** Leaves the unread input and `chunk` in the reader's own memory, at amortised constant cost per byte. */
+  /** Leaves the unread input and `chunk` in the reader's own memory. */
   #append(chunk: Buffer): void {
-    let end = this.#input.length
-    if (this.#isBorrowed || end + chunk.length > this.#store.length) {
-      const store = Buffer.allocUnsafeSlow(2 * this.bufferedBytes + chunk.length)
-      end = this.#input.copy(store, 0, this.#start)
-      this.#store = store
-      this.#start = 0
-      this.#isBorrowed = false
-    }
-    this.#input = this.#store.subarray(0, end + chunk.copy(this.#store, end))
+    const store = this.#store
+    if (this.#isBorrowed) store.append(this.#input, this.#start, this.#input.length)
+    else store.consumeUpTo(this.#start)
+    store.append(chunk, 0, chunk.length)
+    this.#input = store.buffer.subarray(0, store.end)
+    this.#start = store.start
+    this.#isBorrowed = false
   }
 
   #tooLarge(): StompError {

@@ -5,6 +5,8 @@ import { type FramingOptions, MessageFramer } from './message-framer.ts'
 
 const NORMAL_CLOSURE = 1000
 const UNSUPPORTED_DATA = 1003
+/** Of a client's ping or pong, with its mask. */
+const CONTROL_HEADER_BYTES = 6
 const NO_BYTES = Buffer.alloc(0)
 
 interface StreamOptions extends FramingOptions {
@@ -22,6 +24,8 @@ export class WebSocketStream {
   /** The bytes read since the last complete message, counted until the login. */
   #pendingBytes = 0
   #isPongPending = false
+  /** The bytes of the incomplete message that `ws` buffers, apart from those in the read that began it. */
+  pendingInputBytes = 0
 
   constructor(webSocket: WebSocket, socket: Socket, options: StreamOptions) {
     this.#webSocket = webSocket
@@ -43,12 +47,18 @@ export class WebSocketStream {
   /** Input that completes no message, such as a ping, is passed on as an empty chunk: any traffic is a heartbeat. */
   listen(received: (chunk: Buffer) => void, closed: (error: Error | undefined) => void): void {
     let hasMessage = false
-    this.#socket.on('data', () => {
+    const skipControlFrame = ({ length }: Buffer): void => {
+      this.pendingInputBytes -= CONTROL_HEADER_BYTES + length
+    }
+    this.#webSocket.on('ping', skipControlFrame).on('pong', skipControlFrame)
+    this.#socket.on('data', ({ length }: Buffer) => {
+      this.pendingInputBytes = hasMessage ? 0 : Math.max(0, this.pendingInputBytes + length)
       if (!hasMessage && this.#webSocket.readyState === this.#webSocket.OPEN) received(NO_BYTES)
       hasMessage = false
     })
     this.#webSocket.on('message', (data: Buffer, isBinary) => {
       this.#pendingBytes = 0
+      this.pendingInputBytes = 0
       hasMessage = true
       if (this.#failure !== undefined) return
       if (isBinary || !this.#options.needsSubprotocol) received(data)
