@@ -3,6 +3,7 @@ import { grouped } from '@warren/kernel'
 import type { Json } from '@warren/rpc'
 import { describePartitionHandling } from './cluster/partition-settings.ts'
 import type { Config } from './load-config.ts'
+import { describeDeprecatedFeatures } from './settings/limit-settings.ts'
 import { showAddress } from './values/address.ts'
 
 /** Keys as in the file where there is one. Passwords are left out. */
@@ -60,6 +61,8 @@ export function describeConfig(config: Config): { readonly [key: string]: Json }
   if (config.clusterName !== undefined) described['cluster_name'] = config.clusterName
   Object.assign(described, describeFormation(config), describeInterNodeTls(config), ...describePorts(config))
   Object.assign(described, describeFailureDomains(config))
+  for (const [key, isPermitted] of Object.entries(describeDeprecatedFeatures(config)))
+    if (!isPermitted) described[key] = false
   return Object.fromEntries(Object.entries(described).sort(([a], [b]) => (a < b ? -1 : 1)))
 }
 

@@ -29,7 +29,6 @@ test.each<[string, Given | string]>([
   ['-proto_dist', flags('-pa /ssl -proto_dist inet_tls')],
   ['-config', flags('-config /etc/other')],
   ['prevent_startup_if_node_was_reset', 'prevent_startup_if_node_was_reset = true'],
-  ['rabbit.permit_deprecated_features.global_qos', flags('-rabbit permit_deprecated_features #{global_qos=>false}')],
 ])('%s restricts something and is not implemented, so it refuses the start', (name, given) => {
   expect(problems(given)).toEqual([expect.stringContaining(`: ${name} is not supported, and ignoring it would `)])
 })
@@ -40,7 +39,7 @@ test.each<Given | string>([
   'amqp_client.ssl_options.verify = verify_none',
   'http_dispatch.auth_backends.1 = internal',
   'prevent_startup_if_node_was_reset = false',
-  'deprecated_features.permit.global_qos = true',
+  'deprecated_features.permit.management_metrics_collection = true',
   'mqtt.allow_anonymous = false\nweb_mqtt.ssl.crl_check = true',
   flags('-proto_dist inet6_tcp'),
   flags('-rabbit tcp_listen_options [binary,{ip,{0,0,0,0}}]'),

@@ -22,7 +22,6 @@ interface Hazard {
 }
 
 const OFF = /^(?:false|off)$/i
-const ON = /^(?:true|on)$/i
 
 export const HAZARDS: readonly Hazard[] = [
   {
@@ -86,13 +85,6 @@ export const HAZARDS: readonly Hazard[] = [
     harmless: OFF,
     settings: '`prevent_startup_if_node_was_reset`',
     consequence: 'let a node that lost its data start with the default user',
-  },
-  {
-    key: /^deprecated_features\.permit\.(?:global_qos|classic_queue_mirroring|queue_master_locator|ram_node_type)$/,
-    harmless: ON,
-    settings:
-      '`deprecated_features.permit.<name> = false` for `global_qos`, `classic_queue_mirroring`, `queue_master_locator`, `ram_node_type`',
-    consequence: 'permit a feature that it forbids',
   },
   {
     key: /^(?:management|prometheus)\.(?:tcp|ssl|listener)\b.*\.max_connections$/,

@@ -13,7 +13,7 @@ export { drawLineage, FOUNDING_LINEAGE, type PlaceInHistory } from './history/li
 export { livesAlone } from './history/node-life.ts'
 export * from './metadata.ts'
 export * from './patterns/pattern.ts'
-export { isForQueueType, policyDefinitionText } from './policies/policy-definition.ts'
+export { isForQueueType, parsePolicyDefinition, policyDefinitionText } from './policies/policy-definition.ts'
 export type { PolicyPreview, PreviewedQueue } from './policy-preview.ts'
 export { delayOf, deliverAtProblem, headersAfterDelay, routedHeaders } from './routing/delay/delay-headers.ts'
 export { declareScheduleExchange } from './routing/delay/schedule-exchange.ts'

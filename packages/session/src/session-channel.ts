@@ -186,7 +186,7 @@ export class OpenChannel {
 
   /** A global limit covers the whole channel and applies at once. Any other applies to future consumers and ends it. */
   setPrefetch(count: number, isGlobal: boolean): void {
-    this.#consumers.setPrefetch(count, isGlobal)
+    this.#consumers.setPrefetch(count, isGlobal && this.#scope.broker.config.allowsGlobalQos)
   }
 
   newConsumerTag(): string {

@@ -58,7 +58,7 @@ const FROM_4: readonly Deviation[] = [
     at: /^body\[\]\.\w+$/,
   },
   {
-    why: 'deprecated features of AMQP 1.0 and the management agent do not exist',
+    why: 'the deprecated feature of the management agent does not exist',
     request: /^GET \/deprecated-features\?/,
     at: /^body(?:\.length|\[\w+\])$/,
   },

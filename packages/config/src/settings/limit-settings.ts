@@ -40,6 +40,14 @@ const DECLARATION_LIMIT_SETTINGS = {
     'deprecated_features.permit.transient_nonexcl_queues',
     'Whether new queues that are neither durable nor exclusive can be declared through this node.',
   ),
+  allowsMirroringPolicies: allowed(
+    'deprecated_features.permit.classic_queue_mirroring',
+    'Whether policies with `ha-mode` can be set through this node. Existing policies stay in effect.',
+  ),
+  allowsMasterLocator: allowed(
+    'deprecated_features.permit.queue_master_locator',
+    'Whether new queues and policies can have `x-queue-master-locator` or `queue-master-locator`, through this node.',
+  ),
   allowsLocalRandomExchanges: allowed(
     'exchange_types.local_random.enabled',
     'Whether new `x-local-random` exchanges can be declared through this node.',
@@ -90,7 +98,30 @@ export const LIMIT_SETTINGS = {
     default: false,
     text: 'Whether the default prefetch count applies to the whole channel rather than to each consumer.',
   }),
+  allowsGlobalQos: allowed(
+    'deprecated_features.permit.global_qos',
+    'Whether a prefetch limit can apply to a whole channel. If not, a global limit applies to each consumer.',
+  ),
+  allowsRamNode: allowed(
+    'deprecated_features.permit.ram_node_type',
+    'Whether this node can become a ram node. If not, it joins a cluster as a disc node.',
+  ),
+  allowsAddressesV1: allowed(
+    'deprecated_features.permit.amqp_address_v1',
+    'Whether AMQP 1.0 clients can use addresses other than `/queues/...` and `/exchanges/...`, such as JMS names.',
+  ),
+  allowsUndescribedFilters: allowed(
+    'deprecated_features.permit.amqp_filter_set_bug',
+    'Whether the stream filters of AMQP 1.0 clients can lack their descriptors. If not, such filters are ignored.',
+  ),
   ...DECLARATION_LIMIT_SETTINGS,
+}
+
+/** Whether each of RabbitMQ's deprecated features is permitted, by its configuration key. */
+export function describeDeprecatedFeatures(values: DeclarationLimits): Record<string, boolean> {
+  const all: Readonly<Record<string, unknown>> = values
+  const settings = Object.entries(LIMIT_SETTINGS).filter(([, { key }]) => key?.startsWith('deprecated_features.'))
+  return Object.fromEntries(settings.map(([name, { key }]) => [key, all[name] === true]))
 }
 
 export type DeclarationLimits = ValuesOf<typeof DECLARATION_LIMIT_SETTINGS>

@@ -137,7 +137,9 @@ export const NODE_ROUTES: Resources = {
     }),
   },
   '/deprecated-features': {
-    GET: listEndpoint('management', 'List the features that RabbitMQ has deprecated', () => FEATURES.map(featureJson)),
+    GET: listEndpoint('management', 'List the features that RabbitMQ has deprecated', (call) =>
+      FEATURES.map((feature) => featureJson(feature, call)),
+    ),
   },
   '/deprecated-features/used': { GET: listEndpoint('management', 'List the deprecated features in use', listUsed) },
 }
@@ -329,6 +331,9 @@ interface DeprecatedFeature {
 
 /** Warren keeps these features. The lists show what a move to RabbitMQ 4 would affect. */
 const FEATURES: readonly DeprecatedFeature[] = [
+  // As in RabbitMQ, the use of these two is not tracked.
+  { name: 'amqp_address_v1', description: 'The AMQP 1.0 addresses of RabbitMQ 3', isUsed: () => false },
+  { name: 'amqp_filter_set_bug', description: 'AMQP 1.0 stream filters without a descriptor', isUsed: () => false },
   {
     name: 'classic_queue_mirroring',
     description: 'Classic queues that a policy mirrors',
@@ -365,15 +370,15 @@ function anyQueue(matches: (queue: QueueRecord) => boolean): (call: Call) => boo
 
 async function listUsed(call: Call): Promise<Items> {
   const used = await Promise.all(FEATURES.map(({ isUsed }) => isUsed(call)))
-  return FEATURES.filter((_, at) => used[at]).map(featureJson)
+  return FEATURES.filter((_, at) => used[at]).map((feature) => featureJson(feature, call))
 }
 
-function featureJson({ name, description }: DeprecatedFeature): JsonObject {
+function featureJson({ name, description }: DeprecatedFeature, { node }: Call): JsonObject {
   return {
     name,
     desc: description,
     deprecation_phase: 'permitted_by_default',
-    state: 'permitted',
+    state: node.environment()[`deprecated_features.permit.${name}`] === false ? 'denied' : 'permitted',
     doc_url: '',
     provided_by: 'warren',
   }

@@ -31,6 +31,8 @@ import { discoverPeers } from '../formation/peer-discovery.ts'
 import { type Identity, type InterNode, isBlank, localMember, newIdentity } from './identity.ts'
 import type { IdentityStore } from './identity-store.ts'
 
+const RAM_DENIED = 'the deprecated feature ram_node_type is not permitted'
+
 interface OwnMembershipOptions {
   readonly config: Config
   readonly interNode: InterNode
@@ -58,7 +60,7 @@ export class OwnMembership {
     const { formation, nodeName: self } = config
     const { now } = this.#identity
     if (formation === undefined || !isBlank(now)) return ok(undefined)
-    const identity: Identity = { ...now, role: formation.nodeType }
+    const identity: Identity = { ...now, role: this.#permittedRole(formation.nodeType) }
     const formed = await formCluster(
       {
         self,
@@ -99,6 +101,7 @@ export class OwnMembership {
   async changeRole(role: MemberRole): Promise<Result<'changed' | 'same', ChangeRoleRefusal>> {
     const { contacts, isOnlyDisc } = this.#identity.now
     if (this.#identity.now.role === role) return ok('same')
+    if (role === 'ram' && !this.#options.config.allowsRamNode) return fail({ kind: 'unavailable', text: RAM_DENIED })
     if (contacts.length === 0) return fail({ kind: 'notClustered' })
     if (isOnlyDisc) return fail({ kind: 'onlyDiscNode' })
     const left = await this.#leave()
@@ -114,7 +117,8 @@ export class OwnMembership {
     return ok('changed')
   }
 
-  async join(seed: NodeName, role: MemberRole): Promise<Result<'joined' | 'alreadyMember', JoinRefusal>> {
+  async join(seed: NodeName, requested: MemberRole): Promise<Result<'joined' | 'alreadyMember', JoinRefusal>> {
+    const role = this.#permittedRole(requested)
     const location = await findNode(seed)
     if (!location.ok) return fail({ kind: 'incompatible', text: location.error.text })
     const address: PeerAddress = { host: location.value.host, clusterPort: location.value.port }
@@ -160,6 +164,12 @@ export class OwnMembership {
   }
 
   /** Asks the other members to remove this node. Succeeds at once if there are none. */
+  #permittedRole(role: MemberRole): MemberRole {
+    if (role === 'disc' || this.#options.config.allowsRamNode) return role
+    this.#options.log.warn('node type ram ignored: the node joins as a disc node', { reason: RAM_DENIED })
+    return 'disc'
+  }
+
   async #leave(): Promise<Result<void, ResetRefusal>> {
     const { id, contacts, isOnlyDisc } = this.#identity.now
     if (contacts.length === 0) return ok(undefined)

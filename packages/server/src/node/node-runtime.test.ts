@@ -254,6 +254,18 @@ test('a node that left to change its type, and heard no answer to its join, can 
   expect(ids[1]).toBe(ids[0])
 })
 
+test('a node that may not be a ram node keeps its type, and joins as a disc node', async () => {
+  await open('deprecated_features.permit.ram_node_type = false', [OTHER])
+  const roles: string[] = []
+  vi.spyOn(endpoint.control, 'ask').mockImplementation((_address, { payload }, done) => {
+    roles.push((JSON.parse(Buffer.from(payload).toString()) as { role: string }).role)
+    done(fail({ kind: 'timeout' }))
+  })
+  expect(await runtime.changeRole('ram')).toMatchObject({ error: { text: expect.stringContaining('ram_node_type') } })
+  await runtime.joinCluster('a@localhost:1' as NodeName, 'ram')
+  expect(roles).toEqual(['disc'])
+})
+
 test('a reset that is cut short is completed by the next start', async () => {
   await open()
   await runtime.startApp()

@@ -81,6 +81,30 @@ test('the limits on exchanges, virtual hosts and parameters, and disabled types'
   expect((await change({ name: 'renamed' })).status).toBeLessThan(300)
 })
 
+test('deprecated features that are not permitted are denied', async () => {
+  const denied = ['classic_queue_mirroring', 'global_qos', 'queue_master_locator', 'ram_node_type']
+  const broker = await start(Object.fromEntries(denied.map((name) => [`deprecated_features.permit.${name}`, false])))
+  const put = (path: string, body: object) => api(broker, 'PUT', path, body)
+  const policy = (definition: object) => put('policies/%2F/p', { pattern: '', definition })
+  expect(await policy({ 'ha-mode': 'all' })).toEqual(refusal('classic_queue_mirroring'))
+  expect(await policy({ 'queue-master-locator': 'random' })).toEqual(refusal('queue_master_locator'))
+  expect((await policy({ 'queue-leader-locator': 'balanced' })).status).toBe(201)
+  expect(await put('queues/%2F/q', { arguments: { 'x-queue-master-locator': 'random' } })).toEqual(
+    refusal('queue_master_locator'),
+  )
+  const { body: features } = await api(broker, 'GET', 'deprecated-features')
+  expect(features.filter(({ state }) => state === 'denied').map(({ name }) => name)).toEqual(denied)
+
+  // A quorum queue refuses a consumer on a channel with a global prefetch limit.
+  const connection = await connect(broker.url)
+  const channel = await connection.createChannel()
+  await channel.assertQueue('q', { arguments: { 'x-queue-type': 'quorum' } })
+  await channel.prefetch(3, true)
+  await channel.consume('q', () => {})
+  expect((await api(broker, 'GET', 'consumers')).body).toMatchObject([{ prefetch_count: 3 }])
+  await connection.close()
+})
+
 test('a new virtual host gets the default limits, operator policies and users, from every entry point', async () => {
   const broker = await start({
     'default_limits.vhosts.2.max_queues': 9,

@@ -6,7 +6,7 @@
 import type { ProposalFilter } from '@warren/cluster'
 import type { DeclarationLimits } from '@warren/config'
 import { fail, type Timers } from '@warren/kernel'
-import { type Command, type Metadata, queueTypeOf, roleOf } from '@warren/model'
+import { type Command, type Metadata, parsePolicyDefinition, queueTypeOf, roleOf } from '@warren/model'
 
 /** A command that creates one more object of a limited kind. */
 interface Creation {
@@ -101,6 +101,10 @@ function creationOf(limits: DeclarationLimits, metadata: Metadata, command: Comm
 }
 
 function disabledFeature(limits: DeclarationLimits, metadata: Metadata, command: Command): string | undefined {
+  if (command.kind === 'setPolicy' || command.kind === 'setOperatorPolicy') {
+    const feature = deniedPolicyFeature(limits, command.definition)
+    return feature && `cannot set policy '${command.name}': the deprecated feature ${feature} is not permitted`
+  }
   if (command.kind === 'declareExchange' && command.type === 'x-local-random' && !limits.allowsLocalRandomExchanges)
     return isNew(metadata, command)
       ? `cannot declare exchange '${command.name}': exchange type x-local-random is not enabled`
@@ -122,5 +126,16 @@ function disabledFeature(limits: DeclarationLimits, metadata: Metadata, command:
   if (!isEnabled) return `cannot declare queue '${command.name}': queue type ${type} is not enabled`
   if (!command.durable && !command.exclusive && !limits.allowsTransientQueues)
     return `cannot declare queue '${command.name}': the deprecated feature transient_nonexcl_queues is not permitted`
+  if (!limits.allowsMasterLocator && command.arguments.some(({ name }) => name === 'x-queue-master-locator'))
+    return `cannot declare queue '${command.name}': the deprecated feature queue_master_locator is not permitted`
+  return undefined
+}
+
+/** The model refuses a definition that cannot be parsed. */
+function deniedPolicyFeature(limits: DeclarationLimits, definition: string): string | undefined {
+  const parsed = parsePolicyDefinition(definition)
+  if (!parsed.ok) return undefined
+  if (!limits.allowsMirroringPolicies && parsed.value['ha-mode'] !== undefined) return 'classic_queue_mirroring'
+  if (!limits.allowsMasterLocator && parsed.value['queue-master-locator'] !== undefined) return 'queue_master_locator'
   return undefined
 }

@@ -36,6 +36,10 @@ export interface BrokerConfig {
   readonly defaultConsumerPrefetch: number
   /** Whether `defaultConsumerPrefetch` limits the whole channel rather than each consumer. */
   readonly isDefaultPrefetchGlobal: boolean
+  /** RabbitMQ's deprecated features `global_qos`, `amqp_address_v1` and `amqp_filter_set_bug`. */
+  readonly allowsGlobalQos: boolean
+  readonly allowsAddressesV1: boolean
+  readonly allowsUndescribedFilters: boolean
   /** The maximum number of consumers on one channel; undefined is no limit. */
   readonly consumersPerChannelMax: number | undefined
   /** The default queue leader locator: `client-local`, `min-masters` or `random`. */
@@ -75,6 +79,9 @@ export const DEFAULT_BROKER_CONFIG: BrokerConfig = Object.freeze({
   loopbackUsers: Object.freeze(['guest']),
   defaultConsumerPrefetch: 0,
   isDefaultPrefetchGlobal: false,
+  allowsGlobalQos: true,
+  allowsAddressesV1: true,
+  allowsUndescribedFilters: true,
   consumersPerChannelMax: undefined,
   queueMasterLocator: 'client-local',
   defaultQueueType: 'classic',
