@@ -125,6 +125,8 @@ test('loopback_users', () => {
     loopbackUsers: ['bob'],
     warnings: [expect.stringContaining('loopback_users.app')],
   })
+  expect(config({ file: 'loopback_users.guest = none' }).loopbackUsers).toEqual([])
+  expect(problems({ file: 'loopback_users.guest = ture' }).problems).toEqual([expect.stringContaining('not a boolean')])
   expect(config({ file: 'loopback_users.guest = true\nloopback_users.bob = true' }).loopbackUsers).toEqual([
     'guest',
     'bob',

@@ -234,8 +234,12 @@ const PROTOCOL_SETTINGS = {
   loopbackUsers: family({
     key: 'loopback_users',
     memberName: 'user',
-    // RabbitMQ takes any word, and restricts the user only for `true`.
-    type: { ...BOOLEAN, nearest: () => false },
+    // RabbitMQ takes any word, and restricts the user only for `true`. A typo must not open guest to the network.
+    type: BOOLEAN,
+    typeOf: (user) => ({
+      ...BOOLEAN,
+      nearest: (word) => (user !== 'guest' || /^(?:none|no|0)$/i.test(word) ? false : undefined),
+    }),
     defaultText: 'guest',
     text: 'Users who can connect only over a loopback interface. `loopback_users.guest = false` or `loopback_users = none` lets guest connect from any address.',
   }),
