@@ -94,7 +94,8 @@ test('the first node of a cluster refuses clients until the target size is reach
 })
 
 test('an embedded cluster is complete when it resolves, and one below its target size is refused', async () => {
-  define(1, 'quorum')
+  const delayed = { vhost: '/', name: 'later', type: 'x-delayed-message', arguments: { 'x-delayed-type': 'direct' } }
+  define(1, 'quorum', { exchanges: [delayed] })
   const settings = { load_definitions: file, [HINT]: 2 }
   await expect(startBroker({ settings })).rejects.toThrow('waiting for 2 cluster members')
   const broker = await startBroker({ settings, nodes: 2 })

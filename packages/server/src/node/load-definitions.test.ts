@@ -20,7 +20,7 @@ afterEach(() => rmSync(folder, { recursive: true, force: true }))
 function load(signal = new AbortController().signal): Promise<unknown> {
   return applyConfiguredTopology(
     { node, app: node.running },
-    { config: { definitionsFile: folder } as Config, log: SILENT_LOG, signal },
+    { config: { definitionsFile: folder, targetClusterSize: 1 } as Config, log: SILENT_LOG, signal },
   )
 }
 

@@ -4,7 +4,7 @@ import { readdir, readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Config } from '@warren/config'
-import type { Log, QueueName, VhostName } from '@warren/kernel'
+import type { Log } from '@warren/kernel'
 import {
   type AppControl,
   actionErrorText,
@@ -64,8 +64,8 @@ export async function applyConfiguredTopology(
     log.info('definitions unchanged: import skipped', { path })
     return undefined
   }
-  const queues = files.flatMap(({ document }) => sectionOf(document, 'queues'))
-  const isWaiting = (): boolean => isForming(app, queues, targetClusterSize)
+  const hasQueues = files.some(({ document }) => sectionOf(document, 'queues').length > 0)
+  const isWaiting = (): boolean => hasQueues && isForming(app, targetClusterSize)
   if (isWaiting()) {
     for (const { file, document } of files)
       await importFile(place, { file, document: { ...document, queues: [], bindings: [] } }, options)
@@ -87,13 +87,13 @@ export async function applyConfiguredTopology(
 
 /**
  * A quorum queue or a stream that is declared before the other nodes have joined gets too few replicas. A member that
- * is down gets its replicas, so a restart does not wait for it. If one of `queues` exists, the cluster has been
- * complete before and has lost members, or an operator has imported the definitions.
+ * is down gets its replicas, so a restart does not wait for it. A cluster that has a queue is in use, whatever its size.
+ * The broker's own queues do not count, because some exchange types create them.
  */
-function isForming({ metadata }: AppControl, queues: readonly JsonObject[], targetSize: number): boolean {
-  // The names are only looked up.
-  const exists = ({ vhost, name }: JsonObject) => metadata.queue(vhost as VhostName, name as QueueName) !== undefined
-  return [...metadata.members()].length < targetSize && queues.length > 0 && !queues.some(exists)
+function isForming({ metadata }: AppControl, targetSize: number): boolean {
+  if ([...metadata.members()].length >= targetSize) return false
+  for (const { name } of metadata.queues()) if (!name.startsWith('amq.')) return false
+  return true
 }
 
 async function readDefinitions(path: string, log: Log): Promise<{ files: readonly DefinitionsFile[]; hash: string }> {

@@ -309,6 +309,7 @@ export class NodeRuntime implements NodeControl {
       if (pending !== undefined) return pending
       this.#loadedAs = this.id
     }
+    signal.throwIfAborted()
     await app.serve()
     return undefined
   }
