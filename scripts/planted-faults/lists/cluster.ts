@@ -128,4 +128,11 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
     faulty: 'false',
     test: 'packages/broker/src/queues/stray-messages.test.ts',
   },
+  {
+    name: 'cluster/matches-policies-differently-from-older-members',
+    file: 'packages/model/src/policies/policy-table.ts',
+    original: '!this.#featureFlags.has(RABBITMQ_4_POLICY_MATCHING.name)',
+    faulty: 'false',
+    test: 'packages/model/src/apply/policy.test.ts',
+  },
 ]
