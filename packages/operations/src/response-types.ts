@@ -106,6 +106,7 @@ export type Node = {
   readonly processors?: number
   readonly mem_used?: number
   readonly mem_limit?: number
+  readonly memory_by_use?: Readonly<Record<string, { readonly bytes: number; readonly limit: number }>>
   readonly mem_alarm?: boolean
   readonly disk_free?: number
   readonly disk_free_limit?: number

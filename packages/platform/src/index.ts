@@ -5,6 +5,7 @@ export { diskAdvice, errorWithAdvice, fullDiskBootFailure, retryWhileFull, withP
 export { MemoryDisk } from './disk/memory-disk.ts'
 export { NodeDisk } from './disk/node-disk.ts'
 export { GrowthAllowance } from './heap/growth-allowance.ts'
+export { heapFlagsFor, heapLimitBytes, oldHeapBytes, restartWithFlags } from './heap/heap-limit.ts'
 export { collectGarbage, IdleCollection } from './heap/idle-collection.ts'
 export { inlineMore } from './heap/inlining.ts'
 export { limitYoungGeneration } from './heap/young-generation.ts'

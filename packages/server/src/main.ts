@@ -1,12 +1,12 @@
 /** The `warren` command: loads the configuration and runs one node. */
+import { statSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { FILES, loadConfig, VERSION } from '@warren/config'
 import { redact } from '@warren/kernel'
 import { homeDirectory } from '@warren/node-files'
-import { enlargeThreadPool } from '@warren/platform'
-import { memoryBytes } from './application/resource-monitor.ts'
+import { enlargeThreadPool, heapFlagsFor, restartWithFlags } from '@warren/platform'
+import { memoryBytes, memoryLimitBytes } from './application/resource-monitor.ts'
 import { DETACHED_FLAGS, startDetached } from './process/detach.ts'
-import { runNode } from './process/run-node.ts'
 import { usesStreams } from './process/uses-streams.ts'
 
 const EXIT_SOFTWARE = 70
@@ -42,8 +42,15 @@ if (!loaded.ok) {
 } else if (loaded.value.kind === 'version') {
   console.log(VERSION)
 } else if (isDetached) {
-  process.exitCode = await startDetached(argv, loaded.value.config.dataDirectory)
+  const { config } = loaded.value
+  process.exitCode = await startDetached(argv, config.dataDirectory, heapFlagsFor(memoryLimitBytes(config)))
 } else {
-  if (usesStreams(loaded.value.config)) enlargeThreadPool()
-  await runNode(loaded.value.config)
+  const { config } = loaded.value
+  // Configuration that came through a pipe cannot be read a second time.
+  if (config.configFiles.every((file) => statSync(file, { throwIfNoEntry: false })?.isFile() === true))
+    restartWithFlags(heapFlagsFor(memoryLimitBytes(config)))
+  if (usesStreams(config)) enlargeThreadPool()
+  // Imported late, so that a process that starts again has not loaded the whole node.
+  const { runNode } = await import('./process/run-node.ts')
+  await runNode(config)
 }

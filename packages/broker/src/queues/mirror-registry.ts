@@ -123,6 +123,13 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     return this.#replicas.keys()
   }
 
+  /** The memory of the replicas' deduplication ids. */
+  get idBytes(): number {
+    let bytes = 0
+    for (const { notes } of this.#replicas.values()) bytes += notes.idBytes
+    return bytes
+  }
+
   /** Finds or creates this node's replica of a queue that another node leads. */
   hold(record: QueueRecord): Replica {
     let replica = this.#replicas.get(record.uid)

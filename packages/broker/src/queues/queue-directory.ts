@@ -138,6 +138,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
         publisherTo: (queue) => this.publisherTo(queue),
         delayFor: (headers) => this.dispatcher.delayFor(headers),
       },
+      mirroredIdBytes: () => this.#mirrors.idBytes,
       ledStreams: () => this.#streams.led(),
       collectClaims: (queue) => this.claims.collect(queue),
       lead: (queue) => this.#mirrors.lead(queue),
@@ -333,6 +334,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     this.#maintenance = this.timers.after(MAINTENANCE_MS, () => {
       this.messageLog.maintain()
       this.#mirrors.tick()
+      this.#local.idBudget.update()
       this.#streams.tick()
       this.groupHolders.tick(this.#generation)
       this.#transactions?.tick()

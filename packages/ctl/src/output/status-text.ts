@@ -79,7 +79,17 @@ function memoryLines(facts: Facts, amount: (bytes: number) => string): string[] 
     `Memory high watermark setting: ${limit(factNumber(facts, 'vm_memory_high_watermark_limit'), amount)}`,
     ...(bySize.length > 0 ? [''] : []),
     ...bySize.map((name) => `${name}: ${amount(factNumber(parts, name))} (${share(factNumber(parts, name))} %)`),
+    ...useLines(factsBelow(facts, 'memory_by_use'), amount),
   ]
+}
+
+/** Older nodes report no uses. */
+function useLines(uses: Facts, amount: (bytes: number) => string): string[] {
+  const lines = Object.keys(uses).map((name) => {
+    const use = factsBelow(uses, name)
+    return `${name}: ${amount(factNumber(use, 'bytes'))} of ${amount(factNumber(use, 'limit'))}`
+  })
+  return lines.length === 0 ? [] : ['', 'Memory by use:', ...lines]
 }
 
 function limit(bytes: number, amount: (bytes: number) => string): string {

@@ -38,6 +38,7 @@ import {
   GLOBAL_RECEIVED,
   identityLines,
   loginLines,
+  MEMORY_USES,
   MESSAGE_SIZES,
   NODE_METRICS,
   type NodeSubject,
@@ -169,6 +170,8 @@ function unlabelled<Subject>(subject: Subject): Subjects<Subject> {
 
 function* nodeLines(subject: NodeSubject): Iterable<string> {
   yield* tableLines(PREFIX, NODE_METRICS, unlabelled(subject))
+  const uses = (subject.snapshot.memoryUses ?? []).map((one) => ({ labels: labelText({ use: one.use }), subject: one }))
+  yield* tableLines(PREFIX, MEMORY_USES, uses)
   const { protocols } = subject.scraped
   const clients = protocols.map(({ protocol, sums }) => ({ labels: labelText({ protocol }), subject: sums }))
   yield* tableLines(PREFIX, [...GLOBAL_RECEIVED, ...GLOBAL_CLIENTS], clients)

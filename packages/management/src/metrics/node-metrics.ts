@@ -119,6 +119,12 @@ const TRANSACTIONS = [
 
 export const NODE_METRICS = [...ALARMS, ...CHURN, ...RESOURCES, ...RESOURCE_LIMITS, ...SPANS, ...MQTT, ...TRANSACTIONS]
 
+/** Reported per use. */
+export const MEMORY_USES = metrics<NonNullable<NodeSnapshot['memoryUses']>[number]>('gauge', {
+  memory_use_bytes: ['Memory held for one use', ({ bytes }) => bytes],
+  memory_use_limit_bytes: ['Current memory limit of one use', ({ limitBytes }) => limitBytes],
+})
+
 export const OBJECT_COUNTS = metrics<NodeSubject>('gauge', {
   connections: ['Connections currently open', ({ totals }) => totals.connections],
   channels: ['Channels currently open', ({ totals }) => totals.channels],

@@ -48,6 +48,7 @@ import {
   listenerJson,
   memoryCategoriesJson,
   memoryJson,
+  memoryUsesJson,
   messageCounters,
   nodeFacts,
   nodeJson,
@@ -228,7 +229,10 @@ async function showNode(call: Call): Promise<Reply> {
   const facts = existing((await nodeFacts(call)).find(({ member }) => member.name === parameter(call, 'node')))
   const memory =
     call.query.get('memory') === 'true' && facts.snapshot !== undefined ? memoryJson(facts.snapshot) : undefined
-  return json({ ...nodeJson(facts, call.growthOf), ...(memory === undefined ? {} : { memory }) })
+  return json({
+    ...nodeJson(facts, call.growthOf),
+    ...(memory === undefined ? {} : { memory, memory_by_use: memoryUsesJson(facts.snapshot) }),
+  })
 }
 
 async function showMemory(call: Call): Promise<Reply> {

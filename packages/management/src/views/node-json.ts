@@ -158,6 +158,11 @@ export function memoryCategoriesJson({ memory }: NodeSnapshot): JsonObject {
   }
 }
 
+export function memoryUsesJson(snapshot: NodeSnapshot | undefined): JsonObject {
+  const uses = snapshot?.memoryUses ?? []
+  return Object.fromEntries(uses.map(({ use, bytes, limitBytes }) => [use, { bytes, limit: limitBytes }]))
+}
+
 /** The memory use by category, and the total. */
 export function memoryJson({ memory }: NodeSnapshot): JsonObject {
   const { totalBytes } = memory

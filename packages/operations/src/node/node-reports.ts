@@ -127,6 +127,8 @@ export type NodeSnapshot = {
   readonly listeners: readonly ListenerSnapshot[]
   /** Resident memory, and its known parts. */
   readonly memory: { readonly totalBytes: number; readonly parts: readonly (readonly [string, number])[] }
+  /** The memory that clients make the node hold, and the heap. Absent from older nodes. */
+  readonly memoryUses?: readonly { readonly use: string; readonly bytes: number; readonly limitBytes: number }[]
   /** 0 means no limit. */
   readonly memoryLimitBytes: number
   readonly diskFreeBytes: number

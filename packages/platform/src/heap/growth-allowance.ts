@@ -5,7 +5,8 @@
  * MiB, which is V8's own limit for buffers alone. V8 would let a large heap grow to four times its size, mostly
  * with the garbage of closed connections, so a large heap is limited to a fixed share.
  */
-import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
+import { setFlagsFromString } from 'node:v8'
+import { oldHeapBytes } from './heap-limit.ts'
 
 const SAMPLE_MS = 1000
 const GROWTH_BYTES = 64 * 1024 * 1024
@@ -34,18 +35,9 @@ export class GrowthAllowance {
   }
 
   #set(): void {
-    const percent = growthPercent(oldBytes())
+    const percent = growthPercent(oldHeapBytes())
     if (percent === this.#percent) return
     this.#percent = percent
     setFlagsFromString(`--heap-growing-percent=${percent}`) // V8 reads the flag after each collection.
   }
-}
-
-/** The size of the old generation. It approximates the live heap, because most objects die young. */
-function oldBytes(): number {
-  let bytes = 0
-  for (const { space_name: name, space_used_size: used } of getHeapSpaceStatistics()) {
-    if (!name.startsWith('new_')) bytes += used
-  }
-  return bytes
 }

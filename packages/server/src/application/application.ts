@@ -53,7 +53,7 @@ import { PreLoginLimiter } from '../listeners/pre-login-limiter.ts'
 import { restoreLostDefinitions } from '../partitions/lost-definitions.ts'
 import { openFence, PartitionHandler } from '../partitions/partition-handler.ts'
 import { brokerConfig } from '../settings/broker-settings.ts'
-import { declarationLimitsFilter } from '../settings/declaration-limits.ts'
+import { declarationLimitsFilter, heapFilter } from '../settings/declaration-limits.ts'
 import type { EnabledPlugins } from '../settings/enabled-plugins.ts'
 import { vhostDefaultsFilter } from '../settings/vhost-defaults.ts'
 import { type ClientCertificates, ListenerTable } from './listener-table.ts'
@@ -137,10 +137,17 @@ async function startSteps(
   const { config, self, log, disk } = options
   // What this node reports about itself in each heartbeat. It is empty until the broker has started.
   let vitals = (): OwnVitals => ({ connections: 0, alarms: [] })
+  let isHeapFull = (): boolean => false
   const source = await openRaftSource(options)
   undo.push({ name: 'raft log', run: () => source.close() })
   await nextTurn() // In a large cluster each of these steps takes several milliseconds.
-  const started = await startMetadata(options, source, () => vitals(), undo, onMetadata)
+  const started = await startMetadata(
+    options,
+    source,
+    { vitals: () => vitals(), isHeapFull: () => isHeapFull() },
+    undo,
+    onMetadata,
+  )
   if (!started.ok) return started
   const metadata = started.value
   await restoreLostDefinitions(disk, metadata, log.scope('cluster'))
@@ -170,6 +177,7 @@ async function startSteps(
   })
   undo.push({ name: 'resource monitor', run: async () => resources.stop() })
   vitals = () => ({ connections: broker.connectionCount, alarms: resources.reportedAlarms })
+  isHeapFull = () => resources.isHeapFull
   await nextTurn()
   await announce(metadata)
   await settled(metadata, broker, self)
@@ -244,7 +252,7 @@ async function openMessageLog(
 async function startMetadata(
   options: ApplicationOptions,
   source: RaftSource,
-  vitals: () => OwnVitals,
+  { vitals, isHeapFull }: { readonly vitals: () => OwnVitals; readonly isHeapFull: () => boolean },
   undo: Undo[],
   onMetadata: (service: MetadataService) => void,
 ): Promise<Result<MetadataService, ApplicationRefusal>> {
@@ -270,6 +278,7 @@ async function startMetadata(
     ...(forced === undefined ? {} : { forced }),
     proposalFilters: [
       declarationLimitsFilter(config, NODE_TIMERS),
+      heapFilter(isHeapFull, NODE_TIMERS),
       vhostDefaultsFilter(config.vhostDefaults, hashPassword),
     ],
     vitals,

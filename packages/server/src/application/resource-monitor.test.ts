@@ -149,3 +149,11 @@ test('the relative watermark is a share of what the container may use', () => {
 test('the absolute watermark takes the place of the relative one', () => {
   expect(memoryLimitBytes({ ...PLENTY, memoryAbsolute: 5 })).toBe(5)
 })
+
+test('a heap near its limit raises the alarm far below the watermark, and the shares follow the heap', () => {
+  const watermarks = []
+  const broker = { ...DEAF, setWatermark: (bytes) => watermarks.push(bytes) }
+  const monitor = new ResourceMonitor({ limits: PLENTY, broker, stores: NO_MESSAGES, heapBytesMax: 1_000_000 })
+  monitor.stop()
+  expect([monitor.alarms, monitor.isHeapFull, watermarks]).toEqual([['memory'], true, [1_000_000]])
+})

@@ -8,7 +8,15 @@ import { totalmem } from 'node:os'
 import type { Alarm, MetadataService } from '@warren/cluster'
 import type { Config } from '@warren/config'
 import { type Log, type NodeId, SILENT_LOG } from '@warren/kernel'
-import { cgroupMemoryLimitBytes, collectGarbage, freeDiskSpace, memoryUsage, residentBytes } from '@warren/platform'
+import {
+  cgroupMemoryLimitBytes,
+  collectGarbage,
+  freeDiskSpace,
+  heapLimitBytes,
+  memoryUsage,
+  oldHeapBytes,
+  residentBytes,
+} from '@warren/platform'
 import type { Broker } from '@warren/session'
 import { SEGMENT_BYTES } from '@warren/storage'
 
@@ -17,7 +25,13 @@ const SAMPLE_MS = 250
  * A garbage collection pauses the node for some tenths of a second, so it has a minimum interval and a minimum gain.
  */
 const COLLECT_AGAIN_MS = 10_000
+/** Collecting a heap of gigabytes takes seconds, so the interval grows with the pause. */
+const COLLECTING_SHARE_MAX = 0.05
 const GARBAGE_BYTES_MIN = 16 * 1024 * 1024
+/** Above this share of its limit the heap raises the memory alarm. The rest is for garbage and for work in progress. */
+const HEAP_ALARM_SHARE = 0.7
+/** Below the size of an idle node. Such a watermark only serves to block publishers. */
+const WATERMARK_BYTES_MIN = 64 * 1024 * 1024
 /** Reserved for Raft's log and other ongoing writes. With less free space the disk counts as full. */
 const DISK_MARGIN_BYTES = 16 * 1024 * 1024
 
@@ -44,6 +58,7 @@ interface ResourceMonitorOptions {
   readonly stores: Stores
   readonly others?: OtherNodes
   readonly log?: Log
+  readonly heapBytesMax?: number
 }
 
 /** Read once, like RabbitMQ does: the walk through the parent cgroups is too slow for every sample. */
@@ -66,10 +81,20 @@ export class ResourceMonitor {
   #asking: Promise<void> | undefined = undefined
   /** The peak usage since the process exceeded the watermark. */
   #usedBytesMax = 0
-  #collectedAtMs = Number.NEGATIVE_INFINITY
+  #collectsAtMs = Number.NEGATIVE_INFINITY
   #isStopped = false
+  readonly #heapBytesMax: number
+  #isHeapFull = false
 
-  constructor({ limits, broker, stores, others = NO_OTHERS, log = SILENT_LOG }: ResourceMonitorOptions) {
+  constructor({
+    limits,
+    broker,
+    stores,
+    others = NO_OTHERS,
+    log = SILENT_LOG,
+    heapBytesMax = heapLimitBytes(),
+  }: ResourceMonitorOptions) {
+    this.#heapBytesMax = heapBytesMax
     this.#limits = limits
     this.#broker = broker
     this.#stores = stores
@@ -95,6 +120,11 @@ export class ResourceMonitor {
     return [...this.#raised.keys()]
   }
 
+  /** The heap alone is near its limit or above the watermark, so even definitions must not grow. */
+  get isHeapFull(): boolean {
+    return this.#isHeapFull
+  }
+
   /** The free space at the last sample, or undefined if it is unknown. */
   get diskFreeBytes(): number | undefined {
     return this.#diskFreeBytes
@@ -102,8 +132,11 @@ export class ResourceMonitor {
 
   /** The disk may be slow to respond. It is not sampled again meanwhile, and memory alarms do not wait for it. */
   sample(): Promise<void> {
-    this.#broker.setWatermark(memoryLimitBytes(this.#limits))
-    this.#set('memory', this.#isMemoryScarce())
+    const watermarkBytes = memoryLimitBytes(this.#limits)
+    const heapAlarmBytes = this.#heapBytesMax * HEAP_ALARM_SHARE
+    this.#broker.setWatermark(Math.min(watermarkBytes, this.#heapBytesMax))
+    this.#checkHeap(watermarkBytes < WATERMARK_BYTES_MIN ? heapAlarmBytes : Math.min(heapAlarmBytes, watermarkBytes))
+    this.#set('memory', this.#isMemoryScarce() || this.#isHeapFull)
     this.#blockAll()
     this.#asking ??= this.#askDisk()
     return this.#asking
@@ -112,6 +145,15 @@ export class ResourceMonitor {
   stop(): void {
     this.#isStopped = true
     clearInterval(this.#timer)
+  }
+
+  /** Garbage should not count, so it is collected first, as often as the node can afford. */
+  #checkHeap(bytesMax: number): void {
+    if (oldHeapBytes() > bytesMax) this.#collectIfDue()
+    const heapBytes = oldHeapBytes()
+    if (heapBytes > bytesMax && !this.#isHeapFull)
+      this.#log.warn('the JavaScript heap is nearly full: blocking publishers and new declarations', { heapBytes })
+    this.#isHeapFull = heapBytes > bytesMax
   }
 
   /** Freed memory may stay with the process, which reuses it before it takes more from the system. */
@@ -133,11 +175,14 @@ export class ResourceMonitor {
    * hours.
    */
   #collectGarbage(): void {
-    const nowMs = performance.now()
-    if (nowMs - this.#collectedAtMs < COLLECT_AGAIN_MS) return
-    if (memoryUsage().arrayBuffers - this.#stores.memoryBytes < GARBAGE_BYTES_MIN) return
-    this.#collectedAtMs = nowMs
+    if (memoryUsage().arrayBuffers - this.#stores.memoryBytes >= GARBAGE_BYTES_MIN) this.#collectIfDue()
+  }
+
+  #collectIfDue(): void {
+    const startMs = performance.now()
+    if (startMs < this.#collectsAtMs) return
     collectGarbage()
+    this.#collectsAtMs = startMs + Math.max(COLLECT_AGAIN_MS, (performance.now() - startMs) / COLLECTING_SHARE_MAX)
   }
 
   async #askDisk(): Promise<void> {

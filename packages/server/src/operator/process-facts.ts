@@ -7,9 +7,11 @@ import type { ListenerSnapshot, NodeSnapshot } from '@warren/operations'
 import {
   clientSocketsMax,
   descriptorLimit,
+  heapLimitBytes,
   type LoopMonitor,
   memoryUsage,
   NodeDisk,
+  oldHeapBytes,
   openDescriptors,
 } from '@warren/platform'
 import type { Application } from '../application/application.ts'
@@ -48,6 +50,10 @@ export function nodeSnapshot(sources: SnapshotSources): NodeSnapshot {
     alarmsSinceMs: application?.resources.alarmsSinceMs ?? {},
     listeners: [...listeners(config, application, interNode.port), ...otherListeners],
     memory: memory(application),
+    memoryUses: [
+      ...(application?.broker.memory.facts() ?? []),
+      { use: 'heap', bytes: oldHeapBytes(), limitBytes: heapLimitBytes() },
+    ],
     memoryLimitBytes: memoryLimitBytes(settings),
     diskFreeBytes: application?.resources.diskFreeBytes ?? 0,
     diskFreeLimitBytes: diskFreeLimitBytes(settings),

@@ -15,14 +15,18 @@ const REACHABLE = 'reachable'
  * Resolves to the exit code once ctl can reach the node, so that `ctl await_startup` may follow at once. It does not wait
  * for the application, which may need other nodes that the same script has yet to start.
  */
-export async function startDetached(argv: readonly string[], dataDirectory: string): Promise<number> {
+export async function startDetached(
+  argv: readonly string[],
+  dataDirectory: string,
+  heapFlags: readonly string[],
+): Promise<number> {
   const logFile = join(dataDirectory, DETACHED_LOG_FILE)
   try {
     mkdirSync(dataDirectory, { recursive: true, mode: 0o700 })
     const log = openSync(logFile, 'a', 0o600)
     const start = fstatSync(log).size
     // process.execArgv is left out: it holds the hook that ends a node together with its parent process.
-    const child = spawn(process.execPath, [process.argv[1] ?? '', ...argv], {
+    const child = spawn(process.execPath, [...heapFlags, process.argv[1] ?? '', ...argv], {
       detached: true,
       stdio: ['ignore', log, log, 'ipc'],
     })

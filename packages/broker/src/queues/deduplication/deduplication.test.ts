@@ -11,6 +11,7 @@ import {
 import { MemoryDisk } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { QueueCluster, TestTracker, VHOST } from '../../../test-support/queue-cluster.ts'
+import { NodeMemory } from '../../memory/account.ts'
 import { IdBudget, idNotes, RememberedIds } from './remembered-ids.ts'
 
 const ON = { 'x-message-deduplication': true }
@@ -274,7 +275,9 @@ test('a node that remembers too many ids forgets the oldest of the queue with ea
   const told: string[] = []
   let count = 0
   const log = { ...SILENT_LOG, warn: (text: string) => told.push(text) }
-  const budget = new IdBudget(() => count, log, 10_000)
+  const memory = new NodeMemory()
+  memory.setLimit('deduplication', 8_000)
+  const budget = new IdBudget(() => count, memory.open(), log)
   const spent = (): boolean => {
     let isSpent = false
     for (let i = 0; i < 4096; i += 1) isSpent = budget.isSpent()
@@ -283,6 +286,7 @@ test('a node that remembers too many ids forgets the oldest of the queue with ea
   expect(spent()).toBe(false)
   count = 9_000
   expect([spent(), spent(), told.length]).toEqual([true, true, 1])
+  expect(memory.shares.deduplication.bytes).toBe(9_000)
   count = 1_000
   expect(spent()).toBe(false)
 })

@@ -13,9 +13,9 @@
  * S4 After a purge, an older id counts only while its message is still in the queue. One note records the purged index.
  */
 import { type Log, type LogIndex, NumberRing } from '@warren/kernel'
-import type { Note } from '../notes/queue-notes.ts'
+import type { Account } from '../../memory/account.ts'
+import { type Note, ID_NOTE as PREFIX } from '../notes/queue-notes.ts'
 
-const PREFIX = 'id '
 /** The key of the note for S4. */
 const VOID = 'ids-void'
 /** Each id takes about 400 bytes of memory, plus twice its length. */
@@ -252,38 +252,44 @@ function parseIdNote(text: string): RememberedId & { readonly isSure: boolean } 
   }
 }
 
-/** This many ids take about 800 MB. */
-const NODE_IDS_MAX = 2_000_000
-/** The ids are counted again after this many new ones. */
-const IDS_BETWEEN = 4096
+/** The ids are measured again after this many new ones. */
+const IDS_BETWEEN = 1024
 
 /**
- * Limits the ids of all queues on a node, whatever their settings. At the limit, a new id replaces the oldest one of
- * its queue.
+ * Charges the ids of all queues and mirrors on a node, whatever their settings. While their share is used up, a new id
+ * replaces the oldest one of its queue. The ids are measured, because their notes pass between a queue and its mirror.
  */
 export class IdBudget {
-  readonly #count: () => number
+  readonly #measure: () => number
+  readonly #account: Account
   readonly #log: Log
-  readonly #max: number
-  #left = 0
+  #chargedBytes = 0
+  #left = IDS_BETWEEN
   #isSpent = false
 
-  /** `count` returns the number of ids that are remembered now. */
-  constructor(count: () => number, log: Log, max = NODE_IDS_MAX) {
-    this.#count = count
+  /** `measure` returns the memory of the ids that are remembered now. */
+  constructor(measure: () => number, account: Account, log: Log) {
+    this.#measure = measure
+    this.#account = account
     this.#log = log
-    this.#max = max
   }
 
   /** Whether the limit is reached. Must be called once for each new id. */
   isSpent(): boolean {
     this.#left -= 1
-    if (this.#left > 0) return this.#isSpent
-    this.#left = IDS_BETWEEN
-    const before = this.#isSpent
-    this.#isSpent = this.#count() + IDS_BETWEEN > this.#max
-    if (this.#isSpent && !before)
-      this.#log.warn('too many deduplication ids on this node: forgetting the oldest early', { max: this.#max })
+    if (this.#left <= 0) this.update()
     return this.#isSpent
+  }
+
+  /** Call it periodically too, because mirrors gain ids and deleted queues lose theirs. */
+  update(): void {
+    const bytes = this.#measure()
+    this.#account.release('deduplication', this.#chargedBytes - bytes)
+    this.#chargedBytes = bytes
+    this.#left = IDS_BETWEEN
+    const refusal = this.#account.check('deduplication', 0)
+    if (refusal !== undefined && !this.#isSpent)
+      this.#log.warn('too many deduplication ids on this node: forgetting the oldest early', { maxBytes: refusal.max })
+    this.#isSpent = refusal !== undefined
   }
 }

@@ -31,6 +31,8 @@ const TREND_MS = 1_000
 interface LocalQueuesOptions {
   readonly nodeId: NodeId
   readonly account: Account
+  /** The memory of the deduplication ids of the queues that this node mirrors. */
+  readonly mirroredIdBytes: () => number
   readonly limits: LimitTable
   readonly metadata: MetadataAccess
   readonly messageLog: MessageLog
@@ -94,7 +96,7 @@ export class LocalQueues implements LocalQueueDependencies, TimedQueues {
     this.deduplicating = new DeduplicatingExchanges(options.metadata, () => {
       for (const queue of this.all()) queue.admission.prune()
     })
-    this.idBudget = new IdBudget(() => this.#idCount(), options.log)
+    this.idBudget = new IdBudget(() => this.#idBytes(), options.account, options.log)
     this.history = new BindingHistory(options.publishing, options.openQueue)
     this.#watch()
   }
@@ -170,10 +172,10 @@ export class LocalQueues implements LocalQueueDependencies, TimedQueues {
     this.#options.publisher.hasId = true
   }
 
-  #idCount(): number {
-    let count = 0
-    for (const queue of this.#queues.values()) count += queue.admission.idCount
-    return count
+  #idBytes(): number {
+    let bytes = this.#options.mirroredIdBytes()
+    for (const queue of this.#queues.values()) bytes += queue.notes.idBytes
+    return bytes
   }
 
   refresh(done: () => void): void {

@@ -14,6 +14,11 @@ import type { Turn, TurnMember } from '../../turn.ts'
  */
 export const DELIVERED_NOTE = 'delivered'
 
+/** The slot of a deduplication id follows in the key (remembered-ids.ts). */
+export const ID_NOTE = 'id '
+/** The heap memory of an id besides its text, in the notes, the queue's index and the message log. */
+const ID_BYTES = 360
+
 /** The id of a restore follows in the key (restore-notes.ts). */
 export const RESTORE_NOTE = 'restore '
 
@@ -32,6 +37,8 @@ interface NoteDependencies {
 
 export class QueueNotes implements TurnMember {
   marked = false
+  /** The estimated memory of the deduplication ids among the notes. */
+  idBytes = 0
   /** The publishes of other nodes that the queue has accepted, and that may be resent. */
   producers: ProducerTable
   readonly #uid: QueueUid
@@ -62,16 +69,21 @@ export class QueueNotes implements TurnMember {
   recover(notes: Notes): void {
     for (const [key, text] of notes) {
       const producer = readProducerNote(key, text)
-      if (producer === undefined) this.#texts.set(key, text)
+      if (producer === undefined) this.#store(key, text)
       else this.producers.recover(producer)
     }
   }
 
   set(key: string, text: string): void {
     if ((this.#texts.get(key) ?? '') === text) return
+    this.#store(key, text)
+    this.#log(key, text)
+  }
+
+  #store(key: string, text: string): void {
+    if (key.startsWith(ID_NOTE)) this.idBytes += idBytesOf(text) - idBytesOf(this.#texts.get(key) ?? '')
     if (text === '') this.#texts.delete(key)
     else this.#texts.set(key, text)
-    this.#log(key, text)
   }
 
   /** All notes, including those of producers, for the start of a replication session. */
@@ -121,6 +133,10 @@ export class QueueNotes implements TurnMember {
     messageLog.appendNote(this.#uid, 0 as Epoch, 0 as LogIndex, key, text)
     turn.logLater()
   }
+}
+
+function idBytesOf(text: string): number {
+  return text === '' ? 0 : ID_BYTES + 2 * text.length
 }
 
 export function noteOf(producer: ProducerNote): Note {

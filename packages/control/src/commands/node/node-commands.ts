@@ -101,6 +101,9 @@ async function status({ node, app }: AppContext): Promise<ControlReply> {
     listeners: snapshot.listeners.map((listener) => listenerFact(listener, snapshot.name)),
     log_files: snapshot.logFiles,
     memory: { ...Object.fromEntries(memory.parts), strategy: 'rss', total: { rss: memory.totalBytes } },
+    memory_by_use: Object.fromEntries(
+      (snapshot.memoryUses ?? []).map(({ use, bytes, limitBytes }) => [use, { bytes, limit: limitBytes }]),
+    ),
     net_ticktime: snapshot.netTicktimeSeconds,
     node_name: snapshot.name,
     os: snapshot.operatingSystem,

@@ -187,6 +187,7 @@ function Running({ node }: { readonly node: Node }): JSX.Element {
         <Section title="Memory breakdown">
           <MemoryParts memory={node.memory} />
         </Section>
+        <MemoryUses uses={node.memory_by_use} />
         <Section title="Node">
           <Facts
             facts={[
@@ -224,6 +225,20 @@ function MemoryParts({ memory = {} }: { readonly memory: Node['memory'] }): JSX.
           </li>
         ))}
     </ul>
+  )
+}
+
+/** Renders nothing for nodes of older versions. */
+function MemoryUses({ uses = {} }: { readonly uses: Node['memory_by_use'] }): JSX.Element | null {
+  const facts = Object.entries(uses).map(([name, { bytes, limit }]) => {
+    const text = `${bytesText(bytes)} of ${bytesText(limit)}`
+    const title = name.charAt(0).toUpperCase() + name.slice(1)
+    return [title, <Meter key={name} used={bytes} limit={limit} text={text} isLow={bytes >= limit} />] as const
+  })
+  return facts.length === 0 ? null : (
+    <Section title="Memory by use">
+      <Facts facts={facts} />
+    </Section>
   )
 }
 
