@@ -1,6 +1,6 @@
 /** What a migration would do, what clients would notice, and what prevents it. Changes nothing on either broker. */
 
-import { mayAccess, type Principal } from '@warren/broker'
+import { mayAccess, type Principal, whenSettled } from '@warren/broker'
 import { fail, grouped, ok, type QueueName, type Result, type VhostName } from '@warren/kernel'
 import { type Access, compilePattern, type Metadata, SHOVELS } from '@warren/model'
 import { compareDefinitions, isJsonObject, type JsonObject, type Place, sectionOf } from '@warren/operations'
@@ -125,7 +125,9 @@ export async function planMigration(
       [...all, ...allStreams].map(({ name }) => name),
     ),
     ...rabbitmqAccessObstacles(permissions, overview.user, [...carried, ...streams]),
-    ...(request.user === undefined ? [] : warrenAccessObstacles(metadata, request.user, [...carried, ...streams])),
+    ...(request.user === undefined
+      ? []
+      : await warrenAccessObstacles(metadata, request.user, [...carried, ...streams])),
     // A full disk on Warren must not prevent moving back.
     ...(back === undefined
       ? diskObstacles(
@@ -352,28 +354,55 @@ function rabbitmqAccessObstacles(
  * On Warren the shovels are not subject to permissions, so the HTTP user who starts them must be allowed to do the same
  * over AMQP. A vhost that the migration creates holds nothing to protect yet.
  */
-function warrenAccessObstacles(metadata: Metadata, user: Principal, moved: readonly NamedQueue[]): readonly string[] {
+export function warrenAccessObstacles(
+  metadata: Metadata,
+  user: Principal,
+  moved: readonly NamedQueue[],
+): Promise<readonly string[]> {
+  // A backend's cache may be smaller than the number of questions.
+  const allowed = new Set<string>()
+  const mayIn =
+    (vhost: VhostName): MayAccess =>
+    (access, kind, name) => {
+      const key = JSON.stringify([vhost, access, kind, name])
+      if (!allowed.has(key) && mayAccess(metadata, user, { vhost, kind, name }, access)) allowed.add(key)
+      return allowed.has(key)
+    }
+  const check = () => {
+    const obstacles = obstaclesOnWarren(metadata, user.name, moved, mayIn)
+    return { ok: obstacles.length === 0, obstacles }
+  }
+  return new Promise((resolve) => whenSettled(user, check, ({ obstacles }) => resolve(obstacles)))
+}
+
+/** No search ends early, so that an authentication backend is asked all questions in one round. */
+function obstaclesOnWarren(
+  metadata: Metadata,
+  user: string,
+  moved: readonly NamedQueue[],
+  mayIn: (vhost: VhostName) => MayAccess,
+): readonly string[] {
   return [...grouped(moved, ({ vhost }) => vhost as VhostName)].flatMap(([vhost, queues]) => {
     if (metadata.vhost(vhost) === undefined) return []
-    const may: MayAccess = (access, kind, name) => mayAccess(metadata, user, { vhost, kind, name }, access)
+    const may = mayIn(vhost)
     const isNew = (name: string): boolean => metadata.queue(vhost, name as QueueName) === undefined
-    const undeclarable = queues.find(({ name }) => isNew(name) && !may('configure', 'queue', name))
-    const unbindable = queues.find(({ name }) => !may('write', 'queue', name))
+    const [undeclarable] = queues.filter(({ name }) => isNew(name) && !may('configure', 'queue', name))
+    const [unbindable] = queues.filter(({ name }) => !may('write', 'queue', name))
     const lacking =
       lackingAccess(queues, may) ??
       (undeclarable && `configure queue "${undeclarable.name}"`) ??
       (unbindable && `bind queue "${unbindable.name}"`)
-    return lacking === undefined ? [] : [obstacle(user.name, lacking, vhost, 'Warren', 'ctl')]
+    return lacking === undefined ? [] : [obstacle(user, lacking, vhost, 'Warren', 'ctl')]
   })
 }
 
 /** A shovel reads its queue on one broker and writes to the exchange that leads to it on the other. */
 function lackingAccess(queues: readonly NamedQueue[], may: MayAccess): string | undefined {
-  const unreadable = queues.find(({ name }) => !may('read', 'queue', name))
+  const [unreadable] = queues.filter(({ name }) => !may('read', 'queue', name))
   if (unreadable !== undefined) return `read queue "${unreadable.name}"`
-  const unwritable = queues
+  const [unwritable] = queues
     .map(({ name }) => migrationExchange(name) ?? 'amq.default')
-    .find((name) => !may('write', 'exchange', name))
+    .filter((name) => !may('write', 'exchange', name))
   return unwritable && `write to exchange "${unwritable}"`
 }
 
