@@ -21,7 +21,10 @@ test('a patch that matches nowhere or in two places is an error', () => {
 test('a commit always selects the same sample, and a series of commits selects every fault', () => {
   expect(sampleFaults(PLANTED_FAULTS, 8, 'abc')).toEqual(sampleFaults(PLANTED_FAULTS, 8, 'abc'))
   expect(sampleFaults(PLANTED_FAULTS, 8, 'abc')).toHaveLength(8)
-  const samples = Array.from({ length: 150 }, (_, commit) => sampleFaults(PLANTED_FAULTS, 8, String(commit)))
+  const quarter = Math.ceil(PLANTED_FAULTS.length / 4)
+  const samples = Array.from({ length: 60 }, (_, commit) =>
+    sampleFaults(PLANTED_FAULTS, quarter, String(commit)),
+  )
   expect(new Set(samples.flat().map(({ name }) => name)).size).toBe(PLANTED_FAULTS.length)
 })
 

@@ -12,6 +12,22 @@ export interface PlantedFault {
   readonly test: string
 }
 
+/** The faults of one file that one test file catches. Each is a name within `area`, and its original and faulty text. */
+export function faultsIn(
+  area: string,
+  file: string,
+  test: string,
+  patches: Readonly<Record<string, readonly [original: string, faulty: string]>>,
+): readonly PlantedFault[] {
+  return Object.entries(patches).map(([name, [original, faulty]]) => ({
+    name: `${area}/${name}`,
+    file,
+    original,
+    faulty,
+    test,
+  }))
+}
+
 /** Returns the source with the fault in it. Throws if the patch no longer applies. */
 export function applyFault(source: string, { name, file, original, faulty }: PlantedFault): string {
   const parts = source.split(original)
@@ -38,6 +54,7 @@ export function detectsFault({ errors }: TestFailure): boolean {
 /** Selects `count` faults. The same commit always selects the same ones, and successive commits rotate through the list. */
 export function sampleFaults(faults: readonly PlantedFault[], count: number, commit: string): readonly PlantedFault[] {
   const rank = ({ name }: PlantedFault): string => createHash('sha256').update(`${commit} ${name}`).digest('hex')
-  const chosen = new Set(faults.toSorted((a, b) => (rank(a) < rank(b) ? -1 : 1)).slice(0, count))
+  const ranked = faults.map((fault) => ({ fault, rank: rank(fault) })).sort((a, b) => (a.rank < b.rank ? -1 : 1))
+  const chosen = new Set(ranked.slice(0, count).map(({ fault }) => fault))
   return faults.filter((fault) => chosen.has(fault))
 }

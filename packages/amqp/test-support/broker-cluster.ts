@@ -46,6 +46,7 @@ export class BrokerCluster {
   readonly #streamDisks = new Map<string, { disk: MemoryDisk; close(): Promise<void> }>()
   readonly #clients: TestClient[] = []
   readonly #incarnations = new Map<string, number>()
+  #backends: readonly BackendStep[] | undefined
 
   /** As many nodes as names, all connected; user `guest` with password `guest`. */
   static async open(
@@ -54,6 +55,7 @@ export class BrokerCluster {
     backends?: readonly BackendStep[],
   ): Promise<BrokerCluster> {
     const cluster = new BrokerCluster()
+    cluster.#backends = backends
     cluster.shared.commit({ kind: 'bootstrap', clusterName: 'test', guestPasswordHash: 'guest', featureFlags })
     for (const name of names) cluster.#announce(name)
     for (const name of names) await cluster.#boot(name, { ...DEFAULT_BROKER_CONFIG, ...config }, backends)
@@ -82,7 +84,7 @@ export class BrokerCluster {
     await this.#streamDisks.get(name)?.close()
     await this.commit({ kind: 'nodeDown', node: id, incarnation: this.#incarnations.get(name) as never })
     this.#markUp(name)
-    await this.#boot(name, broker.services.config, undefined, disk)
+    await this.#boot(name, broker.services.config, this.#backends, disk)
     await this.quiet()
   }
 

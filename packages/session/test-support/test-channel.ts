@@ -1,4 +1,4 @@
-/** A channel of user `guest` on the session API, for tests that need no protocol. */
+/** A channel on the session API, for tests that need no protocol. */
 import {
   ByteWriter,
   contentBitsOffset,
@@ -14,7 +14,14 @@ import {
 } from '@warren/codec'
 import type { Incarnation, NodeId } from '@warren/kernel'
 import type { BrokerCluster } from '../../amqp/test-support/broker-cluster.ts'
-import type { ConnectionSink, CreateChannel, DeliverySink, SessionChannel, SessionError } from '../src/index.ts'
+import type {
+  ClientConnection,
+  ConnectionSink,
+  CreateChannel,
+  DeliverySink,
+  SessionChannel,
+  SessionError,
+} from '../src/index.ts'
 
 export class TestChannel {
   readonly received: { body: string; ttlLeftMs?: number }[] = []
@@ -22,13 +29,14 @@ export class TestChannel {
   /** Whether the client keeps up with its output. */
   hasCapacity = true
   channel!: SessionChannel
+  connection!: ClientConnection
   readonly #cluster: BrokerCluster
 
   private constructor(cluster: BrokerCluster) {
     this.#cluster = cluster
   }
 
-  static async open(cluster: BrokerCluster, node: string): Promise<TestChannel> {
+  static async open(cluster: BrokerCluster, node: string, user = 'guest'): Promise<TestChannel> {
     const client = new TestChannel(cluster)
     const nothing = () => {}
     const refused = (error: SessionError) => client.errors.push(error)
@@ -43,10 +51,11 @@ export class TestChannel {
       tick: () => false,
     } as unknown as ConnectionSink
     const connection = cluster.node(node).broker.connect({ name: 'test', metricsLabel: 'test' }, transport, sink)
+    client.connection = connection
     const opened = (create: CreateChannel) => {
       client.channel = create(1, { ready: nothing, refused, aborted: refused, returned: nothing })
     }
-    connection.authenticate('PLAIN', { user: 'guest', password: 'guest' }, () =>
+    connection.authenticate('PLAIN', { user, password: user }, () =>
       connection.openSession('/', (session) => session.admitChannel(opened)),
     )
     await cluster.quiet()

@@ -7,6 +7,8 @@ import { DEDUPLICATION_FAULTS } from './deduplication.ts'
 import { MIRROR_FAULTS } from './mirror.ts'
 import { MQTT_FAULTS } from './mqtt.ts'
 import { BACKUP_FAULTS } from './operations/backup.ts'
+import { HTTP_PERMISSION_FAULTS } from './permissions/http.ts'
+import { PROTOCOL_PERMISSION_FAULTS } from './permissions/protocols.ts'
 import { RAFT_FAULTS } from './raft.ts'
 import { STORAGE_FAULTS } from './storage.ts'
 import { STREAM_GROUP_FAULTS } from './stream-groups.ts'
@@ -27,4 +29,6 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   ...COMBINED_FAULTS,
   ...MQTT_FAULTS,
   ...TRANSACTIONAL_FAULTS,
+  ...PROTOCOL_PERMISSION_FAULTS,
+  ...HTTP_PERMISSION_FAULTS,
 ]

@@ -90,3 +90,24 @@ test('a channel waits for a question that another channel has already sent', () 
   expect([first.isDone, second.isDone, mayRead('second'), permissions.isUnsettled]).toEqual([false, false, false, true])
   expect([reply(true), first.isDone, second.isDone, mayRead('second')]).toEqual([2, true, true, true])
 })
+
+test('an unused permission is not usable for much longer than it is cached', () => {
+  const { mayRead, reply, settle, wait } = asked()
+  mayRead()
+  settle()
+  reply(true)
+  wait(1.3 * HOLDS_MS)
+  expect(mayRead()).toBe(false)
+})
+
+test('more subscriptions than the cache holds are asked about once each, a hundred at a time', () => {
+  const { permissions, reply } = asked()
+  const topics = Array.from(
+    { length: 5_000 },
+    (_, i) => ({ kind: 'topic', access: 'read', name: 'x', routingKey: `${i}` }) as const,
+  )
+  const revoked = (): number => topics.filter((topic) => permissions.isRevoked(VHOST, topic)).length
+  expect(revoked()).toBe(0)
+  expect(Array.from({ length: 50 }, () => reply(false))).toEqual(Array(50).fill(100))
+  expect([revoked(), reply(false)]).toEqual([5_000, 0])
+})
